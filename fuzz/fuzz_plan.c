@@ -6,7 +6,7 @@
 
 #include "fuzz/replay.h"
 #include "fuzz/scenarios.h"
-#include "sim/main/report/known.h"
+#include "sim/run/known/known.h"
 #include "sim/sim.h"
 
 #include <stdlib.h>

@@ -215,6 +215,7 @@ static bool missing_report(struct log *log, const struct record *record, uint32_
                       "is the first poll after that without it");
     octo_checker_cite(checker, poll, "%s offset %" PRId64,
                       passes ? "passes over" : "is a final poll, and ends before", record->offset);
+    checker->finding->missing = (uint64_t)record->value + 1;
     return octo_checker_report(checker, skipped ? "skipped" : "lost",
                                "%" PRId64 " was %s at offset %" PRId64 ", but %s it", record->value,
                                record->acknowledged != OCTO_OP_NEVER ? "acknowledged" : "returned",

@@ -122,6 +122,8 @@ struct octo_ops_finding {
      * end, or final reads of a bank that differ from its acknowledged transfers. A valid history
      * says nothing about these. */
     uint32_t excused;
+    /* 1 more than the element of a set, a log or a queue that is lost or skipped, or else 0 */
+    uint64_t missing;
 };
 
 typedef void octo_ops_checker(const struct octo_ops *history,

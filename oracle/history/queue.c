@@ -150,11 +150,13 @@ static void losses_check(struct queue *queue, struct last_read last)
                                   "%" PRId64 " was abandoned, and never dequeued (%u missing, %u "
                                   "excused by indeterminate dequeues)",
                                   value, missing, excused);
-    else
+    else {
+        checker->finding->missing = (uint64_t)value + 1;
         (void)octo_checker_report(checker, "lost",
                                   "%" PRId64 " was acknowledged, but never dequeued (%u of %u "
                                   "elements missing, %u excused by indeterminate dequeues)",
                                   value, missing, owed, excused);
+    }
 }
 
 void octo_check_queue(const struct octo_ops *history, const struct octo_ops_options *options,

@@ -138,6 +138,7 @@ static bool loss_report(struct set *set, uint32_t read, bool final, uint32_t mis
                                    "the last successful read lacks %" PRId64
                                    ", but it may be stale, and no final read succeeded",
                                    value);
+    checker->finding->missing = (uint64_t)value + 1;
     return octo_checker_report(
         checker, "lost",
         "%" PRId64 " was acknowledged, but a final read lacks it (%u of %u elements lost)", value,
@@ -172,6 +173,7 @@ static void sightings_check(struct set *set, uint32_t last)
     octo_checker_cite(checker, set->elements.items[element].first, "adds %" PRId64, value);
     octo_checker_cite(checker, set->members[element].since[KNOWN], "returns %" PRId64, value);
     octo_checker_cite(checker, last, "is the last final read, and lacks %" PRId64, value);
+    checker->finding->missing = (uint64_t)value + 1;
     (void)octo_checker_report(
         checker, "lost",
         "%" PRId64 " was read, but the last final read lacks it (%u of %u elements lost)", value,

@@ -3,7 +3,7 @@
 #define OCTO_FARM_ARGUMENTS_H
 
 #include "common/text/text.h"
-#include "sim/main/report/known.h"
+#include "sim/run/known/known.h"
 #include "sim/sim.h"
 
 #include <stdio.h>

@@ -8,7 +8,7 @@
 #include "sim/farm/report/formats.h"
 #include "sim/farm/database/merge.h"
 #include "sim/main/report/progress.h"
-#include "sim/main/run/checkpoints.h"
+#include "sim/run/checkpoints.h"
 #include "sim/farm/run/fixes.h"
 #include "sim/farm/run/minimize.h"
 #include "sim/farm/run/plans.h"
@@ -143,11 +143,11 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
         farm_pictures_make(&farm.store, arguments, &interrupted);
         farm_fixes_verify(&farm.store, arguments, &interrupted);
     }
-    enum sim_exit status = farm_report(&farm.store, arguments);
+    enum sim_exit status = farm_report(&farm.store, arguments, &interrupted);
     if (interrupted)
         farm_complain("interrupted: %llu runs are done%s", (unsigned long long)farm.done,
                       arguments->db == NULL ? "" : "; the same command resumes from here");
-    if (!farm_store_close(&farm.store) || !good || (interrupted && status == SIM_EXIT_OK))
+    if (!farm_store_close(&farm.store) || !good)
         status = SIM_EXIT_HARNESS;
     return status;
 }
@@ -168,7 +168,7 @@ static enum sim_exit report(const struct farm_arguments *arguments)
     farm_store_know(&store, arguments);
     farm_pictures_make(&store, arguments, &interrupted);
     farm_fixes_verify(&store, arguments, &interrupted);
-    const enum sim_exit status = farm_report(&store, arguments);
+    const enum sim_exit status = farm_report(&store, arguments, &interrupted);
     return farm_store_close(&store) ? status : SIM_EXIT_HARNESS;
 }
 

@@ -21,12 +21,12 @@
 #define AIMED_OPERATIONS 3u
 
 _Thread_local bool simfs_record_losses;
-_Thread_local const struct fs_survey *simfs_survey;
 
-static void survey_tell(const struct octo_key *key, uint32_t outcomes)
+static void survey_tell(const struct octo_world *world, const struct octo_key *key,
+                        uint32_t outcomes)
 {
-    if (simfs_survey != NULL)
-        simfs_survey->asked(simfs_survey->context, key, outcomes);
+    if (run_survey != NULL && run_survey->asked != NULL)
+        run_survey->asked(run_survey->context, world->now, key, outcomes);
 }
 
 /* Says whether the seed makes a decision, and with which bits. Nothing is recorded. */
@@ -92,7 +92,7 @@ bool simfs_crashes(struct fs_volume *volume, uint32_t detail, const char *path,
         !host_may_crash(world, volume->host->id))
         return false;
     const struct octo_key key = simfs_key(volume, OCTO_DECIDE_CRASH_AT_IO, detail, path);
-    survey_tell(&key, 0);
+    survey_tell(world, &key, 0);
     const bool due = vacuous_fault_due(world, OCTO_FAULT_CRASH_AT_IO, key.actor);
     const uint32_t ppm = crash_ppm(volume, detail, path);
     if (may_veto(volume, OCTO_FAULT_CRASH_AT_IO) && seed_decides(world, &key, &bits) &&
@@ -280,7 +280,7 @@ static void ask(void *context, struct fs_change *change, uint32_t outcomes)
                                     simfs_change_path(change));
     uint64_t bits;
 
-    survey_tell(&key, outcomes);
+    survey_tell(world, &key, outcomes);
     change->cause = FS_CHOSEN;
     const bool spared = is_spared(judge, &key, change, outcomes);
     if (world_chance(world, &key, keep_ppm_of(judge, change), spared, &bits)) {

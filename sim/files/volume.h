@@ -103,14 +103,6 @@ enum fs_acknowledgement { FS_PROMISE = 1, FS_REPLY };
 bool simfs_acknowledge(struct fs_volume *volume, enum fs_acknowledgement kind, bool unsynced,
                        struct fs_crash *crash);
 
-/* While this is not NULL, it is told of each CRASH_AT_IO and FILE_KEPT decision on this thread. The
- * latter come with the bits of the possible enum fs_outcome. It does not affect a run. */
-struct fs_survey {
-    void *context;
-    void (*asked)(void *context, const struct octo_key *key, uint32_t outcomes);
-};
-extern _Thread_local const struct fs_survey *simfs_survey;
-
 /* simfs_loss_word returns the word of `loses=` for the detail of a FILE_KEPT decision, or NULL. */
 const char *simfs_loss_word(uint32_t detail);
 

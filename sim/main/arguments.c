@@ -1,7 +1,7 @@
 #include "sim/main/arguments.h"
 
 #include "sim/engine/registry.h"
-#include "sim/main/report/known.h"
+#include "sim/run/known/known.h"
 #include "sim/main/run/plan_folder.h"
 #include "sim/main/run_flags.h"
 #include "sim/plan/values.h"
@@ -505,11 +505,11 @@ static bool take_scenario(struct sim_program *program, int argc, char **argv, ui
 
 bool sim_inspection_fits(const struct sim_program *program)
 {
-    struct programs_inspection *const wanted = &programs_inspection;
+    const struct sim_arguments *const wanted = &program->arguments;
     const bool programs = program->arguments.options.host == OCTO_SIM_HOST_PROGRAMS;
 
     if (!programs &&
-        (wanted->calls || wanted->memory || wanted->history != NULL || wanted->keep != NULL)) {
+        (wanted->calls || wanted->memory_hash || wanted->history != NULL || wanted->keep != NULL)) {
         sim_complain(
             program,
             "--history, --keep, --calls and --memory-hash are for scenarios with 'host: programs'");
@@ -539,9 +539,6 @@ bool sim_inspection_fits(const struct sim_program *program)
     programs_output_add(program->arguments.coverage);
     programs_output_add(program->arguments.record);
     programs_output_add(program->arguments.sweep);
-    wanted->cores = program->arguments.dump;
-    wanted->calls |= programs && program->arguments.check_determinism;
-    wanted->memory |= programs && program->arguments.check_determinism;
     return true;
 }
 
@@ -574,10 +571,7 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
         return false;
     if (arguments->shown || arguments->list_scenarios)
         return true;
-    programs_inspection = (struct programs_inspection){.calls = arguments->calls,
-                                                       .memory = arguments->memory_hash,
-                                                       .history = arguments->history,
-                                                       .keep = arguments->keep};
+    programs_inspection = (struct programs_inspection){.output_count = 0};
     if (arguments->scenario_name != NULL && !take_scenario(program, argc, argv, &given))
         return false;
     if (!octo_sim_host_narrow(&arguments->options, error)) {
@@ -589,5 +583,7 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
     char note[SIM_FAULTS_NOTE_BYTES];
     if (!arguments->quiet && sim_faults_note(&arguments->options, given, note))
         sim_complain(program, "%s", note);
+    if (arguments->check_determinism && arguments->options.host == OCTO_SIM_HOST_PROGRAMS)
+        arguments->calls = arguments->memory_hash = true;
     return arguments->replay != NULL || arguments->verify != NULL || sim_inspection_fits(program);
 }

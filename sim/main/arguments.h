@@ -37,7 +37,7 @@ struct sim_arguments {
     uint64_t branch_seed;
     octo_node_id dump; /* 0: none */
     bool strict, fail_on_warning, no_checkpoints, check_determinism, counters, json, quiet;
-    const char *history, *keep; /* These four are copied to programs_inspection. */
+    const char *history, *keep;
     bool calls, memory_hash, cost;
     bool shown; /* --help or --version has been answered: nothing is left to do. */
 };
@@ -59,8 +59,9 @@ struct sim_program {
     char **argv;
     const struct octo_machine *machine;
     struct sim_arguments arguments;
-    FILE *out;   /* where the report goes */
-    bool colour; /* use colour on `out` */
+    struct cost_account *cost; /* of --cost, or NULL */
+    FILE *out;                 /* where the report goes */
+    bool colour;               /* use colour on `out` */
 };
 
 /* sim_arguments_parse fills program->arguments from argv. On bad usage it prints one line on

@@ -1,7 +1,7 @@
 /* octo_sim_main is the whole program octo-sim, for any state machine. */
 #include "sim/machine/previous.h"
 #include "sim/main/arguments.h"
-#include "sim/main/isolation/supervisor.h"
+#include "sim/run/isolation/supervisor.h"
 #include "sim/main/run/coverage.h"
 #include "sim/main/run/determinism.h"
 #include "sim/main/run/interruption.h"
@@ -52,8 +52,8 @@ static enum sim_exit dispatch(struct sim_program *program)
     }
     if (sim_is_folder(arguments->replay))
         return sim_folder(program);
-    sim_crash_watch(program);
-    sim_crash_expect(program, &arguments->options);
+    sim_crash_watch(program->name);
+    sim_run_announce(program, &arguments->options);
     if (sim_determinism_witness(program, &status))
         return (enum sim_exit)status;
     if ((arguments->trace != NULL && strcmp(arguments->trace, "-") == 0) ||
@@ -78,14 +78,14 @@ static enum sim_exit dispatch(struct sim_program *program)
 
 static enum sim_exit dispatch_metered(struct sim_program *program)
 {
-    if (!cost_open()) {
+    if ((program->cost = cost_open()) == NULL) {
         sim_complain(program, "there is no memory for --cost");
         return SIM_EXIT_HARNESS;
     }
     const enum sim_exit status = dispatch(program);
     if (status != SIM_EXIT_USAGE)
         sim_cost_report(program);
-    cost_close();
+    cost_close(program->cost);
     return status;
 }
 
@@ -107,7 +107,7 @@ static bool tool_run(struct sim_program *program, int argc, char **argv, int *st
         return false;
     argv[1] = argv[0];
     if (min) {
-        sim_crash_watch(program);
+        sim_crash_watch(program->name);
         *status = octo_min_main(argc - 1, argv + 1, program->machine);
     } else if (farm_main != NULL) {
         *status = farm_main(argc - 1, argv + 1, program->machine);

@@ -1,5 +1,5 @@
 /* The command line of the minimizer. */
-#include "sim/main/report/known.h"
+#include "sim/run/known/known.h"
 #include "sim/main/run_flags.h"
 #include "sim/min/program.h"
 

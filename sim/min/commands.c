@@ -179,7 +179,7 @@ void min_fewer_commands(struct min_search *search)
     struct min_replay replay;
     uint32_t from = 0;
 
-    if (search->best.options.node_count != 1 || strncmp(search->signature, "machine:", 8) != 0)
+    if (search->best.options.node_count != 1 || !min_machine_fails(search))
         return;
     if (commands_make(&commands, search, &search->best) && commands.count > 0 &&
         take_fewer(search, &commands, 0, &from)) {

@@ -76,9 +76,7 @@ bool min_events_record(struct min_search *search, const struct octo_plan *from,
 
     min_events_free(search->events);
     search->events->cited.keys = search->cited.keys;
-    run_survey = &survey;
-    const bool ran = min_record_watched(from, search->machine, watch, plan, replay);
-    run_survey = NULL;
+    const bool ran = min_record_watched(from, search->machine, watch, &survey, plan, replay);
     search->cited = search->events->cited;
     return ran;
 }

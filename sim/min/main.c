@@ -1,10 +1,10 @@
 /* octo_min_main finds the shortest plan that still violates the same property in the same way, for
  * any state machine. */
 #include "sim/engine/registry.h"
-#include "sim/main/run/checkpoints.h"
+#include "sim/run/checkpoints.h"
 #include "sim/main/run/confirm.h"
 #include "sim/main/run/pack.h"
-#include "sim/main/run/tries.h"
+#include "sim/run/tries/tries.h"
 #include "sim/min/follow.h"
 #include "sim/min/program.h"
 #include "sim/plan/bundle.h"
@@ -41,8 +41,6 @@ enum {
 #define JOBS_MAX      64u
 
 #define RATE_TRIES 20u /* Half of them do for a plan that is known to fail often. */
-
-#define VACUOUS "non-vacuous:" /* the run fails only because it exercised too little */
 
 static uint64_t cpu_ns(void)
 {
@@ -152,13 +150,13 @@ static int take_run(const struct arguments *arguments, struct min_search *search
         min_complain("cannot create a world: %s", strerror(errno));
         return EXIT_HARNESS;
     }
-    if (before->signature[0] == '\0') {
+    if (before->property == OCTO_PROPERTY_NONE) {
         min_complain("this run does not fail: there is nothing to minimize%s",
                      arguments->users ? ". If it failed among other seeds, " SIM_CONFIRM_CAUSE
                                       : "");
         return EXIT_HELD;
     }
-    if (strncmp(before->signature, VACUOUS, strlen(VACUOUS)) == 0) {
+    if (before->property == OCTO_PROPERTY_NON_VACUOUS) {
         min_complain(
             "this run does not fail, but is inconclusive (%s): there is nothing to minimize",
             before->signature);
@@ -185,6 +183,7 @@ static int take_run(const struct arguments *arguments, struct min_search *search
     }
     min_profile_fix(best, search->machine);
     memcpy(search->signature, before->signature, sizeof search->signature);
+    search->property = before->property;
     search->symptom = before->symptom;
     search->culprit = before->culprit;
     search->cost = before->cost;

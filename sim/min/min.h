@@ -34,13 +34,17 @@
 #include "sim/sim.h"
 #include "sim/view/view.h"
 
+struct run_survey;
+
 struct min_cost {
     uint64_t events, deliveries;
     octo_time_ns ns; /* when the run ended; ignored in a bound */
 };
 
+/* The search keeps thousands of these extracts of a struct run_result. */
 struct min_replay {
     struct min_cost cost;
+    enum octo_property property;
     char signature[OCTO_SIGNATURE_BYTES];
     uint64_t symptom, culprit; /* see struct octo_sim_result */
     uint64_t missing;          /* 1 more than the value that is lost or skipped, or 0 */
@@ -119,12 +123,13 @@ extern volatile sig_atomic_t min_stop; /* set by a signal, or when a limit is re
 extern const char *min_simulator;
 
 /* min_record replays `from` in this process and records it, on the calm base, into *plan. It
- * returns false if memory is exhausted. min_record_watched also takes a watcher, or NULL. */
+ * returns false if memory is exhausted. min_record_watched also takes a watcher and a survey, or
+ * NULL. */
 bool min_record(const struct octo_plan *from, const struct octo_machine *machine,
                 struct octo_plan *plan, struct min_replay *replay);
 bool min_record_watched(const struct octo_plan *from, const struct octo_machine *machine,
-                        const struct octo_watch *watch, struct octo_plan *plan,
-                        struct min_replay *replay);
+                        const struct octo_watch *watch, const struct run_survey *survey,
+                        struct octo_plan *plan, struct min_replay *replay);
 
 /* min_normalize replays the plan in this process. It keeps only the lines that the run used and
  * that differ from the calm base, each with the time at which it took effect. *replay receives the
@@ -149,6 +154,7 @@ enum min_value { MIN_VALUE_UNTRIED, MIN_VALUE_FAILS, MIN_VALUE_PASSES };
 struct min_search {
     struct min_pool *pool;
     const struct octo_machine *machine;
+    enum octo_property property; /* of the failure */
     char signature[OCTO_SIGNATURE_BYTES];
     uint64_t symptom;
     uint64_t culprit;      /* of best */

@@ -6,9 +6,8 @@
  * not affect the result. */
 #include "sim/min/replay.h"
 
-#include "sim/decisions/table.h"
-#include "sim/main/isolation/isolate.h"
-#include "sim/main/run/checkpoints.h"
+#include "sim/run/isolation/isolate.h"
+#include "sim/run/checkpoints.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -82,23 +81,6 @@ struct work {
     int socket;
 };
 
-struct exchange {
-    uint64_t events;
-    struct min_replay replay;
-};
-
-static void finish(struct octo_world *world, void *context)
-{
-    struct exchange *const exchange = context;
-    struct octo_sim_result result;
-
-    octo_world_run(world, exchange->events);
-    octo_world_destroy(world);
-    octo_world_result(world, &result);
-    min_replay_take(&result, &exchange->replay);
-    exchange->replay.missed = world->plan->course.missed != 0;
-}
-
 static void work_loop(void *context)
 {
     const struct work *work = context;
@@ -106,29 +88,30 @@ static void work_loop(void *context)
     struct order *order = work->order;
     const struct sim_block block = {min_block_map(pool->block_bytes), pool->block_bytes};
     struct checkpoints *const cache = checkpoints_create(
-        &(struct checkpoint_settings){.machine = pool->machine,
-                                      .block = &block,
-                                      .finish = finish,
-                                      .exchange_bytes = sizeof(struct exchange),
-                                      .memory_bytes = checkpoints_memory(pool->jobs)});
+        &(struct checkpoint_settings){.memory_bytes = checkpoints_memory(pool->jobs)});
+    static struct run_result result;
     char go;
 
     while (block.base != NULL && cache != NULL && sim_worker_receive(work->socket, &go, 1)) {
-        struct exchange exchange = {.events = order->events};
+        struct min_replay replay = {.symptom = 0};
         struct octo_plan plan = order->plan;
         plan.lines = order->lines;
         plan.data = order->data;
-        const struct checkpoint_order run = {.source = {&plan.options, &plan},
-                                             .keeps_until = order->keeps_until,
-                                             .keeps_every = order->keeps_every};
+        const struct run_request request = {.machine = pool->machine,
+                                            .plan = &plan,
+                                            .block = &block,
+                                            .limited = true,
+                                            .max_events = order->events};
+        const struct checkpoint_order keeps = {.keeps_until = order->keeps_until,
+                                               .keeps_every = order->keeps_every};
         trap_set(&order->traps);
         trial_limit(pool->trial_s);
-        if (!checkpoints_run(cache, &run, &exchange))
-            exchange.replay = (struct min_replay){.symptom = 0};
+        if (checkpoints_run(cache, &request, &keeps, &result))
+            min_replay_take(&result, &replay);
         trial_limit(0);
         const char *const note = checkpoints_note(cache);
         (void)snprintf(order->note, sizeof order->note, "%s", note != NULL ? note : "");
-        sim_worker_send(work->socket, &exchange.replay, sizeof exchange.replay);
+        sim_worker_send(work->socket, &replay, sizeof replay);
     }
     checkpoints_destroy(cache);
 }

@@ -1,5 +1,5 @@
 /* What the minimizer shows and saves while it searches. */
-#include "sim/main/run/world_memory.h"
+#include "sim/run/world_memory.h"
 #include "sim/min/program.h"
 
 #include <inttypes.h>

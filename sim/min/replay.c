@@ -2,11 +2,11 @@
  * finds the traps under which a replay survives (sim/world/trap.h). */
 #include "sim/min/replay.h"
 
-#include "sim/main/isolation/isolate.h"
-#include "sim/main/run/world_memory.h"
+#include "sim/run/isolation/isolate.h"
 
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 /* If the failure is an endless loop, most candidates loop too, so the search cannot wait for the
  * full limit on a callback's CPU time. It waits LOOP_NS, plus LOOP_TIMES times the longest call
@@ -49,51 +49,20 @@ void *min_block_map(size_t bytes)
     return block == MAP_FAILED ? NULL : block;
 }
 
-static void block_unmap(void *block, size_t bytes)
+void min_replay_take(const struct run_result *result, struct min_replay *replay)
 {
-    sim_block_unmap(&(struct sim_block){block, bytes});
-}
-
-void min_replay_take(const struct octo_sim_result *result, struct min_replay *replay)
-{
-    unsigned long long value;
-    char verb;
+    const struct octo_sim_result *const sim = &result->sim;
 
     *replay = (struct min_replay){
-        .cost = {result->events, result->deliveries, result->virtual_ns},
-        .symptom = result->symptom,
-        .culprit = result->culprit,
+        .cost = {sim->events, sim->deliveries, sim->virtual_ns},
+        .property = sim->verdict.property,
+        .symptom = sim->symptom,
+        .culprit = sim->culprit,
+        .missing = result->failure.missing,
+        .missed = result->replay.missed_wait,
     };
-    octo_sim_signature(&result->verdict, replay->signature);
-    if (result->verdict.property == OCTO_PROPERTY_CONSISTENCY &&
-        sscanf(result->verdict.why, "%*[a-z]; %llu was %c", &value, &verb) == 2)
-        replay->missing = value + 1;
+    octo_sim_signature(&sim->verdict, replay->signature);
 }
-
-static bool replay_in(void *block, size_t bytes, const struct octo_plan *plan, uint64_t events,
-                      const struct octo_machine *machine, const struct octo_watch *watch,
-                      struct octo_sim_result *result)
-{
-    struct octo_world *world = octo_world_create_planned(block, bytes, plan, machine);
-    if (world == NULL)
-        return false;
-    octo_world_watch(world, watch);
-    octo_world_run(world, events);
-    octo_world_destroy(world);
-    octo_world_watch(world, NULL);
-    octo_world_result(world, result);
-    return true;
-}
-
-struct probe {
-    const struct octo_plan *plan;
-    const struct octo_machine *machine;
-    uint64_t events;
-    bool watched;
-    void *block;
-    size_t bytes;
-    struct octo_plan *recording; /* Recording makes additional calls of `text`. */
-};
 
 static void line_ignore(void *context, uint64_t event, const char *text)
 {
@@ -102,16 +71,16 @@ static void line_ignore(void *context, uint64_t event, const char *text)
     (void)text;
 }
 
+/* Watching and recording make additional calls of `text`, so the probe does both too. */
 static void probe_run(void *context)
 {
-    const struct probe *probe = context;
+    struct run_request request = *(const struct run_request *)context;
     const struct octo_watch watch = {.line = line_ignore};
-    struct octo_sim_result result;
+    struct run_result result;
 
-    if (probe->recording != NULL)
-        octo_plan_record(probe->recording);
-    (void)replay_in(probe->block, probe->bytes, probe->plan, probe->events, probe->machine,
-                    probe->watched ? &watch : NULL, &result);
+    request.watch = request.watch != NULL ? &watch : NULL;
+    if (!run_make(&request, &result))
+        _exit(EXIT_FAILURE); /* The real run reports it. */
 }
 
 static bool is_loop(const struct trap *trap)
@@ -121,12 +90,12 @@ static bool is_loop(const struct trap *trap)
 
 /* Sets the traps under which this process survives a replay. The first replay is the original run,
  * and has the full limit. */
-static void traps_find(struct probe *probe)
+static void traps_find(struct run_request *request)
 {
     const bool first = !isolation.known;
     char error[SIM_ISOLATE_ERROR_BYTES];
 
-    if (first && !sim_isolation_read(&isolation.settings, probe->machine, error)) {
+    if (first && !sim_isolation_read(&isolation.settings, request->machine, error)) {
         fprintf(stderr, "%s min: %s\n", min_simulator, error);
         exit(EXIT_USAGE);
     }
@@ -136,65 +105,72 @@ static void traps_find(struct probe *probe)
     trap_set(NULL);
     if (!isolation.settings.wanted)
         return;
-    const uint64_t longest_ns = sim_isolate_probe(probe_run, probe, isolation.limit_ns);
+    const uint64_t longest_ns = sim_isolate_probe(probe_run, request, isolation.limit_ns);
     if (first && is_loop(&trap_get()->call))
         isolation.limit_ns = octo_min_u64(isolation.limit_ns, LOOP_NS + LOOP_TIMES * longest_ns);
+}
+
+static bool replay_make(struct run_request request, struct run_result *result)
+{
+    const struct octo_plan *const plan = request.plan;
+    const size_t bytes = octo_world_bytes(&plan->options) + octo_plan_room(plan->count);
+    struct sim_block block = {min_block_map(bytes), bytes};
+
+    if (block.base == NULL)
+        return false;
+    request.block = &block;
+    traps_find(&request);
+    const bool ran = run_make(&request, result);
+    sim_block_unmap(&block);
+    return ran;
 }
 
 bool min_run(const struct octo_plan *plan, const struct octo_machine *machine, uint64_t events,
              const struct octo_watch *watch, struct octo_sim_result *result)
 {
-    const size_t bytes = octo_world_bytes(&plan->options) + octo_plan_room(plan->count);
-    void *block = min_block_map(bytes);
-    if (block == NULL)
+    const struct run_request request = {
+        .machine = machine, .plan = plan, .limited = true, .max_events = events, .watch = watch};
+    struct run_result whole;
+
+    if (!replay_make(request, &whole))
         return false;
-    traps_find(&(struct probe){plan, machine, events, watch != NULL, block, bytes, NULL});
-    const bool ran = replay_in(block, bytes, plan, events, machine, watch, result);
-    block_unmap(block, bytes);
-    return ran;
+    *result = whole.sim;
+    return true;
 }
 
 bool min_record(const struct octo_plan *from, const struct octo_machine *machine,
                 struct octo_plan *plan, struct min_replay *replay)
 {
-    return min_record_watched(from, machine, NULL, plan, replay);
+    return min_record_watched(from, machine, NULL, NULL, plan, replay);
 }
 
 bool min_record_watched(const struct octo_plan *from, const struct octo_machine *machine,
-                        const struct octo_watch *watch, struct octo_plan *plan,
-                        struct min_replay *replay)
+                        const struct octo_watch *watch, const struct run_survey *survey,
+                        struct octo_plan *plan, struct min_replay *replay)
 {
-    const size_t bytes = octo_world_bytes(&from->options) + octo_plan_room(from->count);
-    void *block = min_block_map(bytes);
-    if (block == NULL)
+    const struct run_request request = {
+        .machine = machine, .plan = from, .recording = plan, .watch = watch, .survey = survey};
+    struct run_result result;
+
+    if (!replay_make(request, &result))
         return false;
-    traps_find(&(struct probe){from, machine, UINT64_MAX, watch != NULL, block, bytes, plan});
-    octo_plan_record(plan);
-    struct octo_world *world = octo_world_create_planned(block, bytes, from, machine);
-    if (world != NULL) {
-        octo_world_watch(world, watch);
-        octo_world_run(world, UINT64_MAX);
-        octo_world_destroy(world);
-        octo_world_watch(world, NULL);
-        octo_plan_record_end(plan, world);
-        struct octo_sim_result result;
-        octo_world_result(world, &result);
-        min_replay_take(&result, replay);
-    }
-    octo_plan_record(NULL);
-    block_unmap(block, bytes);
-    return world != NULL;
+    min_replay_take(&result, replay);
+    return true;
 }
 
 bool min_normalize(struct octo_plan *plan, const struct octo_machine *machine, uint64_t events,
                    struct min_replay *replay)
 {
     struct octo_plan asked = {.form = OCTO_PLAN_BITS};
-    struct octo_sim_result result;
+    const struct run_request request = {.machine = machine,
+                                        .plan = plan,
+                                        .limited = true,
+                                        .max_events = events,
+                                        .recording = &asked,
+                                        .records_only_lines = true};
+    struct run_result result;
 
-    octo_plan_record(&asked);
-    const bool ran = min_run(plan, machine, events, NULL, &result);
-    octo_plan_record(NULL);
+    const bool ran = replay_make(request, &result);
     if (ran)
         min_replay_take(&result, replay);
     if (!ran || asked.count > plan->count) {

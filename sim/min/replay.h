@@ -3,10 +3,11 @@
 #define OCTO_SIM_MIN_REPLAY_H
 
 #include "sim/min/min.h"
+#include "sim/run/run.h"
 
 /* min_block_map reserves address space for a world, or returns NULL. */
 void *min_block_map(size_t bytes);
-void min_replay_take(const struct octo_sim_result *result, struct min_replay *replay);
+void min_replay_take(const struct run_result *result, struct min_replay *replay);
 
 /* min_plan_name hashes a plan and a bound on its events. The result is not 0. */
 uint64_t min_plan_name(const struct octo_plan *plan, uint64_t events);

@@ -64,7 +64,7 @@ void min_plan_header(struct octo_plan *plan, const struct octo_plan *from)
 
 bool min_machine_fails(const struct min_search *search)
 {
-    return strncmp(search->signature, "machine:", 8) == 0;
+    return search->property == OCTO_PROPERTY_MACHINE;
 }
 
 bool min_alike(const struct min_search *search, const struct min_replay *replay)

@@ -82,7 +82,7 @@ void min_victim_guess(struct min_search *search)
 {
     const struct octo_plan *const best = &search->best;
 
-    if (min_faults(best) <= MIN_FEW_FAULTS || strncmp(search->signature, "crash:", 6) != 0)
+    if (min_faults(best) <= MIN_FEW_FAULTS || search->property != OCTO_PROPERTY_CRASH)
         return;
     const uint32_t last = min_last_fault(best);
     for (uint32_t i = last + 1, tried = 0;

@@ -60,8 +60,8 @@ static const char *split(struct octo_world *world, int owner)
 /* For a memory hash, every run uses the same core. */
 static const char *adopt(struct octo_world *world, int core, void (*abandon)(const char *why))
 {
-    return tracer_adopt(linux_tracer(run_of(world)->model), programs_inspection.memory ? -1 : core,
-                        abandon);
+    return tracer_adopt(linux_tracer(run_of(world)->model),
+                        programs_inspection.wanted.memory ? -1 : core, abandon);
 }
 
 static void plan_changed(struct octo_world *world, const struct octo_world_plan *former)

@@ -122,9 +122,13 @@ static void cases(const struct octo_world *world, struct case_counts *counts)
                   verdict(world)->undecided ? 0 : world->hosts[id].incarnation);
 }
 
-static const char *evidence(const struct octo_world *world)
+static void failure(const struct octo_world *world, struct programs_failure *out)
 {
-    return run_of(world)->judgement.evidence;
+    const struct programs_run *const run = run_of(world);
+
+    out->missing = run->judgement.missing;
+    out->assertion = run->reached.assertions.first_false;
+    (void)snprintf(out->evidence, sizeof out->evidence, "%s", run->judgement.evidence);
 }
 
 /* ---- The world's calls ----------------------------------------------------------------------- */
@@ -152,12 +156,12 @@ static bool create(struct octo_world *world)
                                       .inputs = run->programs,
                                       .shown = run->shown,
                                       .clients = run->clients.count,
-                                      .traces_calls = programs_inspection.calls,
-                                      .hashes_memory = programs_inspection.memory};
+                                      .traces_calls = programs_inspection.wanted.calls,
+                                      .hashes_memory = programs_inspection.wanted.memory};
 
     settings.environment[0] = PROGRAMS_SDK_FILE_VARIABLE "=" LINUX_SDK_FILE;
     settings.environment[1] = PROGRAMS_SDK_FOLDER_VARIABLE "=" LINUX_SDK_FOLDER;
-    settings.cores = programs_inspection.keep;
+    settings.cores = programs_inspection.wanted.keep;
     settings.keeps_output = has(world, PROGRAMS_CHECK_NODE);
     settings.actions = run->programs->cluster.action_count;
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
@@ -198,7 +202,7 @@ static void destroy(struct octo_world *world)
 
     if (run->model == NULL)
         return;
-    if (programs_inspection.memory) {
+    if (programs_inspection.wanted.memory) {
         programs_inspection.memory_hash = linux_memory_hash(run->model);
         text_request(world, 0, "memory", "hash=%016" PRIx64, programs_inspection.memory_hash);
     }
@@ -301,7 +305,7 @@ void programs_use(void)
         .processor = tracer_processor,
         .prepare = setup_prepare,
         .observe = service_observe,
-        .evidence = evidence,
+        .failure = failure,
         .bundles = &bundle_support,
         .fact_digest = inputs_fact_digest,
         .containers_check = containers_check,

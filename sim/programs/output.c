@@ -36,7 +36,7 @@ void inspection_fail(const char *path, int error)
 
 static const char *kept_path(const char *name, const char *suffix, char path[PATH_MAX])
 {
-    (void)snprintf(path, PATH_MAX, "%s/%s%s", programs_inspection.keep, name, suffix);
+    (void)snprintf(path, PATH_MAX, "%s/%s%s", programs_inspection.wanted.keep, name, suffix);
     return path;
 }
 
@@ -58,15 +58,15 @@ static void line_keep(struct octo_world *world, uint32_t computer, const char *t
 void output_keep(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
-    const octo_node_id cores = programs_inspection.cores;
+    const octo_node_id cores = programs_inspection.wanted.cores;
     char path[PATH_MAX];
 
     for (uint32_t computer = 0; computer < LINUX_COMPUTERS; computer++) {
         if (run->computers[computer].log != NULL && fclose(run->computers[computer].log) != 0 &&
-            programs_inspection.keep != NULL)
+            programs_inspection.wanted.keep != NULL)
             inspection_fail(kept_path(linux_name(run->model, computer), ".log", path), errno);
     }
-    if (programs_inspection.keep == NULL)
+    if (programs_inspection.wanted.keep == NULL)
         return;
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         inspection_fail(
@@ -158,7 +158,7 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
         world->engine->checks->undecided(world, why);
         return;
     }
-    if (programs_inspection.keep != NULL)
+    if (programs_inspection.wanted.keep != NULL)
         line_keep(world, computer, text, size);
     if (computer <= LINUX_CLIENT && node_has(world, computer, PROGRAMS_CHECK_NODE) &&
         run->computers[computer].command == PROGRAMS_NODE)

@@ -19,7 +19,7 @@ static struct octo_world *world_again(const struct octo_world *original)
     options.seed = original->start.own_seed; /* The copy may go on beyond a shared start. */
     if (block == MAP_FAILED)
         return NULL;
-    programs_inspection.keep = programs_inspection.history = NULL;
+    programs_inspection.wanted.keep = programs_inspection.wanted.history = NULL;
     world_sampler = (struct world_sampler){.due = OCTO_NEVER};
     octo_plan_record(NULL);
     return plan != NULL ? octo_world_create_planned(block, size, plan, original->machine)

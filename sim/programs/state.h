@@ -43,7 +43,7 @@ struct computer_state {
     uint64_t heard_event; /* at this event. */
     uint32_t senders;     /* Its present command has got data from these nodes. */
     bool changes_node;    /* One of its commands has got data from several. */
-    FILE *log;            /* for programs_inspection.keep */
+    FILE *log;            /* for programs_inspection.wanted.keep */
 };
 
 struct programs_run {

@@ -46,13 +46,18 @@ static uint32_t place_claim(uint64_t hash)
     return 0;
 }
 
+uint64_t assertion_hash(const char *name)
+{
+    return octo_hash(name, strnlen(name, ASSERTION_NAME_BYTES - 1), 0) | 1;
+}
+
 void assertions_add(struct assertion_sets *sets, const char *name, bool held)
 {
     const size_t size = strnlen(name, ASSERTION_NAME_BYTES - 1);
 
     octo_assert(table != NULL);
     const uint32_t place =
-        strcmp(name, ASSERTION_OTHERS) == 0 ? 0 : place_claim(octo_hash(name, size, 0) | 1);
+        strcmp(name, ASSERTION_OTHERS) == 0 ? 0 : place_claim(assertion_hash(name));
     if (place != 0 && !atomic_load(&table->complete[place])) {
         memcpy(table->names[place], name, size);
         atomic_store(&table->complete[place], true);

@@ -17,14 +17,15 @@
 /* This stands for the names beyond that limit, and never holds. */
 #define ASSERTION_OTHERS     "(others, beyond the limit of 30000 names)"
 
-/* The verdict on an `always` has these words. */
-#define ASSERTION_IS_FALSE "finds this assertion false"
-
 /* A zeroed one is empty. Each assertion has the bit of its place. */
 struct assertion_sets {
     uint64_t seen[ASSERTION_PLACES / 64];
     uint64_t held[ASSERTION_PLACES / 64]; /* It has held, or need not. */
+    uint64_t first_false; /* the hash of the `always` that is a run's verdict, or 0; not merged */
 };
+
+/* assertion_hash returns the hash of a name, which is not 0. Plans store it. */
+uint64_t assertion_hash(const char *name);
 
 /* assertions_prepare creates the table unless it exists, and returns false without memory. Call it
  * before any process is forked. */

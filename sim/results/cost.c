@@ -11,25 +11,22 @@
 
 struct cost_account *cost_account;
 
-bool cost_open(void)
+struct cost_account *cost_open(void)
 {
-    void *const memory = mmap(NULL, sizeof *cost_account, PROT_READ | PROT_WRITE,
-                              MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    struct cost_account *const account = mmap(NULL, sizeof *account, PROT_READ | PROT_WRITE,
+                                              MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 
-    if (memory == MAP_FAILED)
-        return false;
-    cost_account = memory;
-    cost_account->opened_ns = cost_total_ns();
+    if (account == MAP_FAILED)
+        return NULL;
+    account->opened_ns = cost_total_ns();
     for (size_t table = 0; table < COST_TABLES; table++)
-        cost_account->rows[table][COST_ROWS].names = (struct cost_names){.name = "(others)"};
-    return true;
+        account->rows[table][COST_ROWS].names = (struct cost_names){.name = "(others)"};
+    return account;
 }
 
-void cost_close(void)
+void cost_close(struct cost_account *account)
 {
-    if (cost_account != NULL)
-        (void)munmap(cost_account, sizeof *cost_account);
-    cost_account = NULL;
+    (void)munmap(account, sizeof *account);
 }
 
 struct cost_row *cost_row(enum cost_table table, uint64_t key)
@@ -67,10 +64,10 @@ uint64_t cost_total_ns(void)
     return usage_ns(&own) + usage_ns(&children);
 }
 
-void cost_confirmation_add(uint64_t before_ns)
+void cost_confirmation_add(struct cost_account *account, uint64_t before_ns)
 {
-    if (cost_account == NULL)
+    if (account == NULL)
         return;
-    cost_account->confirmed_ns += cost_total_ns() - before_ns;
-    cost_account->confirmations++;
+    account->confirmed_ns += cost_total_ns() - before_ns;
+    account->confirmations++;
 }

@@ -34,13 +34,13 @@ struct cost_account {
     struct cost_row rows[COST_TABLES][COST_ROWS + 1];
 };
 
-extern struct cost_account *cost_account; /* NULL: none is open. */
+extern struct cost_account *cost_account; /* of the current run's request, or NULL */
 
-/* cost_open opens the account for this process and its later forks. False: there is no memory. */
-bool cost_open(void);
-void cost_close(void);
+/* cost_open returns an account that later forks share, or NULL if there is no memory. */
+struct cost_account *cost_open(void);
+void cost_close(struct cost_account *account);
 
-/* cost_row needs an open account. It returns the row of a key, which is a hash. The caller names a
+/* cost_row needs cost_account. It returns the row of a key, which is a hash. The caller names a
  * row whose name is empty. */
 struct cost_row *cost_row(enum cost_table table, uint64_t key);
 
@@ -49,6 +49,6 @@ struct cost_row *cost_row(enum cost_table table, uint64_t key);
 uint64_t cost_own_ns(void);
 uint64_t cost_total_ns(void);
 /* If there is an account, this books a run that has repeated a failure since that total. */
-void cost_confirmation_add(uint64_t before_ns);
+void cost_confirmation_add(struct cost_account *account, uint64_t before_ns);
 
 #endif

@@ -7,7 +7,7 @@
 /* The first finding of a command's row decides. Users' scripts rely on these orders. */
 /* clang-format off */
 #define IS(finding, status) {SIM_EXIT_##status, FOUND_##finding}
-static const struct judgement rules[][RULES_MAX] = {
+static const struct judge_ruling rules[][RULES_MAX] = {
     [JUDGE_SINGLE] = {IS(DIFFERENCE, HARNESS), IS(FAILURE, BROKEN), IS(UNDECIDED, UNDECIDED),
                       IS(STALE, STALE), IS(WARNING, BROKEN)},
     [JUDGE_RANGE]  = {IS(DIFFERENCE, HARNESS), IS(FAILURE, BROKEN), IS(UNMET, BROKEN),
@@ -56,11 +56,11 @@ static bool counts(const struct judge_search *search, enum judge_finding finding
            (finding != FOUND_INCOMPLETE || search->require_complete);
 }
 
-struct judgement judge_search(const struct judge_search *search)
+struct judge_ruling judge_search(const struct judge_search *search)
 {
     octo_assert(search->command >= JUDGE_SINGLE);
     octo_assert(search->command <= JUDGE_FARM);
-    const struct judgement *rule = rules[search->command];
+    const struct judge_ruling *rule = rules[search->command];
 
     while (rule->reason != FOUND_NOTHING && !counts(search, rule->reason))
         rule++;

@@ -55,11 +55,11 @@ struct judge_search {
 /* judge_note adds the finding that stands for the status of one run. */
 void judge_note(struct judge_search *search, enum sim_exit status);
 
-struct judgement {
+struct judge_ruling {
     enum sim_exit status;
     enum judge_finding reason; /* FOUND_NOTHING if and only if the status is SIM_EXIT_OK */
 };
 
-struct judgement judge_search(const struct judge_search *search);
+struct judge_ruling judge_search(const struct judge_search *search);
 
 #endif

@@ -322,6 +322,13 @@ enum programs_check {
 
 #define PROGRAMS_EVIDENCE_BYTES 16384u
 
+/* What the engine knows of a failure besides its verdict. */
+struct programs_failure {
+    uint64_t missing;   /* 1 more than the value that is lost or skipped, or 0 */
+    uint64_t assertion; /* assertion_hash of the SDK's `always` that was false, or 0 */
+    char evidence[PROGRAMS_EVIDENCE_BYTES]; /* indented lines, or "" */
+};
+
 struct programs_support {
     /* This returns why the system cannot run programs, or NULL. */
     const char *(*unsupported)(void);
@@ -333,9 +340,7 @@ struct programs_support {
     bool (*prepare)(struct programs *programs);
     /* This tells what a world has shown so far. The world may have been destroyed. */
     void (*observe)(const struct octo_world *world, struct observations *observations);
-    /* This returns indented lines about the operations that show the anomaly of its verdict, or "".
-     * They have less than PROGRAMS_EVIDENCE_BYTES. */
-    const char *(*evidence)(const struct octo_world *world);
+    void (*failure)(const struct octo_world *world, struct programs_failure *failure);
     const struct bundle_support *bundles;
     /* This returns the digest that a fact would have now. */
     uint64_t (*fact_digest)(const struct input_fact *fact);
@@ -347,14 +352,18 @@ struct programs_support {
 void programs_support_use(const struct programs_support *support);
 const struct programs_support *programs_support(void); /* NULL: none is registered */
 
-/* Selects the diagnostics that the next runs produce. Like a watcher, it is outside the world and
- * does not affect a run. */
+/* The diagnostics that a run produces. Like a watcher, they are outside the world and do not affect
+ * the run. */
+struct programs_diagnostics {
+    bool calls, memory;  /* The trace has system calls; memory_hash is computed. */
+    const char *history; /* a file, or NULL */
+    const char *keep;    /* an existing folder, or NULL */
+    octo_node_id cores;  /* `keep` also gets core files of this node. */
+};
+
 struct programs_inspection {
-    bool calls, memory;      /* The trace has system calls; memory_hash is computed. */
-    const char *history;     /* a file, or NULL */
-    const char *keep;        /* an existing folder, or NULL */
-    octo_node_id cores;      /* `keep` also gets core files of this node. */
-    const char *outputs[16]; /* See programs_output_add. */
+    struct programs_diagnostics wanted; /* by the request of the current run */
+    const char *outputs[16];            /* See programs_output_add. */
     size_t output_count;
     /* octo_world_destroy sets these. */
     uint64_t memory_hash;

@@ -145,7 +145,7 @@ struct octo_engine_text {
 };
 
 /* An engine with processes of the host has these, so that a fork of the simulator can go on with a
- * copy of its world (sim/main/run/checkpoints.h). They are called between two items. A result is
+ * copy of its world (sim/run/checkpoints.h). They are called between two items. A result is
  * NULL, or a static text that says why no copy is possible. */
 struct world_copier {
     /* freeze prepares for copies. *bytes is the memory that the engine's processes and files may

@@ -5,10 +5,12 @@
 #include "sim/scenario/trigger.h"
 
 struct fs_volume;
+struct octo_key;
 
 /* Any function may be NULL. The texts are valid only during the call. */
 struct run_survey {
     void *context;
+    size_t context_bytes; /* A run from a checkpoint gets a copy of so many, and sends it back. */
     /* A trigger could fire at this event. `leader` may be 0, and `number` is as in a trace. */
     void (*event)(void *context, octo_time_ns now, const struct node_event *event,
                   octo_node_id leader, uint64_t number);
@@ -20,7 +22,10 @@ struct run_survey {
     /* An operation has made the changes from the sequence `first` on, or has synced some. */
     void (*changed)(void *context, const struct fs_volume *volume, uint64_t first);
     void (*loses_power)(void *context, const struct fs_volume *volume); /* before any outcome */
-    void (*begins)(void *context, struct octo_world *world);            /* Only tries call this. */
+    /* The file system makes a CRASH_AT_IO or FILE_KEPT decision. The latter comes with the bits of
+     * the possible enum fs_outcome. */
+    void (*asked)(void *context, octo_time_ns now, const struct octo_key *key, uint32_t outcomes);
+    void (*begins)(void *context, struct octo_world *world); /* before the first of the others */
 };
 
 /* While this is not NULL, it is told of the runs on this thread. It does not affect them. */

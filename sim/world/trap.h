@@ -1,7 +1,7 @@
 /* Traps turn a callback that kills its process into an ordinary verdict. Private to sim/.
  *
  * A world numbers its calls of the user's callbacks. When a process dies in call N, its parent
- * repeats the run with a trap at N (sim/main/isolation/isolate.h). That run is identical up to N,
+ * repeats the run with a trap at N (sim/run/isolation/isolate.h). That run is identical up to N,
  * and then fails with the trap's reason instead of making the call. Its memory is undamaged, so it
  * can be recorded, traced and minimized like any other failing run.
  *

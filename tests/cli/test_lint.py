@@ -96,6 +96,17 @@ class Lint(unittest.TestCase):
                               "sim/plan/read.c: includes sim/world/world.h: the layer 'world' is above it",
                               "sim/sim.h: includes sim/world/world.h: the layer 'world' is above it"]))
 
+    def test_a_command_makes_runs_only_through_the_layer_below_it(self):
+        for folder in ("common", "kernel", "server", "vfs", "oracle", "shim", "tools", "examples", "bench", "fuzz",
+                       "sim/run", "sim/min"):
+            (self.path / folder).mkdir(parents=True)
+        (self.path / "sim/min/min.h").write_text("int shrink(void);\n")
+        for name in ("run/run.c", "min/cut.c"):
+            (self.path / "sim" / name).write_text('#include "sim/min/min.h"\nvoid *w = octo_world_create_planned(0);\n')
+        self.assertEqual(self.lint("headers.py", ".", "gcc"),
+                         (1, ["sim/min/cut.c: calls octo_world_create_planned: a command asks sim/run/run.h for a run",
+                              "sim/run/run.c: includes sim/min/min.h: the layer 'commands' is above it"]))
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -31,7 +31,7 @@ static uint32_t rare_runs(bool named)
     for (uint32_t run = 1; run <= RUNS; run++) {
         result = (struct farm_result){.ending = FARM_OK, .outcome = {.wall_ns = OCTO_MS}};
         cr_assert(farm_schedule_next(&schedule, 0, &result.task));
-        result.outcome.result.marks[result.task.scenario == RARE ? run : 0] = 1;
+        result.outcome.sim.marks[result.task.scenario == RARE ? run : 0] = 1;
         count += result.task.scenario == RARE;
         farm_schedule_done(&schedule, &result);
     }

@@ -106,10 +106,10 @@ Test(judge, a_search)
 
     for (size_t i = 0; i < COUNT(rows); i++) {
         const struct judge_search search = search_of(rows[i].command, rows[i].bits);
-        const struct judgement judgement = judge_search(&search);
-        cr_expect_eq((int)judgement.status, rows[i].status, "row %zu", i);
-        cr_expect(rows[i].status == 0 ? judgement.reason == FOUND_NOTHING
-                                      : search.found[judgement.reason],
+        const struct judge_ruling ruling = judge_search(&search);
+        cr_expect_eq((int)ruling.status, rows[i].status, "row %zu", i);
+        cr_expect(rows[i].status == 0 ? ruling.reason == FOUND_NOTHING
+                                      : search.found[ruling.reason],
                   "row %zu", i);
     }
 }

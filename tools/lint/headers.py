@@ -46,6 +46,8 @@ SIM_LAYERS = {
     "run": ["run"],
     "commands": ["farm", "min", "main"],
 }
+# Commands make runs only through sim/run/run.h.
+ONLY_IN_RUN = re.compile(r"\b((octo_)?world_create\w*|octo_world_run|octo_plan_record\w*)(?=\()")
 # The generic part of the simulator knows its nodes only through sim/world/engine.h. It may speak of
 # leaders and majorities, and use the kernel's basic types and its disk operations.
 GENERIC = ("sim/world", "sim/faults", "sim/plan", "sim/decisions", "sim/results", "sim/workload")
@@ -120,6 +122,9 @@ def sim_layer_offences(root: pathlib.Path) -> Iterator[str]:
             parts = os.path.normpath(name).split("/")
             if parts[0] == "sim" and level.get(parts[1], -1) > own:
                 yield f"{where}: includes {name}: the layer '{names[level[parts[1]]]}' is above it"
+        if own == names.index("commands"):
+            for call in ONLY_IN_RUN.finditer(path.read_text()):
+                yield f"{where}: calls {call[0]}: a command asks sim/run/run.h for a run"
 
 
 def private_includes(root, path, seen):

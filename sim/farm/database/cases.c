@@ -80,7 +80,7 @@ void farm_cases_judge(struct farm_summary *summary, struct farm_store *store)
     cases->slow = cases->failovers >= FARM_FAILOVERS_MIN &&
                   cases->failover_median_permille > FARM_FAILOVER_MEDIAN_MAX_PERMILLE;
     if (cases->off || cases->slow)
-        summary->status = SIM_EXIT_BROKEN;
+        summary->search.found[FOUND_UNMET] = true;
 }
 
 /* ---- Text ------------------------------------------------------------------------------------ */

@@ -148,15 +148,15 @@ static void add_cases(char text[COUNTS_BYTES], const struct case_counts *cases)
 
 /* The availability and the cases follow the faults, each after a '|', so the table needs no further
  * column. */
-static void bind_faults(sqlite3_stmt *put, int column, const struct sim_outcome *outcome)
+static void bind_faults(sqlite3_stmt *put, int column, const struct run_result *outcome)
 {
-    const struct octo_sim_availability *counts = &outcome->result.availability;
+    const struct octo_sim_availability *counts = &outcome->sim.availability;
 #define AVAILABILITY_VALUE(name) counts->name,
     const uint64_t values[] = {SIM_AVAILABILITY_FIELDS(AVAILABILITY_VALUE)};
 #undef AVAILABILITY_VALUE
     char text[COUNTS_BYTES] = "";
 
-    add_counts(text, outcome->result.faults, OCTO_FAULT_COUNT);
+    add_counts(text, outcome->sim.faults, OCTO_FAULT_COUNT);
     memcpy(text + strlen(text), " |", 3);
     add_counts(text, values, sizeof values / sizeof values[0]);
     memcpy(text + strlen(text), " |", 3);
@@ -164,9 +164,9 @@ static void bind_faults(sqlite3_stmt *put, int column, const struct sim_outcome 
     (void)sqlite3_bind_text(put, column, text, -1, SQLITE_TRANSIENT);
 }
 
-void farm_counts_bind(sqlite3_stmt *put, int column, const struct sim_outcome *outcome)
+void farm_counts_bind(sqlite3_stmt *put, int column, const struct run_result *outcome)
 {
     bind_faults(put, column, outcome);
-    bind_probes(put, column + 1, &outcome->result);
+    bind_probes(put, column + 1, &outcome->sim);
     bind_counts(put, column + 2, outcome->excuses, OCTO_EXCUSE_COUNT);
 }

@@ -13,7 +13,7 @@ bool farm_counts_agree(struct farm_store *store,
 /* farm_counts_bind binds a run's counts to three columns from `column` on: faults, marks, excuses.
  * The coverage probes of the state machine's own tests follow the others after a '|', at which
  * older readers stop. */
-void farm_counts_bind(sqlite3_stmt *put, int column, const struct sim_outcome *outcome);
+void farm_counts_bind(sqlite3_stmt *put, int column, const struct run_result *outcome);
 
 /* The table meta separates names by spaces, so the name of an assertion has tabs there instead.
  * farm_name_swap turns either form into the other. */

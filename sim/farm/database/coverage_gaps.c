@@ -48,7 +48,7 @@ void farm_kinds_put(struct farm_store *store, const struct farm_result *result)
 {
     const struct command_kinds *const kinds = &result->kinds;
 
-    warnings_put(store, result->outcome.result.engine_checks);
+    warnings_put(store, result->outcome.sim.engine_checks);
     if (kinds->abandoned)
         put(store, &(struct command_kind){.name = ""});
     /* A user's code may have corrupted the worker's count. */

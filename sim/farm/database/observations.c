@@ -74,7 +74,7 @@ void farm_observations_read(struct farm_summary *summary, struct farm_store *sto
         if (summary->finished && tally->ok + tally->known > 0 &&
             observations_unmet(&one, tally->runs, scenario->unmet, sizeof scenario->unmet)) {
             scenario->sums = true;
-            summary->status = SIM_EXIT_BROKEN;
+            summary->search.found[FOUND_UNMET] = true;
         }
         for (enum observation_kind kind = OBSERVED_FIRST_WARNING;
              out != NULL && kind < OBSERVATION_KIND_COUNT; kind++) {

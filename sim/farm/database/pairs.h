@@ -1,4 +1,4 @@
-/* Stores the pairs of traits that have met (sim/main/report/pairs.h). Private to sim/farm/.
+/* Stores the pairs of traits that have met (sim/run/pairs.h). Private to sim/farm/.
  *
  * Traits are numbered through the lists `features`, `faults`, `marks` and `own_marks` of the table
  * meta. The table `pair` is a set with a < b, so overlapping shards merge to the same result as one

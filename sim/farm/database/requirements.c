@@ -70,7 +70,7 @@ static void judge(struct farm_summary *summary, struct farm_scenario *scenario,
         }
         if (scenario->unmet[0] == '\0' &&
             !octo_scenario_sum_holds(&sum, name, count, runs, scenario->unmet))
-            summary->status = SIM_EXIT_BROKEN;
+            summary->search.found[FOUND_UNMET] = true;
     }
 }
 

@@ -4,7 +4,7 @@
 #include "sim/farm/database/known.h"
 #include "sim/farm/database/rows.h"
 #include "sim/main/run/confirm.h"
-#include "sim/main/isolation/isolate.h"
+#include "sim/run/isolation/isolate.h"
 
 /* A confirmation may take this many times --budget: a crash needs two runs, and the computer may be
  * busy. */
@@ -70,7 +70,7 @@ static void former_put(struct farm_store *store, const char *signature, const ch
 
 void farm_signatures_put(struct farm_store *store, const struct farm_result *result)
 {
-    struct verdict_finding finding = verdict_finding(&result->outcome.result.verdict);
+    struct verdict_finding finding = verdict_finding(&result->outcome.sim.verdict);
     char name[SIM_SIGNAL_BYTES], oldest[OCTO_SIGNATURE_BYTES];
 
     /* Earlier releases explained only the signals that they caught. */

@@ -407,9 +407,9 @@ bool farm_store_has(struct farm_store *store, const char *scenario, uint64_t see
 }
 
 /* Binds the columns of a run that ended, from the hash on. */
-static void bind_result(sqlite3_stmt *put, const struct sim_outcome *outcome)
+static void bind_result(sqlite3_stmt *put, const struct run_result *outcome)
 {
-    const struct octo_sim_result *result = &outcome->result;
+    const struct octo_sim_result *result = &outcome->sim;
     const uint64_t numbers[] = {result->events,     result->deliveries, result->acked,
                                 result->failed,     result->unknown,    result->elections,
                                 result->crashes,    result->restarts,   result->impaired,
@@ -449,7 +449,7 @@ static void bind_replay(sqlite3_stmt *put, const struct farm_arguments *argument
 /* Binds the columns that describe a failure: property, signature and why. */
 static void bind_failure(sqlite3_stmt *put, const struct farm_result *result)
 {
-    const struct octo_verdict *verdict = &result->outcome.result.verdict;
+    const struct octo_verdict *verdict = &result->outcome.sim.verdict;
     char signature[OCTO_SIGNATURE_BYTES];
     const char *abbreviation = sigabbrev_np(result->signal);
     switch (result->ending) {

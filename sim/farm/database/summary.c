@@ -114,10 +114,10 @@ static void read_scenarios(struct farm_summary *summary, struct farm_store *stor
         take_scenario(scenario, rows);
         add_tally(&summary->total, &scenario->tally);
         summary->planned += scenario->planned;
-        if (scenario->too_undecided && summary->status == SIM_EXIT_OK)
-            summary->status = SIM_EXIT_UNDECIDED;
-        if (farm_tally_failed(&scenario->tally) > scenario->tally.known || scenario->too_excused)
-            summary->status = SIM_EXIT_BROKEN;
+        bool *const found = summary->search.found;
+        found[FOUND_UNDECIDED] |= scenario->too_undecided;
+        found[FOUND_FAILURE] |= farm_tally_failed(&scenario->tally) > scenario->tally.known;
+        found[FOUND_UNMET] |= scenario->too_excused;
     }
     (void)sqlite3_finalize(rows);
 }
@@ -221,7 +221,7 @@ const char *farm_seeds_text(const struct farm_summary *summary, char text[FARM_S
 
 void farm_summary_read(struct farm_summary *summary, struct farm_store *store)
 {
-    *summary = (struct farm_summary){.status = SIM_EXIT_OK};
+    *summary = (struct farm_summary){.search.command = JUDGE_FARM};
     farm_store_says(store, "build", summary->build, sizeof summary->build);
     farm_store_says(store, "machine", summary->machine, sizeof summary->machine);
     farm_store_says(store, "seeds", summary->seeds, sizeof summary->seeds);

@@ -77,7 +77,8 @@ struct farm_summary {
     struct farm_names features; /* Databases without pairs have none. */
     struct farm_names checks;   /* Those of earlier releases have none. */
     struct farm_cases cases;
-    enum sim_exit status; /* of the results; SIM_EXIT_HARNESS: --require-complete is not met */
+    struct judge_search search; /* The parts of the report add their findings. */
+    enum sim_exit status;       /* of those; SIM_EXIT_HARNESS: --require-complete is not met */
 };
 
 /* farm_summary_read fills summary; farm_summary_free releases it. Errors stick in store->failed. */
@@ -115,7 +116,7 @@ void farm_progress_judge(struct farm_summary *summary, struct farm_store *store)
 
 /* requirements.c. farm_sums_keep writes a scenario's requirements on all its runs to the database,
  * and returns false if the database has different ones. farm_sums_judge checks them, and sets
- * `unmet` of each scenario, and the status. */
+ * `unmet` of each scenario. */
 bool farm_sums_keep(struct farm_store *store, const struct octo_scenario *scenario) OCTO_MUST_USE;
 void farm_sums_judge(struct farm_summary *summary, const struct farm_coverage *coverage,
                      struct farm_store *store);

@@ -233,9 +233,23 @@ static bool writes_to_stdout(const struct farm_arguments *arguments)
     return false;
 }
 
+static enum sim_exit summary_judge(struct farm_summary *summary,
+                                   const struct farm_arguments *arguments)
+{
+    struct judge_search *const search = &summary->search;
+
+    search->fail_on_warning = arguments->fail_on_warning;
+    search->require_complete = arguments->require_complete;
+    search->found[FOUND_FAILURE] |= summary->plan_fails;
+    search->found[FOUND_WARNING] = summary->never.warnings[0] != '\0';
+    search->found[FOUND_INCOMPLETE] = !summary->complete;
+    return judge_search(search).status;
+}
+
 /* One read transaction gives all formats the same view, even if the farm is still running. After a
  * read error no summary is written, because it would look like a summary of runs that passed. */
-enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments *arguments)
+enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments *arguments,
+                          const volatile sig_atomic_t *interrupted)
 {
     static struct farm_summary summary;
     struct farm_coverage *coverage = NULL;
@@ -254,15 +268,9 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
         farm_variation_count(store);
     }
     summary.cases.warned = arguments->fail_on_warning && summary.never.warnings[0] != '\0';
-    if (summary.cases.warned && summary.status == SIM_EXIT_OK)
-        summary.status = SIM_EXIT_BROKEN;
     summary.plan_fails =
         farm_store_count(store, "SELECT count(*) FROM temp.verified WHERE status='open'") != 0;
-    if (summary.plan_fails)
-        summary.status = SIM_EXIT_BROKEN;
-    if (arguments->require_complete && !summary.complete && summary.status == SIM_EXIT_OK)
-        summary.status = SIM_EXIT_HARNESS;
-    const enum sim_exit status = summary.status;
+    const enum sim_exit status = summary.status = summary_judge(&summary, arguments);
     if (!store->failed) {
         if (!arguments->quiet || status != SIM_EXIT_OK)
             print_text(writes_to_stdout(arguments) ? stderr : stdout, &summary, coverage, store,
@@ -276,5 +284,6 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
     free(coverage);
     farm_summary_free(&summary);
     (void)farm_store_execute(store, "COMMIT");
-    return store->failed || !written ? SIM_EXIT_HARNESS : status;
+    summary.search.found[FOUND_INTERRUPTION] = *interrupted != 0;
+    return store->failed || !written ? SIM_EXIT_HARNESS : judge_search(&summary.search).status;
 }

@@ -78,7 +78,8 @@ void farm_fixes_verify(struct farm_store *store, const struct farm_arguments *ar
                        const volatile sig_atomic_t *stop)
 {
     static char signatures[FARM_GROUPS_SHOWN][OCTO_SIGNATURE_BYTES];
-    struct verify_request request = {.machine = arguments->machine, .known = &arguments->known};
+    struct verify_request request = {
+        .run = {.machine = arguments->machine, .known = &arguments->known}};
     struct farm_former_group group;
     struct farm_rows rows;
     struct sim_plans plans;

@@ -297,14 +297,17 @@ static const char *obstacle(const struct maker *maker, const struct job *job, co
 static void find_kept(const struct maker *maker, struct job *jobs, uint32_t count)
 {
     struct sim_plans plans;
-    struct sim_trial trial;
+    const struct run_request request = {.machine = maker->arguments->machine};
+    struct run_result result;
+    char signature[OCTO_SIGNATURE_BYTES];
 
     const bool found = sim_plans_find(&plans, maker->arguments->plans);
     for (size_t i = 0; found && i < plans.count && !*maker->stop; i++) {
-        sim_plan_try(maker->arguments->machine, plans.paths[i], &trial);
+        run_plan_file(&request, plans.paths[i], &result);
+        octo_sim_signature(&result.sim.verdict, signature);
         for (struct job *job = jobs; job < jobs + count; job++) {
-            if (trial.status != SIM_EXIT_BROKEN || job->kept != NULL || job->signature == NULL ||
-                !sim_signatures_equal(trial.signature, job->signature))
+            if (run_status(&result) != SIM_EXIT_BROKEN || job->kept != NULL ||
+                job->signature == NULL || !sim_signatures_equal(signature, job->signature))
                 continue;
             job->kept = sqlite3_mprintf("%s", plans.paths[i]);
             job->text = farm_plan_read(plans.paths[i]);

@@ -2,9 +2,9 @@
 
 #include "oracle/verdict/verdict.h"
 #include "sim/coverage/coverage.h"
-#include "sim/main/isolation/supervisor.h"
-#include "sim/main/isolation/isolate.h"
-#include "sim/main/run/checkpoints.h"
+#include "sim/run/isolation/supervisor.h"
+#include "sim/run/isolation/isolate.h"
+#include "sim/run/checkpoints.h"
 #include "sim/farm/run/backlog.h"
 #include "sim/farm/run/cpus.h"
 #include "sim/base/host_limits.h"
@@ -66,9 +66,9 @@ static bool map_largest(const struct farm_arguments *arguments, struct sim_block
     return sim_block_map(block, largest, 0, NULL);
 }
 
-static enum farm_ending ending_of(const struct sim_outcome *outcome)
+static enum farm_ending ending_of(const struct run_result *outcome)
 {
-    const enum sim_exit status = sim_outcome_exit(outcome);
+    const enum sim_exit status = run_status(outcome);
     if (status == SIM_EXIT_OK)
         return FARM_OK;
     return status == SIM_EXIT_UNDECIDED ? FARM_UNDECIDED : FARM_BROKEN;
@@ -80,7 +80,7 @@ static void memory_excuse(struct farm_result *result)
     if (result->ending != FARM_MEMORY || programs_of(&result->outcome.options) == NULL)
         return;
     result->ending = FARM_UNDECIDED;
-    verdict_undecided(&result->outcome.result.verdict,
+    verdict_undecided(&result->outcome.sim.verdict,
                       "the simulator needs more memory than --memory allows");
 }
 
@@ -90,35 +90,22 @@ static void memory_excuse(struct farm_result *result)
 static void too_large(struct farm_result *result, const struct sim_block *block)
 {
     result->ending = FARM_MEMORY;
-    result->outcome = (struct sim_outcome){.options = result->outcome.options,
-                                           .wall_ns = result->outcome.wall_ns};
+    result->outcome =
+        (struct run_result){.options = result->outcome.options, .wall_ns = result->outcome.wall_ns};
     memory_excuse(result);
     (void)madvise(block->base, block->size, MADV_DONTNEED);
 }
 
 /* To explain a worker's death, the run is repeated as in octo-sim: with a trap in place of the
  * fatal call. The verdict is empty if there was no such call. */
-static bool run_explained(const struct pool *pool, const struct sim_block *block,
-                          const struct octo_sim_options *options, struct sim_outcome *outcome)
+static bool run_explained(struct run_request request, struct run_result *outcome)
 {
-    static struct sim_program program;
-
-    program.machine = pool->machine;
     kinds_watch(NULL);
-    sim_crash_probe(&program, options);
-    *outcome = (struct sim_outcome){.options = *options};
-    if (trap_get()->call.number == 0 && trap_get()->text.number == 0)
-        return true;
-    const bool made = sim_outcome_make(outcome, block, options, pool->machine);
-    (void)sim_crash_settle(outcome);
-    return made;
-}
-
-static void finish(struct octo_world *world, void *exchange)
-{
-    struct farm_result *const result = exchange;
-
-    sim_outcome_finish(&result->outcome, world, &result->pairs);
+    sim_crash_probe(request.machine, request.options);
+    *outcome = (struct run_result){.options = *request.options};
+    request.supervised = true;
+    return (trap_get()->call.number == 0 && trap_get()->text.number == 0) ||
+           run_make(&request, outcome);
 }
 
 static bool run_task(const struct pool *pool, const struct sim_block *block,
@@ -126,19 +113,17 @@ static bool run_task(const struct pool *pool, const struct sim_block *block,
                      struct farm_result *result)
 {
     struct octo_sim_options options = pool->arguments->scenarios[result->task.scenario].options;
+    struct run_request request = {.machine = pool->machine, .options = &options, .block = block};
 
     octo_sim_options_seed(&options, result->task.seed);
     if (result->task.explain)
-        return run_explained(pool, block, &options, &result->outcome);
-    const struct checkpoint_order order = {.source.options = &options,
-                                           .keeps_start = programs_start_is_shared(&options)};
+        return run_explained(request, &result->outcome);
+    const struct checkpoint_order order = {.keeps_start = programs_start_is_shared(&options)};
+    request.pairs = &result->pairs;
     kinds_watch(kinds);
     do {
-        const uint64_t begin = sim_clock_ns();
-        result->outcome.options = options;
-        if (!checkpoints_run(cache, &order, result))
+        if (!checkpoints_run(cache, &request, &order, &result->outcome))
             return false;
-        result->outcome.wall_ns = sim_clock_ns() - begin;
     } while (kinds_broke_run(kinds));
     const char *const note = checkpoints_note(cache);
     if (note != NULL && !pool->arguments->quiet)
@@ -155,11 +140,7 @@ static void work(void *context, uint32_t number, int socket)
     struct sim_block block;
     const struct rlimit none = {0, 0};
     struct checkpoints *const cache = checkpoints_create(
-        &(struct checkpoint_settings){.machine = pool->machine,
-                                      .block = &block,
-                                      .finish = finish,
-                                      .exchange_bytes = sizeof result,
-                                      .memory_bytes = checkpoints_memory(pool->arguments->jobs),
+        &(struct checkpoint_settings){.memory_bytes = checkpoints_memory(pool->arguments->jobs),
                                       .starts = pool->arguments->scenario_count,
                                       .runner = &pool->runners[number]});
     (void)setrlimit(RLIMIT_CORE, &none);
@@ -170,7 +151,7 @@ static void work(void *context, uint32_t number, int socket)
         if (!run_task(pool, &block, cache, &pool->kinds[number], &result))
             _exit(SIM_EXIT_HARNESS);
         result.ending = ending_of(&result.outcome);
-        if (result.outcome.result.used_bytes > pool->arguments->memory_bytes)
+        if (result.outcome.sim.used_bytes > pool->arguments->memory_bytes)
             too_large(&result, &block);
         result.worker_cpu_ns = farm_cpu_ns(0);
         sim_worker_send(socket, &result, sizeof result);
@@ -240,7 +221,7 @@ static void blame(struct pool *pool, const struct worker *worker, struct octo_ve
     result->outcome.options = pool->arguments->scenarios[result->task.scenario].options;
     octo_sim_options_seed(&result->outcome.options, result->task.seed);
     result->outcome.wall_ns = worker->death.wall_ns;
-    result->outcome.result.verdict = verdict;
+    result->outcome.sim.verdict = verdict;
     memory_excuse(result);
     pool->owner->result(pool->owner->context, result);
 }
@@ -320,7 +301,7 @@ static bool hear(struct pool *pool, struct worker *worker)
             return replace(pool, worker);
         const uint64_t cpu_ns = pool->result.worker_cpu_ns;
         if (pool->result.task.explain)
-            blame(pool, worker, pool->result.outcome.result.verdict);
+            blame(pool, worker, pool->result.outcome.sim.verdict);
         else
             pool->owner->result(pool->owner->context, &pool->result);
         shift(worker);

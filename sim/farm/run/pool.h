@@ -4,6 +4,7 @@
 #define OCTO_SIM_FARM_RUN_POOL_H
 
 #include "sim/main/run/outcome.h"
+#include "sim/run/pairs.h"
 #include "sim/workload/kinds.h"
 #include "sim/farm/arguments.h"
 
@@ -31,7 +32,7 @@ struct farm_result {
     struct farm_task task;
     enum farm_ending ending;
     int signal; /* FARM_CRASH: the signal that killed it; 0: it exited */
-    struct sim_outcome outcome;
+    struct run_result outcome;
     struct sim_pairs pairs;
     struct command_kinds kinds; /* of all runs of the worker so far */
     uint64_t worker_cpu_ns;     /* the CPU time of the worker process when the run ended */

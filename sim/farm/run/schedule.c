@@ -279,6 +279,6 @@ void farm_schedule_done(struct farm_schedule *schedule, const struct farm_result
     lane->spent_ns += result->outcome.wall_ns;
     if (schedule->weighs) {
         lane->probed++;
-        lane->rare += probes_count(schedule, &result->outcome.result);
+        lane->rare += probes_count(schedule, &result->outcome.sim);
     }
 }

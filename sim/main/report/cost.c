@@ -53,6 +53,7 @@ static const struct remedy {
 #define REMEDIES (sizeof remedies / sizeof remedies[0])
 
 struct summary {
+    struct cost_account *account;
     uint64_t total_ns, commands_ns, rest_ns, stops;
     size_t counts[COST_TABLES]; /* of the rows in use, which come first */
     size_t remedy_count;
@@ -106,7 +107,7 @@ static void remedy_offer(struct summary *summary, const struct remedy *remedy, u
 {
     const bool of_stops = remedy->measure == MEASURE_STOPS;
     const unsigned share = percent(amount, of_stops ? summary->stops : summary->total_ns);
-    const uint64_t handling_ns = summary->commands_ns - cost_account->programs_ns;
+    const uint64_t handling_ns = summary->commands_ns - summary->account->programs_ns;
 
     /* Fewer stops do not help a program that mostly computes. */
     if (share < DOMINANT_PERCENT ||
@@ -122,7 +123,7 @@ static uint64_t remedy_amount(const struct summary *summary, const struct remedy
     uint64_t amount = 0;
 
     for (size_t i = 0; i < summary->counts[remedy->table]; i++) {
-        const struct cost_row *const row = &cost_account->rows[remedy->table][i];
+        const struct cost_row *const row = &summary->account->rows[remedy->table][i];
         const uint64_t amounts[] = {[MEASURE_TIME] = row->ns,
                                     [MEASURE_START] = row->start_ns,
                                     [MEASURE_STOPS] = row->stops};
@@ -137,21 +138,21 @@ static void summarize(struct summary *summary)
 {
     static const struct remedy known = {.cause = "confirming failures",
                                         .advice = "list those that you know in a file for --known"};
-    const uint64_t total_ns = cost_total_ns() - cost_account->opened_ns;
+    const uint64_t total_ns = cost_total_ns() - summary->account->opened_ns;
 
     for (size_t table = 0; table < COST_TABLES; table++)
-        summary->counts[table] = rows_sort(cost_account->rows[table]);
+        summary->counts[table] = rows_sort(summary->account->rows[table]);
     for (size_t i = 0; i < summary->counts[COST_COMMANDS]; i++) {
-        summary->commands_ns += cost_account->rows[COST_COMMANDS][i].ns;
-        summary->stops += cost_account->rows[COST_COMMANDS][i].stops;
+        summary->commands_ns += summary->account->rows[COST_COMMANDS][i].ns;
+        summary->stops += summary->account->rows[COST_COMMANDS][i].stops;
     }
     /* The system's total lacks the children of a process that was killed. */
-    const uint64_t booked_ns = summary->commands_ns + cost_account->confirmed_ns;
+    const uint64_t booked_ns = summary->commands_ns + summary->account->confirmed_ns;
     summary->total_ns = octo_max_u64(total_ns, booked_ns);
     summary->rest_ns = summary->total_ns - booked_ns;
     for (size_t i = 0; i < REMEDIES; i++)
         remedy_offer(summary, &remedies[i], remedy_amount(summary, &remedies[i]));
-    remedy_offer(summary, &known, cost_account->confirmed_ns);
+    remedy_offer(summary, &known, summary->account->confirmed_ns);
 }
 
 /* ---- Text ------------------------------------------------------------------------------------ */
@@ -168,15 +169,15 @@ static void commands_print(FILE *out, const struct summary *summary)
 
     fputs("\n   start    work    starts  command\n", out);
     for (size_t i = 0; i < summary->counts[COST_COMMANDS]; i++) {
-        const struct cost_row *const row = &cost_account->rows[COST_COMMANDS][i];
+        const struct cost_row *const row = &summary->account->rows[COST_COMMANDS][i];
         fprintf(out, "%6u %%%6u %%%10" PRIu64, percent(row->start_ns, total_ns),
                 percent(row->ns - row->start_ns, total_ns), (uint64_t)row->starts);
         names_print(out, &row->names);
     }
-    if (cost_account->confirmed_ns != 0)
+    if (summary->account->confirmed_ns != 0)
         fprintf(out, "%14u %%%10" PRIu64 "  (confirming failures)\n",
-                percent(cost_account->confirmed_ns, total_ns),
-                (uint64_t)cost_account->confirmations);
+                percent(summary->account->confirmed_ns, total_ns),
+                (uint64_t)summary->account->confirmations);
     fprintf(out, "%14u %%%10s  (creating and ending processes, checkpoints, verdicts)\n",
             percent(summary->rest_ns, total_ns), "");
 }
@@ -189,17 +190,17 @@ static void text_print(FILE *out, const struct summary *summary)
             "\ncost: %" PRIu64 ".%02u s of CPU time, %u %% of it in the programs; %" PRIu64
             " stops\n",
             ms / 1000, (unsigned)(ms % 1000 / 10),
-            percent(cost_account->programs_ns, summary->total_ns), summary->stops);
+            percent(summary->account->programs_ns, summary->total_ns), summary->stops);
     commands_print(out, summary);
     fputs("\n    time     stops  program: thread\n", out);
     for (size_t i = 0; i < summary->counts[COST_THREADS] && i < ROWS_PRINTED; i++) {
-        const struct cost_row *const row = &cost_account->rows[COST_THREADS][i];
+        const struct cost_row *const row = &summary->account->rows[COST_THREADS][i];
         fprintf(out, "%6u %%%10" PRIu64, percent(row->ns, summary->total_ns), (uint64_t)row->stops);
         names_print(out, &row->names);
     }
     fputs("\n   share     stops  program: stop\n", out);
     for (size_t i = 0; i < summary->counts[COST_SITES] && i < ROWS_PRINTED; i++) {
-        const struct cost_row *const row = &cost_account->rows[COST_SITES][i];
+        const struct cost_row *const row = &summary->account->rows[COST_SITES][i];
         fprintf(out, "%6u %%%10" PRIu64, percent(row->stops, summary->stops), (uint64_t)row->stops);
         names_print(out, &row->names);
     }
@@ -235,16 +236,16 @@ static void json_print(FILE *out, const struct summary *summary)
     struct octo_json line = octo_json_to(out), cost = octo_json_open(&line, "cost"), list;
 
     octo_json_number(&cost, "cpu_ns", summary->total_ns);
-    octo_json_number(&cost, "programs_ns", cost_account->programs_ns);
-    octo_json_number(&cost, "confirming_ns", cost_account->confirmed_ns);
-    octo_json_number(&cost, "confirming_runs", cost_account->confirmations);
+    octo_json_number(&cost, "programs_ns", summary->account->programs_ns);
+    octo_json_number(&cost, "confirming_ns", summary->account->confirmed_ns);
+    octo_json_number(&cost, "confirming_runs", summary->account->confirmations);
     octo_json_number(&cost, "rest_ns", summary->rest_ns);
     octo_json_number(&cost, "stops", summary->stops);
     for (enum cost_table table = COST_COMMANDS; table < COST_TABLES; table++) {
         const size_t most = table == COST_COMMANDS ? SIZE_MAX : ROWS_IN_JSON;
         list = octo_json_open_list(&cost, names[table]);
         for (size_t i = 0; i < summary->counts[table] && i < most; i++)
-            row_put(&list, table, &cost_account->rows[table][i]);
+            row_put(&list, table, &summary->account->rows[table][i]);
         octo_json_close(&list);
     }
     list = octo_json_open_list(&cost, "remedies");
@@ -257,7 +258,7 @@ static void json_print(FILE *out, const struct summary *summary)
 
 void sim_cost_report(const struct sim_program *program)
 {
-    struct summary summary = {.stops = 0};
+    struct summary summary = {.account = program->cost};
 
     summarize(&summary);
     if (program->arguments.json)

@@ -16,16 +16,16 @@ bool sim_groups_read(const struct sim_program *program, struct sim_groups *group
     return false;
 }
 
-enum sim_novelty sim_groups_add(struct sim_groups *groups, const struct sim_outcome *outcome)
+enum sim_novelty sim_groups_add(struct sim_groups *groups, const struct run_result *outcome)
 {
     struct sim_group added = {
-        .runs = 1, .seed = outcome->options.seed, .causes = outcome->result.engine_causes};
+        .runs = 1, .seed = outcome->options.seed, .causes = outcome->sim.engine_causes};
 
-    const struct verdict_finding finding = verdict_finding(&outcome->result.verdict);
+    const struct verdict_finding finding = verdict_finding(&outcome->sim.verdict);
     memcpy(added.signature, finding.signature, sizeof added.signature);
     added.known = sim_known_use(&groups->known, finding.signature, NULL);
     added.known |= sim_known_use(&groups->known, finding.former, NULL);
-    const struct sim_known_run run = {groups->scenario, outcome->result.faults};
+    const struct sim_known_run run = {groups->scenario, outcome->sim.faults};
     added.limited = sim_known_use(&groups->known, finding.signature, &run) && !added.known;
     added.known |= added.limited;
     for (uint32_t i = 0; i < groups->count; i++) {

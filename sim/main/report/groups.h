@@ -3,7 +3,7 @@
 #ifndef OCTO_SIM_MAIN_REPORT_GROUPS_H
 #define OCTO_SIM_MAIN_REPORT_GROUPS_H
 
-#include "sim/main/report/known.h"
+#include "sim/run/known/known.h"
 #include "sim/main/report/variation.h"
 #include "sim/main/run/outcome.h"
 
@@ -33,7 +33,7 @@ bool sim_groups_read(const struct sim_program *program, struct sim_groups *group
 enum sim_novelty { SIM_FAILURE_NEW, SIM_FAILURE_REPEATED, SIM_FAILURE_KNOWN };
 
 /* sim_groups_add adds a run that has broken a property. */
-enum sim_novelty sim_groups_add(struct sim_groups *groups, const struct sim_outcome *outcome);
+enum sim_novelty sim_groups_add(struct sim_groups *groups, const struct run_result *outcome);
 
 /* sim_groups_wanted says whether the report shows groups in place of repeated failures. */
 bool sim_groups_wanted(const struct sim_program *program);

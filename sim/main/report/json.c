@@ -98,9 +98,9 @@ static void put_cluster(struct octo_json *object, const struct sim_program *prog
 }
 
 static void put_verdict(struct octo_json *object, const struct sim_program *program,
-                        const struct sim_outcome *outcome)
+                        const struct run_result *outcome)
 {
-    const struct octo_verdict *verdict = &outcome->result.verdict;
+    const struct octo_verdict *verdict = &outcome->sim.verdict;
     const bool broken = verdict->property != OCTO_PROPERTY_NONE;
     const char *why = broken ? verdict->why : verdict->undecided ? verdict->undecided_why : NULL;
     const struct verdict_finding finding = verdict_finding(verdict);
@@ -122,8 +122,8 @@ static void put_verdict(struct octo_json *object, const struct sim_program *prog
         octo_json_text(object, "warning", sim_repeats_warning(outcome->repeats));
     if (user_engine() != NULL) {
         char text[CAUSES_TEXT_BYTES];
-        octo_json_text(object, "causes", user_causes_text(outcome->result.engine_causes, text));
-        const uint32_t notices = outcome->result.engine_checks;
+        octo_json_text(object, "causes", user_causes_text(outcome->sim.engine_causes, text));
+        const uint32_t notices = outcome->sim.engine_checks;
         octo_json_text(object, "real_calls", user_real_calls_text(notices, text));
         octo_json_bool(object, "written_back", (notices >> NOTICE_WRITTEN_BACK & 1) != 0);
     }
@@ -134,9 +134,11 @@ static void put_verdict(struct octo_json *object, const struct sim_program *prog
     }
     octo_json_bool(object, "complete", !outcome->stopped);
     if (program->arguments.replay != NULL && outcome->options.host == OCTO_SIM_HOST_PROGRAMS)
-        octo_json_text(object, "caveat", outcome->caveat[0] != '\0' ? outcome->caveat : NULL);
+        octo_json_text(object, "caveat",
+                       outcome->replay.caveat[0] != '\0' ? outcome->replay.caveat : NULL);
     if (program->arguments.replay != NULL)
-        octo_json_text(object, "stale", outcome->stale[0] != '\0' ? outcome->stale : NULL);
+        octo_json_text(object, "stale",
+                       outcome->replay.stale[0] != '\0' ? outcome->replay.stale : NULL);
 }
 
 static void put_difference(struct octo_json *object, const struct sim_difference *difference)
@@ -150,10 +152,10 @@ static void put_difference(struct octo_json *object, const struct sim_difference
     octo_json_text(object, "differs_second", difference->second);
 }
 
-void sim_json_run(const struct sim_program *program, const struct sim_outcome *outcome,
+void sim_json_run(const struct sim_program *program, const struct run_result *outcome,
                   const struct sim_difference *difference)
 {
-    const struct octo_sim_result *result = &outcome->result;
+    const struct octo_sim_result *result = &outcome->sim;
     struct octo_json object = octo_json_to(program->out);
 
     octo_json_number(&object, "seed", outcome->options.seed);

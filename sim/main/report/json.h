@@ -8,7 +8,7 @@
 #include "sim/main/run/outcome.h"
 
 /* sim_json_run prints the object of one run. `difference` is NULL if runs were not compared. */
-void sim_json_run(const struct sim_program *program, const struct sim_outcome *outcome,
+void sim_json_run(const struct sim_program *program, const struct run_result *outcome,
                   const struct sim_difference *difference);
 
 /* sim_json_sums prints the object that ends the output of --seeds ("summary": true). */

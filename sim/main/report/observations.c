@@ -1,5 +1,4 @@
 #include "sim/main/report/observations.h"
-#include "sim/results/cost.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -116,10 +115,10 @@ void sim_assertions_print(FILE *out, const struct observations *all, int indent)
         fprintf(out, "%*s%s\n", indent + 2, "", list->names[i]);
 }
 
-void sim_observations_tables(FILE *out, const struct observations *all, int indent)
+void sim_observations_tables(FILE *out, const struct observations *all, bool cost, int indent)
 {
     for (enum observation_kind kind = OBSERVED_FIRST_TABLE; kind < OBSERVED_FIRST_WARNING; kind++) {
-        if (kind != OBSERVED_CLIENT_START || cost_account != NULL)
+        if (kind != OBSERVED_CLIENT_START || cost)
             sim_observations_table(out, all, kind, indent);
     }
     sim_assertions_print(out, all, indent);

@@ -14,7 +14,7 @@ void sim_observations_list(FILE *out, const struct observations *all, enum obser
 /* These print the counts of one kind that is no warning, or of all those kinds. */
 void sim_observations_table(FILE *out, const struct observations *all, enum observation_kind kind,
                             int indent);
-void sim_observations_tables(FILE *out, const struct observations *all, int indent);
+void sim_observations_tables(FILE *out, const struct observations *all, bool cost, int indent);
 
 /* sim_function_at returns the name of a function of the clients, and counts its operations by
  * outcome. It returns NULL after the last. sim_operations_print prints them all as a table. */

@@ -1,7 +1,7 @@
 #include "sim/main/report/progress.h"
 
 #include "common/command/command.h"
-#include "sim/main/run/world_memory.h"
+#include "sim/run/world_memory.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

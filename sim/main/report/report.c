@@ -141,11 +141,11 @@ static void case_rows(const struct sim_program *program, const struct case_count
     }
 }
 
-static const char *tint(const struct sim_program *program, const struct sim_outcome *outcome)
+static const char *tint(const struct sim_program *program, const struct run_result *outcome)
 {
     if (!program->colour)
         return "";
-    switch (sim_outcome_exit(outcome)) {
+    switch (run_status(outcome)) {
     case SIM_EXIT_OK:
         return "\033[32m";
     case SIM_EXIT_BROKEN:
@@ -170,9 +170,9 @@ static void size_print(const struct sim_program *program, const struct octo_sim_
                 options->operations == 1 ? "" : "s");
 }
 
-static void verdict_line(const struct sim_program *program, const struct sim_outcome *outcome)
+static void verdict_line(const struct sim_program *program, const struct run_result *outcome)
 {
-    const struct octo_sim_result *result = &outcome->result;
+    const struct octo_sim_result *result = &outcome->sim;
     const char *after = program->colour ? "\033[0m" : "";
     fprintf(program->out, "seed %llu: %s%s%s", (unsigned long long)outcome->options.seed,
             tint(program, outcome), sim_outcome_text(outcome), after);
@@ -192,20 +192,21 @@ static void verdict_line(const struct sim_program *program, const struct sim_out
     fprintf(program->out, ")\n");
 }
 
-static void failure_lines(const struct sim_program *program, const struct sim_outcome *outcome)
+static void failure_lines(const struct sim_program *program, const struct run_result *outcome)
 {
-    const struct octo_verdict *verdict = &outcome->result.verdict;
+    const struct octo_verdict *verdict = &outcome->sim.verdict;
     if (verdict->property != OCTO_PROPERTY_NONE) {
         fprintf(program->out, "  property  %s: %s\n", octo_property_text(verdict->property),
                 octo_property_what(verdict->property));
         fprintf(program->out, "  event     %llu\n", (unsigned long long)verdict->event);
-        fprintf(program->out, "  why       %s\n%s", verdict->why, outcome->evidence);
+        fprintf(program->out, "  why       %s\n%s", verdict->why, outcome->failure.evidence);
         char causes[CAUSES_TEXT_BYTES];
         if (user_engine() != NULL)
             fprintf(program->out, "  faults    %s\n",
-                    user_causes_text(outcome->result.engine_causes, causes));
+                    user_causes_text(outcome->sim.engine_causes, causes));
     } else if (verdict->undecided) {
-        fprintf(program->out, "  why       %s\n%s", verdict->undecided_why, outcome->evidence);
+        fprintf(program->out, "  why       %s\n%s", verdict->undecided_why,
+                outcome->failure.evidence);
     } else {
         return;
     }
@@ -216,9 +217,9 @@ static void failure_lines(const struct sim_program *program, const struct sim_ou
         fprintf(program->out, "  warning   %s\n", sim_repeats_warning(outcome->repeats));
 }
 
-static void counter_rows(const struct sim_program *program, const struct sim_outcome *outcome)
+static void counter_rows(const struct sim_program *program, const struct run_result *outcome)
 {
-    const struct octo_sim_result *result = &outcome->result;
+    const struct octo_sim_result *result = &outcome->sim;
     row(program, "events", result->events);
     row(program, "elections", result->elections);
     row(program, "crashes", result->crashes);
@@ -235,13 +236,13 @@ static void counter_rows(const struct sim_program *program, const struct sim_out
         memory_row(program, "memory", result->used_bytes);
 }
 
-void sim_report_run(const struct sim_program *program, const struct sim_outcome *outcome,
+void sim_report_run(const struct sim_program *program, const struct run_result *outcome,
                     bool statistics)
 {
-    const struct octo_sim_result *result = &outcome->result;
+    const struct octo_sim_result *result = &outcome->sim;
     verdict_line(program, outcome);
-    if (outcome->stale[0] != '\0')
-        fprintf(program->out, "  stale     %s\n", outcome->stale);
+    if (outcome->replay.stale[0] != '\0')
+        fprintf(program->out, "  stale     %s\n", outcome->replay.stale);
     sim_vary_print(program->out, &outcome->options);
     failure_lines(program, outcome);
     if (outcome->cases.not_judged[CHECK_EXERCISED] != 0)
@@ -250,12 +251,12 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
                     ? "acknowledged no operation, so it shows little"
                     : "did not exercise one of its kinds of fault");
     user_notices_print(result->engine_checks, program->out);
-    if (sim_outcome_exit(outcome) == SIM_EXIT_OK)
+    if (run_status(outcome) == SIM_EXIT_OK)
         sim_observations_warn(program->out, &outcome->observations, 0);
     if (!statistics)
         return;
     const bool counters = program->arguments.counters;
-    const bool passed = !outcome->stopped && sim_outcome_exit(outcome) == SIM_EXIT_OK;
+    const bool passed = !outcome->stopped && run_status(outcome) == SIM_EXIT_OK;
     const int columns = counters ? LABEL_COLUMNS : 0;
     if (counters)
         counter_rows(program, outcome);
@@ -265,7 +266,7 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
     sim_operations_print(program->out, &outcome->observations, 2);
     if (counters || !runs_octo(program))
         sim_properties_print(program->out, &properties, 2);
-    sim_observations_tables(program->out, &outcome->observations, 2);
+    sim_observations_tables(program->out, &outcome->observations, program->arguments.cost, 2);
     if (passed && !runs_octo(program))
         check_rows(program, result->engine_checks, &properties);
     else if (passed && !counters)
@@ -283,9 +284,9 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
                     : "it uses the heap, and has no destroy to free it");
     fprintf(program->out, "  %-*s %016llx\n", columns, "trace hash",
             (unsigned long long)result->hash);
-    if (programs_inspection.memory)
+    if (program->arguments.memory_hash)
         fprintf(program->out, "  %-*s %016llx\n", columns, "memory hash",
-                (unsigned long long)programs_inspection.memory_hash);
+                (unsigned long long)outcome->memory_hash);
     if (!counters)
         sim_summary_next(program, outcome);
 }
@@ -445,7 +446,7 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
         check_rows(program, sums->engine_checks, &sums->properties);
     }
     sum_own_probes(program, sums);
-    sim_observations_tables(program->out, &sums->observations, 2);
+    sim_observations_tables(program->out, &sums->observations, program->arguments.cost, 2);
     if (vary_of(&arguments->options)->count > 0)
         fputs("  vary\n", program->out);
     sim_variation_print(program->out,

@@ -7,7 +7,7 @@
 
 /* sim_report_run prints the verdict and, for a failure, the violation and how to replay it. With
  * `statistics` it adds the run's summary or counters. */
-void sim_report_run(const struct sim_program *program, const struct sim_outcome *outcome,
+void sim_report_run(const struct sim_program *program, const struct run_result *outcome,
                     bool statistics);
 
 /* sim_report_sums prints the totals of many runs. */

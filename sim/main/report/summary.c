@@ -34,17 +34,17 @@ static void count_add(struct list *list, uint64_t count, const char *one, const 
     item_add(list, item);
 }
 
-static void ran_print(FILE *out, const struct sim_outcome *outcome)
+static void ran_print(FILE *out, const struct run_result *outcome)
 {
     struct list list = {.out = out, .label = "ran"};
     char times[COLUMNS];
 
     (void)snprintf(times, sizeof times, "%.1f s of virtual time in %.2f s",
-                   (double)outcome->result.virtual_ns / 1e9, (double)outcome->wall_ns / 1e9);
+                   (double)outcome->sim.virtual_ns / 1e9, (double)outcome->wall_ns / 1e9);
     item_add(&list, times);
-    count_add(&list, outcome->result.events, "event", "events");
-    if (outcome->result.elections > 0)
-        count_add(&list, outcome->result.elections, "election", "elections");
+    count_add(&list, outcome->sim.events, "event", "events");
+    if (outcome->sim.elections > 0)
+        count_add(&list, outcome->sim.elections, "election", "elections");
     fputc('\n', out);
 }
 
@@ -104,14 +104,14 @@ static void clients_print(FILE *out, const struct octo_sim_result *result)
                 INDENT, "");
 }
 
-void sim_summary_print(FILE *out, const struct sim_outcome *outcome)
+void sim_summary_print(FILE *out, const struct run_result *outcome)
 {
     ran_print(out, outcome);
-    faults_print(out, &outcome->result);
-    clients_print(out, &outcome->result);
+    faults_print(out, &outcome->sim);
+    clients_print(out, &outcome->sim);
 }
 
-void sim_summary_checks(const struct sim_program *program, const struct sim_outcome *outcome)
+void sim_summary_checks(const struct sim_program *program, const struct run_result *outcome)
 {
     const uint32_t off = outcome->options.tuning.unjudged;
     struct list list = {.out = program->out, .label = "checked"};
@@ -136,11 +136,11 @@ void sim_summary_checks(const struct sim_program *program, const struct sim_outc
                 INDENT, "");
 }
 
-void sim_summary_next(const struct sim_program *program, const struct sim_outcome *outcome)
+void sim_summary_next(const struct sim_program *program, const struct run_result *outcome)
 {
     struct list list = {.out = program->out, .label = "next"};
 
-    if (sim_outcome_exit(outcome) == SIM_EXIT_BROKEN)
+    if (run_status(outcome) == SIM_EXIT_BROKEN)
         item_add(&list, "--record PLAN saves the run for the minimizer");
     else if (program->arguments.replay == NULL)
         item_add(&list, "--seeds 1..100 runs more seeds");

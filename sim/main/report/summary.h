@@ -5,12 +5,12 @@
 #include "sim/main/run/outcome.h"
 
 /* sim_summary_print says what ran, which faults it met, and how the operations ended. */
-void sim_summary_print(FILE *out, const struct sim_outcome *outcome);
+void sim_summary_print(FILE *out, const struct run_result *outcome);
 
 /* sim_summary_checks says what was checked in a run of Octo's own nodes that passed. */
-void sim_summary_checks(const struct sim_program *program, const struct sim_outcome *outcome);
+void sim_summary_checks(const struct sim_program *program, const struct run_result *outcome);
 
 /* sim_summary_next suggests flags for the next command. */
-void sim_summary_next(const struct sim_program *program, const struct sim_outcome *outcome);
+void sim_summary_next(const struct sim_program *program, const struct run_result *outcome);
 
 #endif

@@ -1,9 +1,8 @@
 #include "sim/main/run/confirm.h"
 
-#include "sim/main/run/world_memory.h"
+#include "sim/run/world_memory.h"
 #include "sim/base/child.h"
-#include "sim/main/report/known.h"
-#include "sim/results/cost.h"
+#include "sim/run/known/known.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -66,7 +65,6 @@ enum sim_repeats sim_confirm(const char *command, const char *signature, uint64_
 
     if (pipe2(ends, O_CLOEXEC) != 0)
         return SIM_REPEATS_UNKNOWN;
-    const uint64_t before_ns = cost_total_ns();
     const pid_t child = sim_child_fork();
     if (child == 0)
         command_run(command, ends[1]);
@@ -75,7 +73,6 @@ enum sim_repeats sim_confirm(const char *command, const char *signature, uint64_
     (void)close(ends[0]);
     if (child > 0)
         (void)(answered ? sim_child_wait : sim_child_kill)(child);
-    cost_confirmation_add(before_ns);
     if (!answered)
         return SIM_REPEATS_UNKNOWN;
     if (answer[0] == '\0')

@@ -3,19 +3,7 @@
 #ifndef OCTO_SIM_MAIN_RUN_CONFIRM_H
 #define OCTO_SIM_MAIN_RUN_CONFIRM_H
 
-#include "sim/sim.h"
-
-#define SIM_CONFIRM_CAUSE                                                                      \
-    "the likely cause is state outside the heap, such as a global variable that earlier runs " \
-    "have changed"
-
-enum sim_repeats {
-    SIM_REPEATS_UNTRIED,
-    SIM_REPEATS_ALIKE,
-    SIM_REPEATS_PASSES,
-    SIM_REPEATS_DIFFERS, /* It fails with another signature. */
-    SIM_REPEATS_UNKNOWN, /* It could not start, or ended without a verdict. */
-};
+#include "sim/run/result.h"
 
 /* sim_confirm runs a shell command without input or output, and compares its verdict with a
  * signature. It kills the command after limit_ns of wall time, unless that is 0. */

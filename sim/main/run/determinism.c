@@ -1,8 +1,8 @@
 #include "sim/main/run/determinism.h"
 
-#include "sim/main/report/known.h"
+#include "sim/run/known/known.h"
 #include "sim/machine/guard.h"
-#include "sim/main/isolation/supervisor.h"
+#include "sim/run/isolation/supervisor.h"
 #include "sim/base/child.h"
 #include "sim/main/run/own_process.h"
 #include "sim/plan.h"
@@ -32,8 +32,9 @@ struct capture {
 };
 
 struct runner {
-    struct octo_world *world;
+    struct run run;
     struct octo_watch watch;
+    struct octo_plan *recording; /* of the next run, or NULL */
     uint8_t pattern;
     uint64_t steps;
     struct capture capture;
@@ -55,19 +56,23 @@ static bool runner_begin(const struct sim_program *program, struct runner *runne
                          const struct sim_block *block, const struct octo_sim_options *options,
                          uint8_t pattern)
 {
+    struct run_request request = sim_request(program);
+
+    request.options = options;
+    request.block = block;
+    request.watch = &runner->watch;
+    request.recording = runner->recording;
+    runner->recording = NULL;
     runner->pattern = pattern;
     runner->steps = 0;
     runner->capture.size = 0;
     runner->watch = (struct octo_watch){.context = &runner->capture, .line = capture_line};
     sim_block_fill(block, pattern, FILL_BYTES);
     sim_stack_fill(pattern);
-    runner->world = octo_world_create(block->base, block->size, options, program->machine);
-    if (runner->world == NULL) {
-        sim_complain(program, "cannot create a world for seed %" PRIu64, options->seed);
-        return false;
-    }
-    octo_world_watch(runner->world, &runner->watch);
-    return true;
+    if (run_open(&runner->run, &request))
+        return true;
+    sim_complain(program, "cannot create a world for seed %" PRIu64, options->seed);
+    return false;
 }
 
 static bool runner_step(struct runner *runner)
@@ -76,16 +81,10 @@ static bool runner_step(struct runner *runner)
         sim_stack_fill(runner->pattern);
     runner->steps++;
     runner->capture.size = 0;
-    if (octo_world_step(runner->world))
+    if (octo_world_step(runner->run.world))
         return true;
-    octo_world_destroy(runner->world);
+    octo_world_destroy(runner->run.world);
     return false;
-}
-
-static void runner_end(struct runner *runner)
-{
-    octo_world_watch(runner->world, NULL);
-    octo_world_destroy(runner->world);
 }
 
 /* ---- What is compared -------------------------------------------------------------------------
@@ -99,8 +98,9 @@ struct moment {
 
 static struct moment moment_of(const struct runner *runner, bool more)
 {
-    return (struct moment){.event = octo_world_events(runner->world),
-                           .hash = octo_world_hash(runner->world) ^ guard_hash(runner->world) ^
+    return (struct moment){.event = octo_world_events(runner->run.world),
+                           .hash = octo_world_hash(runner->run.world) ^
+                                   guard_hash(runner->run.world) ^
                                    (more ? 0 : programs_inspection.memory_hash),
                            .more = more,
                            .size = runner->capture.size};
@@ -209,7 +209,7 @@ static int witness_run(const struct sim_program *program, FILE *pipe, uint64_t s
     struct octo_sim_result result;
 
     octo_sim_options_seed(&options, seed);
-    sim_crash_probe(program, &options);
+    sim_crash_probe(program->machine, &options);
     if (!sim_block_map(&block, &options, 0, apart)) {
         sim_complain(program, "no memory for the second process");
         return SIM_EXIT_HARNESS;
@@ -224,9 +224,9 @@ static int witness_run(const struct sim_program *program, FILE *pipe, uint64_t s
         (void)fwrite(runner.capture.text, 1, moment.size, pipe);
     }
     memset(&result, 0, sizeof result);
-    octo_world_result(runner.world, &result);
+    octo_world_result(runner.run.world, &result);
     (void)fwrite(&result, sizeof result, 1, pipe);
-    runner_end(&runner);
+    run_close(&runner.run);
     return fclose(pipe) == 0 ? SIM_EXIT_OK : SIM_EXIT_HARNESS;
 }
 
@@ -317,7 +317,7 @@ static struct capture there;
 static bool first_and_second(const struct sim_program *program,
                              const struct octo_sim_options *options, const struct sim_block *block,
                              struct history *history, struct octo_plan *recording,
-                             struct sim_outcome *outcome, struct sim_difference *difference)
+                             struct run_result *outcome, struct sim_difference *difference)
 {
     struct witness witness;
     struct octo_sim_result result;
@@ -325,9 +325,8 @@ static bool first_and_second(const struct sim_program *program,
 
     if (!witness_start(program, &witness, options, block))
         return false;
-    octo_plan_record(recording);
+    here.recording = recording;
     good = runner_begin(program, &here, block, options, PATTERN_FIRST);
-    const uint64_t begin = sim_clock_ns();
     while (good && more && !difference->found) {
         more = runner_step(&here);
         const struct moment first = moment_of(&here, more);
@@ -344,20 +343,17 @@ static bool first_and_second(const struct sim_program *program,
             differing_lines(difference, &here.capture, &there);
         }
     }
-    octo_plan_record(NULL);
-    if (here.world != NULL) {
-        sim_outcome_take(outcome, here.world, options, sim_clock_ns() - begin);
-        octo_plan_record_end(recording, here.world);
-        runner_end(&here);
-    }
+    if (here.run.world != NULL)
+        run_end(&here.run, outcome);
+    run_close(&here.run);
     if (good && !difference->found) {
         if (fread(&result, sizeof result, 1, witness.pipe) != 1) {
             sim_complain(program, "the second process ended without its result");
             good = false;
-        } else if (!results_equal(&outcome->result, &result) ||
+        } else if (!results_equal(&outcome->sim, &result) ||
                    /* valgrind may not follow into the second process: sim/machine/states.h */
-                   (outcome->result.used_bytes != result.used_bytes && !octo_memory_checked())) {
-            results_differ(difference, "second process", &outcome->result, &result);
+                   (outcome->sim.used_bytes != result.used_bytes && !octo_memory_checked())) {
+            results_differ(difference, "second process", &outcome->sim, &result);
         }
     }
     witness_end(&witness);
@@ -385,7 +381,7 @@ static bool first_lines(const struct sim_program *program, const struct octo_sim
 {
     const uint64_t steps = here.steps;
     there = here.capture;
-    runner_end(&here);
+    run_close(&here.run);
     if (!runner_begin(program, &here, block, options, PATTERN_FIRST))
         return false;
     while (here.steps < steps && runner_step(&here)) {
@@ -396,7 +392,7 @@ static bool first_lines(const struct sim_program *program, const struct octo_sim
 
 static bool third(const struct sim_program *program, const struct octo_sim_options *options,
                   const struct sim_block *block, const struct history *history,
-                  struct sim_outcome *outcome, struct sim_difference *difference)
+                  struct run_result *outcome, struct sim_difference *difference)
 {
     const size_t heap_before = sim_heap_used();
     const size_t middle = history->count / 2, beyond = middle + (history->count - middle) / 2;
@@ -406,23 +402,23 @@ static bool third(const struct sim_program *program, const struct octo_sim_optio
     bool equal = compare_steps(history, 0, middle, &moment);
     /* The simulator itself takes nothing from the heap during a run. */
     const bool with_quic = options->quic != OCTO_SIM_QUIC_OFF; /* GnuTLS does, however. */
-    outcome->outside = !with_quic && here.world->guard != NULL &&
+    outcome->outside = !with_quic && here.run.world->guard != NULL &&
                        (program->machine->destroy != NULL || sim_heap_used() != heap_before);
     if (equal && (outcome->outside || with_quic)) {
         equal = compare_steps(history, middle, history->count, &moment);
     } else if (equal) {
-        const size_t used = octo_world_used(here.world);
+        const size_t used = octo_world_used(here.run.world);
         void *copy = malloc(used);
         if (copy == NULL) {
             sim_complain(program, "no memory to save a world");
-            runner_end(&here);
+            run_close(&here.run);
             return false;
         }
-        octo_world_save(here.world, copy);
+        octo_world_save(here.run.world, copy);
         equal = compare_steps(history, middle, beyond, &moment);
         if (equal) {
-            sim_block_fill(block, PATTERN_LOST, octo_world_used(here.world));
-            octo_world_restore(here.world, copy, used);
+            sim_block_fill(block, PATTERN_LOST, octo_world_used(here.run.world));
+            octo_world_restore(here.run.world, copy, used);
             equal = compare_steps(history, middle, history->count, &moment);
         }
         free(copy);
@@ -434,11 +430,11 @@ static bool third(const struct sim_program *program, const struct octo_sim_optio
         good = first_lines(program, options, block, difference);
     } else {
         struct octo_sim_result result;
-        octo_world_result(here.world, &result);
-        if (!results_equal(&outcome->result, &result))
-            results_differ(difference, where, &outcome->result, &result);
+        octo_world_result(here.run.world, &result);
+        if (!results_equal(&outcome->sim, &result))
+            results_differ(difference, where, &outcome->sim, &result);
     }
-    runner_end(&here);
+    run_close(&here.run);
     return good;
 }
 
@@ -472,33 +468,29 @@ static bool plan_again(const struct sim_program *program, struct octo_plan *reco
 /* Replays the first run's recording, which must decide as the seed did. It uses a new block,
  * because a plan takes space in the world's memory. */
 static bool fourth(const struct sim_program *program, struct octo_plan *recording,
-                   const struct sim_outcome *outcome, struct sim_difference *difference)
+                   const struct run_result *outcome, struct sim_difference *difference)
 {
     struct sim_block block = {.base = NULL};
     struct octo_plan plan = {0};
-    struct octo_sim_result result;
-    struct octo_world *world = NULL;
+    struct run_request request = sim_request(program);
+    struct run_result replayed;
     bool good = plan_again(program, recording, &plan);
 
-    if (good && sim_block_map(&block, &plan.options, plan.count, NULL)) {
+    request.plan = &plan;
+    request.block = &block;
+    if (good && sim_block_map(&block, &plan.options, plan.count, NULL))
         sim_block_fill(&block, PATTERN_FIRST, FILL_BYTES);
-        world = octo_world_create_planned(block.base, block.size, &plan, program->machine);
+    if (good && (block.base == NULL || !run_make(&request, &replayed))) {
+        sim_complain(program, "cannot create a world for the recording of seed %" PRIu64,
+                     plan.options.seed);
+        good = false;
     }
     if (good) {
-        good = world != NULL;
-        if (!good)
-            sim_complain(program, "cannot create a world for the recording of seed %" PRIu64,
-                         plan.options.seed);
-    }
-    if (good) {
-        octo_world_run(world, UINT64_MAX);
-        octo_world_destroy(world);
-        octo_world_result(world, &result);
-        if (outcome->result.verdict.property == OCTO_PROPERTY_NON_VACUOUS)
+        if (outcome->sim.verdict.property == OCTO_PROPERTY_NON_VACUOUS)
             /* This property does not apply to a plan: see docs/failures.md. */
-            result.verdict = outcome->result.verdict;
-        if (!results_equal(&outcome->result, &result))
-            results_differ(difference, "replay of its recording", &outcome->result, &result);
+            replayed.sim.verdict = outcome->sim.verdict;
+        if (!results_equal(&outcome->sim, &replayed.sim))
+            results_differ(difference, "replay of its recording", &outcome->sim, &replayed.sim);
     }
     sim_block_unmap(&block);
     octo_plan_free(&plan);
@@ -507,13 +499,13 @@ static bool fourth(const struct sim_program *program, struct octo_plan *recordin
 
 bool sim_determinism_check(const struct sim_program *program,
                            const struct octo_sim_options *options, const struct sim_block *block,
-                           struct sim_outcome *outcome, struct sim_difference *difference)
+                           struct run_result *outcome, struct sim_difference *difference)
 {
     struct history history = {.moments = NULL};
     struct octo_plan recording = {.form = OCTO_PLAN_READABLE};
     *difference = (struct sim_difference){.found = false};
-    *outcome = (struct sim_outcome){.options = *options};
-    sim_crash_probe(program, options);
+    *outcome = (struct run_result){.options = *options};
+    sim_crash_probe(program->machine, options);
     /* A trap counts calls, and the replay of a readable plan does not call the workload. */
     if (trap_get()->call.number != 0 || trap_get()->text.number != 0)
         recording.form = OCTO_PLAN_BITS;
@@ -527,8 +519,8 @@ bool sim_determinism_check(const struct sim_program *program,
     free(history.moments);
     octo_plan_free(&recording);
     outcome->compared = good && !difference->found;
-    if (difference->found && outcome->result.verdict.property == OCTO_PROPERTY_NONE) {
-        struct octo_verdict *verdict = &outcome->result.verdict;
+    if (difference->found && outcome->sim.verdict.property == OCTO_PROPERTY_NONE) {
+        struct octo_verdict *verdict = &outcome->sim.verdict;
         verdict->undecided = true; /* If two runs differ, neither gives a verdict on the seed. */
         (void)snprintf(verdict->undecided_why, sizeof verdict->undecided_why,
                        "not deterministic: the %s differs at event %" PRIu64, difference->where,
@@ -537,7 +529,7 @@ bool sim_determinism_check(const struct sim_program *program,
     return good;
 }
 
-void sim_determinism_report(const struct sim_program *program, const struct sim_outcome *outcome,
+void sim_determinism_report(const struct sim_program *program, const struct run_result *outcome,
                             const struct sim_difference *difference)
 {
     char replay[SIM_REPLAY_BYTES];

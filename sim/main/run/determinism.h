@@ -13,7 +13,7 @@
 #ifndef OCTO_SIM_MAIN_RUN_DETERMINISM_H
 #define OCTO_SIM_MAIN_RUN_DETERMINISM_H
 
-#include "sim/main/run/world_memory.h"
+#include "sim/run/world_memory.h"
 #include "sim/main/run/outcome.h"
 
 #define SIM_LINE_BYTES 1024u
@@ -33,10 +33,10 @@ struct sim_difference {
  * false. */
 bool sim_determinism_check(const struct sim_program *program,
                            const struct octo_sim_options *options, const struct sim_block *block,
-                           struct sim_outcome *outcome,
+                           struct run_result *outcome,
                            struct sim_difference *difference) OCTO_MUST_USE;
 
-void sim_determinism_report(const struct sim_program *program, const struct sim_outcome *outcome,
+void sim_determinism_report(const struct sim_program *program, const struct run_result *outcome,
                             const struct sim_difference *difference);
 
 /* If this process was started for the second run, sim_determinism_witness performs that run, sets

@@ -1,6 +1,6 @@
 #include "sim/main/run/inspection.h"
 
-#include "sim/main/run/checkpoints.h"
+#include "sim/run/checkpoints.h"
 #include "sim/plan/values.h"
 #include "sim/scenario/values.h"
 

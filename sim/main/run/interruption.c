@@ -1,6 +1,6 @@
 #include "sim/main/run/interruption.h"
 
-#include "sim/main/run/world_memory.h"
+#include "sim/run/world_memory.h"
 #include "common/signals/signals.h"
 
 #include <signal.h>

@@ -1,7 +1,7 @@
 #include "sim/main/run/near.h"
 
 #include "common/json/json.h"
-#include "sim/main/isolation/supervisor.h"
+#include "sim/run/isolation/supervisor.h"
 #include "sim/plan/bundle.h"
 
 #include <inttypes.h>
@@ -44,27 +44,25 @@ static void other_add(struct tries *tries, const struct octo_verdict *verdict)
 static bool try_make(const struct sim_program *program, const struct sim_block *block,
                      const struct octo_plan *plan, struct tries *tries)
 {
-    struct octo_world *const world =
-        octo_world_create_planned(block->base, block->size, plan, program->machine);
-    struct octo_sim_result result;
-    char why[OCTO_PLAN_ERROR_BYTES];
-    uint32_t line;
+    struct run_request request = sim_request(program);
+    struct run_result result;
 
-    if (world == NULL)
+    request.plan = plan;
+    request.block = block;
+    request.compares = true;
+    if (!run_make(&request, &result))
         return false;
-    octo_world_run(world, UINT64_MAX);
-    octo_world_destroy(world);
-    octo_world_result(world, &result);
-    if (result.verdict.property != OCTO_PROPERTY_NONE) {
-        if (!sim_crash_expected(&result.verdict, plan->expect))
-            other_add(tries, &result.verdict);
+    if (result.sim.verdict.property != OCTO_PROPERTY_NONE) {
+        if (!sim_crash_expected(&result.sim.verdict, plan->expect))
+            other_add(tries, &result.sim.verdict);
         else if (tries->alike++ == 0)
             tries->first_luck = plan->luck;
-    } else if (!result.verdict.undecided) {
+    } else if (!result.sim.verdict.undecided) {
         tries->passed++;
-        tries->incomplete += octo_world_stale(world, &line, why);
+        tries->incomplete += result.replay.stale[0] != '\0';
     } else if (tries->undecided++ == 0) {
-        (void)snprintf(tries->undecided_why, OCTO_WHY_BYTES, "%s", result.verdict.undecided_why);
+        (void)snprintf(tries->undecided_why, OCTO_WHY_BYTES, "%s",
+                       result.sim.verdict.undecided_why);
     }
     return true;
 }
@@ -118,13 +116,13 @@ enum sim_exit sim_near(const struct sim_program *program, const struct sim_block
                        struct octo_plan *plan, bool *found)
 {
     const bool packs = program->arguments.pack != NULL;
+    struct judge_search search = sim_search(program, JUDGE_NEAR);
     struct tries tries = {.alike = 0};
 
     if (flaw(plan) != NULL) {
         sim_complain(program, "%s", flaw(plan));
         return SIM_EXIT_USAGE;
     }
-    programs_of(&plan->options)->packed = false; /* These are other runs than the bundle's. */
     for (uint32_t i = 0; i < program->arguments.near; i++) {
         plan->luck++;
         if (!try_make(program, block, plan, &tries)) {
@@ -139,11 +137,8 @@ enum sim_exit sim_near(const struct sim_program *program, const struct sim_block
     (program->arguments.json ? json_print : text_print)(program, plan, &tries);
     plan->luck = tries.first_luck;
     *found = tries.alike > 0;
-    if (tries.alike + tries.otherwise > 0)
-        return SIM_EXIT_BROKEN;
-    if (tries.undecided > 0)
-        return SIM_EXIT_UNDECIDED;
-    if (tries.incomplete > 0 && program->arguments.strict)
-        return SIM_EXIT_STALE;
-    return sim_exit_warned(program, SIM_EXIT_OK, tries.incomplete > 0);
+    search.found[FOUND_FAILURE] = tries.alike + tries.otherwise > 0;
+    search.found[FOUND_UNDECIDED] = tries.undecided > 0;
+    search.found[FOUND_STALE] = search.found[FOUND_WARNING] = tries.incomplete > 0;
+    return sim_judge(program, &search);
 }

@@ -2,102 +2,91 @@
 
 #include <stdarg.h>
 
-#include "sim/engine/registry.h"
-#include "sim/faults/exempt.h"
-#include "sim/main/isolation/supervisor.h"
-#include "sim/plan/avoidance.h"
-#include "sim/scenario/programs.h"
 #include "common/command/command.h"
+#include "sim/plan/avoidance.h"
+#include "sim/results/cost.h"
 
-void sim_outcome_take(struct sim_outcome *outcome, const struct octo_world *world,
-                      const struct octo_sim_options *options, uint64_t wall_ns)
+struct run_request sim_request(const struct sim_program *program)
 {
-    *outcome = (struct sim_outcome){
-        .options = *options, .wall_ns = wall_ns, .stopped = !octo_world_over(world)};
-    octo_world_result(world, &outcome->result);
-    outcome->cases = cases_so_far(world);
-    outcome->memory_hash = programs_inspection.memory_hash;
-    if (options->host == OCTO_SIM_HOST_PROGRAMS) {
-        programs_support()->observe(world, &outcome->observations);
-        (void)snprintf(outcome->evidence, sizeof outcome->evidence, "%s",
-                       programs_support()->evidence(world));
+    const struct sim_arguments *const arguments = &program->arguments;
+
+    return (struct run_request){.machine = program->machine,
+                                .options = &arguments->options,
+                                .strict = arguments->strict,
+                                .varied = arguments->branches || arguments->near != 0 ||
+                                          environment_given.count > 0,
+                                .diagnostics = {.calls = arguments->calls,
+                                                .memory = arguments->memory_hash,
+                                                .history = arguments->history,
+                                                .keep = arguments->keep,
+                                                .cores = arguments->dump},
+                                .cost = program->cost};
+}
+
+void sim_run_announce(const struct sim_program *program, const struct octo_sim_options *options)
+{
+    char command[SIM_REPLAY_BYTES];
+
+    (void)fflush(program->out);
+    sim_replay_text(program, options, command);
+    sim_crash_expect(options->seed, command);
+}
+
+void sim_failure_confirm(const struct sim_program *program, struct run_result *outcome)
+{
+    char command[SIM_REPLAY_BYTES], signature[OCTO_SIGNATURE_BYTES];
+
+    if (run_status(outcome) != SIM_EXIT_BROKEN)
+        return;
+    sim_replay_text(program, &outcome->options, command);
+    octo_sim_signature(&outcome->sim.verdict, signature);
+    const uint64_t before_ns = cost_total_ns();
+    outcome->repeats = sim_confirm(command, signature, 0);
+    cost_confirmation_add(program->cost, before_ns);
+}
+
+struct judge_search sim_search(const struct sim_program *program, enum judge_command command)
+{
+    return (struct judge_search){.command = command,
+                                 .strict = program->arguments.strict,
+                                 .fail_on_warning = program->arguments.fail_on_warning};
+}
+
+enum sim_exit sim_judge(const struct sim_program *program, const struct judge_search *search)
+{
+    const struct judge_ruling ruling = judge_search(search);
+
+    if (ruling.reason == FOUND_WARNING) {
+        (void)fflush(program->out);
+        sim_complain(program, SIM_WARNINGS_FAIL);
     }
-    verdict_text_clean(outcome->evidence);
-    memcpy(outcome->excuses, world->excuses, sizeof outcome->excuses);
+    return ruling.status;
 }
 
-void sim_outcome_finish(struct sim_outcome *outcome, struct octo_world *world,
-                        struct sim_pairs *pairs)
-{
-    const struct octo_sim_options options = outcome->options;
-
-    if (pairs != NULL)
-        sim_pairs_run(pairs, world);
-    else
-        octo_world_run(world, UINT64_MAX);
-    octo_world_destroy(world);
-    sim_outcome_take(outcome, world, &options, 0);
-}
-
-bool sim_outcome_make(struct sim_outcome *outcome, const struct sim_block *block,
-                      const struct octo_sim_options *options, const struct octo_machine *machine)
-{
-    const uint64_t begin = sim_clock_ns();
-    struct octo_world *world = octo_world_create(block->base, block->size, options, machine);
-    if (world == NULL)
-        return false;
-    outcome->options = *options;
-    sim_outcome_finish(outcome, world, NULL);
-    outcome->wall_ns = sim_clock_ns() - begin;
-    return true;
-}
-
-enum sim_exit sim_outcome_exit(const struct sim_outcome *outcome)
-{
-    if (outcome->only_stale)
-        return SIM_EXIT_STALE;
-    if (outcome->result.verdict.property != OCTO_PROPERTY_NONE)
-        return SIM_EXIT_BROKEN;
-    return outcome->result.verdict.undecided ? SIM_EXIT_UNDECIDED : SIM_EXIT_OK;
-}
-
-struct sim_properties sim_outcome_properties(const struct sim_outcome *outcome)
+struct sim_properties sim_outcome_properties(const struct run_result *outcome)
 {
     struct sim_properties properties = {0};
 
-    sim_properties_add(&properties, &outcome->cases, outcome->result.verdict.property);
+    sim_properties_add(&properties, &outcome->cases, outcome->sim.verdict.property);
     return properties;
 }
 
-bool sim_outcome_warns(const struct sim_outcome *outcome)
+const char *sim_outcome_text(const struct run_result *outcome)
 {
-    return observations_warn(&outcome->observations) ||
-           user_notices_warn(outcome->result.engine_checks) || outcome->caveat[0] != '\0';
+    static const char *const texts[] = {[SIM_EXIT_OK] = "ok",
+                                        [SIM_EXIT_BROKEN] = "broken",
+                                        [SIM_EXIT_UNDECIDED] = "undecided",
+                                        [SIM_EXIT_STALE] = "stale"};
+
+    octo_assert(outcome->error == SIM_EXIT_OK);
+    return texts[run_status(outcome)];
 }
 
-enum sim_exit sim_exit_warned(const struct sim_program *program, enum sim_exit status, bool warned)
-{
-    if (status != SIM_EXIT_OK || !warned || !program->arguments.fail_on_warning)
-        return status;
-    (void)fflush(program->out);
-    sim_complain(program, SIM_WARNINGS_FAIL);
-    return SIM_EXIT_BROKEN;
-}
-
-const char *sim_outcome_text(const struct sim_outcome *outcome)
-{
-    if (outcome->only_stale)
-        return "stale";
-    if (outcome->result.verdict.property != OCTO_PROPERTY_NONE)
-        return "broken";
-    return outcome->result.verdict.undecided ? "undecided" : "ok";
-}
-
-uint64_t sim_outcome_faults(const struct sim_outcome *outcome)
+uint64_t sim_outcome_faults(const struct run_result *outcome)
 {
     uint64_t sum = 0;
     for (size_t fault = 0; fault < OCTO_FAULT_COUNT; fault++)
-        sum += outcome->result.faults[fault];
+        sum += outcome->sim.faults[fault];
     return sum;
 }
 

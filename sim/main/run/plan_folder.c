@@ -1,19 +1,12 @@
 #include "sim/main/run/plan_folder.h"
 
-#include "sim/main/isolation/supervisor.h"
-#include "sim/main/isolation/isolate.h"
-#include "sim/main/report/known.h"
+#include "sim/run/known/known.h"
 #include "common/json/json.h"
-#include "sim/main/run/replay.h"
-#include "sim/plan/folder.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <fts.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 bool sim_is_folder(const char *path)
 {
@@ -76,111 +69,6 @@ void sim_plans_free(struct sim_plans *plans)
     *plans = (struct sim_plans){.count = 0};
 }
 
-/* ---- One plan -------------------------------------------------------------------------------- */
-
-struct attempt {
-    struct sim_program program;
-    struct octo_plan plan;
-    struct sim_trial *trial; /* in shared memory */
-};
-
-static void trial_end(struct sim_trial *trial, enum sim_exit status, const char *why)
-{
-    trial->status = status;
-    (void)snprintf(trial->why, sizeof trial->why, "%.*s", (int)sizeof trial->why - 1, why);
-}
-
-static enum sim_exit attempt_run(void *context)
-{
-    const struct attempt *const attempt = context;
-    const struct octo_plan *const plan = &attempt->plan;
-    struct sim_block block;
-    struct sim_outcome outcome;
-
-    struct octo_world *const world =
-        sim_block_map(&block, &plan->options, plan->count, NULL)
-            ? octo_world_create_planned(block.base, block.size, plan, attempt->program.machine)
-            : NULL;
-    if (world == NULL) {
-        trial_end(attempt->trial, SIM_EXIT_HARNESS, "cannot create its world");
-        return SIM_EXIT_HARNESS;
-    }
-    octo_world_run(world, UINT64_MAX);
-    octo_world_destroy(world);
-    sim_outcome_take(&outcome, world, &plan->options, 0);
-    (void)sim_crash_settle(&outcome);
-    sim_replay_judge(&attempt->program, world, plan, &outcome);
-    const struct octo_verdict *const verdict = &outcome.result.verdict;
-    const enum sim_exit status = sim_outcome_exit(&outcome);
-    attempt->trial->warns = status == SIM_EXIT_OK && sim_outcome_warns(&outcome);
-    memcpy(attempt->trial->caveat, outcome.caveat, sizeof outcome.caveat);
-    if (status == SIM_EXIT_BROKEN) {
-        const struct verdict_finding finding = verdict_finding(verdict);
-        memcpy(attempt->trial->signature, finding.signature, sizeof finding.signature);
-        memcpy(attempt->trial->former, finding.former, sizeof finding.former);
-        memcpy(attempt->trial->faults, outcome.result.faults, sizeof outcome.result.faults);
-    }
-    trial_end(attempt->trial, status,
-              status == SIM_EXIT_STALE       ? outcome.stale
-              : status == SIM_EXIT_UNDECIDED ? verdict->undecided_why
-              : status == SIM_EXIT_BROKEN    ? verdict->why
-                                             : "");
-    return status;
-}
-
-static void attempt_make(const struct octo_machine *machine, const char *path,
-                         struct sim_trial *trial)
-{
-    static struct attempt attempt;
-    struct octo_plan *const plan = &attempt.plan;
-    char error[OCTO_PLAN_ERROR_BYTES];
-
-    attempt.trial = trial;
-    attempt.program = (struct sim_program){.path = "octo-sim",
-                                           .name = "octo-sim",
-                                           .machine = machine,
-                                           .arguments = {.replay = path, .strict = true},
-                                           .out = stdout};
-    if (!octo_plan_load(plan, path, error)) {
-        trial_end(trial, SIM_EXIT_USAGE, error);
-    } else if (!octo_plan_fits(plan, machine, error)) {
-        /* The plan is stale if it is for this state machine, but one of its commands no longer
-         * exists. */
-        const bool stale = strcmp(plan->machine, machine->name) == 0;
-        trial_end(trial, stale ? SIM_EXIT_STALE : SIM_EXIT_USAGE, error);
-    } else {
-        attempt.program.arguments.options = plan->options;
-        (void)snprintf(trial->scenario, sizeof trial->scenario, "%s", plan_scenario_name());
-        const char *const note = plan_folder_note(plan);
-        (void)snprintf(trial->note, sizeof trial->note, "%s", note != NULL ? note : "");
-        if (sim_crash_supervise(&attempt.program, attempt_run, &attempt) == SIM_EXIT_USAGE)
-            trial_end(trial, SIM_EXIT_USAGE, "OCTO_ISOLATE or OCTO_CALLBACK_LIMIT is invalid");
-    }
-}
-
-void sim_plan_try(const struct octo_machine *machine, const char *path, struct sim_trial *trial)
-{
-    struct sim_trial *const shared = sim_shared_map(sizeof *shared);
-    const pid_t child = shared != NULL ? sim_child_fork() : -1;
-
-    if (child == 0) {
-        sim_child_silence();
-        trial_end(shared, SIM_EXIT_HARNESS, "the replay ended its process without a verdict");
-        attempt_make(machine, path, shared);
-        _exit(0);
-    }
-    *trial = (struct sim_trial){.status = SIM_EXIT_HARNESS};
-    if (child < 0) {
-        trial_end(trial, SIM_EXIT_HARNESS, strerror(errno));
-    } else if (WIFSIGNALED(sim_child_wait(child))) {
-        trial_end(trial, SIM_EXIT_HARNESS, "a signal killed the replay");
-    } else {
-        *trial = *shared;
-    }
-    if (shared != NULL)
-        sim_shared_unmap(shared, sizeof *shared);
-}
-
 /* ---- The report ------------------------------------------------------------------------------ */
 
 enum result { PASSED, FAILED, KNOWN, STALE, UNDECIDED, INVALID, RESULT_COUNT };
@@ -188,18 +76,13 @@ enum result { PASSED, FAILED, KNOWN, STALE, UNDECIDED, INVALID, RESULT_COUNT };
 static const char *const result_texts[RESULT_COUNT] = {"passed", "failed",    "known",
                                                        "stale",  "undecided", "invalid"};
 
-static enum result result_of(const struct sim_trial *trial, const struct sim_known *known)
+static enum result result_of(const struct sim_program *program, const struct run_result *trial)
 {
-    const struct sim_known_run run = {trial->scenario, trial->faults};
-
-    switch (trial->status) {
+    switch (run_status(trial)) {
     case SIM_EXIT_OK:
-        return PASSED;
+        return program->arguments.fail_on_warning && run_warns(trial) ? FAILED : PASSED;
     case SIM_EXIT_BROKEN:
-        return sim_known_lists(known, trial->signature, &run) ||
-                       sim_known_lists(known, trial->former, NULL)
-                   ? KNOWN
-                   : FAILED;
+        return trial->known || trial->known_formerly ? KNOWN : FAILED;
     case SIM_EXIT_HARNESS:
         return FAILED;
     case SIM_EXIT_STALE:
@@ -221,36 +104,39 @@ void sim_line_print(FILE *out, const char *label, const char *text)
 }
 
 static void trial_print(const struct sim_program *program, const char *path,
-                        const struct sim_trial *trial, enum result result)
+                        const struct run_result *trial, enum result result)
 {
+    const char *const why = run_status(trial) == SIM_EXIT_OK ? SIM_WARNINGS_FAIL : run_why(trial);
     struct sim_program single = *program;
-    char replay[SIM_REPLAY_BYTES];
+    char replay[SIM_REPLAY_BYTES], signature[OCTO_SIGNATURE_BYTES] = "";
 
+    if (run_status(trial) == SIM_EXIT_BROKEN)
+        octo_sim_signature(&trial->sim.verdict, signature);
     single.arguments.replay = path;
     sim_replay_text(&single, &single.arguments.options, replay);
     if (program->arguments.json) {
         struct octo_json object = octo_json_to(program->out);
         octo_json_text(&object, "plan", path);
         octo_json_text(&object, "result", result_texts[result]);
-        octo_json_text(&object, "signature", trial->signature[0] != 0 ? trial->signature : NULL);
-        octo_json_text(&object, "why", result != PASSED ? trial->why : NULL);
-        if (trial->caveat[0] != '\0')
-            octo_json_text(&object, "caveat", trial->caveat);
+        octo_json_text(&object, "signature", signature[0] != 0 ? signature : NULL);
+        octo_json_text(&object, "why", result != PASSED ? why : NULL);
+        if (trial->replay.caveat[0] != '\0')
+            octo_json_text(&object, "caveat", trial->replay.caveat);
         octo_json_text(&object, "replay", replay);
         octo_json_line(&object);
         return;
     }
     if (program->arguments.quiet && (result == PASSED || result == KNOWN) &&
-        trial->caveat[0] == '\0')
+        trial->replay.caveat[0] == '\0')
         return;
     sim_line_print(program->out, result_texts[result], path);
-    if (trial->caveat[0] != '\0')
-        sim_line_print(program->out, "  warning", trial->caveat);
-    if (trial->signature[0] != '\0')
-        sim_line_print(program->out, "  failure", trial->signature);
+    if (trial->replay.caveat[0] != '\0')
+        sim_line_print(program->out, "  warning", trial->replay.caveat);
+    if (signature[0] != '\0')
+        sim_line_print(program->out, "  failure", signature);
     if (result == PASSED || result == KNOWN)
         return;
-    sim_line_print(program->out, "  why", trial->why);
+    sim_line_print(program->out, "  why", why);
     sim_line_print(program->out, "  replay", replay);
 }
 
@@ -276,24 +162,14 @@ static void counts_print(const struct sim_program *program, const uint64_t count
     }
 }
 
-static enum sim_exit status_of(const struct sim_program *program,
-                               const uint64_t counts[RESULT_COUNT])
-{
-    if (counts[FAILED] != 0)
-        return SIM_EXIT_BROKEN;
-    if (counts[INVALID] != 0)
-        return SIM_EXIT_USAGE;
-    if (counts[UNDECIDED] != 0)
-        return SIM_EXIT_UNDECIDED;
-    return counts[STALE] != 0 && program->arguments.strict ? SIM_EXIT_STALE : SIM_EXIT_OK;
-}
-
 enum sim_exit sim_folder(const struct sim_program *program)
 {
     static struct sim_known known;
     const struct sim_arguments *const arguments = &program->arguments;
     char error[SIM_KNOWN_ERROR_BYTES];
     uint64_t counts[RESULT_COUNT] = {0};
+    struct judge_search search = sim_search(program, JUDGE_FOLDER);
+    struct run_request request = sim_request(program);
     struct sim_plans plans;
 
     if (arguments->record != NULL || arguments->trace != NULL || arguments->html != NULL ||
@@ -312,20 +188,20 @@ enum sim_exit sim_folder(const struct sim_program *program)
         sim_plans_free(&plans);
         return SIM_EXIT_USAGE;
     }
+    request.known = &known;
     for (size_t i = 0; i < plans.count; i++) {
-        struct sim_trial trial;
-        sim_plan_try(program->machine, plans.paths[i], &trial);
-        enum result result = result_of(&trial, &known);
-        if (trial.warns && arguments->fail_on_warning) {
-            trial_end(&trial, SIM_EXIT_BROKEN, SIM_WARNINGS_FAIL);
-            result = FAILED;
-        }
+        struct run_result trial;
+        run_plan_file(&request, plans.paths[i], &trial);
+        const enum result result = result_of(program, &trial);
+        if (result != KNOWN)
+            judge_note(&search, run_status(&trial));
+        search.found[FOUND_WARNING] |= run_status(&trial) == SIM_EXIT_OK && run_warns(&trial);
         counts[result]++;
-        if (trial.note[0] != '\0')
-            sim_complain(program, "note: %s: %s", plans.paths[i], trial.note);
+        if (trial.replay.note[0] != '\0')
+            sim_complain(program, "note: %s: %s", plans.paths[i], trial.replay.note);
         trial_print(program, plans.paths[i], &trial, result);
     }
     counts_print(program, counts, plans.count);
     sim_plans_free(&plans);
-    return status_of(program, counts);
+    return judge_search(&search).status;
 }

@@ -16,23 +16,6 @@ struct sim_plans {
 bool sim_plans_find(struct sim_plans *plans, const char *folder) OCTO_MUST_USE;
 void sim_plans_free(struct sim_plans *plans);
 
-struct sim_trial {
-    /* SIM_EXIT_USAGE: the plan is unreadable, or is for another state machine. SIM_EXIT_HARNESS:
-     * its replay gave no verdict. */
-    enum sim_exit status;
-    char signature[OCTO_SIGNATURE_BYTES]; /* with SIM_EXIT_BROKEN */
-    char former[OCTO_SIGNATURE_BYTES];
-    bool warns;
-    char scenario[OCTO_SCENARIO_NAME_BYTES]; /* its name, or "" */
-    uint64_t faults[OCTO_FAULT_COUNT];
-    char note[2 * OCTO_WHY_BYTES]; /* of plan_folder_note, or "" */
-    char why[OCTO_WHY_BYTES];      /* empty if it passed */
-    char caveat[OCTO_WHY_BYTES];   /* as in struct sim_outcome */
-};
-
-/* sim_plan_try replays a plan in a silent child process, so that no plan affects another. */
-void sim_plan_try(const struct octo_machine *machine, const char *path, struct sim_trial *trial);
-
 /* sim_is_folder says whether the path names a folder. NULL and "-" do not. */
 bool sim_is_folder(const char *path);
 

@@ -1,10 +1,7 @@
 #include "sim/main/run/seed_range.h"
 
 #include "sim/main/run/coverage.h"
-#include "sim/main/run/world_memory.h"
-#include "sim/main/run/checkpoints.h"
-#include "sim/main/run/confirm.h"
-#include "sim/main/isolation/supervisor.h"
+#include "sim/run/checkpoints.h"
 #include "sim/main/run/determinism.h"
 #include "sim/main/run/interruption.h"
 #include "sim/main/report/cases.h"
@@ -28,7 +25,7 @@ struct many {
     struct checkpoints *cache;
     struct sim_sums sums;
     struct sim_groups groups;
-    struct sim_outcome outcome;
+    struct run_result outcome;
     struct sim_difference difference;
     uint64_t begin_ns, prepared_ns;
     struct sim_progress progress;
@@ -50,10 +47,10 @@ static void add_all(uint64_t *sums, const uint64_t *values, size_t count)
         sums[i] += values[i];
 }
 
-static void add(struct sim_sums *sums, const struct sim_outcome *outcome)
+static void add(struct sim_sums *sums, const struct run_result *outcome)
 {
-    const struct octo_sim_result *result = &outcome->result;
-    const enum sim_exit status = sim_outcome_exit(outcome);
+    const struct octo_sim_result *result = &outcome->sim;
+    const enum sim_exit status = run_status(outcome);
     sums->runs++;
     sums->server_runs += outcome->options.host == OCTO_SIM_HOST_SERVER;
     sums->ok += status == SIM_EXIT_OK;
@@ -79,7 +76,7 @@ static void add(struct sim_sums *sums, const struct sim_outcome *outcome)
     add_all(sums->own_probes, result->own_marks, OCTO_OWN_MARKS_MAX);
     observations_merge(&sums->observations, &outcome->observations);
     sim_properties_add(&sums->properties, &outcome->cases, result->verdict.property);
-    sums->warned |= sim_outcome_warns(outcome);
+    sums->warned |= run_warns(outcome);
     sim_vary_count(&sums->vary_runs, &outcome->options);
     if (status == SIM_EXIT_BROKEN)
         sim_vary_count(&sums->vary_broken, &outcome->options);
@@ -91,48 +88,30 @@ static void add(struct sim_sums *sums, const struct sim_outcome *outcome)
         sums->used_bytes = result->used_bytes;
 }
 
-static void finish(struct octo_world *world, void *outcome)
-{
-    sim_outcome_finish(outcome, world, NULL);
-}
-
 static bool run(struct many *many, const struct octo_sim_options *options)
 {
     const struct sim_program *program = many->program;
-    const struct checkpoint_order order = {.source.options = options,
-                                           .keeps_start = programs_start_is_shared(options) &&
+    const struct checkpoint_order order = {.keeps_start = programs_start_is_shared(options) &&
                                                           options->seed < program->arguments.last};
-    const uint64_t begin = sim_clock_ns();
+    struct run_request request = sim_request(program);
 
-    sim_crash_expect(program, options);
+    sim_run_announce(program, options);
     if (program->arguments.check_determinism)
         return sim_determinism_check(program, options, &many->block, &many->outcome,
                                      &many->difference);
-    many->outcome.options = *options;
-    if (!checkpoints_run(many->cache, &order, &many->outcome)) {
+    request.options = options;
+    request.block = &many->block;
+    if (!checkpoints_run(many->cache, &request, &order, &many->outcome)) {
         sim_complain(program, "cannot create a world for seed %llu",
                      (unsigned long long)options->seed);
         return false;
     }
-    many->outcome.wall_ns = sim_clock_ns() - begin;
     const char *const note = checkpoints_note(many->cache);
     if (note != NULL) {
         sim_progress_clear(&many->progress);
         sim_complain(program, "note: %s", note);
     }
     return true;
-}
-
-static void confirm(struct many *many)
-{
-    struct sim_outcome *const outcome = &many->outcome;
-    char command[SIM_REPLAY_BYTES], signature[OCTO_SIGNATURE_BYTES];
-
-    if (sim_outcome_exit(outcome) != SIM_EXIT_BROKEN)
-        return;
-    sim_replay_text(many->program, &outcome->options, command);
-    octo_sim_signature(&outcome->result.verdict, signature);
-    outcome->repeats = sim_confirm(command, signature, 0);
 }
 
 /* Reports a single run: every run with --json, and otherwise only runs that did not pass. */
@@ -143,16 +122,16 @@ static void report(struct many *many, enum sim_novelty novelty)
         program->arguments.check_determinism ? &many->difference : NULL;
     if (program->arguments.json) {
         if (novelty == SIM_FAILURE_NEW)
-            confirm(many);
+            sim_failure_confirm(program, &many->outcome);
         sim_json_run(program, &many->outcome, difference);
         return;
     }
     if (difference != NULL && difference->found) {
         sim_progress_clear(&many->progress);
         sim_determinism_report(program, &many->outcome, difference);
-    } else if (sim_outcome_exit(&many->outcome) != SIM_EXIT_OK &&
+    } else if (run_status(&many->outcome) != SIM_EXIT_OK &&
                (novelty == SIM_FAILURE_NEW || !sim_groups_wanted(program))) {
-        confirm(many);
+        sim_failure_confirm(program, &many->outcome);
         sim_progress_clear(&many->progress);
         sim_report_run(program, &many->outcome, false);
     }
@@ -185,13 +164,16 @@ static void judge_sums(const struct sim_program *program, struct sim_sums *sums)
     }
 }
 
-static enum sim_exit status_of(const struct sim_sums *sums)
+static enum sim_exit status_of(const struct sim_program *program, const struct sim_sums *sums)
 {
-    if (sums->different != 0)
-        return SIM_EXIT_HARNESS;
-    if (sums->broken > sums->known || sums->unmet[0] != '\0')
-        return SIM_EXIT_BROKEN;
-    return sums->undecided != 0 ? SIM_EXIT_UNDECIDED : SIM_EXIT_OK;
+    struct judge_search search = sim_search(program, JUDGE_RANGE);
+
+    search.found[FOUND_DIFFERENCE] = sums->different != 0;
+    search.found[FOUND_FAILURE] = sums->broken > sums->known;
+    search.found[FOUND_UNMET] = sums->unmet[0] != '\0';
+    search.found[FOUND_UNDECIDED] = sums->undecided != 0;
+    search.found[FOUND_WARNING] = sums->warned;
+    return sim_judge(program, &search);
 }
 
 static void sums_report(const struct sim_program *program, struct many *many)
@@ -233,7 +215,7 @@ static bool run_all(struct many *many)
                                 "seed %" PRIu64 " of %" PRIu64 "..%" PRIu64 ", %" PRIu64 " broken",
                                 options.seed, arguments->first, arguments->last, many->sums.broken);
         if (many->sums.runs == 0 || sim_clock_ns() - many->prepared_ns >= PREPARE_NS ||
-            sim_outcome_exit(&many->outcome) != SIM_EXIT_OK) {
+            run_status(&many->outcome) != SIM_EXIT_OK) {
             sim_interruption_prepare(many->program, interruption_report, many);
             many->prepared_ns = sim_clock_ns();
         }
@@ -242,7 +224,7 @@ static bool run_all(struct many *many)
         many->signal = sim_crash_settle(&many->outcome);
         add(&many->sums, &many->outcome);
         many->sums.different += many->difference.found;
-        const enum sim_novelty novelty = sim_outcome_exit(&many->outcome) == SIM_EXIT_BROKEN
+        const enum sim_novelty novelty = run_status(&many->outcome) == SIM_EXIT_BROKEN
                                              ? sim_groups_add(&many->groups, &many->outcome)
                                              : SIM_FAILURE_NEW;
         many->sums.known = many->groups.known_runs;
@@ -262,10 +244,6 @@ static enum sim_exit run_and_sum(void *context)
     struct many *const many = context;
     const struct sim_program *const program = many->program;
     const struct checkpoint_settings settings = {
-        .machine = program->machine,
-        .block = &many->block,
-        .finish = finish,
-        .exchange_bytes = sizeof many->outcome,
         .memory_bytes = program->arguments.no_checkpoints ? 0 : checkpoints_memory(1)};
 
     if (!sim_block_map(&many->block, &program->arguments.options, 0, NULL) ||
@@ -293,7 +271,7 @@ static enum sim_exit run_and_sum(void *context)
         sim_crash_raise(many->signal);
     if (!saved)
         return SIM_EXIT_USAGE;
-    return sim_exit_warned(program, status_of(&many->sums), many->sums.warned);
+    return status_of(program, &many->sums);
 }
 
 enum sim_exit sim_many(const struct sim_program *program)
@@ -312,7 +290,7 @@ enum sim_exit sim_many(const struct sim_program *program)
         sim_known_avoid(&many->groups.known, program->arguments.known, &program->arguments.scenario,
                         1, program->arguments.quiet ? NULL : program->name);
     const enum sim_exit status =
-        read ? sim_crash_supervise(program, run_and_sum, many) : SIM_EXIT_USAGE;
+        read ? sim_crash_supervise(program->machine, run_and_sum, many) : SIM_EXIT_USAGE;
     sim_shared_unmap(many, sizeof *many);
     return status;
 }

@@ -1,8 +1,5 @@
 #include "sim/main/run/single.h"
 
-#include "sim/main/run/world_memory.h"
-#include "sim/main/run/confirm.h"
-#include "sim/main/isolation/supervisor.h"
 #include "sim/main/run/determinism.h"
 #include "sim/main/run/inspection.h"
 #include "sim/main/report/json.h"
@@ -31,13 +28,13 @@ static void dump(const struct sim_program *program, const struct octo_world *wor
     octo_world_dump(world, program->arguments.dump, &watch);
 }
 
-static void report(const struct sim_program *program, const struct sim_outcome *outcome)
+static void report(const struct sim_program *program, const struct run_result *outcome)
 {
     if (program->arguments.json)
         sim_json_run(program, outcome, NULL);
-    else if (!program->arguments.quiet || sim_outcome_exit(outcome) != SIM_EXIT_OK ||
-             outcome->stale[0] != '\0' ||
-             (program->arguments.fail_on_warning && sim_outcome_warns(outcome)))
+    else if (!program->arguments.quiet || run_status(outcome) != SIM_EXIT_OK ||
+             outcome->replay.stale[0] != '\0' ||
+             (program->arguments.fail_on_warning && run_warns(outcome)))
         sim_report_run(program, outcome, !program->arguments.quiet);
 }
 
@@ -78,24 +75,23 @@ static bool plan_save(const struct sim_program *program, const struct octo_plan 
 
 /* Reports the plan's lines that never matched, and a result that differs from the one that the plan
  * expects. */
-static void plan_report(const struct sim_program *program, const struct octo_world *world,
-                        const struct octo_plan *plan, const struct sim_outcome *outcome)
+static void plan_report(const struct sim_program *program, const struct octo_plan *plan,
+                        const struct run_result *outcome)
 {
     char signature[OCTO_SIGNATURE_BYTES];
     char text[OCTO_PLAN_LINE_BYTES];
-    uint32_t first;
+    const uint32_t unmatched = outcome->replay.unmatched;
 
-    const uint32_t unmatched = octo_world_unmatched(world, &first);
     if (unmatched > 0 && !outcome->stopped) {
-        octo_plan_line_text(&plan->lines[first], text);
+        octo_plan_line_text(&plan->lines[outcome->replay.first_unmatched], text);
         sim_complain(program, "%u of %u lines of the plan never matched; the first: %s%s",
                      unmatched, plan->count, text,
                      plan->machine[0] != '\0'
                          ? ""
                          : " (the plan names no machine, and may be for another state machine)");
     }
-    octo_sim_signature(&outcome->result.verdict, signature);
-    const bool fine = sim_crash_expected(&outcome->result.verdict, plan->expect) ||
+    octo_sim_signature(&outcome->sim.verdict, signature);
+    const bool fine = sim_crash_expected(&outcome->sim.verdict, plan->expect) ||
                       (plan->bug[0] != '\0' && signature[0] == '\0');
     if (!fine && !outcome->stopped)
         sim_complain(program, "the plan expects '%s'; this run: '%s'",
@@ -108,9 +104,9 @@ static void plan_report(const struct sim_program *program, const struct octo_wor
 
 /* A crash that a plan expects is an ordinary failure. Any other ends the program with its signal.
  */
-static bool is_expected(const struct octo_plan *plan, const struct sim_outcome *outcome)
+static bool is_expected(const struct octo_plan *plan, const struct run_result *outcome)
 {
-    return plan != NULL && sim_crash_expected(&outcome->result.verdict, plan->expect);
+    return plan != NULL && sim_crash_expected(&outcome->sim.verdict, plan->expect);
 }
 
 struct single {
@@ -123,13 +119,12 @@ struct single {
     struct inspection *inspection;
 };
 
-static void recording_end(const struct single *single, const struct octo_world *world)
+static void recording_name(const struct single *single)
 {
     const struct sim_arguments *const arguments = &single->program->arguments;
     const struct octo_plan *const plan = single->plan;
     struct octo_plan *const recording = single->recording;
 
-    octo_plan_record_end(recording, world);
     if (plan != NULL) {
         memcpy(recording->bug, plan->bug, sizeof plan->bug);
         memcpy(recording->marks, plan->marks, sizeof plan->marks);
@@ -141,32 +136,32 @@ static void recording_end(const struct single *single, const struct octo_world *
     octo_assert(named); /* the arguments and the plan were validated */
 }
 
-static struct octo_world *world_make(void *context)
+static struct run_request request_of(const struct single *single)
 {
-    const struct single *const single = context;
-    const struct sim_program *const program = single->program;
-    const struct sim_block *const block = single->block;
+    struct run_request request = sim_request(single->program);
 
-    return single->plan != NULL
-               ? octo_world_create_planned(block->base, block->size, single->plan, program->machine)
-               : octo_world_create(block->base, block->size, &program->arguments.options,
-                                   program->machine);
+    request.plan = single->plan;
+    request.block = single->block;
+    request.keeps_world = single->program->arguments.dump != 0;
+    return request;
 }
 
-/* A world that has passed its stop writes its history, but leaves --keep to stop_revisit. */
-static void world_discard(struct octo_world *world)
+/* The inspector steps this world itself, in a process that ends without closing it. */
+static struct octo_world *world_open(void *single)
 {
-    const char *const keep = programs_inspection.keep;
+    struct run_request request = request_of(single);
+    struct run again;
 
-    programs_inspection.keep = NULL;
-    octo_world_destroy(world);
-    programs_inspection.keep = keep;
+    request.diagnostics.keep = request.diagnostics.history = NULL;
+    return run_open(&again, &request) ? again.world : NULL;
 }
 
 /* --dump and --keep need a world that stands at the stop. False: an error has been printed. */
 static bool stop_revisit(struct single *single, struct until *until)
 {
     const struct sim_program *const program = single->program;
+    struct run_request request = request_of(single);
+    struct run again;
 
     (void)fflush(program->out);
     sim_complain(program,
@@ -176,16 +171,45 @@ static bool stop_revisit(struct single *single, struct until *until)
                  (uint64_t)(until->line_time % OCTO_SECOND / 1000));
     if (program->arguments.dump == 0 && program->arguments.keep == NULL)
         return true;
-    programs_inspection.history = NULL;
-    struct octo_world *const world = world_make(single);
-    const bool reached = world != NULL && until_run(world, until);
+    request.diagnostics.history = NULL;
+    const bool reached = run_open(&again, &request) && until_run(again.world, until);
     if (!reached)
         sim_complain(program, "the run cannot be repeated up to its stop");
     else if (program->arguments.dump != 0)
-        dump(program, world);
-    if (world != NULL)
-        octo_world_destroy(world);
+        dump(program, again.world);
+    run_close(&again);
     return reached;
+}
+
+static enum sim_exit status_of(const struct sim_program *program, const struct run_result *outcome,
+                               bool differs)
+{
+    struct judge_search search = sim_search(program, JUDGE_SINGLE);
+
+    judge_note(&search, run_status(outcome));
+    search.found[FOUND_WARNING] = run_warns(outcome);
+    search.found[FOUND_DIFFERENCE] = differs;
+    return sim_judge(program, &search);
+}
+
+/* Writes the trace, the recording and the report. False: an error has been printed. */
+static bool outputs_write(const struct single *single, const struct run_result *outcome)
+{
+    const struct sim_program *const program = single->program;
+
+    if (!sim_watching_close(program, single->watching, outcome))
+        return false;
+    if (single->recording != NULL)
+        recording_name(single);
+    if (program->arguments.record != NULL && !plan_save(program, single->recording))
+        return false;
+    sim_replay_warn(program, outcome);
+    report(program, outcome);
+    if (single->plan != NULL)
+        sim_replay_notes(program, single->plan);
+    if (single->plan != NULL && !program->arguments.branches)
+        plan_report(program, single->plan, outcome);
+    return true;
 }
 
 /* Returns an enum sim_exit. */
@@ -193,72 +217,49 @@ static int run(void *context)
 {
     struct single *const single = context;
     const struct sim_program *const program = single->program;
-    struct sim_watching *const watching = single->watching;
-    const struct octo_plan *const plan = single->plan;
-    struct octo_plan *const recording = single->recording;
     const struct sim_arguments *arguments = &program->arguments;
-    struct sim_outcome outcome;
+    struct run_request request = request_of(single);
+    struct until until = single->inspection->until;
+    struct run_result outcome;
+    struct run first;
 
-    const uint64_t begin = sim_clock_ns();
-    octo_plan_record(recording);
-    struct octo_world *world = world_make(single);
-    if (world == NULL) {
+    request.until = &until;
+    request.supervised = request.compares = true;
+    request.recording = single->recording;
+    request.watch = sim_watching_begin(single->watching, single->plan);
+    if (!run_open(&first, &request)) {
         sim_complain(program, "cannot create a world of %u nodes and %u operations",
                      arguments->options.node_count, arguments->options.operations);
         return SIM_EXIT_HARNESS;
     }
-    sim_watching_begin(watching, world, plan);
-    struct until until = single->inspection->until;
-    const bool reached = until_run(world, &until), passed = until.kind == UNTIL_LINE;
-    if (passed)
-        world_discard(world);
-    else if (arguments->dump == 0)
-        octo_world_destroy(world);
-    const uint64_t wall_ns = sim_clock_ns() - begin;
-    octo_world_watch(world, NULL);
-    octo_plan_record(NULL);
-
-    sim_outcome_take(&outcome, world, &arguments->options, wall_ns);
-    const int signal = sim_crash_settle(&outcome);
-    sim_confirm_answer(&outcome.result.verdict);
-    if (plan != NULL)
-        sim_replay_judge(program, world, plan, &outcome);
-    if (!sim_watching_close(program, watching, &outcome))
+    run_finish(&first, &outcome);
+    sim_confirm_answer(&outcome.sim.verdict);
+    const bool overshot = until.kind == UNTIL_LINE, written = outputs_write(single, &outcome);
+    if (written && arguments->dump != 0 && !overshot)
+        dump(program, first.world);
+    run_close(&first);
+    if (!written)
         return SIM_EXIT_USAGE;
-    if (recording != NULL)
-        recording_end(single, world);
-    if (arguments->record != NULL && !plan_save(program, recording))
-        return SIM_EXIT_USAGE;
-    sim_replay_warn(program, &outcome);
-    report(program, &outcome);
-    if (plan != NULL)
-        sim_replay_notes(program, plan);
-    if (plan != NULL && !arguments->branches)
-        plan_report(program, world, plan, &outcome);
-    if (arguments->dump != 0 && !passed)
-        dump(program, world);
-    octo_world_destroy(world);
-    if (passed && !stop_revisit(single, &until))
+    if (overshot && !stop_revisit(single, &until))
         return SIM_EXIT_HARNESS;
     if (arguments->pack != NULL &&
-        !sim_pack_end(program->name, recording, outcome.result.hash, single->bundle,
+        !sim_pack_end(program->name, single->recording, outcome.sim.hash, single->bundle,
                       arguments->json ? stderr : program->out))
         return SIM_EXIT_USAGE;
     if (programs_inspection.error[0] != '\0') {
         sim_complain(program, "%s", programs_inspection.error);
         return SIM_EXIT_USAGE;
     }
-    if (!is_expected(plan, &outcome))
-        sim_crash_raise(signal);
-    const enum sim_exit status =
-        sim_exit_warned(program, sim_outcome_exit(&outcome), sim_outcome_warns(&outcome));
-    return (int)(reached ? status : sim_inspection_missed(program, &until, status));
+    if (!is_expected(single->plan, &outcome))
+        sim_crash_raise(outcome.signal);
+    const enum sim_exit status = status_of(program, &outcome, false);
+    return (int)(outcome.missed_stop ? sim_inspection_missed(program, &until, status) : status);
 }
 
 static enum sim_exit run_compared(const struct sim_program *program, const struct sim_block *block)
 {
     static struct sim_difference difference;
-    struct sim_outcome outcome;
+    struct run_result outcome;
     if (!sim_determinism_check(program, &program->arguments.options, block, &outcome, &difference))
         return SIM_EXIT_HARNESS;
     const int signal = sim_crash_settle(&outcome);
@@ -270,9 +271,7 @@ static enum sim_exit run_compared(const struct sim_program *program, const struc
         report(program, &outcome);
     if (!difference.found)
         sim_crash_raise(signal);
-    return difference.found
-               ? SIM_EXIT_HARNESS
-               : sim_exit_warned(program, sim_outcome_exit(&outcome), sim_outcome_warns(&outcome));
+    return status_of(program, &outcome, difference.found);
 }
 
 static enum sim_exit run_supervised(void *context)
@@ -284,7 +283,7 @@ static enum sim_exit run_supervised(void *context)
     if (!sim_inspects(&single->program->arguments))
         return (enum sim_exit)run(context);
     single->inspection->run = run;
-    single->inspection->create = world_make;
+    single->inspection->create = world_open;
     single->inspection->context = context;
     return sim_inspect(single->inspection);
 }
@@ -303,7 +302,7 @@ static enum sim_exit single_run(struct single *single, struct octo_plan *plan)
     if (arguments->near != 0)
         status = sim_near(program, single->block, plan, &found);
     if (arguments->near == 0 || (found && single->recording != NULL))
-        status = sim_crash_supervise(program, run_supervised, single);
+        status = sim_crash_supervise(program->machine, run_supervised, single);
     else
         sim_replay_notes(program, plan);
     min_output_drop(single->bundle);
@@ -327,7 +326,7 @@ enum sim_exit sim_single(struct sim_program *program)
         return SIM_EXIT_USAGE;
     }
     if (replay)
-        sim_crash_expect(program, &plan.options);
+        sim_run_announce(program, &plan.options);
     if (branches && !replay)
         plan = (struct octo_plan){.options = program->arguments.options, .base = OCTO_BASE_SEEDED};
     if (branches &&

@@ -10,16 +10,15 @@
 
 #include "oracle/verdict/verdict.h"
 #include "sim/files/volume.h"
-#include "sim/main/isolation/supervisor.h"
 #include "sim/main/report/groups.h"
 #include "sim/main/report/json.h"
 #include "sim/main/report/progress.h"
 #include "sim/main/report/report.h"
-#include "sim/main/run/checkpoints.h"
+#include "sim/run/checkpoints.h"
 #include "sim/main/run/interruption.h"
 #include "sim/scenario/programs.h"
-#include "sim/world/world.h"
 #include "sim/base/host_limits.h"
+#include "sim/world/survey.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -39,11 +38,10 @@ struct changes {
     uint32_t newest_outcomes;          /* bits of enum fs_outcome */
 };
 
-/* A trial may run in another process, with which it exchanges this. */
+/* This is the context of a trial's survey. */
 struct trial {
     struct octo_key point;
     struct changes changes;
-    struct sim_outcome outcome;
 };
 
 struct sweep {
@@ -55,8 +53,8 @@ struct sweep {
     struct octo_plan plan;   /* of the current trial */
     struct octo_plan points; /* a line that cuts the power, for each point */
     struct trial trial;
-    const struct octo_world *world; /* that lists the points */
-    struct observations missing;    /* the evidence that the runs without faults have lacked */
+    struct run_result outcome;   /* of the latest run */
+    struct observations missing; /* the evidence that the runs without faults have lacked */
     uint64_t swept, runs, broken, undecided;
     enum sim_exit error; /* The sweep itself has failed, unless this is SIM_EXIT_OK. */
 };
@@ -77,11 +75,12 @@ static void line_add(struct octo_plan *plan, const struct octo_plan_line *line)
 /* ---- What the file system asks --------------------------------------------------------------- */
 
 /* A point after an acknowledgement is needed only if no operation follows it on its node. */
-static void point_seen(void *context, const struct octo_key *key, uint32_t outcomes)
+static void point_seen(void *context, octo_time_ns now, const struct octo_key *key,
+                       uint32_t outcomes)
 {
     struct sweep *const sweep = context;
     struct octo_plan *const points = &sweep->points;
-    struct octo_plan_line line = {.key = *key, .at_ns = sweep->world->now, .readable = true};
+    struct octo_plan_line line = {.key = *key, .at_ns = now, .readable = true};
     uint32_t last = points->count;
 
     (void)outcomes;
@@ -98,11 +97,13 @@ static void point_seen(void *context, const struct octo_key *key, uint32_t outco
         line_add(points, &line);
 }
 
-static void change_seen(void *context, const struct octo_key *key, uint32_t outcomes)
+static void change_seen(void *context, octo_time_ns now, const struct octo_key *key,
+                        uint32_t outcomes)
 {
     struct trial *const trial = context;
     struct changes *const changes = &trial->changes;
 
+    (void)now;
     if (key->purpose != OCTO_DECIDE_FILE_KEPT || key->actor != trial->point.actor ||
         key->incarnation != trial->point.incarnation)
         return;
@@ -127,11 +128,11 @@ static bool plan_save(const struct sim_program *program, struct octo_plan *plan,
     return false;
 }
 
-static void failure_report(struct sweep *sweep, struct sim_outcome *outcome,
+static void failure_report(struct sweep *sweep, struct run_result *outcome,
                            struct octo_plan *recording)
 {
     struct sim_program replayer = *sweep->program;
-    char path[PATH_MAX], command[SIM_REPLAY_BYTES];
+    char path[PATH_MAX];
 
     sim_progress_clear(&sweep->progress);
     (void)snprintf(path, sizeof path, "%s/run-%" PRIu64 ".plan", replayer.arguments.sweep,
@@ -141,12 +142,7 @@ static void failure_report(struct sweep *sweep, struct sim_outcome *outcome,
         return;
     }
     replayer.arguments.replay = path;
-    sim_replay_text(&replayer, &outcome->options, command);
-    if (sim_outcome_exit(outcome) == SIM_EXIT_BROKEN) {
-        char signature[OCTO_SIGNATURE_BYTES];
-        octo_sim_signature(&outcome->result.verdict, signature);
-        outcome->repeats = sim_confirm(command, signature, 0);
-    }
+    sim_failure_confirm(&replayer, outcome);
     if (replayer.arguments.json)
         sim_json_run(&replayer, outcome, NULL);
     else
@@ -154,12 +150,11 @@ static void failure_report(struct sweep *sweep, struct sim_outcome *outcome,
 }
 
 /* A trial that misses its point has tested nothing, so it must not count as a pass. */
-static void missed_check(const struct octo_world *world, struct octo_verdict *verdict)
+static void missed_check(struct run_result *outcome)
 {
-    uint32_t first;
+    struct octo_verdict *const verdict = &outcome->sim.verdict;
 
-    if (verdict->property == OCTO_PROPERTY_NONE && !verdict->undecided &&
-        octo_world_unmatched(world, &first) > 0)
+    if (run_status(outcome) == SIM_EXIT_OK && outcome->replay.unmatched > 0)
         verdict_undecided(verdict, "the programs have not repeated their file operations; "
                                    "--check-determinism shows where they differ");
 }
@@ -189,51 +184,36 @@ static void interruption_report(const struct sim_program *program, void *sweep)
     sums_print(program, sweep, true);
 }
 
-static void world_finish(struct octo_world *world, struct trial *trial,
-                         const struct fs_survey *survey)
+/* Runs sweep->plan. A run that is recorded begins at the start. */
+static bool plan_run(struct sweep *sweep, const struct run_survey *survey,
+                     struct octo_plan *recording)
 {
-    simfs_survey = survey;
-    sim_outcome_finish(&trial->outcome, world, NULL);
-    simfs_survey = NULL;
-    missed_check(world, &trial->outcome.result.verdict);
-}
+    const struct checkpoint_order order = {
+        .keeps_until = sweep->plan.count > 0 ? sweep->plan.lines[0].at_ns : 0};
+    struct run_request request = sim_request(sweep->program);
 
-static void trial_finish(struct octo_world *world, void *trial)
-{
-    world_finish(world, trial, &(struct fs_survey){trial, change_seen});
-}
-
-/* Runs sweep->plan from the start, in this process. */
-static bool plan_record(struct sweep *sweep, const struct fs_survey *survey,
-                        struct octo_plan *recording)
-{
-    octo_plan_record(recording);
-    struct octo_world *const world = octo_world_create_planned(
-        sweep->block.base, sweep->block.size, &sweep->plan, sweep->program->machine);
-    sweep->world = world;
-    if (world != NULL) {
-        world_finish(world, &sweep->trial, survey);
-        octo_plan_record_end(recording, world);
-    }
-    octo_plan_record(NULL);
-    return world != NULL;
-}
-
-static bool plan_try(struct sweep *sweep)
-{
-    const struct octo_plan_line *const point = &sweep->plan.lines[0];
-    const struct checkpoint_order order = {.source = {&sweep->plan.options, &sweep->plan},
-                                           .keeps_until = point->at_ns};
-
-    sweep->trial.point = point->key;
-    sweep->trial.changes = (struct changes){.count = 0};
-    const bool ran = checkpoints_run(sweep->cache, &order, &sweep->trial);
+    request.plan = &sweep->plan;
+    request.block = &sweep->block;
+    request.survey = survey;
+    request.recording = recording;
+    const bool ran = checkpoints_run(sweep->cache, &request, &order, &sweep->outcome);
     const char *const note = checkpoints_note(sweep->cache);
     if (note != NULL) {
         sim_progress_clear(&sweep->progress);
         sim_complain(sweep->program, "note: %s", note);
     }
+    if (ran)
+        missed_check(&sweep->outcome);
     return ran;
+}
+
+static bool plan_try(struct sweep *sweep)
+{
+    const struct run_survey survey = {
+        .context = &sweep->trial, .context_bytes = sizeof sweep->trial, .asked = change_seen};
+
+    sweep->trial = (struct trial){.point = sweep->plan.lines[0].key};
+    return plan_run(sweep, &survey, NULL);
 }
 
 /* Runs sweep->plan, unless the sweep is over. A plan without lines lists the points. Any other is
@@ -241,25 +221,23 @@ static bool plan_try(struct sweep *sweep)
 static enum sim_exit trial_run(struct sweep *sweep)
 {
     const struct sim_program *const program = sweep->program;
-    struct sim_outcome *const outcome = &sweep->trial.outcome;
+    struct run_result *const outcome = &sweep->outcome;
     const bool lists = sweep->plan.count == 0;
-    const uint64_t begin = sim_clock_ns();
+    const struct run_survey listing = {.context = sweep, .asked = point_seen};
     struct octo_plan recording = {0};
 
     if (is_over(sweep))
         return SIM_EXIT_UNDECIDED;
     sim_interruption_prepare(program, interruption_report, sweep);
-    sim_crash_expect(program, &sweep->plan.options);
-    outcome->options = sweep->plan.options;
-    bool ran = lists ? plan_record(sweep, &(struct fs_survey){sweep, point_seen}, &recording)
-                     : plan_try(sweep);
-    const enum sim_exit status = ran ? sim_outcome_exit(outcome) : SIM_EXIT_HARNESS;
-    const uint64_t wall_ns = sim_clock_ns() - begin;
+    sim_run_announce(program, &sweep->plan.options);
+    bool ran = lists ? plan_run(sweep, &listing, &recording) : plan_try(sweep);
+    const enum sim_exit status = ran ? run_status(outcome) : SIM_EXIT_HARNESS;
+    const uint64_t wall_ns = outcome->wall_ns;
     sweep->runs += ran;
     sweep->broken += status == SIM_EXIT_BROKEN;
     if (status == SIM_EXIT_BROKEN ? sim_groups_add(&sweep->groups, outcome) == SIM_FAILURE_NEW
                                   : status == SIM_EXIT_UNDECIDED && sweep->undecided++ == 0) {
-        ran = lists || plan_record(sweep, NULL, &recording);
+        ran = lists || plan_run(sweep, NULL, &recording);
         outcome->wall_ns = wall_ns;
         if (ran)
             failure_report(sweep, outcome, &recording);
@@ -325,7 +303,7 @@ static void evidence_warn(struct sweep *sweep)
     const enum observation_kind kind = OBSERVED_MISSING_EVIDENCE;
     uint32_t count;
     const struct observation *const items =
-        observations_of(&sweep->trial.outcome.observations, kind, &count);
+        observations_of(&sweep->outcome.observations, kind, &count);
 
     for (uint32_t i = 0; i < count; i++) {
         const uint32_t reported = sweep->missing.count;
@@ -369,14 +347,16 @@ static void seed_sweep(struct sweep *sweep, uint64_t seed)
 
 static enum sim_exit sums_report(const struct sweep *sweep)
 {
+    struct judge_search search = sim_search(sweep->program, JUDGE_SWEEP);
+
     sums_print(sweep->program, sweep, false);
     sim_interruption_prepare(sweep->program, NULL, NULL);
-    if (sweep->broken > sweep->groups.known_runs)
-        return SIM_EXIT_BROKEN;
+    search.found[FOUND_FAILURE] = sweep->broken > sweep->groups.known_runs;
+    search.found[FOUND_UNDECIDED] = sweep->undecided > 0;
     /* A known failure before the first file operation leaves nothing swept. */
-    if (sweep->undecided > 0 || sweep->swept == 0)
-        return SIM_EXIT_UNDECIDED;
-    return sim_exit_warned(sweep->program, SIM_EXIT_OK, sweep->missing.count > 0);
+    search.found[FOUND_NOT_TESTED] = sweep->swept == 0;
+    search.found[FOUND_WARNING] = sweep->missing.count > 0;
+    return sim_judge(sweep->program, &search);
 }
 
 static enum sim_exit seeds_sweep(struct sweep *sweep)
@@ -385,10 +365,6 @@ static enum sim_exit seeds_sweep(struct sweep *sweep)
     const uint64_t last = arguments->many ? arguments->last : arguments->options.seed;
 
     sweep->cache = checkpoints_create(&(struct checkpoint_settings){
-        .machine = sweep->program->machine,
-        .block = &sweep->block,
-        .finish = trial_finish,
-        .exchange_bytes = sizeof sweep->trial,
         .memory_bytes = arguments->no_checkpoints ? 0 : checkpoints_memory(1)});
     if (sweep->cache == NULL ||
         !sim_block_map(&sweep->block, &arguments->options, LINES_MAX, NULL)) {

@@ -1,6 +1,6 @@
 #include "sim/main/run/trace_output.h"
 
-#include "sim/main/isolation/supervisor.h"
+#include "sim/run/isolation/supervisor.h"
 #include "sim/plan/routine.h"
 #include "sim/world/trap.h"
 #include "sim/view/view.h"
@@ -77,33 +77,33 @@ static void take_line(void *context, uint64_t event, const char *text)
         (void)view_line(watching->view, text, strlen(text)); /* a failure is reported at the end */
 }
 
-void sim_watching_begin(struct sim_watching *watching, struct octo_world *world,
-                        const struct octo_plan *plan)
+const struct octo_watch *sim_watching_begin(struct sim_watching *watching,
+                                            const struct octo_plan *plan)
 {
-    const struct octo_watch watch = {.context = watching, .line = take_line};
     struct sim_trace_lines *const lines = watching->lines;
     /* Only a watched run calls `text` for every command, and has `describe` write text. */
     const bool needs_text = plan != NULL && (strstr(plan->expect, " " TRAP_TEXT_CALL) != NULL ||
                                              strstr(plan->expect, " " TRAP_DESCRIBE_CALL) != NULL);
 
     watching->plan = plan;
+    watching->watch = (struct octo_watch){.context = watching, .line = take_line};
     if (lines != NULL) {
         watching->skip = sim_crash_flushed() ? lines->buffered : lines->flushed;
         lines->buffered = lines->flushed = watching->skip;
     }
-    if (watching->trace != NULL || watching->page != NULL || needs_text)
-        octo_world_watch(world, &watch);
+    return watching->trace != NULL || watching->page != NULL || needs_text ? &watching->watch
+                                                                           : NULL;
 }
 
 static void last_lines(const struct sim_program *program, struct sim_watching *watching,
-                       const struct sim_outcome *outcome)
+                       const struct run_result *outcome)
 {
     const struct octo_watch watch = {.context = watching, .line = take_line};
     struct sim_program anywhere = *program; /* traces do not depend on where the program is */
     char command[SIM_REPLAY_BYTES], kinds[VIEW_KINDS_BYTES], line[2 * VIEW_KINDS_BYTES];
 
     if (watching->plan != NULL && plan_routine(watching->plan, kinds)) {
-        const struct octo_sim_result *const result = &outcome->result;
+        const struct octo_sim_result *const result = &outcome->sim;
         (void)snprintf(line, sizeof line, "%8" PRIu64 " %13" PRIu64 ".%03u -- -     - routine  %s",
                        result->events, result->virtual_ns / 1000,
                        (unsigned)(result->virtual_ns % 1000), kinds);
@@ -111,7 +111,7 @@ static void last_lines(const struct sim_program *program, struct sim_watching *w
     }
     anywhere.path = program->name;
     sim_replay_text(&anywhere, &outcome->options, command);
-    octo_sim_last_lines(&outcome->result, command, &watch);
+    octo_sim_last_lines(&outcome->sim, command, &watch);
 }
 
 static bool close_file(const struct sim_program *program, const char *flag, const char *path,
@@ -127,7 +127,7 @@ static bool close_file(const struct sim_program *program, const char *flag, cons
 }
 
 static bool write_page(const struct sim_program *program, const struct sim_watching *watching,
-                       const struct sim_outcome *outcome)
+                       const struct run_result *outcome)
 {
     const struct sim_arguments *const arguments = &program->arguments;
     char title[160];
@@ -146,7 +146,7 @@ static bool write_page(const struct sim_program *program, const struct sim_watch
 }
 
 bool sim_watching_close(const struct sim_program *program, struct sim_watching *watching,
-                        const struct sim_outcome *outcome)
+                        const struct run_result *outcome)
 {
     const struct sim_arguments *const arguments = &program->arguments;
     bool good = true;

@@ -15,6 +15,7 @@ struct sim_trace_lines {
 struct sim_watching {
     FILE *trace, *page; /* NULL: not wanted */
     struct view *view;
+    struct octo_watch watch;
     const struct octo_plan *plan; /* NULL: a seed runs */
     struct sim_trace_lines *lines;
     uint64_t skip;    /* lines that an earlier process wrote */
@@ -26,14 +27,14 @@ struct sim_watching {
 bool sim_watching_open(const struct sim_program *program,
                        struct sim_watching *watching) OCTO_MUST_USE;
 
-/* sim_watching_begin starts to watch the world, if any output is wanted. `plan` is the one being
- * replayed, or NULL. */
-void sim_watching_begin(struct sim_watching *watching, struct octo_world *world,
-                        const struct octo_plan *plan);
+/* sim_watching_begin returns the watcher for a run, or NULL if no output is wanted. `plan` is the
+ * one being replayed, or NULL. */
+const struct octo_watch *sim_watching_begin(struct sim_watching *watching,
+                                            const struct octo_plan *plan);
 
 /* sim_watching_close finishes both files. If one could not be written, it prints an error and
  * returns false. */
 bool sim_watching_close(const struct sim_program *program, struct sim_watching *watching,
-                        const struct sim_outcome *outcome) OCTO_MUST_USE;
+                        const struct run_result *outcome) OCTO_MUST_USE;
 
 #endif

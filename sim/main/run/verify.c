@@ -3,14 +3,12 @@
  * was measured with those. */
 #include "sim/main/run/verify.h"
 
-#include "sim/base/child.h"
-#include "sim/main/run/moved_loss.h"
+#include "sim/run/tries/moved_loss.h"
 #include "sim/plan/folder.h"
 
 #include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #define UNRATED_TRIES 10u
 #define PATIENCE      4u /* It makes at most so many times the tries that have to count. */
@@ -31,7 +29,7 @@ struct verifier {
     uint32_t step;                  /* `tried` moves this step of the scenario, from 1, or 0 */
     uint8_t waived;                 /* The plan's own run exceeds these limits of the scenario. */
     bool crashes, moved;            /* The plan has a crash, and a try has moved it. */
-    uint64_t events;                /* of the latest try */
+    struct run_result latest;       /* of the latest try */
     char missed[TRY_WHY_BYTES];     /* the reason of the first try that did not count */
 };
 
@@ -55,7 +53,7 @@ static void failure_save(const struct verifier *verifier, uint32_t number)
 
     if (path == NULL || !plan_try_make(&plan, verifier->tried, number))
         return;
-    memcpy(plan.expect, result->failure.signature, sizeof plan.expect);
+    memcpy(plan.expect, result->signature, sizeof plan.expect);
     FILE *const file = fopen(path, "we");
     const bool wrote = file != NULL && octo_plan_write(&plan, file, sim_build_text());
     result->saved = file != NULL && fclose(file) == 0 && wrote;
@@ -65,15 +63,14 @@ static void failure_save(const struct verifier *verifier, uint32_t number)
     octo_plan_free(&plan);
 }
 
-static void failure_take(const struct verifier *verifier, const struct sim_try *try,
-                         uint32_t number, bool known)
+static void failure_take(const struct verifier *verifier, enum try_ending ending, uint32_t number,
+                         bool known)
 {
     struct verification *const result = verifier->result;
-    const enum verify_answer given = known                      ? VERIFY_KNOWN
-                                     : try->ending == TRY_FAILS ? VERIFY_STILL_FAILS
-                                                                : VERIFY_FAILS_DIFFERENTLY;
+    const enum verify_answer given = known                 ? VERIFY_KNOWN
+                                     : ending == TRY_FAILS ? VERIFY_STILL_FAILS
+                                                           : VERIFY_FAILS_DIFFERENTLY;
 
-    result->failure = *try;
     if (verifier->step != 0)
         answer(result, known ? VERIFY_KNOWN : VERIFY_CANNOT_TELL,
                "the failure returns if step %u comes at another moment than the scenario says",
@@ -98,45 +95,50 @@ static void failure_take(const struct verifier *verifier, const struct sim_try *
 
 /* A correct program may rely on the scenario's limits. It may rely on its steps too, so with a
  * moved one only the plan's own failure is worth a report. */
-static bool is_excused(const struct verifier *verifier, const struct sim_try *try, uint32_t number)
+static bool is_excused(const struct verifier *verifier, enum try_ending ending, uint32_t number)
 {
     if (verifier->step != 0)
-        return try->ending != TRY_FAILS || verifier->scout != NULL;
+        return ending != TRY_FAILS || verifier->scout != NULL;
     return (number >= PLAN_TRY_WIDE || verifier->tried != &verifier->plan) &&
-           (try->exceeded & ~verifier->waived) != 0;
+           (verifier->latest.replay.exceeded & ~verifier->waived) != 0;
 }
 
 /* Returns false if the try has given the answer. */
 static bool try_make(struct verifier *verifier, uint32_t number)
 {
     const struct verify_request *const request = verifier->request;
+    struct verification *const result = verifier->result;
     const bool ordinary = number > 0 && number < PLAN_TRY_WIDE;
-    struct sim_try try;
+    struct run_request run = request->run;
+    char why[TRY_WHY_BYTES], signature[OCTO_SIGNATURE_BYTES];
 
     if (request->trying != NULL)
-        request->trying(request->context, verifier->result);
-    if (!sim_try_run(verifier->tried, request->machine, number, verifier->scout, &try)) {
-        answer(verifier->result, VERIFY_NO_VERDICT, "cannot create its world");
+        request->trying(request->context, result);
+    run.plan = verifier->tried;
+    run.survey = verifier->scout;
+    const enum try_ending ending = sim_try_run(&run, number, &verifier->latest, why);
+    if (ending == TRY_NOT_MADE) {
+        answer(result, VERIFY_NO_VERDICT, "cannot create its world");
         return false;
     }
-    const struct sim_known_run run = {plan_scenario_name(), try.faults};
-    const bool known = request->known != NULL && try.signature[0] != '\0' &&
-                       sim_known_lists(request->known, try.signature, &run);
-    verifier->events = try.events;
+    const bool known = verifier->latest.known && ending != TRY_MISSES;
     if (number == 0 && verifier->tried == &verifier->plan)
-        verifier->waived = try.exceeded;
-    if (is_excused(verifier, &try, number))
+        verifier->waived = verifier->latest.replay.exceeded;
+    if (is_excused(verifier, ending, number))
         return true;
-    verifier->result->tries += ordinary;
-    verifier->result->survived += ordinary && try.ending == TRY_SURVIVES;
-    if (try.ending == TRY_FAILS || (try.ending == TRY_FAILS_DIFFERENTLY && !known)) {
-        failure_take(verifier, &try, number, known);
+    result->tries += ordinary;
+    result->survived += ordinary && ending == TRY_SURVIVES;
+    octo_sim_signature(&verifier->latest.sim.verdict, signature);
+    if (ending == TRY_FAILS || (ending == TRY_FAILS_DIFFERENTLY && !known)) {
+        memcpy(result->signature, signature, sizeof signature);
+        memcpy(result->why, why, sizeof why);
+        failure_take(verifier, ending, number, known);
         return false;
     }
     if (known)
-        (void)snprintf(try.why, sizeof try.why, "a known failure ended the run: %s", try.signature);
+        (void)snprintf(why, sizeof why, "a known failure ended the run: %s", signature);
     if (ordinary && verifier->missed[0] == '\0')
-        memcpy(verifier->missed, try.why, sizeof try.why);
+        memcpy(verifier->missed, why, sizeof why);
     return true;
 }
 
@@ -162,7 +164,8 @@ static bool loss_move(struct verifier *verifier, uint32_t number, uint64_t momen
     verifier->crashes = true;
     bool open = try_make(verifier, 0);
     verifier->scout = NULL;
-    moments *= octo_min_u64(1 + SHORT_RUN_EVENTS / (verifier->events + 1), SHORT_RUN_FACTOR);
+    moments *=
+        octo_min_u64(1 + SHORT_RUN_EVENTS / (verifier->latest.sim.events + 1), SHORT_RUN_FACTOR);
     for (; open && moments > 0 && (verifier->tried = moved_loss_next(moved)) != NULL; moments--) {
         verifier->moved = true;
         open = try_make(verifier, 0);
@@ -266,12 +269,16 @@ static void scenario_compare(const struct octo_plan *plan, struct verification *
     free(changed);
 }
 
-static void child_verify(const struct verify_request *request, struct verification *result)
+static void child_verify(const void *context, void *data)
 {
+    const struct verify_request *const request = context;
+    struct verification *const result = data;
     struct verifier verifier = {.request = request, .result = result};
     struct octo_plan *const plan = &verifier.plan;
     char error[OCTO_PLAN_ERROR_BYTES];
 
+    (void)signal(SIGINT, SIG_DFL);
+    (void)signal(SIGTERM, SIG_DFL);
     const bool loaded = octo_plan_load(plan, request->path, error);
     if (request->signature != NULL && !expects(plan, request->signature)) {
         result->answer = VERIFY_SKIPPED;
@@ -279,7 +286,7 @@ static void child_verify(const struct verify_request *request, struct verificati
         answer(result, VERIFY_INVALID,
                "--verify is for plans of programs; test others with --replay and --strict");
     } else if (!loaded || !plan_unbundle(plan, request->path, error) ||
-               !octo_plan_fits(plan, request->machine, error)) {
+               !octo_plan_fits(plan, request->run.machine, error)) {
         answer(result, VERIFY_INVALID, "%s", error);
     } else {
         const char *const note = plan_folder_note(plan);
@@ -294,24 +301,8 @@ static void child_verify(const struct verify_request *request, struct verificati
 
 void sim_plan_verify(const struct verify_request *request, struct verification *result)
 {
-    struct verification *const shared = sim_shared_map(sizeof *shared);
-
-    if (shared != NULL)
-        answer(shared, VERIFY_NO_VERDICT, "a try ended the simulator's process");
-    const pid_t child = shared != NULL ? sim_child_fork() : -1;
-    if (child == 0) {
-        (void)signal(SIGINT, SIG_DFL);
-        (void)signal(SIGTERM, SIG_DFL);
-        sim_child_silence();
-        child_verify(request, shared);
-        _exit(0);
-    }
     *result = (struct verification){.saved = false};
-    if (child < 0) {
+    answer(result, VERIFY_NO_VERDICT, "a try ended the simulator's process");
+    if (run_in_child(child_verify, request, result, sizeof *result) < 0)
         answer(result, VERIFY_NO_VERDICT, "%s", strerror(errno));
-    } else {
-        (void)sim_child_wait(child);
-        *result = *shared;
-    }
-    sim_shared_unmap(shared, sizeof *shared);
 }

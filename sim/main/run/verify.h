@@ -3,11 +3,11 @@
 #ifndef OCTO_SIM_MAIN_RUN_VERIFY_H
 #define OCTO_SIM_MAIN_RUN_VERIFY_H
 
-#include "sim/main/report/known.h"
+#include "sim/run/known/known.h"
 #include "sim/main/run/outcome.h"
-#include "sim/main/run/tries.h"
+#include "sim/run/tries/tries.h"
 
-/* Among several plans, the last of these that any has decides the exit status. */
+/* Among several plans, the last of these that any has is the worst. */
 enum verify_answer {
     VERIFY_SKIPPED, /* The plan is not for the signature that was asked for. */
     VERIFY_FIXED,
@@ -23,12 +23,11 @@ enum verify_answer {
 struct verification;
 
 struct verify_request {
-    const struct octo_machine *machine;
-    const char *path;              /* of a plan or a bundle */
-    const char *signature;         /* that the plan has to expect; NULL: any */
-    const char *saves;             /* the file for the plan of a try that fails, or NULL */
-    const struct sim_known *known; /* may be NULL */
-    uint32_t tries;                /* 0: as many as the plan's rate needs */
+    struct run_request run; /* what its tries have in common */
+    const char *path;       /* of a plan or a bundle */
+    const char *signature;  /* that the plan has to expect; NULL: any */
+    const char *saves;      /* the file for the plan of a try that fails, or NULL */
+    uint32_t tries;         /* 0: as many as the plan's rate needs */
     /* Unless this is NULL, the child process calls it before each try. */
     void (*trying)(void *context, const struct verification *so_far);
     void *context;
@@ -37,7 +36,7 @@ struct verify_request {
 struct verification {
     enum verify_answer answer;
     char summary[TRY_WHY_BYTES + 160]; /* the grounds of the answer, as a clause */
-    struct sim_try failure;            /* zeroed if no try has failed */
+    char signature[OCTO_SIGNATURE_BYTES], why[TRY_WHY_BYTES]; /* of a try that has failed, or "" */
     bool saved;
     uint32_t failed_before, tries_before;    /* the plan's rate; 0 of 0: it has none */
     uint32_t tries, survived, needed;        /* without the plan's own run and the wide tries */

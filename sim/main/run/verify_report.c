@@ -36,12 +36,12 @@ static void json_print(FILE *out, const struct verify_request *request,
                        const struct verification *result)
 {
     struct octo_json object = octo_json_to(out);
-    const bool failed = result->failure.signature[0] != '\0';
+    const bool failed = result->signature[0] != '\0';
 
     octo_json_text(&object, "plan", request->path);
     octo_json_text(&object, "answer", answers[result->answer].key);
-    octo_json_text(&object, "why", failed ? result->failure.why : result->summary);
-    octo_json_text(&object, "signature", failed ? result->failure.signature : NULL);
+    octo_json_text(&object, "why", failed ? result->why : result->summary);
+    octo_json_text(&object, "signature", failed ? result->signature : NULL);
     octo_json_text(&object, "saved", result->saved ? request->saves : NULL);
     octo_json_text(&object, "hint", result->hint[0] != '\0' ? result->hint : NULL);
     octo_json_number(&object, "failed_before", result->failed_before);
@@ -63,10 +63,10 @@ static void text_print(const struct sim_program *program, const struct verify_re
     sim_line_print(program->out, "", text);
     if (result->hint[0] != '\0')
         sim_line_print(program->out, "  hint", result->hint);
-    if (result->failure.signature[0] == '\0')
+    if (result->signature[0] == '\0')
         return;
-    sim_line_print(program->out, "  failure", result->failure.signature);
-    sim_line_print(program->out, "  why", result->failure.why);
+    sim_line_print(program->out, "  failure", result->signature);
+    sim_line_print(program->out, "  why", result->why);
     if (!result->saved)
         return;
     single.arguments.replay = request->saves;
@@ -141,17 +141,18 @@ static enum verify_answer plan_verify(struct course *course, const struct sim_kn
     const struct sim_program *const program = course->program;
     const struct sim_arguments *const arguments = &program->arguments;
     char beside[PATH_MAX + sizeof SAVED_ENDING];
-    const struct verify_request request = {.machine = program->machine,
-                                           .path = path,
-                                           .saves = arguments->record != NULL ? arguments->record
-                                                                              : beside,
-                                           .known = known,
-                                           .tries = arguments->tries,
-                                           .trying = try_announce,
-                                           .context = course};
+    struct verify_request request = {.run = sim_request(program),
+                                     .path = path,
+                                     .saves =
+                                         arguments->record != NULL ? arguments->record : beside,
+
+                                     .tries = arguments->tries,
+                                     .trying = try_announce,
+                                     .context = course};
     struct verification result = {.tries = 0};
 
     (void)snprintf(beside, sizeof beside, "%.*s" SAVED_ENDING, PATH_MAX, path);
+    request.run.known = known;
     course->path = path;
     try_announce(course, &result);
     sim_plan_verify(&request, &result);
@@ -171,7 +172,7 @@ static enum sim_exit plans_verify(struct course *course)
     static struct sim_known known;
     const struct sim_arguments *const arguments = &program->arguments;
     char error[SIM_KNOWN_ERROR_BYTES];
-    enum verify_answer worst = VERIFY_FIXED;
+    struct judge_search search = sim_search(program, JUDGE_VERIFY);
     struct sim_plans plans;
 
     if (arguments->known != NULL && !sim_known_read(&known, arguments->known, error)) {
@@ -191,11 +192,11 @@ static enum sim_exit plans_verify(struct course *course)
     for (course->plans = plans.count; course->done < plans.count; course->done++) {
         const enum verify_answer answer = plan_verify(course, &known, plans.paths[course->done]);
         course->counts[answer]++;
-        worst = answer > worst ? answer : worst;
+        judge_note(&search, answers[answer].status);
     }
     counts_print(program, course, false);
     sim_plans_free(&plans);
-    return answers[worst].status;
+    return sim_judge(program, &search);
 }
 
 enum sim_exit sim_verify(const struct sim_program *program)

@@ -99,7 +99,7 @@ static void images_make(const struct octo_world *asker)
     programs->cluster.action_count = 0;
     programs->texts[PROGRAMS_INVOKE] = programs->texts[PROGRAMS_READY] = NULL;
     programs->workload = GENERATED_NONE;
-    programs_inspection = (struct programs_inspection){.keep = NULL};
+    programs_inspection = (struct programs_inspection){.output_count = 0};
     octo_plan_record(NULL);
 
     const size_t size = octo_world_bytes(&options);

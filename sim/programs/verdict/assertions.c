@@ -77,6 +77,7 @@ void assertions_printed(struct octo_world *world, uint32_t computer, const char 
 static void violation_report(const struct writer *writer, const struct sdk_record *record)
 {
     static const char mark[] = SAY_NAME("");
+    struct programs_run *const run = run_of(writer->world);
     char name[SDK_SHORT_NAME_BYTES / 2 * (sizeof mark + 1) + 1], *to = name;
 
     for (const char *at = record->short_name; *at != '\0'; at++) {
@@ -85,10 +86,12 @@ static void violation_report(const struct writer *writer, const struct sdk_recor
         *to++ = *at;
     }
     *to = '\0';
+    if (record->kind == SDK_ALWAYS && run->judgement.verdict.property == OCTO_PROPERTY_NONE)
+        run->reached.assertions.first_false = assertion_hash(record->name);
     output_trace(writer->world, writer->computer, "cites", "output");
     world_break(writer->world, OCTO_PROPERTY_ALWAYS, "%s; %s %s%s", name,
-                linux_name(run_of(writer->world)->model, writer->computer),
-                record->kind == SDK_ALWAYS ? ASSERTION_IS_FALSE
+                linux_name(run->model, writer->computer),
+                record->kind == SDK_ALWAYS ? "finds this assertion false"
                                            : "reaches this unreachable assertion",
                 record->context);
 }

@@ -278,6 +278,7 @@ static void anomaly_report(struct octo_world *world, const struct history *histo
     }
     check_judged(world, PROGRAMS_CHECKED_CONSISTENCY, octo_max_u64(finding->checked, 1));
     evidence_keep(run_of(world), history, finding);
+    run_of(world)->judgement.missing = finding->missing;
     anomaly_blame(world, history, finding);
     world_break(
         world, OCTO_PROPERTY_CONSISTENCY, SAY_NAME("%s") "; %s%s", finding->anomaly, finding->why,

@@ -443,7 +443,7 @@ void operations_offer(struct octo_world *world, uint32_t computer)
 void operations_end(struct octo_world *world)
 {
     struct printed_history *const history = &run_of(world)->judgement.history;
-    const char *const path = programs_inspection.history;
+    const char *const path = programs_inspection.wanted.history;
     FILE *const file = path != NULL ? fopen(path, "we") : NULL;
 
     if (file != NULL)

@@ -62,6 +62,7 @@ struct judgement {
     struct printed_history history;
     struct promises promises;
     struct sdk_state sdk;
+    uint64_t missing;                       /* as in struct programs_failure */
     char evidence[PROGRAMS_EVIDENCE_BYTES]; /* lines about the operations that show an anomaly */
 };
 

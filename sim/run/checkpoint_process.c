@@ -1,5 +1,5 @@
 /* The runners of a cache of checkpoints. */
-#include "sim/main/run/checkpoint_board.h"
+#include "sim/run/checkpoint_board.h"
 #include "sim/world/world.h"
 
 #include <unistd.h>
@@ -54,12 +54,13 @@ static bool checkpoint_leave(void)
     if (why != NULL)
         return false;
     board->family.why[0] = '\0';
-    past_take(&holder->past, world, board->order.source);
+    past_take(&holder->past, world, request_source(&board->request));
     holder->events = own.first_event = world->events;
     holder->bytes = board->last_bytes;
     holder->used = board->runs;
     holder->pid = getpid();
-    if (holder_become(world, &board->family) && !past_continue(world, board->order.source))
+    if (holder_become(world, &board->family) &&
+        !past_continue(world, request_source(&board->request)))
         holder_abandon("the plan does not fit into the memory of the copy");
     return true;
 }
@@ -78,34 +79,26 @@ static bool checkpoint_is_due(const struct checkpoint_order *order, octo_time_ns
             (order->keeps_every != 0 && events >= order->keeps_every));
 }
 
-struct octo_world *checkpoint_world(const struct checkpoint_settings *settings,
-                                    struct run_source source)
-{
-    const struct sim_block *const block = settings->block;
-
-    return source.plan != NULL
-               ? octo_world_create_planned(block->base, block->size, source.plan, settings->machine)
-               : octo_world_create(block->base, block->size, source.options, settings->machine);
-}
-
 _Noreturn void checkpoint_runner(const struct checkpoint_settings *settings,
                                  struct checkpoint_board *board)
 {
     const struct checkpoint_order *const order = &board->order;
+    struct run run;
 
     own.settings = settings;
     own.board = board;
     past_watch();
-    struct octo_world *const world = own.world = checkpoint_world(settings, order->source);
-    if (world == NULL)
+    if (!run_open(&run, &board->request))
         _exit(1);
+    struct octo_world *const world = own.world = run.world;
     own.may_keep = world->engine->copier != NULL;
     while (own.may_keep && !world->over &&
            ((order->keeps_start && world->start.shared) || world->now < order->keeps_until)) {
         if (!checkpoint_is_due(order, queue_next_time(world->queue)) || !checkpoint_leave())
             (void)octo_world_step(world);
     }
-    settings->finish(world, board->exchange);
+    run.request = board->request; /* A copy goes on with a later one. */
+    run_finish(&run, &board->result);
     holder_children_reap();
     board->done = true;
     _exit(0);

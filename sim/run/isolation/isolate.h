@@ -1,11 +1,11 @@
 /* Runs a user's callbacks in a child process, and turns the child's death into a trap
  * (sim/world/trap.h). Private to sim/. docs/linked/machines.md describes what users
  * see. */
-#ifndef OCTO_SIM_MAIN_ISOLATION_ISOLATE_H
-#define OCTO_SIM_MAIN_ISOLATION_ISOLATE_H
+#ifndef OCTO_SIM_RUN_ISOLATION_ISOLATE_H
+#define OCTO_SIM_RUN_ISOLATION_ISOLATE_H
 
 #include "sim/base/child.h"
-#include "sim/main/isolation/crash_cause.h"
+#include "sim/run/isolation/crash_cause.h"
 
 #define SIM_ISOLATE_ERROR_BYTES 200u
 

@@ -1,7 +1,7 @@
 /* Records why a process is dying in a user's callback: a signal, exit(), an assertion, an
- * exception, a sanitizer, or the limit on a callback's CPU time. Private to sim/main/. */
-#ifndef OCTO_SIM_MAIN_ISOLATION_CRASH_CAUSE_H
-#define OCTO_SIM_MAIN_ISOLATION_CRASH_CAUSE_H
+ * exception, a sanitizer, or the limit on a callback's CPU time. Private to sim/. */
+#ifndef OCTO_SIM_RUN_ISOLATION_CRASH_CAUSE_H
+#define OCTO_SIM_RUN_ISOLATION_CRASH_CAUSE_H
 
 #include "sim/world/trap.h"
 

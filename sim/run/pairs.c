@@ -1,4 +1,4 @@
-#include "sim/main/report/pairs.h"
+#include "sim/run/pairs.h"
 
 #include "sim/machine/guard.h"
 #include "sim/world/sampler.h"

@@ -1,8 +1,8 @@
 /* This records which traits of a run occur close together. A trait is a feature, a kind of fault or
  * a coverage probe. Two traits meet if they occur in the same or in adjacent intervals of virtual
- * time. This is private to sim/main/ and sim/farm/. */
-#ifndef OCTO_SIM_MAIN_REPORT_PAIRS_H
-#define OCTO_SIM_MAIN_REPORT_PAIRS_H
+ * time. This is private to sim/. */
+#ifndef OCTO_SIM_RUN_PAIRS_H
+#define OCTO_SIM_RUN_PAIRS_H
 
 #include "sim/octo/features.h"
 

@@ -1,5 +1,5 @@
 /* The owner's side of a cache of checkpoints: it chooses where a run begins, and what is kept. */
-#include "sim/main/run/checkpoint_board.h"
+#include "sim/run/checkpoint_board.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -57,17 +57,12 @@ struct checkpoints *checkpoints_create(const struct checkpoint_settings *setting
     return cache;
 }
 
-static size_t board_bytes(const struct checkpoints *cache)
-{
-    return sizeof *cache->board + cache->settings.exchange_bytes;
-}
-
 /* The processes that a holder leaves behind come to the owner, which reaps them. */
 static bool board_open(struct checkpoints *cache)
 {
     if (cache->board != NULL)
         return true;
-    void *const board = mmap(NULL, board_bytes(cache), PROT_READ | PROT_WRITE,
+    void *const board = mmap(NULL, sizeof *cache->board, PROT_READ | PROT_WRITE,
                              MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (board == MAP_FAILED)
         return false;
@@ -169,19 +164,19 @@ void checkpoints_destroy(struct checkpoints *cache)
     if (board != NULL) {
         holder_children_reap();
         (void)prctl(PR_SET_CHILD_SUBREAPER, 0L);
-        (void)munmap(board, board_bytes(cache));
+        (void)munmap(board, sizeof *cache->board);
     }
     free(cache);
 }
 
 /* ---- Runs ------------------------------------------------------------------------------------ */
 
-static void order_post(const struct checkpoints *cache, const struct checkpoint_order *order,
-                       const void *exchange)
+static void request_post(struct checkpoint_board *board, const struct run_request *request)
 {
-    struct checkpoint_board *const board = cache->board;
-    const struct octo_plan *const plan = order->source.plan;
+    const struct octo_plan *const plan = request->plan;
+    const struct run_survey *const survey = request->survey;
 
+    board->request = *request;
     if (plan != NULL) {
         memcpy(&board->plan, plan, sizeof *plan);
         board->plan.lines = board->lines;
@@ -190,13 +185,30 @@ static void order_post(const struct checkpoints *cache, const struct checkpoint_
             memcpy(board->lines, plan->lines, plan->count * sizeof *plan->lines);
         if (plan->data_size > 0)
             memcpy(board->data, plan->data, plan->data_size);
+        board->request.plan = &board->plan;
     }
-    memcpy(&board->plan.options, order->source.options, sizeof board->plan.options);
-    board->order = *order;
-    board->order.source =
-        (struct run_source){&board->plan.options, plan != NULL ? &board->plan : NULL};
-    memcpy(board->exchange, exchange, cache->settings.exchange_bytes);
+    memcpy(&board->plan.options, request_source(request).options, sizeof board->plan.options);
+    board->request.options = &board->plan.options;
+    if (survey != NULL) {
+        octo_assert(survey->context_bytes > 0);
+        octo_assert(survey->context_bytes <= sizeof board->context);
+        board->survey = *survey;
+        board->survey.context = memcpy(board->context, survey->context, survey->context_bytes);
+        board->request.survey = &board->survey;
+    }
+    if (request->pairs != NULL)
+        board->request.pairs = &board->pairs;
     board->done = false;
+}
+
+static void result_fetch(const struct checkpoint_board *board, const struct run_request *request,
+                         struct run_result *result)
+{
+    *result = board->result;
+    if (request->survey != NULL)
+        memcpy(request->survey->context, board->context, request->survey->context_bytes);
+    if (request->pairs != NULL)
+        *request->pairs = board->pairs;
 }
 
 /* Starts the runner, from a checkpoint unless that is NULL, and waits for its end. */
@@ -213,10 +225,10 @@ static void runner_await(const struct checkpoints *cache, const struct holder *h
 }
 
 /* Returns false if the run is still to be made. */
-static bool cache_run(struct checkpoints *cache, const struct checkpoint_order *order,
-                      void *exchange)
+static bool cache_run(struct checkpoints *cache, const struct run_request *request,
+                      const struct checkpoint_order *order)
 {
-    const struct octo_plan *const plan = order->source.plan;
+    const struct octo_plan *const plan = request->plan;
     const bool keeps = order->keeps_start || order->keeps_until != 0;
 
     if ((cache->board == NULL && !keeps) || !board_open(cache) ||
@@ -224,33 +236,36 @@ static bool cache_run(struct checkpoints *cache, const struct checkpoint_order *
         return false;
     struct checkpoint_board *const board = cache->board;
     board->runs++;
-    const struct holder *const holder = holder_choose(board, order->source);
+    const struct holder *const holder = holder_choose(board, request_source(request));
     if (holder == NULL && !keeps)
         return false;
     if (order->keeps_until != 0)
         space_make(cache, holder, HOLDERS_MAX - (order->keeps_every != 0 ? 2 : 0));
     else if (holder == NULL)
         space_make(cache, NULL, (uint32_t)octo_min_u64(cache->settings.starts, HOLDERS_MAX));
-    order_post(cache, order, exchange);
+    board->order = *order;
+    request_post(board, request);
     runner_await(cache, holder);
     if (board->family.why[0] != '\0' || !board->done)
         note_set(cache, board->family.why[0] != '\0' ? board->family.why
                                                      : "a copy of the simulator has died");
     cache->failures = board->done ? 0 : cache->failures + 1;
-    if (board->done)
-        memcpy(exchange, board->exchange, cache->settings.exchange_bytes);
     return board->done;
 }
 
-bool checkpoints_run(struct checkpoints *cache, const struct checkpoint_order *order,
-                     void *exchange)
+bool checkpoints_run(struct checkpoints *cache, const struct run_request *request,
+                     const struct checkpoint_order *order, struct run_result *result)
 {
-    if (order->source.options->host == OCTO_SIM_HOST_PROGRAMS &&
+    const uint64_t began_ns = sim_clock_ns();
+
+    octo_assert(request->block != NULL);
+    if (request_source(request).options->host == OCTO_SIM_HOST_PROGRAMS &&
+        request->recording == NULL && request->watch == NULL && request->until == NULL &&
         cache->settings.memory_bytes != 0 && cache->failures < FAILURES_MAX &&
-        cache_run(cache, order, exchange))
-        return true;
-    struct octo_world *const world = checkpoint_world(&cache->settings, order->source);
-    if (world != NULL)
-        cache->settings.finish(world, exchange);
-    return world != NULL;
+        cache_run(cache, request, order))
+        result_fetch(cache->board, request, result);
+    else if (!run_make(request, result))
+        return false;
+    result->wall_ns = sim_clock_ns() - began_ns;
+    return true;
 }

@@ -1,6 +1,6 @@
 /* Everything here runs in a process whose memory may be damaged. It records the cause first, and
  * only then does what may fail: walking the stack and flushing streams. */
-#include "sim/main/isolation/crash_cause.h"
+#include "sim/run/isolation/crash_cause.h"
 
 #include <errno.h>
 #include <execinfo.h>

@@ -1,4 +1,4 @@
-#include "sim/main/isolation/supervisor.h"
+#include "sim/run/isolation/supervisor.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -7,12 +7,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/text/text.h"
 #include "sim/engine/registry.h"
 #include "sim/machine/guard.h"
-#include "sim/main/run/confirm.h"
-#include "sim/main/isolation/isolate.h"
-#include "sim/main/report/known.h"
+#include "sim/run/isolation/isolate.h"
+#include "sim/run/known/known.h"
 #include "sim/base/host_limits.h"
+#include "sim/run/run.h"
 
 #define LOOK_SECONDS  2u
 #define COMMAND_BYTES 64u
@@ -166,17 +167,16 @@ static void alarm_start(void)
     (void)alarm(LOOK_SECONDS);
 }
 
-void sim_crash_watch(const struct sim_program *program)
+void sim_crash_watch(const char *program)
 {
-    (void)snprintf(name, sizeof name, "%s", program->name);
+    (void)snprintf(name, sizeof name, "%s", program);
     sim_crash_cause_watch(&shared->death, report);
 }
 
-void sim_crash_expect(const struct sim_program *program, const struct octo_sim_options *options)
+void sim_crash_expect(uint64_t seed, const char *command)
 {
-    (void)fflush(program->out);
-    shared->seed = options->seed;
-    sim_replay_text(program, options, replay);
+    shared->seed = seed;
+    (void)snprintf(replay, sizeof replay, "%s", command);
 }
 
 /* ---- The supervisor -------------------------------------------------------------------------- */
@@ -261,23 +261,23 @@ static bool reader_left(int status)
 }
 
 /* The child has reported the signals that it catches, and those that it raises on purpose. */
-static void killed_tell(const struct sim_program *program, int status)
+static void killed_tell(int status)
 {
     char text[SIM_SIGNAL_BYTES];
     const char *const limit = WIFSIGNALED(status) ? sim_limit_of_signal(WTERMSIG(status)) : NULL;
 
     if (limit != NULL)
-        sim_complain(program, "the simulator was killed in seed %" PRIu64 ": %s", shared->seed,
-                     limit);
+        octo_complain_as(name, "the simulator was killed in seed %" PRIu64 ": %s", shared->seed,
+                         limit);
     else if (WIFSIGNALED(status) && !shared->raised &&
              sim_crash_cause_text(SIM_CAUSE_SIGNAL, WTERMSIG(status)) == NULL)
-        sim_complain(program,
-                     "the simulator was killed by %s in seed %" PRIu64 ", outside any callback",
-                     sim_signal_text(WTERMSIG(status), text), shared->seed);
+        octo_complain_as(name,
+                         "the simulator was killed by %s in seed %" PRIu64 ", outside any callback",
+                         sim_signal_text(WTERMSIG(status), text), shared->seed);
 }
 
 /* A child has none of the program's other threads. If there are any, the parent returns instead. */
-static enum sim_exit supervise(const struct sim_program *program, struct work *work, bool threads)
+static enum sim_exit supervise(struct work *work, bool threads)
 {
     for (;;) {
         shared->death = (struct sim_crash_cause){.cause = 0};
@@ -296,27 +296,27 @@ static enum sim_exit supervise(const struct sim_program *program, struct work *w
         if (shared->returned || reader_left(status))
             end_as(status);
         if (!sim_isolate_learn(&shared->death, status, &shared->traps)) {
-            killed_tell(program, status);
+            killed_tell(status);
             end_as(status);
         }
         flushed = shared->death.flushed;
         if (++shared->attempts == SIM_ISOLATE_ATTEMPTS) {
-            sim_complain(program, "the run crashes at a different call each time it is repeated");
+            octo_complain_as(name, "the run crashes at a different call each time it is repeated");
             return SIM_EXIT_HARNESS;
         }
     }
-    sim_complain(program, "cannot start a process: %s", strerror(errno));
+    octo_complain_as(name, "cannot start a process: %s", strerror(errno));
     return SIM_EXIT_HARNESS;
 }
 
-enum sim_exit sim_crash_supervise(const struct sim_program *program,
+enum sim_exit sim_crash_supervise(const struct octo_machine *machine,
                                   enum sim_exit (*body)(void *context), void *context)
 {
     struct sim_isolation isolation;
     char error[SIM_ISOLATE_ERROR_BYTES];
 
-    if (!sim_isolation_read(&isolation, program->machine, error)) {
-        sim_complain(program, "%s", error);
+    if (!sim_isolation_read(&isolation, machine, error)) {
+        octo_complain_as(name, "%s", error);
         return SIM_EXIT_USAGE;
     }
     if (!isolation.wanted && isolation.limit_ns == 0)
@@ -329,9 +329,9 @@ enum sim_exit sim_crash_supervise(const struct sim_program *program,
     enum sim_exit status = SIM_EXIT_HARNESS;
     if (shared != NULL) {
         shared->seed = unshared.seed;
-        status = supervise(program, &work, process.threads > 1);
+        status = supervise(&work, process.threads > 1);
     } else {
-        sim_complain(program, "cannot map shared memory: %s", strerror(errno));
+        octo_complain_as(name, "cannot map shared memory: %s", strerror(errno));
     }
     sim_crash_cause_watch(&unshared.death, report);
     sim_shared_unmap(shared, sizeof *shared);
@@ -346,39 +346,31 @@ bool sim_crash_flushed(void)
 
 /* ---- Runs ------------------------------------------------------------------------------------ */
 
-struct probe {
-    const struct octo_sim_options *options;
-    const struct octo_machine *machine;
-};
-
-static void probe_run(void *context)
+static void probe_run(void *request)
 {
-    const struct probe *const probe = context;
-    struct sim_outcome outcome;
-    struct sim_block block;
+    struct run_result result;
 
-    if (!sim_block_map(&block, probe->options, 0, NULL) ||
-        !sim_outcome_make(&outcome, &block, probe->options, probe->machine))
+    if (!run_make(request, &result))
         _exit(SIM_EXIT_HARNESS); /* the real run reports it */
 }
 
-void sim_crash_probe(const struct sim_program *program, const struct octo_sim_options *options)
+void sim_crash_probe(const struct octo_machine *machine, const struct octo_sim_options *options)
 {
-    struct probe probe = {options, program->machine};
+    struct run_request probe = {.machine = machine, .options = options};
     struct sim_isolation isolation;
     char error[SIM_ISOLATE_ERROR_BYTES];
 
-    if (sim_isolation_read(&isolation, program->machine, error) && isolation.wanted &&
+    if (sim_isolation_read(&isolation, machine, error) && isolation.wanted &&
         process_read().tracer == 0)
         (void)sim_isolate_probe(probe_run, &probe, isolation.limit_ns);
     shared->traps = *trap_get();
 }
 
-int sim_crash_settle(struct sim_outcome *outcome)
+int sim_crash_settle(struct run_result *outcome)
 {
     const struct traps traps = shared->traps;
     const struct trap *const trap = traps.call.number != 0 ? &traps.call : &traps.text;
-    struct octo_verdict *const verdict = &outcome->result.verdict;
+    struct octo_verdict *const verdict = &outcome->sim.verdict;
 
     shared->traps = (struct traps){.call.number = 0};
     shared->attempts = 0;
@@ -389,7 +381,7 @@ int sim_crash_settle(struct sim_outcome *outcome)
                        "the machine %s; a repetition of the run did not reach that call, so the "
                        "machine is not deterministic (" SIM_CONFIRM_CAUSE ")",
                        trap->why);
-        verdict->event = outcome->result.events;
+        verdict->event = outcome->sim.events;
         verdict_set(verdict, OCTO_PROPERTY_MACHINE, report, false);
     }
     const struct verdict_finding finding = verdict_finding(verdict);

@@ -1,6 +1,6 @@
-/* The memory in which a world is created. Private to sim/main/ and sim/farm/. */
-#ifndef OCTO_SIM_MAIN_RUN_WORLD_MEMORY_H
-#define OCTO_SIM_MAIN_RUN_WORLD_MEMORY_H
+/* The memory in which a world is created. Private to sim/. */
+#ifndef OCTO_SIM_RUN_WORLD_MEMORY_H
+#define OCTO_SIM_RUN_WORLD_MEMORY_H
 
 #include "sim/sim.h"
 #include "sim/base/clock.h"

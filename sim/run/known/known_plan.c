@@ -1,8 +1,8 @@
 /* This reads the plan of a line `avoid PLAN`. */
-#include "sim/main/report/known.h"
+#include "sim/run/known/known.h"
 
 #include "sim/base/child.h"
-#include "sim/main/run/world_memory.h"
+#include "sim/run/world_memory.h"
 #include "sim/plan/folder.h"
 
 #include <errno.h>

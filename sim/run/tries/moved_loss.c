@@ -7,13 +7,13 @@
  *
  * A crash that loses nothing, such as a kill, harms between two changes. So each event is a stretch
  * of its own for it, and moments are alike if their last two events are. */
-#include "sim/main/run/moved_loss.h"
+#include "sim/run/tries/moved_loss.h"
 
 #include "sim/base/host_memory.h"
 #include "sim/decisions/table.h"
 #include "sim/faults/timed.h"
 #include "sim/files/volume.h"
-#include "sim/main/run/named_losses.h"
+#include "sim/run/tries/named_losses.h"
 #include "sim/plan/tries.h"
 #include "sim/programs/faults/injector.h"
 #include "sim/scenario/programs.h"

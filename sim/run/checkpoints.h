@@ -4,25 +4,17 @@
  *
  * Only worlds whose engine has a `copier` use them. Each checkpoint is a child of the process that
  * owns the cache, and dies with it. The owner must have no other children during a run. A run that
- * is recorded or watched cannot use the cache. */
-#ifndef OCTO_SIM_MAIN_RUN_CHECKPOINTS_H
-#define OCTO_SIM_MAIN_RUN_CHECKPOINTS_H
+ * is recorded, watched or has an `until` does not use the cache. */
+#ifndef OCTO_SIM_RUN_CHECKPOINTS_H
+#define OCTO_SIM_RUN_CHECKPOINTS_H
 
-#include "sim/main/run/world_memory.h"
-#include "sim/decisions/past.h"
+#include "sim/run/run.h"
 
 #include <sys/types.h>
 
 #define CHECKPOINT_NOTE_BYTES 200u
 
 struct checkpoint_settings {
-    const struct octo_machine *machine;
-    const struct sim_block *block; /* for every world, with space for its plan */
-    /* This runs a world from where it is, destroys it, and writes the result. It may be called in
-     * another process, so all that it reads or writes must be in the `exchange_bytes` at
-     * `exchange`, or must stay unchanged while the cache exists. */
-    void (*finish)(struct octo_world *world, void *exchange);
-    size_t exchange_bytes;
     uint64_t memory_bytes; /* for all checkpoints together; 0 turns them off */
     uint32_t starts;       /* It keeps this many shared starts, or one if that is 0. */
     /* If this is not NULL, it is in shared memory, and gets the ID of the process that performs a
@@ -30,9 +22,8 @@ struct checkpoint_settings {
     pid_t *runner;
 };
 
-/* A run, and the checkpoints that it should leave for later ones. */
+/* The checkpoints that a run should leave for later ones. */
 struct checkpoint_order {
-    struct run_source source;
     bool keeps_start; /* at the end of a shared start */
     /* It leaves one just before `keeps_until`, unless that is 0. It leaves one after every
      * `keeps_every` events on its way there, unless that is 0. */
@@ -47,10 +38,11 @@ struct checkpoints;
 struct checkpoints *checkpoints_create(const struct checkpoint_settings *settings);
 void checkpoints_destroy(struct checkpoints *cache);
 
-/* checkpoints_run performs a run, and passes `exchange` to `finish` and back. If no copy is
- * possible, it runs from the start in this process. False: the world cannot be created. */
-bool checkpoints_run(struct checkpoints *cache, const struct checkpoint_order *order,
-                     void *exchange) OCTO_MUST_USE;
+/* checkpoints_run is run_make, which it falls back on if no copy is possible. All requests to one
+ * cache must have the same machine, block, known failures, diagnostics and account. The block must
+ * have space for every plan. */
+bool checkpoints_run(struct checkpoints *cache, const struct run_request *request,
+                     const struct checkpoint_order *order, struct run_result *result) OCTO_MUST_USE;
 
 /* checkpoints_note returns a sentence that says why runs have begun at the start, or NULL. It
  * returns each reason once, and the text is valid until the next run. */

@@ -1,4 +1,4 @@
-#include "sim/main/report/known.h"
+#include "sim/run/known/known.h"
 
 #include "common/text/text.h"
 #include "sim/base/host_memory.h"

@@ -1,8 +1,8 @@
 /* Moves the last power loss, with the other faults of its instant, to moments at which today's
  * programs have its changes unsynced. In a plan without one, the last other crash takes its place.
- * A *scouting* run without that loss lists the moments. Private to sim/main/. */
-#ifndef OCTO_SIM_MAIN_RUN_MOVED_LOSS_H
-#define OCTO_SIM_MAIN_RUN_MOVED_LOSS_H
+ * A *scouting* run without that loss lists the moments. Private to sim/. */
+#ifndef OCTO_SIM_RUN_TRIES_MOVED_LOSS_H
+#define OCTO_SIM_RUN_TRIES_MOVED_LOSS_H
 
 #include "sim/plan.h"
 #include "sim/world/survey.h"

@@ -1,4 +1,4 @@
-#include "sim/main/run/world_memory.h"
+#include "sim/run/world_memory.h"
 
 #include "sim/plan.h"
 

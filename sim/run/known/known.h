@@ -1,5 +1,4 @@
-/* The file of --known: the signatures of failures that are accepted for now. Private to sim/main/
- * and sim/farm/.
+/* The file of --known: the signatures of failures that are accepted for now. Private to sim/.
  *
  * An entry is a line with a signature, or with a shell pattern that matches signatures. Blank lines
  * and those that begin with '#' are comments. Offsets in crash sites differ between builds, and are
@@ -10,8 +9,8 @@
  * An entry `avoid PLAN` stands for the signature of a minimized plan, whose path counts from the
  * file's folder. Without a limit `scenario`, it applies to the scenario of that plan. Most seeds
  * there go around the defect. */
-#ifndef OCTO_SIM_MAIN_REPORT_KNOWN_H
-#define OCTO_SIM_MAIN_REPORT_KNOWN_H
+#ifndef OCTO_SIM_RUN_KNOWN_KNOWN_H
+#define OCTO_SIM_RUN_KNOWN_KNOWN_H
 
 #include "sim/plan/avoidance.h"
 #include "sim/sim.h"

@@ -1,5 +1,5 @@
 /* This proposes an entry of --known that covers the runs of one failure, and little else. */
-#include "sim/main/report/known.h"
+#include "sim/run/known/known.h"
 
 #include <fnmatch.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* Follows the changes that the power losses of a plan name. A loss that finds none of them unsynced
- * looks like a fix, but another build may only make them at another time. Private to sim/main/. */
-#ifndef OCTO_SIM_MAIN_RUN_NAMED_LOSSES_H
-#define OCTO_SIM_MAIN_RUN_NAMED_LOSSES_H
+ * looks like a fix, but another build may only make them at another time. Private to sim/. */
+#ifndef OCTO_SIM_RUN_TRIES_NAMED_LOSSES_H
+#define OCTO_SIM_RUN_TRIES_NAMED_LOSSES_H
 
 #include "sim/plan/waits.h"
 #include "sim/world/survey.h"

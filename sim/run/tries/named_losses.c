@@ -1,4 +1,4 @@
-#include "sim/main/run/named_losses.h"
+#include "sim/run/tries/named_losses.h"
 
 #include "sim/decisions/table.h"
 #include "sim/files/volume.h"

@@ -1,6 +1,6 @@
-#include "sim/main/isolation/isolate.h"
+#include "sim/run/isolation/isolate.h"
 
-#include "sim/main/run/world_memory.h"
+#include "sim/run/world_memory.h"
 #include "sim/base/crash_site.h"
 #include "sim/octo/kernel/rpc.h"
 #include "common/command/command.h"

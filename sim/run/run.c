@@ -1,0 +1,140 @@
+#include "sim/run/run.h"
+
+#include "sim/decisions/table.h"
+#include "sim/faults/exempt.h"
+#include "sim/plan/folder.h"
+#include "sim/results/cost.h"
+#include "sim/run/isolation/supervisor.h"
+#include "sim/run/known/known.h"
+#include "sim/run/pairs.h"
+#include "sim/run/stale.h"
+#include "sim/world/inspector.h"
+#include "sim/world/survey.h"
+
+static void hooks_remove(struct run *run)
+{
+    octo_plan_record(NULL);
+    if (run->request.watch != NULL && run->world != NULL)
+        octo_world_watch(run->world, NULL);
+    run->request.watch = NULL;
+}
+
+bool run_open(struct run *run, const struct run_request *request)
+{
+    const struct octo_plan *const plan = request->plan;
+    const struct octo_sim_options *const options = plan != NULL ? &plan->options : request->options;
+    const struct sim_block *const block = request->block != NULL ? request->block : &run->own_block;
+
+    *run = (struct run){.request = *request, .began_ns = sim_clock_ns()};
+    run->request.options = options;
+    if (request->block == NULL &&
+        !sim_block_map(&run->own_block, options, plan != NULL ? plan->count : 0, NULL))
+        return false;
+    programs_inspection.wanted = request->diagnostics;
+    cost_account = request->cost;
+    octo_plan_record(request->recording);
+    run->world = plan != NULL
+                     ? octo_world_create_planned(block->base, block->size, plan, request->machine)
+                     : octo_world_create(block->base, block->size, options, request->machine);
+    if (run->world == NULL)
+        run_close(run);
+    else if (request->watch != NULL)
+        octo_world_watch(run->world, request->watch);
+    return run->world != NULL;
+}
+
+static void known_look_up(const struct sim_known *known, struct run_result *result)
+{
+    const struct verdict_finding finding = verdict_finding(&result->sim.verdict);
+    const struct sim_known_run run = {plan_scenario_name(), result->sim.faults};
+
+    result->known = sim_known_lists(known, finding.signature, &run);
+    result->known_formerly = sim_known_lists(known, finding.former, NULL);
+}
+
+static void world_read(const struct octo_world *world, struct run_result *result)
+{
+    result->stopped = !octo_world_over(world);
+    octo_world_result(world, &result->sim);
+    result->cases = cases_so_far(world);
+    memcpy(result->excuses, world->excuses, sizeof result->excuses);
+    if (world->options.host != OCTO_SIM_HOST_PROGRAMS)
+        return;
+    result->memory_hash = programs_inspection.memory_hash;
+    programs_support()->observe(world, &result->observations);
+    programs_support()->failure(world, &result->failure);
+    verdict_text_clean(result->failure.evidence);
+}
+
+void run_end(struct run *run, struct run_result *result)
+{
+    const struct run_request *const request = &run->request;
+    const struct octo_world *const world = run->world;
+
+    hooks_remove(run);
+    run_result_clear(result);
+    result->options = *request->options;
+    result->wall_ns = sim_clock_ns() - run->began_ns;
+    world_read(world, result);
+    if (request->supervised)
+        result->signal = sim_crash_settle(result);
+    if (request->recording != NULL && !request->records_only_lines)
+        octo_plan_record_end(request->recording, world);
+    if (request->known != NULL && result->sim.verdict.property != OCTO_PROPERTY_NONE)
+        known_look_up(request->known, result);
+    if (request->plan == NULL)
+        return;
+    result->replay.unmatched = octo_world_unmatched(world, &result->replay.first_unmatched);
+    result->replay.missed_wait = world->plan->course.missed != 0;
+    result->replay.exceeded = world->plan->course.exceeded;
+    if (request->compares)
+        stale_find(request, world, result);
+}
+
+/* A survey begins only here, because a run from a checkpoint was opened for another request. */
+void run_finish(struct run *run, struct run_result *result)
+{
+    const struct run_request *const request = &run->request;
+    const bool seeks_failure = request->until != NULL && request->until->kind == UNTIL_FAILURE;
+    bool reached = true;
+
+    run_survey = request->survey;
+    if (run_survey != NULL && run_survey->begins != NULL)
+        run_survey->begins(run_survey->context, run->world);
+    if (request->until != NULL)
+        reached = until_run(run->world, request->until);
+    else if (request->pairs != NULL)
+        sim_pairs_run(request->pairs, run->world);
+    else
+        octo_world_run(run->world, request->limited ? request->max_events : UINT64_MAX);
+    /* The files and the state of a world that has passed its stop are not those of the stop. */
+    const bool overshot = seeks_failure && request->until->kind == UNTIL_LINE;
+    if (overshot)
+        programs_inspection.wanted.keep = NULL;
+    if (overshot || !request->keeps_world)
+        octo_world_destroy(run->world);
+    run_survey = NULL;
+    run_end(run, result);
+    result->missed_stop = !reached;
+}
+
+void run_close(struct run *run)
+{
+    hooks_remove(run);
+    if (run->world != NULL)
+        octo_world_destroy(run->world);
+    run->world = NULL;
+    cost_account = NULL;
+    sim_block_unmap(&run->own_block);
+}
+
+bool run_make(const struct run_request *request, struct run_result *result)
+{
+    struct run run;
+
+    if (!run_open(&run, request))
+        return false;
+    run_finish(&run, result);
+    run_close(&run);
+    return true;
+}
