@@ -15,7 +15,6 @@ static bool translate(const struct entries *entries, const char *folder, struct 
                                       .folder = folder,
                                       .project = project};
 
-    compose_folder_use(""); /* The second reading is that of a bundle. */
     return project_translate(&translation, out, ignored);
 }
 
@@ -26,10 +25,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                "roles:\n  kv: {node: k, environment: {A: b}, aliases: z}\n";
 
     compose_translator_use(translate);
-    compose_folder_use("/srv");
     project = json_loadb((const char *)data, size, 0, NULL);
     if (project != NULL)
-        scenario_check(text, strlen(text));
+        scenario_check(text, strlen(text), "/srv");
     return 0;
 }
 

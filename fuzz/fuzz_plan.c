@@ -5,7 +5,6 @@
 #define _POSIX_C_SOURCE 200809L /* fmemopen */
 
 #include "fuzz/replay.h"
-#include "fuzz/scenarios.h"
 #include "sim/run/known/known.h"
 #include "sim/sim.h"
 
@@ -76,7 +75,6 @@ static void plan_check(const struct octo_plan *plan)
     if (plan->scenario[0] == '\0' && octo_plan_fits(plan, &octo_machine_kv, error) &&
         plan->options.operations <= RUN_OPERATIONS && plan->options.tuning.set == 0)
         octo_assert(run_hash(plan) == run_hash(&again));
-    section_free(programs_of(&again.options));
     octo_plan_free(&again);
     free(second);
     free(text);
@@ -123,7 +121,7 @@ static void programs_check(const uint8_t *data, size_t size)
         if (avoidance_derive(&plan, &rule) == NULL)
             octo_assert(strstr(avoidance_text(&rule, words), "no ") != NULL);
     }
-    section_free(programs_of(&plan.options));
+    scenario_table_cut(0);
     octo_plan_free(&plan);
     free(text);
 }

@@ -5,7 +5,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    scenario_check((const char *)data, size);
+    scenario_check((const char *)data, size, NULL);
     return 0;
 }
 

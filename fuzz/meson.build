@@ -11,7 +11,7 @@ fuzzers = {
   'frames': files('fuzz_frames.c', 'replay.c'),
   'logs': files('fuzz_logs.c', 'replay.c') + fatal_line_sources,
   'message': files('fuzz_message.c'),
-  'plan': files('fuzz_plan.c', 'replay.c', 'scenarios.c'),
+  'plan': files('fuzz_plan.c', 'replay.c'),
   'resp': files('fuzz_resp.c', 'replay.c'),
   'rpc': files('fuzz_rpc.c', 'replay.c'),
   'scenario': files('fuzz_scenario.c', 'replay.c', 'scenarios.c'),

@@ -260,6 +260,7 @@ sim_sources = elf_sources + files(
   'scenario/settings.c',
   'scenario/source.c',
   'scenario/start.c',
+  'scenario/table.c',
   'scenario/targets.c',
   'scenario/trigger.c',
   'scenario/values.c',

@@ -142,6 +142,7 @@ static uint64_t source_digest(const struct run_past *past, struct run_source sou
     struct octo_sim_options options;
 
     memcpy(&options, source.options, sizeof options);
+    options.tuning.engine_values[PLAN_RATE_NUMBER] = 0;
     if (past->shared)
         options.seed = programs_start_seed(&options);
     return octo_hash(&options, sizeof options,

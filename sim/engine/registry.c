@@ -14,7 +14,6 @@
 
 _Static_assert(OCTO_ENGINE_SOMETIMES_MAX == OCTO_OWN_MARKS_MAX, "they are counted as own marks");
 _Static_assert(OCTO_MODEL_BYTES_MAX == PLAN_COMMAND_BYTES, "a plan holds any command");
-_Static_assert(SETTING_COUNT <= OCTO_SIM_ENGINE_VALUES, "a tuning holds every setting");
 
 static struct octo_engine engine; /* Its size is 0 if there is none. */
 static struct octo_model model;

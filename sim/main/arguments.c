@@ -67,8 +67,7 @@ static bool branch_take(void *values, const char *value)
 
 static bool env_take(void *values, const char *value)
 {
-    (void)values;
-    return environment_set(&environment_given, value);
+    return environment_set(&((struct sim_program *)values)->arguments.environment, value);
 }
 
 static bool command_take(void *values, const char *value)
@@ -477,9 +476,10 @@ static bool take_scenario(struct sim_program *program, int argc, char **argv, ui
 {
     struct sim_arguments *arguments = &program->arguments;
     char error[OCTO_SCENARIO_ERROR_BYTES];
+    struct scenario_origin origin = {.environment = &arguments->environment};
     uint32_t seeds = 0;
 
-    if (!octo_scenario_load(arguments->scenario_name, &arguments->scenario, error) ||
+    if (!scenario_load(arguments->scenario_name, &origin, &arguments->scenario, error) ||
         !octo_scenario_seeds(arguments->scenario.seeds, &seeds, error)) {
         sim_complain(program, "%s", error);
         return false;
@@ -519,7 +519,7 @@ bool sim_inspection_fits(const struct sim_program *program)
         sim_complain(program, "--cost is for scenarios with 'host: programs'");
         return false;
     }
-    if (!programs && environment_given.count > 0) {
+    if (!programs && wanted->environment.count > 0) {
         sim_complain(program, "--env is for scenarios with 'host: programs'");
         return false;
     }
@@ -542,10 +542,16 @@ bool sim_inspection_fits(const struct sim_program *program)
     return true;
 }
 
-/* One seed or plan makes the run that it makes among many. Its failure is never expected. */
-static bool single_avoids(const struct sim_program *program)
+void sim_avoidances_take(struct sim_arguments *arguments)
 {
-    const struct sim_arguments *const arguments = &program->arguments;
+    arguments->options.tuning.engine_values[SCENARIO_NUMBER] =
+        arguments->scenario.options.tuning.engine_values[SCENARIO_NUMBER];
+}
+
+/* One seed or plan makes the run that it makes among many. Its failure is never expected. */
+static bool single_avoids(struct sim_program *program)
+{
+    struct sim_arguments *const arguments = &program->arguments;
     char error[SIM_KNOWN_ERROR_BYTES];
     const bool plan = arguments->replay != NULL && !sim_is_folder(arguments->replay);
 
@@ -566,7 +572,6 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
 
     *arguments = (struct sim_arguments){.options = octo_sim_options_default()};
     arguments->options.host = OCTO_SIM_HOST_USUAL;
-    environment_given.count = 0;
     if (!take_all(program, argc, argv, &given))
         return false;
     if (arguments->shown || arguments->list_scenarios)
@@ -580,6 +585,7 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
     }
     if (!is_consistent(program, given) || !single_avoids(program))
         return false;
+    sim_avoidances_take(arguments);
     char note[SIM_FAULTS_NOTE_BYTES];
     if (!arguments->quiet && sim_faults_note(&arguments->options, given, note))
         sim_complain(program, "%s", note);

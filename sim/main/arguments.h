@@ -4,6 +4,7 @@
 
 #include "common/text/text.h"
 #include "sim/scenario.h"
+#include "sim/scenario/environment.h"
 #include "sim/sim.h"
 
 #include <stdio.h>
@@ -14,6 +15,7 @@ struct sim_arguments {
     struct octo_sim_options options;
     const char *scenario_name; /* as given; NULL: none */
     struct octo_scenario scenario;
+    struct environment environment; /* of --env */
     bool list_scenarios;
     bool many; /* --seeds first .. last, both included */
     uint64_t first, last;
@@ -71,6 +73,9 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv) OCT
 /* sim_inspection_fits checks the flags that apply only to programs, once the host is known, and
  * creates the folder of --keep. It reports errors like sim_arguments_parse. */
 bool sim_inspection_fits(const struct sim_program *program) OCTO_MUST_USE;
+
+/* sim_avoidances_take gives the options what sim_known_avoid has given to those of the scenario. */
+void sim_avoidances_take(struct sim_arguments *arguments);
 
 #define sim_complain(program, ...) octo_complain_as((program)->name, __VA_ARGS__)
 

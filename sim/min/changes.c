@@ -3,6 +3,7 @@
  * Those differ only from the change on. */
 #include "sim/min/min.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/table.h"
 
 #define FEW_OPERATIONS 8u
 
@@ -50,7 +51,7 @@ octo_time_ns min_first_change(const struct octo_plan *a, const struct octo_plan 
 
     if (a->luck != b->luck ||
         memcmp(a->options.tuning.engine_values, b->options.tuning.engine_values,
-               sizeof a->options.tuning.engine_values) != 0)
+               PLAN_RATE_NUMBER * sizeof(uint64_t)) != 0)
         return 0;
     if (a->stage_ns != b->stage_ns)
         first = octo_min_u64(first, octo_min_u64(a->stage_ns, b->stage_ns));

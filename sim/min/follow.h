@@ -139,6 +139,6 @@ void min_most_failing(struct min_search *search, uint64_t clients);
 
 /* min_window_find adds `window` to the rate of the best plan, if its last fault has one. The events
  * must be those of that plan. */
-void min_window_find(const struct min_search *search);
+void min_window_find(struct min_search *search);
 
 #endif

@@ -38,7 +38,7 @@ uint64_t min_plan_name(const struct octo_plan *plan, uint64_t events)
 
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
         name = octo_mix(name ^ words[i]); /* mix each word separately, since XORs can collide */
-    name = octo_hash(options->tuning.engine_values, sizeof options->tuning.engine_values, name);
+    name = octo_hash(options->tuning.engine_values, PLAN_RATE_NUMBER * sizeof(uint64_t), name);
     return octo_mix(name ^ plan_hash(plan)) | 1;
 }
 

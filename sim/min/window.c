@@ -105,9 +105,9 @@ static const struct min_event *opener_find(const struct window *window)
     return low < window->count ? window->openers[low] : NULL;
 }
 
-void min_window_find(const struct min_search *search)
+void min_window_find(struct min_search *search)
 {
-    const struct octo_plan *const plan = &search->best;
+    struct octo_plan *const plan = &search->best;
     struct window window = {.search = search, .fault = avoidance_last_fault(plan)};
     struct avoidance rule;
 

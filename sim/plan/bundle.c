@@ -1,4 +1,5 @@
 #include "sim/plan/bundle.h"
+#include "sim/plan/parse.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -15,7 +16,7 @@ static const struct bundle_support *support(void)
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
-bool plan_unpack(struct programs_origin *origin, FILE *file, const char *path,
+bool plan_unpack(struct scenario_origin *origin, FILE *file, const char *path,
                  char error[OCTO_PLAN_ERROR_BYTES])
 {
     octo_assert(origin->bundle == NULL);
@@ -26,11 +27,11 @@ bool plan_unpack(struct programs_origin *origin, FILE *file, const char *path,
     }
     if ((origin->bundle = support()->unpack(file, error)) == NULL)
         return false;
-    origin->path = path != NULL ? realpath(path, NULL) : NULL;
+    origin->bundle_path = path != NULL ? realpath(path, NULL) : NULL;
     return true;
 }
 
-bool plan_bundle_open(struct programs_origin *origin, const char *name, const char *folder,
+bool plan_bundle_open(struct scenario_origin *origin, const char *name, const char *folder,
                       char error[OCTO_PLAN_ERROR_BYTES])
 {
     const char *const slash = strrchr(name, '/');
@@ -55,12 +56,12 @@ bool plan_bundle_open(struct programs_origin *origin, const char *name, const ch
     return read;
 }
 
-void plan_origin_release(const struct programs_origin *origin)
+void plan_origin_release(const struct scenario_origin *origin)
 {
     if (origin->taken || origin->bundle == NULL)
         return;
     support()->release(origin->bundle);
-    free(origin->path);
+    free(origin->bundle_path);
 }
 
 /* ---- What differs ---------------------------------------------------------------------------- */
@@ -102,7 +103,7 @@ static void features_compare(struct programs *programs, const char *what, const 
 void plan_bundle_compare(const struct octo_sim_options *options)
 {
     const struct packed_run *const run = plan_packed_run(options);
-    struct programs *const programs = programs_of(options);
+    struct programs *const programs = programs_draft(options);
     char note[NOTE_BYTES];
 
     if (run == NULL)
@@ -129,7 +130,7 @@ void plan_bundle_header(const struct octo_sim_options *options, FILE *file)
 {
     const struct programs *const programs = programs_of(options);
 
-    if (programs != NULL && !programs->packs && programs->bundle_path != NULL &&
+    if (programs != NULL && programs->bundle_path != NULL &&
         strpbrk(programs->bundle_path, "#\n\r") == NULL)
         fprintf(file, "bundle %s\n", programs->bundle_path);
 }
@@ -142,7 +143,7 @@ bool plan_watch(bool on)
 bool plan_pack(const struct octo_plan *plan, uint64_t hash, FILE *file, FILE *listing,
                char error[BUNDLE_ERROR_BYTES])
 {
-    struct programs *const programs = programs_of(&plan->options);
+    const struct programs *const programs = programs_of(&plan->options);
     char release[] = OCTO_VERSION;
     struct packed_run run = {.release = release, .hash = hash};
     size_t size;
@@ -151,9 +152,7 @@ bool plan_pack(const struct octo_plan *plan, uint64_t hash, FILE *file, FILE *li
     (void)snprintf(error, BUNDLE_ERROR_BYTES, "no memory for the plan");
     if (text == NULL)
         return false;
-    programs->packs = true;
-    bool packed = octo_plan_write(plan, text, "Octo " OCTO_VERSION);
-    programs->packs = false;
+    bool packed = plan_write_unbound(plan, text, "Octo " OCTO_VERSION);
     packed = fclose(text) == 0 && packed && support()->pack(programs, &run, file, listing, error);
     free(run.plan);
     return packed;

@@ -9,11 +9,11 @@
 /* plan_unpack reads a bundle into *origin. `path` is NULL if it has none. plan_bundle_open reads
  * the one that the header `bundle` names, which may also be in the plan's folder. They return false
  * and say why if they cannot. plan_origin_release frees what no scenario has taken. */
-bool plan_unpack(struct programs_origin *origin, FILE *file, const char *path,
+bool plan_unpack(struct scenario_origin *origin, FILE *file, const char *path,
                  char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
-bool plan_bundle_open(struct programs_origin *origin, const char *name, const char *folder,
+bool plan_bundle_open(struct scenario_origin *origin, const char *name, const char *folder,
                       char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
-void plan_origin_release(const struct programs_origin *origin);
+void plan_origin_release(const struct scenario_origin *origin);
 
 /* plan_bundle_header writes that header, if the plan needs it. */
 void plan_bundle_header(const struct octo_sim_options *options, FILE *file);

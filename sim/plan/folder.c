@@ -4,7 +4,7 @@
 #include "sim/plan/folder.h"
 
 #include "sim/plan/parse.h"
-#include "sim/scenario/compose.h"
+#include "sim/scenario/source.h"
 
 #include <limits.h>
 #include <sys/stat.h>
@@ -93,7 +93,7 @@ struct candidates {
     char recorded[PATH_MAX]; /* by the header `folder`, or by an absolute name */
 };
 
-static void candidates_find(const struct programs_place *place, const char *name,
+static void candidates_find(const struct programs_place *place, const char *here, const char *name,
                             struct candidates *out)
 {
     const char *const slash = strrchr(name, '/'), *const file = slash != NULL ? slash + 1 : name;
@@ -102,7 +102,7 @@ static void candidates_find(const struct programs_place *place, const char *name
 
     out->here[0] = out->nearby[0] = out->recorded[0] = '\0';
     if (relative)
-        (void)folder_of(".", name, out->here);
+        (void)folder_of(here, name, out->here);
     if ((place->recorded == NULL || !folder_of(place->recorded, ".", out->recorded)) && !relative)
         (void)folder_of("", name, out->recorded);
     if (place->plan == NULL || (relative && folder_of(place->plan, name, out->nearby)))
@@ -123,7 +123,7 @@ static const char *candidates_best(const struct candidates *found)
     return found->here[0] != '\0' ? found->here : own;
 }
 
-char *plan_folder_find(const char *name, const char *folder, const char *recorded)
+char *plan_folder_find(const char *here, const char *name, const char *folder, const char *recorded)
 {
     char plan[PATH_MAX];
     const struct programs_place place = {.plan = realpath(folder[0] != '\0' ? folder : ".", plan),
@@ -131,13 +131,39 @@ char *plan_folder_find(const char *name, const char *folder, const char *recorde
                                          .embedded = true};
     struct candidates found;
 
-    candidates_find(&place, name, &found);
+    candidates_find(&place, here, name, &found);
     return strdup(candidates_best(&found));
 }
 
-static bool folder_matters(const struct programs *programs, const char *name)
+const char *plan_scenario_name(const struct octo_plan *plan)
 {
-    char *const composed = compose_source(name);
+    const struct scenario_entry *const entry = scenario_entry_of(&plan->options);
+
+    return entry != NULL ? entry->name : plan->scenario;
+}
+
+/* A user's program may have made the options itself. A scenario that was found beside the plan has
+ * another path than the plan says, and stays in its file. */
+const struct scenario_entry *plan_source(const struct octo_plan *plan)
+{
+    const struct scenario_entry *const own = scenario_entry_of(&plan->options);
+
+    if (own == NULL)
+        return scenario_entry_named(plan->scenario);
+    return strcmp(own->file, plan->scenario) == 0 ? own : NULL;
+}
+
+char *plan_source_composed(const struct scenario_entry *source)
+{
+    return source != NULL && source->text != NULL
+               ? source_untranslated(source->text, strlen(source->text))
+               : NULL;
+}
+
+static bool folder_matters(const struct octo_plan *plan)
+{
+    const struct programs *const programs = programs_of(&plan->options);
+    char *const composed = plan_source_composed(plan_source(plan));
 
     if (composed != NULL) {
         free(composed);
@@ -151,13 +177,15 @@ static bool folder_matters(const struct programs *programs, const char *name)
     return plan_folder_is_named(programs);
 }
 
-static void folder_choose(struct programs *programs, const char *name)
+static void folder_choose(const struct octo_plan *plan)
 {
+    struct programs *const programs = programs_draft(&plan->options);
+    const char *const name = plan->scenario;
     struct programs_place *const place = &programs->place;
     struct candidates found;
     char note[NOTE_BYTES] = "";
 
-    candidates_find(place, name, &found);
+    candidates_find(place, ".", name, &found);
     const char *const chosen = candidates_best(&found);
     const char *const rival = chosen == found.here ? found.nearby
                               : name[0] == '/'     ? found.recorded
@@ -171,7 +199,7 @@ static void folder_choose(struct programs *programs, const char *name)
         (void)snprintf(note, sizeof note, "the programs come from %s, where the plan was made",
                        chosen);
     free(place->note);
-    place->note = note[0] != '\0' && folder_matters(programs, name) ? strdup(note) : NULL;
+    place->note = note[0] != '\0' && folder_matters(plan) ? strdup(note) : NULL;
 }
 
 static bool has_relative_bind(const struct programs *programs)
@@ -199,24 +227,24 @@ bool plan_folder_is_named(const struct programs *programs)
 
 void plan_programs_locate(const struct octo_plan *plan, const char *folder, bool embedded)
 {
-    struct programs *const programs = programs_of(&plan->options);
+    struct programs *const programs = programs_draft(&plan->options);
 
     if (programs == NULL || programs->bundle != NULL)
         return;
     programs->place.plan = realpath(folder[0] != '\0' ? folder : ".", NULL);
     programs->place.embedded = embedded;
-    folder_choose(programs, plan->scenario);
+    folder_choose(plan);
 }
 
 void plan_folder_recorded(const struct octo_plan *plan, const char *folder)
 {
-    struct programs *const programs = programs_of(&plan->options);
+    struct programs *const programs = programs_draft(&plan->options);
 
     if (programs->bundle != NULL)
         return;
     free(programs->place.recorded);
     programs->place.recorded = strdup(folder);
-    folder_choose(programs, plan->scenario);
+    folder_choose(plan);
 }
 
 /* A command or a link may name a program by its absolute path. */
@@ -241,11 +269,11 @@ const char *plan_folder_note(const struct octo_plan *plan)
     return programs != NULL ? programs->place.note : NULL;
 }
 
-static char *source_of(const char *name)
+static char *source_of(const struct scenario_entry *source)
 {
-    char *const composed = compose_source(name);
+    char *const composed = plan_source_composed(source);
 
-    return composed != NULL ? composed : octo_scenario_source(name);
+    return composed != NULL || source->text == NULL ? composed : strdup(source->text);
 }
 
 char *plan_scenario_changed(const struct octo_plan *plan)
@@ -259,8 +287,10 @@ char *plan_scenario_changed(const struct octo_plan *plan)
         return NULL;
     (void)snprintf(path, sizeof path, "%s/%s", programs->folder,
                    slash != NULL ? slash + 1 : plan->scenario);
-    char *const copy = source_of(plan->scenario);
-    char *const current = octo_scenario_load(path, &scenario, error) ? source_of(path) : NULL;
+    char *const copy = source_of(scenario_entry_of(&plan->options));
+    char *const current = octo_scenario_load(path, &scenario, error)
+                              ? source_of(scenario_entry_of(&scenario.options))
+                              : NULL;
     const bool differs = copy != NULL && current != NULL && strcmp(copy, current) != 0;
     free(copy);
     free(current);

@@ -1,4 +1,4 @@
-/* Where the programs of a plan come from. Private to sim/. */
+/* Where the scenario and the programs of a plan come from. Private to sim/. */
 #ifndef OCTO_SIM_PLAN_FOLDER_H
 #define OCTO_SIM_PLAN_FOLDER_H
 
@@ -11,14 +11,25 @@ const char *plan_folder_note(const struct octo_plan *plan);
 
 /* plan_scenario_changed returns the path of the scenario's file if that is valid, and differs from
  * the copy in a plan of programs by more than comments and layout. The caller frees it. Otherwise
- * it returns NULL. It loads that file, so the plan must not be run or written afterwards. */
+ * it returns NULL. */
 char *plan_scenario_changed(const struct octo_plan *plan) OCTO_MUST_USE;
 
-/* plan_scenario_name (read.c) returns the `name` in the scenario of the plan that was read last, or
- * "". The released struct octo_plan has only its path. */
-const char *plan_scenario_name(void);
+/* plan_scenario_name returns the `name` in a plan's scenario, or "". The released struct octo_plan
+ * has only its path. */
+const char *plan_scenario_name(const struct octo_plan *plan);
 
-/* plan_skim (read.c) is octo_plan_load for a plan that will not run: its programs may be absent. */
+/* plan_source returns the scenario whose text a plan embeds when it is written, or NULL.
+ * plan_source_composed returns that text as it was before its compose file was translated, which
+ * the caller frees, or else NULL. It accepts NULL. */
+const struct scenario_entry *plan_source(const struct octo_plan *plan);
+char *plan_source_composed(const struct scenario_entry *source) OCTO_MUST_USE;
+
+/* plan_load_with (read.c) is octo_plan_load with the variables of --env, which may be NULL. */
+bool plan_load_with(struct octo_plan *plan, const char *path, const struct environment *given,
+                    char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
+
+/* plan_skim (read.c) is octo_plan_load for a plan that will not run: its programs may be absent.
+ * The path of its scenario may also count from any folder above the plan. */
 bool plan_skim(struct octo_plan *plan, const char *path,
                char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
 
@@ -28,8 +39,10 @@ bool plan_unbundle(struct octo_plan *plan, const char *path,
                    char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
 
 /* plan_folder_find returns the folder of the embedded scenario `name`, or "", before that has been
- * read. The caller frees it. `folder` is the plan's, and `recorded` its header `folder` or NULL. */
-char *plan_folder_find(const char *name, const char *folder, const char *recorded);
+ * read. The caller frees it. `folder` is the plan's, and `recorded` its header `folder` or NULL.
+ * A relative name counts from `here`. */
+char *plan_folder_find(const char *here, const char *name, const char *folder,
+                       const char *recorded);
 
 /* The reader of a plan for programs calls these for its headers `folder` and `input`. */
 void plan_folder_recorded(const struct octo_plan *plan, const char *folder);

@@ -93,13 +93,13 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
         setting_escape(vary_setting(options, i), path);
         fprintf(file, "vary %s\n", path);
     }
-    const struct environment *const environment = environment_in_use(&programs->environment);
+    const struct environment *const environment = &programs->environment;
     for (uint32_t i = 0; i < environment->count; i++) {
         setting_escape(environment->settings[i], path);
         fprintf(file, "env %s\n", path);
     }
     fprintf(file, "processor %016" PRIx64 "\n", programs_support()->processor());
-    for (const char *line = programs->inputs; line != NULL && *line != '\0';
+    for (const char *line = programs->cache->inputs; line != NULL && *line != '\0';
          line = strchr(line, '\n') + 1) {
         (void)snprintf(path, sizeof path, "%.*s", (int)strcspn(line, "\n"), line);
         if (programs_support()->digest(programs, path, &digest))
@@ -128,7 +128,7 @@ static bool input_compare(struct programs *programs, const char *value)
 int plan_programs_header(const char *text, struct octo_plan *plan,
                          char error[OCTO_PLAN_ERROR_BYTES])
 {
-    struct programs *const programs = programs_of(&plan->options);
+    struct programs *const programs = programs_draft(&plan->options);
     const char *const value = strchr(text, ' ') != NULL ? strchr(text, ' ') + 1 : "";
     uint64_t *const clients = &plan->options.tuning.engine_values[PROGRAMS_CLIENTS];
     const char *wants = NULL;
@@ -173,22 +173,23 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
     return wants == NULL ? 1 : (plan_refuse(error, value, wants), -1);
 }
 
-const char *plan_programs_lost(const struct octo_plan *plan)
+bool plan_programs_lost(const struct octo_plan *plan, char error[OCTO_SCENARIO_ERROR_BYTES])
 {
-    static char error[OCTO_SCENARIO_ERROR_BYTES];
     const struct programs *const programs = programs_of(&plan->options);
 
     if (programs == NULL)
-        return NULL;
-    if (programs->bundle == NULL && programs->folder == NULL && plan_folder_is_named(programs))
-        return "the programs need the folder of their scenario: put the plan there, or correct "
-               "its line 'folder'";
+        return false;
+    if (programs->bundle == NULL && programs->folder == NULL && plan_folder_is_named(programs)) {
+        (void)snprintf(error, OCTO_SCENARIO_ERROR_BYTES,
+                       "the programs need the folder of their scenario: put the plan there, or "
+                       "correct its line 'folder'");
+        return true;
+    }
     for (octo_node_id id = 0; programs->bundle == NULL && id <= plan->options.node_count; id++) {
         const char *const root = programs_root(programs, id);
         if (root != NULL && !programs_root_exists(programs, root, error))
-            return error;
+            return true;
     }
     const struct programs_support *const support = programs_support();
-    return support->containers_check == NULL || support->containers_check(programs, error) ? NULL
-                                                                                           : error;
+    return support->containers_check != NULL && !support->containers_check(programs, error);
 }

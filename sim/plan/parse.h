@@ -38,6 +38,10 @@ bool plan_duration_parse(const char *text, uint64_t most, uint64_t *ns) OCTO_MUS
 const char *plan_base_text(enum octo_plan_base base);
 enum plan_value plan_value_named(const char *name); /* VALUE_UNUSED: there is none */
 
+/* write.c. plan_write_unbound is octo_plan_write for a plan that names neither a bundle nor a
+ * folder, and has the translation of its compose file. */
+bool plan_write_unbound(const struct octo_plan *plan, FILE *file, const char *build) OCTO_MUST_USE;
+
 /* headers.c. plan_header_parse returns 1 if it has consumed the line, 0 if that is no header, and
  * -1 for an error. */
 bool plan_is_header(const char *text, const char *name);
@@ -80,11 +84,11 @@ static inline bool plan_number(const char *word, int base, uint64_t most, uint64
 /* inputs.c and folder.c. These do nothing unless the plan is for programs. plan_programs_locate
  * looks for their scenario in the plan's folder. plan_programs_header returns 1 if it has consumed
  * the line, 0 if the line is not one of their headers, and -1 for an error. plan_programs_lost
- * returns an error or NULL. */
+ * returns true, and says why, if their files are not found. */
 void plan_programs_write(const struct octo_sim_options *options, FILE *file);
 void plan_programs_locate(const struct octo_plan *plan, const char *folder, bool embedded);
 int plan_programs_header(const char *text, struct octo_plan *plan,
                          char error[OCTO_PLAN_ERROR_BYTES]);
-const char *plan_programs_lost(const struct octo_plan *plan);
+bool plan_programs_lost(const struct octo_plan *plan, char error[OCTO_SCENARIO_ERROR_BYTES]);
 
 #endif

@@ -4,9 +4,10 @@
  *     cites 1 begun on-time delivered written
  *     window 12ms after n3 prints 'copying the state'
  *
- * The released struct octo_plan has no space for them, so they are kept with the plan's programs,
- * which its copies share. The digest says for which of those they hold. It also keeps a plan from
- * proving a fix after a user has deleted the fault that it needs. */
+ * The released struct octo_plan has no space for them, so its options have the number of its rate
+ * among those of its programs. Copies and recordings of the plan inherit that number, and the
+ * digest says whether the rate holds for them. It also keeps a plan from proving a fix after a user
+ * has deleted the fault that it needs. */
 #include "sim/plan/parse.h"
 #include "sim/plan/tries.h"
 #include "sim/scenario/programs.h"
@@ -67,20 +68,28 @@ static uint64_t digest_of(const struct octo_plan *plan)
     return octo_mix(digests[0]) ^ digests[1];
 }
 
+/* Only the reader of the plan changes the result. */
 static struct plan_rate *rate_kept(const struct octo_plan *plan)
 {
-    return programs_of(&plan->options) != NULL ? programs_of(&plan->options)->rate : NULL;
+    const struct programs *const programs = programs_of(&plan->options);
+    const uint64_t number = plan->options.tuning.engine_values[PLAN_RATE_NUMBER];
+
+    return programs != NULL && number != 0 ? programs->cache->rates[number - 1] : NULL;
 }
 
-static bool rate_keep(const struct octo_plan *plan, const struct plan_rate *rate)
+static bool rate_keep(struct octo_plan *plan, const struct plan_rate *rate)
 {
-    struct programs *const programs = programs_of(&plan->options);
+    struct programs_cache *const cache = programs_of(&plan->options)->cache;
+    struct plan_rate **const rates = realloc(cache->rates, (cache->rate_count + 1) * sizeof *rates);
 
-    if (programs->rate == NULL)
-        programs->rate = malloc(sizeof *rate);
-    if (programs->rate != NULL)
-        *programs->rate = *rate;
-    return programs->rate != NULL;
+    if (rates == NULL)
+        return false;
+    cache->rates = rates;
+    if ((rates[cache->rate_count] = malloc(sizeof *rate)) == NULL)
+        return false;
+    *rates[cache->rate_count++] = *rate;
+    plan->options.tuning.engine_values[PLAN_RATE_NUMBER] = cache->rate_count;
+    return true;
 }
 
 bool plan_rate_is_outdated(const struct octo_plan *plan)
@@ -95,7 +104,7 @@ const struct plan_rate *plan_rate_of(const struct octo_plan *plan)
     return plan_rate_is_outdated(plan) ? NULL : rate_kept(plan);
 }
 
-bool plan_rate_set(const struct octo_plan *plan, const struct plan_rate *rate)
+bool plan_rate_set(struct octo_plan *plan, const struct plan_rate *rate)
 {
     struct plan_rate own = *rate;
 
@@ -170,7 +179,7 @@ static bool hash_read(char **rest, uint64_t *hash)
     return *rest != NULL && plan_number(strsep(rest, " "), 16, UINT64_MAX, hash);
 }
 
-static bool rate_read(char *rest, const struct octo_plan *plan)
+static bool rate_read(char *rest, struct octo_plan *plan)
 {
     struct plan_rate rate = {.failed = 0};
     bool read = count_read(&rest, "/", PLAN_RATE_TRIES_MAX, &rate.failed) &&
@@ -222,8 +231,7 @@ static bool window_read(const char *text, const struct octo_plan *plan,
     return true;
 }
 
-int plan_rate_header(const char *text, const struct octo_plan *plan,
-                     char error[OCTO_PLAN_ERROR_BYTES])
+int plan_rate_header(const char *text, struct octo_plan *plan, char error[OCTO_PLAN_ERROR_BYTES])
 {
     const bool is_rate = strncmp(text, "rate ", 5) == 0;
     char words[HEADER_BYTES];

@@ -1,12 +1,12 @@
 /* Reads plans from text: docs/plans.md. */
 #include "common/text/text.h"
-#include "sim/scenario/compose.h"
 #include "sim/plan/bundle.h"
 #include "sim/plan/folder.h"
 #include "sim/plan/parse.h"
 #include "sim/plan/waits.h"
 #include "sim/plan/routine.h"
 
+#include <limits.h>
 #include <unistd.h>
 
 #define TEXT_BYTES PLAN_TEXT_LINE_BYTES
@@ -18,7 +18,8 @@ struct named {
     bool waits;         /* more embedded lines may follow */
     uint32_t line;      /* the line of the `scenario` header */
     const char *folder; /* the plan's folder, with its '/'; "": unknown or current */
-    const struct programs_origin *origin;
+    const char *here;   /* A relative path counts from this folder; NULL: from the current one. */
+    struct scenario_origin *origin;
     char *text;
     size_t size;
 };
@@ -50,13 +51,17 @@ static bool named_load(const struct named *named, const char *name, struct octo_
     char error[OCTO_SCENARIO_ERROR_BYTES];
 
     if (named->text != NULL)
-        return octo_scenario_read(name, named->text, named->size, scenario, why);
-    if (octo_scenario_load(name, scenario, why))
+        return scenario_read(name, named->text, named->size, named->origin, scenario, why);
+    if (named->here != NULL)
+        return (size_t)snprintf(beside, sizeof beside, "%s/%s", named->here, name) <
+                   sizeof beside &&
+               scenario_load(beside, named->origin, scenario, why);
+    if (scenario_load(name, named->origin, scenario, why))
         return true;
     if (named->folder[0] == '\0' || name[0] == '/' || access(name, F_OK) == 0 ||
         (size_t)snprintf(beside, sizeof beside, "%s%s", named->folder, name) >= sizeof beside)
         return false;
-    if (octo_scenario_load(beside, scenario, error))
+    if (scenario_load(beside, named->origin, scenario, error))
         return true;
     if (access(beside, F_OK) == 0)
         memcpy(why, error, sizeof error);
@@ -64,13 +69,6 @@ static bool named_load(const struct named *named, const char *name, struct octo_
         (void)snprintf(why, OCTO_SCENARIO_ERROR_BYTES,
                        "there is no scenario '%.120s', neither here nor beside the plan", name);
     return false;
-}
-
-static _Thread_local char scenario_name[OCTO_SCENARIO_NAME_BYTES];
-
-const char *plan_scenario_name(void)
-{
-    return scenario_name;
 }
 
 /* Applies the scenario's options. The headers that follow override them; `next` is the first. */
@@ -83,13 +81,14 @@ static bool named_take(struct named *named, const char *next, struct octo_plan *
     if (!named->waits)
         return true;
     named->waits = false;
-    char *const folder = named->text != NULL && named->origin->bundle == NULL
-                             ? plan_folder_find(plan->scenario, named->folder,
-                                                strncmp(next, "folder ", 7) == 0 ? next + 7 : NULL)
-                             : NULL;
-    compose_folder_use(named->origin->bundle != NULL ? "" : folder);
+    char *const folder =
+        named->text != NULL && named->origin->bundle == NULL
+            ? plan_folder_find(named->here != NULL ? named->here : ".", plan->scenario,
+                               named->folder, strncmp(next, "folder ", 7) == 0 ? next + 7 : NULL)
+            : NULL;
+    named->origin->compose_folder = named->origin->bundle != NULL ? "" : folder;
     const bool loaded = named_load(named, plan->scenario, &scenario, why);
-    compose_folder_use(NULL);
+    named->origin->compose_folder = NULL;
     free(folder);
     if (!loaded) {
         (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "%.*s", (int)OCTO_PLAN_ERROR_BYTES - 1, why);
@@ -97,7 +96,6 @@ static bool named_take(struct named *named, const char *next, struct octo_plan *
     }
     plan->options = scenario.options;
     plan_programs_locate(plan, named->folder, named->text != NULL);
-    memcpy(scenario_name, scenario.name, sizeof scenario_name);
     /* The lines of a plan belong to one host, so the seed must not choose it. */
     if (plan->options.host == OCTO_SIM_HOST_DRAWN)
         plan->options.host = OCTO_SIM_HOST_KERNEL;
@@ -270,7 +268,6 @@ static bool line_add(struct octo_plan *plan, struct octo_plan_line *line, uint32
 /* The reader's state between lines. */
 struct reading {
     struct named named;
-    struct programs_origin *origin;
     uint32_t operations;
     octo_time_ns no_return;         /* This header becomes the last line of the plan. */
     char routine[VIEW_KINDS_BYTES]; /* likewise */
@@ -290,11 +287,11 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
         *number = named->line;
         return false;
     }
-    if (reading->origin->skims && plan_is_header(text, "input"))
+    if (named->origin->use == USE_SKIMMED && plan_is_header(text, "input"))
         return true;
     if (plan_is_header(text, "bundle"))
-        return plan->scenario[0] == '\0' && reading->origin->bundle == NULL && text[6] == ' '
-                   ? plan_bundle_open(reading->origin, text + 7, named->folder, reason)
+        return plan->scenario[0] == '\0' && named->origin->bundle == NULL && text[6] == ' '
+                   ? plan_bundle_open(named->origin, text + 7, named->folder, reason)
                    : plan_refuse(reason, text, "bundle needs a file, once, and before 'scenario'");
     if (strncmp(text, "routine ", 8) == 0)
         return (text[8 + strspn(text + 8, "0123456789abcdef ")] == '\0' &&
@@ -326,15 +323,15 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
     return line_add(plan, &line, &reading->operations, reason);
 }
 
-static bool text_read(struct octo_plan *plan, FILE *file, const char *folder,
-                      struct programs_origin *origin, char error[OCTO_PLAN_ERROR_BYTES])
+/* `where` has the folders and the origin. */
+static bool text_read(struct octo_plan *plan, FILE *file, struct named where,
+                      char error[OCTO_PLAN_ERROR_BYTES])
 {
     char text[TEXT_BYTES];
     char why[OCTO_PLAN_ERROR_BYTES - 16] = "";
     char reason[OCTO_PLAN_ERROR_BYTES] = "";
     struct source source = {.file = file};
-    struct reading reading = {
-        .named = {.folder = folder, .origin = origin}, .origin = origin, .no_return = OCTO_NEVER};
+    struct reading reading = {.named = where, .no_return = OCTO_NEVER};
     uint32_t number = 0;
 
     while (line_read(&source, text, why, sizeof why)) {
@@ -358,10 +355,11 @@ static bool text_read(struct octo_plan *plan, FILE *file, const char *folder,
     if (why[0] == '\0' && number == 0)
         (void)snprintf(why, sizeof why, "is empty: expected 'octo-plan 1' or 'octo-plan 2'");
     const char *wrong = why[0] == '\0' ? plan_complete(plan) : NULL;
-    if (why[0] == '\0' && wrong == NULL && !origin->skims)
-        wrong = plan_programs_lost(plan);
+    if (why[0] == '\0' && wrong == NULL && where.origin->use != USE_SKIMMED &&
+        plan_programs_lost(plan, reason))
+        wrong = reason;
     if (wrong != NULL)
-        (void)snprintf(why, sizeof why, "%s", wrong);
+        (void)snprintf(why, sizeof why, "%.*s", (int)sizeof why - 1, wrong);
     if (why[0] == '\0' && !octo_sim_host_narrow(&plan->options, reason))
         (void)snprintf(why, sizeof why, "%.*s", (int)sizeof why - 1, reason);
     if (why[0] == '\0')
@@ -370,14 +368,15 @@ static bool text_read(struct octo_plan *plan, FILE *file, const char *folder,
     return false;
 }
 
-static bool packed_read(struct octo_plan *plan, struct programs_origin *origin,
+static bool packed_read(struct octo_plan *plan, struct scenario_origin *origin,
                         char error[OCTO_PLAN_ERROR_BYTES])
 {
     char *const text = programs_support()->bundles->run_of(origin->bundle)->plan;
     FILE *const file = text[0] != '\0' ? fmemopen(text, strlen(text), "r") : NULL;
 
     origin->packed = true;
-    const bool read = file != NULL && text_read(plan, file, "", origin, error);
+    const bool read = file != NULL &&
+                      text_read(plan, file, (struct named){.folder = "", .origin = origin}, error);
     if (file != NULL)
         (void)fclose(file);
     if (file != NULL && (!read || programs_of(&plan->options) != NULL))
@@ -387,28 +386,28 @@ static bool packed_read(struct octo_plan *plan, struct programs_origin *origin,
 }
 
 /* The file is a plan or a bundle. `path` may be NULL. */
-static bool plan_read(struct octo_plan *plan, FILE *file, const char *path, const char *folder,
-                      bool skims, char error[OCTO_PLAN_ERROR_BYTES])
+static bool plan_read(struct octo_plan *plan, FILE *file, const char *path, struct named where,
+                      char error[OCTO_PLAN_ERROR_BYTES])
 {
-    struct programs_origin origin = {.skims = skims};
+    struct scenario_origin *const origin = where.origin;
     const bool is_bundle = ungetc(getc(file), file) == (uint8_t)BUNDLE_MAGIC[0];
 
     *plan = (struct octo_plan){.options = octo_sim_options_default()};
-    scenario_name[0] = '\0';
-    programs_origin_use(&origin);
     const bool read =
-        is_bundle ? plan_unpack(&origin, file, path, error) && packed_read(plan, &origin, error)
-                  : text_read(plan, file, folder, &origin, error);
-    programs_origin_use(NULL);
-    plan_origin_release(&origin);
+        is_bundle ? plan_unpack(origin, file, path, error) && packed_read(plan, origin, error)
+                  : text_read(plan, file, where, error);
+    plan_origin_release(origin);
     if (read)
         plan_bundle_compare(&plan->options);
+    programs_seal(&plan->options);
     return read;
 }
 
 bool octo_plan_read(struct octo_plan *plan, FILE *file, char error[OCTO_PLAN_ERROR_BYTES])
 {
-    return plan_read(plan, file, NULL, "", false, error);
+    struct scenario_origin origin = {.use = USE_IN_PLAN};
+
+    return plan_read(plan, file, NULL, (struct named){.folder = "", .origin = &origin}, error);
 }
 
 static char *folder_copy(const char *path)
@@ -418,8 +417,8 @@ static char *folder_copy(const char *path)
     return strndup(path, slash == NULL ? 0 : (size_t)(slash - path) + 1);
 }
 
-static bool file_load(struct octo_plan *plan, const char *path, bool skims,
-                      char error[OCTO_PLAN_ERROR_BYTES])
+static bool file_load(struct octo_plan *plan, const char *path, struct scenario_origin origin,
+                      const char *here, char error[OCTO_PLAN_ERROR_BYTES])
 {
     char *folder = folder_copy(path);
     char why[OCTO_PLAN_ERROR_BYTES];
@@ -432,7 +431,8 @@ static bool file_load(struct octo_plan *plan, const char *path, bool skims,
         free(folder);
         return false;
     }
-    const bool read = plan_read(plan, file, file != stdin ? path : NULL, folder, skims, why);
+    const struct named where = {.folder = folder, .here = here, .origin = &origin};
+    const bool read = plan_read(plan, file, file != stdin ? path : NULL, where, why);
     if (!read)
         (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "%.100s:%s%.*s", path,
                        why[0] >= '0' && why[0] <= '9' ? "" : " ", (int)OCTO_PLAN_ERROR_BYTES - 110,
@@ -443,30 +443,51 @@ static bool file_load(struct octo_plan *plan, const char *path, bool skims,
     return read;
 }
 
-bool octo_plan_load(struct octo_plan *plan, const char *path, char error[OCTO_PLAN_ERROR_BYTES])
+bool plan_load_with(struct octo_plan *plan, const char *path, const struct environment *given,
+                    char error[OCTO_PLAN_ERROR_BYTES])
 {
-    return file_load(plan, path, false, error);
+    return file_load(plan, path, (struct scenario_origin){.environment = given, .use = USE_IN_PLAN},
+                     NULL, error);
 }
 
+bool octo_plan_load(struct octo_plan *plan, const char *path, char error[OCTO_PLAN_ERROR_BYTES])
+{
+    return plan_load_with(plan, path, NULL, error);
+}
+
+/* A handwritten plan may name its scenario from the top of its project. The error is that of the
+ * current folder. */
 bool plan_skim(struct octo_plan *plan, const char *path, char error[OCTO_PLAN_ERROR_BYTES])
 {
-    return file_load(plan, path, true, error);
+    const struct scenario_origin origin = {.use = USE_SKIMMED};
+    char whole[PATH_MAX], here[PATH_MAX], other[OCTO_PLAN_ERROR_BYTES];
+    bool found = file_load(plan, path, origin, NULL, error);
+
+    if (found || realpath(path, whole) == NULL)
+        return found;
+    memcpy(here, whole, strlen(whole) + 1);
+    for (char *slash; !found && (slash = strrchr(here, '/')) != here;) {
+        *slash = '\0';
+        octo_plan_free(plan);
+        found = file_load(plan, whole, origin, here, other);
+    }
+    return found;
 }
 
 bool plan_unbundle(struct octo_plan *plan, const char *path, char error[OCTO_PLAN_ERROR_BYTES])
 {
-    struct programs *const programs = programs_of(&plan->options);
+    struct scenario_origin origin = {.use = USE_IN_PLAN};
     char why[OCTO_PLAN_ERROR_BYTES] = "cannot write a temporary file";
 
-    if (programs->bundle == NULL)
+    if (programs_of(&plan->options)->bundle == NULL)
         return true;
     char *const folder = folder_copy(path);
     FILE *const file = tmpfile();
-    programs->packs = true;
-    bool read = folder != NULL && file != NULL && octo_plan_write(plan, file, "") &&
+    bool read = folder != NULL && file != NULL && plan_write_unbound(plan, file, "") &&
                 fseek(file, 0, SEEK_SET) == 0;
     octo_plan_free(plan);
-    read = read && plan_read(plan, file, NULL, folder, false, why);
+    read = read &&
+           plan_read(plan, file, NULL, (struct named){.folder = folder, .origin = &origin}, why);
     (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "without the files of its bundle: %.200s",
                    why + strspn(why, "0123456789: "));
     if (file != NULL)

@@ -76,8 +76,9 @@ struct plan_rate {
 const struct plan_rate *plan_rate_of(const struct octo_plan *plan);
 bool plan_rate_is_outdated(const struct octo_plan *plan);
 
-/* plan_rate_set gives a rate to a plan of programs and to its equal copies. False: no memory. */
-bool plan_rate_set(const struct octo_plan *plan, const struct plan_rate *rate) OCTO_MUST_USE;
+/* plan_rate_set gives a rate to a plan of programs, and so to its later copies. False: no memory.
+ */
+bool plan_rate_set(struct octo_plan *plan, const struct plan_rate *rate) OCTO_MUST_USE;
 
 /* plan_rate_needs returns how many tries have to pass until, at half the rate, that is less likely
  * than 1 in 1,000. At least one try must have failed. */
@@ -87,7 +88,6 @@ uint32_t plan_rate_needs(const struct plan_rate *rate);
  * programs. It returns 1 if it has consumed the line, 0 if that is no such header, and -1 for an
  * error. */
 void plan_rate_write(const struct octo_plan *plan, FILE *file);
-int plan_rate_header(const char *text, const struct octo_plan *plan,
-                     char error[OCTO_PLAN_ERROR_BYTES]);
+int plan_rate_header(const char *text, struct octo_plan *plan, char error[OCTO_PLAN_ERROR_BYTES]);
 
 #endif

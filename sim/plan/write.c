@@ -1,7 +1,7 @@
 /* Writes plans as text: docs/plans.md. */
-#include "sim/scenario/compose.h"
 #include "sim/scenario/programs.h"
 #include "sim/plan/bundle.h"
+#include "sim/plan/folder.h"
 #include "sim/plan/parse.h"
 #include "sim/plan/routine.h"
 #include "sim/plan/tries.h"
@@ -90,14 +90,15 @@ static bool has_permanent_phase(const struct octo_plan *plan)
 /* Embeds the text of a user's scenario file, so that the plan can be replayed anywhere. A compose
  * file is part of what is tested, like a program, so only a bundle gets its translation. A plan
  * needs the folder at once to read it. */
-static void scenario_write(const struct octo_plan *plan, FILE *file)
+static void scenario_write(const struct octo_plan *plan, bool unbound, FILE *file)
 {
     const char *const name = plan->scenario;
     const struct programs *const programs = programs_of(&plan->options);
-    char *const composed = programs != NULL && programs->bundle == NULL && !programs->packs
-                               ? compose_source(name)
+    const struct scenario_entry *const source = plan_source(plan);
+    char *const composed = programs != NULL && programs->bundle == NULL && !unbound
+                               ? plan_source_composed(source)
                                : NULL;
-    char *text = composed != NULL ? composed : octo_scenario_source(name);
+    const char *const text = composed != NULL ? composed : source != NULL ? source->text : NULL;
 
     fprintf(file, "scenario %s\n", name);
     for (const char *line = text; line != NULL && *line != '\0';) {
@@ -105,10 +106,10 @@ static void scenario_write(const struct octo_plan *plan, FILE *file)
         fprintf(file, "| %.*s", (int)length, line);
         line += length;
     }
-    if (programs != NULL && !programs->packs && programs->folder != NULL &&
+    if (programs != NULL && !unbound && programs->folder != NULL &&
         strpbrk(programs->folder, "#\n\r") == NULL)
         fprintf(file, "folder %s\n", programs->folder);
-    free(text);
+    free(composed);
 }
 
 /* Earlier releases do not know the `host` header, so a kernel's plan has it only to override its
@@ -122,15 +123,13 @@ static bool names_host(const struct octo_plan *plan)
         return true;
     if (plan->scenario[0] == '\0')
         return false;
-    char *text = octo_scenario_source(plan->scenario);
-    const bool known =
-        text != NULL ? octo_scenario_read(plan->scenario, text, strlen(text), &scenario, error)
-                     : octo_scenario_load(plan->scenario, &scenario, error);
-    free(text);
-    return known && scenario.options.host != OCTO_SIM_HOST_KERNEL;
+    if (plan_source(plan) != NULL)
+        return plan_source(plan)->host != OCTO_SIM_HOST_KERNEL;
+    return octo_scenario_load(plan->scenario, &scenario, error) &&
+           scenario.options.host != OCTO_SIM_HOST_KERNEL;
 }
 
-bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build)
+static bool text_write(const struct octo_plan *plan, bool unbound, FILE *file, const char *build)
 {
     const struct octo_sim_options *options = &plan->options;
     char kinds[VIEW_KINDS_BYTES];
@@ -138,9 +137,10 @@ bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build
     fprintf(file, "octo-plan %u\n# made by %s\n", OCTO_PLAN_VERSION, build);
     if (plan->machine[0] != '\0')
         fprintf(file, "machine %s\n", plan->machine);
-    plan_bundle_header(options, file);
+    if (!unbound)
+        plan_bundle_header(options, file);
     if (plan->scenario[0] != '\0')
-        scenario_write(plan, file);
+        scenario_write(plan, unbound, file);
     if (names_host(plan))
         fprintf(file, "host %s\n", octo_sim_host_text(options->host));
     fprintf(file, "seed %" PRIu64 "\nnodes %u\nops %u\nfaults %s\n", options->seed,
@@ -177,4 +177,14 @@ bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build
     fputc('\n', file);
     lines_write(plan, file);
     return fflush(file) == 0 && ferror(file) == 0;
+}
+
+bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build)
+{
+    return text_write(plan, false, file, build);
+}
+
+bool plan_write_unbound(const struct octo_plan *plan, FILE *file, const char *build)
+{
+    return text_write(plan, true, file, build);
 }

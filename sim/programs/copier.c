@@ -18,9 +18,9 @@ static uint64_t contents_digest(const struct programs *programs)
     char path[PATH_MAX];
     uint64_t sum = 0, digest;
 
-    for (size_t at = 0; at < seen.size; at += strcspn(programs->inputs + at, "\n") + 1) {
-        (void)snprintf(path, sizeof path, "%.*s", (int)strcspn(programs->inputs + at, "\n"),
-                       programs->inputs + at);
+    for (size_t at = 0; at < seen.size; at += strcspn(programs->cache->inputs + at, "\n") + 1) {
+        (void)snprintf(path, sizeof path, "%.*s", (int)strcspn(programs->cache->inputs + at, "\n"),
+                       programs->cache->inputs + at);
         if (programs_support()->digest(programs, path, &digest))
             sum = octo_mix(sum ^ digest);
     }
@@ -32,7 +32,8 @@ static const char *freeze(struct octo_world *world, uint64_t *bytes)
 {
     const struct programs_run *const run = run_of(world);
     const uint64_t files = linux_stored_bytes(run->model), most = *bytes;
-    const size_t size = run->programs->inputs != NULL ? strlen(run->programs->inputs) : 0;
+    const size_t size =
+        run->programs->cache->inputs != NULL ? strlen(run->programs->cache->inputs) : 0;
     const char *why = linux_copy_obstacle(run->model);
 
     *bytes = 0;

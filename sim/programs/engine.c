@@ -142,7 +142,7 @@ static size_t bytes(const struct octo_sim_options *options)
 static void input(struct octo_world *world, const char *path)
 {
     if (strpbrk(path, "#\n\r") == NULL) /* A plan could not hold it. */
-        programs_add_line(&run_of(world)->programs->inputs, path);
+        programs_add_line(&run_of(world)->programs->cache->inputs, path);
 }
 
 static bool create(struct octo_world *world)
@@ -168,7 +168,7 @@ static bool create(struct octo_world *world)
         (void)programs_host(run->programs, id, settings.hosts[id]);
     for (uint32_t i = 0; i < run->programs->vary.count; i++)
         settings.environment[2 + i] = vary_setting(&world->options, i);
-    const struct environment *const given = environment_in_use(&run->programs->environment);
+    const struct environment *const given = &run->programs->environment;
     for (uint32_t i = 0; i < given->count; i++)
         settings.environment[2 + run->programs->vary.count + i] = given->settings[i];
     settings.aligns_starts = has_quirk(&world->options, QUIRK_CLIENT_STARTS_ARE_ALIGNED);

@@ -47,7 +47,7 @@ struct computer_state {
 };
 
 struct programs_run {
-    struct programs *programs;
+    const struct programs *programs;
     struct linux_model *model; /* NULL: it has been destroyed, or could not be made */
     struct computer_state computers[LINUX_COMPUTERS];
     struct block_pool pool;         /* for the disks */

@@ -2,6 +2,7 @@
 #include "sim/run/run.h"
 
 #include "sim/base/child.h"
+#include "sim/plan/folder.h"
 #include "sim/run/isolation/supervisor.h"
 #include "sim/run/stale.h"
 
@@ -64,7 +65,7 @@ static void replay_load(const void *context, void *data)
 
     replay.request.plan = &plan;
     replay.request.supervised = replay.request.compares = replay.request.strict = true;
-    if (!octo_plan_load(&plan, replay.path, error)) {
+    if (!plan_load_with(&plan, replay.path, replay.request.environment, error)) {
         error_set(result, SIM_EXIT_USAGE, error);
     } else if (octo_plan_fits(&plan, machine, error)) {
         stale_note_take(&plan, result);

@@ -43,10 +43,15 @@ bool run_open(struct run *run, const struct run_request *request)
     return run->world != NULL;
 }
 
-static void known_look_up(const struct sim_known *known, struct run_result *result)
+static void known_look_up(const struct run_request *request, struct run_result *result)
 {
+    const struct sim_known *const known = request->known;
+    const struct scenario_entry *const entry = scenario_entry_of(request->options);
+    const char *const scenario = request->plan != NULL ? plan_scenario_name(request->plan)
+                                 : entry != NULL       ? entry->name
+                                                       : "";
     const struct verdict_finding finding = verdict_finding(&result->sim.verdict);
-    const struct sim_known_run run = {plan_scenario_name(), result->sim.faults};
+    const struct sim_known_run run = {scenario, result->sim.faults};
 
     result->known = sim_known_lists(known, finding.signature, &run);
     result->known_formerly = sim_known_lists(known, finding.former, NULL);
@@ -81,7 +86,7 @@ void run_end(struct run *run, struct run_result *result)
     if (request->recording != NULL && !request->records_only_lines)
         octo_plan_record_end(request->recording, world);
     if (request->known != NULL && result->sim.verdict.property != OCTO_PROPERTY_NONE)
-        known_look_up(request->known, result);
+        known_look_up(request, result);
     if (request->plan == NULL)
         return;
     result->replay.unmatched = octo_world_unmatched(world, &result->replay.first_unmatched);

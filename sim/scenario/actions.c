@@ -70,7 +70,7 @@ static uint32_t request_line(const struct entries *entries, const char *name)
 bool requests_fit(const struct entries *entries, const struct octo_scenario *scenario)
 {
     const struct octo_sim_options *const options = &scenario->options;
-    struct programs *const programs = programs_of(options);
+    struct programs *const programs = programs_draft(options);
     uint32_t erasable = 0;
 
     if (programs == NULL)
@@ -103,7 +103,7 @@ bool requests_fit(const struct entries *entries, const struct octo_scenario *sce
 bool actions_name(const struct entries *entries, struct octo_scenario *scenario)
 {
     const struct entry *const section = entry_find(entries, "", "actions");
-    struct programs *const programs = programs_of(&scenario->options);
+    struct programs *const programs = programs_draft(&scenario->options);
 
     if (section != NULL && programs == NULL)
         return entries_refuse(entries, section->line,
@@ -209,7 +209,7 @@ static bool action_read(const struct apply *named, struct programs_action *actio
 
 bool actions_read(const struct entries *entries, struct octo_scenario *scenario)
 {
-    struct programs *const programs = programs_of(&scenario->options);
+    struct programs *const programs = programs_draft(&scenario->options);
 
     if (programs == NULL)
         return true;

@@ -76,7 +76,8 @@ static uint64_t entries_digest(const struct entries *entries)
     return digest;
 }
 
-bool entries_apply(const struct entries *entries, struct octo_scenario *scenario)
+bool entries_apply(const struct entries *entries, struct scenario_origin *origin,
+                   struct scenario_entry *own, struct octo_scenario *scenario)
 {
     struct apply apply = {.entries = entries, .scenario = scenario};
     char why[OCTO_SCENARIO_ERROR_BYTES];
@@ -87,10 +88,13 @@ bool entries_apply(const struct entries *entries, struct octo_scenario *scenario
         .undecided_max_ppm = OCTO_SCENARIO_UNDECIDED_PPM,
         .digest = entries_digest(entries),
     };
+    scenario->options.tuning.engine_values[SCENARIO_NUMBER] =
+        own != NULL ? scenario_table_size() : 0;
     for (const struct entry *entry = entries->items; entry < entries->items + entries->count;
          entry++) {
         if (entry->section[0] == '\0' && strcmp(entry->key, "host") == 0 &&
-            strcasecmp(entry->value, "programs") == 0 && !programs_begin(entries, scenario))
+            strcasecmp(entry->value, "programs") == 0 &&
+            !programs_begin(entries, origin, own, scenario))
             return false;
     }
     if (!roles_read(entries, scenario) || !actions_name(entries, scenario))

@@ -2,12 +2,14 @@
 #ifndef OCTO_SIM_SCENARIO_APPLY_H
 #define OCTO_SIM_SCENARIO_APPLY_H
 
-#include "sim/scenario.h"
+#include "sim/scenario/table.h"
 #include "common/command/command.h"
 
 /* entries_apply sets the scenario from the entries, and reports errors like entries_read. Anything
- * that the file omits gets its default. */
-bool entries_apply(const struct entries *entries, struct octo_scenario *scenario) OCTO_MUST_USE;
+ * that the file omits gets its default. `own` is the latest entry of the table, or NULL for a
+ * built-in scenario. */
+bool entries_apply(const struct entries *entries, struct scenario_origin *origin,
+                   struct scenario_entry *own, struct octo_scenario *scenario) OCTO_MUST_USE;
 
 /* entry_find returns the entry with this key, which is not in a group, or NULL. */
 const struct entry *entry_find(const struct entries *entries, const char *section, const char *key);

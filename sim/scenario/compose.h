@@ -13,14 +13,4 @@ typedef bool compose_translator(const struct entries *entries, const char *folde
                                 struct entries *out, char **ignored);
 void compose_translator_use(compose_translator *translator);
 
-/* compose_folder_use gives the folder of the scenarios that are read until it is called with NULL.
- * "" means that it is lost. Otherwise that is the folder of their file. */
-void compose_folder_use(const char *folder);
-
-/* compose_source returns the text of a scenario that has `compose`, as it was before the
- * translation, or else NULL. The caller frees it. octo_scenario_source returns the translated text,
- * with the other in comments. Those are read in its place if compose_folder_use gives a folder,
- * which is how a bundle is verified against today's file. */
-char *compose_source(const char *name);
-
 #endif

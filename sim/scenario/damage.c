@@ -51,7 +51,7 @@ static bool kinds_read(const struct apply *apply, const char *text, uint32_t *ki
 
 bool damage_key_read(const struct apply *apply, enum programs_text key)
 {
-    struct programs *const programs = programs_of(&apply->scenario->options);
+    struct programs *const programs = programs_draft(&apply->scenario->options);
 
     if (key == PROGRAMS_ROT_KINDS)
         return kinds_read(apply, entry_text(apply->entry), &programs->rot_kinds);

@@ -7,8 +7,6 @@
 #define DIGITS       "0123456789"
 #define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_" DIGITS
 
-struct environment environment_given;
-
 size_t environment_name_size(const char *text)
 {
     return strspn(text, DIGITS) > 0 ? 0 : strspn(text, NAME_LETTERS);
@@ -60,16 +58,9 @@ bool environment_set(struct environment *environment, const char *setting)
     return true;
 }
 
-bool environment_inherit(struct environment *planned, const char *setting)
+bool environment_inherit(struct environment *environment, const char *setting)
 {
-    if (planned->count == 0)
-        *planned = environment_given;
-    if (variable_find(&environment_given, setting) < environment_given.count)
+    if (variable_find(environment, setting) < environment->given)
         return setting_is_valid(setting);
-    return environment_set(planned, setting);
-}
-
-const struct environment *environment_in_use(const struct environment *planned)
-{
-    return planned->count > 0 ? planned : &environment_given;
+    return environment_set(environment, setting);
 }

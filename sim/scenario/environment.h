@@ -10,21 +10,16 @@
 
 struct environment {
     uint32_t count;
+    uint32_t given; /* So many of the first come from the command line. */
     char settings[ENVIRONMENT_MAX][VARY_SETTING_BYTES]; /* "NAME=VALUE", each name once */
 };
-
-/* These come from the command line, and apply to every run of this process and of its children. */
-extern struct environment environment_given;
 
 /* environment_set adds or replaces a variable. It returns false, and changes nothing, unless the
  * setting is as ENVIRONMENT_WANTS says. */
 bool environment_set(struct environment *environment, const char *setting);
 
-/* environment_inherit is the same for a plan's variable, which yields to environment_given. */
-bool environment_inherit(struct environment *planned, const char *setting);
-
-/* environment_in_use returns the variables of a run, given those that it has inherited. */
-const struct environment *environment_in_use(const struct environment *planned);
+/* environment_inherit is the same for a plan's variable, which yields to a given one. */
+bool environment_inherit(struct environment *environment, const char *setting);
 
 /* environment_name_size returns the length of the variable's name that begins a text, or 0.
  * environment_is_reserved says whether only Octo may set that variable. */

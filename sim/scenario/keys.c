@@ -102,8 +102,9 @@ static bool refuse_unknown(const struct apply *apply)
 /* The probes of programs have the names that their scenario requires. An assertion is one, too. */
 static bool require_probe(const struct apply *apply)
 {
+    if (programs_of(&apply->scenario->options)->use == USE_SKIMMED)
+        return true; /* Reports list all names, and would list this one too. */
     const uint32_t probe = own_probe_add(entry_name(apply->entry));
-
     if (probe < OCTO_OWN_MARKS_MAX)
         return require_read(apply->entries, apply->entry,
                             OCTO_FAULT_COUNT + OCTO_MARK_COUNT + probe, apply->scenario);
@@ -136,7 +137,7 @@ static bool apply_setting(const struct apply *apply)
             return key_set_fault(apply, (enum octo_fault)i);
     }
     struct programs_request *const request =
-        request_of(programs_of(&apply->scenario->options), entry->key, strlen(entry->key));
+        request_of(programs_draft(&apply->scenario->options), entry->key, strlen(entry->key));
     if (faults && request != NULL)
         return request_read(apply, request);
     for (uint32_t i = 1; i < OCTO_PROPERTY_COUNT && oracles; i++) {

@@ -16,9 +16,6 @@
 struct programs_inspection programs_inspection;
 
 static const struct programs_support *registered;
-static struct programs **sections;
-static size_t section_count;
-static struct programs_origin *origin;
 
 void programs_support_use(const struct programs_support *support)
 {
@@ -28,15 +25,6 @@ void programs_support_use(const struct programs_support *support)
 const struct programs_support *programs_support(void)
 {
     return registered;
-}
-
-struct programs *programs_of(const struct octo_sim_options *options)
-{
-    const uint64_t number = options->tuning.engine_values[PROGRAMS_NUMBER];
-
-    return options->host == OCTO_SIM_HOST_PROGRAMS && number - 1 < section_count
-               ? sections[number - 1]
-               : NULL;
 }
 
 enum generated_kind programs_workload(const struct octo_sim_options *options)
@@ -58,11 +46,6 @@ const char *programs_command(const struct programs *programs, uint32_t *at)
             return own[text];
     }
     return *at - texts < cluster->action_count ? cluster->actions[(*at)++ - texts].command : NULL;
-}
-
-void programs_origin_use(struct programs_origin *used)
-{
-    origin = used;
 }
 
 char *file_folder(const char *path)
@@ -136,7 +119,8 @@ const char *programs_key(size_t number)
     return number < sizeof count_keys / sizeof count_keys[0] ? count_keys[number] : NULL;
 }
 
-bool programs_begin(const struct entries *entries, struct octo_scenario *scenario)
+bool programs_begin(const struct entries *entries, struct scenario_origin *origin,
+                    struct scenario_entry *entry, struct octo_scenario *scenario)
 {
     uint64_t *const values = scenario->options.tuning.engine_values;
 
@@ -144,26 +128,29 @@ bool programs_begin(const struct entries *entries, struct octo_scenario *scenari
         return entries_refuse(entries, 0,
                               "'host: programs' needs octo-sim, octo-min or octo-farm, not a "
                               "simulator with code of your own");
-    struct programs **const longer = realloc(sections, (section_count + 1) * sizeof *sections);
-    sections = longer != NULL ? longer : sections;
-    if (longer == NULL || !assertions_prepare() ||
-        (sections[section_count] = calloc(1, sizeof **sections)) == NULL)
+    struct programs *const programs = calloc(1, sizeof *programs);
+    if (programs == NULL || (origin->use != USE_SKIMMED && !assertions_prepare()) ||
+        (programs->cache = calloc(1, sizeof *programs->cache)) == NULL) {
+        free(programs);
         return entries_refuse(entries, 0, "no memory for a scenario");
-    if (origin != NULL) {
-        sections[section_count]->bundle = origin->bundle;
-        sections[section_count]->bundle_path = origin->path;
-        sections[section_count]->packed = origin->packed;
-        origin->taken = true;
     }
-    sections[section_count]->file = strdup(entries->file);
-    if (sections[section_count]->bundle == NULL)
-        sections[section_count]->folder = file_folder(entries->file);
+    octo_assert(entry != NULL); /* No built-in scenario has programs. */
+    entry->programs = programs;
+    programs->use = origin->use;
+    if (origin->environment != NULL)
+        programs->environment = *origin->environment;
+    programs->environment.given = programs->environment.count;
+    programs->bundle = origin->bundle;
+    programs->bundle_path = origin->bundle_path;
+    programs->packed = origin->packed;
+    programs->owns_bundle = origin->bundle != NULL && !origin->taken;
+    origin->taken = true;
+    if (programs->bundle == NULL)
+        programs->folder = file_folder(entries->file);
     scenario->options.host = OCTO_SIM_HOST_PROGRAMS;
     scenario->options.node_count = 3;
-    sections[section_count]->cluster.counts =
-        (struct programs_counts){0, PROGRAMS_UNSTATED, PROGRAMS_UNSTATED};
+    programs->cluster.counts = (struct programs_counts){0, PROGRAMS_UNSTATED, PROGRAMS_UNSTATED};
     values[PROGRAMS_SETTLE] = SETTLE_DEFAULT;
-    values[PROGRAMS_NUMBER] = ++section_count;
     values[PROGRAMS_CLIENTS] = CLIENTS_DEFAULT;
     values[PROGRAMS_TIME] = TIME_DEFAULT;
     values[PROGRAMS_RECOVERY] = RECOVERY_DEFAULT;
@@ -222,7 +209,7 @@ static bool signals_read(const struct apply *apply, const char *text, struct pro
 
 bool programs_read(const struct apply *apply, size_t number)
 {
-    struct programs *const programs = programs_of(&apply->scenario->options);
+    struct programs *const programs = programs_draft(&apply->scenario->options);
 
     if (programs == NULL)
         return entries_refuse(apply->entries, apply->entry->line,
@@ -243,11 +230,11 @@ bool programs_read(const struct apply *apply, size_t number)
 /* The folder of a plan's scenario is known only after its last header. */
 static bool root_check(const struct apply *apply)
 {
+    const struct programs *const programs = programs_of(&apply->scenario->options);
     char error[OCTO_SCENARIO_ERROR_BYTES];
 
-    return origin != NULL ||
-           programs_root_exists(programs_of(&apply->scenario->options), entry_text(apply->entry),
-                                error) ||
+    return programs->use != USE_ALONE ||
+           programs_root_exists(programs, entry_text(apply->entry), error) ||
            entries_refuse(apply->entries, apply->entry->line, "%s", error);
 }
 
@@ -262,8 +249,9 @@ static bool is_restart_policy(const char *text)
 
 bool programs_text_read(const struct apply *apply, enum programs_text number, char **to)
 {
-    struct programs *const programs = programs_of(&apply->scenario->options);
+    struct programs *const programs = programs_draft(&apply->scenario->options);
     const bool prepares = number == PROGRAMS_SETUP_ONCE && registered->prepare != NULL &&
+                          programs->use != USE_SKIMMED &&
                           !programs_any(programs, PROGRAMS_SETUP_ONCE);
     const char *text = entry_text(apply->entry);
 
@@ -286,7 +274,7 @@ bool programs_text_read(const struct apply *apply, enum programs_text number, ch
     if (number == PROGRAMS_IMAGES)
         programs->images_paths = value_list(apply->entry, "\n");
     *to = strdup(text);
-    return (*to != NULL && (!prepares || registered->prepare(programs))) ||
+    return (*to != NULL && (!prepares || registered->prepare(programs->cache))) ||
            entries_refuse(apply->entries, 0, "no memory for a scenario");
 }
 
@@ -486,6 +474,7 @@ bool programs_fit(const struct octo_sim_options *options, char error[OCTO_SCENAR
         (void)snprintf(error, OCTO_SCENARIO_ERROR_BYTES, "programs cannot be simulated here: %s",
                        why);
     /* The images of a plan are read after its last header. */
-    return why == NULL && (origin != NULL || registered->containers_check == NULL ||
-                           registered->containers_check(programs_of(options), error));
+    return why == NULL &&
+           (programs_of(options)->use != USE_ALONE || registered->containers_check == NULL ||
+            registered->containers_check(programs_of(options), error));
 }

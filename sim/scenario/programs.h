@@ -10,6 +10,7 @@
 #include "sim/scenario.h"
 #include "sim/scenario/bundles.h"
 #include "sim/scenario/service.h"
+#include "sim/scenario/table.h"
 #include "sim/scenario/trigger.h"
 #include "sim/scenario/environment.h"
 #include "sim/scenario/vary.h"
@@ -56,9 +57,8 @@ enum programs_text {
         PROGRAMS_TEXT_COUNT,
 };
 
-/* These are the indexes of tuning.engine_values. The first selects a struct programs. */
+/* These are the indexes of tuning.engine_values. */
 enum programs_value {
-    PROGRAMS_NUMBER,
     PROGRAMS_CLIENTS,
     PROGRAMS_TIME,
     PROGRAMS_RECOVERY,
@@ -183,22 +183,30 @@ struct programs_place {
     bool embedded; /* It has the text of its scenario. */
 };
 
-/* One exists for each scenario that has been read, until the process ends. */
+/* What this process has found out about a scenario's programs. It changes no run. */
+struct programs_cache {
+    char *inputs;             /* the paths that its runs have depended on, one per line, or NULL */
+    int images;               /* an in-memory file for the output of `setup-once` */
+    uint64_t region;          /* of `images`, for the world of this process */
+    struct plan_rate **rates; /* see sim/plan/rate.c */
+    uint32_t rate_count;
+};
+
+/* This is a part of an entry of table.h. A plan that is read gets one of its own. */
 struct programs {
     char *texts[PROGRAMS_TEXT_COUNT]; /* NULL: not given */
-    char *file;                       /* the scenario's path, as it was given, or NULL */
-    char *folder;                     /* of the scenario, absolute; NULL: it was not found */
-    char *inputs;  /* the paths that runs in this process have depended on, one per line, or NULL */
+    enum scenario_use use;
+    bool sealed; /* It has been read, and is constant. */
+    struct programs_cache *cache;
+    char *folder;  /* of the scenario, absolute; NULL: it was not found */
     char *changes; /* how the host differs from the plan's, one difference per line, or NULL */
     struct programs_place place;
     struct bundle *bundle; /* All inputs come from it. NULL: they come from the host. */
     char *bundle_path;     /* absolute, or NULL */
+    bool owns_bundle;      /* A plan may name a scenario twice, and the first has taken both. */
     bool packed;           /* The plan is the bundle's own. */
-    bool packs;            /* The plan is being written into a bundle, so it names no files. */
     bool survives[OCTO_FAULT_COUNT]; /* Seeds may draw these disk errors and permanent faults. */
     bool excuses_sigsegv, excuses_sigfpe; /* after a disk error */
-    int images;                           /* an in-memory file for the output of `setup-once` */
-    uint64_t region;                      /* of `images`, for the world of this process */
     bool makes_images;                    /* This process runs that command, as `setup`. */
     enum generated_kind workload;
     uint32_t functions; /* that are generated, as bits of enum generated_function */
@@ -212,10 +220,9 @@ struct programs {
     uint32_t rot_kinds;  /* bits of enum rot_how; 0: the usual ones */
     char **images_paths; /* This is `images`, as a list of service.h. */
     char *ignored; /* the keys of the compose file that have no effect, as a sentence, or NULL */
-    struct plan_rate *rate;     /* see sim/plan/rate.c; may be NULL */
-    struct avoidances *avoided; /* by its seeds; see sim/plan/avoidance.h; may be NULL */
+    const struct avoidances *avoided; /* by its seeds; see sim/plan/avoidance.h; may be NULL */
     struct vary vary;
-    struct environment environment; /* of a plan; see environment_in_use */
+    struct environment environment; /* of --env and of a plan */
     struct programs_cluster cluster;
 };
 
@@ -224,8 +231,13 @@ static inline bool programs_have_clients(const struct programs *programs)
     return programs->texts[PROGRAMS_CLIENT] != NULL || programs->texts[PROGRAMS_INVOKE] != NULL;
 }
 
-/* programs_of returns the section of options whose host is OCTO_SIM_HOST_PROGRAMS, or else NULL. */
-struct programs *programs_of(const struct octo_sim_options *options);
+/* programs_of returns the section of options whose host is OCTO_SIM_HOST_PROGRAMS, or else NULL.
+ * programs_draft is the same for its readers, until programs_seal. programs_derive gives the
+ * options a copy of their section, which the caller may change before their first run. */
+const struct programs *programs_of(const struct octo_sim_options *options);
+struct programs *programs_draft(const struct octo_sim_options *options);
+void programs_seal(const struct octo_sim_options *options);
+struct programs *programs_derive(struct octo_sim_options *options);
 /* programs_workload returns the workload that Octo generates for programs, or GENERATED_NONE. */
 enum generated_kind programs_workload(const struct octo_sim_options *options);
 
@@ -260,18 +272,6 @@ struct programs_counts programs_counts(const struct octo_sim_options *options, o
 const char *programs_fault_text(enum programs_fault fault);
 /* programs_command returns the next of all commands, or NULL. *at is 0 at first. */
 const char *programs_command(const struct programs *programs, uint32_t *at);
-
-/* This is where the programs of a plan that is being read get their files. */
-struct programs_origin {
-    struct bundle *bundle; /* NULL: from the host */
-    char *path;
-    bool packed;
-    bool skims; /* The plan will not run, so its programs need not be there. */
-    bool taken; /* A scenario now owns the bundle and its path. */
-};
-
-/* programs_origin_use applies to the scenarios that are read until it is called with NULL. */
-void programs_origin_use(struct programs_origin *used);
 
 /* These are in roots.c. programs_root returns the `root` of a node, or of all other computers if
  * `id` is 0; NULL is the host's. programs_root_path returns where the host has it, which the caller
@@ -337,7 +337,7 @@ struct programs_support {
     bool (*digest)(const struct programs *programs, const char *path, uint64_t *digest);
     uint64_t (*processor)(void);
     /* This creates `images`, before any process is forked. It may be NULL. */
-    bool (*prepare)(struct programs *programs);
+    bool (*prepare)(struct programs_cache *cache);
     /* This tells what a world has shown so far. The world may have been destroyed. */
     void (*observe)(const struct octo_world *world, struct observations *observations);
     void (*failure)(const struct octo_world *world, struct programs_failure *failure);

@@ -314,7 +314,7 @@ static bool roles_finish(const struct apply *apply, struct programs_cluster *clu
 bool roles_read(const struct entries *entries, struct octo_scenario *scenario)
 {
     const struct entry *const section = entry_find(entries, "", "roles");
-    struct programs *const programs = programs_of(&scenario->options);
+    struct programs *const programs = programs_draft(&scenario->options);
     struct apply apply = {entries, section, scenario};
 
     if (section == NULL)

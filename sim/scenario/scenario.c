@@ -52,23 +52,19 @@ static const char *const list_keys[] = {"survives",
                                         NULL};
 
 static compose_translator *compose_reader;
-static _Thread_local const char *compose_folder;
 
 void compose_translator_use(compose_translator *translator)
 {
     compose_reader = translator;
 }
 
-void compose_folder_use(const char *folder)
+/* Sets *text to that of the translated scenario, if it is valid. */
+static bool composed_apply(const struct entries *entries, struct scenario_origin *origin,
+                           struct scenario_entry *own, struct octo_scenario *scenario, char **text)
 {
-    compose_folder = folder;
-}
-
-static bool composed_apply(const struct entries *entries, uint32_t line,
-                           struct octo_scenario *scenario)
-{
-    char *const folder =
-        compose_folder != NULL ? strdup(compose_folder) : file_folder(entries->file);
+    const uint32_t line = entry_find(entries, "programs", "compose")->line;
+    char *const folder = origin->compose_folder != NULL ? strdup(origin->compose_folder)
+                                                        : file_folder(entries->file);
     struct entries *const translated = malloc(sizeof *translated);
     char *ignored = NULL;
     bool good;
@@ -80,11 +76,11 @@ static bool composed_apply(const struct entries *entries, uint32_t line,
                               "the folder of this scenario, with its compose file, is not found");
     else
         good = compose_reader(entries, folder, translated, &ignored) &&
-               entries_apply(translated, scenario);
+               entries_apply(translated, origin, own, scenario);
     if (good) {
-        programs_of(&scenario->options)->ignored = ignored;
-        char *const untranslated = source_text(entries);
-        source_keep(entries->file, translated, untranslated);
+        programs_draft(&scenario->options)->ignored = ignored;
+        char *const untranslated = source_text(entries, NULL);
+        *text = source_text(translated, untranslated);
         free(untranslated);
     } else {
         free(ignored);
@@ -94,8 +90,28 @@ static bool composed_apply(const struct entries *entries, uint32_t line,
     return good;
 }
 
-static bool text_load(const char *file, const char *text, size_t size, bool keeps,
-                      struct octo_scenario *scenario, char *error)
+static bool entries_take(const struct entries *entries, const char *untranslated,
+                         struct scenario_origin *origin, struct octo_scenario *scenario)
+{
+    struct scenario_entry *const own = scenario_entry_add(entries->file);
+    char *text = NULL;
+    bool good;
+
+    if (own == NULL)
+        return entries_refuse(entries, 0, "no memory for a scenario");
+    if (compose_reader != NULL && entry_find(entries, "programs", "compose") != NULL)
+        good = composed_apply(entries, origin, own, scenario, &text);
+    else if ((good = entries_apply(entries, origin, own, scenario)))
+        text = source_text(entries, untranslated);
+    scenario_entry_end(good ? scenario : NULL, text);
+    if (good && origin->use == USE_ALONE)
+        programs_seal(&scenario->options);
+    return good;
+}
+
+/* A built-in scenario has no origin, and needs no entry in the table. */
+static bool text_load(const char *file, const char *text, size_t size,
+                      struct scenario_origin *origin, struct octo_scenario *scenario, char *error)
 {
     struct entries *entries = malloc(sizeof *entries);
 
@@ -116,23 +132,19 @@ static bool text_load(const char *file, const char *text, size_t size, bool keep
     entries->pair_keys = service_pair_keys;
     entries->name_section = "require";
     char *const untranslated = source_untranslated(text, size);
-    bool good = untranslated != NULL && compose_folder != NULL && compose_folder[0] != '\0'
+    const char *const folder = origin != NULL ? origin->compose_folder : NULL;
+    bool good = untranslated != NULL && folder != NULL && folder[0] != '\0'
                     ? entries_read(entries, untranslated, strlen(untranslated))
                     : entries_read(entries, text, size);
-    const struct entry *const compose = good ? entry_find(entries, "programs", "compose") : NULL;
-    if (compose != NULL && compose_reader != NULL) {
-        good = composed_apply(entries, compose->line, scenario);
-    } else if (good) {
-        good = entries_apply(entries, scenario);
-        if (good && keeps)
-            source_keep(file, entries, untranslated);
-    }
+    good = good && (origin != NULL ? entries_take(entries, untranslated, origin, scenario)
+                                   : entries_apply(entries, NULL, NULL, scenario));
     free(untranslated);
     free(entries);
     return good;
 }
 
-static bool file_load(const char *path, struct octo_scenario *scenario, char *error)
+static bool file_load(const char *path, struct scenario_origin *origin,
+                      struct octo_scenario *scenario, char *error)
 {
     static char text[FILE_BYTES_MAX + 1];
     FILE *file = fopen(path, "rb");
@@ -153,7 +165,7 @@ static bool file_load(const char *path, struct octo_scenario *scenario, char *er
         (void)snprintf(error, OCTO_SCENARIO_ERROR_BYTES, "%.120s: a scenario has at most %u bytes",
                        path, FILE_BYTES_MAX);
     else
-        return text_load(path, text, size, true, scenario, error);
+        return text_load(path, text, size, origin, scenario, error);
     return false;
 }
 
@@ -161,7 +173,7 @@ static bool builtin_load(uint32_t number, struct octo_scenario *scenario, char *
 {
     const struct scenario_builtin *builtin = &scenario_builtins[number];
 
-    return text_load(builtin->file, (const char *)builtin->text, builtin->size, false, scenario,
+    return text_load(builtin->file, (const char *)builtin->text, builtin->size, NULL, scenario,
                      error);
 }
 
@@ -243,18 +255,38 @@ static bool one_line(char *error)
     return false;
 }
 
+bool scenario_load(const char *name, struct scenario_origin *origin, struct octo_scenario *scenario,
+                   char error[OCTO_SCENARIO_ERROR_BYTES])
+{
+    const bool good = is_path(name) ? file_load(name, origin, scenario, error)
+                                    : named_load(name, scenario, error);
+    return good || one_line(error);
+}
+
+bool scenario_read(const char *name, const char *text, size_t size, struct scenario_origin *origin,
+                   struct octo_scenario *scenario, char error[OCTO_SCENARIO_ERROR_BYTES])
+{
+    return text_load(name, text, size, origin, scenario, error) || one_line(error);
+}
+
 bool octo_scenario_load(const char *name, struct octo_scenario *scenario,
                         char error[OCTO_SCENARIO_ERROR_BYTES])
 {
-    const bool good =
-        is_path(name) ? file_load(name, scenario, error) : named_load(name, scenario, error);
-    return good || one_line(error);
+    return scenario_load(name, &(struct scenario_origin){.use = USE_ALONE}, scenario, error);
 }
 
 bool octo_scenario_read(const char *name, const char *text, size_t size,
                         struct octo_scenario *scenario, char error[OCTO_SCENARIO_ERROR_BYTES])
 {
-    return text_load(name, text, size, true, scenario, error) || one_line(error);
+    return scenario_read(name, text, size, &(struct scenario_origin){.use = USE_ALONE}, scenario,
+                         error);
+}
+
+char *octo_scenario_source(const char *name)
+{
+    const struct scenario_entry *const entry = scenario_entry_named(name);
+
+    return entry != NULL ? strdup(entry->text) : NULL;
 }
 
 bool octo_scenario_seeds(uint32_t default_count, uint32_t *count,

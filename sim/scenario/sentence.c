@@ -429,7 +429,7 @@ bool steps_read(const struct entries *entries, const struct entry *entry,
                                 .line = entry->line,
                                 .nodes = options->node_count,
                                 .options = options,
-                                .programs = programs_of(options)};
+                                .programs = programs_draft(options)};
     struct octo_sim_tuning *tuning = &options->tuning;
     octo_time_ns at = 0;
 

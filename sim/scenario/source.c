@@ -6,19 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "sim/scenario/compose.h"
 #include "sim/scenario/values.h"
 
 #define UNTRANSLATED "#untranslated: "
 #define PLAIN        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789 .%,-_/()"
-
-struct source {
-    struct source *next;
-    char *text;
-    char name[];
-};
-
-static struct source *sources; /* all that this process has loaded, which are few */
 
 /* Returns the first character of UTF-8 text if YAML would refuse it or end a line there, or else 0.
  */
@@ -81,7 +72,7 @@ static void list_write(const struct entry *entry, FILE *file)
     free(list);
 }
 
-static char *text_of(const struct entries *entries, const char *untranslated)
+char *source_text(const struct entries *entries, const char *untranslated)
 {
     char *text = NULL;
     size_t size = 0;
@@ -108,11 +99,6 @@ static char *text_of(const struct entries *entries, const char *untranslated)
     return NULL;
 }
 
-char *source_text(const struct entries *entries)
-{
-    return text_of(entries, NULL);
-}
-
 char *source_untranslated(const char *text, size_t size)
 {
     const size_t mark = strlen(UNTRANSLATED);
@@ -130,45 +116,4 @@ char *source_untranslated(const char *text, size_t size)
         used += length - mark;
     }
     return found;
-}
-
-void source_keep(const char *name, const struct entries *entries, const char *untranslated)
-{
-    char *text = text_of(entries, untranslated);
-    struct source *source;
-
-    for (source = sources; source != NULL && strcmp(source->name, name) != 0;)
-        source = source->next;
-    if (source == NULL && text != NULL) {
-        source = calloc(1, sizeof *source + strlen(name) + 1);
-        if (source != NULL) {
-            memcpy(source->name, name, strlen(name) + 1);
-            source->next = sources;
-            sources = source;
-        }
-    }
-    if (source != NULL) {
-        free(source->text);
-        source->text = text;
-    } else {
-        free(text);
-    }
-}
-
-char *compose_source(const char *name)
-{
-    for (const struct source *source = sources; source != NULL; source = source->next) {
-        if (strcmp(source->name, name) == 0 && source->text != NULL)
-            return source_untranslated(source->text, strlen(source->text));
-    }
-    return NULL;
-}
-
-char *octo_scenario_source(const char *name)
-{
-    for (const struct source *source = sources; source != NULL; source = source->next) {
-        if (strcmp(source->name, name) == 0 && source->text != NULL)
-            return strdup(source->text);
-    }
-    return NULL;
 }

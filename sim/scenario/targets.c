@@ -72,7 +72,7 @@ bool targets_read(const struct entries *entries, struct octo_scenario *scenario)
                                                              [TARGET_PARTITION] =
                                                                  tuning->partition_target,
                                                              [TARGET_DISK] = tuning->disk_target};
-    struct programs *const programs = programs_of(&scenario->options);
+    struct programs *const programs = programs_draft(&scenario->options);
 
     for (uint32_t i = TARGET_FAMILIES + 1; i-- > 0;) {
         const struct apply apply = {entries, entry_find(entries, "schedule", keys[i]), scenario};

@@ -46,7 +46,8 @@ bool value_word(const struct apply *apply, const char *const *words, const char 
 
 /* programs.c. programs_begin prepares a scenario that has `host: programs`. programs_key returns a
  * key of its section by number, or NULL after the last, and programs_read takes its value. */
-bool programs_begin(const struct entries *entries, struct octo_scenario *scenario);
+bool programs_begin(const struct entries *entries, struct scenario_origin *origin,
+                    struct scenario_entry *entry, struct octo_scenario *scenario);
 const char *programs_key(size_t number);
 bool programs_read(const struct apply *apply, size_t number);
 

@@ -60,7 +60,7 @@ static bool value_add(const struct apply *apply, struct vary_variable *variable)
 
 bool vary_read(const struct apply *apply)
 {
-    struct programs *const programs = programs_of(&apply->scenario->options);
+    struct programs *const programs = programs_draft(&apply->scenario->options);
     const struct entry *const entry = apply->entry;
 
     if (programs == NULL)

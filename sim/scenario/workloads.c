@@ -30,7 +30,7 @@ static bool is_unsupported(const struct apply *apply)
 
 bool workload_key_read(const struct apply *apply, enum programs_text key, const char **text)
 {
-    struct programs *const programs = programs_of(&apply->scenario->options);
+    struct programs *const programs = programs_draft(&apply->scenario->options);
     const char *const *words = NULL, *wants = NULL;
     uint32_t number = 0;
 
@@ -143,7 +143,7 @@ bool workload_keys_fit(const struct entries *entries, struct octo_scenario *scen
     static const char *const generated[] = {"invoke",      "functions",     "timeout",
                                             "min-serving", "client-copies", "client-nodes"};
     static const char *const printed[] = {"client", "model"};
-    struct programs *const programs = programs_of(&scenario->options);
+    struct programs *const programs = programs_draft(&scenario->options);
 
     if (programs == NULL)
         return true;

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "sim/plan/avoidance.h"
+#include "sim/plan/folder.h"
+#include "sim/plan/tries.h"
 #include "sim/plan/waits.h"
 
 #define HEAD                                                                               \
@@ -139,10 +141,10 @@ Test(plan_programs, other_plans_give_no_rule)
 Test(plan_programs, two_seeds_of_each_group_avoid_nothing_and_each_strategy_has_its_turn)
 {
     static struct avoidances all;
-    const struct octo_plan plan = plan_of(HEAD);
+    struct octo_plan plan = plan_of(HEAD);
     uint32_t places = 0;
 
-    programs_of(&plan.options)->avoided = &all;
+    programs_derive(&plan.options)->avoided = &all;
     for (uint64_t group = 0; group < 64; group++) {
         uint32_t plain = 0;
         for (uint32_t i = 0; i < PROGRAMS_GROUP_SEEDS; i++)
@@ -153,4 +155,99 @@ Test(plan_programs, two_seeds_of_each_group_avoid_nothing_and_each_strategy_has_
         places |= plain;
     }
     cr_assert_eq(places, 0xffff);
+}
+
+/* ---- Plans own their data -------------------------------------------------------------------- */
+
+static char *text_of(const struct octo_plan *plan)
+{
+    char *text;
+    size_t size;
+    FILE *const file = open_memstream(&text, &size);
+
+    cr_assert(octo_plan_write(plan, file, "the test") && fclose(file) == 0);
+    return text;
+}
+
+static void text_expect(const struct octo_plan *plan, const char *wanted)
+{
+    char *const text = text_of(plan);
+
+    cr_assert_str_eq(text, wanted);
+    free(text);
+}
+
+/* Both scenarios have the same path, as those of two projects or of two commits do. */
+Test(plan_programs, two_plans_of_different_scenarios_round_trip_in_one_process)
+{
+    static const struct {
+        const char *text, *name, *command, *setting;
+        uint32_t failed;
+    } rows[2] = {
+        {HEAD "env A=1\nexpect crash: #\n" KILL, "test", "sleep 9", "env A=1\n", 19},
+        {"octo-plan 2\nscenario none.yaml\n| name: other\n| summary: another\n| host: programs\n"
+         "| programs:\n|   node: cat\n|   check: pwd\nenv B=2\nexpect always: x\n" KILL,
+         "other", "cat", "env B=2\n", 3},
+    };
+    struct octo_plan plans[2], again[2];
+    char *texts[2];
+
+    for (size_t i = 0; i < 2; i++) {
+        plans[i] = plan_of(rows[i].text);
+        cr_assert(
+            plan_rate_set(&plans[i], &(struct plan_rate){.failed = rows[i].failed, .tries = 20}));
+    }
+    for (size_t i = 0; i < 2; i++)
+        texts[i] = text_of(&plans[i]);
+    for (size_t i = 0; i < 2; i++)
+        again[i] = plan_of(texts[i]);
+    for (size_t i = 0; i < 2; i++) {
+        cr_assert_not_null(strstr(texts[i], rows[i].command), "%s", texts[i]);
+        cr_assert_not_null(strstr(texts[i], rows[i].setting), "%s", texts[i]);
+        cr_assert_null(strstr(texts[i], rows[1 - i].setting), "%s", texts[i]);
+        for (size_t read = 0; read < 2; read++) {
+            struct octo_plan *const plan = read == 0 ? &plans[i] : &again[i];
+            cr_assert_str_eq(plan_scenario_name(plan), rows[i].name);
+            cr_assert_str_eq(programs_of(&plan->options)->texts[PROGRAMS_NODE], rows[i].command);
+            cr_assert_eq(plan_rate_of(plan)->failed, rows[i].failed);
+            text_expect(plan, texts[i]);
+            octo_plan_free(plan);
+        }
+        free(texts[i]);
+    }
+}
+
+Test(plan_programs, a_copy_inherits_the_rate_and_can_get_its_own)
+{
+    struct octo_plan plan = plan_of(FAILS KILL), copy;
+
+    cr_assert(plan_rate_set(&plan, &(struct plan_rate){.failed = 19, .tries = 20}));
+    cr_assert(octo_plan_copy(&copy, &plan));
+    cr_assert_eq(plan_rate_of(&copy)->failed, 19);
+    copy.lines[0].at_ns += OCTO_SECOND;
+    cr_assert(plan_rate_is_outdated(&copy));
+    cr_assert(plan_rate_set(&copy, &(struct plan_rate){.failed = 3, .tries = 20}));
+    cr_assert_eq(plan_rate_of(&copy)->failed, 3);
+    cr_assert_eq(plan_rate_of(&plan)->failed, 19);
+    octo_plan_free(&plan);
+    octo_plan_free(&copy);
+}
+
+Test(plan_programs, a_scenario_that_is_read_later_changes_no_plan_of_kernels)
+{
+    static const char other[] = "name: other\nsummary: another\n";
+    struct octo_plan plan = plan_of("octo-plan 2\nscenario none.yaml\n| name: a\n| summary: b\n");
+    char *const before = text_of(&plan), error[OCTO_SCENARIO_ERROR_BYTES];
+    struct octo_scenario scenario;
+
+    for (int i = 0; i < 3; i++)
+        cr_assert(octo_scenario_read("none.yaml", other, strlen(other), &scenario, error));
+    cr_assert_eq(scenario_table_size(), 2, "an equal scenario takes no more memory");
+    char *const source = octo_scenario_source("none.yaml");
+    cr_assert_str_eq(source, other);
+    cr_assert_not_null(strstr(before, "| name: a\n"));
+    text_expect(&plan, before);
+    free(source);
+    free(before);
+    octo_plan_free(&plan);
 }

@@ -230,7 +230,7 @@ static int witness_run(const struct sim_program *program, FILE *pipe, uint64_t s
     return fclose(pipe) == 0 ? SIM_EXIT_OK : SIM_EXIT_HARNESS;
 }
 
-bool sim_determinism_witness(const struct sim_program *program, int *status)
+bool sim_determinism_witness(struct sim_program *program, int *status)
 {
     const char *text = getenv(WITNESS_VARIABLE);
     int descriptor;
@@ -244,10 +244,13 @@ bool sim_determinism_witness(const struct sim_program *program, int *status)
         return true;
     }
     FILE *pipe = fdopen(descriptor, "wb");
-    const struct sim_arguments *const arguments = &program->arguments;
+    struct sim_arguments *const arguments = &program->arguments;
     char error[SIM_KNOWN_ERROR_BYTES];
-    if (arguments->many && arguments->known != NULL && programs_of(&arguments->options) != NULL &&
-        !sim_known_avoid_file(arguments->known, &arguments->scenario, NULL, error))
+    const bool read = !arguments->many || arguments->known == NULL ||
+                      programs_of(&arguments->options) == NULL ||
+                      sim_known_avoid_file(arguments->known, &arguments->scenario, NULL, error);
+    sim_avoidances_take(arguments);
+    if (!read)
         sim_complain(program, "%s", error);
     else if (pipe == NULL)
         sim_complain(program, WITNESS_VARIABLE " is set, but its pipe is not there");

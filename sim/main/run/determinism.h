@@ -41,6 +41,6 @@ void sim_determinism_report(const struct sim_program *program, const struct run_
 
 /* If this process was started for the second run, sim_determinism_witness performs that run, sets
  * *status to its exit status, and returns true. Call it after the arguments have been parsed. */
-bool sim_determinism_witness(const struct sim_program *program, int *status) OCTO_MUST_USE;
+bool sim_determinism_witness(struct sim_program *program, int *status) OCTO_MUST_USE;
 
 #endif

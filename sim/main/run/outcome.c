@@ -12,9 +12,10 @@ struct run_request sim_request(const struct sim_program *program)
 
     return (struct run_request){.machine = program->machine,
                                 .options = &arguments->options,
+                                .environment = &arguments->environment,
                                 .strict = arguments->strict,
                                 .varied = arguments->branches || arguments->near != 0 ||
-                                          environment_given.count > 0,
+                                          arguments->environment.count > 0,
                                 .diagnostics = {.calls = arguments->calls,
                                                 .memory = arguments->memory_hash,
                                                 .history = arguments->history,
@@ -179,9 +180,9 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
         command_measure_text(COMMAND_TIME, arguments->branch_ns, word, sizeof word);
         line_add(&line, " --branch %s:%llu", word, (unsigned long long)arguments->branch_seed);
     }
-    for (uint32_t i = 0; i < environment_given.count; i++) {
+    for (uint32_t i = 0; i < arguments->environment.count; i++) {
         char setting[4 * VARY_SETTING_BYTES + 8];
-        shell_word(environment_given.settings[i], setting, sizeof setting);
+        shell_word(arguments->environment.settings[i], setting, sizeof setting);
         line_add(&line, " --env %s", setting);
     }
     if (arguments->replay != NULL) {

@@ -274,7 +274,7 @@ static enum sim_exit run_and_sum(void *context)
     return status_of(program, &many->sums);
 }
 
-enum sim_exit sim_many(const struct sim_program *program)
+enum sim_exit sim_many(struct sim_program *program)
 {
     struct many *const many = sim_shared_map(sizeof *many);
     if (many == NULL) {
@@ -289,6 +289,7 @@ enum sim_exit sim_many(const struct sim_program *program)
     if (read)
         sim_known_avoid(&many->groups.known, program->arguments.known, &program->arguments.scenario,
                         1, program->arguments.quiet ? NULL : program->name);
+    sim_avoidances_take(&program->arguments);
     const enum sim_exit status =
         read ? sim_crash_supervise(program->machine, run_and_sum, many) : SIM_EXIT_USAGE;
     sim_shared_unmap(many, sizeof *many);

@@ -34,6 +34,6 @@ struct sim_sums {
 };
 
 /* sim_many performs the runs, reports them, and returns the exit status. */
-enum sim_exit sim_many(const struct sim_program *program);
+enum sim_exit sim_many(struct sim_program *program);
 
 #endif

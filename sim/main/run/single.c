@@ -8,6 +8,7 @@
 #include "sim/main/run/replay.h"
 #include "sim/main/report/report.h"
 #include "sim/main/run/trace_output.h"
+#include "sim/plan/folder.h"
 #include "sim/plan/values.h"
 #include "sim/scenario/programs.h"
 #include "sim/base/host_limits.h"
@@ -46,7 +47,7 @@ static bool plan_load(struct sim_program *program, struct octo_plan *plan)
     const char *path = program->arguments.replay;
     char error[OCTO_PLAN_ERROR_BYTES];
 
-    const bool read = octo_plan_load(plan, path, error);
+    const bool read = plan_load_with(plan, path, &program->arguments.environment, error);
     program->arguments.options = plan->options;
     if (!read || !octo_plan_fits(plan, program->machine, error)) {
         sim_complain(program, "%s", error);

@@ -279,7 +279,7 @@ static void child_verify(const void *context, void *data)
 
     (void)signal(SIGINT, SIG_DFL);
     (void)signal(SIGTERM, SIG_DFL);
-    const bool loaded = octo_plan_load(plan, request->path, error);
+    const bool loaded = plan_load_with(plan, request->path, request->run.environment, error);
     if (request->signature != NULL && !expects(plan, request->signature)) {
         result->answer = VERIFY_SKIPPED;
     } else if (loaded && programs_of(&plan->options) == NULL) {
@@ -291,7 +291,7 @@ static void child_verify(const void *context, void *data)
     } else {
         const char *const note = plan_folder_note(plan);
         (void)snprintf(result->note, sizeof result->note, "%s", note != NULL ? note : "");
-        (void)snprintf(result->scenario, sizeof result->scenario, "%s", plan_scenario_name());
+        (void)snprintf(result->scenario, sizeof result->scenario, "%s", plan_scenario_name(plan));
         tries_make(&verifier);
         if (result->answer != VERIFY_FIXED)
             scenario_compare(plan, result);

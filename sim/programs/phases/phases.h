@@ -75,7 +75,7 @@ bool serving_is_prepared(const struct octo_world *world);
 
 /* ---- setup.c: the command `setup-once` ------------------------------------------------------- */
 
-bool setup_prepare(struct programs *programs);
+bool setup_prepare(struct programs_cache *cache);
 /* setup_combination hashes the number of nodes and the values of `vary`. It never returns 0. */
 uint64_t setup_combination(const struct octo_world *world);
 /* setup_begin makes the images unless they exist, and ends the run if the command fails. setup_load

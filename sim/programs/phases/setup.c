@@ -23,12 +23,12 @@ struct header {
     bool written;
     struct octo_verdict verdict;
     struct assertion_sets assertions;
-    uint64_t inputs_size; /* The lines of programs->inputs follow. */
+    uint64_t inputs_size; /* The lines of programs->cache->inputs follow. */
 };
 
 static uint64_t offset_of(const struct octo_world *world, octo_node_id id)
 {
-    return (run_of(world)->programs->region * (OCTO_SIM_NODES_MAX + 1) + id) * IMAGE_BYTES;
+    return (run_of(world)->programs->cache->region * (OCTO_SIM_NODES_MAX + 1) + id) * IMAGE_BYTES;
 }
 
 uint64_t setup_combination(const struct octo_world *world)
@@ -46,9 +46,9 @@ static void host_lacks(struct octo_world *world)
         world, "the host lacks processes, memory or open files for the command 'setup-once'");
 }
 
-bool setup_prepare(struct programs *programs)
+bool setup_prepare(struct programs_cache *cache)
 {
-    return (programs->images = storage_create()) >= 0;
+    return (cache->images = storage_create()) >= 0;
 }
 
 /* ---- Making the images ----------------------------------------------------------------------- */
@@ -58,7 +58,7 @@ void setup_save(struct octo_world *world, octo_node_id id)
     const struct programs_run *const run = run_of(world);
     bool all = true;
 
-    if (!linux_image_save(run->model, id, run->programs->images, offset_of(world, id)))
+    if (!linux_image_save(run->model, id, run->programs->cache->images, offset_of(world, id)))
         host_lacks(world);
     for (octo_node_id other = 1; other <= world->options.node_count; other++)
         all &= run->nodes[other].set_up;
@@ -75,14 +75,14 @@ static void texts_for_images(char *texts[PROGRAMS_TEXT_COUNT])
 static void images_make(const struct octo_world *asker)
 {
     static char nothing[] = ":";
-    struct programs *const programs = run_of(asker)->programs;
+    struct programs *const programs = scenario_entry_of(&asker->options)->programs;
     struct octo_sim_options options = octo_sim_options_default();
     uint64_t *const values = options.tuning.engine_values;
 
     options.host = OCTO_SIM_HOST_PROGRAMS;
     options.node_count = asker->options.node_count;
     options.faults = OCTO_SIM_FAULTS_NONE;
-    values[PROGRAMS_NUMBER] = asker->options.tuning.engine_values[PROGRAMS_NUMBER];
+    values[SCENARIO_NUMBER] = asker->options.tuning.engine_values[SCENARIO_NUMBER];
     values[PROGRAMS_CLIENTS] = 1;
     values[PROGRAMS_TIME] = values[PROGRAMS_RECOVERY] = 3600 * OCTO_SECOND;
     for (uint32_t i = 0; i < programs->vary.count; i++)
@@ -94,7 +94,7 @@ static void images_make(const struct octo_world *asker)
     if (programs->texts[PROGRAMS_SETUP] == NULL) /* for the roles without one */
         programs->texts[PROGRAMS_SETUP] = nothing;
     programs->texts[PROGRAMS_CHECK] = nothing;
-    programs->texts[PROGRAMS_CLIENT] = programs->inputs = NULL;
+    programs->texts[PROGRAMS_CLIENT] = programs->cache->inputs = NULL;
     memset(programs->cluster.faults, 0, sizeof programs->cluster.faults);
     programs->cluster.action_count = 0;
     programs->texts[PROGRAMS_INVOKE] = programs->texts[PROGRAMS_READY] = NULL;
@@ -114,16 +114,17 @@ static void images_make(const struct octo_world *asker)
     octo_world_destroy(world);
     const struct header header = {setup_combination(asker), true, run_of(world)->judgement.verdict,
                                   run_of(world)->reached.assertions,
-                                  programs->inputs != NULL ? strlen(programs->inputs) : 0};
+                                  programs->cache->inputs != NULL ? strlen(programs->cache->inputs)
+                                                                  : 0};
     const uint64_t at = offset_of(world, 0);
-    if (storage_write(programs->images, at + sizeof header, programs->inputs, header.inputs_size) ==
-        (int64_t)header.inputs_size)
-        (void)storage_write(programs->images, at, &header, sizeof header);
+    if (storage_write(programs->cache->images, at + sizeof header, programs->cache->inputs,
+                      header.inputs_size) == (int64_t)header.inputs_size)
+        (void)storage_write(programs->cache->images, at, &header, sizeof header);
 }
 
 static bool header_read(const struct octo_world *world, struct header *header)
 {
-    return storage_read(run_of(world)->programs->images, offset_of(world, 0), header,
+    return storage_read(run_of(world)->programs->cache->images, offset_of(world, 0), header,
                         sizeof *header) == (int64_t)sizeof *header &&
            header->written;
 }
@@ -133,7 +134,7 @@ static void region_lock(const struct octo_world *world)
     const struct flock lock = {
         .l_type = F_WRLCK, .l_start = (off_t)offset_of(world, 0), .l_len = 1};
 
-    while (fcntl(run_of(world)->programs->images, F_SETLKW, &lock) != 0 && errno == EINTR) {
+    while (fcntl(run_of(world)->programs->cache->images, F_SETLKW, &lock) != 0 && errno == EINTR) {
     }
 }
 
@@ -156,21 +157,21 @@ static void maker_run(const struct octo_world *world)
 
 static bool inputs_take(const struct octo_world *world, const struct header *header)
 {
-    struct programs *const programs = run_of(world)->programs;
+    const struct programs *const programs = run_of(world)->programs;
     char *const lines = calloc(1, header->inputs_size + 1), *rest = lines;
     const bool read =
-        lines != NULL && storage_read(programs->images, offset_of(world, 0) + sizeof *header, lines,
-                                      header->inputs_size) == (int64_t)header->inputs_size;
+        lines != NULL && storage_read(programs->cache->images, offset_of(world, 0) + sizeof *header,
+                                      lines, header->inputs_size) == (int64_t)header->inputs_size;
 
     for (const char *line; read && (line = strsep(&rest, "\n"))[0] != '\0';)
-        programs_add_line(&programs->inputs, line);
+        programs_add_line(&programs->cache->inputs, line);
     free(lines);
     return read;
 }
 
 void setup_begin(struct octo_world *world)
 {
-    uint64_t *const region = &run_of(world)->programs->region;
+    uint64_t *const region = &run_of(world)->programs->cache->region;
     const uint64_t combination = setup_combination(world);
     struct header header;
 
@@ -197,7 +198,7 @@ bool setup_load(struct octo_world *world, octo_node_id id)
 {
     const struct programs_run *const run = run_of(world);
 
-    if (!linux_image_load(run->model, id, run->programs->images, offset_of(world, id)))
+    if (!linux_image_load(run->model, id, run->programs->cache->images, offset_of(world, id)))
         host_lacks(world);
     return !world->over;
 }

@@ -211,44 +211,52 @@ static bool limits_faults(const char *at)
     return false;
 }
 
-static void rule_give(struct programs *programs, const struct avoidance *rule, const char *path)
+static void rules_give(const struct sim_known *known, const char *path,
+                       struct octo_scenario *scenario, bool applied[AVOIDANCES_MAX])
 {
-    if (programs->avoided == NULL)
-        programs->avoided = calloc(1, sizeof *programs->avoided);
-    host_memory_require(programs->avoided != NULL);
-    octo_assert(programs->avoided != NULL && programs->avoided->count < AVOIDANCES_MAX);
-    programs->avoided->path = path;
-    programs->avoided->items[programs->avoided->count++] = *rule;
-}
-
-void sim_known_avoid(const struct sim_known *known, const char *path,
-                     const struct octo_scenario *scenarios, uint32_t count, const char *teller)
-{
-    char text[AVOIDANCE_TEXT_BYTES];
+    struct avoidances *avoided = NULL;
 
     for (struct sim_known_entry entry = {.line = 0}; entry_next(known, &entry);) {
         const struct sim_known_plan *const plan = plan_of(known, &entry);
-        bool applies = false;
-        for (uint32_t i = 0; plan != NULL && i < count; i++) {
-            struct programs *const programs = programs_of(&scenarios[i].options);
-            if (programs == NULL || !plan_applies(plan, entry.text, scenarios[i].name))
-                continue;
-            rule_give(programs, &plan->rule, path);
-            applies = true;
+        if (plan == NULL || !plan_applies(plan, entry.text, scenario->name))
+            continue;
+        if (avoided == NULL) {
+            avoided = calloc(1, sizeof *avoided);
+            host_memory_require(avoided != NULL);
+            octo_assert(avoided != NULL);
+            avoided->path = path;
+            programs_derive(&scenario->options)->avoided = avoided;
         }
-        if (teller != NULL && applies)
-            octo_complain_as(teller, "note: most seeds avoid %s: %s", plan->rule.name,
-                             avoidance_text(&plan->rule, text));
-        else if (teller != NULL && plan != NULL)
-            octo_complain_as(teller,
-                             "note: no seed avoids %s, which is for another scenario; "
-                             "'; scenario NAMES' at the end of its line names others",
-                             plan->rule.name);
+        avoided->items[avoided->count++] = plan->rule;
+        applied[plan - known->plans] = true;
     }
 }
 
-bool sim_known_avoid_file(const char *path, const struct octo_scenario *scenario,
-                          const char *teller, char error[SIM_KNOWN_ERROR_BYTES])
+void sim_known_avoid(const struct sim_known *known, const char *path,
+                     struct octo_scenario *scenarios, uint32_t count, const char *teller)
+{
+    bool applied[AVOIDANCES_MAX] = {false};
+    char text[AVOIDANCE_TEXT_BYTES];
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (programs_of(&scenarios[i].options) != NULL)
+            rules_give(known, path, &scenarios[i], applied);
+    }
+    for (uint32_t i = 0; teller != NULL && i < known->plan_count; i++) {
+        const struct avoidance *const rule = &known->plans[i].rule;
+        if (applied[i])
+            octo_complain_as(teller, "note: most seeds avoid %s: %s", rule->name,
+                             avoidance_text(rule, text));
+        else
+            octo_complain_as(teller,
+                             "note: no seed avoids %s, which is for another scenario; "
+                             "'; scenario NAMES' at the end of its line names others",
+                             rule->name);
+    }
+}
+
+bool sim_known_avoid_file(const char *path, struct octo_scenario *scenario, const char *teller,
+                          char error[SIM_KNOWN_ERROR_BYTES])
 {
     static struct sim_known known;
 

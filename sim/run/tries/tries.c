@@ -288,8 +288,8 @@ static void citations_add(struct plan_rate *rate, const uint8_t *courses, uint32
 }
 
 /* A try that misses lowers the rate like one that survives. That errs towards more tries. */
-bool sim_rate_measure(const struct octo_plan *plan, const struct octo_machine *machine,
-                      uint32_t tries, const volatile sig_atomic_t *stop)
+bool sim_rate_measure(struct octo_plan *plan, const struct octo_machine *machine, uint32_t tries,
+                      const volatile sig_atomic_t *stop)
 {
     const uint32_t operations = plan_operations(plan);
     uint8_t *const courses = calloc((size_t)operations + 1, 1);

@@ -28,7 +28,7 @@ enum try_ending sim_try_run(const struct run_request *request, uint32_t number,
  * make the rate; `stop` may be NULL. False: the plan has got no rate, because fewer than
  * SIM_RATE_TRIES_LEAST could be made. */
 #define SIM_RATE_TRIES_LEAST 5u
-bool sim_rate_measure(const struct octo_plan *plan, const struct octo_machine *machine,
-                      uint32_t tries, const volatile sig_atomic_t *stop);
+bool sim_rate_measure(struct octo_plan *plan, const struct octo_machine *machine, uint32_t tries,
+                      const volatile sig_atomic_t *stop);
 
 #endif
