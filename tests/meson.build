@@ -15,11 +15,13 @@ unit_env = environment(test_variables + {'GLIBC_TUNABLES':
   'glibc.malloc.mmap_max=0:glibc.malloc.trim_threshold=4000000000:glibc.malloc.hugetlb=1'})
 
 # Besides its kind (unit, cli ...), a test may be in these suites:
-#   short       tools/check runs it by default
-#   timed       it starts real processes or threads and has time bounds; tools/check runs such tests last
-#   unsanitized it checks something else without sanitizers, so tools/check --full runs it with and without them
-#   slow        it takes long with sanitizers, so only tools/check --long runs it with them
-#   sources     it reads only the sources, so tools/check runs it in one build
+#   short         tools/check runs it by default
+#   timed         it starts real processes or threads and has time bounds; tools/check runs such tests last
+#   sanitized     tools/check --full runs it with sanitizers, in place of the release build unless it is also short
+#   unsanitized   it checks something else without sanitizers, so a sanitized test runs in the release build too
+#   slow          it takes long with sanitizers, so only tools/check --long runs it with them, and --changed does not
+#   installation  tools/check --long repeats it with link-time optimization
+# A test must name each target that it uses, because only the release build of --full is built whole.
 # Long tests have a priority, so that they start first.
 # A test that runs a compiler has is_parallel: false, so that it never runs beside a timed one.
 
@@ -172,12 +174,17 @@ timed_units = ['quic_service', 'posixdisk', 'posixnode', 'service', 'service_mem
 # the test's own code is optimized only where it computes more than that costs.
 optimized_units = ['history', 'image', 'limits', 'oracles_end', 'pile_model', 'snapshot', 'snapshot_transfer',
   'wal_misread', 'wal_sweep']
+# These test code that the simulator of programs uses. The others run with sanitizers in tools/check --changed.
+sanitized_units = ['command', 'fatal_line', 'files', 'generated', 'history', 'history_bank', 'history_ops',
+  'history_redelivery', 'linearizable', 'list_append', 'plan', 'plan_programs', 'policies', 'scenario', 'sites', 'text',
+  'verdict', 'view']
 foreach name, needs : unit_tests
+  suites = ['unit'] + (name in timed_units ? ['timed'] : []) + (name in timed_units + optimized_units ? [] : ['short'])
   test(name,
     executable('test_' + name, 'unit/test_@0@.c'.format(name), dependencies: [needs, criterion],
       c_args: ['-D_GNU_SOURCE'], link_args: plain['link_args'],
       override_options: plain['override_options'] + ['optimization=' + (name in optimized_units ? '1' : '0')]),
-    suite: ['unit', 'short'] + (name in timed_units ? ['timed'] : []) + (name == 'wal_sweep' ? ['slow'] : []),
+    suite: suites + (name in sanitized_units ? ['sanitized'] : []) + (name == 'wal_sweep' ? ['slow'] : []),
     env: unit_env, priority: name in optimized_units ? 1 : 0, timeout: test_seconds)
 endforeach
 
@@ -200,14 +207,14 @@ if posixdisk_sources.length() > 0 and get_option('b_sanitize') == 'none'
     posixdisk_sources, files('../vfs/names.c'), include_directories: root, dependencies: threads,
     c_args: strict + ['-D_GNU_SOURCE', '-fsanitize=thread'], link_args: '-fsanitize=thread',
     override_options: ['b_lto=false'])
-  test('posixdisk-threads', posixdisk_threads, suite: ['unit', 'short', 'timed'],
+  test('posixdisk-threads', posixdisk_threads, suite: ['unit', 'timed'],
     args: meson.current_build_dir() / 'posixdisk_threads.directory', kwargs: usual)
   service_threads = executable('service_threads', 'threads/service_threads.c', shim_sources, posixdisk_sources,
     include_directories: root, dependencies: [quic, server, vfs, libuv, tls, threads],
     c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="0"', '-fsanitize=thread'], link_args: '-fsanitize=thread',
     override_options: ['b_lto=false'])
   test('service-threads', python, args: [files('cli/on_free_ports.py'), service_threads],
-    suite: ['unit', 'short', 'timed'], kwargs: usual)
+    suite: ['unit', 'timed'], kwargs: usual)
 endif
 
 episodes = executable('octo-episodes', 'golden/episodes.c', 'golden/cluster.c',
@@ -230,24 +237,24 @@ if shim_sources.length() > 0
     c_args: strict)
   sql_machine = executable('octo-sql-machine', 'cli/sql_machine.c', dependencies: farm, kwargs: plain, c_args: strict)
   test('heaps', python, args: [runner, files('cli/test_heaps.py'), heap_machine, sql_machine],
-    suite: ['cli', 'unsanitized'], kwargs: usual)
+    suite: ['cli', 'unsanitized', 'sanitized'], kwargs: usual)
 endif
 
 # Engines of users.
 wrong_engine = executable('octo-wrong-engine', 'cli/wrong_engine.c', dependencies: farm, kwargs: plain,
   c_args: strict + ['-D_GNU_SOURCE'])
 test('engines', python, args: [runner, files('cli/test_engines.py'), wrong_engine, primary_backup],
-  suite: ['cli', 'unsanitized'], kwargs: usual)
+  suite: ['cli', 'unsanitized', 'sanitized'], kwargs: usual)
 quorum_engine = executable('octo-quorum-engine', 'cli/quorum_engine.c', dependencies: farm, c_args: strict, kwargs: plain)
 test('engine-availability', python, args: [runner, files('cli/test_availability.py'), quorum_engine, raft_engines],
   suite: 'cli', kwargs: usual)
 failing_engine = executable('octo-failing-engine', 'cli/failing_engine.c', dependencies: farm, kwargs: plain,
   c_args: strict + ['-D_GNU_SOURCE'])
 test('verdicts', python, args: [runner, files('cli/test_verdicts.py'), failing_engine, octo_view],
-  suite: ['cli', 'unsanitized'], kwargs: usual)
+  suite: ['cli', 'unsanitized', 'sanitized'], kwargs: usual)
 if has_raft
   test('libraft', python, args: [runner, files('cli/test_libraft.py'), libraft_example, 'Short'],
-    suite: ['cli', 'unsanitized'], kwargs: usual)
+    suite: 'cli', kwargs: usual)
 endif
 
 # Programs and files of earlier releases. The programs are frozen, so their warnings could not be fixed.
@@ -273,11 +280,11 @@ if shim_sources.length() > 0
   endforeach
   released_test = [runner, files('cli/test_released.py'), meson.project_build_root()]
   test('released', python, args: [released_test, 'Files', 'Programs', 'Nodes'],
-    depends: [released, octo_sim, octo_farm, octo_check, octo_view, octod, octoctl], suite: ['cli', 'short', 'timed'],
+    depends: [released, octo_sim, octo_farm, octo_check, octo_view, octod, octoctl], suite: ['cli', 'timed'],
     kwargs: usual)
   if get_option('b_sanitize') == 'none' # A sanitizer would have to be loaded before Python.
     test('released-languages', find_program('/usr/bin/python3', 'python3'), args: [released_test, 'Languages'],
-      depends: [released, sdk_libraries], suite: ['cli', 'unsanitized', 'timed'],
+      depends: [released, sdk_libraries], suite: ['cli', 'timed'],
       is_parallel: false, kwargs: usual)
   endif
 endif
@@ -334,112 +341,74 @@ guests += executable('programs-crashes', 'programs/crashes.c', c_args: ['-D_GNU_
   dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none'])
 guests += executable('linux-hosts', 'programs/hosts.c', c_args: '-D_GNU_SOURCE', link_args: '-Wl,-z,lazy',
   dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none'])
-test('programs-hosts', python, args: [runner, files('programs/test_hosts.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_min, octo_farm, octo_check, octo_view], suite: ['cli', 'slow'], kwargs: usual)
-test('programs-calls', python, args: [runner, files('programs/test_calls.py'), meson.project_build_root()],
-  depends: [guests, octo_sim], suite: ['cli', 'short'], kwargs: usual)
-test('programs-network', python, args: [runner, files('programs/test_network.py'), meson.project_build_root(),
-  'Simulated'], depends: octo_sim, suite: 'cli', kwargs: usual)
-debugged = executable('programs-ledger', 'programs/debugged/ledger.c', dependencies: dependency('threads'),
+guests += executable('programs-ledger', 'programs/debugged/ledger.c', dependencies: dependency('threads'),
   c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE', '-O0', '-g2'], override_options: ['b_lto=false', 'b_sanitize=none'])
-test('programs-debugging', python, args: [runner, files('programs/test_debugging.py'), meson.project_build_root(),
-  'Until', 'Commands', 'Sources'], depends: [debugged, octo_sim], suite: 'cli', kwargs: usual)
-test('programs-gdb', python, args: [runner, files('programs/test_debugging.py'), meson.project_build_root(), 'Gdb'],
-  depends: [debugged, octo_sim], suite: ['cli', 'slow'], kwargs: usual)
-test('programs-cost', python, args: [runner, files('programs/test_cost.py'), meson.project_build_root()],
-  depends: [octo_sim], suite: 'cli', kwargs: usual)
-test('programs-coverage', python, args: [runner, files('programs/test_coverage.py'), meson.project_build_root(), 'Short'],
-  depends: [guests, octo_sim, octo_farm], suite: 'cli', kwargs: usual)
-test('programs-dns', python, args: [runner, files('programs/test_dns.py'), meson.project_build_root()],
-  depends: [octo_sim], suite: 'cli', kwargs: usual)
-test('programs-runs', python, args: [runner, files('programs/test_runs.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
-counters = []
 foreach name, flag : {'counter': '-pie', 'counter-fixed': '-no-pie'}
-  counters += executable(name, 'programs/counter.c', c_args: ['-D_GNU_SOURCE', '-fPIE'], link_args: flag,
+  guests += executable(name, 'programs/counter.c', c_args: ['-D_GNU_SOURCE', '-fPIE'], link_args: flag,
     dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none', 'b_pie=false'])
 endforeach
-test('programs-counter', python, args: [runner, files('programs/test_counter.py'), meson.project_build_root()],
-  depends: [counters, octo_sim], suite: 'cli', kwargs: usual)
-test('programs-processor', python, args: [runner, files('programs/test_processor.py'), meson.project_build_root()],
-  depends: [guests, octo_sim], suite: 'cli', kwargs: usual)
-test('programs-workloads', python, args: [runner, files('programs/test_workloads.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
-test('programs-evidence', python, args: [runner, files('programs/test_evidence.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_check], suite: ['cli', 'slow'], kwargs: usual)
-test('programs-checkpoints', python, args: [runner, files('programs/test_checkpoints.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_min, octo_farm, octo_view], suite: 'cli', kwargs: usual)
-test('programs-client-starts', python,
-  args: [runner, files('programs/test_client_starts.py'), meson.project_build_root()],
-  depends: [octo_sim, octo_min, octo_farm], suite: ['cli', 'slow'], kwargs: usual)
-test('programs-reports', python, args: [runner, files('programs/test_reports.py'), meson.project_build_root()],
-  depends: [octo_sim, octo_farm, octo_check, octo_view], suite: 'cli', kwargs: usual)
-test('programs-model', python, args: [runner, files('programs/test_model.py'), meson.project_build_root()],
-  depends: [octo_sim, octo_farm, octo_check], suite: ['cli', 'unsanitized'], kwargs: usual)
-test('programs-signatures', python, args: [runner, files('programs/test_signatures.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_farm], suite: 'cli', kwargs: usual)
-test('programs-inputs', python, args: [runner, files('programs/test_inputs.py'), meson.project_build_root()],
-  depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
-test('programs-proc', python, args: [runner, files('programs/test_proc.py'), meson.project_build_root()],
-  depends: [octo_sim, octo_farm], suite: 'cli', kwargs: usual)
-test('programs-sanitizers', python, args: [runner, files('programs/test_sanitizers.py'), meson.project_build_root(),
-  'Sanitizers'], depends: [octo_sim, octo_farm, octo_check, octo_view], suite: 'cli', kwargs: usual)
-test('programs-logging', python, args: [runner, files('programs/test_logging.py'), meson.project_build_root()],
-  depends: [octo_sim], suite: 'cli', kwargs: usual)
-test('programs-vary', python, args: [runner, files('programs/test_vary.py'), meson.project_build_root()],
-  depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
-test('programs-assertions', python, args: [runner, files('programs/test_assertions.py'), meson.project_build_root(),
-  'Lines', 'Searches', 'Setup'], depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
-test('programs-threads', python, args: [runner, files('programs/test_threads.py'), meson.project_build_root(), 'Short'],
-  depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
-test('programs-loops', python, args: [runner, files('programs/test_loops.py'), meson.project_build_root(), 'Short'],
-  depends: [guests, octo_sim], suite: 'cli', kwargs: usual)
-test('programs-bundles', python, args: [runner, files('programs/test_bundles.py'), meson.project_build_root()],
-  depends: [octo_sim, octo_min, octo_view], suite: 'cli', kwargs: usual)
-test('programs-images', python, args: [runner, files('programs/test_images.py'), meson.project_build_root()],
-  depends: [octo_sim, octo_min], suite: 'cli', kwargs: usual)
-test('programs-entries', python, args: [runner, files('programs/test_entries.py'), meson.project_build_root(), 'Redis'],
-  depends: octo_sim, suite: ['cli', 'slow'], kwargs: usual)
-test('programs-containers', python, args: [runner, files('programs/test_containers.py'), meson.project_build_root(),
-  'Files', 'Users'], depends: octo_sim, suite: 'cli', kwargs: usual)
-test('programs-container-tools', python, args: [runner, files('programs/test_containers.py'), meson.project_build_root(),
-  'Tools'], depends: [octo_sim, octo_min], suite: ['cli', 'slow'], kwargs: usual)
-test('programs-damage', python, args: [runner, files('programs/test_damage.py'), meson.project_build_root(),
-  'Steps', 'Random'], depends: [octo_sim, octo_min], suite: 'cli', kwargs: usual)
-test('programs-suite', python, args: [runner, files('programs/test_suite.py'), meson.project_build_root()],
-  depends: octo_sim, suite: 'cli', kwargs: usual)
+# Each runs the `cases` of programs/test_SCRIPT.py, or all. The default script has the test's name. They take the build
+# folder, in which they may use any of these programs. All but the slow ones run with sanitizers.
+programs_needs = [guests, octo_sim, octo_min, octo_farm, octo_check, octo_view]
+programs_tests = {
+  'aims': {},
+  'assertions': {'cases': ['Lines', 'Searches', 'Setup']},
+  'availability': {},
+  'avoid': {},
+  'bundles': {},
+  'calls': {'suites': ['short']},
+  'checkpoints': {},
+  'client-starts': {'suites': ['slow']},
+  'clusters': {},
+  'compose': {},
+  'container-tools': {'script': 'containers', 'cases': ['Tools'], 'suites': ['slow']},
+  'containers': {'cases': ['Files', 'Users']},
+  'cost': {},
+  'counter': {},
+  'coverage': {'cases': ['Short']},
+  'damage': {'cases': ['Steps', 'Random'], 'suites': ['short']},
+  'debugging': {'cases': ['Until', 'Commands', 'Sources']},
+  'disks': {'cases': ['Disks']},
+  'dns': {'suites': ['short']},
+  'entries': {'cases': ['Redis'], 'suites': ['slow']},
+  'evidence': {'suites': ['slow']},
+  'faults': {},
+  'gdb': {'script': 'debugging', 'cases': ['Gdb'], 'suites': ['slow']},
+  'hosts': {'suites': ['slow']},
+  'images': {},
+  'inputs': {},
+  'logging': {},
+  'loops': {'cases': ['Short']},
+  'model': {'suites': ['unsanitized']},
+  'network': {'cases': ['Simulated']},
+  'proc': {},
+  'processor': {},
+  'random-faults': {},
+  'released': {'cases': ['Recorded'], 'suites': ['short']},
+  'released-examples': {'script': 'released', 'cases': ['Examples'], 'suites': ['slow']},
+  'reports': {},
+  'runs': {},
+  'sanitizers': {'cases': ['Sanitizers']},
+  'services': {'suites': ['short']},
+  'signatures': {},
+  'sizes': {'script': 'disks', 'cases': ['Sizes'], 'suites': ['slow']},
+  'stories': {'suites': ['short']},
+  'suite': {},
+  'threads': {'cases': ['Short']},
+  'vary': {'suites': ['short']},
+  'verify': {'cases': ['Verify']},
+  'waits': {'suites': ['short']},
+  'workloads': {},
+  'wrong-fixes': {'script': 'verify', 'cases': ['WrongFixes'], 'suites': ['slow']},
+}
+foreach name, row : programs_tests
+  suites = row.get('suites', [])
+  script = files('programs/test_@0@.py'.format(row.get('script', name.underscorify())))
+  test('programs-' + name, python, args: [runner, script, meson.project_build_root(), row.get('cases', [])],
+    depends: programs_needs, suite: ['cli'] + suites + ('slow' in suites ? [] : ['sanitized']), kwargs: usual)
+endforeach
 test('programs-kept-bundles', python, args: [files('programs/bundles/kept.py'), meson.project_build_root()],
   depends: octo_sim, suite: ['golden', 'short'], kwargs: usual)
-test('programs-released', python, args: [runner, files('programs/test_released.py'), meson.project_build_root(),
-  'Recorded'], depends: octo_sim, suite: ['cli', 'short'], kwargs: usual)
-test('programs-released-examples', python, args: [runner, files('programs/test_released.py'),
-  meson.project_build_root(), 'Examples'], depends: octo_sim, suite: ['cli', 'slow'], kwargs: usual)
-test('programs-verify', python, args: [runner, files('programs/test_verify.py'), meson.project_build_root(), 'Verify'],
-  depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
-test('programs-wrong-fixes', python, args: [runner, files('programs/test_verify.py'), meson.project_build_root(),
-  'WrongFixes'], depends: octo_sim, suite: ['cli', 'slow'], kwargs: usual)
-test('programs-disks', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root(), 'Disks'],
-  depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
-test('programs-sizes', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root(), 'Sizes'],
-  depends: [guests, octo_sim, octo_min], suite: ['cli', 'slow'], kwargs: usual)
-test('programs-availability', python, args: [runner, files('programs/test_availability.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
-test('programs-faults', python, args: [runner, files('programs/test_faults.py'), meson.project_build_root()],
-  depends: [octo_sim, octo_min, octo_farm], suite: 'cli', kwargs: usual)
-test('programs-waits', python, args: [runner, files('programs/test_waits.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
-test('programs-avoid', python, args: [runner, files('programs/test_avoid.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
-test('programs-random-faults', python, args: [runner, files('programs/test_random_faults.py'), meson.project_build_root()],
-  depends: octo_sim, suite: 'cli', kwargs: usual)
-test('programs-aims', python, args: [runner, files('programs/test_aims.py'), meson.project_build_root()],
-  depends: [octo_sim, octo_min], suite: 'cli', kwargs: usual)
-test('programs-clusters', python, args: [runner, files('programs/test_clusters.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_min, octo_view], suite: 'cli', kwargs: usual)
-test('programs-services', python, args: [runner, files('programs/test_services.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_min, octo_view], suite: 'cli', kwargs: usual)
-test('programs-compose', python, args: [runner, files('programs/test_compose.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_min, octo_view], suite: 'cli', kwargs: usual)
 test('shim-bugs-apply', python, args: [runner, files('programs/test_shim_bugs.py'), meson.project_build_root(), 'Apply'],
   suite: 'lint', kwargs: usual)
 if shim_sources.length() > 0
@@ -447,26 +416,26 @@ if shim_sources.length() > 0
     'Examples', 'Stores', 'Failures'], depends: [octo_sim, octod, octoctl], suite: ['cli', 'slow'], kwargs: usual)
 endif
 
-test('saved-files', python, args: [runner, files('cli/test_saved_files.py'), octo_sim], suite: 'cli', kwargs: usual)
+test('saved-files', python, args: [runner, files('cli/test_saved_files.py'), octo_sim], suite: ['cli', 'sanitized'],
+  kwargs: usual)
 
-test('octo-sim', python, args: [runner, files('cli/test_octo_sim.py'), octo_sim], suite: 'cli', kwargs: usual)
+test('octo-sim', python, args: [runner, files('cli/test_octo_sim.py'), octo_sim], suite: ['cli', 'sanitized'],
+  kwargs: usual)
 test('view-page', python, args: [runner, files('view/test_page.py'), octo_view, octo_sim, octo_check], suite: 'view',
   kwargs: usual)
-test('programs-stories', python, args: [runner, files('programs/test_stories.py'), meson.project_build_root()],
-  depends: [octo_sim, octo_min, octo_view], suite: 'cli', kwargs: usual)
 test('view-stories', python, args: [runner, files('view/test_stories.py'), octo_view], suite: 'view', kwargs: usual)
 test('view-plans', python, args: [runner, files('view/test_plans.py'), meson.project_build_root()], suite: 'view',
   depends: octo_sim, is_parallel: false, kwargs: usual)
 if_installed = 'command -v "$0" >/dev/null || { echo "$0 is not installed"; exit 77; }; exec "$0" "$@"'
 test('page-types', find_program('sh'), args: ['-c', if_installed, 'tsc',
   '--noEmit', '--allowJs', '--checkJs', '--strict', '--target',
-  'es2022', '--lib', 'es2022,dom,dom.iterable', view_scripts], suite: ['lint', 'short', 'sources'], kwargs: usual)
+  'es2022', '--lib', 'es2022,dom,dom.iterable', view_scripts], suite: 'lint', kwargs: usual)
 test('octo-check-workloads', python, args: [runner, files('cli/test_octo_check_workloads.py'), octo_check],
-  suite: 'cli', kwargs: usual)
+  suite: ['cli', 'sanitized'], kwargs: usual)
 test('octo-check', python, args: [runner, files('cli/test_octo_check.py'), octo_check], suite: ['cli', 'slow'],
   kwargs: usual)
 test('octo-view', python, args: [runner, files('cli/test_octo_view.py'), octo_view, octo_sim, octo_check, octo_farm],
-  suite: 'cli', kwargs: usual)
+  suite: ['cli', 'sanitized'], kwargs: usual)
 test('octo-min', python, args: [runner, files('cli/test_octo_min.py'), octo_min], suite: 'cli', kwargs: usual)
 min_machine = executable('octo-min-machine', 'cli/min_machine.c', dependencies: sim, kwargs: plain, c_args: strict)
 test('plans', python, args: [runner, files('cli/test_plans.py'), min_machine, octo_sim],
@@ -478,8 +447,8 @@ test('octo-min-table', python, args: [runner, files('cli/test_octo_min_table.py'
   kwargs: usual)
 test('scenarios', python, args: [runner, files('cli/test_scenarios.py'), octo_sim], suite: ['cli', 'slow'], priority: 1,
   kwargs: usual)
-test('scenario-extremes', python, args: [runner, files('cli/test_scenario_extremes.py'), octo_sim], suite: 'cli',
-  kwargs: usual)
+test('scenario-extremes', python, args: [runner, files('cli/test_scenario_extremes.py'), octo_sim],
+  suite: ['cli', 'sanitized'], kwargs: usual)
 test('octo-sweep', python, args: [runner, files('cli/test_octo_sweep.py'), octo_sweep], suite: 'cli', kwargs: usual)
 farm_trapped = executable('octo-farm-trapped', 'cli/farm_machine.c', dependencies: farm, kwargs: plain,
   c_args: ['-D_GNU_SOURCE'])
@@ -488,7 +457,7 @@ test('octo-farm', python, args: [runner, files('cli/test_octo_farm.py'), octo_fa
 test('octo-farm-pairs', python, args: [runner, files('cli/test_octo_farm_pairs.py'), octo_farm, octo_sim],
   suite: 'cli', kwargs: usual)
 test('octo-farm-reports', python, args: [runner, files('cli/test_octo_farm_reports.py'), octo_farm, farm_trapped,
-  octo_sim], suite: ['cli', 'timed'], kwargs: usual)
+  octo_sim], suite: ['cli', 'timed', 'sanitized'], kwargs: usual)
 # Debian's own Python is the one that has Debian's packages.
 debian_python = find_program('/usr/bin/python3', 'python3')
 kv_machine = executable('octo-kv-machine', 'cli/kv_machine.c', dependencies: kernel, kwargs: plain,
@@ -499,7 +468,7 @@ if shim_sources.length() > 0
   test('octod-usage', python, args: [runner, files('cli/test_octod_usage.py'), octod, octoctl], suite: 'cli',
     kwargs: usual)
   test('octod', python, args: [runner, files('cli/test_octod.py'), octod, octoctl],
-    suite: ['cli', 'short', 'timed'], priority: 1, kwargs: usual)
+    suite: ['cli', 'short', 'timed', 'sanitized'], priority: 1, kwargs: usual)
   test('octo-load', python, args: [runner, files('cli/test_octo_load.py'), octo_load, octo_check, octod, octoctl],
     suite: ['cli', 'timed'], kwargs: usual)
   test('backup', python, args: [runner, files('cli/test_backup.py'), octod, octoctl, octo_wal],
@@ -534,7 +503,7 @@ if shim_sources.length() > 0
   test('directory', python, args: [runner, files('cli/test_directory.py'), octod, octoctl, octo_wal], suite: 'cli',
     priority: 1, kwargs: usual)
   test('settings', python, args: [runner, files('cli/test_settings.py'), octod, octoctl],
-    suite: ['cli', 'timed', 'unsanitized'], kwargs: usual)
+    suite: ['cli', 'timed'], kwargs: usual)
   test('divergence', python, args: [runner, files('cli/test_divergence.py'), faulty_machine, octod, octoctl],
     suite: ['cli', 'timed'], kwargs: usual)
   test('ship-files', python, args: [runner, files('cli/test_ship.py'), ship_example, octoctl], suite: ['cli', 'timed'],
@@ -545,7 +514,7 @@ endif
 # What is installed, and programs outside of the tree that use it.
 as_built = get_option('b_sanitize') == 'none' ? [] : ['-fsanitize=' + get_option('b_sanitize')]
 test('installed', python, args: [runner, files('cli/test_installed.py'), meson.project_build_root(), get_option('prefix'),
-  find_program('meson').full_path(), files('lease.c'), cc.cmd_array(), as_built], suite: ['cli', 'slow'],
+  find_program('meson').full_path(), files('lease.c'), cc.cmd_array(), as_built], suite: ['cli', 'slow', 'installation'],
   depends: [sdk_archives, sdk_libraries, wrap_lib], is_parallel: false, kwargs: usual)
 if shim_sources.length() > 0
   test('project', python, args: [runner, files('cli/test_project.py'), meson.project_build_root(),
@@ -578,7 +547,7 @@ endif
 foreach name, replay : fuzz_replays
   corpus = run_command('sh', '-c', 'ls "$1"/*', 'sh',
     meson.project_source_root() / 'fuzz/corpus' / name, check: true).stdout().strip().split('\n')
-  test(name + '-corpus', replay, args: corpus, suite: ['fuzz', 'short'], kwargs: usual)
+  test(name + '-corpus', replay, args: corpus, suite: ['fuzz', 'sanitized'], kwargs: usual)
 endforeach
 
 tidy = find_program('clang-tidy-14', 'clang-tidy-17', 'clang-tidy', required: get_option('clang_tidy'))
@@ -597,17 +566,17 @@ test('kernel-purity', python, args: [files('../tools/lint/kernel_purity.py'), ke
 test('server-purity', python, args: [files('../tools/lint/kernel_purity.py'), server_lib, '--server', kernel_lib,
   '--allow', 'sodium_init'], suite: ['lint', 'short'], depends: [server_lib, kernel_lib], kwargs: usual)
 test('binary-interface', python, args: [files('../tools/sdk/interface.py'), 'check', public_header_files],
-  suite: ['lint', 'short', 'sources'], kwargs: usual)
-test('mutants', python, args: [runner, files('cli/test_mutants.py')], suite: ['lint', 'sources'],
+  suite: ['lint', 'short'], kwargs: usual)
+test('mutants', python, args: [runner, files('cli/test_mutants.py')], suite: 'lint',
   is_parallel: false, kwargs: usual)
-test('check-resume', python, args: [runner, files('cli/test_check_resume.py')], suite: ['lint', 'sources'],
+test('check-resume', python, args: [runner, files('cli/test_check_resume.py')], suite: 'lint',
   kwargs: usual)
-test('check-selection', python, args: [runner, files('cli/test_check_selection.py')], suite: ['lint', 'sources'],
+test('check-selection', python, args: [runner, files('cli/test_check_selection.py')], suite: 'lint',
   kwargs: usual)
-test('lints', python, args: [runner, files('cli/test_lint.py')], suite: ['lint', 'sources'], is_parallel: false,
+test('lints', python, args: [runner, files('cli/test_lint.py')], suite: 'lint', is_parallel: false,
   kwargs: usual)
 test('headers', python, args: [files('../tools/lint/headers.py'), meson.project_source_root(),
-  cc.cmd_array()], suite: ['lint', 'short', 'sources'], is_parallel: false, kwargs: usual)
+  cc.cmd_array()], suite: 'lint', is_parallel: false, kwargs: usual)
 
 if posixdisk_sources.length() > 0
   test('octo-bench-wal', octo_bench_wal, args: ['--quick', '--rounds', '1', '--json'], suite: 'bench', kwargs: usual)

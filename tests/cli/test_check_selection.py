@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""tools/check --changed selects what a change can affect, and --soak takes stages in turn until its time is over."""
+"""tools/check --changed selects what a change can affect, and --soak takes stages in turn until its time is over.
+
+The full suite runs each test in the builds that it needs, and lists its most expensive parts.
+"""
 import contextlib
 import fnmatch
 import io
@@ -14,7 +17,7 @@ from harness import ROOT, WAIT_SECONDS, FolderCase, execute, wait_for
 sys.path.insert(0, str(ROOT / "tools/checks"))
 import main
 import stages
-from builds import Test
+from builds import BUILDS, TIMES_WRAPPER, Test, without_times
 from changes import TABLE, Selection, changed_since
 from journal import Journal, Sources
 from report import DEADLINE, Check, Report
@@ -73,13 +76,14 @@ class Changed(FolderCase):
 
     def test_the_full_suite_has_the_checks_of_its_two_parts(self):
         """Otherwise --resume would repeat some after CI."""
-        def checks(short, remaining):
-            scope = Scope(None, short, remaining, quick=False)
+        def checks(short, remaining, repeats=False):
+            scope = Scope(None, short, remaining, quick=False, repeats=repeats)
             scope.sim = lambda *_: "octo-sim"
             stages.seeds(scope)
             return [check.identity() for check in scope.postponed]
 
         self.assertCountEqual(checks(True, True), checks(True, False) + checks(False, True))
+        self.assertLess(set(checks(True, True)), set(checks(True, True, repeats=True)))
 
     def test_commits_edits_moves_and_new_files_are_changes(self):
         def shell(script):
@@ -94,6 +98,55 @@ class Changed(FolderCase):
         shell("git branch --set-upstream-to main")
         for commit in "", "HEAD~":
             self.assertEqual(changed_since(self.home, commit), ["a/b c", "a/new", "a/old", "edited"])
+
+
+class Builds(unittest.TestCase):
+    def test_the_builds_of_a_test(self):
+        def builds(suites, short, remaining, repeats=False):
+            scope, test = Scope(None, short, remaining, False, repeats=repeats), Test("a", frozenset(suites.split()), ())
+            return " ".join(build.name for build in (BUILDS if remaining else BUILDS[:1])
+                            if stages.tests_to_run(scope, build, [test]))
+
+        both = "release sanitize"
+        for suites, short, remaining, changed in (
+                ("unit short", "release", "", both), ("cli", "", "release", both), ("cli slow", "", "release", "release"),
+                ("lint", "", "release", "release"), ("a-new-kind", "", "release", "release"),
+                ("fuzz sanitized", "", "sanitize", "sanitize"), ("cli short sanitized", "release", "sanitize", both),
+                ("cli sanitized unsanitized", "", both, both),
+                ("golden short", "release", "sanitize clang-plain", f"{both} clang-plain")):
+            with self.subTest(suites):
+                self.assertEqual(builds(suites, True, False), short)
+                self.assertEqual(builds(suites, False, True), remaining)
+                self.assertEqual(builds(suites, True, True, repeats=True), changed)
+
+
+class Costs(FolderCase):
+    COMPUTES = [sys.executable, "-c", "import time\nwhile time.process_time() < 0.2: pass"]
+
+    def setUp(self):
+        self.report = Report(False, Journal(self.home / "journal", Sources(self.home, []), False))
+
+    def test_checks_of_a_part_add_up_their_cpu_time_and_that_of_their_children(self):
+        with contextlib.redirect_stdout(io.StringIO()):
+            self.report.in_parallel([Check("waits", ["sleep", "0.5"]), Check("a", self.COMPUTES, part="computes"),
+                                     Check("b", ["sh", "-c", '"$@"; true', "sh", *self.COMPUTES], part="computes")])
+        self.assertGreaterEqual(self.report.costs["CPU", "computes"], 0.4)
+        self.assertLess(self.report.costs["CPU", "waits"], 0.2)
+
+    def test_the_ten_most_expensive_parts_are_listed(self):
+        for seconds in range(12):
+            self.report.spent(f"part-{seconds}", None if seconds == 5 else seconds, seconds)
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            self.report.print_costs()
+        self.assertEqual([line.split() for line in output.getvalue().splitlines()[1:]],
+                         [[str(n), "s", "elapsed" if n == 5 else "CPU", f"part-{n}"] for n in range(11, 1, -1)])
+
+    def test_the_wrapper_keeps_the_status_and_the_errors_of_a_test(self):
+        done = execute(*TIMES_WRAPPER, "sh", "-c", '"$@"; echo no server >&2; exit 77', "sh", *self.COMPUTES, status=77)
+        errors, seconds = without_times(done.stderr)
+        self.assertEqual(errors, "no server\n")
+        self.assertGreater(seconds, 0.15)
+        self.assertEqual(without_times("stopped\n"), ("stopped\n", None))
 
 
 class Soak(FolderCase):

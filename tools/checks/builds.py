@@ -5,6 +5,9 @@ import json
 import os
 import pathlib
 import platform
+import re
+import shlex
+import time
 from collections.abc import Sequence
 
 from report import CORES, ROOT, SKIPPED_CASE, Check, Report, run
@@ -14,6 +17,18 @@ LLVM = 17 if DEBIAN_13 else 14  # as tools/install chooses it
 # The only skip that --fail-on-skip accepts starts with these words. It must be in the build with sanitizers, and of a
 # test that the release build runs too.
 SANITIZER_SKIP = "a sanitizer "
+# Meson knows only the elapsed time of a test. This wrapper ends the test's standard error with the CPU times of the
+# shell and of its children.
+TIMES_WRAPPER = ["sh", "-c", '"$@"; status=$?; times >&2; exit $status', "sh"]
+TIMES = re.compile(r"\d+m[\d.]+s \d+m[\d.]+s\n(\d+)m([\d.]+)s (\d+)m([\d.]+)s\n\Z")
+
+
+def without_times(text: str) -> tuple[str, float | None]:
+    """Splits the standard error of TIMES_WRAPPER into that of the test, and its CPU seconds if it was not stopped."""
+    times = TIMES.search(text)
+    if times is None:
+        return text, None
+    return text[:times.start()], 60 * (int(times[1]) + int(times[3])) + float(times[2]) + float(times[4])
 
 
 @dataclasses.dataclass(frozen=True)
@@ -32,6 +47,8 @@ class Build:
     options: list[str]
     suites: set[str]  # the tests that the full suite runs in this build
     long_suites: set[str] = dataclasses.field(default_factory=set)  # the tests that --long adds
+    changed_suites: set[str] = dataclasses.field(default_factory=set)  # those that --changed adds, unless "slow"
+    also_made: tuple[str, ...] = ()  # what the full suite compiles for its warnings, beside what those tests need
     made: set[str] = dataclasses.field(default_factory=set)  # targets that this process brought up to date
 
     @property
@@ -39,13 +56,20 @@ class Build:
         return ROOT / f"build-check-{self.name}"
 
     def in_full_suite(self, test: Test) -> bool:
-        return bool(test.suites & self.suites) and not ("slow" in test.suites and "slow" in self.long_suites)
+        if self is RELEASE:
+            return "sanitized" not in test.suites or bool(test.suites & self.suites)
+        return bool(test.suites & self.suites)
+
+    def repeats_for_change(self, test: Test) -> bool:
+        return bool(test.suites & self.changed_suites) and "slow" not in test.suites
 
     def configure(self, report: Report) -> None:
+        began = time.monotonic()
         if not (self.folder / "build.ninja").exists():
             done = run(["meson", "setup", self.folder, "--werror", *self.options], {"CC": self.compiler})
         else:
             done = run(["ninja", "-C", self.folder, "build.ninja"])
+        report.spent(f"{self.name}: the build", done.cpu_seconds, time.monotonic() - began)
         if done.returncode != 0:
             report.result(f"configure {self.name}", False, done.stdout)
             raise BuildFailed(self.name)
@@ -59,7 +83,8 @@ class Build:
         what = ", ".join(missing) if len(missing) < 3 else f"{len(missing)} targets"
         print(f"        building {self.name}: {what}", flush=True)
         if not report.check(Check(f"{self.name}: {what} built without warnings",
-                                  ["ninja", "-C", self.folder, "-j", str(CORES + 1), *missing], prepares=True)):
+                                  ["ninja", "-C", self.folder, "-j", str(CORES + 1), *missing], prepares=True,
+                                  part=f"{self.name}: the build")):
             raise BuildFailed(self.name)
         self.made.update(missing)
 
@@ -87,21 +112,23 @@ class Build:
             lane.result()
 
     def run_tests(self, report: Report, tests: Sequence[Test], group: str, jobs: int) -> None:
-        """Runs tests that are built. Their log is meson-logs/GROUP.txt."""
+        """Runs tests that are built. Their log is meson-logs/GROUP-sh.txt, after the wrapper."""
         names = [test.name for test in tests if not report.passed_before(f"{self.name}: {test.name}")]
         if not names:
             return
-        also_in_release = {test.name for test in tests if test.suites & RELEASE.suites}
-        log = self.folder / "meson-logs" / f"{group}.json"
+        also_in_release = {test.name for test in tests if RELEASE.in_full_suite(test)}
+        log = self.folder / "meson-logs" / f"{group}-{TIMES_WRAPPER[0]}.json"
         log.unlink(missing_ok=True)
         done = run(["meson", "test", "-C", self.folder, "--no-rebuild", "--logbase", group, "--num-processes",
-                    str(jobs), *names])
+                    str(jobs), "--wrapper", shlex.join(TIMES_WRAPPER), *names])
         results = [json.loads(line) for line in log.read_text().splitlines()] if log.exists() else []
         if len(results) != len(names):
             report.result(f"{self.name}: {len(results)} of {len(names)} tests ran", False, done.stdout)
         for test in results:
             name = f"{self.name}: {test['name'].split(' / ')[-1]}"
-            output = test.get("stdout", "") + test.get("stderr", "")
+            errors, cpu_seconds = without_times(test.get("stderr", ""))
+            output = test.get("stdout", "") + errors
+            report.spent(name, cpu_seconds, test["duration"])
             if test["result"] == "SKIP":
                 report.skip(name, output.strip().rpartition("\n")[2] or "no reason given")
                 continue
@@ -120,30 +147,33 @@ class BuildFailed(Exception):
     """The failure has been reported. Later stages would only repeat it."""
 
 
-# A test of the suite "cli" runs with sanitizers, which check more. The release build repeats it only if it is also in
-# the suite "short" or "unsanitized". Likewise, unit tests run in two builds, and in a third only with --long. A test of
-# the suite "slow" runs in the release build, and with sanitizers only with --long.
+# The full suite runs a test once, in the release build, or with sanitizers if it is in the suite "sanitized". Only
+# these run in more than one build:
+# - A "sanitized" test that is also "short", because the short suite has no sanitizers to find memory errors with.
+# - One that is also "unsanitized", because it has cases for each kind of build.
+# - The "golden" tests, because their results must not depend on the compiler or its flags.
 #
 # -march=native shows that trace hashes do not depend on vector instructions either. Tests run this build under
 # valgrind, which cannot execute AVX-512.
 NATIVE = "-march=native" + (" -mno-avx512f" if platform.machine() == "x86_64" else "")
-RELEASE = Build("release", "gcc",
-                ["--buildtype=release", "-Db_lto=true", "-Db_lto_threads=2", "-Dlto_all=false",
-                 f"-Dc_args={NATIVE}"],
-                {"short", "unsanitized", "slow", "unit", "golden", "view", "lint", "fuzz", "bench", "cluster"}, {"cli"})
+# Link-time optimization would cost more than it saves in the simulations.
+RELEASE = Build("release", "gcc", ["--buildtype=release", f"-Dc_args={NATIVE}"], {"short", "unsanitized"},
+                long_suites={"cli", "fuzz", "unit"}, also_made=("all",))
 # xxHash would read each word through the sanitizer's memcpy. Its direct loads are checked too, and are much faster.
 SANITIZE = Build("sanitize", "gcc",
                  ["--buildtype=plain", "-Doptimization=1",
                   "-Dc_args=-g1 -finline-small-functions -DXXH_FORCE_MEMORY_ACCESS=1",
                   "-Db_sanitize=address,undefined", "-Db_lundef=false"],
-                 {"unit", "golden", "cli", "lint", "fuzz"}, {"slow"})
-# Another compiler and no optimization. Clang's warnings do not depend on optimization.
-CLANG_PLAIN = Build("clang-plain", f"clang-{LLVM}", ["--buildtype=plain", "-Doptimization=0"], {"golden", "tidy"})
+                 {"sanitized", "golden"}, long_suites={"unit", "cli"}, changed_suites={"unit", "cli"})
+# Another compiler and no optimization. Clang's warnings do not depend on optimization. Nobody installs the programs of
+# tests and benchmarks, so they meet those warnings only in --changed and --long.
+CLANG_PLAIN = Build("clang-plain", f"clang-{LLVM}", ["--buildtype=plain", "-Doptimization=0"], {"golden", "tidy"},
+                    also_made=("programs",))
 BUILDS = (RELEASE, SANITIZE, CLANG_PLAIN)
 LONG_BUILDS = (Build("plain", "gcc", ["--buildtype=plain", "-Doptimization=0"], set(), {"golden"}),
                Build("clang", f"clang-{LLVM}", ["--buildtype=plain", "-Doptimization=2"], set(), {"golden", "unit"}))
-# Every program with link-time optimization, also only for --long.
-LTO = Build("lto", "gcc", ["--buildtype=release", "-Db_lto=true", "-Db_lto_threads=2", "-Dtests=false"], set())
+# Every program with link-time optimization, and the archives as they are then installed; also only for --long.
+LTO = Build("lto", "gcc", ["--buildtype=release", "-Db_lto=true", "-Db_lto_threads=2"], set(), {"installation"})
 
 
 def earlier(report: Report, release: str, *targets: str) -> pathlib.Path | None:

@@ -1,12 +1,12 @@
 """Runs the project's checks, and first installs the Debian packages that they need.
 
-By default it makes one build and runs the short part of each stage: format and type checks, the
-checks of purity, layers and the binary interface, unit and golden tests, fuzz corpora, samples of
-earlier releases, one real cluster, stored trace hashes, 300 seeds, one seed of each scenario, and
-the kept plans.
+By default it makes one build and runs the short part of each stage: format checks, the checks of
+purity and the binary interface, most unit tests, golden tests, tests of unmodified programs, one
+real cluster, stored trace hashes and 60 seeds.
 
 --changed runs the part of --full that a change can affect, by the table in tools/checks/changes.py.
-It begins with the short parts, and stops after the first stage that fails.
+It adds repetitions: more seeds and crash points of the kernel, and its tests with sanitizers. It
+begins with the short parts, and stops after the first stage that fails.
 --soak gives its time to the long stages, the least recently begun first, with new seeds. It then
 stops what is running, except for an installation.
 
@@ -15,7 +15,7 @@ build-check-journal.txt, which is valid in any checkout. After a change to a sou
 again. A change to a page of the manual, a test script, a planted bug or the simulation of programs
 spares the long checks that do not use it.
 
-Commands that repeat the failures, such as the failing seeds, come at the end.
+At the end come the ten most expensive parts, and commands that repeat the failures.
 The last line is "N passed, N failed, N skipped". The exit status is 0 if nothing failed, 1 if
 something did, and 2 for bad usage. Builds are kept in build-check-* and reused.
 """
@@ -52,7 +52,7 @@ def arguments() -> argparse.Namespace:
         epilog="stages:\n" + "\n".join(f"  {name:<13}{stage.__doc__}" for name, stage in STAGES.items()))
     extent = parser.add_mutually_exclusive_group()
     extent.add_argument("--full", action="store_true",
-                        help="three builds with all their tests, thousands of seeds, planted bugs")
+                        help="every test, in one of three builds; more seeds, kept plans, planted bugs")
     extent.add_argument("--remaining", action="store_true", help="only what --full adds to the default")
     extent.add_argument("--long", action="store_true",
                         help="--full, and the long stages: " + ", ".join(stage.__name__ for stage in stages.LONG))
@@ -64,7 +64,7 @@ def arguments() -> argparse.Namespace:
                         help="refresh all golden data: hashes, traces, diagrams, the manual's output, known seeds")
     parser.add_argument("--quick", action="store_true", help="fewer seeds and crash points in each stage")
     parser.add_argument("--only", choices=STAGES, metavar="STAGE", action="append",
-                        help="all of this stage and nothing else; may be repeated")
+                        help="all of this stage, with the repetitions of --changed; may be given again")
     parser.add_argument("--resume", action="store_true", help="leave out what has passed with these sources")
     parser.add_argument("--fail-on-skip", action="store_true", help="count an unexpected skip as a failure")
     parser.add_argument("--list", action="store_true", help="list the stages; with --changed, those that it would run")
@@ -129,7 +129,7 @@ def soak(chosen: list[Stage], scope: Scope, rotation: Rotation) -> None:
 def changed(chosen: list[Stage], scope: Scope) -> None:
     """Runs the short parts of the stages before the others, and stops after the first stage that fails."""
     for short in True, False:
-        part = Scope(scope.report, short, not short, scope.quick, scope.select)
+        part = Scope(scope.report, short, not short, scope.quick, scope.select, scope.repeats)
         for stage in *chosen, stages.run_postponed:
             run_stage(stage, part)
             if scope.report.failed:
@@ -168,7 +168,7 @@ def main() -> int:
     rotation = Rotation(ROOT / "build-check-rotation.txt")
     scope = Scope(Report(options.fail_on_skip, journal), short=not options.remaining, quick=options.quick,
                   remaining=any((options.full, options.remaining, options.long, options.only, options.changed,
-                                 options.soak)))
+                                 options.soak)), repeats=bool(options.changed or options.only))
     if options.changed:
         scope.select = selection.tests
     packages = ("--long" if {stages.recipes, stages.aarch64, *programs.STAGES} & set(chosen) else
@@ -189,6 +189,7 @@ def main() -> int:
     except BuildFailed as failure:
         print(f"stopped, because the build '{failure}' failed")
     print(f"== all stages took {duration(began)}")
+    scope.report.print_costs()
     return scope.report.close()
 
 

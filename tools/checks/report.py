@@ -1,4 +1,5 @@
 """Runs commands as checks, and counts their results."""
+import collections
 import concurrent.futures
 import contextlib
 import dataclasses
@@ -25,6 +26,7 @@ STATUS_SKIPPED = 77
 SKIPPED_CASE = re.compile(r"^skipped case (\S+): (.*)$", re.M)
 # The simulator prints this line for each seed that fails.
 REPLAY = re.compile(r"^ *replay +(\S.*)$", re.M)
+COSTS_SHOWN = 10
 GRACE_SECONDS = 2  # for a command to clean up after each signal
 
 # Runs a command with the CPU time that nothing else wants. It needs a session of its own: Linux first divides the time
@@ -49,12 +51,20 @@ class Check:
     installs: bool = False  # like `prepares`, but a deadline waits for it, so that no package stays half installed
     inputs: Command = ()  # files of `journal.LOCAL` that it reads, but that its command does not name
     one_core: bool = False  # it binds itself to its first allowed core, as `octo-sim --memory-hash` does
+    part: str = ""  # the name under which its time is added to that of similar checks
 
     def identity(self) -> str:
         """The same in every checkout."""
         words = ("python3" if word == sys.executable else str(word).replace(f"{ROOT}/", "")
                  for word in (*self.command, *self.inputs))
         return f"{self.name}: {' '.join(words)}".replace("\n", " ")
+
+
+@dataclasses.dataclass
+class Done:
+    returncode: int
+    stdout: str
+    cpu_seconds: float | None = None  # with the descendants that were waited for; unknown under a deadline
 
 
 class TimeIsOver(Exception):
@@ -75,11 +85,12 @@ class Deadline:
         listed = list(checks)
         return listed if self.at is None else random.sample(listed, len(listed))
 
-    def output_of(self, process: subprocess.Popen[str]) -> str:
+    def finish(self, process: subprocess.Popen[str]) -> Done:
         """Waits for a process that leads a session. Python cleans up after SIGINT, and Meson after SIGTERM."""
         while not self.has_passed():
             with contextlib.suppress(subprocess.TimeoutExpired):
-                return process.communicate(timeout=0.2)[0]
+                output = process.communicate(timeout=0.2)[0]
+                return Done(process.returncode, output)
         for number in signal.SIGINT, signal.SIGTERM, signal.SIGKILL:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(process.pid, number)
@@ -91,8 +102,16 @@ class Deadline:
 DEADLINE = Deadline()
 
 
+def finish(process: subprocess.Popen[str]) -> Done:
+    assert process.stdout is not None
+    output = process.stdout.read()
+    _, status, usage = os.wait4(process.pid, 0)
+    process.returncode = os.waitstatus_to_exitcode(status)
+    return Done(process.returncode, output, usage.ru_utime + usage.ru_stime)
+
+
 def run(command: Command, environment: Mapping[str, str] | None = None, idle: bool = False,
-        stoppable: bool = True) -> subprocess.CompletedProcess[str]:
+        stoppable: bool = True) -> Done:
     """Runs a command at the top of the checkout. Its output is captured, and a missing program is status 127."""
     if DEADLINE.has_passed():
         raise TimeIsOver
@@ -102,13 +121,13 @@ def run(command: Command, environment: Mapping[str, str] | None = None, idle: bo
                                    stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                                    env={**os.environ, **(environment or {})}, start_new_session=idle or limited)
     except FileNotFoundError as error:
-        return subprocess.CompletedProcess(command, 127, str(error))
+        return Done(127, str(error))
     if idle:
         IDLE_SESSIONS.add(process.pid)
     with process:
-        output = DEADLINE.output_of(process) if limited else process.communicate()[0]
+        done = DEADLINE.finish(process) if limited else finish(process)
     IDLE_SESSIONS.discard(process.pid)
-    return subprocess.CompletedProcess(command, process.returncode, output)
+    return done
 
 
 def end_idle_commands() -> None:
@@ -129,6 +148,7 @@ class Report:
         self.repeats: list[str] = []  # The commands that repeat the failures.
         self.failed: list[str] = []
         self.skipped: list[str] = []
+        self.costs: dict[tuple[str, str], float] = collections.defaultdict(float)  # seconds, by clock and part
         self.lock = threading.Lock()
 
     def count(self) -> int:
@@ -151,6 +171,19 @@ class Report:
             self.skipped.append(f"{name}: {reason}")
             print(f"skipped {name}: {reason}", flush=True)
 
+    def spent(self, part: str, cpu_seconds: float | None, elapsed_seconds: float) -> None:
+        with self.lock:
+            if cpu_seconds is None:
+                self.costs["elapsed", part] += elapsed_seconds
+            else:
+                self.costs["CPU", part] += cpu_seconds
+
+    def print_costs(self) -> None:
+        if self.costs:
+            print("== the most expensive parts")
+        for (clock, part), seconds in sorted(self.costs.items(), key=lambda cost: -cost[1])[:COSTS_SHOWN]:
+            print(f"{seconds:7.0f} s {clock:<7}  {part}")
+
     def passed_before(self, name: str, identity: str = "") -> bool:
         """Counts the check as passed, if it did so in the run that is resumed."""
         known = self.journal.has_passed(identity or name)
@@ -164,6 +197,7 @@ class Report:
             return True
         began = time.monotonic()
         done = run([*prefix, *check.command], idle=idle, stoppable=not check.installs)
+        self.spent(check.part or check.name, done.cpu_seconds, time.monotonic() - began)
         if check.may_skip and done.returncode == STATUS_SKIPPED:
             self.skip(check.name, done.stdout.strip())
             return False

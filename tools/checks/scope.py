@@ -17,6 +17,7 @@ class Scope:
     remaining: bool  # run the remaining part
     quick: bool  # with fewer seeds
     select: Callable[[list[Test]], list[Test]] = list  # the Meson tests that may run
+    repeats: bool = False  # with the remaining part, run the repetitions that the full suite leaves to --changed
     seed_base: int = 0  # the new seeds of a long stage begin after this
     timed: list[tuple[Build, list[Test]]] = dataclasses.field(default_factory=list)
     postponed: list[Check] = dataclasses.field(default_factory=list)  # they only compute, and have no time bound

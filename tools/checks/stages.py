@@ -1,7 +1,8 @@
 """The stages of tools/check.
 
 A stage has a short part, which tools/check runs by default with the release build alone, and a remaining part, which
---full adds. The two parts never repeat each other's work.
+--full adds. The two parts never repeat each other's work. --changed and --only add repetitions to the remaining part:
+more seeds and crash points of the kernel, and more tests with sanitizers.
 
 Stages do not run tests with time bounds, or plain simulations, themselves. They leave both to `run_postponed`.
 """
@@ -15,7 +16,7 @@ import threading
 from collections.abc import Iterable, Iterator
 
 import programs
-from builds import BUILDS, CLANG_PLAIN, DEBIAN_13, LLVM, LONG_BUILDS, LTO, RELEASE, SANITIZE, Build, earlier
+from builds import BUILDS, CLANG_PLAIN, DEBIAN_13, LLVM, LONG_BUILDS, LTO, RELEASE, SANITIZE, Build, Test, earlier
 from report import CORES, DEADLINE, ROOT, Check, Command, end_idle_commands, run
 from scope import Scope, Stage
 
@@ -26,9 +27,9 @@ KNOWN_SEEDS = "tests/bugs/known-seeds.txt"
 PREVIOUS = ("d4d2257", "f426765", "2c0fe5b", "caebf15", "8219142")  # the releases from which a cluster is upgraded
 # Each tests/cluster/test_previous_NAME.py runs beside all of them, except these, which test what one of them lacks.
 PREVIOUS_ONLY = dict.fromkeys(("commands", "digests", "sessions", "upgrade"), "d4d2257")
-# For each cluster size, the default suite runs the seeds up to the first, and --full to the second.
-SHORT_SEEDS, FULL_SEEDS = 100, 300
-# --full runs 50 seeds with each of these, and --long 50 more.
+# For each cluster size, the short suite runs the seeds up to the first, --full to the second, and --changed to the third.
+DEFAULT_SEEDS = 20, 100, 300
+# With each of these, --full runs 10 seeds, --changed 50, and --long 50 new ones.
 HARSH = ("--faults disk", *(f"--faults disk --io-errors {rate}" for rate in (5, 15, 25)), "--crash-cycles 5",
          "--unbounded")
 UPDATE_ADVICE = "If simulated runs have changed on purpose, run tools/check --update."
@@ -70,23 +71,25 @@ def scenario_names(scope: Scope) -> list[str]:
 
 
 def lint(scope: Scope) -> None:
-    """clang-format and shellcheck; gofmt and go vet, if Go is installed"""
+    """clang-format and shellcheck; then gofmt and go vet, if Go is installed"""
     if scope.short:
         sources = [name for name in source_files() if name.endswith((".c", ".h"))]
         scope.report.in_parallel([Check("clang-format", ["tools/lint/format.py", f"clang-format-{LLVM}", *sources]),
                                   Check("shellcheck", ["shellcheck", *scripts(".sh", b"sh")])])
-        if shutil.which("go") is not None:
-            scope.report.in_parallel([
-                Check("gofmt", ["sh", "-c", '! gofmt -l "$@" 2>&1 | grep .',
-                                "sh", *(name for name in source_files() if name.endswith(".go"))]),
-                Check("go vet", ["env", "-C", "bench/raft-store", "CGO_ENABLED=0", "go", "vet", "-trimpath", "-tags",
-                                 "logging,slow_start", "."])])
+    if scope.remaining and shutil.which("go") is not None:
+        scope.report.in_parallel([
+            Check("gofmt", ["sh", "-c", '! gofmt -l "$@" 2>&1 | grep .',
+                            "sh", *(name for name in source_files() if name.endswith(".go"))]),
+            Check("go vet", ["env", "-C", "bench/raft-store", "CGO_ENABLED=0", "go", "vet", "-trimpath", "-tags",
+                             "logging,slow_start", "."])])
 
 
 def python(scope: Scope) -> None:
-    """pyflakes, and mypy for everything but tests"""
+    """pyflakes; then mypy for everything but tests"""
+    names = scripts(".py", b"python3")
     if scope.short:
-        names = scripts(".py", b"python3")
+        scope.report.check(Check("pyflakes", ["pyflakes3", *names]))
+    if scope.remaining:
         # Debian 13's mypy wants narrower codes in `type: ignore`, which that of Debian 12 does not know.
         lenient = ["--no-warn-unused-ignores"] if DEBIAN_13 else []
         # One folder at a time, because modules in different folders may have the same name.
@@ -95,19 +98,22 @@ def python(scope: Scope) -> None:
             if name not in UNTYPED and not name.startswith("tests/"):
                 typed.setdefault(os.path.dirname(name), []).append(name)
         scope.report.in_parallel(
-            [Check("pyflakes", ["pyflakes3", *names])] +
-            [Check(f"types of {folder}/", ["mypy", "--strict", "--scripts-are-modules", *lenient, *files])
-             for folder, files in typed.items()])
+            Check(f"types of {folder}/", ["mypy", "--strict", "--scripts-are-modules", *lenient, *files], part="mypy")
+            for folder, files in typed.items())
+
+
+def tests_to_run(scope: Scope, build: Build, tests: list[Test]) -> list[Test]:
+    return [test for test in scope.select(tests)
+            if (build.in_full_suite(test) or scope.repeats and build.repeats_for_change(test)) and
+            (scope.short if build is RELEASE and "short" in test.suites else scope.remaining)]
 
 
 def builds(scope: Scope) -> None:
-    """each build without warnings, then its tests"""
+    """what the tests of each build need, without warnings, then those tests"""
     for build in BUILDS if scope.remaining else [RELEASE]:
-        tests = [test for test in scope.select(build.tests(scope.report))
-                 if build.in_full_suite(test) and (build is RELEASE or "sources" not in test.suites) and
-                 (scope.short if build is RELEASE and "short" in test.suites else scope.remaining)]
+        tests = tests_to_run(scope, build, build.tests(scope.report))
         if scope.remaining and tests:
-            build.make(scope.report, "all")
+            build.make(scope.report, *(["all"] if scope.repeats else build.also_made))
         build.make(scope.report, *(target for test in tests for target in test.targets))
         tidy = [test for test in tests if "tidy" in test.suites]
         scope.postponed += [Check(f"{build.name}: {test.name}", test.command, may_skip=True) for test in tidy]
@@ -143,17 +149,19 @@ def determinism(scope: Scope) -> None:
 def seeds(scope: Scope) -> None:
     """default seeds, damaged disks, and the known failures"""
     sim = scope.sim()
-    short, many, some = (20, 100, 20) if scope.quick else (SHORT_SEEDS, FULL_SEEDS, 50)
-    spans = [f"{short + 1}..{many}"] * scope.remaining + [f"1..{short}"] * scope.short
-    checks = [Check(f"seeds {span}, {nodes} nodes", [sim, "--seeds", span, "--nodes", nodes], show=scope.remaining)
-              for span in spans for nodes in "753"]
+    short, full, repeated = DEFAULT_SEEDS
+    repeats = scope.remaining and scope.repeats and not scope.quick
+    spans = ([f"{full + 1}..{repeated}"] * repeats + [f"{short + 1}..{full}"] * scope.remaining +
+             [f"1..{short}"] * scope.short)
+    checks = [Check(f"seeds {span}, {nodes} nodes", [sim, "--seeds", span, "--nodes", nodes], show=scope.remaining,
+                    part="default seeds") for span in spans for nodes in "753"]
     if scope.remaining:
         sanitized = scope.sim(SANITIZE)
         checks += [Check("20 seeds, 5 nodes, with sanitizers", [sanitized, "--seeds", "1..20", "--nodes", "5", "-q"]),
                    Check("10 seeds, 3 nodes, damaged disks, with sanitizers",
                          [sanitized, "--seeds", "1..10", "--nodes", "3", "-q", "--faults", "disk"])]
-        checks += [Check(f"seeds 1..{some}, 5 nodes, {flags}",
-                         [sim, "--seeds", f"1..{some}", "--nodes", "5", "-q", *flags.split()]) for flags in HARSH]
+        checks += [Check(f"seeds {span}, 5 nodes, {flags}", [sim, "--seeds", span, "--nodes", "5", "-q", *flags.split()],
+                         part="seeds with harsh faults") for span in ["11..50"] * repeats + ["1..10"] for flags in HARSH]
         checks += [Check(f"known failure: seed {seed}, {flags}: {cause}",
                          [sim, "--seed", seed, "--nodes", nodes, "--ops", ops, *flags.split(",")], status=1,
                          advice="If it no longer fails, explain why and keep it as a plan.")
@@ -162,7 +170,7 @@ def seeds(scope: Scope) -> None:
 
 
 def scenarios(scope: Scope) -> None:
-    """one seed of each scenario, repeated and replayed; then three seeds"""
+    """one seed of each scenario, repeated and replayed; for a change, three seeds"""
     sim = scope.sim()
     names = scenario_names(scope)
     files = {path.stem for path in (ROOT / "scenarios").glob("*.yaml")}
@@ -170,20 +178,23 @@ def scenarios(scope: Scope) -> None:
     if scope.short:
         scope.report.result(f"all {len(files)} scenarios are built in", set(names) == files,
                             " ".join(sorted(set(names) ^ files)))
-        checks += [Check(f"scenario {name}, seed 1, repeated and replayed",
-                         [sim, "--scenario", name, "--seed", "1", "-q", "--check-determinism"]) for name in names]
     if scope.remaining:
-        # Seed 1 is part of this run too, because some scenarios require sums over their first seeds.
-        checks += [Check(f"scenario {name}, 3 seeds", [sim, "--scenario", name, "--seeds", "1..3", "-q"])
+        checks += [Check(f"scenario {name}, seed 1, repeated and replayed",
+                         [sim, "--scenario", name, "--seed", "1", "-q", "--check-determinism"], part="scenarios")
                    for name in names]
+    if scope.remaining and scope.repeats:
+        # Seed 1 is part of this run too, because some scenarios require sums over their first seeds.
+        checks += [Check(f"scenario {name}, 3 seeds", [sim, "--scenario", name, "--seeds", "1..3", "-q"],
+                         part="scenarios") for name in names]
     scope.postponed += checks
 
 
 def sweep(scope: Scope) -> None:
-    """every point at which a disk can fail, alternating between two configurations of the kernel"""
+    """every seventh point at which a disk can fail, in two configurations of the kernel by turns; for a change, all"""
     if scope.remaining:
-        scope.postponed.insert(0, Check("every point at which a disk can fail", show=True, command=[
-            RELEASE.program(scope.report, "tools/octo-sweep"), "--split", *["--quick"] * scope.quick]))
+        some = scope.quick or not scope.repeats
+        scope.postponed.insert(0, Check(f"every {'seventh ' * some}point at which a disk can fail", show=True, command=[
+            RELEASE.program(scope.report, "tools/octo-sweep"), "--split", *["--quick"] * some]))
 
 
 def sweeps(scope: Scope) -> None:
@@ -209,8 +220,10 @@ def bugs(scope: Scope) -> None:
     if scope.remaining:
         scope.sim()
         known = known_seeds()
+        # The stage `seeds` runs the seeds of the control.
         scope.report.check(Check("a third of the planted bugs are caught", show=True, command=[
-            "tools/octo-bugs", "--build", RELEASE.folder, "--starts", "1", "--known", known, "--share", "1/3"]))
+            "tools/octo-bugs", "--build", RELEASE.folder, "--starts", "1", "--known", known, "--share", "1/3",
+            "--control", "0"]))
         if known.read_text() != (ROOT / KNOWN_SEEDS).read_text():
             print(f"        tools/check --update would refresh {KNOWN_SEEDS}, which saves time", flush=True)
 
@@ -227,14 +240,13 @@ def catches(scope: Scope) -> None:
 
 
 def plans(scope: Scope) -> None:
-    """kept plans fail with their bugs and pass without; then the minimizer makes a new one"""
-    scope.sim()
-    table = ["tools/octo-min-table", "--build", str(RELEASE.folder)]
-    if scope.short:
+    """kept plans fail with their bugs and pass without, and the minimizer makes a new one"""
+    if scope.remaining:
+        scope.sim()
+        table = ["tools/octo-min-table", "--build", str(RELEASE.folder)]
         for folder in ("seeds", "tests/plans"):
             scope.report.check(Check(f"every plan of {folder}/ fails with its bug and passes without",
-                                     [*table, "--check", folder]))
-    if scope.remaining:
+                                     [*table, "--check", folder], part="kept plans"))
         scope.report.check(Check("a failing seed becomes a plan", show=True, command=[
             *table, "--only", "grant-before-durable", "--count", "1", "--seconds", "30"]))
 
@@ -265,10 +277,10 @@ def bench(scope: Scope) -> None:
 def matrix(scope: Scope) -> None:
     """three more builds, their trace hashes, and tests in the builds where --full does not repeat them"""
     LTO.make(scope.report, "programs")
-    for build in LONG_BUILDS:
-        build.make(scope.report, "all")
-    compare_hashes(scope, LONG_BUILDS)
     for build in (*BUILDS, *LONG_BUILDS):
+        build.make(scope.report, "all")
+    compare_hashes(scope, (LTO, *LONG_BUILDS))
+    for build in (*BUILDS, LTO, *LONG_BUILDS):
         tests = [test for test in build.tests(scope.report)
                  if test.suites & build.long_suites and not build.in_full_suite(test)]
         build.make(scope.report, *(target for test in tests for target in test.targets))
