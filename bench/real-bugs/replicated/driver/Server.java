@@ -1,0 +1,139 @@
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Serves the line protocol of client.py around a Raft library. The commands in its log are "add 7" and "read ID". */
+abstract class Server {
+    static final int PORT = 7000;
+    static final int TIMEOUT_MS = 2000;
+    static final String ADDRESS = System.getenv("OCTO_ADDRESS");
+    static final List<String> ADDRESSES = List.of(System.getenv("OCTO_ADDRESSES").split(" "));
+    static final Path DATA = Path.of(System.getProperty("data"));
+
+    /** The command has not reached the log. */
+    static class Refused extends Exception {
+        Refused(String reason) {
+            super(reason);
+        }
+    }
+
+    // The log also has the reads of other nodes and of earlier starts, whose IDs must differ.
+    private final AtomicLong readIds = new AtomicLong(new SecureRandom().nextLong());
+    private final Map<String, CompletableFuture<String>> reads = new ConcurrentHashMap<>();
+
+    /** Returns once the command is committed. After any exception but Refused, its outcome is unknown. */
+    abstract void append(String command) throws Exception;
+
+    /** The address of the node that has to call append. That is this one if the library finds the leader itself. */
+    String appender() throws Refused {
+        return ADDRESS;
+    }
+
+    /** The state machine calls this when it applies "read ID". */
+    final void readApplied(String id, Collection<?> elements) {
+        CompletableFuture<String> read = reads.get(id);
+        if (read != null) {
+            StringJoiner answer = new StringJoiner(" ").add("ok");
+            for (Object element : elements) {
+                answer.add(element.toString());
+            }
+            read.complete(answer.toString());
+        }
+    }
+
+    /** Ends the process if the library does not start, since its threads would keep that alive. */
+    static void run(Callable<Server> start) {
+        try {
+            Server server = start.call();
+            ServerSocket listener = new ServerSocket(PORT);
+            ExecutorService threads = Executors.newCachedThreadPool();
+            while (true) {
+                Socket socket = listener.accept();
+                threads.execute(() -> server.serve(socket));
+            }
+        } catch (Throwable error) {
+            error.printStackTrace();
+            Runtime.getRuntime().halt(1);
+        }
+    }
+
+    private void serve(Socket socket) {
+        try (socket) {
+            BufferedReader in = new BufferedReader(new InputStreamReader(socket.getInputStream()));
+            for (String request; (request = in.readLine()) != null;) {
+                socket.getOutputStream().write((answer(request) + "\n").getBytes());
+            }
+        } catch (IOException error) {
+            // The client has gone.
+        }
+    }
+
+    private String answer(String request) {
+        try {
+            if (request.equals("read")) {
+                return read();
+            }
+            if (request.startsWith("append ")) {
+                append(request.substring("append ".length()));
+            } else {
+                submit(request);
+            }
+            return "ok";
+        } catch (Exception error) {
+            boolean noEffect = error instanceof Refused || request.equals("read");
+            return (noEffect ? "fail " : "info ") + error.toString().replace('\n', ' ');
+        }
+    }
+
+    private String read() throws Exception {
+        String id = Long.toHexString(readIds.incrementAndGet());
+        CompletableFuture<String> read = new CompletableFuture<>();
+        reads.put(id, read);
+        try {
+            submit("read " + id);
+            return read.get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
+        } finally {
+            reads.remove(id);
+        }
+    }
+
+    private void submit(String command) throws Exception {
+        String appender = appender();
+        if (appender.equals(ADDRESS)) {
+            append(command);
+            return;
+        }
+        try (Socket socket = new Socket()) {
+            try {
+                socket.connect(new InetSocketAddress(appender, PORT), TIMEOUT_MS);
+            } catch (IOException error) {
+                throw new Refused(error.toString());
+            }
+            socket.setSoTimeout(TIMEOUT_MS);
+            socket.getOutputStream().write(("append " + command + "\n").getBytes());
+            String answer = new BufferedReader(new InputStreamReader(socket.getInputStream())).readLine();
+            if (answer != null && answer.startsWith("fail ")) {
+                throw new Refused("the leader answers: " + answer);
+            }
+            if (!"ok".equals(answer)) {
+                throw new IOException("the leader answers: " + answer);
+            }
+        }
+    }
+}

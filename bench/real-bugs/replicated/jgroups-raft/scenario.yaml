@@ -1,0 +1,11 @@
+name: jgroups-raft
+summary: jgroups-raft loses no acknowledged write, is linearizable, and recovers on every node
+host: programs
+nodes: 3
+programs:
+  node: exec sh $OCTO_FILES/java.sh Adapter
+  workload: set
+  consistency: linearizable
+  invoke: python3 -S $OCTO_FILES/client.py lines
+network:
+  latency: 20ms
