@@ -20,7 +20,7 @@ func collectGarbage() {
 		select {
 		case <-stop:
 			return
-		case <-time.After(20 * time.Millisecond):
+		case <-time.After(2 * time.Millisecond):
 			if err := db.RunValueLogGC(0.5); err != nil && err != badger.ErrNoRewrite {
 				log.Print("garbage collection: ", err)
 			}

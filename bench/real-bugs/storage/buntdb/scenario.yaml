@@ -8,4 +8,4 @@ programs:
   survives: disk-full, disk-write-error, disk-sync-error
   node: exec $OCTO_FILES/driver work transactions 1 $OCTO_FILES/bin/adapter
   check-node: exec $OCTO_FILES/driver check transactions 1 $OCTO_FILES/bin/adapter
-  time: 1s
+  time: 500ms

@@ -1,3 +1,4 @@
+#define _GNU_SOURCE
 #include "model.h"
 
 #include <limits.h>
@@ -158,8 +159,9 @@ static const char *wrong(const char *what, int key, int shown, int time)
 /* Sets `shown` to the write that each key's value is from. */
 static const char *contents_parse(char *contents, int *shown)
 {
-    for (char *name = strtok(contents, " "); name != NULL; name = strtok(NULL, " ")) {
-        const char *const value = strtok(NULL, " "), *what = NULL;
+    strsep(&contents, " ");
+    for (char *name; (name = strsep(&contents, " ")) != NULL;) {
+        const char *const value = strsep(&contents, " "), *what = NULL;
         char *rest;
         const long key = strtol(name, &rest, 10), id = value != NULL ? strtol(value, NULL, 10) : 0;
 
@@ -171,8 +173,8 @@ static const char *contents_parse(char *contents, int *shown)
                  strcmp(value, model_value((int)id, (int)key)) != 0)
             what = "a value was never written";
         if (what != NULL) {
-            snprintf(verdict, sizeof verdict, "corrupt: %s; key %.20s has %.40s", what, name,
-                     value != NULL ? value : "nothing");
+            snprintf(verdict, sizeof verdict, "corrupt: %s; key %.20s has '%.40s'", what, name,
+                     value != NULL ? value : "");
             return verdict;
         }
         shown[key] = (int)id;
@@ -183,7 +185,7 @@ static const char *contents_parse(char *contents, int *shown)
 const char *model_judge(char *contents, int time, bool atomic)
 {
     static int shown[KEYS_MAX], sources[KEYS_MAX];
-    const bool empty = contents[strspn(contents, " ")] == '\0';
+    const bool empty = contents[0] == '\0';
     int source;
 
     memset(shown, 0, (size_t)(last_key + 1) * sizeof *shown);

@@ -12,7 +12,6 @@
 #define MODEL_H
 
 #include <stdbool.h>
-#include <stddef.h>
 
 #define WRITE_KEYS_MAX  8
 #define VALUE_BYTES_MAX 20000
@@ -29,7 +28,7 @@ bool model_surely_has(int key);
 /* The value that the write `id` puts, in a buffer that the next call reuses. */
 const char *model_value(int id, int key);
 
-/* Judges `contents`, "KEY VALUE KEY VALUE ...", from a read that began at `time`, and overwrites
+/* Judges `contents`, " KEY VALUE KEY VALUE ...", from a read that began at `time`, and overwrites
  * that text. Returns what is wrong, in a static buffer, or NULL. */
 const char *model_judge(char *contents, int time, bool atomic);
 

@@ -8,4 +8,4 @@ programs:
   survives: disk-full, disk-write-error, disk-sync-error
   node: exec $OCTO_FILES/driver work map 1 node $OCTO_FILES/adapter.js
   check-node: exec $OCTO_FILES/driver check map 1 node $OCTO_FILES/adapter.js
-  time: 1s
+  time: 500ms

@@ -13,7 +13,8 @@ public class Adapter {
         StringBuilder answer = new StringBuilder("ok");
         switch (words[0]) {
             case "open" -> {
-                db = DBMaker.newFileDB(new File("store")).make();
+                // Unless the index file is mapped, each commit makes thousands of system calls.
+                db = DBMaker.newFileDB(new File("store")).mmapFileEnablePartial().make();
                 map = db.getTreeMap("items");
                 db.commit();
             }

@@ -8,4 +8,4 @@ programs:
   survives: disk-full, disk-write-error, disk-sync-error
   node: exec $OCTO_FILES/driver work log 1 $OCTO_FILES/bin/adapter
   check-node: exec $OCTO_FILES/driver check log 1 $OCTO_FILES/bin/adapter
-  time: 1s
+  time: 500ms
