@@ -30,7 +30,10 @@
 
 #include "model.h"
 
-#define STEPS       50 /* for each start of the node */
+#ifndef STEPS
+#define STEPS 50 /* for each start of the node */
+#endif
+
 #define MAP_KEYS    12
 #define BATCH_KEYS  4
 #define PAUSE_US    20000
