@@ -104,6 +104,8 @@ class MesonBuild:
     def link_target(self, target: str, objects: list[Path], output: Path, instead: Mapping[str, Path]) -> None:
         """Links `objects` in front of the target's own. `instead` replaces some of its objects or archives."""
         words = without_lto(self.words(target), output)
+        if shutil.which("ld.gold") and not any(word.startswith("-fuse-ld") for word in words):
+            words.append("-fuse-ld=gold")  # It takes less than half the time.
         at = next(at for at, word in enumerate(words) if word.endswith(".o"))
         tool([*words[:at], *objects, *(instead.get(word, word) for word in words[at:])], self.meson,
              f"{output.name} does not link")

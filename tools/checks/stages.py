@@ -2,7 +2,7 @@
 
 A stage has a short part, which tools/check runs by default with the release build alone, and a remaining part, which
 --full adds. The two parts never repeat each other's work. --changed and --only add repetitions to the remaining part:
-more seeds and crash points of the kernel, and more tests with sanitizers.
+more seeds of the kernel, and more tests with sanitizers.
 
 Stages do not run tests with time bounds, or plain simulations, themselves. They leave both to `run_postponed`.
 """
@@ -190,11 +190,10 @@ def scenarios(scope: Scope) -> None:
 
 
 def sweep(scope: Scope) -> None:
-    """every seventh point at which a disk can fail, in two configurations of the kernel by turns; for a change, all"""
+    """every point at which a disk can fail, alternating between two configurations of the kernel"""
     if scope.remaining:
-        some = scope.quick or not scope.repeats
-        scope.postponed.insert(0, Check(f"every {'seventh ' * some}point at which a disk can fail", show=True, command=[
-            RELEASE.program(scope.report, "tools/octo-sweep"), "--split", *["--quick"] * some]))
+        scope.postponed.insert(0, Check("every point at which a disk can fail", show=True, command=[
+            RELEASE.program(scope.report, "tools/octo-sweep"), "--split", *["--quick"] * scope.quick]))
 
 
 def sweeps(scope: Scope) -> None:
