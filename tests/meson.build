@@ -176,8 +176,8 @@ optimized_units = ['history', 'image', 'limits', 'oracles_end', 'pile_model', 's
   'wal_misread', 'wal_sweep']
 # These test code that the simulator of programs uses. The others run with sanitizers in tools/check --changed.
 sanitized_units = ['command', 'fatal_line', 'files', 'generated', 'history', 'history_bank', 'history_ops',
-  'history_redelivery', 'linearizable', 'list_append', 'plan', 'plan_programs', 'policies', 'scenario', 'sites', 'text',
-  'verdict', 'view']
+  'history_redelivery', 'judge', 'linearizable', 'list_append', 'plan', 'plan_programs', 'policies', 'scenario',
+  'sites', 'text', 'verdict', 'view']
 foreach name, needs : unit_tests
   suites = ['unit'] + (name in timed_units ? ['timed'] : []) + (name in timed_units + optimized_units ? [] : ['short'])
   test(name,
@@ -358,7 +358,7 @@ programs_tests = {
   'bundles': {},
   'calls': {'suites': ['short']},
   'checkpoints': {},
-  'client-starts': {'suites': ['slow']},
+  'client-starts': {},
   'clusters': {},
   'compose': {},
   'container-tools': {'script': 'containers', 'cases': ['Tools'], 'suites': ['slow']},
@@ -409,6 +409,8 @@ foreach name, row : programs_tests
 endforeach
 test('programs-kept-bundles', python, args: [files('programs/bundles/kept.py'), meson.project_build_root()],
   depends: octo_sim, suite: ['golden', 'short'], kwargs: usual)
+test('real-bugs', python, args: [runner, files('cli/test_real_bugs.py'), meson.project_build_root()],
+  depends: [octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('shim-bugs-apply', python, args: [runner, files('programs/test_shim_bugs.py'), meson.project_build_root(), 'Apply'],
   suite: 'lint', kwargs: usual)
 if shim_sources.length() > 0

@@ -49,6 +49,7 @@ TABLE = [
     ("sim/view/ sim/min/ sim/farm/",                "plans docs",            without(REAL)),
     ("sim/history/",                                "hashes docs",           "*"),
     ("sim/*/",                                      RUNS,                    without(REAL)),
+    ("bench/real-bugs/",                            "",                      "real-bugs"),
     ("bench/raft-store/",                           "",                      ""),
     ("tests/programs/test_*.py",                    "",                      ""),
     ("tests/programs/ examples/programs/",          "docs",                  "@lint programs-* installed"),

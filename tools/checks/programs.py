@@ -5,12 +5,13 @@ import shutil
 import sys
 
 from builds import CLANG_PLAIN, RELEASE, earlier
-from report import ROOT, Check, Command, run
+from report import CORES, ROOT, Check, Command, run
 from scope import Scope, Stage
 
 FOLDERS = "sim/programs/", "tests/programs/", "examples/programs/"  # Only runs of programs use these.
 EXAMPLES = ROOT / "examples/programs"
 SHIPPED = ROOT / "tests/programs/shipped"
+REAL_BUGS_SEEDS = 4096  # more than one search of that benchmark uses
 
 
 def test(name: str, *words: str) -> Command:
@@ -119,6 +120,15 @@ def store(scope: Scope) -> None:
     seeds = scope.new_seeds(8 if scope.quick else 200)
     scope.report.in_parallel([Check("store: the mistakes", test("raft_store", seeds, "Mistakes")),
                               Check(f"store: the correct build, seeds {seeds}", test("raft_store", seeds, "Correct"))])
+
+
+def real_bugs(scope: Scope) -> None:
+    """the tests of bench/real-bugs install and run, and their finds repeat; prints the score of the open bugs"""
+    scope.sim()
+    seeds = scope.new_seeds(REAL_BUGS_SEEDS)
+    scope.report.check(Check(f"real bugs, from seed {seeds.partition('..')[0]}", show=True, command=[
+        "bench/real-bugs/run.py", RELEASE.folder, "--first-seed", seeds.partition("..")[0], "--jobs", str(CORES),
+        *["--seconds", "10"] * scope.quick]))
 
 
 def bundles(scope: Scope) -> None:
@@ -234,6 +244,7 @@ STAGES: list[Stage] = [
     servers,
     defects,
     store,
+    real_bugs,
     bundles,
     guest,
     download,
