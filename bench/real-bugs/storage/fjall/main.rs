@@ -4,7 +4,8 @@ fn handle(store: &mut Option<(Keyspace, Database)>, words: &[&str]) -> fjall::Re
     let mut answer = String::from("ok");
     match (words[0], &store) {
         ("open", _) => {
-            let db = Database::builder("store").open()?;
+            // One of several workers would spin, which takes most of the CPU time of a run.
+            let db = Database::builder("store").worker_threads(1).open()?;
             let options = || KeyspaceCreateOptions::default().max_memtable_size(8 << 10);
             *store = Some((db.keyspace("items", options)?, db));
         }
