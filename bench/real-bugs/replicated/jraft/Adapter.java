@@ -41,7 +41,7 @@ final class Adapter extends Server {
         public void onSnapshotSave(SnapshotWriter writer, Closure done) {
             try {
                 elements.save(Path.of(writer.getPath(), SNAPSHOT_FILE));
-                done.run(writer.addFile(SNAPSHOT_FILE) ? Status.OK() : new Status(RaftError.EIO, "cannot add the file"));
+                done.run(writer.addFile(SNAPSHOT_FILE) ? Status.OK() : new Status(RaftError.EIO, "addFile fails"));
             } catch (IOException error) {
                 done.run(new Status(RaftError.EIO, "%s", error));
             }

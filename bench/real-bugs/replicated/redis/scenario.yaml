@@ -11,7 +11,8 @@ programs:
     --cluster-yes
   ready: |  # Each replica is in sync.
     sleep 1
-    [ $(for node in $OCTO_ADDRESSES; do $OCTO_FILES/conda/bin/redis-cli -h $node info; done | grep -c state=online) = 3 ]
+    cli=$OCTO_FILES/conda/bin/redis-cli
+    [ $(for node in $OCTO_ADDRESSES; do $cli -h $node info; done | grep -c state=online) = 3 ]
   workload: set
   functions: add  # A read among faults could return an add that no replica has, which a failover may drop.
   invoke: python3 -S $OCTO_FILES/client.py redis
