@@ -2,7 +2,13 @@
 
 #include "oracle/verdict/verdict.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #define RULES_MAX 8u
+
+#define AVOIDING_RUNS_LEAST 10u /* Fewer may all fail by chance. */
+#define FAILING_TENTHS      9u
 
 /* The first finding of a command's row decides. Users' scripts rely on these orders. */
 /* clang-format off */
@@ -65,4 +71,31 @@ struct judge_ruling judge_search(const struct judge_search *search)
     while (rule->reason != FOUND_NOTHING && !counts(search, rule->reason))
         rule++;
     return *rule;
+}
+
+static uint64_t avoided_count(const struct observations *all, const char *name)
+{
+    uint32_t count;
+    const struct observation *const items = observations_of(all, OBSERVED_AVOIDED, &count);
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (strcmp(items[i].name, name) == 0)
+            return items[i].count;
+    }
+    return 0;
+}
+
+bool judge_avoidance_fails(const struct observations *all, char *why, size_t why_bytes)
+{
+    const uint64_t runs = avoided_count(all, OBSERVED_AVOIDING);
+    const uint64_t failed = avoided_count(all, OBSERVED_FAILS_AVOIDING);
+
+    if (runs < AVOIDING_RUNS_LEAST || 10 * failed < FAILING_TENTHS * runs)
+        return false;
+    (void)snprintf(
+        why, why_bytes,
+        "%" PRIu64 " of the %" PRIu64 " runs that avoid known defects failed though avoided, so "
+        "the search has tested little else; minimize one of those seeds, and avoid its plan too",
+        failed, runs);
+    return true;
 }

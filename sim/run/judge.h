@@ -4,6 +4,7 @@
 #define OCTO_SIM_RUN_JUDGE_H
 
 #include "oracle/oracle.h"
+#include "sim/results/avoided.h"
 
 enum sim_exit {
     SIM_EXIT_OK = 0,
@@ -61,5 +62,10 @@ struct judge_ruling {
 };
 
 struct judge_ruling judge_search(const struct judge_search *search);
+
+/* judge_avoidance_fails takes the sum of the observations of one scenario's runs. It returns true,
+ * and only then writes `why`, if nearly all runs that avoid known defects have ended at one. Such a
+ * search has tested little else, which is FOUND_UNMET. */
+bool judge_avoidance_fails(const struct observations *all, char *why, size_t why_bytes);
 
 #endif

@@ -184,6 +184,23 @@ class Searches(Avoiding):
         self.search(seeds="1..2", status=1)
         self.farm("db", "--known", "known", seeds="1..2", status=1)
 
+    def test_a_search_fails_if_its_runs_fail_though_avoided(self):
+        self.system("echo fatal: no config; exit 1")
+        self.avoid(LOSS, limits="; faults none")
+        (self.folder / "known").write_text((self.folder / "known").read_text() * 2)  # Each run still counts once.
+        counts = self.search(status=0)[2]
+        self.assertEqual((counts["(runs that avoid)"], counts["(runs that fail though avoided)"]), (7, 7))
+        self.farm("few", "--known", "known", seeds="1..8", status=0)
+        why = r"(1\d) of the \1 runs that avoid known defects failed though avoided"
+        words = "--scenario", "test.yaml", "--seeds", "1..12", "--known", "known"
+        self.assertRegex(self.tool("octo-sim", *words, "--quiet", status=1).stdout, why)
+        self.assertRegex(json.loads(self.tool("octo-sim", *words, "--json", status=1).stdout.splitlines()[-1])["unmet"], why)
+        forms = "junit", "html", "markdown"
+        text = self.farm("many", "--known", "known", *(word for form in forms for word in (f"--{form}", form)),
+                         seeds="1..12", status=1).stdout
+        for report in text, *((self.folder / form).read_text() for form in forms):
+            self.assertRegex(report, why)
+
     def test_bad_lines(self):
         self.system(IDLE)
         self.avoid(LOSS)

@@ -129,3 +129,24 @@ Test(judge, every_command_passes_without_findings_and_never_with_a_failure)
         }
     }
 }
+
+Test(judge, nine_tenths_of_ten_runs_that_fail_though_avoided_fail_a_search)
+{
+    static const struct {
+        uint64_t runs, failed;
+        bool fails;
+    } rows[] = {{0, 0, false},  {9, 9, false},      {10, 8, false},
+                {10, 9, true},  {10, 10, true},     {11, 9, false},
+                {11, 10, true}, {1000, 899, false}, {1000, 900, true}};
+    static struct observations all;
+
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        char why[256] = "";
+        all.count = 0;
+        observations_add(&all, OBSERVED_AVOIDED, "(runs that do not)", 500);
+        observations_add(&all, OBSERVED_AVOIDED, OBSERVED_AVOIDING, rows[i].runs);
+        observations_add(&all, OBSERVED_AVOIDED, OBSERVED_FAILS_AVOIDING, rows[i].failed);
+        cr_expect_eq(judge_avoidance_fails(&all, why, sizeof why), rows[i].fails, "row %zu", i);
+        cr_expect_eq(strstr(why, "its plan too") != NULL, rows[i].fails, "row %zu", i);
+    }
+}

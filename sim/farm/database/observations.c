@@ -71,8 +71,10 @@ void farm_observations_read(struct farm_summary *summary, struct farm_store *sto
         observations_merge(&summary->observations, &one);
         struct farm_scenario *const scenario = &summary->scenarios[i];
         const struct farm_tally *const tally = &scenario->tally;
-        if (summary->finished && tally->ok + tally->known > 0 &&
-            observations_unmet(&one, tally->runs, scenario->unmet, sizeof scenario->unmet)) {
+        if (tally->ok + tally->known > 0 &&
+            (judge_avoidance_fails(&one, scenario->unmet, sizeof scenario->unmet) ||
+             (summary->finished &&
+              observations_unmet(&one, tally->runs, scenario->unmet, sizeof scenario->unmet)))) {
             scenario->sums = true;
             summary->search.found[FOUND_UNMET] = true;
         }

@@ -66,6 +66,15 @@ void farm_page_svg(const struct farm_page *page, const char *id, uint32_t width,
 /* ---- The top ----------------------------------------------------------------------------------
  */
 
+static bool has_unmet(const struct farm_summary *summary)
+{
+    for (uint32_t i = 0; i < summary->scenario_count; i++) {
+        if (summary->scenarios[i].unmet[0] != '\0')
+            return true;
+    }
+    return false;
+}
+
 static void put_verdict_text(const struct farm_page *page)
 {
     const struct farm_summary *summary = page->summary;
@@ -88,6 +97,8 @@ static void put_verdict_text(const struct farm_page *page)
         fputs("There are warnings", page->out);
     else if (summary->cases.slow)
         fputs("Failovers took too long", page->out);
+    else if (has_unmet(summary))
+        fputs("A requirement on all runs together is not met", page->out);
     else
         fprintf(page->out, "Too many runs were %s",
                 summary->status == SIM_EXIT_UNDECIDED ? "undecided" : "excused");

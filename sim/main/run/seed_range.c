@@ -145,7 +145,8 @@ static void judge_sums(const struct sim_program *program, struct sim_sums *sums)
     char why[OCTO_SCENARIO_ERROR_BYTES];
 
     if (sums->ok + sums->known > 0 &&
-        (observations_unmet(&sums->observations, sums->runs, sums->unmet, sizeof sums->unmet) ||
+        (judge_avoidance_fails(&sums->observations, sums->unmet, sizeof sums->unmet) ||
+         observations_unmet(&sums->observations, sums->runs, sums->unmet, sizeof sums->unmet) ||
          sim_cases_vacuous(sim_cases_of(&sums->cases, CHECK_EXERCISED), sums->unmet,
                            sizeof sums->unmet)) &&
         !program->arguments.json)

@@ -4,6 +4,7 @@
 #include "sim/plan/avoidance.h"
 #include "sim/plan/waits.h"
 #include "sim/programs/state.h"
+#include "sim/results/avoided.h"
 
 /* A plan shows one point of a window. It is taken to last twice as long, and a moment more: this
  * time, and so many syncs and messages. */
@@ -267,18 +268,22 @@ void avoid_observe(const struct octo_world *world, struct observations *out)
     const struct avoid_run *const own = run_of(world)->avoid;
     const bool avoids = avoidances_of(&world->options, world->start.own_seed) != NULL;
     char signature[OCTO_SIGNATURE_BYTES];
+    bool met = false;
 
     if (own == NULL)
         return;
     octo_sim_signature(&run_of(world)->judgement.verdict, signature);
-    observations_add(out, OBSERVED_AVOIDED, avoids ? "(runs that avoid)" : "(runs that do not)", 1);
+    observations_add(out, OBSERVED_AVOIDED, avoids ? OBSERVED_AVOIDING : "(runs that do not)", 1);
     for (uint32_t i = 0; i < own->all->count; i++) {
         const struct avoidance *const rule = rule_at(world, i);
         if (avoids)
             count_add(out, rule, rule->rule == AVOID_LOSS ? "losses prevented" : "faults prevented",
                       own->prevented[i]);
-        if (strcmp(signature, rule->signature) == 0)
-            count_add(out, rule, avoids ? "failures though avoided" : "failures when not avoided",
-                      1);
+        if (strcmp(signature, rule->signature) != 0)
+            continue;
+        count_add(out, rule, avoids ? "failures though avoided" : "failures when not avoided", 1);
+        met = true;
     }
+    if (avoids && met)
+        observations_add(out, OBSERVED_AVOIDED, OBSERVED_FAILS_AVOIDING, 1);
 }
