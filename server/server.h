@@ -137,6 +137,7 @@ struct octo_server_event {
             /* The host's inspection has found this data of a later release, unless it is NULL. */
             const struct octo_unknown_format *unknown;
             uint32_t command_bytes; /* It has found no longer command in the log. */
+            uint32_t limit_bytes;   /* It has found no higher limit on commands. */
         } opened;
         struct {
             const char *file; /* This is a name in the directory, or "" for the directory. */

@@ -132,6 +132,27 @@ static void record_report(const struct window *window, uint64_t offset, const ui
            field != NULL ? value : OCTO_RECORD_VERSION);
 }
 
+/* A leader appends limits only after it has applied the previous ones, so those are final. */
+static void limit_follow(struct octo_inspection *inspection, const struct octo_record *record)
+{
+    struct octo_limits limits;
+
+    if (record->type != OCTO_RECORD_ENTRY)
+        return;
+    if (record->index <= inspection->raise.index && record->sequence > inspection->raise.sequence) {
+        inspection->limit_bytes = inspection->raise.without;
+        inspection->raise.index = 0;
+    }
+    if (record->kind != OCTO_ENTRY_LIMITS || record->size != OCTO_LIMITS_BYTES ||
+        octo_limits_decode(record->command, &limits) != OCTO_ERR_OK ||
+        limits.result_bytes_max <= inspection->limit_bytes)
+        return;
+    inspection->raise.index = record->index;
+    inspection->raise.sequence = record->sequence;
+    inspection->raise.without = inspection->limit_bytes;
+    inspection->limit_bytes = limits.result_bytes_max;
+}
+
 /* A record starts a sector or follows a valid record, so a client's value is never taken for one.
  * The old content of a recycled segment was checksummed for another place. */
 static void segment_inspect(struct window *window)
@@ -150,6 +171,8 @@ static void segment_inspect(struct window *window)
                                     &needed);
             if (err == OCTO_ERR_OK && record.size > window->inspection->command_bytes)
                 window->inspection->command_bytes = record.size;
+            if (err == OCTO_ERR_OK)
+                limit_follow(window->inspection, &record);
         }
         if (err == OCTO_ERR_VERSION) {
             record_report(window, offset, at);
@@ -166,6 +189,7 @@ static void segment_inspect(struct window *window)
 struct machine_head {
     uint64_t seen;
     uint8_t kernel_bytes[8];
+    uint8_t limits[OCTO_LIMITS_BYTES]; /* The kernel's part begins with these, from version 2 on. */
     uint8_t bytes[KV_HEAD_BYTES];
     bool complete;
 };
@@ -179,12 +203,26 @@ static void head_follow(struct machine_head *head, const uint8_t *raw, uint32_t 
         } else if (head->seen >= start) {
             head->complete = head->seen - start >= KV_HEAD_BYTES - 1;
             head->bytes[(head->seen - start) % KV_HEAD_BYTES] = raw[i];
+        } else if (head->seen < sizeof head->kernel_bytes + sizeof head->limits) {
+            head->limits[head->seen - sizeof head->kernel_bytes] = raw[i];
         }
     }
 }
 
+static void limit_take(struct octo_inspection *inspection, const struct machine_head *head)
+{
+    struct octo_limits limits;
+
+    if (octo_limits_decode(head->limits, &limits) != OCTO_ERR_OK)
+        return;
+    if (limits.result_bytes_max > inspection->limit_bytes)
+        inspection->limit_bytes = limits.result_bytes_max;
+    if (limits.result_bytes_max > inspection->raise.without)
+        inspection->raise.without = limits.result_bytes_max;
+}
+
 /* After the start of the state machine's part, only a block with an unknown header is verified. */
-static void blocks_inspect(struct window *window, uint64_t seed)
+static void blocks_inspect(struct window *window, uint64_t seed, bool has_limits)
 {
     uint8_t *const raw = window->inspection->buffer + window_capacity(window);
     struct machine_head head = {.seen = 0};
@@ -205,6 +243,8 @@ static void blocks_inspect(struct window *window, uint64_t seed)
             if (err != OCTO_ERR_OK)
                 return;
             head_follow(&head, raw, block.raw);
+            if (has_limits && head.seen >= sizeof head.kernel_bytes + sizeof head.limits)
+                limit_take(window->inspection, &head);
             if (head.complete && octo_kv_snapshot_unknown(head.bytes)) {
                 report(window, offset, "key-value snapshot version", octo_get_u32(head.bytes + 4));
                 return;
@@ -227,7 +267,7 @@ static void snapshot_inspect(struct window *window)
     if (err == OCTO_ERR_VERSION)
         report(window, 0, "snapshot version", octo_get_u32(at + 4));
     else if (err == OCTO_ERR_OK)
-        blocks_inspect(window, octo_snapshot_seed(at));
+        blocks_inspect(window, octo_snapshot_seed(at), header.version != 1);
 }
 
 /* ---- Files ----------------------------------------------------------------------------------- */
@@ -255,4 +295,13 @@ void octo_inspect_file(struct octo_inspection *inspection, struct octo_file file
         commit_inspect(&window);
     else if (identified && (file.kind == OCTO_FILE_MAIN || file.kind == OCTO_FILE_RECOVERY))
         segment_inspect(&window);
+}
+
+void octo_inspect_buffers_fit(struct octo_config *config, uint32_t command_bytes)
+{
+    const uint64_t bytes =
+        octo_align_up(command_bytes, config->sector_bytes) + 2 * config->sector_bytes;
+
+    config->flush_bytes_max = (uint32_t)octo_max_u64(config->flush_bytes_max, bytes);
+    config->read_bytes = (uint32_t)octo_max_u64(config->read_bytes, bytes);
 }

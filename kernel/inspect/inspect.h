@@ -41,10 +41,24 @@ struct octo_inspection {
     /* No verified record has a longer command. A kernel that is configured for less cannot
      * replicate that record, and takes it for damage if it exceeds read_bytes. */
     uint32_t command_bytes;
+    /* This is the highest limit on commands and results in a snapshot or a LIMITS entry, or 0. */
+    uint32_t limit_bytes;
+
+    /* The last entry that has raised limit_bytes may turn out to be replaced. */
+    struct {
+        octo_index index; /* This is 0 if there is no such entry. */
+        octo_sequence sequence;
+        uint32_t without; /* This is limit_bytes without that entry. */
+    } raise;
 };
 
 /* octo_inspect_file inspects one file. The identity must come first; without a valid one, only
- * snapshots can be verified. The order of the other files does not matter. */
+ * snapshots can be verified. Unless the segments of a log copy come in ascending order, limit_bytes
+ * may count an entry that was replaced. Otherwise the order does not matter. */
 void octo_inspect_file(struct octo_inspection *inspection, struct octo_file file);
+
+/* octo_inspect_buffers_fit enlarges the buffers of the log, so that a boot can read and rewrite a
+ * command of this size. The limit on new commands stays. */
+void octo_inspect_buffers_fit(struct octo_config *config, uint32_t command_bytes);
 
 #endif

@@ -48,7 +48,8 @@ void octo_raft_fetch_request(struct octo_raft *raft, struct octo_step *step,
     response.fetch_response.entry_count =
         octo_raft_entries_encode(raft, prev + 1, most, out + offset,
                                  config->message_bytes_max - offset, &response.entries_bytes);
-    octo_assert(response.fetch_response.entry_count > 0);
+    if (response.fetch_response.entry_count == 0)
+        return; /* The log is from a configuration that allowed longer commands. */
     const uint32_t size =
         octo_message_encode(&response, config->cluster_id, out, config->message_bytes_max);
     octo_assert(size > 0);

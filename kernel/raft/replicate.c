@@ -205,7 +205,11 @@ static void entries_send(struct octo_raft *raft, struct octo_step *step, struct 
         if (!next_ready(raft, step, peer))
             return;
         const uint32_t count = append_send(raft, step, peer, raft->config->append_entries_max);
-        octo_assert(count > 0); /* the longest command fits in a message */
+        if (count == 0) { /* The log is from a configuration that allowed longer commands. */
+            raft->fatal = OCTO_ERR_ROOM_RESULTS;
+            octo_step_deadline(step, step->now);
+            return;
+        }
         peer->next += count;
         window_push(raft, peer, peer->next - 1);
     }

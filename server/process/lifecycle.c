@@ -41,6 +41,10 @@ static enum octo_err boot(struct octo_server *server, const struct octo_server_e
 {
     struct octo_config *config = &server->kernel.config;
     const uint32_t founders = event->opened.founders;
+    /* Either the settings are now below the cluster's limit, or a release up to 0.4.0 has accepted
+     * a command above that limit. Such a release starts on that log, so this one does too. */
+    const bool overlong = event->opened.command_bytes > config->command_bytes_max;
+    const bool lowered = overlong && event->opened.limit_bytes > config->result_bytes_max;
 
     if (event->opened.status != OCTO_ERR_OK) {
         (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "%s", event->opened.why);
@@ -51,14 +55,15 @@ static enum octo_err boot(struct octo_server *server, const struct octo_server_e
     if (event->opened.identified && founders <= OCTO_NODES_MAX &&
         (founders == 0 || config->node_id <= founders))
         config->node_count = founders;
+    if (overlong && !lowered)
+        octo_inspect_buffers_fit(config, event->opened.command_bytes);
     if (octo_config_check(config) != OCTO_ERR_OK) {
         (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "the kernel does not accept this configuration");
         return OCTO_ERR_RANGE;
     }
     server->lifecycle.command_bytes = event->opened.command_bytes;
     commit_file_load(server, event->opened.commit);
-    if (event->opened.command_bytes > config->command_bytes_max &&
-        server->commit_file.saved.halt == OCTO_ERR_OK)
+    if (lowered && server->commit_file.saved.halt == OCTO_ERR_OK)
         server->commit_file.saved.halt = OCTO_ERR_ROOM_RESULTS;
     if (event->opened.unknown != NULL) { /* The kernel then halts before its first operation. */
         server->lifecycle.unknown = *event->opened.unknown;

@@ -290,8 +290,11 @@ static uint64_t on_random(void *context)
 static uint32_t on_inspect(void *context, const char *directory,
                            struct octo_unknown_format *unknown)
 {
+    const struct octo_formats found = octo_formats_inspect(directory);
+
     (void)context;
-    return octo_formats_inspect(directory, unknown);
+    *unknown = found.unknown;
+    return found.command_bytes;
 }
 
 const struct octo_storage *octo_system_storage(struct octo_system_storage *system, char *why,

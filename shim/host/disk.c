@@ -135,7 +135,10 @@ void octo_host_disk_open(struct octo_host *host, struct octo_server_event *opene
     opened->opened.founders = owner.nodes;
     if (octo_commit_file_of(directory, host->commit_file))
         opened->opened.commit = host->commit_file;
-    opened->opened.command_bytes = octo_formats_inspect(directory, &host->unknown);
+    const struct octo_formats found = octo_formats_inspect(directory);
+    opened->opened.command_bytes = found.command_bytes;
+    opened->opened.limit_bytes = found.limit_bytes;
+    host->unknown = found.unknown;
     if (host->unknown.field != NULL)
         opened->opened.unknown = &host->unknown;
     else

@@ -197,19 +197,13 @@ static const char *complaint(enum octo_err err)
     }
 }
 
-static enum octo_err formats_check(const char *directory, const struct octo_config *config,
-                                   char *why, size_t why_bytes)
+static enum octo_err formats_check(const char *directory, struct octo_config *config, char *why,
+                                   size_t why_bytes)
 {
-    struct octo_unknown_format unknown;
-    const uint32_t longest = octo_formats_inspect(directory, &unknown);
+    const struct octo_formats found = octo_formats_inspect(directory);
+    const struct octo_unknown_format unknown = found.unknown;
 
-    /* A boot takes a record for damage unless it fits in one read, with its header and padding. */
-    if (unknown.field == NULL && longest > config->read_bytes - 2 * SECTOR_BYTES) {
-        (void)snprintf(why, why_bytes,
-                       "%s: it has a record of %u bytes: set record_bytes_max to at least that",
-                       directory, longest);
-        return OCTO_ERR_FULL;
-    }
+    octo_inspect_buffers_fit(config, found.command_bytes); /* record_bytes_max may have fallen. */
     if (unknown.field == NULL)
         return OCTO_ERR_OK;
     (void)snprintf(why, why_bytes, "%s: %s (unknown %s %u)", directory, complaint(OCTO_ERR_VERSION),

@@ -28,7 +28,7 @@ struct octo_journal;
 
 /* Any member may be 0, which selects its default. */
 struct octo_journal_options {
-    /* This limits the size of one record. The maximum is 64 MiB, and the default is 1 MiB. */
+    /* This limits the size of a new record. The maximum is 64 MiB, and the default is 1 MiB. */
     uint32_t record_bytes_max;
     /* This limits the total size of all records. It must hold at least four records of the maximum
      * size, and is at most 1 GiB. The default is 64 MiB, or four such records if that is more. */

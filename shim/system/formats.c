@@ -44,13 +44,13 @@ static struct octo_file file_named(const char *name)
     return (struct octo_file){.kind = OCTO_FILE_NONE};
 }
 
-static void name_inspect(struct octo_inspection *inspection, DIR *directory, const char *name)
+static void name_inspect(struct octo_inspection *inspection, int directory, const char *name)
 {
     const struct octo_file file = file_named(name);
 
     if (file.kind == OCTO_FILE_NONE)
         return;
-    int descriptor = openat(dirfd(directory), name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    int descriptor = openat(directory, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (descriptor < 0)
         return;
     inspection->context = &descriptor;
@@ -59,21 +59,32 @@ static void name_inspect(struct octo_inspection *inspection, DIR *directory, con
     close(descriptor);
 }
 
-uint32_t octo_formats_inspect(const char *directory, struct octo_unknown_format *unknown)
+/* The numbers in names have a fixed width, so segments sort in ascending order. */
+static int name_compare(const struct dirent **a, const struct dirent **b)
+{
+    return strcmp((*a)->d_name, (*b)->d_name);
+}
+
+struct octo_formats octo_formats_inspect(const char *directory)
 {
     struct octo_inspection inspection = {.read = on_read,
                                          .buffer_bytes = OCTO_INSPECT_BYTES_MIN + RECORD_BYTES_MAX};
-    DIR *stream = opendir(directory);
+    struct dirent **names = NULL;
+    const int count = scandir(directory, &names, NULL, name_compare);
+    const int folder = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     inspection.buffer = malloc(inspection.buffer_bytes);
-    if (stream != NULL && inspection.buffer != NULL) {
-        name_inspect(&inspection, stream, "identity");
-        for (const struct dirent *entry; (entry = readdir(stream)) != NULL;)
-            name_inspect(&inspection, stream, entry->d_name);
+    if (folder >= 0 && inspection.buffer != NULL) {
+        name_inspect(&inspection, folder, "identity");
+        for (int i = 0; i < count; i++)
+            name_inspect(&inspection, folder, names[i]->d_name);
     }
-    if (stream != NULL)
-        closedir(stream);
+    if (folder >= 0)
+        close(folder);
+    for (int i = 0; i < count; i++)
+        free(names[i]);
+    free(names);
     free(inspection.buffer);
-    *unknown = inspection.unknown;
-    return inspection.command_bytes;
+    return (struct octo_formats){inspection.unknown, inspection.command_bytes,
+                                 inspection.limit_bytes};
 }

@@ -4,8 +4,14 @@
 
 #include "kernel/inspect/inspect.h"
 
-/* octo_formats_inspect reads a node's files and fills *unknown. It returns the size of the longest
- * command in the log. What it cannot read is left to the kernel, which also halts on such data. */
-uint32_t octo_formats_inspect(const char *directory, struct octo_unknown_format *unknown);
+/* These are the results of struct octo_inspection. */
+struct octo_formats {
+    struct octo_unknown_format unknown;
+    uint32_t command_bytes, limit_bytes;
+};
+
+/* octo_formats_inspect reads a node's files. What it cannot read is left to the kernel, which also
+ * halts on data of a later release. */
+struct octo_formats octo_formats_inspect(const char *directory);
 
 #endif

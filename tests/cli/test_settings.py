@@ -8,6 +8,7 @@ import resource
 import shutil
 import signal
 import struct
+import tarfile
 import time
 import unittest
 
@@ -108,6 +109,25 @@ class Settings(FolderCase):
             self.assertEqual(files(), before)
             self.restart(cluster, 1, *RAISED)
             self.assertEqual(cluster.ask(1, "DBSIZE"), 1 + values)
+
+    def test_long_commands_that_release_0_4_0_accepted_above_the_limit(self):
+        """Nodes 1 and 2 ran with RAISED while node 3 was down. Their logs have a command of six values that a snapshot
+        covers, and after it one of two. That release starts on them with the default limit."""
+        cluster = self.enterContext(Cluster(OCTOD, OCTOCTL, self.home))
+        for node in cluster.nodes():
+            shutil.rmtree(cluster.place(node))
+        with tarfile.open(pathlib.Path(__file__).with_name("long_commands.tar.xz")) as archive:
+            archive.extractall(self.home)
+        leader = cluster.serve(1, 2)
+        self.assertEqual([cluster.insist(1, "GET", key) for key in ("covered5", "live1", "last")], [VALUE, VALUE, b"1"])
+        with self.assertRaisesRegex(Failure, "TOOLARGE"):
+            cluster.ask(leader, *long_command(2))
+        self.assertNotRegex(cluster.log(1) + cluster.log(2), "damage|repair")
+
+        cluster.start(3)  # No message has space for the second command.
+        halted = cluster.wait(lambda: [node for node in (1, 2) if cluster.processes[node].poll() == 1], "a halt")[0]
+        cluster.processes.pop(halted).wait()
+        self.assertRegex(cluster.log(halted), "halted .* a command of .*Set request-bytes-max")
 
     def test_backup_and_recover_read_long_commands(self):
         cluster = self.cluster(flags=RAISED)

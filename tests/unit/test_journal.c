@@ -217,12 +217,17 @@ Test(journal, a_lowered_limit_loses_no_long_record)
     cr_assert_eq(octo_journal_append(journal, bytes, sizeof bytes), OCTO_ERR_OK);
     cr_assert_eq(octo_journal_sync(journal), OCTO_ERR_OK);
     octo_journal_close(journal);
-    cr_assert_eq(refused(NULL), OCTO_ERR_FULL);
-    cr_assert_not_null(strstr(why, "6291456 bytes: set record_bytes_max"));
-    cr_assert_eq(refused(&lossy), OCTO_ERR_FULL);
-    journal = opened(&wide);
-    cr_assert_eq(octo_journal_last(journal), 1);
-    octo_journal_close(journal);
+    const struct octo_journal_options *const later[] = {NULL, &lossy, &wide};
+    for (uint32_t i = 0; i < 3; i++) {
+        struct octo_journal_record record;
+        journal = opened(later[i]);
+        cr_assert_eq(octo_journal_last(journal), 1);
+        cr_assert(octo_journal_read(journal, 1, &record));
+        cr_assert(record.size == sizeof bytes && memcmp(record.bytes, bytes, sizeof bytes) == 0);
+        if (later[i] != &wide)
+            cr_assert_eq(octo_journal_append(journal, bytes, sizeof bytes), OCTO_ERR_RANGE);
+        octo_journal_close(journal);
+    }
     clear();
 }
 

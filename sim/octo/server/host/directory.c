@@ -104,6 +104,7 @@ void directory_inspect(struct machine *machine, struct octo_server_event *event)
         BREACH(machine, LIVENESS, ABOUT_DISK SAY_NODE " takes damage for a later release's %s",
                machine->id, state->unknown.field);
     event->opened.command_bytes = inspection.command_bytes;
+    event->opened.limit_bytes = inspection.command_bytes; /* No simulated leader exceeds it. */
     event->opened.unknown = state->unknown.field != NULL ? &state->unknown : NULL;
 }
 
