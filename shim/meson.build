@@ -5,6 +5,7 @@ if posixdisk_sources.length() > 0
   shim_sources = files(
     'backup/commands.c',
     'backup/storage.c',
+    'control/loops.c',
     'control/members.c',
     'control/request.c',
     'control/snapshot.c',
@@ -23,6 +24,7 @@ if posixdisk_sources.length() > 0
     'host/udp.c',
     'journal/journal.c',
     'journal/start.c',
+    'library/admin.c',
     'library/local.c',
     'library/rpc.c',
     'library/rpc_loop.c',

@@ -67,7 +67,8 @@ enum octo_err octo_service_tell_node(struct octo_service *service, octo_node_id 
 /* octo_service_call_node is the blocking form of octo_service_ask_node and returns the outcome.
  * Where that function would return an error, this one returns TOO_LARGE, FULL or STOPPED.
  * answer->size is set to the full size of the response; if it exceeds answer->capacity, only the
- * first bytes are stored. `answer` may be NULL. Do not call this function with own_loop. */
+ * first bytes are stored. `answer` may be NULL. On the thread that runs the node, the function logs
+ * an error and returns STOPPED. */
 enum octo_rpc_end octo_service_call_node(struct octo_service *service, octo_node_id to,
                                          uint32_t handler, const uint8_t *bytes, uint32_t size,
                                          uint32_t timeout_ms, struct octo_buffer *answer);

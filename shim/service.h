@@ -16,7 +16,8 @@
  * inside octo_service_turn instead. A callback blocks the node, so it should return quickly. It may
  * call every function in this header except octo_service_call and octo_service_free. All functions
  * except octo_service_turn and octo_service_free may be called from any thread at any time. A
- * process may run several nodes.
+ * process may run several nodes. The thread that runs a node cannot wait for it, so blocking calls
+ * for that node fail there at once. octo_service_admin in shim/shim.h does not block.
  *
  * Signals: Octo changes no signal disposition, with one exception. With own_loop, it ignores
  * SIGPIPE if that signal would otherwise terminate the program.
@@ -121,7 +122,8 @@ enum octo_err octo_service_ask(struct octo_service *service, enum octo_ask how,
 /* octo_service_call is the blocking form of octo_service_ask and returns the outcome. Where that
  * function would return an error, this one returns TOO_LARGE, BUSY or NOT_READY. result->size is
  * set to the full size of the result; if it exceeds result->capacity, only the first bytes are
- * stored. `result` may be NULL. Do not call this function with own_loop. */
+ * stored. `result` may be NULL. On the thread that runs the node, the function logs an error and
+ * returns NOT_READY. */
 enum octo_fate octo_service_call(struct octo_service *service, enum octo_ask how,
                                  const uint8_t *command, uint32_t size, struct octo_buffer *result);
 

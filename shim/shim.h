@@ -12,6 +12,9 @@
  * Like the simulator, the shim executes the effects of the pure server and makes no decisions of
  * its own. When a function with a `why` parameter fails, it writes a message of at most why_bytes
  * bytes there.
+ *
+ * A function that waits for the node in `directory` returns LOCKED at once if the calling thread
+ * runs that node: in a callback, or with own_loop. Use octo_service_admin there.
  */
 #ifndef OCTO_SHIM_SHIM_H
 #define OCTO_SHIM_SHIM_H
@@ -78,7 +81,7 @@ enum octo_err octo_shim_add(const char *directory, const struct octo_shim_node *
 
 /* octo_shim_change asks the leader, which must be running in `directory`, to make node `id` a voter
  * (OCTO_MEMBERS_PROMOTE), to make it a learner (DEMOTE), or to remove it permanently (REMOVE). It
- * waits until the change is committed. Do not call it from a callback of the node in `directory`.
+ * waits until the change is committed.
  *
  * After these errors, nothing has changed:
  * - NOT_LEADER: the node is not the leader.
@@ -227,6 +230,54 @@ enum octo_err octo_shim_restore_with(const struct octo_shim_options *options, co
                                      const octo_node_id *founders, uint32_t count, uint32_t flags,
                                      struct octo_shim_backup *told, char *why,
                                      size_t why_bytes) OCTO_MUST_USE;
+
+/* Each kind of request does the work of the function that is named here. */
+enum octo_service_admin_kind {
+    OCTO_SERVICE_TRANSFER = 1, /* octo_shim_transfer_with */
+    OCTO_SERVICE_CAMPAIGN = 2, /* octo_shim_campaign */
+    OCTO_SERVICE_ADD = 3,      /* octo_shim_add_with */
+    OCTO_SERVICE_CHANGE = 4,   /* octo_shim_change_with */
+    OCTO_SERVICE_UPGRADE = 5,  /* octo_shim_upgrade */
+    OCTO_SERVICE_SNAPSHOT = 6, /* octo_shim_snapshot */
+    OCTO_SERVICE_BACKUP = 7,   /* octo_shim_backup */
+    OCTO_SERVICE_STATUS = 8,   /* octo_shim_ask with "status" */
+};
+
+/* The members are the arguments of that function. The others are ignored. */
+struct octo_service_admin_request {
+    enum octo_service_admin_kind kind;
+    octo_node_id node;                    /* This is `to` of a transfer, and `id` of a change. */
+    enum octo_members_change_kind change; /* This is `kind` of a change. */
+    uint32_t flags;                       /* This is a set of enum octo_shim_flag. */
+    const struct octo_shim_node *added;   /* This node is added. */
+    const char *file;                     /* The backup is written here. */
+};
+
+/* The members are the results of that function. The others are 0 or NULL. */
+struct octo_service_admin_result {
+    enum octo_err status;
+    const char *why;   /* This describes the error, or is empty. */
+    octo_node_id node; /* This is the leader, or the ID of the node that was added. */
+    uint32_t version;  /* This version is in force after an upgrade. */
+    octo_index index;  /* The snapshot ends with this entry. */
+    const struct octo_shim_backup *backup;
+    const char *json; /* This is the node's status. */
+};
+
+/* The result, and what it points to, is valid until the callback returns. */
+typedef void octo_service_admin_done(void *context, const struct octo_service_admin_result *result);
+
+/* octo_service_admin starts an administrative request for this node, and returns immediately. Any
+ * thread and any callback may call it. The request is copied, and a helper thread waits for it.
+ * `done` may be NULL. It is called exactly once, like the callbacks of shim/service.h: never from
+ * within this call, and before `ended`, which therefore waits for a backup that is being copied.
+ * After an error, no request was started. The errors are:
+ * - RANGE: the kind is unknown, or needs a pointer that is NULL.
+ * - FULL: four requests are in flight, or the system has no memory or thread.
+ * - NOT_READY: the node has ended. */
+enum octo_err octo_service_admin(struct octo_service *service,
+                                 const struct octo_service_admin_request *request,
+                                 octo_service_admin_done *done, void *context) OCTO_MUST_USE;
 
 /* octo_shim_run runs the node until it receives SIGTERM, SIGINT or a `stop` request, and returns
  * the exit status for the process:

@@ -1,4 +1,5 @@
 /* The client side of the control socket, for octoctl. */
+#include "shim/control/loops.h"
 #include "shim/control/socket.h"
 
 #include <errno.h>
@@ -85,6 +86,10 @@ enum octo_err octo_shim_ask(const char *directory, const char *request, uint32_t
 
     if ((size_t)size >= sizeof line)
         return complain(&question, OCTO_ERR_FULL, "the request is too long");
+    if (octo_loop_is_own_in(directory))
+        return complain(&question, OCTO_ERR_LOCKED,
+                        "this thread runs the node, so it cannot wait for it: use "
+                        "octo_service_admin, or another thread");
     enum octo_err err = connect_to(&question, &connection);
     if (err != OCTO_ERR_OK)
         return err;

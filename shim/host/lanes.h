@@ -41,4 +41,8 @@ void octo_lane_handlers_free(struct octo_host *host);
 void *octo_service_lane_handler(const struct octo_service *service, enum octo_lane lane);
 void octo_service_wake(struct octo_service *service);
 
+/* octo_service_may_wait returns false if the calling thread runs the node. It then logs an error
+ * that names the function to use `instead`. */
+bool octo_service_may_wait(const struct octo_service *service, const char *instead);
+
 #endif

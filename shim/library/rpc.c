@@ -203,6 +203,10 @@ enum octo_rpc_end octo_service_call_node(struct octo_service *service, octo_node
 {
     struct call call = {.answer = answer};
 
+    if (answer != NULL)
+        answer->size = 0;
+    if (!octo_service_may_wait(service, "octo_service_ask_node"))
+        return OCTO_RPC_STOPPED;
     (void)pthread_mutex_init(&call.lock, NULL);
     (void)pthread_cond_init(&call.told, NULL);
     const enum octo_err err =

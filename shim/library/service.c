@@ -1,6 +1,8 @@
 /* A node inside a program. Requests pass from any thread to the loop, which gives them to the
  * server as calls, and their outcomes pass back. */
 #include "shim/system/clock.h"
+#include "shim/control/loops.h"
+#include "shim/library/admin.h"
 #include "shim/host/host.h"
 #include "shim/system/log.h"
 #include "shim/library/rpc_loop.h"
@@ -32,12 +34,15 @@ struct octo_service {
     struct octo_service_options options;
     struct request *requests; /* requests_max of them */
     pthread_t thread;
+    struct octo_loop loop;
+    struct octo_admin_jobs admin;
     uv_async_t wake;
     uv_timer_t idle; /* This refreshes the metrics of a node that has nothing else to do. */
 
     /* Only the loop uses these. */
     octo_node_id leader;
     bool stopping;
+    bool turned;           /* octo_service_turn was called */
     octo_time_ns measured; /* when `metrics` was filled */
     bool over;             /* `ended` was called */
 
@@ -165,7 +170,25 @@ void octo_service_metrics(struct octo_service *service, struct octo_service_metr
     pthread_mutex_unlock(&service->lock);
 }
 
+enum octo_err octo_service_admin(struct octo_service *service,
+                                 const struct octo_service_admin_request *request,
+                                 octo_service_admin_done *done, void *context)
+{
+    return octo_admin_jobs_add(&service->admin, request, done, context);
+}
+
 /* ---- One that waits -------------------------------------------------------------------------- */
+
+bool octo_service_may_wait(const struct octo_service *service, const char *instead)
+{
+    if (!octo_loop_is_own(&service->loop))
+        return true;
+    octo_log(OCTO_SHIM_ERROR, "call-refused",
+             "why=\"this thread runs the node, so it cannot wait for it\" do=\"Use %s, or another "
+             "thread.\"",
+             instead);
+    return false;
+}
 
 struct call {
     pthread_mutex_t lock;
@@ -195,11 +218,10 @@ enum octo_fate octo_service_call(struct octo_service *service, enum octo_ask how
     struct call call = {
         .lock = PTHREAD_MUTEX_INITIALIZER, .told = PTHREAD_COND_INITIALIZER, .result = result};
 
-    /* A blocking call on the loop's own thread would deadlock. */
-    octo_assert(!service->options.own_loop);
-    octo_assert(!pthread_equal(pthread_self(), service->thread));
     if (result != NULL)
         result->size = 0;
+    if (!octo_service_may_wait(service, "octo_service_ask"))
+        return OCTO_FATE_NOT_READY;
     const enum octo_err err = octo_service_ask(service, how, command, size, on_called, &call);
     if (err != OCTO_ERR_OK)
         return err == OCTO_ERR_RANGE  ? OCTO_FATE_TOO_LARGE
@@ -328,6 +350,7 @@ static bool on_iteration(void *context)
     const bool to_stop = service->to_stop && !service->stopping;
     pthread_mutex_unlock(&service->lock);
     begin_all(service, waiting);
+    octo_admin_jobs_report(&service->admin);
     if (to_stop)
         octo_host_stop(service->host, "asked by the program");
     octo_lane_handlers_iteration(service->host, octo_clock());
@@ -384,6 +407,8 @@ static void end(struct octo_service *service)
     octo_lane_handlers_end(host);
     measure(service);
     octo_host_close(host);
+    octo_loop_remove(&service->loop);
+    octo_admin_jobs_end(&service->admin);
     service->over = true;
     octo_log(OCTO_SHIM_INFO, "stopped", "node=%u", host->options.node_id);
     if (service->options.ended != NULL)
@@ -394,6 +419,7 @@ static void *run(void *context)
 {
     struct octo_service *service = context;
 
+    octo_loop_claim(&service->loop, pthread_self());
     (void)uv_run(&service->host->loop, UV_RUN_DEFAULT);
     end(service);
     return NULL;
@@ -443,6 +469,9 @@ void octo_service_turn(struct octo_service *service)
 {
     if (service->over)
         return;
+    if (!service->turned)
+        octo_loop_claim(&service->loop, pthread_self());
+    service->turned = true;
     (void)uv_run(&service->host->loop, UV_RUN_NOWAIT);
     octo_host_iteration(service->host);
     uv_update_time(&service->host->loop);
@@ -467,6 +496,8 @@ static enum octo_err start(struct octo_service *service, char *why, size_t why_b
 
     host->program = (struct octo_host_program){
         .context = service, .iteration = on_iteration, .effect = on_effect};
+    octo_admin_jobs_init(&service->admin, service, &host->options);
+    octo_loop_add(&service->loop, host->options.directory);
     (void)snprintf(why, why_bytes, "no memory");
     if (!memory_take(service) || uv_async_init(&host->loop, &service->wake, on_wake) != 0)
         return OCTO_ERR_FULL;
@@ -486,8 +517,10 @@ static enum octo_err start(struct octo_service *service, char *why, size_t why_b
         err = octo_host_open(host, clients_max, service->options.requests_max, why, why_bytes);
     if (err != OCTO_ERR_OK || service->options.own_loop)
         return err;
-    if (pthread_create(&service->thread, NULL, run, service) == 0)
+    if (pthread_create(&service->thread, NULL, run, service) == 0) {
+        octo_loop_claim(&service->loop, service->thread); /* The thread may start late. */
         return OCTO_ERR_OK;
+    }
     (void)snprintf(why, why_bytes, "the system has no thread for the node");
     return OCTO_ERR_FULL;
 }
@@ -534,8 +567,11 @@ enum octo_err octo_service_start(const struct octo_shim_options *node,
         *started = service; /* the first callback may need it */
         err = start(service, why, why_bytes);
         (void)pthread_sigmask(SIG_SETMASK, &former, NULL);
-        if (err != OCTO_ERR_OK)
+        if (err != OCTO_ERR_OK) {
             octo_host_close(service->host);
+            octo_loop_remove(&service->loop);
+            octo_admin_jobs_end(&service->admin);
+        }
     }
     if (err != OCTO_ERR_OK) {
         *started = NULL;

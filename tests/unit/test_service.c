@@ -351,6 +351,159 @@ Test(service, own_loop)
     nodes_drop(&nodes);
 }
 
+struct administered {
+    bool done;
+    struct octo_service_admin_result result;
+    char text[64]; /* the start of `why` or of the status */
+    uint64_t backup_index;
+};
+
+static void on_administered(void *context, const struct octo_service_admin_result *result)
+{
+    struct administered *administered = context;
+
+    cr_assert_not(administered->done);
+    *administered = (struct administered){.done = true, .result = *result};
+    snprintf(administered->text, sizeof administered->text, "%s",
+             result->json != NULL ? result->json : result->why);
+    administered->backup_index = result->backup != NULL ? result->backup->index : 0;
+}
+
+static void turn_all(struct octo_service *const services[NODES])
+{
+    struct pollfd ready[NODES];
+
+    for (uint32_t i = 0; i < NODES; i++)
+        ready[i] = (struct pollfd){.fd = octo_service_descriptor(services[i]), .events = POLLIN};
+    cr_assert_geq(poll(ready, NODES, 5), 0);
+    for (uint32_t i = 0; i < NODES; i++)
+        octo_service_turn(services[i]);
+}
+
+/* This repeats the request at node 1 until it succeeds, because the cluster may be settling. */
+static struct administered administer(struct octo_service *const services[NODES],
+                                      struct octo_service_admin_request request)
+{
+    struct administered administered;
+    const time_t end = time(NULL) + 60;
+
+    do {
+        administered.done = false;
+        cr_assert_eq(octo_service_admin(services[0], &request, on_administered, &administered),
+                     OCTO_ERR_OK);
+        cr_assert_not(administered.done);
+        while (!administered.done)
+            turn_all(services);
+        cr_assert_lt(time(NULL), end, "kind %u: %s", request.kind, administered.text);
+    } while (administered.result.status != OCTO_ERR_OK &&
+             administered.result.status != OCTO_ERR_RANGE);
+    return administered;
+}
+
+static void assert_blocking_calls_fail(struct octo_service *service, const char *directory,
+                                       const char *file)
+{
+    const struct octo_shim_node added = {.address = "127.0.0.1:1", .public_key = {1}};
+    struct octo_shim_backup told;
+    octo_node_id id;
+    octo_index index;
+    uint32_t version;
+    uint8_t times;
+
+    cr_assert_eq(octo_shim_transfer(directory, 0, &id, why, sizeof why), OCTO_ERR_LOCKED);
+    cr_assert_eq(octo_shim_campaign(directory, &id, why, sizeof why), OCTO_ERR_LOCKED);
+    cr_assert_eq(octo_shim_add(directory, &added, &id, why, sizeof why), OCTO_ERR_LOCKED);
+    cr_assert_eq(octo_shim_change(directory, OCTO_MEMBERS_DEMOTE, 3, why, sizeof why),
+                 OCTO_ERR_LOCKED);
+    cr_assert_eq(octo_shim_upgrade(directory, &version, why, sizeof why), OCTO_ERR_LOCKED);
+    cr_assert_eq(octo_shim_snapshot(directory, &index, why, sizeof why), OCTO_ERR_LOCKED);
+    cr_assert_eq(octo_shim_backup(directory, file, &told, why, sizeof why), OCTO_ERR_LOCKED);
+    cr_assert_not_null(strstr(why, "use octo_service_admin"), "%s", why);
+    cr_assert_eq(propose(service, 1, &times), OCTO_FATE_NOT_READY);
+}
+
+Test(service, own_loop_administers_its_nodes)
+{
+    struct nodes nodes;
+    struct octo_service *services[NODES];
+    const struct octo_service_options options = {.own_loop = true};
+    struct octo_service_admin_request request = {.kind = OCTO_SERVICE_TRANSFER,
+                                                 .flags = OCTO_SHIM_FORWARD};
+    char file[96];
+
+    nodes_make(&nodes, NODES);
+    snprintf(file, sizeof file, "%s/backup", nodes.home);
+    for (uint32_t i = 0; i < NODES; i++)
+        services[i] = started(&nodes.options[i], &options);
+    turn_all(services);
+    assert_blocking_calls_fail(services[0], nodes.options[0].directory, file);
+
+    for (request.node = 2; request.node > 0; request.node--) /* RANGE: it leads already. */
+        cr_assert_eq(administer(services, request).result.node, request.node);
+    request.kind = OCTO_SERVICE_CAMPAIGN;
+    cr_assert_eq(administer(services, request).result.node, 1);
+    request.kind = OCTO_SERVICE_UPGRADE;
+    cr_assert_eq(administer(services, request).result.version, tally_machine.version);
+    request.kind = OCTO_SERVICE_ADD;
+    request.added = &(struct octo_shim_node){.address = "127.0.0.1:1", .public_key = {9}};
+    request.node = administer(services, request).result.node;
+    cr_assert_eq(request.node, NODES + 1);
+    request.kind = OCTO_SERVICE_CHANGE;
+    request.change = OCTO_MEMBERS_REMOVE;
+    cr_assert_eq(administer(services, request).result.status, OCTO_ERR_OK);
+    request.kind = OCTO_SERVICE_SNAPSHOT;
+    const octo_index index = administer(services, request).result.index;
+    cr_assert_gt(index, 0);
+    request.kind = OCTO_SERVICE_BACKUP;
+    cr_assert_eq(octo_service_admin(services[0], &request, NULL, NULL), OCTO_ERR_RANGE);
+    request.file = file;
+    cr_assert_geq(administer(services, request).backup_index, index);
+    request.kind = OCTO_SERVICE_STATUS;
+    cr_assert_eq(administer(services, request).text[0], '{');
+
+    struct administered last[4] = {{.done = false}};
+    for (uint32_t i = 0; i < 4; i++)
+        cr_assert_eq(octo_service_admin(services[2], &request, on_administered, &last[i]),
+                     OCTO_ERR_OK);
+    cr_assert_eq(octo_service_admin(services[2], &request, NULL, NULL), OCTO_ERR_FULL);
+    for (uint32_t i = 0; i < NODES; i++)
+        octo_service_stop(services[i]);
+    while (octo_service_timeout_ms(services[0]) >= 0 || octo_service_timeout_ms(services[2]) >= 0)
+        turn_all(services);
+    cr_assert(last[0].done && last[1].done && last[2].done && last[3].done);
+    cr_assert_eq(octo_service_admin(services[2], &request, NULL, NULL), OCTO_ERR_NOT_READY);
+    for (uint32_t i = 0; i < NODES; i++)
+        octo_service_free(services[i]);
+    nodes_drop(&nodes);
+}
+
+static void *loop_run(void *service)
+{
+    while (octo_service_timeout_ms(service) >= 0)
+        turn(service);
+    return NULL;
+}
+
+Test(service, other_threads_may_wait_for_an_own_loop)
+{
+    struct nodes nodes;
+    pthread_t thread;
+    uint8_t times;
+
+    nodes_make(&nodes, 1);
+    struct octo_service *service =
+        started(&nodes.options[0], &(struct octo_service_options){.own_loop = true});
+    cr_assert_eq(pthread_create(&thread, NULL, loop_run, service), 0);
+    cr_assert_eq(propose(service, 1, &times), OCTO_FATE_DONE);
+    octo_index index;
+    cr_assert_eq(octo_shim_snapshot(nodes.options[0].directory, &index, why, sizeof why),
+                 OCTO_ERR_OK, "%s", why);
+    octo_service_stop(service);
+    cr_assert_eq(pthread_join(thread, NULL), 0);
+    octo_service_free(service);
+    nodes_drop(&nodes);
+}
+
 /* ---- Three of them --------------------------------------------------------------------------- */
 
 /* Whoever leads goes; what was done stays done, asked anywhere. */

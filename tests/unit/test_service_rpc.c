@@ -253,6 +253,8 @@ Test(service_rpc, own_loop)
         (void)poll(&ready, 1, octo_service_timeout_ms(program.service));
         octo_service_turn(program.service);
     }
+    cr_assert_eq(octo_service_call_node(program.service, 1, ADD, NULL, 0, 1000, NULL),
+                 OCTO_RPC_STOPPED); /* This thread would wait for itself. */
     cr_assert_eq(octo_service_ask_node(program.service, 1, NEVER, NULL, 0, 60000, on_end, &ends[1]),
                  OCTO_ERR_OK);
     octo_service_free(program.service);
