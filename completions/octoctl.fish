@@ -14,7 +14,7 @@ complete -c octoctl -n __fish_use_subcommand -a backup -d 'copy the state of a n
 complete -c octoctl -n __fish_use_subcommand -a restore -d 'create a node from a backup'
 complete -c octoctl -n __fish_use_subcommand -a recover -d 'when a majority is lost, make a backup of what is left'
 complete -c octoctl -n __fish_use_subcommand -a wal -d 'inspect the files of a node'
-complete -c octoctl -n '__fish_seen_subcommand_from backup recover' -s o -l output -r -F -d 'where the backup goes'
+complete -c octoctl -n '__fish_seen_subcommand_from backup recover' -s o -l output -r -F -d 'where the backup goes; - is standard output'
 complete -c octoctl -n '__fish_seen_subcommand_from backup' -l before-crash -d 'the state before the entry in which the node died'
 complete -c octoctl -n '__fish_seen_subcommand_from restore recover' -F
 complete -c octoctl -n '__fish_seen_subcommand_from wal' -a 'dump verify explain'

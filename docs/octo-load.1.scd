@@ -105,7 +105,8 @@ Durations have a unit, as in _500ms_ or _10s_.
 	client. The default is 5s.
 
 *--history* _FILE_
-	Record every operation for *octo-check*(1). The run uses its own keys, so that
+	Record every operation for *octo-check*(1). If _FILE_ is *-* or standard output,
+	the report goes to standard error. The run uses its own keys, so that
 	every key starts without a value. After an operation with an unknown outcome,
 	the client continues under a new client number. With *--pipeline*, each
 	operation in flight has its own client number. Stale reads are recorded as

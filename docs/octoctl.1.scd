@@ -123,6 +123,10 @@ directory, _DIR_.
 	The file is verified before it is renamed to _FILE_, which replaces any
 	existing file. It contains every key and value.
 
+	A symbolic link is followed. If _FILE_ is a pipe, a device or *-*, the backup
+	is made and verified in _$TMPDIR_ or _/var/tmp_, and then sent. The command
+	fails if the reader stops early, and refuses a terminal.
+
 	The backup of a stopped node includes every entry in its log, even writes that
 	were still in flight. The command uses _FILE.node_ as a temporary copy of the
 	node.
@@ -167,7 +171,8 @@ directory, _DIR_.
 # FLAGS
 
 *-o*, *--output* _FILE_
-	For *backup* and *recover*: the backup file to write.
+	For *backup* and *recover*: the backup file to write, or *-* for standard
+	output. If the backup goes there, the summary goes to standard error.
 
 *--before-crash*
 	For *backup* of a stopped node whose process died while it applied an entry:

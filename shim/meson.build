@@ -4,6 +4,7 @@ if posixdisk_sources.length() > 0
   libuv = dependency('libuv')
   shim_sources = files(
     'backup/commands.c',
+    'backup/output.c',
     'backup/storage.c',
     'control/loops.c',
     'control/members.c',

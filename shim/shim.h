@@ -140,10 +140,14 @@ enum octo_err octo_shim_upgrade(const char *directory, uint32_t *version, char *
 /* octo_shim_backup writes the state of the node in `directory` to `file`, replacing any existing
  * file, and fills *told. If the node is running, the backup contains all commands that were
  * acknowledged before the call. If it is stopped, the backup contains everything in its log. The
- * file gets its name only after it is complete, verified and durable. The errors are:
+ * file gets its name only after it is complete, verified and durable.
+ *
+ * Here and in the functions below that write a backup, symbolic links are followed. `file` may also
+ * be a pipe, a device, a descriptor such as /dev/stdout, or "-" for standard output. The backup is
+ * then made in $TMPDIR or /var/tmp, and sent when it is complete. The errors are:
  * - NOT_FOUND: the directory holds no node.
- * - RANGE: the file name is too long.
- * - IO, NO_SPACE: the system reported an error.
+ * - RANGE: the file name is too long, or names a terminal.
+ * - IO, NO_SPACE: the system reported an error, or the reader of a pipe has gone.
  * - NOT_READY: the cluster has no leader, or the node cannot take a snapshot.
  * - DAMAGED: the node has lost entries that other nodes have. */
 enum octo_err octo_shim_backup(const char *directory, const char *file,

@@ -1,4 +1,5 @@
 /* octo-load: drives a cluster, and reports its throughput and latency. */
+#include "common/output/output.h"
 #include "tools/load/clients.h"
 #include "tools/load/report.h"
 
@@ -264,8 +265,10 @@ int main(int argc, char **argv)
         fputs("\r\033[K", stderr);
     end(&load);
     const struct report report = {&load.options, &load.tally, &load.nodes};
+    const bool taken =
+        load.options.history != NULL && command_output_is_standard(load.options.history);
     if (load.good)
-        (load.options.json ? report_json : report_table)(&report, stdout);
+        (load.options.json ? report_json : report_table)(&report, taken ? stderr : stdout);
     if (fflush(stdout) != 0 || ferror(stdout) != 0) {
         command_complain(&load_command, "cannot write to standard output");
         load.good = false;

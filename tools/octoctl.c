@@ -85,7 +85,8 @@ static int keygen(int argc, char **argv)
     const enum command_verdict verdict = command_parse(&command, argc, argv, NULL, &given);
     if (verdict != COMMAND_RUN)
         return verdict == COMMAND_SHOWN ? EXIT_DONE : EXIT_USAGE;
-    if (file == NULL || (size_t)snprintf(path, sizeof path, "%s.pub", file) >= sizeof path) {
+    if (file == NULL || strcmp(file, "-") == 0 ||
+        (size_t)snprintf(path, sizeof path, "%s.pub", file) >= sizeof path) {
         command_complain(&command, "needs the name of a file; see --help");
         return EXIT_USAGE;
     }

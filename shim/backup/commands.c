@@ -1,72 +1,7 @@
 /* The library's functions for a node's directory. server/backup/ has their logic. */
+#include "shim/backup/output.h"
 #include "shim/backup/storage.h"
 #include "shim/shim.h"
-
-#include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
-#include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
-/* ---- One writer for each backup file --------------------------------------------------------- */
-
-/* Two commands with one output would share their scratch files. */
-struct output_lock {
-    char path[PATH_MAX + 16];
-    int file; /* This is -1 if no lock is held. */
-};
-
-/* The previous holder removes the file before it releases the lock. */
-static bool still_named(const struct output_lock *lock)
-{
-    struct stat held, named;
-
-    return fstat(lock->file, &held) != 0 ||
-           (lstat(lock->path, &named) == 0
-                ? held.st_dev == named.st_dev && held.st_ino == named.st_ino
-                : errno != ENOENT);
-}
-
-/* The only error is LOCKED. Where the lock file cannot be made, the backup cannot be made either,
- * and the command says why. */
-static enum octo_err output_lock(struct output_lock *lock, const char *output, char *why,
-                                 size_t why_bytes)
-{
-    (void)snprintf(lock->path, sizeof lock->path, "%s.busy", output);
-    for (;;) {
-        lock->file = open(lock->path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
-        if (lock->file < 0)
-            return OCTO_ERR_OK;
-        const bool busy = flock(lock->file, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-        if (!busy && still_named(lock))
-            return OCTO_ERR_OK;
-        close(lock->file);
-        if (busy) {
-            (void)snprintf(why, why_bytes,
-                           "%s: another backup is being written to this file: wait for it, or "
-                           "choose another name",
-                           output);
-            return OCTO_ERR_LOCKED;
-        }
-    }
-}
-
-/* This returns `err`. A file with contents belongs to somebody else, and stays. */
-static enum octo_err output_unlock(const struct output_lock *lock, enum octo_err err)
-{
-    struct stat about;
-
-    if (lock->file < 0)
-        return err;
-    if (fstat(lock->file, &about) == 0 && S_ISREG(about.st_mode) && about.st_size == 0)
-        (void)unlink(lock->path);
-    close(lock->file);
-    return err;
-}
-
-/* ---- Commands -------------------------------------------------------------------------------- */
 
 enum octo_err octo_shim_format(const struct octo_shim_options *options, char *why, size_t why_bytes)
 {
@@ -90,12 +25,13 @@ enum octo_err octo_shim_backup_with(const struct octo_machine *machine, const ch
 {
     struct octo_system_storage system;
     struct octo_storage storage = *octo_system_storage(&system, why, why_bytes);
-    struct output_lock lock;
+    struct octo_output output;
 
     storage.machine = machine;
-    if (output_lock(&lock, file, why, why_bytes) != OCTO_ERR_OK)
-        return OCTO_ERR_LOCKED;
-    return output_unlock(&lock, octo_backup_take(&storage, directory, file, told));
+    const enum octo_err err = octo_output_open(&output, file, why, why_bytes);
+    if (err != OCTO_ERR_OK)
+        return err;
+    return octo_output_close(&output, octo_backup_take(&storage, directory, output.file, told));
 }
 
 enum octo_err octo_shim_backup_before_crash(const char *directory, const char *file,
@@ -103,13 +39,14 @@ enum octo_err octo_shim_backup_before_crash(const char *directory, const char *f
                                             size_t why_bytes)
 {
     struct octo_system_storage system;
-    struct output_lock lock;
+    struct octo_output output;
 
-    if (output_lock(&lock, file, why, why_bytes) != OCTO_ERR_OK)
-        return OCTO_ERR_LOCKED;
-    return output_unlock(&lock,
-                         octo_backup_before_crash(octo_system_storage(&system, why, why_bytes),
-                                                  directory, file, told));
+    const enum octo_err err = octo_output_open(&output, file, why, why_bytes);
+    if (err != OCTO_ERR_OK)
+        return err;
+    return octo_output_close(&output,
+                             octo_backup_before_crash(octo_system_storage(&system, why, why_bytes),
+                                                      directory, output.file, told));
 }
 
 enum octo_err octo_shim_recover(const char *const *places, uint32_t count, const char *file,
@@ -126,12 +63,14 @@ enum octo_err octo_shim_recover_with(const struct octo_machine *machine, const c
 {
     struct octo_system_storage system;
     struct octo_storage storage = *octo_system_storage(&system, why, why_bytes);
-    struct output_lock lock;
+    struct octo_output output;
 
     storage.machine = machine;
-    if (output_lock(&lock, file, why, why_bytes) != OCTO_ERR_OK)
-        return OCTO_ERR_LOCKED;
-    return output_unlock(&lock, octo_backup_recover(&storage, places, count, file, told, best));
+    const enum octo_err err = octo_output_open(&output, file, why, why_bytes);
+    if (err != OCTO_ERR_OK)
+        return err;
+    return octo_output_close(&output,
+                             octo_backup_recover(&storage, places, count, output.file, told, best));
 }
 
 enum octo_err octo_shim_restore_founders(const struct octo_shim_options *options, const char *file,

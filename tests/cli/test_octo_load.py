@@ -104,6 +104,13 @@ class Usage(FolderCase):
                            "--history", "/dev/full", status=3).stderr
         self.assertIn("incomplete", errors)
 
+    def test_a_history_on_standard_output(self):
+        mock = Mock(self, lambda words: b"+OK\r\n")
+        for name in "-", "/dev/stdout":
+            done = octo_load("--connect", mock.address, "--mix", "set=1", "--time", "100ms", "--json", "--history", name)
+            (self.home / "history").write_text(done.stdout)
+            self.assertEqual(len(History(self.home / "history").operations), json.loads(done.stderr)["operations"])
+
     def test_nobody_listens(self):
         ports = free_ports(2)
         errors = octo_load("--connect", ",".join(f"127.0.0.1:{port}" for port in ports), status=3).stderr

@@ -55,7 +55,7 @@ static const struct command_flag flags[] = {
 
     COMMAND_HEADING("Output"),
     ROW("history", 0, "FILE", COMMAND_LINE_ONLY, history, 0, 0,
-        "use fresh keys, and record every operation for octo-check"),
+        "use fresh keys, and record every operation for octo-check; - is standard output"),
     ROW("json", 0, "", COMMAND_SWITCH, json, 0, 0, "print JSON instead of the table"),
 };
 

@@ -1,5 +1,7 @@
 #include "tools/load/record.h"
 
+#include "common/output/output.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +27,7 @@ static void line_write(struct record *record, int argc, char **argv)
 bool record_open(struct record *record, const struct workload *workload, int argc, char **argv)
 {
     const char *path = workload->options->history;
-    FILE *file = fopen(path, "w");
+    FILE *file = command_output_open(path);
 
     if (file == NULL) {
         command_complain(&load_command, "cannot write the history to '%s': %s", path,

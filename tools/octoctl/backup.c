@@ -1,4 +1,5 @@
 /* octoctl snapshot, backup, restore and recover. */
+#include "common/output/output.h"
 #include "tools/octoctl/commands.h"
 #include "tools/octod/settings.h"
 
@@ -66,8 +67,9 @@ struct backup {
 };
 
 static const struct command_flag backup_flags[] = {
-    {"output", 'o', "FILE", "write the backup to this file, which is replaced atomically",
-     COMMAND_TEXT, COMMAND_INTO(struct backup, output)},
+    {"output", 'o', "FILE",
+     "the file, which is replaced atomically, or a pipe; - is standard output", COMMAND_TEXT,
+     COMMAND_INTO(struct backup, output)},
     {"before-crash", 0, "", "for a stopped node, save the state before the entry that crashed it",
      COMMAND_SWITCH, COMMAND_INTO(struct backup, before_crash)}};
 
@@ -97,14 +99,16 @@ int octoctl_backup(int argc, char **argv)
         command_complain(&command, "needs the directory of a node, and -o FILE; see --help");
         return EXIT_USAGE;
     }
+    FILE *const report = command_output_is_standard(backup.output) ? stderr : stdout;
     if ((backup.before_crash ? octo_shim_backup_before_crash : octo_shim_backup)(
             directory, backup.output, &told, why, sizeof why) != OCTO_ERR_OK) {
         command_complain(&command, "%s", why);
         return EXIT_FAILED;
     }
-    printf("%s: all up to entry %" PRIu64 " (term %" PRIu64 ") of cluster %" PRIu64
-           ", node %u, %" PRIu64 " bytes\n",
-           backup.output, told.index, told.term, told.cluster, told.node, told.bytes);
+    fprintf(report,
+            "%s: all up to entry %" PRIu64 " (term %" PRIu64 ") of cluster %" PRIu64
+            ", node %u, %" PRIu64 " bytes\n",
+            backup.output, told.index, told.term, told.cluster, told.node, told.bytes);
     return EXIT_DONE;
 }
 
@@ -292,16 +296,18 @@ int octoctl_recover(int argc, char **argv)
             "needs the directories or backups of the surviving nodes, and -o FILE; see --help");
         return EXIT_USAGE;
     }
+    FILE *const report = command_output_is_standard(backup.output) ? stderr : stdout;
     if (octo_shim_recover(places, given.word_count, backup.output, told, &best, why, sizeof why) !=
         OCTO_ERR_OK) {
         command_complain(&command, "%s", why);
         return EXIT_FAILED;
     }
     for (uint32_t i = 0; i < given.word_count; i++)
-        printf("%s: node %u, up to entry %" PRIu64 " (term %" PRIu64 ")%s\n", places[i],
-               told[i].node, told[i].index, told[i].term, i == best ? ", taken" : "");
-    printf("%s: what the cluster acknowledged after entry %" PRIu64 " of term %" PRIu64
-           ", if anything, is lost\n",
-           backup.output, told[best].index, told[best].term);
+        fprintf(report, "%s: node %u, up to entry %" PRIu64 " (term %" PRIu64 ")%s\n", places[i],
+                told[i].node, told[i].index, told[i].term, i == best ? ", taken" : "");
+    fprintf(report,
+            "%s: what the cluster acknowledged after entry %" PRIu64 " of term %" PRIu64
+            ", if anything, is lost\n",
+            backup.output, told[best].index, told[best].term);
     return EXIT_DONE;
 }
