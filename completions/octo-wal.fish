@@ -8,7 +8,7 @@ complete -c octo-wal -l topic -x -a 'main recovery' -d 'only one copy of the log
 complete -c octo-wal -l segment -x -d 'only segment N'
 complete -c octo-wal -l from -x -d 'only records from this sequence number on'
 complete -c octo-wal -l limit -x -d 'at most N records'
-complete -c octo-wal -l cluster -x -d 'the ID of the cluster'
+complete -c octo-wal -l cluster -x -d 'the ID of the cluster; hexadecimal after 0x'
 complete -c octo-wal -l node -x -a '1 2 3 4 5 6 7 8 9 10 11 12 13 14 15' -d 'the ID of the node'
 complete -c octo-wal -l json -d 'print one JSON object per line'
 complete -c octo-wal -s q -l quiet -d 'leave out headings, undamaged files and hints'

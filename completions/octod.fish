@@ -1,6 +1,6 @@
 # fish completion for octod
 complete -c octod -s c -l config -r -F -d 'read settings from this file'
-complete -c octod -l cluster-id -x -d 'the unique ID of the cluster, the same on all its nodes'
+complete -c octod -l cluster-id -x -d 'the unique ID of the cluster, the same on all its nodes; hexadecimal after 0x'
 complete -c octod -l node-id -x -d 'the ID of this node'
 complete -c octod -l directory -x -a '(__fish_complete_directories)' -d 'the data directory, which octoctl init creates'
 complete -c octod -l client-listen -x -d 'the address for Redis clients'

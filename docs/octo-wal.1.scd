@@ -108,7 +108,7 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 
 *--cluster* _ID_
 	The cluster ID to use if the identity file is unreadable. If the file is
-	readable, the two IDs are compared.
+	readable, the two IDs are compared. It is decimal, or hexadecimal after *0x*.
 
 *--node* _N_
 	The node ID, which is used in the same way as *--cluster*.

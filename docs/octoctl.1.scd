@@ -148,6 +148,11 @@ directory, _DIR_.
 	backup, *--reset-time* sets it back to that clock's time. Each key keeps its
 	remaining lifetime. Give the flag on every computer.
 
+	The settings *memory-bytes*, *sessions-max*, *request-bytes-max* and
+	*reply-bytes-max* may be lower than in the old cluster, and must then be the
+	same on every computer. If the data do not fit, the command names the size
+	that they need.
+
 	To restore the same backup a second time, change _cluster-id_ first.
 	Otherwise a node left over from the first restore would be accepted as a
 	member.

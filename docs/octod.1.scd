@@ -64,7 +64,8 @@ follows as the next argument or after *=*.
 
 *--cluster-id* _N_
 	The cluster's ID. It must be the same on all nodes of the cluster and
-	different from that of any other cluster.
+	different from that of any other cluster. It is decimal, or hexadecimal after
+	*0x*. The status of a node has it in hexadecimal, without that prefix.
 
 *--node-id* _N_
 	This node's ID.

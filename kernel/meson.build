@@ -30,6 +30,7 @@ kernel_sources = files(
   'kv/strings.c',
   'kv/tree.c',
   'kv/watch.c',
+  'lower/lower.c',
   'node/apply.c',
   'node/apply_crash.c',
   'node/leadership.c',

@@ -12,6 +12,7 @@ server_sources = files(
   'admin/upgrade.c',
   'backup/backup.c',
   'backup/backup_file.c',
+  'backup/capacity.c',
   'backup/directory.c',
   'backup/files.c',
   'backup/founders.c',

@@ -202,7 +202,7 @@ enum octo_err octo_shim_recover_with(const struct octo_machine *machine, const c
  * - MALFORMED, CHECKSUM, TRUNCATED, TRAILING: the file is damaged or is not a backup.
  * - VERSION: a newer release made the backup.
  * - ROOM_SESSIONS, ROOM_RESULTS, ROOM_MEMORY: the options give less capacity than the old cluster
- *   had.
+ *   had. See OCTO_RESTORE_LOWER_LIMITS.
  * - IDENTITY: the directory already holds a node's data.
  * - DAMAGED: the new node did not find the restored state.
  * - FULL: memory is exhausted.
@@ -226,6 +226,12 @@ enum octo_restore_flag {
      * lifetimes. Your own state machine sees its time fall, and the times in its state stay as they
      * are. */
     OCTO_RESTORE_RESET_TIME = 1,
+    /* Where the options give less capacity than the old cluster had, the new one gets those lower
+     * limits, which must be the same on all nodes. If the state does not fit, the error is
+     * ROOM_MEMORY, or ROOM_RESULTS for a value of the key-value store, and `why` names the size.
+     * Your own state machine must check in `restore` whatever else it needs of its allocator, and
+     * cope with a smaller buffer for results. */
+    OCTO_RESTORE_LOWER_LIMITS = 2,
 };
 
 /* octo_shim_restore_with is octo_shim_restore_founders with a set of enum octo_restore_flag, which

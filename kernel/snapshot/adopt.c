@@ -1,4 +1,5 @@
-#include "kernel/adopt.h"
+#include "kernel/snapshot/adopt.h"
+
 #include "kernel/base/hash.h"
 #include "kernel/kv/state.h"
 #include "kernel/snapshot/state.h"
@@ -22,7 +23,10 @@ struct adopt {
     /* Output. */
     const struct octo_adoption *adoption; /* NULL: no output */
     const struct octo_rewind *rewind;     /* NULL: log time stays */
-    struct octo_machine_context store;    /* If it has an allocator, the state passes through it. */
+    const struct octo_limits *limits;     /* NULL: the limits stay */
+    const struct octo_machine *machine;   /* NULL: the state is not loaded */
+    struct octo_machine_context *state;   /* It is loaded into this. */
+    struct octo_machine_context store;    /* That is this key-value store, for a rewind. */
     struct octo_hash_stream written;
     uint64_t written_bytes;
     uint64_t seed;
@@ -100,11 +104,8 @@ static bool end_give(struct adopt *adopt)
  */
 static enum octo_err store_give(struct adopt *adopt, octo_time_ns from)
 {
-    const enum octo_err err = octo_kv_restore(&adopt->store, adopt->raw, 0, true);
     uint64_t cursor = 0;
 
-    if (err != OCTO_ERR_OK)
-        return err;
     octo_kv_store_rewind(adopt->store.allocator, &((struct kv *)adopt->store.state)->store,
                          from / OCTO_MS - adopt->rewind->time / OCTO_MS);
     for (bool done = false; !done;) {
@@ -133,7 +134,7 @@ static enum octo_err members_take(const struct adopt *adopt, struct octo_snapsho
     return err;
 }
 
-/* The new kernel's part has the old limits, the new members and no sessions. */
+/* The new kernel's part has the limits, the new members and no sessions. */
 static bool head_give(struct adopt *adopt, octo_index index)
 {
     const struct octo_members *members = adopt->adoption->members;
@@ -141,6 +142,8 @@ static bool head_give(struct adopt *adopt, octo_index index)
     uint32_t size = HEAD_BYTES_MIN;
 
     memcpy(head + SIZE_BYTES, adopt->head + SIZE_BYTES, OCTO_LIMITS_BYTES);
+    if (adopt->limits != NULL)
+        octo_limits_encode(head + SIZE_BYTES, adopt->limits);
     if (members != NULL) {
         uint8_t *at = head + MEMBERS_AT;
         const uint32_t bytes = octo_members_encode(members, at + OCTO_SNAPSHOT_MEMBERS_HEAD);
@@ -189,8 +192,8 @@ static enum octo_err content_take(struct adopt *adopt, uint32_t size,
     if (adopt->sessions == 0 || to <= adopt->sessions)
         return OCTO_ERR_OK;
     const uint32_t skip = from < adopt->sessions ? (uint32_t)(adopt->sessions - from) : 0;
-    if (adopt->store.allocator != NULL)
-        return octo_kv_restore(&adopt->store, adopt->raw + skip, size - skip, false);
+    if (adopt->machine != NULL)
+        return adopt->machine->restore(adopt->state, adopt->raw + skip, size - skip, false);
     return content_give(adopt, adopt->raw + skip, size - skip) ? OCTO_ERR_OK : OCTO_ERR_IO;
 }
 
@@ -231,16 +234,34 @@ static enum octo_err rewind_begin(struct adopt *adopt, const struct octo_rewind 
     adopt->store = (struct octo_machine_context){.allocator = to != NULL ? to->store : NULL};
     if (to != NULL && to->time > from)
         return OCTO_ERR_RANGE;
-    return adopt->store.allocator != NULL ? octo_machine_kv.init(&adopt->store) : OCTO_ERR_OK;
+    if (adopt->store.allocator == NULL)
+        return OCTO_ERR_OK;
+    adopt->machine = &octo_machine_kv;
+    adopt->state = &adopt->store;
+    return octo_machine_kv.init(&adopt->store);
 }
 
-static enum octo_err walk(const uint8_t *file, uint64_t size, void *room,
-                          const struct octo_adoption *adoption, const struct octo_rewind *to,
-                          struct octo_snapshot_facts *facts)
+static enum octo_err load_begin(struct adopt *adopt, const struct octo_conversion *conversion,
+                                uint32_t version)
 {
+    adopt->machine = conversion->machine;
+    adopt->state = conversion->state;
+    if (adopt->machine == NULL)
+        return OCTO_ERR_OK;
+    adopt->state->version = version;
+    return version <= adopt->machine->version ? OCTO_ERR_OK : OCTO_ERR_OLD_MACHINE;
+}
+
+enum octo_err octo_snapshot_convert(const uint8_t *file, uint64_t size, void *room,
+                                    const struct octo_conversion *conversion,
+                                    struct octo_snapshot_facts *facts)
+{
+    const struct octo_adoption *adoption = conversion->adoption;
     struct adopt *adopt = room;
     struct octo_snapshot_header header;
 
+    octo_assert(adoption == NULL || adoption->cluster != 0);
+    octo_assert(adoption == NULL || conversion->machine == NULL);
     *facts = (struct octo_snapshot_facts){.bytes = OCTO_SNAPSHOT_HEADER_BYTES};
     if (size < OCTO_SNAPSHOT_HEADER_BYTES)
         return OCTO_ERR_TRUNCATED;
@@ -260,12 +281,17 @@ static enum octo_err walk(const uint8_t *file, uint64_t size, void *room,
     adopt->written_bytes = 0;
     adopt->number = 0;
     adopt->size = 0;
-    err = rewind_begin(adopt, to, facts->time);
+    adopt->limits = conversion->limits;
+    err = load_begin(adopt, conversion, header.machine_version);
+    if (err == OCTO_ERR_OK)
+        err = rewind_begin(adopt, conversion->to, facts->time);
     if (err != OCTO_ERR_OK)
         return err;
     if (adoption != NULL && !header_give(adopt, &header))
         return OCTO_ERR_IO;
     err = blocks_take(adopt, file, size, facts);
+    if (err == OCTO_ERR_OK && adopt->machine != NULL)
+        err = adopt->machine->restore(adopt->state, adopt->raw, 0, true);
     if (err == OCTO_ERR_OK && adopt->store.allocator != NULL)
         err = store_give(adopt, facts->time);
     if (err != OCTO_ERR_OK || adoption == NULL)
@@ -276,7 +302,7 @@ static enum octo_err walk(const uint8_t *file, uint64_t size, void *room,
 enum octo_err octo_snapshot_look(const uint8_t *file, uint64_t size, void *room,
                                  struct octo_snapshot_facts *facts)
 {
-    return walk(file, size, room, NULL, NULL, facts);
+    return octo_snapshot_convert(file, size, room, &(struct octo_conversion){.to = NULL}, facts);
 }
 
 enum octo_err octo_snapshot_adopt(const uint8_t *file, uint64_t size, void *room,
@@ -289,8 +315,8 @@ enum octo_err octo_snapshot_rewind(const uint8_t *file, uint64_t size, void *roo
                                    const struct octo_adoption *adoption,
                                    const struct octo_rewind *to)
 {
+    const struct octo_conversion conversion = {.adoption = adoption, .to = to};
     struct octo_snapshot_facts facts;
 
-    octo_assert(adoption->cluster != 0);
-    return walk(file, size, room, adoption, to, &facts);
+    return octo_snapshot_convert(file, size, room, &conversion, &facts);
 }

@@ -112,7 +112,8 @@ struct octo_restore_request {
     const char *file;
     const octo_node_id *founders; /* These are the new cluster's voters, if the count is not 0. */
     uint32_t founder_count;
-    bool resets_time; /* See OCTO_RESTORE_RESET_TIME in shim/shim.h. */
+    bool resets_time;   /* See OCTO_RESTORE_RESET_TIME in shim/shim.h. */
+    bool lowers_limits; /* See OCTO_RESTORE_LOWER_LIMITS. */
 };
 
 /* octo_backup_restore makes the directory of a node of a new cluster from a backup. */

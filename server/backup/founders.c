@@ -118,7 +118,8 @@ static enum octo_err from_voters(const struct octo_storage *storage,
                                  const struct octo_members *saved, struct octo_founders *founders)
 {
     const struct ids voters = ids_of(saved, saved->voters);
-    const struct octo_restore_request named = {options, NULL, voters.items, voters.count, false};
+    const struct octo_restore_request named = {
+        .options = options, .founders = voters.items, .founder_count = voters.count};
 
     if (!listed_exactly(options, &voters))
         return octo_storage_fail(

@@ -10,6 +10,8 @@
  *
  * So only the state is restored, without votes, sessions or entries. All of it happens within the
  * directory, which may be a mount point. */
+#include "kernel/lower/lower.h"
+#include "server/backup/capacity.h"
 #include "server/backup/founders.h"
 #include "server/backup/runner.h"
 
@@ -22,9 +24,10 @@ struct restoring {
     struct octo_founders founders;
     struct octo_runner runner;
     struct octo_path mark, snapshot;
-    bool rewinds;        /* Log time goes back to when the backup was taken. */
-    uint64_t written;    /* This many bytes of the snapshot have been written. */
-    enum octo_err wrote; /* This is the result of the last write. */
+    struct octo_limits limits; /* The new cluster begins with these. */
+    bool rewinds;              /* Log time goes back to when the backup was taken. */
+    uint64_t written;          /* This many bytes of the snapshot have been written. */
+    enum octo_err wrote;       /* This is the result of the last write. */
 };
 
 /* ---- The steps ------------------------------------------------------------------------------- */
@@ -76,7 +79,7 @@ static enum octo_err snapshot_rewind(const struct restoring *restoring,
 {
     const struct octo_heap *heap = &restoring->storage->heap;
     const struct octo_backup_file *backup = &restoring->backup;
-    const size_t size = octo_limits_memory(&backup->facts.limits);
+    const size_t size = octo_limits_memory(&restoring->limits);
     struct octo_rewind to = {.time = backup->told.taken};
 
     if (restoring->runner.effects.machine == &octo_machine_kv) {
@@ -85,8 +88,8 @@ static enum octo_err snapshot_rewind(const struct restoring *restoring,
             return OCTO_ERR_FULL;
         to.store = octo_allocator_init(block, size);
     }
-    const enum octo_err err =
-        octo_snapshot_rewind(backup->snapshot, backup->told.bytes, backup->work, adoption, &to);
+    const enum octo_err err = octo_snapshot_lower(backup->snapshot, backup->told.bytes,
+                                                  backup->work, adoption, &to, &restoring->limits);
     octo_release_block(heap, to.store, size);
     return err;
 }
@@ -103,9 +106,9 @@ static enum octo_err snapshot_write(struct restoring *restoring)
         .members = founders->in_snapshot ? &founders->members : NULL,
     };
     enum octo_err err =
-        restoring->rewinds
-            ? snapshot_rewind(restoring, &adoption)
-            : octo_snapshot_adopt(backup->snapshot, backup->told.bytes, backup->work, &adoption);
+        restoring->rewinds ? snapshot_rewind(restoring, &adoption)
+                           : octo_snapshot_lower(backup->snapshot, backup->told.bytes, backup->work,
+                                                 &adoption, NULL, &restoring->limits);
 
     if (restoring->wrote != OCTO_ERR_OK)
         return octo_storage_check(storage, restoring->directory, restoring->wrote);
@@ -171,22 +174,6 @@ static enum octo_err steps_run(struct restoring *restoring)
 
 /* ---- The command ----------------------------------------------------------------------------- */
 
-static enum octo_err capacity_check(const struct restoring *restoring)
-{
-    const struct octo_limits *limits = &restoring->backup.facts.limits;
-    const enum octo_err err = octo_limits_room(limits, &restoring->runner.config);
-
-    if (err == OCTO_ERR_OK)
-        return err;
-    return octo_storage_fail(restoring->storage, err,
-                             "%s: the cluster of the backup had more capacity. Set it as it was "
-                             "there (memory %u MiB, sessions %u), or higher",
-                             err == OCTO_ERR_ROOM_SESSIONS  ? "sessions-max"
-                             : err == OCTO_ERR_ROOM_RESULTS ? "request-bytes-max"
-                                                            : "memory-bytes",
-                             (uint32_t)(octo_limits_memory(limits) >> 20), limits->sessions_max);
-}
-
 static enum octo_err directory_make(struct restoring *restoring,
                                     const struct octo_shim_options *options)
 {
@@ -202,11 +189,10 @@ static enum octo_err directory_make(struct restoring *restoring,
     octo_assert(founders->in_snapshot ||
                 founders->members.id_last == octo_members_count(founders->members.voters));
     octo_assert(founders->in_snapshot || founders->members.outgoing == 0);
-    octo_runner_init(runner, storage, options);
     runner->config.cluster_id = founders->cluster;
     runner->config.node_count =
         founders->in_snapshot ? 0 : octo_members_count(founders->members.voters);
-    enum octo_err err = capacity_check(restoring);
+    enum octo_err err = octo_capacity_check(runner, &restoring->backup, &restoring->limits);
     if (err == OCTO_ERR_OK)
         err = octo_runner_open(runner, true);
     if (err == OCTO_ERR_OK) {
@@ -232,6 +218,17 @@ static void founders_report(const struct octo_founders *founders, struct octo_sh
     }
 }
 
+/* Nodes with different limits would give different results, so they must not form one cluster. */
+static void limits_lower(struct restoring *restoring)
+{
+    uint8_t bytes[OCTO_LIMITS_BYTES];
+
+    restoring->limits = octo_limits_lowered(&restoring->limits, &restoring->runner.config);
+    octo_limits_encode(bytes, &restoring->limits);
+    if (!octo_limits_equal(&restoring->limits, &restoring->backup.facts.limits))
+        restoring->backup.name = octo_hash(bytes, sizeof bytes, restoring->backup.name);
+}
+
 enum octo_err octo_backup_restore(const struct octo_storage *storage,
                                   const struct octo_restore_request *request,
                                   struct octo_shim_backup *told)
@@ -247,6 +244,10 @@ enum octo_err octo_backup_restore(const struct octo_storage *storage,
     restoring.rewinds = request->resets_time && told->taken != 0 && told->time > told->taken;
     if (restoring.rewinds) /* The state is another one, so the cluster must be another one too. */
         restoring.backup.name = octo_mix(~restoring.backup.name);
+    octo_runner_init(&restoring.runner, storage, request->options);
+    restoring.limits = restoring.backup.facts.limits;
+    if (request->lowers_limits)
+        limits_lower(&restoring);
     err = octo_founders_choose(storage, request, &restoring.backup, &restoring.founders);
     if (err == OCTO_ERR_OK) {
         founders_report(&restoring.founders, told);

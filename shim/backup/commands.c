@@ -84,8 +84,12 @@ enum octo_err octo_shim_restore_with(const struct octo_shim_options *options, co
                                      const octo_node_id *founders, uint32_t count, uint32_t flags,
                                      struct octo_shim_backup *told, char *why, size_t why_bytes)
 {
-    const struct octo_restore_request request = {options, file, founders, count,
-                                                 (flags & OCTO_RESTORE_RESET_TIME) != 0};
+    const struct octo_restore_request request = {options,
+                                                 file,
+                                                 founders,
+                                                 count,
+                                                 (flags & OCTO_RESTORE_RESET_TIME) != 0,
+                                                 (flags & OCTO_RESTORE_LOWER_LIMITS) != 0};
     struct octo_system_storage system;
     const enum octo_err err = octo_shim_check(options, why, why_bytes);
 

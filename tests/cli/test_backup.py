@@ -10,12 +10,13 @@ import pathlib
 import re
 import shutil
 import signal
+import subprocess
 import tempfile
 import time
 import unittest
 
 from harness import WAIT_SECONDS, FolderCase, execute, take_paths
-from octo_cluster import Cluster, Writers
+from octo_cluster import Cluster, Failure, Writers
 
 OCTOD, OCTOCTL, OCTO_WAL = take_paths(3)
 
@@ -189,9 +190,6 @@ class Backup(FolderCase):
                      cluster.path, why="not a file")
         cluster.end(1, signal.SIGTERM)
         self.refused("restore", "--config", cluster.config(1), file, why="data already")
-        self.refused("restore", "--config", cluster.config(1), "--directory", new,
-                     "--memory-bytes", "4MiB", file, why="memory-bytes")
-        self.assertFalse(new.exists())
         cluster.serve()
         self.assertEqual(cluster.ask(1, "DBSIZE"), 200)
 
@@ -233,6 +231,95 @@ class Backup(FolderCase):
         self.assertEqual(os.listdir(folder), ["file"])
         cluster.end(1)
         self.assertEqual(self.again(cluster, {1: folder / "file"}).insist(1, "GET", "k"), b"v")
+
+    def test_streams_and_links(self):
+        cluster = self.cluster(1)
+        value = os.urandom(300_000)  # A pipe holds less.
+        cluster.insist(1, "SET", "k", value)
+        folder, scratch = self.home / "backups", self.home / "scratch"
+        folder.mkdir()
+        scratch.mkdir()
+
+        def run(*words, status=0, **options):
+            return execute(OCTOCTL, *words, status=status, text=False, cwd=folder, variables={"TMPDIR": str(scratch)},
+                           **options)
+
+        def backup(output, **options):
+            return run("backup", cluster.place(1), "-o", output, **options)
+
+        def assert_whole(content):
+            (self.home / "received").write_bytes(content)
+            return run("recover", self.home / "received", "-o", "-")  # This verifies it, and passes it on.
+
+        done = backup("-")
+        self.assertIn(b"all up to entry", done.stderr)
+        self.assertEqual(assert_whole(done.stdout).stdout, done.stdout)
+        with open(self.home / "appended", "w+b") as appended:
+            appended.write(b"before")
+            appended.flush()
+            backup("/dev/stdout", stdout=appended)
+            appended.seek(0)
+            self.assertEqual(appended.read(6), b"before")
+            assert_whole(appended.read())
+        os.mkfifo(folder / "pipe")
+        with subprocess.Popen(["cat", folder / "pipe"], stdout=subprocess.PIPE) as reader, \
+                concurrent.futures.ThreadPoolExecutor(1) as pool:
+            written = pool.submit(backup, "pipe")
+            assert_whole(reader.stdout.read())
+            self.assertIn(b"all up to entry", written.result().stdout)
+        with subprocess.Popen(["head", "-c1", folder / "pipe"], stdout=subprocess.DEVNULL):
+            self.assertIn(b"pipe: the backup is incomplete: Broken pipe", backup("pipe", status=1).stderr)
+        self.assertTrue((folder / "pipe").is_fifo())
+        master, terminal = os.openpty()
+        self.assertIn(b"not for a terminal", backup("-", stdout=terminal, status=1).stderr)
+        os.close(master)
+        os.close(terminal)
+
+        (folder / "far").mkdir()
+        (folder / "link").symlink_to("far/next")
+        (folder / "far/next").symlink_to("file")
+        backup("link")
+        with open(folder / "far/file", "rb") as first:
+            backup("link")
+            self.assertNotEqual(os.fstat(first.fileno()).st_ino, (folder / "far/file").stat().st_ino)
+        assert_whole((folder / "far/file").read_bytes())
+        self.assertTrue((folder / "link").is_symlink() and (folder / "far/next").is_symlink())
+        (folder / "circle").symlink_to("circle")
+        self.assertIn(b"symbolic links", backup("circle", status=1).stderr)
+
+        self.assertEqual(run("backup", "nowhere", "-o", "-", status=1).stdout, b"")
+        cluster.end(1, signal.SIGTERM)
+        assert_whole(backup("-").stdout)
+        self.assertEqual(sorted(os.listdir(folder)), ["circle", "far", "link", "pipe"])
+        self.assertEqual(os.listdir(scratch), [])
+        self.assertEqual(self.again(cluster, {1: self.home / "received"}).insist(1, "GET", "k"), value)
+
+    def test_a_restore_lowers_the_limits_if_the_data_fit(self):
+        cluster = self.cluster(1)
+        value = b"v" * 100 * 1024
+        for key in range(25):
+            cluster.insist(1, "SET", key, value)
+        file = cluster.path / "backup"
+        cluster.control("backup", cluster.place(1), "-o", file)
+        cluster.stop()
+        new = cluster.path / "new"
+        restore = ("restore", "--config", cluster.config(1), file, "--directory")
+        for flags, why in ((("--memory-bytes", "1MiB"), "memory-bytes: the data in the backup need 3MiB"),
+                           (("--request-bytes-max", "99KiB"), "request-bytes-max: the backup has a value of 100KiB")):
+            self.refused(*restore, new, *flags, why=why)
+            self.assertFalse(new.exists())
+
+        lower = ("--memory-bytes", "3MiB", "--request-bytes-max", "100KiB", "--sessions-max", "100")
+        said = [cluster.control(*restore, cluster.path / name, *flags)
+                for name, flags in (("new", lower), ("same", lower), ("other", lower[:4]), ("kept", ()))]
+        self.assertEqual(["the limits are lower" in text for text in said], [True, True, True, False])
+        clusters = [re.search(r"new cluster (\d+)", text)[1] for text in said]
+        self.assertEqual([clusters.index(each) for each in clusters], [0, 0, 2, 3])
+        cluster.start(flags=["--directory", str(new), *lower])
+        self.assertEqual(cluster.insist(1, "GET", 24), value)
+        with self.assertRaisesRegex(Failure, "OOM"):
+            for key in range(25, 35):
+                cluster.ask(1, "SET", key, value)
 
     def test_without_a_leader(self):
         """Nobody can say what was acknowledged: refused in time, and the old backup stays."""
@@ -334,7 +421,7 @@ class Backup(FolderCase):
         one = self.cluster(1, start=False)
         restore = ("restore", "--config", one.config(1), "--directory", one.path / "new", file)
         self.refused(*restore, why="the backup's voters are 1,2,3")
-        self.refused(*restore, "--founders", "1", why="memory-bytes")
+        self.assertIn("the limits are lower", one.control(*restore, "--founders", "1"))
         one.config(1).write_text(one.config(1).read_text().replace("16MiB", "32MiB"))
         again = self.again(one, {1: file}, flags=("--founders", "1"))
         again.leader()
@@ -373,7 +460,7 @@ class Backup(FolderCase):
         cluster.restore(3, file, "--founders", "3,1,2")
         self.assert_one_cluster(cluster, (1, 2, 3), "first")
 
-        cluster.join(4, "--cluster-id", int(cluster.status(1)["cluster"], 16))
+        cluster.join(4, "--cluster-id", "0x" + cluster.status(1)["cluster"])
         cluster.members("remove", 1)
         cluster.end(1)
         last = cluster.status(cluster.leader())["last"]

@@ -107,7 +107,8 @@ class Usage(FolderCase):
     def test_a_history_on_standard_output(self):
         mock = Mock(self, lambda words: b"+OK\r\n")
         for name in "-", "/dev/stdout":
-            done = octo_load("--connect", mock.address, "--mix", "set=1", "--time", "100ms", "--json", "--history", name)
+            done = octo_load("--connect", mock.address, "--mix", "set=1", "--time", "100ms", "--json",
+                             "--history", name)
             (self.home / "history").write_text(done.stdout)
             self.assertEqual(len(History(self.home / "history").operations), json.loads(done.stderr)["operations"])
 

@@ -36,6 +36,8 @@ class Usage(FolderCase):
                 ("", "directory: needed"),
                 (GOOD + "colour: red\n", ":6: there is no setting 'colour'"),
                 (GOOD.replace("node-id: 1", "node-id: 1000000000"), ":2: 'node-id' needs a whole number"),
+                *((GOOD.replace("id: 7", f"id: {wrong}"), ":1: 'cluster-id' needs a number from 1 to")
+                  for wrong in ("0", "0x", "0x0", "1f", "0x-1", "0x0x1", "0x1g", "0x1" + "0" * 16)),
                 (GOOD + "election-timeout: 5\n", ":6: 'election-timeout' needs a time"),
                 (GOOD + "joins: maybe\n", ":6: 'joins' needs on/off, true/false or yes/no, not 'maybe'"),
                 # These are read in this order, so the words before the last are accepted.
@@ -49,6 +51,14 @@ class Usage(FolderCase):
                 ("nodes: [1, 2]\n", "lists are not used here")):
             with self.subTest(mention):
                 self.refused(text, mention)
+
+    def test_a_cluster_id_is_hexadecimal_only_after_0x(self):
+        path = self.home / "octod.yaml"
+        path.write_text(GOOD)
+        for text, number in ("0000000000000010", 10), ("0x0000000000000010", 16), ("0xFfffffffffffffff", 2**64 - 1):
+            execute(OCTOCTL, "init", "--config", path, "--cluster-id", text, "--directory", self.home / text, status=0)
+            said = execute(OCTOCTL, "wal", "verify", self.home / text, "--cluster", text, status=0).stdout
+            self.assertIn(f"cluster {number},", said)
 
     def test_init_reads_unquoted_ipv6_addresses_and_yaml_booleans(self):
         path = self.home / "octod.yaml"

@@ -282,7 +282,11 @@ Test(service, backup_and_restore)
 
     struct octo_shim_options node = nodes.options[0];
     node.directory = directory;
-    cr_assert_eq(octo_shim_restore(&node, file, &told, why, sizeof why), OCTO_ERR_OK, "%s", why);
+    node.sessions_max /= 2;
+    cr_assert_eq(octo_shim_restore(&node, file, &told, why, sizeof why), OCTO_ERR_ROOM_SESSIONS);
+    cr_assert_eq(octo_shim_restore_with(&node, file, NULL, 0, OCTO_RESTORE_LOWER_LIMITS, &told, why,
+                                        sizeof why),
+                 OCTO_ERR_OK, "%s", why);
     service = started(&node, NULL);
     for (uint32_t number = 0; number < 10; number++)
         cr_assert_eq(times_of(service, OCTO_QUERY, number), 1);

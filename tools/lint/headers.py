@@ -24,7 +24,7 @@ from collections.abc import Iterator
 LAYERS = {
     "common": [],
     "kernel": [],
-    "server": ["common/json", "kernel", "kernel/inspect", "kernel/ship"],
+    "server": ["common/json", "kernel", "kernel/inspect", "kernel/lower", "kernel/ship"],
     "vfs": ["kernel"],
     "oracle": ["kernel"],
     "sim": ["common/*", "kernel", "kernel/kv", "kernel/ship", "server", "server/*", "vfs", "vfs/*", "oracle",

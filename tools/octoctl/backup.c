@@ -224,7 +224,8 @@ int octoctl_restore(int argc, char **argv)
             "They reject nodes of the old cluster, and nodes that were made by 'octoctl init' or\n"
             "from another backup.\n"
             "The founding members are the members in the backup, unless --founders names others.\n"
-            "The command prints them.\n",
+            "The command prints them. The limits may be lower than in the old cluster, if the\n"
+            "data fit and all nodes have the same.\n",
         .flags = flags,
         .flag_count = settings_flag_count + 3,
         .words_max = 1,
@@ -252,13 +253,24 @@ int octoctl_restore(int argc, char **argv)
                                       : "--founders needs 1 to 15 node IDs, such as 1,2,3");
         return EXIT_USAGE;
     }
-    if (octo_shim_restore_with(&restore.settings.options, file, founders, count,
-                               restore.reset_time ? OCTO_RESTORE_RESET_TIME : 0, &told, why,
-                               sizeof why) != OCTO_ERR_OK) {
+    const struct octo_shim_options *options = &restore.settings.options;
+    const uint32_t time = restore.reset_time ? OCTO_RESTORE_RESET_TIME : 0;
+    enum octo_err err =
+        octo_shim_restore_with(options, file, founders, count, time, &told, why, sizeof why);
+    const bool lowers = err == OCTO_ERR_ROOM_SESSIONS || err == OCTO_ERR_ROOM_RESULTS ||
+                        err == OCTO_ERR_ROOM_MEMORY;
+    if (lowers)
+        err = octo_shim_restore_with(options, file, founders, count,
+                                     time | OCTO_RESTORE_LOWER_LIMITS, &told, why, sizeof why);
+    if (err != OCTO_ERR_OK) {
         command_complain(&command, "%s", why);
         return EXIT_FAILED;
     }
-    restore_report(&restore.settings.options, &told);
+    restore_report(options, &told);
+    if (lowers)
+        printf("%s: the limits are lower than in the old cluster. Restore all nodes with the same "
+               "memory-bytes, sessions-max, request-bytes-max and reply-bytes-max\n",
+               options->directory);
     time_report(&restore, &told);
     return EXIT_DONE;
 }

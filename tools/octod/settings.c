@@ -1,5 +1,6 @@
 #include "tools/octod/settings.h"
 
+#include "common/cluster_id/cluster_id.h"
 #include "shim/transport/transport.h"
 
 #include <stdlib.h>
@@ -17,8 +18,10 @@ const struct command_flag settings_flags[] = {
     COMMAND_HEADING("The node"),
     ROW("config", 'c', "FILE", COMMAND_LINE_ONLY, config, 0, 0,
         "read settings from this file, which may hold any other flag as 'flag: value'"),
-    ROW("cluster-id", 0, "N", COMMAND_NUMBER, cluster_id, 1, UINT64_MAX,
-        "the unique ID of the cluster, the same on all its nodes"),
+    {"cluster-id", 0, "N",
+     "the unique ID of the cluster, the same on all its nodes; hexadecimal after 0x",
+     COMMAND_CUSTOM, COMMAND_INTO(struct settings, cluster_id), .take = cluster_id_take,
+     .wants = CLUSTER_ID_WANTS},
     ROW("node-id", 0, "N", COMMAND_NUMBER, node_id, 1, OCTO_NODE_ID_MAX, "the ID of this node"),
     ROW("directory", 0, "DIR", COMMAND_TEXT, directory, 0, 0,
         "the data directory, which octoctl init creates"),

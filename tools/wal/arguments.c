@@ -1,5 +1,6 @@
 /* The command line of octo-wal. */
 #include "common/command/command.h"
+#include "common/cluster_id/cluster_id.h"
 #include "tools/wal/tool.h"
 
 static bool copy_take(void *member, const char *value)
@@ -25,7 +26,8 @@ static const struct command_flag flags[] = {
 
     COMMAND_HEADING(
         "Identity (needed if the identity file is damaged, and otherwise compared with it)"),
-    {"cluster", 0, "ID", "the ID of the cluster", COMMAND_NUMBER, INTO(cluster), 1, UINT64_MAX},
+    {"cluster", 0, "ID", "the ID of the cluster; hexadecimal after 0x", COMMAND_CUSTOM,
+     INTO(cluster), .take = cluster_id_take, .wants = CLUSTER_ID_WANTS},
     {"node", 0, "N", "the ID of the node", COMMAND_NUMBER, INTO(node), 1, OCTO_NODE_ID_MAX},
 
     COMMAND_HEADING("Output"),
