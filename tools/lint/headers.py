@@ -96,8 +96,8 @@ def layer_offences(root):
                     if folder == "kernel" and name not in SYSTEM_IN_KERNEL:
                         yield f"{where}: the kernel may use freestanding headers only"
                     continue
-                if folder == "examples" and "/" not in name and (path.parent / name).is_file():
-                    continue  # users compile the examples outside of the tree
+                if (folder == "examples" or "real-bugs" in path.parts) and "/" not in name and (path.parent / name).is_file():
+                    continue  # These are compiled outside of the tree.
                 target = pathlib.PurePosixPath(name)
                 if not (root / name).is_file():
                     yield f"{where}: no such header from the project's root"
