@@ -94,7 +94,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	*ulimit -v*, the search uses what is left.
 
 *--html* _FILE_
-	Write an HTML page that shows operations as bars, with one lane per client. If
+	Write an HTML page, to standard output if _FILE_ is _-_.
+	It shows operations as bars, with one lane per client. If
 	the history is not linearizable, the page shows the operations of the affected
 	key, numbers those in the longest valid order, and marks the one that cannot be
 	placed. For the other models, it joins the cited operations by a line. This

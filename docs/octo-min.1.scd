@@ -66,7 +66,8 @@ Flags cannot be abbreviated. A value follows as the next word or after *=*.
 *-o*, *--output* _PLAN_
 	Write the plan to this file instead of standard output. If the given plan is a
 	bundle, this acts as *--pack*, unless the name ends in _.plan_. For programs,
-	the file gets each better plan as soon as it is found.
+	the file gets each better plan as soon as it is found. If _PLAN_ is _-_,
+	standard output has only the plan.
 
 *--pack* _FILE_
 	Programs: also write the minimized plan as a bundle, with the files that it

@@ -254,7 +254,8 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	by *--until*, or at the end of the run.
 
 *--history* _FILE_
-	For programs: write the history of their operations in Jepsen's EDN.
+	For programs: write the history of their operations in Jepsen's EDN. If _FILE_ is
+	_-_, it goes to standard output and the report to standard error.
 
 *--keep* _FOLDER_
 	For programs: save the output and the working directory of each computer in this

@@ -381,6 +381,7 @@ programs_tests = {
   'loops': {'cases': ['Short']},
   'model': {'suites': ['unsanitized']},
   'network': {'cases': ['Simulated']},
+  'outputs': {},
   'proc': {},
   'processor': {},
   'random-faults': {},

@@ -1,4 +1,5 @@
 /* octo-check: checks what the clients of a store saw against a model. */
+#include "common/output/output.h"
 #include "common/command/command.h"
 #include "sim/history/history.h"
 
@@ -19,6 +20,7 @@ struct options {
     struct history_options history;
     struct octo_ops_options checks;
     const char *format, *model, *refusal, *nil_read, *isolation, *consistency, *html;
+    FILE *page; /* This is open from the start if `html` is standard output. */
     uint64_t steps, memory_bytes;
     bool json, quiet;
 };
@@ -283,7 +285,9 @@ static bool write_page(const char *path, const struct options *options,
     errno = ENOMEM;
     bool wrote = view != NULL && (finding != NULL ? explain_finding_picture(view, history, finding)
                                                   : explain_picture(view, history, judgement));
-    FILE *const out = wrote ? fopen(options->html, "w") : NULL;
+    FILE *const out = !wrote                  ? NULL
+                      : options->page != NULL ? options->page
+                                              : fopen(options->html, "w");
     wrote = out != NULL && view_page(view, &about, out);
     if (out != NULL)
         wrote = fclose(out) == 0 && wrote;
@@ -425,7 +429,7 @@ static int worse(int a, int b)
     return ranks[a] > ranks[b] ? a : b;
 }
 
-static int check_all(const struct options *options, const struct command_given *given)
+static int check_all(struct options *options, const struct command_given *given)
 {
     void *memory = mmap(NULL, KEPT_BYTES, PROT_READ | PROT_WRITE,
                         MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
@@ -434,6 +438,10 @@ static int check_all(const struct options *options, const struct command_given *
     if (memory == MAP_FAILED) {
         command_complain(&command, "there is not enough memory to start");
         return EXIT_UNDECIDED;
+    }
+    if (options->html != NULL && command_output_is_standard(options->html)) {
+        options->page = command_output_open(options->html);
+        command_output_divert_messages();
     }
     for (uint32_t i = 0; i < given->word_count; i++)
         status = worse(status, check(given->words[i], options, &memory));

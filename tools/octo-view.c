@@ -1,4 +1,5 @@
 /* octo-view: draws a diagram of a run from its trace. */
+#include "common/output/output.h"
 #include "common/command/command.h"
 #include "sim/view/view.h"
 
@@ -86,7 +87,7 @@ static bool write_story(struct view *view, const struct view_about *about, FILE 
 static int write_to(const char *path, struct view *view, const struct view_about *about,
                     bool (*write)(struct view *, const struct view_about *, FILE *))
 {
-    const bool standard = strcmp(path, "-") == 0;
+    const bool standard = command_output_is_standard(path);
     if (standard && write != write_story && isatty(STDOUT_FILENO) == 1) {
         command_complain(&command, "this output is not for a terminal: name a file");
         return EXIT_INPUT;

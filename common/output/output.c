@@ -34,3 +34,21 @@ FILE *command_output_open(const char *path)
         (void)close(descriptor);
     return file;
 }
+
+bool command_output_check(const char *path)
+{
+    struct stat about;
+
+    if (command_output_is_standard(path))
+        return true;
+    if (stat(path, &about) == 0 && S_ISFIFO(about.st_mode))
+        return access(path, W_OK) == 0;
+    FILE *const file = fopen(path, "ae");
+    return file != NULL && fclose(file) == 0;
+}
+
+void command_output_divert_messages(void)
+{
+    (void)fflush(stdout);
+    (void)dup2(STDERR_FILENO, STDOUT_FILENO);
+}

@@ -14,4 +14,12 @@ bool command_output_is_standard(const char *path);
  * contents, and stays open. After an error, the function returns NULL and sets errno. */
 FILE *command_output_open(const char *path);
 
+/* command_output_check returns false and sets errno if `path` cannot be written. It keeps a file's
+ * contents, and does not open a pipe, whose reader would take the close for the end. */
+bool command_output_check(const char *path);
+
+/* command_output_divert_messages sends what is printed from now on to standard error. Open the
+ * outputs first. */
+void command_output_divert_messages(void);
+
 #endif

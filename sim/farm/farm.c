@@ -1,6 +1,7 @@
 /* octo_farm_main is the whole program octo-farm, for any state machine. */
 #include "sim/farm/farm.h"
 
+#include "common/output/output.h"
 #include "sim/coverage/coverage.h"
 #include "sim/farm/database/baseline.h"
 #include "sim/farm/database/code_coverage.h"
@@ -112,7 +113,8 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     programs_output_add(arguments->plans);
     for (int form = 0; form < FARM_FORM_COUNT; form++) {
         programs_output_add(arguments->outputs[form]);
-        parsed |= arguments->outputs[form] != NULL && strcmp(arguments->outputs[form], "-") == 0;
+        parsed |= arguments->outputs[form] != NULL &&
+                  command_output_is_standard(arguments->outputs[form]);
     }
     farm.progress = sim_progress_begin(arguments->quiet, parsed);
     if (!farm_baseline_check(arguments, machine->name) || !farm_code_watch(arguments) ||

@@ -1,4 +1,5 @@
 /* octo_sim_main is the whole program octo-sim, for any state machine. */
+#include "common/output/output.h"
 #include "sim/machine/previous.h"
 #include "sim/main/arguments.h"
 #include "sim/run/isolation/supervisor.h"
@@ -56,10 +57,12 @@ static enum sim_exit dispatch(struct sim_program *program)
     sim_run_announce(program, &arguments->options);
     if (sim_determinism_witness(program, &status))
         return (enum sim_exit)status;
-    if ((arguments->trace != NULL && strcmp(arguments->trace, "-") == 0) ||
-        (arguments->html != NULL && strcmp(arguments->html, "-") == 0) ||
-        (arguments->record != NULL && strcmp(arguments->record, "-") == 0))
-        program->out = stderr;
+    const char *const outputs[] = {arguments->trace,   arguments->html, arguments->record,
+                                   arguments->history, arguments->pack, arguments->coverage};
+    for (size_t i = 0; i < sizeof outputs / sizeof outputs[0]; i++) {
+        if (outputs[i] != NULL && command_output_is_standard(outputs[i]))
+            program->out = stderr;
+    }
     program->colour = wants_colour(program->out);
     if (!sim_coverage_begin(program))
         return SIM_EXIT_USAGE;

@@ -1,5 +1,6 @@
 /* octo_min_main finds the shortest plan that still violates the same property in the same way, for
  * any state machine. */
+#include "common/output/output.h"
 #include "sim/engine/registry.h"
 #include "sim/run/checkpoints.h"
 #include "sim/main/run/confirm.h"
@@ -405,7 +406,7 @@ static bool bundle_begin(struct arguments *arguments, const struct octo_sim_opti
     const char *const dot = arguments->output != NULL ? strrchr(arguments->output, '.') : ".plan";
 
     if (arguments->pack == NULL && plan_packed_run(options) != NULL &&
-        (dot == NULL || strcmp(dot, ".plan") != 0)) {
+        (dot == NULL || strcmp(dot, ".plan") != 0) && strcmp(arguments->output, "-") != 0) {
         arguments->pack = arguments->output;
         arguments->output = NULL;
     }
@@ -452,6 +453,11 @@ static int minimize(struct arguments *arguments, const struct octo_machine *mach
         status = min_cannot_write(&output);
     else if (status == EXIT_OK && !min_output_open(&page, arguments->html))
         status = min_cannot_write(&page);
+    const char *const paths[] = {output.path, page.path, bundle.path};
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+        if (paths[i] != NULL && command_output_is_standard(paths[i]))
+            command_output_divert_messages();
+    }
     if (status == EXIT_OK)
         status = search_and_finish(&program, &search, &summary, &output);
     if (status == EXIT_OK) {

@@ -1,6 +1,8 @@
 /* Output files. A file is written under a temporary name, and renamed when it is complete. The
  * existing file, which may be the plan that was minimized, is therefore never lost. Anything other
- * than a regular file, such as a pipe, is written directly. */
+ * than a regular file, such as a pipe or standard output, is written directly. So is a link to a
+ * file that does not exist yet. */
+#include "common/output/output.h"
 #include "sim/min/min.h"
 
 #include "sim/scenario/programs.h"
@@ -29,7 +31,8 @@ bool min_output_open(struct min_output *output, const char *path)
     if (path == NULL)
         return true;
     const bool there = stat(path, &status) == 0;
-    output->moves = !there || S_ISREG(status.st_mode);
+    output->moves = !command_output_is_standard(path) &&
+                    (there ? S_ISREG(status.st_mode) : lstat(path, &status) != 0);
     if (output->moves && !place_find(output, there))
         return false;
     (void)snprintf(output->beside, sizeof output->beside, "%s.new", output->place);
@@ -41,7 +44,7 @@ bool min_output_reopen(struct min_output *output)
 {
     struct stat status;
 
-    output->file = fopen(output->moves ? output->beside : output->path, "w");
+    output->file = output->moves ? fopen(output->beside, "w") : command_output_open(output->path);
     if (output->file != NULL && output->moves && stat(output->place, &status) == 0)
         (void)fchmod(fileno(output->file), status.st_mode & 07777);
     return output->file != NULL;

@@ -1,21 +1,17 @@
+#include "common/output/output.h"
 #include "sim/farm/database/code_coverage.h"
 #include "sim/farm/report/formats.h"
 
 #include <errno.h>
 
-/* Opens the files in append mode, so that their contents stay until there is a new report. */
 bool farm_forms_check(const struct farm_arguments *arguments)
 {
     for (int form = 0; form < FARM_FORM_COUNT; form++) {
         const char *path = arguments->outputs[form];
-        if (path == NULL || strcmp(path, "-") == 0)
-            continue;
-        FILE *file = fopen(path, "ae");
-        if (file == NULL) {
+        if (path != NULL && !command_output_check(path)) {
             farm_complain("cannot write %s: %s", path, strerror(errno));
             return false;
         }
-        (void)fclose(file);
     }
     return true;
 }
@@ -56,7 +52,7 @@ bool farm_forms_write(const struct farm_arguments *arguments, const struct farm_
         const char *path = arguments->outputs[form];
         if (path == NULL)
             continue;
-        if (strcmp(path, "-") == 0) { /* errors are reported when the program ends */
+        if (command_output_is_standard(path)) { /* errors are reported when the program ends */
             write_form(stdout, form, summary, store, arguments);
             continue;
         }

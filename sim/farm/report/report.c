@@ -1,5 +1,6 @@
 #include "sim/farm/report/report.h"
 
+#include "common/output/output.h"
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -227,7 +228,8 @@ static void print_text(FILE *out, const struct farm_summary *summary,
 static bool writes_to_stdout(const struct farm_arguments *arguments)
 {
     for (int form = 0; form < FARM_FORM_COUNT; form++) {
-        if (arguments->outputs[form] != NULL && strcmp(arguments->outputs[form], "-") == 0)
+        if (arguments->outputs[form] != NULL &&
+            command_output_is_standard(arguments->outputs[form]))
             return true;
     }
     return false;

@@ -1,5 +1,6 @@
 #include "sim/main/run/coverage.h"
 
+#include "common/output/output.h"
 #include "sim/base/clock.h"
 #include "sim/coverage/coverage.h"
 
@@ -24,8 +25,8 @@ bool sim_coverage_begin(const struct sim_program *program)
 {
     if (program->arguments.coverage == NULL)
         return true;
-    FILE *const file = fopen(program->arguments.coverage, "ae");
-    return (file != NULL && fclose(file) == 0 && coverage_open()) || complain(program);
+    return (command_output_check(program->arguments.coverage) && coverage_open()) ||
+           complain(program);
 }
 
 static bool file_write(const struct sim_arguments *arguments, FILE *file, uint64_t runs)
@@ -59,7 +60,8 @@ bool sim_coverage_save(const struct sim_program *program, uint64_t runs)
     const struct sim_arguments *const arguments = &program->arguments;
 
     return !coverage_is_open() || file_replace(arguments, runs) ||
-           file_write(arguments, fopen(arguments->coverage, "we"), runs) || complain(program);
+           file_write(arguments, command_output_open(arguments->coverage), runs) ||
+           complain(program);
 }
 
 void sim_coverage_update(const struct sim_program *program, uint64_t runs)

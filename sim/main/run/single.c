@@ -1,5 +1,6 @@
 #include "sim/main/run/single.h"
 
+#include "common/output/output.h"
 #include "sim/main/run/determinism.h"
 #include "sim/main/run/inspection.h"
 #include "sim/main/report/json.h"
@@ -64,7 +65,7 @@ static bool plan_load(struct sim_program *program, struct octo_plan *plan)
 static bool plan_save(const struct sim_program *program, const struct octo_plan *plan)
 {
     const char *path = program->arguments.record;
-    FILE *file = strcmp(path, "-") == 0 ? stdout : fopen(path, "w");
+    FILE *file = command_output_is_standard(path) ? stdout : fopen(path, "w");
     bool wrote = file != NULL && octo_plan_write(plan, file, sim_build_text());
     if (file != NULL && file != stdout)
         wrote = fclose(file) == 0 && wrote;

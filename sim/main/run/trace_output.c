@@ -1,5 +1,6 @@
 #include "sim/main/run/trace_output.h"
 
+#include "common/output/output.h"
 #include "sim/run/isolation/supervisor.h"
 #include "sim/plan/routine.h"
 #include "sim/world/trap.h"
@@ -21,7 +22,7 @@ static bool open_file(const struct sim_program *program, const char *flag, const
 {
     if (path == NULL)
         return true;
-    *file = strcmp(path, "-") == 0 ? stdout : fopen(path, "w");
+    *file = command_output_is_standard(path) ? stdout : fopen(path, "w");
     if (*file == NULL)
         complain(program, flag, path);
     return *file != NULL;

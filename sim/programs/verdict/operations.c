@@ -1,6 +1,7 @@
 /* The history of a run: the operations that programs print, or that Octo has them perform.
  *
  * The order of the lines is the order of the history, because one thread runs at a time. */
+#include "common/output/output.h"
 #include "sim/history/edn.h"
 #include "sim/programs/state.h"
 #include "sim/workload/clients.h"
@@ -444,7 +445,7 @@ void operations_end(struct octo_world *world)
 {
     struct printed_history *const history = &run_of(world)->judgement.history;
     const char *const path = programs_inspection.wanted.history;
-    FILE *const file = path != NULL ? fopen(path, "we") : NULL;
+    FILE *const file = path != NULL ? command_output_open(path) : NULL;
 
     if (file != NULL)
         history_edn_write(world, file);
