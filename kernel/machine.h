@@ -14,7 +14,7 @@
  * A state machine may rely on octo_allocator_size and on the capacity of the result buffer. Both
  * are replicated, so they are the same on every node that applies the same command. They may grow
  * from one command to the next, but never shrink (kernel/limits.h). restore starts with the values
- * that the snapshot recorded.
+ * that the snapshot recorded, unless the restore of a backup has lowered them.
  *
  * These are the sizes in bytes that a state machine must cope with. Rely only on `capacity`.
  *
