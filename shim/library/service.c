@@ -42,7 +42,6 @@ struct octo_service {
     /* Only the loop uses these. */
     octo_node_id leader;
     bool stopping;
-    bool turned;           /* octo_service_turn was called */
     octo_time_ns measured; /* when `metrics` was filled */
     bool over;             /* `ended` was called */
 
@@ -469,9 +468,7 @@ void octo_service_turn(struct octo_service *service)
 {
     if (service->over)
         return;
-    if (!service->turned)
-        octo_loop_claim(&service->loop, pthread_self());
-    service->turned = true;
+    octo_loop_claim(&service->loop, pthread_self()); /* The program may move its loop. */
     (void)uv_run(&service->host->loop, UV_RUN_NOWAIT);
     octo_host_iteration(service->host);
     uv_update_time(&service->host->loop);

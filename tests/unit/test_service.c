@@ -508,6 +508,49 @@ Test(service, other_threads_may_wait_for_an_own_loop)
     nodes_drop(&nodes);
 }
 
+struct moved {
+    struct octo_service *service;
+    const char *directory;
+    pthread_barrier_t turned;
+    enum octo_err snapshot;
+};
+
+static void *moved_run(void *context)
+{
+    struct moved *moved = context;
+    char text[OCTO_SHIM_WHY_BYTES];
+    uint8_t bytes[16];
+    struct octo_buffer answer = {.bytes = bytes, .capacity = sizeof bytes};
+
+    octo_service_turn(moved->service);
+    moved->snapshot = octo_shim_ask(moved->directory, "snapshot", 100, &answer, text, sizeof text);
+    (void)pthread_barrier_wait(&moved->turned);
+    return loop_run(moved->service);
+}
+
+Test(service, an_own_loop_may_move_to_another_thread)
+{
+    struct nodes nodes;
+    pthread_t thread;
+    uint8_t times;
+
+    nodes_make(&nodes, 1);
+    struct moved moved = {
+        .service = started(&nodes.options[0], &(struct octo_service_options){.own_loop = true}),
+        .directory = nodes.options[0].directory};
+    octo_service_turn(moved.service);
+    cr_assert_eq(pthread_barrier_init(&moved.turned, NULL, 2), 0);
+    cr_assert_eq(pthread_create(&thread, NULL, moved_run, &moved), 0);
+    (void)pthread_barrier_wait(&moved.turned);
+    cr_assert_eq(moved.snapshot, OCTO_ERR_LOCKED);
+    cr_assert_eq(propose(moved.service, 1, &times), OCTO_FATE_DONE);
+    octo_service_stop(moved.service);
+    cr_assert_eq(pthread_join(thread, NULL), 0);
+    (void)pthread_barrier_destroy(&moved.turned);
+    octo_service_free(moved.service);
+    nodes_drop(&nodes);
+}
+
 /* ---- Three of them --------------------------------------------------------------------------- */
 
 /* Whoever leads goes; what was done stays done, asked anywhere. */
