@@ -125,7 +125,7 @@ directory, _DIR_.
 
 	A symbolic link is followed. If _FILE_ is a pipe, a device or *-*, the backup
 	is made and verified in _$TMPDIR_ or _/var/tmp_, and then sent. The command
-	fails if the reader stops early, and refuses a terminal.
+	fails if a write fails, and refuses a terminal.
 
 	The backup of a stopped node includes every entry in its log, even writes that
 	were still in flight. The command uses _FILE.node_ as a temporary copy of the

@@ -28,7 +28,7 @@ FILE *command_output_open(const char *path)
     if (!command_output_is_standard(path))
         return fopen(path, "we");
     (void)fflush(stdout);
-    const int descriptor = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
+    const int descriptor = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
     FILE *const file = descriptor >= 0 ? fdopen(descriptor, "w") : NULL;
     if (file == NULL && descriptor >= 0)
         (void)close(descriptor);

@@ -130,7 +130,7 @@ static int stream_open(const char *path, const struct stat *about, bool descript
     struct stat own;
 
     if (fstat(number, &own) == 0 && same_file(&own, about))
-        return fcntl(number, F_DUPFD_CLOEXEC, 0);
+        return fcntl(number, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
     return open(path, O_WRONLY | O_NOCTTY | O_CLOEXEC | (S_ISREG(about->st_mode) ? O_APPEND : 0));
 }
 
@@ -244,7 +244,7 @@ enum octo_err octo_output_open(struct octo_output *output, const char *name, cha
 
     *output = (struct octo_output){.complaint = {name, why, why_bytes}, .stream = -1, .lock = -1};
     if (strcmp(name, "-") == 0)
-        return stream_begin(output, fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0));
+        return stream_begin(output, fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1));
     if ((size_t)snprintf(output->file, sizeof output->file, "%s", name) >= sizeof output->file)
         return octo_complain(&output->complaint, OCTO_ERR_RANGE, "the name is too long");
     /* The system decides which links may be followed, as in a directory that others can write. */
