@@ -42,7 +42,7 @@ struct computer_state {
     octo_node_id heard;   /* The latest data from a node came from this one, */
     uint64_t heard_event; /* at this event. */
     uint32_t senders;     /* Its present command has got data from these nodes. */
-    bool changes_node;    /* One of its commands has got data from several. */
+    bool changes_node;    /* A process of `invoke` has got data from several. */
     FILE *log;            /* for programs_inspection.wanted.keep */
 };
 

@@ -249,6 +249,22 @@ for line in sys.stdin:
     def test_a_deposed_primary_does_not_count_beside_its_successor(self):
         self.ends(self.late("moves", "4s"), "ok")
 
+    def test_a_primary_that_moves_back_and_forth_counts_once(self):
+        """Each has all values. The client leaves a node when a write is refused, so no read fails."""
+        self.scenario(nodes=2, workload="set", clients=1, time="7s", recovery="2s", invoke=r"""
+            : >>set; while read -r op; do
+              IFS=. read -r now _ </proc/uptime; : "${began:=$now}"; value=${op#*'"value":'}; read -r all <set
+              case $((now - began)):$op in [23]:*n2*|[!23]:*n1*|??:*n1*) ;; *) echo '{"type":"fail"}'; continue;; esac
+              case $op in *add*) printf ,%s "${value%%,*}" >>set;; esac
+              echo "{\"type\":\"ok\",\"value\":[${all#,}]}"
+            done""", ready="true", **{"client-nodes": "any"})
+        turns = [(1, 3, 19), (2, 21, 39), (1, 41, 59)]
+        ops = [f'op time={100 * tick}ms node=n{node} command="{command}"' for node, first, last in turns
+               for tick in range(first, last) for command in ("read", f"add {tick}")]
+        (self.folder / "moves.plan").write_text("\n".join(["octo-plan 2", "scenario test.yaml", "rules 4", "",
+                                                           "pause by=n2 time=1770ms for=1ms", *ops, ""]))
+        self.ends(json.loads(self.tool("octo-sim", "--replay", "moves.plan", "--json").stdout), "ok")
+
     def test_a_released_plan_keeps_its_verdict(self):
         self.ends(self.late("hangs", "10s", rules=3), "ok")
 
@@ -262,7 +278,7 @@ class Functions(Evidence):
                              for command in (f"write 1 {value}", f"cas 1 {value} {value + 20}")))["failing_functions"]
 
     def test_one_that_ends_the_client_is_shown_with_its_exception(self):
-        self.assertEqual(self.failing("echo 'NameError: vaule' >&2; exit 1"), {"cas: NameError: vaule": 1})
+        self.assertEqual(self.failing("echo 'some.module.NameError: vaule' >&2; exit 1"), {"cas: NameError: vaule": 1})
 
     def test_one_that_only_answers_errors_is_shown_too(self):
         self.assertEqual(self.failing("""echo '{"type":"info","error":"typo"}'"""), {"cas: typo": 1})

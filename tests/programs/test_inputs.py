@@ -106,6 +106,11 @@ class Farms(Case):
         self.scenario(check="true", time="100ms", node="for f in $OCTO_FILES/*.log; do . $f; done; exec sleep 9")
         self.is_noticed(lambda: (self.folder / "b.log").write_text(BAD), "b.log is new")
 
+    def test_a_new_part_of_a_configuration_that_is_named_like_a_log(self):
+        (self.folder / "conf.d/a.conf").touch()
+        self.lists("conf.d/*")
+        self.is_noticed((self.folder / "conf.d/audit.log").touch, "audit.log is new")
+
     def test_outputs_and_logs_keep_the_results(self):
         def redirected(out, *words):
             with open(self.folder / out, "w") as file:
@@ -121,7 +126,7 @@ class Farms(Case):
         runs = self.sql("db", "SELECT * FROM run")
         (self.folder / "teed").write_text(self.farm(status=0).stdout)
         (self.folder / "old.log").rename(self.folder / "old.log.1")
-        for name in "nohup.out", "out2.txt", "other.db", ".server.swp", "conf.d/.nfs01", "known":
+        for name in "nohup.out", "out2.txt", "other.db", ".server.swp", "test.yaml~", "conf.d/.nfs01", "known":
             (self.folder / name).write_text("# unrelated\n")
         self.run_seed("--record", "one", "--trace", "trace")
         redirected("second", "--known", "known")

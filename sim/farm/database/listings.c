@@ -49,19 +49,13 @@ static bool name_next(const char **at, char name[NAME_MAX + 1])
 
 /* ---- Logs ------------------------------------------------------------------------------------ */
 
+/* A name such as "20-errors" is that of a numbered part of a configuration. */
 static bool is_log(const char *name)
 {
-    static const char *const patterns[] = {
-        "?(*[-_.])@(log?(s)|?(std)out|output|?(std)err|errors)*([-_.0-9])?(txt|gz)",
-        "*.@(db|sqlite|sqlite3)?(-journal|-wal|-shm)",
-        "@(.*.sw?|.#*|.nfs*)", /* Editors and NFS keep these for files that are open. */
-    };
-
-    for (size_t i = 0; i < sizeof patterns / sizeof patterns[0]; i++) {
-        if (fnmatch(patterns[i], name, FNM_EXTMATCH) == 0)
-            return true;
-    }
-    return false;
+    return fnmatch("+([0-9])*([!.])", name, FNM_EXTMATCH) != 0 &&
+           (fnmatch("?(*[-_.])@(log?(s)|?(std)out|output|?(std)err|errors)*([-_.0-9])?(txt|gz)",
+                    name, FNM_EXTMATCH) == 0 ||
+            fnmatch("*.@(db|sqlite|sqlite3)?(-journal|-wal|-shm)", name, FNM_EXTMATCH) == 0);
 }
 
 /* Says whether the programs of a database have opened a log with the suffix of this one. */
@@ -83,6 +77,17 @@ static bool log_is_input(const struct directory *directory, const char *database
     }
     (void)sqlite3_finalize(rows);
     return found;
+}
+
+/* Says whether a name may come and go. Editors and NFS leave files anywhere. The folders below the
+ * scenario's are for its programs, so nothing there is taken for a log. */
+static bool is_exempt(const struct directory *directory, const char *database, const char *name)
+{
+    static const char below[] = "/octo/files/";
+
+    return fnmatch("@(.*.sw?|.#*|#*#|*~|.nfs*)", name, FNM_EXTMATCH) == 0 ||
+           (strncmp(directory->key, below, sizeof below - 1) != 0 && is_log(name) &&
+            !log_is_input(directory, database, name));
 }
 
 /* ---- One database ---------------------------------------------------------------------------- */
@@ -123,8 +128,8 @@ static bool new_name_find(const struct directory *directory, const char *names,
         const int entry =
             farm_store_step(directory->store, get) ? sqlite3_column_int(get, 0) : ENTRY_NONE;
         (void)sqlite3_reset(get);
-        found = entry != ENTRY_INPUT &&
-                (is_log(name) ? log_is_input(directory, "main", name) : entry == ENTRY_NONE);
+        found = entry != ENTRY_INPUT && !is_exempt(directory, "main", name) &&
+                (entry == ENTRY_NONE || (is_log(name) && log_is_input(directory, "main", name)));
     }
     (void)sqlite3_finalize(get);
     return found;
@@ -142,8 +147,7 @@ static bool missing_name_find(const struct directory *directory, const char *nam
         (void)snprintf(name, NAME_MAX + 1, "%s",
                        last_name((const char *)sqlite3_column_text(rows, 0)));
         (void)snprintf(enclosed, sizeof enclosed, "/%s/", name);
-        found = strstr(names, enclosed) == NULL &&
-                (!is_log(name) || log_is_input(directory, "main", name));
+        found = strstr(names, enclosed) == NULL && !is_exempt(directory, "main", name);
     }
     (void)sqlite3_finalize(rows);
     return found;
@@ -205,8 +209,7 @@ bool farm_listings_conflict(struct farm_store *store, char path[FARM_CHANGE_BYTE
                                             (const char *)sqlite3_column_text(rows, 1)};
         const char *const entry = (const char *)sqlite3_column_text(rows, 2);
         const char *const name = last_name(entry);
-        found = !is_log(name) || log_is_input(&directory, "main", name) ||
-                log_is_input(&directory, "other", name);
+        found = !is_exempt(&directory, "main", name) || !is_exempt(&directory, "other", name);
         (void)snprintf(path, FARM_CHANGE_BYTES, "%s", entry);
     }
     (void)sqlite3_finalize(rows);

@@ -3,6 +3,7 @@
 #include "sim/programs/faults/avoid.h"
 #include "sim/programs/phases/supervisor.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 
 #define ERROR_SHOWN  160
@@ -21,7 +22,8 @@ void service_received(struct octo_world *world, uint32_t computer, uint32_t send
     census_sent(world, sender);
     aims_sent(&run_of(world)->policies, sender);
     computers[computer].senders |= 1u << sender;
-    computers[computer].changes_node |= computers[computer].senders != 1u << sender;
+    computers[computer].changes_node |= computers[computer].command == PROGRAMS_INVOKE &&
+                                        computers[computer].senders != 1u << sender;
     computers[computer].heard = sender;
     computers[computer].heard_event = world->events;
 }
@@ -155,6 +157,14 @@ static uint64_t failures_count(const struct observations *all, const char *funct
     return count;
 }
 
+/* Skips "redis.exceptions." in the name of an exception. */
+static const char *without_module(const char *error)
+{
+    const char *const dot = memrchr(error, '.', strcspn(error, ": ("));
+
+    return dot != NULL && isupper((unsigned char)dot[1]) ? dot + 1 : error;
+}
+
 static void functions_observe(const struct programs_run *run, struct observations *out)
 {
     static const struct driver_function printed;
@@ -175,7 +185,9 @@ static void functions_observe(const struct programs_run *run, struct observation
             !function->exits_without_fault)
             continue;
         (void)snprintf(name, sizeof name, "%s%s%s", called, function->error[0] != '\0' ? ": " : "",
-                       function->error);
+                       without_module(function->error));
+        if (strlen(name) >= OBSERVATION_NAME_BYTES)
+            memcpy(name + OBSERVATION_NAME_BYTES - sizeof "...", "...", sizeof "...");
         observations_add(out, OBSERVED_FAILING_FUNCTION, printable(name), 1);
     }
 }

@@ -1,6 +1,6 @@
 #include "sim/programs/state.h"
 
-#define TOGETHER_NS OCTO_SECOND /* at least */
+#define TOGETHER_NS OCTO_SECOND /* at least; a streak has no gap that long */
 #define OUTAGES     (HARM_STOP | HARM_PAUSE | HARM_CLOCK | HARM_LINK | HARM_DISK_SLOW)
 
 static struct streaks *streaks_of(const struct octo_world *world)
@@ -8,18 +8,32 @@ static struct streaks *streaks_of(const struct octo_world *world)
     return &run_of(world)->phases.census.streaks;
 }
 
-static void probe_note(struct octo_world *world, octo_node_id id, octo_time_ns began, bool ok)
+static void streak_end(struct octo_world *world, octo_node_id id)
 {
     struct streak *const nodes = streaks_of(world)->nodes;
 
-    if (ok) {
-        nodes[id].since = nodes[id].since != 0 ? nodes[id].since : world->now;
-        nodes[id].until = octo_max_u64(nodes[id].until, began);
-        return;
-    }
     nodes[id] = (struct streak){.since = 0};
     for (octo_node_id other = 1; other <= world->options.node_count; other++)
         nodes[other].peers &= ~(1u << id);
+}
+
+/* A node that nobody has asked may have been a standby meanwhile. */
+static void probe_pass(struct octo_world *world, octo_node_id id, octo_time_ns began)
+{
+    struct streak *const streak = &streaks_of(world)->nodes[id];
+
+    if (streak->since != 0 && began >= streak->until + TOGETHER_NS)
+        streak_end(world, id);
+    streak->since = streak->since != 0 ? streak->since : world->now;
+    streak->until = octo_max_u64(streak->until, began);
+}
+
+/* A node that serves may refuse these for what it holds. */
+static bool is_conflict(const struct generated_op *op, const struct answer *answer)
+{
+    return answer->type == ANSWER_FAIL &&
+           (op->function == FUNCTION_CAS || op->function == FUNCTION_TRANSFER ||
+            op->function == FUNCTION_ACQUIRE);
 }
 
 /* A poll returns offsets and values in turn. */
@@ -100,11 +114,15 @@ uint32_t streaks_note(struct octo_world *world, const struct generated_op *op, o
     const enum generated_kind kind = run->programs->workload;
     const bool ok = answer->type == ANSWER_OK;
     const bool writes = generated_op_writes(op) || op->function == FUNCTION_ACQUIRE;
-    const bool is_held = kind == GENERATED_LOCK && answer->type == ANSWER_FAIL;
+    const bool probes = writes == generator_probes_write(&run->clients.driver.generator);
+    struct streak *const streak = &streaks_of(world)->nodes[op->node];
     uint32_t largest = 0;
 
-    if (writes == generator_probes_write(&run->clients.driver.generator) && !is_held)
-        probe_note(world, op->node, began, ok);
+    if (ok && probes)
+        probe_pass(world, op->node, began);
+    else if (!ok && (probes || (writes && streak->wrote)) && !is_conflict(op, answer))
+        streak_end(world, op->node);
+    streak->wrote |= ok && writes;
     if (ok && kind != GENERATED_BANK && kind != GENERATED_LOCK) /* Their numbers are not unique. */
         values_note(streaks_of(world), op, began, answer);
     for (octo_node_id id = 1; ok && id <= world->options.node_count; id++) {

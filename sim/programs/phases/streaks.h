@@ -14,9 +14,10 @@
 /* A set of nodes has bit n for node n. A zeroed struct is empty. */
 struct streaks {
     /* A node has passed every probe from the one that ended at `since` to the one that began at
-     * `until`. `since` is 0 if its latest probe has failed. */
+     * `until`. `since` is 0 if its latest probe has failed, or it has stopped taking writes. */
     struct streak {
         octo_time_ns since, until;
+        bool wrote;     /* It has taken a write meanwhile. */
         uint32_t peers; /* In their present streaks, one has returned a write of the other. */
     } nodes[OCTO_SIM_NODES_MAX + 1];
     struct streak_write {
