@@ -201,6 +201,15 @@ class Searches(Avoiding):
         for report in text, *((self.folder / form).read_text() for form in forms):
             self.assertRegex(report, why)
 
+    def test_such_a_run_counts_whatever_offset_the_plan_expects(self):
+        self.system("exec bash -c 'kill -SEGV $$'")
+        signature = self.run_seed()["signature"]
+        self.assertRegex(signature, " at <.*>$")
+        self.avoid(LOSS, limits="; faults none")
+        plan = self.folder / "a.plan"
+        plan.write_text(re.sub(r"(?m)^expect .*", f"expect {signature[:-1]}+0x4c>", plan.read_text()))
+        self.assertEqual(self.search(seeds="1..2", status=0)[2]["(runs that fail though avoided)"], 2)
+
     def test_bad_lines(self):
         self.system(IDLE)
         self.avoid(LOSS)

@@ -145,7 +145,6 @@ static enum verify_answer plan_verify(struct course *course, const struct sim_kn
                                      .path = path,
                                      .saves =
                                          arguments->record != NULL ? arguments->record : beside,
-
                                      .tries = arguments->tries,
                                      .trying = try_announce,
                                      .context = course};

@@ -5,6 +5,7 @@
 #include "sim/plan/waits.h"
 #include "sim/programs/state.h"
 #include "sim/results/avoided.h"
+#include "sim/results/signatures.h"
 
 /* A plan shows one point of a window. It is taken to last twice as long, and a moment more: this
  * time, and so many syncs and messages. */
@@ -279,7 +280,7 @@ void avoid_observe(const struct octo_world *world, struct observations *out)
         if (avoids)
             count_add(out, rule, rule->rule == AVOID_LOSS ? "losses prevented" : "faults prevented",
                       own->prevented[i]);
-        if (strcmp(signature, rule->signature) != 0)
+        if (!sim_signatures_equal(signature, rule->signature))
             continue;
         count_add(out, rule, avoids ? "failures though avoided" : "failures when not avoided", 1);
         met = true;

@@ -14,6 +14,7 @@
 
 #include "sim/plan/avoidance.h"
 #include "sim/sim.h"
+#include "sim/results/signatures.h"
 
 #include <stdio.h>
 
@@ -86,16 +87,5 @@ struct sim_offer {
 void sim_offer_add(struct sim_offer *offer, const uint64_t *faults);
 void sim_offer_print(FILE *out, const struct sim_offer *offer, const char *signature,
                      const char *scenarios);
-
-/* The exit of a program has had two earlier signatures. sim_signature_oldest makes the first from
- * the former one, and likewise that of a check's panic. It copies any other signature. */
-void sim_signature_oldest(const char *former, char oldest[OCTO_SIGNATURE_BYTES]);
-
-/* sim_signature_plain removes the offsets from the site in a signature. */
-#define SIM_PLAIN_BYTES (2 * OCTO_SIGNATURE_BYTES)
-void sim_signature_plain(const char *text, char out[SIM_PLAIN_BYTES]);
-
-/* sim_signatures_equal compares two signatures without the offsets in their crash sites. */
-bool sim_signatures_equal(const char *a, const char *b);
 
 #endif

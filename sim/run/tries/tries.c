@@ -14,62 +14,62 @@
 #define FEW_OPERATIONS 10u
 
 /* A try that has ended. Its world can be read until try_release. */
-struct
-try {
+struct trial {
     struct octo_plan plan;
     struct run run;
     const struct run_result *result;
     struct named_losses losses;
 };
 
-static void try_release(struct try *try)
+static void try_release(struct trial *trial)
 {
-    run_close(&try->run);
-    octo_plan_free(&try->plan);
-    free(try);
+    run_close(&trial->run);
+    octo_plan_free(&trial->plan);
+    free(trial);
 }
 
-static struct try *try_make(struct run_request request, uint32_t number, struct run_result *result)
+static struct trial *try_make(struct run_request request, uint32_t number,
+                              struct run_result *result)
 {
-    struct try *const try = calloc(1, sizeof *try);
+    struct trial *const trial = calloc(1, sizeof *trial);
 
-    if (try == NULL || !plan_try_make(&try->plan, request.plan, number)) {
-        free(try);
+    if (trial == NULL || !plan_try_make(&trial->plan, request.plan, number)) {
+        free(trial);
         return NULL;
     }
-    const struct run_survey own = named_losses_follow(&try->losses, &try->plan);
-    request.plan = &try->plan;
+    const struct run_survey own = named_losses_follow(&trial->losses, &trial->plan);
+    request.plan = &trial->plan;
     request.survey = request.survey != NULL ? request.survey : &own;
-    if (!run_open(&try->run, &request)) {
-        try_release(try);
+    if (!run_open(&trial->run, &request)) {
+        try_release(trial);
         return NULL;
     }
-    run_finish(&try->run, result);
-    try->result = result;
-    return try;
+    run_finish(&trial->run, result);
+    trial->result = result;
+    return trial;
 }
 
-static bool try_fails(const struct try *try)
+static bool try_fails(const struct trial *trial)
 {
-    const enum octo_property property = try->result->sim.verdict.property;
+    const enum octo_property property = trial->result->sim.verdict.property;
 
     return property != OCTO_PROPERTY_NONE && property != OCTO_PROPERTY_NON_VACUOUS;
 }
 
-static bool try_fails_alike(const struct try *try)
+static bool try_fails_alike(const struct trial *trial)
 {
-    return try_fails(try) && sim_crash_expected(&try->result->sim.verdict, try->plan.expect);
+    return try_fails(trial) && sim_crash_expected(&trial->result->sim.verdict, trial->plan.expect);
 }
 
 /* With `op` lines, the probes and the final reads of a workload are left out. */
-static uint32_t try_successes(const struct try *try)
+static uint32_t try_successes(const struct trial *trial)
 {
-    const struct octo_world_plan *const table = try->run.world->plan;
+    const struct octo_world_plan *const table = trial->run.world->plan;
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < table->operation_count; i++)
         count += (table->operations[i].course & OP_SUCCEEDED) != 0;
-    return table->operation_count > 0 ? count : (uint32_t)try->result->sim.acked;
+    return table->operation_count > 0 ? count : (uint32_t)trial->result->sim.acked;
 }
 
 /* ---- Whether a try counts -------------------------------------------------------------------- */
@@ -86,16 +86,16 @@ __attribute__((format(printf, 2, 3))) static bool miss(char *why, const char *fo
 }
 
 /* A recording lists the steps of the scenario in the order in which they took place. */
-static bool steps_came(const struct try *try, char *why)
+static bool steps_came(const struct trial *trial, char *why)
 {
-    const struct programs_cluster *const cluster = &programs_of(&try->plan.options)->cluster;
+    const struct programs_cluster *const cluster = &programs_of(&trial->plan.options)->cluster;
     octo_time_ns latest = 0;
 
-    for (uint32_t i = 0; i < try->plan.count; i++) {
-        const struct octo_key *const key = &try->plan.lines[i].key;
+    for (uint32_t i = 0; i < trial->plan.count; i++) {
+        const struct octo_key *const key = &trial->plan.lines[i].key;
         if (key->purpose != OCTO_DECIDE_STEP || key->identity[0] - 1 >= OCTO_SIM_STEPS_MAX)
             continue;
-        const struct plan_slot *const slot = plan_slot_of(try->run.world->plan, key);
+        const struct plan_slot *const slot = plan_slot_of(trial->run.world->plan, key);
         const char *const trigger = cluster->steps[key->identity[0] - 1].name;
         if (!slot->matched && trigger[0] != '\0')
             return miss(why, "no node reached %s", trigger);
@@ -125,16 +125,16 @@ static bool change_is_synced(const struct octo_world *world, struct octo_key key
            first->matched_ns == 0;
 }
 
-static bool faults_came(const struct try *try, const struct octo_plan *plan, char *why)
+static bool faults_came(const struct trial *trial, const struct octo_plan *plan, char *why)
 {
     char stale[OCTO_PLAN_ERROR_BYTES], text[OCTO_PLAN_LINE_BYTES];
     uint32_t line, count;
 
     for (line = 0; line < plan->count; line++) {
-        if (change_is_synced(try->run.world, plan->lines[line].key))
-            plan_slot_of(try->run.world->plan, &plan->lines[line].key)->matched = true;
+        if (change_is_synced(trial->run.world, plan->lines[line].key))
+            plan_slot_of(trial->run.world->plan, &plan->lines[line].key)->matched = true;
     }
-    if (octo_world_stale(try->run.world, &line, stale)) {
+    if (octo_world_stale(trial->run.world, &line, stale)) {
         plan_line_describe(plan, &plan->lines[line], text);
         return plan_line_is_wait(&plan->lines[line]) ? miss(why, "%s", stale)
                                                      : miss(why, "%s (%s)", stale, text);
@@ -142,16 +142,16 @@ static bool faults_came(const struct try *try, const struct octo_plan *plan, cha
     for (line = 0; line < plan->count; line++) {
         if (plan_line_preempts_by_number(&plan->lines[line]))
             return miss(why, "a preemption names no function, so it may now be somewhere else");
-        if (plan_line_has(&plan->lines[line], VALUE_LEADER) && try->result->sim.elections == 0)
+        if (plan_line_has(&plan->lines[line], VALUE_LEADER) && trial->result->sim.elections == 0)
             return miss(why, "the plan names a leader, but no node became the 'leader'");
     }
-    const struct plan_loss *const absent = named_losses_absent(&try->losses);
+    const struct plan_loss *const absent = named_losses_absent(&trial->losses);
     if (absent != NULL)
         return miss(
             why, "the plan loses \"%s %s\", but the node made no such change before the power loss",
             absent->word, absent->files);
     const struct observation *const step =
-        observations_of(&try->result->observations, OBSERVED_MISSED_STEP, &count);
+        observations_of(&trial->result->observations, OBSERVED_MISSED_STEP, &count);
     return count == 0 || miss(why, "a step had no effect: %s", step->name);
 }
 
@@ -164,10 +164,10 @@ static const char *lack_text(uint32_t lacks)
     return (lacks & OP_DELIVERED) != 0 ? "reached no node" : "was not acknowledged";
 }
 
-static bool operations_ran(const struct try *try, const struct octo_plan *plan,
+static bool operations_ran(const struct trial *trial, const struct octo_plan *plan,
                            const struct plan_rate *rate, char *why)
 {
-    const struct octo_world_plan *const table = try->run.world->plan;
+    const struct octo_world_plan *const table = trial->run.world->plan;
     char text[OCTO_PLAN_LINE_BYTES];
 
     for (uint32_t i = 0; i < rate->cited_count; i++) {
@@ -180,15 +180,15 @@ static bool operations_ran(const struct try *try, const struct octo_plan *plan,
         plan_line_describe(plan, &plan->lines[entry->number], text);
         return miss(why, "a cited operation %s (%s)", lack_text(lacks), text);
     }
-    return try_successes(try) >= rate->succeeded / 2 ||
+    return try_successes(trial) >= rate->succeeded / 2 ||
            miss(why, "only %u operations succeeded, and at least %u did when the plan failed",
-                try_successes(try), rate->succeeded);
+                try_successes(trial), rate->succeeded);
 }
 
-static bool assertion_held(const struct try *try, uint64_t hash, char *why)
+static bool assertion_held(const struct trial *trial, uint64_t hash, char *why)
 {
     const struct assertion_list *const list =
-        hash != 0 ? assertions_list(&try->result->observations.assertions) : NULL;
+        hash != 0 ? assertions_list(&trial->result->observations.assertions) : NULL;
 
     if (list == NULL)
         return true;
@@ -206,10 +206,10 @@ static bool begins_with(const char *text, const char *start)
 
 /* A run that passes has served, and its commands have ended well. A program prints nothing while a
  * check of its own holds. So those failures have no cases to count. */
-static bool property_was_judged(const struct try *try, char *why)
+static bool property_was_judged(const struct trial *trial, char *why)
 {
-    const struct case_counts *const cases = &try->result->cases;
-    const char *const expect = try->plan.expect;
+    const struct case_counts *const cases = &trial->result->cases;
+    const char *const expect = trial->plan.expect;
 
     if (begins_with(expect, "always:") || begins_with(expect, "liveness: the command") ||
         begins_with(expect, "liveness: the cluster does not serve"))
@@ -223,54 +223,54 @@ static bool property_was_judged(const struct try *try, char *why)
     return true;
 }
 
-static bool try_counts(const struct try *try, const struct octo_plan *plan, char *why)
+static bool try_counts(const struct trial *trial, const struct octo_plan *plan, char *why)
 {
-    const struct octo_verdict *const verdict = &try->result->sim.verdict;
+    const struct octo_verdict *const verdict = &trial->result->sim.verdict;
     const struct plan_rate *const rate = plan_rate_of(plan);
 
     if (verdict->undecided)
         return miss(why, "the run is undecided: %s", verdict->undecided_why);
-    if (!steps_came(try, why) || !faults_came(try, plan, why))
+    if (!steps_came(trial, why) || !faults_came(trial, plan, why))
         return false;
     if (verdict->property != OCTO_PROPERTY_NONE)
         return miss(why, "the run is vacuous: %s", verdict->why);
     if (rate != NULL &&
-        (!operations_ran(try, plan, rate, why) || !assertion_held(try, rate->assertion, why)))
+        (!operations_ran(trial, plan, rate, why) || !assertion_held(trial, rate->assertion, why)))
         return false;
-    return property_was_judged(try, why);
+    return property_was_judged(trial, why);
 }
 
 enum try_ending sim_try_run(const struct run_request *request, uint32_t number,
                             struct run_result *result, char why[TRY_WHY_BYTES])
 {
-    struct try *const try = try_make(*request, number, result);
+    struct trial *const trial = try_make(*request, number, result);
     enum try_ending ending = TRY_MISSES;
 
     why[0] = '\0';
-    if (try == NULL)
+    if (trial == NULL)
         return TRY_NOT_MADE;
-    if (try_fails(try)) {
-        ending = try_fails_alike(try) ? TRY_FAILS : TRY_FAILS_DIFFERENTLY;
+    if (try_fails(trial)) {
+        ending = try_fails_alike(trial) ? TRY_FAILS : TRY_FAILS_DIFFERENTLY;
         (void)snprintf(why, TRY_WHY_BYTES, "%s", result->sim.verdict.why);
     } else if (request->survey == NULL && number < PLAN_TRY_WIDE &&
-               try_counts(try, request->plan, why)) {
+               try_counts(trial, request->plan, why)) {
         ending = TRY_SURVIVES;
     }
-    try_release(try);
+    try_release(trial);
     return ending;
 }
 
 /* ---- The rate -------------------------------------------------------------------------------- */
 
 /* Of each operation, `courses` keeps what all failures have had, and whether any has cited it. */
-static void failure_add(struct plan_rate *rate, uint8_t *courses, const struct try *try)
+static void failure_add(struct plan_rate *rate, uint8_t *courses, const struct trial *trial)
 {
-    const struct octo_world_plan *const table = try->run.world->plan;
+    const struct octo_world_plan *const table = trial->run.world->plan;
     const bool first = rate->failed++ == 0;
 
-    if (first || try_successes(try) < rate->succeeded)
-        rate->succeeded = try_successes(try);
-    rate->assertion = try->result->failure.assertion;
+    if (first || try_successes(trial) < rate->succeeded)
+        rate->succeeded = try_successes(trial);
+    rate->assertion = trial->result->failure.assertion;
     for (uint32_t i = 0; i < table->operation_count; i++) {
         const uint8_t course = table->operations[i].course;
         courses[i] =
@@ -301,12 +301,12 @@ bool sim_rate_measure(struct octo_plan *plan, const struct octo_machine *machine
     if (courses == NULL)
         return false;
     for (; rate.tries < tries && (stop == NULL || !*stop); rate.tries++) {
-        struct try *const try = try_make(request, rate.tries + 1, &result);
-        if (try == NULL)
+        struct trial *const trial = try_make(request, rate.tries + 1, &result);
+        if (trial == NULL)
             break;
-        if (try_fails_alike(try))
-            failure_add(&rate, courses, try);
-        try_release(try);
+        if (try_fails_alike(trial))
+            failure_add(&rate, courses, trial);
+        try_release(trial);
     }
     citations_add(&rate, courses, operations, OP_BEGUN | OP_CITED);
     if (rate.cited_count == 0 && operations <= FEW_OPERATIONS)
