@@ -20,7 +20,7 @@ from typing import TypeVar
 from cache import Cache, default_folder
 from catalog import RELEASES, Bug, Problem, bugs_read
 from install import CALM, install
-from score import Measurement, Score, Settings, replay
+from score import Measurement, Score, Settings, judged
 from subject import LAST_SEED, RUN_SECONDS, Subject
 from symptom import Symptom
 
@@ -38,7 +38,8 @@ def arguments() -> tuple[argparse.Namespace, list[Bug]]:
     mode("--try", action="store_true", dest="tries", help="only run one seed without faults on both releases")
     mode("--aimed", action="store_true", help="only replay the plans KIND/aimed/NAME.plan on both releases")
     add("--only", action="append", metavar="NAME|KIND", help="this bug or this kind; may be repeated")
-    add("--set-aside", action="store_true", help="score the set-aside bugs instead, and print only their total")
+    add("--set-aside", action="store_true",
+        help="score the set-aside bugs instead, and print only their total; --only then takes only kinds")
     add("--first-seed", type=int, default=1, metavar="N", help="default: 1")
     add("--seconds", type=float, default=60, metavar="S", help="the CPU time for each search; default: 60")
     add("--at-least", type=int, default=0, metavar="N", help="fail if fewer bugs are found")
@@ -56,8 +57,8 @@ def arguments() -> tuple[argparse.Namespace, list[Bug]]:
         options.build = options.build.resolve()
     if not 0 <= options.first_seed <= LAST_SEED or not 0 < options.seconds < math.inf or options.jobs < 1:
         parser.error("--first-seed must be a seed, and --seconds and --jobs must be positive")
-    if options.set_aside and (options.only or options.install or options.tries or options.aimed):
-        parser.error("--set-aside gives only the total score, and takes no --only, --install, --try or --aimed")
+    if options.set_aside and (options.install or options.tries or options.aimed):
+        parser.error("--set-aside gives only the total score, and takes no --install, --try or --aimed")
     if any(options.cache.resolve().is_relative_to(folder) for folder in ("/var/tmp", "/dev/shm")):
         parser.error("simulated programs cannot see a cache in /var/tmp or /dev/shm")
     try:
@@ -70,11 +71,15 @@ def bugs_choose(options: argparse.Namespace, bugs: list[Bug]) -> list[Bug]:
     if not options.install and not options.tries:
         bugs = [bug for bug in bugs if bug.is_set_aside == options.set_aside]
     for word in options.only or []:
+        if options.set_aside and not any(word == bug.folder.name for bug in bugs):
+            raise Problem(f"--only {word}: with --set-aside, this must be a kind that has set-aside bugs")
         if not any(word in (bug.name, bug.folder.name) for bug in bugs):
             raise Problem(f"--only {word}: no bug or kind has this name, or it is set aside")
     chosen = [bug for bug in bugs if not options.only or {bug.name, bug.folder.name} & set(options.only)]
+    if options.aimed:
+        chosen = [bug for bug in chosen if aimed_plan(bug).exists() or bug.name in (options.only or [])]
     if not chosen:
-        raise Problem("there are no such bugs")
+        raise Problem("there are no such bugs" + " with an aimed plan" * options.aimed)
     return chosen
 
 
@@ -119,7 +124,7 @@ def aimed(settings: Settings, bug: Bug) -> Report:
     for release in RELEASES:
         with tempfile.TemporaryDirectory() as scratch:
             subject = Subject(settings.build, install(settings.cache, bug, release), pathlib.Path(scratch))
-            run = replay(subject, symptom, subject.plan_adopt(aimed_plan(bug)))
+            run = judged(subject, symptom, "--replay", subject.plan_adopt(aimed_plan(bug)))
         shown.append(run["shown"])
         lines.append(f"{release}: {'the symptom' if run['shown'] else 'no symptom'}: {run['why'] or run['verdict']}")
     return shown[0], lines
@@ -182,11 +187,10 @@ def scores_print(bugs: list[Bug], options: argparse.Namespace, settings: Setting
 
 
 def main() -> bool:
+    for number in signal.SIGINT, signal.SIGPIPE:  # The supervisors stop their commands, and finished steps are stored.
+        signal.signal(number, signal.SIG_DFL)
     options, bugs = arguments()
-    signal.signal(signal.SIGINT, signal.SIG_DFL)  # The supervisors stop their commands, and finished steps are stored.
     settings = Settings(options.build, Cache(options.cache), options.first_seed, options.seconds, options.loop)
-    if options.aimed:
-        bugs = [bug for bug in bugs if aimed_plan(bug).exists() or bug.name in (options.only or [])]
     if options.install or options.tries or options.aimed:
         work = installed if options.install else tried if options.tries else aimed
         return reports_print(bugs, options.jobs, lambda bug: work(settings, bug))

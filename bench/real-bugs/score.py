@@ -2,6 +2,7 @@
 import dataclasses
 import json
 import pathlib
+import shlex
 from collections.abc import Callable
 
 import meter
@@ -76,23 +77,32 @@ class Measurement:
                 score.notes.append(run_text(search.find))
                 budget = self.settings.budget
                 check = self.search(fixed, min(budget, max(budget * CHECK_FLOOR, search.seconds * CHECK_FACTOR)))
+                check.find = check.find or self.find_repeat(search.find, fixed)
                 score.found = self.is_lacking(score, search.find, check)
                 if score.found and self.settings.loop:
                     self.loop(score, search.find, buggy, fixed)
             return score
 
+    def find_repeat(self, find: Table, fixed: Subject) -> Table | None:
+        """Returns the find's run on the fixed release, if it has the symptom. A slower search may not get that far."""
+        words = ["--replay", "../buggy/find.plan"] if find["sweep"] else shlex.split(find["replay"])[1:]
+        run = self.step("find-fixed", lambda: judged(fixed, self.symptom, *words))
+        return run | {"sweep": find["sweep"]} if run["shown"] else None
+
     def is_lacking(self, score: Score, find: Table, fixed: Search) -> bool:
         """Says whether a search of the fixed release has shown that it lacks the bug."""
         score.defects += [text for text in fixed.defects if text not in score.defects]
         explanation = self.explanations.get(find["hash"])
+        decided = fixed.runs - fixed.undecided
         if fixed.find:
             notes = [f"the fixed release has the symptom too: {run_text(fixed.find)}"]
             notes += [f"told apart: {explanation}"] if explanation else []
-            score.notes += [note for note in notes if note not in score.notes]
-            return bool(explanation)
-        if fixed.runs == 0:
-            score.notes.append("no run of the fixed release has ended in time")
-        return fixed.runs > 0
+        elif decided:
+            notes = [f"the fixed release lacks the symptom in {decided} runs"]
+        else:
+            notes = ["no run of the fixed release has reached a verdict in time"]
+        score.notes += [note for note in notes if note not in score.notes]
+        return bool(explanation if fixed.find else decided)
 
     def tool(self, score: Score, name: str, subject: Subject, tool: str, *words: object) -> Table:
         """Returns the tool's JSON, which is empty if it has given none in time."""
@@ -119,7 +129,7 @@ class Measurement:
     def loop(self, score: Score, find: Table, buggy: Subject, fixed: Subject) -> None:
         if not self.tool(score, "minimize", buggy, "octo-min", "find.plan", "-o", "../minimized.plan"):
             return
-        if not self.step("minimized", lambda: replay(buggy, self.symptom, "../minimized.plan"))["shown"]:
+        if not self.step("minimized", lambda: judged(buggy, self.symptom, "--replay", "../minimized.plan"))["shown"]:
             score.notes.append("the minimized plan has lost the symptom")
             return
         fails = self.answers(score, buggy, "still_fails")
@@ -132,6 +142,6 @@ class Measurement:
         score.verified = self.answers(score, fixed, "fixed", "--known", "others.known") and fails and lacks
 
 
-def replay(subject: Subject, symptom: Symptom, plan: str) -> Table:
-    run, output = subject.inspect("--replay", plan)
+def judged(subject: Subject, symptom: Symptom, *words: object) -> Table:
+    run, output = subject.inspect(*words)
     return run | {"shown": symptom.is_shown(run, lambda: output)}

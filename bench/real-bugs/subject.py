@@ -43,6 +43,11 @@ def is_crash_test(scenario: str) -> bool:
     return bool(re.search(r"\bcrash-at-io: *on\b", text) and re.search(r"\bcheck-node:", text))
 
 
+def sweep_position(run: Table) -> int:
+    """A sweep prints only the first run of a signature, but the name of that run's plan counts all runs so far."""
+    return int(re.findall(r"\brun-(\d+)\.plan\b", run["replay"])[-1])
+
+
 class Subject:
     """Commands run in `folder`, so that nothing is written to the installation. They reach that through a link with the
     same name for every release, which makes a plan run the release in whose folder it is replayed."""
@@ -108,9 +113,10 @@ class Subject:
             for seconds, line in command:
                 run = json.loads(line)
                 if run.get("summary"):
-                    search.runs += run["runs"] if sweeps else 0  # A sweep prints only the first run of a signature.
+                    if sweeps:
+                        search.runs, search.undecided = run["runs"], run["undecided"]
                 elif seconds <= budget:
-                    search.runs += not sweeps
+                    search.runs = sweep_position(run) if sweeps else search.runs + 1
                     if self.is_find(search, symptom, run):
                         search.find = run | {"sweep": sweeps}
                         search.seconds += seconds

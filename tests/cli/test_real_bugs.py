@@ -6,6 +6,8 @@ usage: test_real_bugs.py BUILD [unittest arguments]
 import json
 import os
 import pathlib
+import signal
+import subprocess
 import sys
 import unittest
 import unittest.mock
@@ -91,6 +93,7 @@ class Runner(FolderCase):
         self.assertIn("unsynced: found, verified", text)
         self.assertIn("open bugs: found 1 of 1, verified 1", text)
         self.assertNotIn("hidden", text)
+        self.assertRegex(text, r"(?s)the sweep of seed.* [1-9]\d* runs, 0 undecided")
         [folder] = self.results()
         self.assertIn("looked for it", (folder / "buggy/find.log").read_text())
         for release, status in ("buggy", 1), ("fixed", 0):
@@ -100,6 +103,7 @@ class Runner(FolderCase):
         self.assertEqual({path: path.stat().st_mtime_ns for path in folder.glob("*.json")}, times)
         self.assertEqual((self.home / "bin/installed").read_text(), "store==1\nstore==2\n")
 
+        self.score("--aimed", status=2)
         self.write("bugs/storage/aimed/unsynced.plan", (folder / "minimized.plan").read_text())
         self.assertRegex(self.score("--aimed"), "buggy: the symptom.*\n.*fixed: no symptom")
         self.bugs(buggy=2)
@@ -123,6 +127,32 @@ class Runner(FolderCase):
         self.bugs(fixed=1, more=f'told-apart = {{{find["hash"]} = "another cause"}}')
         self.assertRegex(self.score(), r"(?s)told apart: another cause.*found 1 of 1")
 
+    def fixed_search_replace(self, **members):
+        [path] = self.results()[-1].glob("search-fixed*.json")
+        path.write_text(json.dumps(json.loads(path.read_text()) | members))
+
+    def test_a_fixed_release_whose_search_ends_early_still_gets_the_find(self):
+        self.bugs(fixed=1)
+        self.score()
+        self.fixed_search_replace(find=None, runs=1)
+        self.assertRegex(self.score(), r"(?s)unsynced: not counted.*has the symptom too.*found 0 of 1")
+
+    def test_undecided_runs_do_not_clear_the_fixed_release(self):
+        self.bugs()
+        self.assertIn("found 1 of 1", self.score())
+        self.fixed_search_replace(runs=3, undecided=3)
+        self.assertRegex(self.score(), r"(?s)unsynced: not counted.*no run of the fixed release.*found 0 of 1")
+
+    def test_a_closed_pipe_ends_it_quietly(self):
+        self.bugs()
+        reader, writer = os.pipe()
+        os.close(reader)
+        with open(writer) as closed:
+            done = subprocess.run([sys.executable, "-B", BENCH / "run.py", "--install", "--bugs", self.home / "bugs",
+                                   "--cache", self.home / "cache"], env=os.environ | self.path, stdout=closed,
+                                  stderr=subprocess.PIPE, text=True)
+        self.assertEqual((done.returncode, done.stderr), (-signal.SIGPIPE, ""))
+
     def test_a_change_makes_a_new_result(self):
         def folder(build=pathlib.Path(BUILD), seed=1, budget=60):
             settings = Settings(build, Cache(self.home / "cache"), seed, budget, loop=False)
@@ -144,12 +174,15 @@ class Runner(FolderCase):
 
     def test_set_aside_bugs_show_only_their_total(self):
         self.bugs(fixed=1)
-        self.assertRegex(self.score("--set-aside"), r"\Aset aside: found 0 of 1, \d+ CPU seconds of search\n\Z")
+        self.write("bugs/other/bugs.toml", 'untested = {registry = "conda", package = "store", buggy = "1", '
+                                           'fixed = "2", set-aside = true}')
+        self.assertRegex(self.score("--set-aside", "--only", "storage"),
+                         r"\Aset aside: found 0 of 1, \d+ CPU seconds of search\n\Z")
         self.score("--only", "hidden", status=2)
         self.score("--set-aside", "--only", "hidden", status=2)
         self.bugs(fixed=5)
         self.assertEqual(self.score("--set-aside", status=1),
-                         "set aside: found 0 of 1, 0 CPU seconds of search; 1 with errors\n")
+                         "set aside: found 0 of 2, 0 CPU seconds of search; 2 with errors\n")
 
     def test_a_release_that_does_not_install_or_start_is_an_error(self):
         for buggy, fixed, text in (5, 2, "nothing provides"), (3, 2, "buggy release"), (1, 3, "fixed release"):
