@@ -5,7 +5,7 @@
 
 #include "sim/results/observations.h"
 
-#define OBSERVED_AVOIDING "(runs that avoid)"
+#define OBSERVED_AVOIDING       "(runs that avoid)"
 /* A run counts once, however many of the avoided plans have the signature of its failure. */
 #define OBSERVED_FAILS_AVOIDING "(runs that fail though avoided)"
 

@@ -74,8 +74,10 @@ def lint(scope: Scope) -> None:
     """clang-format and shellcheck; then gofmt and go vet, if Go is installed"""
     if scope.short:
         sources = [name for name in source_files() if name.endswith((".c", ".h"))]
+        # The samples of releases must not change.
+        shell = [name for name in scripts(".sh", b"sh") if not name.startswith("tests/released/")]
         scope.report.in_parallel([Check("clang-format", ["tools/lint/format.py", f"clang-format-{LLVM}", *sources]),
-                                  Check("shellcheck", ["shellcheck", *scripts(".sh", b"sh")])])
+                                  Check("shellcheck", ["shellcheck", *shell])])
     if scope.remaining and shutil.which("go") is not None:
         scope.report.in_parallel([
             Check("gofmt", ["sh", "-c", '! gofmt -l "$@" 2>&1 | grep .',
