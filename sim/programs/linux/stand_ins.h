@@ -19,7 +19,7 @@ int64_t stand_in_find(struct thread *thread, const char *path, int flags, struct
 /* sdk_library_hook makes a copy of an open library, in which the function for assertions first
  * makes SDK_LIBRARY_CALL with its arguments. It sets *handle to a sealed file of *size bytes, or to
  * NO_HANDLE if the library has no such function. It returns 0 or CALL_SETTLED. */
-int64_t sdk_library_hook(const struct thread *thread, const struct inode *library, int *handle,
+int64_t sdk_library_hook(const struct thread *thread, const struct inode *inode, int *handle,
                          uint64_t *size);
 /* sdk_library_call performs that call. */
 int64_t sdk_library_call(const struct thread *thread, guest_ptr text, uint64_t size);
