@@ -1,0 +1,14 @@
+name: replace
+summary: a power loss leaves the old state or the new one
+host: programs
+nodes: 1
+mix: none
+faults:
+  crash-at-io: on
+  power-loss: on
+schedule:
+  down: 100ms
+programs:
+  node: exec $OCTO_FILES/subject
+  check-node: exec $OCTO_FILES/subject check
+  time: 100ms

@@ -1,0 +1,9 @@
+name: thread-race
+summary: threads sell each seat once
+host: programs
+nodes: 1
+mix: none
+programs:
+  node: exec sleep 1000
+  check: exec $OCTO_FILES/subject
+  time: 100ms

@@ -1,0 +1,14 @@
+name: torn-record
+summary: recovery returns all saved records, and no damaged one
+host: programs
+nodes: 1
+mix: none
+faults:
+  crash-at-io: on
+  power-loss: on
+schedule:
+  down: 100ms
+programs:
+  node: exec $OCTO_FILES/subject
+  check-node: exec $OCTO_FILES/subject check
+  time: 100ms
