@@ -7,8 +7,9 @@
 
 #define HEADER "\x12\x34\1\0\0\1\0\0\0\0\0\0"
 
+static char *const domains[] = {"a", "b.c", NULL};
 static const struct dns_host hosts[] = {
-    {"localhost", 0x7f000001}, {"n1", 0x0a000001}, {"c64", 0x0a000140}};
+    {"localhost", 0x7f000001, NULL}, {"n1", 0x0a000001, domains}, {"c64", 0x0a000140, NULL}};
 #define HOSTS (sizeof hosts / sizeof hosts[0])
 
 static void answer_check(const struct dns_query *query)

@@ -175,8 +175,8 @@ static bool create(struct octo_world *world)
     settings.logs_draw = has_quirk(&world->options, QUIRK_LOGS_ARE_SCHEDULED);
     settings.preempts =
         run->programs->texts[PROGRAMS_PREEMPTION] == NULL || run->programs->preempts;
-    settings.tests_threads =
-        !programs_have_clients(run->programs) && !has(world, PROGRAMS_CHECK_NODE);
+    settings.tests_threads = !programs_have_clients(run->programs) &&
+                             !has(world, PROGRAMS_CHECK_NODE) && programs_check_data(run->programs);
     run->file_system = "none";
     if (programs_have_disks(&world->options)) {
         run->pool = (struct block_pool){.arena = &world->arena, .left = POOL_BYTES};
@@ -309,6 +309,7 @@ void programs_use(void)
         .bundles = &bundle_support,
         .fact_digest = inputs_fact_digest,
         .containers_check = containers_check,
+        .compose_init = compose_init,
     };
 
     programs_support_use(&support);

@@ -4,7 +4,8 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   programs_sources = fatal_line_sources + files(
     'copier.c', 'engine.c', 'output.c', 'repeat.c', 'swarm.c',
     'clients/deliveries.c', 'clients/driver.c', 'clients/load.c', 'clients/participation.c',
-    'compose/keys.c', 'compose/load.c', 'compose/merge.c', 'compose/services.c',
+    'compose/groups.c', 'compose/init.c', 'compose/keys.c', 'compose/load.c', 'compose/merge.c', 'compose/mounts.c',
+    'compose/services.c',
     'coverage/debug_info.c', 'coverage/points.c', 'coverage/scope.c',
     'debug/backward.c', 'debug/cursor.c', 'debug/exec.c', 'debug/follow.c', 'debug/forward.c', 'debug/inspector.c',
     'debug/sources.c', 'debug/stacks.c', 'debug/timeline.c', 'debug/until.c',
@@ -20,6 +21,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'inputs/private_files.c',
     'linux/accounts.c', 'linux/addresses.c', 'linux/advice.c', 'linux/aio.c', 'linux/ancillary.c', 'linux/attributes.c',
     'linux/breakpoints.c', 'linux/calls.c', 'linux/clocks.c', 'linux/connections.c', 'linux/container.c',
+    'linux/container_volumes.c',
     'linux/controls.c', 'linux/copies.c', 'linux/crashes.c', 'linux/credentials.c', 'linux/datagrams.c',
     'linux/debug.c', 'linux/descriptors.c', 'linux/devices.c', 'linux/diagnosis.c', 'linux/diagnosis_filter.c',
     'linux/disk.c', 'linux/disk_power.c', 'linux/dns.c', 'linux/dns_message.c', 'linux/exec.c', 'linux/file_events.c',

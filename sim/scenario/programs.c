@@ -259,6 +259,8 @@ bool programs_text_read(const struct apply *apply, enum programs_text number, ch
         return false;
     if (number == PROGRAMS_AIM && !value_switch(apply, &programs->aims))
         return false;
+    if (number == PROGRAMS_HEALTH_RECOVERY && !value_switch(apply, &programs->health_recovers))
+        return false;
     if (number == PROGRAMS_RESTART && !is_restart_policy(text))
         return value_refuse(apply, "always, on-failure or no, or a limit such as on-failure:3");
     if (number == PROGRAMS_SURVIVES && !survives_read(apply, text, programs))
@@ -427,6 +429,15 @@ static const char *claim_flaw(const struct octo_sim_options *options)
                : NULL;
 }
 
+static bool has_services(const struct programs *programs)
+{
+    bool has = false;
+
+    for (uint32_t i = 0; i < programs->cluster.role_count; i++)
+        has |= programs->cluster.roles[i].service.stated;
+    return has;
+}
+
 /* Returns what is wrong with a scenario as a whole, or NULL. */
 static const char *flaw(const struct octo_sim_options *options)
 {
@@ -444,8 +455,7 @@ static const char *flaw(const struct octo_sim_options *options)
     if (programs->cluster.counts.spares >= options->node_count ||
         (tuning->node_counts & ((2u << programs->cluster.counts.spares) - 1)) != 0)
         return "there have to be more nodes than 'spares'";
-    if (!programs_have_clients(programs) && programs->texts[PROGRAMS_CHECK] == NULL &&
-        !programs_any(programs, PROGRAMS_CHECK_NODE))
+    if (!programs_check_data(programs) && !(programs->health_recovers && has_services(programs)))
         return "the section 'programs' needs a 'client' or a 'check' or 'check-node', or nothing "
                "would be tested; with 'workload' and 'invoke', Octo makes the operations";
     if (programs->texts[PROGRAMS_LEADER] == NULL && names_leader(programs, tuning))

@@ -18,6 +18,8 @@
 #include "sim/results/input_log.h"
 #include "sim/results/observations.h"
 
+#include <stdio.h>
+
 #define PROGRAMS_PATTERN_BYTES 160u
 #define PROGRAMS_CLIENTS_MAX   64u
 
@@ -47,6 +49,7 @@ static inline uint64_t programs_start_group(uint64_t seed)
     T(EXCUSED_SIGNALS, "excused-signals") T(ROOT, "root") T(ROT_FILES, "rot-files") \
     T(ROT_KINDS, "rot-kinds") T(PREEMPTION, "preemption") T(AIM, "aim") T(RESTART, "restart") \
     T(EXCUSED_EXITS, "excused-exits") T(IMAGES, "images") T(COMPOSE, "compose") \
+    T(HEALTH_RECOVERY, "health-recovery") \
     T(CLIENT_COPIES, "client-copies") T(CLIENT_NODES, "client-nodes")
 /* clang-format on */
 
@@ -217,8 +220,9 @@ struct programs {
     bool aims;            /* This is `aim`, if that is given. */
     bool clients_move;    /* This is `client-nodes: any`. */
     bool time_is_stated;
-    uint32_t rot_kinds;  /* bits of enum rot_how; 0: the usual ones */
-    char **images_paths; /* This is `images`, as a list of service.h. */
+    bool health_recovers; /* This is `health-recovery`. */
+    uint32_t rot_kinds;   /* bits of enum rot_how; 0: the usual ones */
+    char **images_paths;  /* This is `images`, as a list of service.h. */
     char *ignored; /* the keys of the compose file that have no effect, as a sentence, or NULL */
     const struct avoidances *avoided; /* by its seeds; see sim/plan/avoidance.h; may be NULL */
     struct vary vary;
@@ -229,6 +233,17 @@ struct programs {
 static inline bool programs_have_clients(const struct programs *programs)
 {
     return programs->texts[PROGRAMS_CLIENT] != NULL || programs->texts[PROGRAMS_INVOKE] != NULL;
+}
+
+/* Without one of these commands, only health checks and assertions judge a run. */
+static inline bool programs_check_data(const struct programs *programs)
+{
+    bool checks = programs_have_clients(programs) || programs->texts[PROGRAMS_CHECK] != NULL ||
+                  programs->texts[PROGRAMS_CHECK_NODE] != NULL;
+
+    for (uint32_t i = 0; i < programs->cluster.role_count; i++)
+        checks |= programs->cluster.roles[i].texts[PROGRAMS_CHECK_NODE] != NULL;
+    return checks;
 }
 
 /* programs_of returns the section of options whose host is OCTO_SIM_HOST_PROGRAMS, or else NULL.
@@ -311,7 +326,8 @@ bool programs_fit(const struct octo_sim_options *options,
     C(NODE, "the check of each restart", "the command 'check-node'", ALWAYS) \
     C(AVAILABILITY, "availability", "the key 'availability'", AVAILABILITY) \
     C(CONSISTENCY, "consistency", "a set, list-append, log, queue or lock that is written and read", CONSISTENCY) \
-    C(ASSERTIONS, "assertions", "programs that use an SDK of Antithesis", ALWAYS)
+    C(ASSERTIONS, "assertions", "programs that use an SDK of Antithesis", ALWAYS) \
+    C(HEALTH, "health", "services with health checks, and 'health-recovery'", LIVENESS)
 /* clang-format on */
 enum programs_check {
 #define PROGRAMS_CHECK_ENUM(name, text, how, property) PROGRAMS_CHECKED_##name,
@@ -347,6 +363,9 @@ struct programs_support {
     /* This reads all images, and says why if it returns false. It may be NULL. */
     bool (*containers_check)(const struct programs *programs,
                              char error[OCTO_SCENARIO_ERROR_BYTES]);
+    /* This writes a scenario for the compose project in the current folder, and the lines of shell
+     * that save its images. If it returns false, it says why, and both are void. It may be NULL. */
+    bool (*compose_init)(FILE *scenario, FILE *commands, char error[OCTO_SCENARIO_ERROR_BYTES]);
 };
 
 void programs_support_use(const struct programs_support *support);

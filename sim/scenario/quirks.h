@@ -31,6 +31,8 @@ enum { PROGRAMS_NEWEST_RULES = 4 };
     Q(EVERY_RDTSC_STOPS, 1, 2) \
     Q(CLIENT_STARTS_ARE_ALIGNED, 3, 3)    /* See sim/programs/linux/starts.h. */ \
     Q(CENSUS_ENDS_AT_FIRST_FAULT, 1, 3)   /* A node that first serves later need not recover. */ \
+    Q(HEALTH_ENDS_WITH_THE_START, 1, 3)   /* `health-recovery` has no effect. */ \
+    Q(BINDS_DO_NOT_NEST, 1, 3)            /* A source within another is a separate copy. */ \
     Q(LIBRARY_CACHE_MOVES_MAPS, 1, 3)     /* The size of /etc/ld.so.cache decides addresses. */
 /* clang-format on */
 

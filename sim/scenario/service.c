@@ -15,9 +15,11 @@
 #define SERVICE_KEYS(K) \
     K(IMAGE, "image") K(UPGRADE_IMAGE, "upgrade-image") K(USER, "user") K(GROUPS, "groups") \
     K(FOLDER, "folder") K(READ_ONLY, "read-only") K(VOLUMES, "volumes") K(TMPFS, "tmpfs") \
+    K(FILES, "files") K(PERMISSIONS, "permissions") K(NETWORKS, "networks") \
     K(INIT, "init") K(TTY, "tty") K(CONTAINER, "container") K(ENTRYPOINT, "entrypoint") \
     K(COMMAND, "command") K(ENVIRONMENT, "environment") K(HOSTNAME, "hostname") \
     K(ALIASES, "aliases") K(EXTRA_HOSTS, "extra-hosts") K(FAULT_GROUP, "fault-group") \
+    K(REPLICA_NAME, "replica-name") \
     K(HEALTH, "health") K(HEALTH_INTERVAL, "health-interval") K(HEALTH_TIMEOUT, "health-timeout") \
     K(HEALTH_RETRIES, "health-retries") K(HEALTH_START_PERIOD, "health-start-period") \
     K(HEALTH_START_INTERVAL, "health-start-interval") \
@@ -31,9 +33,11 @@ enum service_key { SERVICE_KEYS(KEY_ENUM) };
 const char *const service_keys[] = {SERVICE_KEYS(KEY_TEXT) NULL};
 
 const char *const service_list_keys[] = {
-    "compose-ignore", "images",  "groups",      "volumes", "tmpfs",      "entrypoint", "command",
-    "environment",    "aliases", "extra-hosts", "health",  "depends-on", NULL};
-const char *const service_pair_keys[] = {"environment", "extra-hosts", "depends-on", NULL};
+    "compose-ignore", "images",      "groups",      "volumes",     "tmpfs",  "entrypoint",
+    "command",        "environment", "aliases",     "extra-hosts", "health", "depends-on",
+    "compose",        "files",       "permissions", "networks",    NULL};
+const char *const service_pair_keys[] = {"environment", "extra-hosts", "depends-on",
+                                         "files",       "permissions", NULL};
 
 const struct service *programs_service(const struct programs *programs, octo_node_id id)
 {
@@ -162,13 +166,12 @@ static bool host_check(const struct apply *apply, const char *name, size_t size)
            item_refuse(apply, "a name of up to 63 letters, digits, '-', '_' and '.'", name);
 }
 
-static bool aliases_read(const struct apply *apply, char ***to)
+static bool names_read(const struct apply *apply, char ***to)
 {
     for (char **item = *to = value_list(apply->entry, "," BLANKS); *item != NULL; item++) {
         if (item == *to + SERVICE_ALIASES_MAX)
-            return entries_refuse(apply->entries, apply->entry->line,
-                                  "'%s' has more than %u aliases", apply->entry->group,
-                                  SERVICE_ALIASES_MAX);
+            return entries_refuse(apply->entries, apply->entry->line, "'%s' has more than %u %s",
+                                  apply->entry->group, SERVICE_ALIASES_MAX, apply->entry->key);
         if (!host_check(apply, *item, strlen(*item)))
             return false;
     }
@@ -179,9 +182,10 @@ static bool extra_hosts_read(const struct apply *apply, char ***to)
 {
     for (char **item = *to = value_list(apply->entry, "," BLANKS); *item != NULL; item++) {
         const char *const sign = strchr(*item, '=');
-        struct in_addr address;
-        if (sign == NULL || inet_pton(AF_INET, sign + 1, &address) != 1)
-            return item_refuse(apply, "NAME=ADDRESS, with an IPv4 address", *item);
+        struct in6_addr address;
+        if (sign == NULL || (inet_pton(AF_INET, sign + 1, &address) != 1 &&
+                             inet_pton(AF_INET6, sign + 1, &address) != 1))
+            return item_refuse(apply, "NAME=ADDRESS, with an IP address", *item);
         if (!host_check(apply, *item, (size_t)(sign - *item)))
             return false;
     }
@@ -255,7 +259,41 @@ static bool volume_parse(char *text, struct service_volume *volume)
     if (volume->kind == VOLUME_NAMED &&
         (volume->source[0] == '\0' || volume->source[strspn(volume->source, HOST_LETTERS)] != '\0'))
         return false;
+    if (volume->kind == VOLUME_BIND && strcmp(volume->source, "/dev/null") == 0)
+        *volume = (struct service_volume){.kind = VOLUME_NULL, .target = volume->target};
     return path_clean(volume->target) && volume->target[1] != '\0';
+}
+
+/* Skips the slashes and the names "." at the start of a path. */
+static const char *name_next(const char *path)
+{
+    while (path[0] == '/' || (path[0] == '.' && (path[1] == '/' || path[1] == '\0')))
+        path++;
+    return path;
+}
+
+/* Only the texts are compared, because a bundle has to give the same answer on any host. */
+const char *volume_within(const struct service_volume *outer, const struct service_volume *inner)
+{
+    if (outer->kind != inner->kind || outer->source == NULL)
+        return NULL;
+    if (strcmp(outer->source, inner->source) == 0)
+        return "";
+    if (outer->kind != VOLUME_BIND || (outer->source[0] == '/') != (inner->source[0] == '/'))
+        return NULL;
+    const char *rest = name_next(inner->source);
+    for (const char *at = name_next(outer->source); *at != '\0';) {
+        const size_t size = strcspn(at, "/");
+        if (strcspn(rest, "/") != size || strncmp(at, rest, size) != 0)
+            return NULL;
+        at = name_next(at + size);
+        rest = name_next(rest + size);
+    }
+    for (const char *at = rest; *at != '\0'; at = name_next(at + strcspn(at, "/"))) {
+        if (strcspn(at, "/") == 2 && strncmp(at, "..", 2) == 0)
+            return NULL;
+    }
+    return rest;
 }
 
 static bool volume_add(const struct apply *apply, struct service *service,
@@ -301,6 +339,33 @@ static bool volumes_read(const struct apply *apply, struct service *service, enu
     return good;
 }
 
+static bool is_permission(const char *text)
+{
+    const size_t digits = strspn(text, "01234567");
+
+    if (digits < 3 || digits > 4 || text[digits] == '\0')
+        return digits == 3 || digits == 4;
+    const char *const owner = text + digits + 1;
+    return text[digits] == ' ' && strcspn(owner, ":") > 0 && strpbrk(owner, BLANKS) == NULL;
+}
+
+/* Reads the items PATH=VALUE of `files` or `permissions`. */
+static bool paths_read(const struct apply *apply, bool permissions, char ***to)
+{
+    for (char **item = *to = value_list(apply->entry, ""); *item != NULL; item++) {
+        const size_t size = strcspn(*item, "=");
+        char path[PATH_MOST + 2];
+        (void)snprintf(path, sizeof path, "%.*s", (int)size, *item);
+        if (!apply->entry->is_list || !path_clean(path) ||
+            (permissions && ((*item)[size] == '\0' || !is_permission(*item + size + 1))))
+            return item_refuse(apply,
+                               permissions ? "lines such as '/PATH: 600' or '/PATH: 640 USER:GROUP'"
+                                           : "lines of '/PATH: TEXT'",
+                               *item);
+    }
+    return true;
+}
+
 /* ---- Keys ------------------------------------------------------------------------------------ */
 
 static bool time_read(const struct apply *apply, octo_time_ns *time)
@@ -335,6 +400,12 @@ bool service_key_read(const struct apply *apply, size_t number, struct service *
         return volumes_read(apply, service, VOLUME_OWN);
     case KEY_TMPFS:
         return volumes_read(apply, service, VOLUME_TMPFS);
+    case KEY_FILES:
+        return paths_read(apply, false, &service->files);
+    case KEY_PERMISSIONS:
+        return paths_read(apply, true, &service->permissions);
+    case KEY_NETWORKS:
+        return names_read(apply, &service->networks);
     case KEY_INIT:
         return value_switch(apply, &service->init);
     case KEY_TTY:
@@ -351,7 +422,11 @@ bool service_key_read(const struct apply *apply, size_t number, struct service *
     case KEY_HOSTNAME:
         return host_check(apply, text, strlen(text)) && text_read(apply, &service->hostname);
     case KEY_ALIASES:
-        return aliases_read(apply, &service->aliases);
+        return names_read(apply, &service->aliases);
+    case KEY_REPLICA_NAME:
+        return host_check(apply, text, strlen(text)) && text_read(apply, &service->replica_name) &&
+               (strlen(text) + sizeof "-15" <= SERVICE_HOST_BYTES ||
+                item_refuse(apply, "a name of up to 60 bytes", text));
     case KEY_EXTRA_HOSTS:
         return extra_hosts_read(apply, &service->extra_hosts);
     case KEY_FAULT_GROUP:

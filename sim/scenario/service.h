@@ -16,6 +16,7 @@ enum volume_kind {
     VOLUME_NAMED, /* All nodes that name it share it. */
     VOLUME_BIND,  /* It begins as a file or folder of the host. */
     VOLUME_TMPFS,
+    VOLUME_NULL, /* This is a bind mount of /dev/null. */
 };
 
 struct service_volume {
@@ -47,6 +48,8 @@ struct service {
     bool read_only;              /* Only its volumes are writable. */
     uint32_t volume_count;
     struct service_volume volumes[SERVICE_VOLUMES_MAX]; /* sorted by target; no two have the same */
+    char **files;                                       /* PATH=TEXT, or PATH for an empty one */
+    char **permissions; /* PATH=MODE or PATH=MODE USER[:GROUP], with the mode in octal */
 
     char **entrypoint, **command;
     char **environment; /* NAME=VALUE, or NAME to remove a variable */
@@ -54,6 +57,8 @@ struct service {
 
     char *hostname;     /* of its only node, or NULL */
     char **aliases;     /* Each resolves to all of its nodes. */
+    char *replica_name; /* With "web", its nodes are also called web-1, web-2 and so on; or NULL. */
+    char **networks;    /* Each of its names also resolves with one of these after a dot. */
     char **extra_hosts; /* NAME=ADDRESS, for its /etc/hosts */
     char *fault_group;  /* Roles with the same one count as one role for faults. NULL: none. */
 
@@ -63,6 +68,10 @@ struct service {
     int stop_signal;      /* 0: not given */
     octo_time_ns stop_ns; /* 0: not given */
 };
+
+/* volume_within returns "" if two volumes have the same source. If that of `inner` is a path below
+ * that of `outer`, it returns the rest of that path. Otherwise it returns NULL. */
+const char *volume_within(const struct service_volume *outer, const struct service_volume *inner);
 
 /* service_signal returns the number of a signal such as "SIGINT", "INT" or "2", or else 0. */
 int service_signal(const char *text);

@@ -125,11 +125,12 @@ static void texts_free(char **texts, size_t size)
 static void role_free(struct programs_role *role)
 {
     const struct service *const service = &role->service;
-    void *const blocks[] = {service->image,         service->upgrade_image, service->user,
-                            service->groups,        service->folder,        service->entrypoint,
-                            service->command,       service->environment,   service->hostname,
-                            service->aliases,       service->extra_hosts,   service->fault_group,
-                            service->health.command};
+    void *const blocks[] = {service->image,          service->upgrade_image, service->user,
+                            service->groups,         service->folder,        service->entrypoint,
+                            service->command,        service->environment,   service->hostname,
+                            service->aliases,        service->extra_hosts,   service->fault_group,
+                            service->health.command, service->files,         service->permissions,
+                            service->replica_name,   service->networks};
 
     texts_free(role->texts, PROGRAMS_TEXT_COUNT);
     for (size_t i = 0; i < sizeof blocks / sizeof blocks[0]; i++)

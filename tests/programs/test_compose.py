@@ -1,5 +1,6 @@
 """Compose files (docs/programs/compose.md). A service without an image runs on the host's root."""
 import json
+import re
 import shutil
 import unittest
 
@@ -88,6 +89,43 @@ class Translation(Compose):
         self.traced()
         self.assertEqual([self.logs(f"n{i}")[0] for i in range(1, 6)], ["kv-0 kv-1 kv-10"] * 3 + ["kv-11", "proxy"])
 
+    def test_groups_do_not_cut_across_shards(self):
+        groups = {"shard1": "shard1-a shard1-b", "shard2": "shard2-a shard2-b", "rs1": "rs1-1 rs1-2", "rs2": "rs2-1 rs2-2",
+                  "pg1": "pg1-primary pg1-replica", "shard7": "main-shard7 spare-shard7", "zone-db": "zone1-db zone2-db"}
+        services = {name: {"command": SLEEPS} for names in groups.values() for name in names.split()}
+
+        def printed(*words, **roles):
+            self.compose(services, roles=roles)
+            return dict(re.findall(r"fault-group (\S+): (.*)", self.tool("octo-sim", "--scenario", "test.yaml", *words).stdout))
+
+        self.assertEqual(printed("--seed", 1), groups)
+        del groups["pg1"], groups["shard7"]
+        self.assertEqual(printed("--seeds", "1..1", pg1={"fault-group": "both"}, shard7={"fault-group": "both"}),
+                         groups | {"both": "main-shard7 pg1-primary pg1-replica spare-shard7"})
+
+    def test_names_of_replicas_and_networks(self):
+        names = "demo-web-2 web.demo_default demo-web-1.demo_default db.rear.example box db.demo_default demo-web-3"
+        self.compose({
+            "app": shell(f"sleep 0.1; for name in {names} host far; do echo $(getent hosts $name | cut -d' ' -f1); done; "
+                         "head -1 /etc/resolv.conf; ls /.dockerenv", extra_hosts=["host=host-gateway", "far=[fd00::1]"]),
+            "db": {"command": SLEEPS, "networks": {"back": None}, "extra_hosts": {"a": "192.0.2.1", "b": ["::1"]}},
+            "web": {"command": SLEEPS, "scale": 2, "hostname": "box"}}, top={"networks": {"back": {"name": "rear.example"}}})
+        self.assertEqual(self.output("app").splitlines(), [
+            "10.0.0.4", "10.0.0.3 10.0.0.4", "10.0.0.3", "10.0.0.2", "10.0.0.3 10.0.0.4", "", "", "10.0.1.1", "fd00::1",
+            "nameserver 127.0.0.11", "/.dockerenv"])
+
+    def test_dockers_name_server(self):
+        (self.folder / "ask.py").write_text(r"""if 1:
+            import _socket
+            query = b"\0\1\1\0\0\1\0\0\0\0\0\0\3app\0\0\1\0\1"
+            for kind, length in (_socket.SOCK_DGRAM, b""), (_socket.SOCK_STREAM, bytes([0, len(query)])):
+                end = _socket.socket(type=kind)
+                end.connect(("127.0.0.11", 53)), end.send(length + query)
+                answer = end.recv(512)
+                print(int.from_bytes(answer[-10:-6], "big"), _socket.inet_ntoa(answer[-4:]))""")
+        self.compose({"app": shell("/usr/bin/python3 -S /octo/files/ask.py")})
+        self.assertEqual(self.output("app").splitlines(), ["600 10.0.0.1"] * 2)
+
     def test_published_ports_get_the_workload(self):
         invoke = """while read op; do echo "$op" >&2; sleep 0.3; echo '{"type":"ok","value":null}'; done"""
         self.compose({"db": {"command": SLEEPS}, "web": {"command": SLEEPS, "ports": ["80:80"]}},
@@ -111,6 +149,77 @@ class Translation(Compose):
             top={"volumes": {"data": {"name": "demo_data"}}, "secrets": {"key": {"file": "./key.txt"}},
                  "configs": {"key": {"file": "key.txt"}}})
         self.assertEqual(self.output("app").split(), ["70", "/data", "shared", "bound", "secret", "secret", "read-only"])
+
+    def test_inline_files_and_permissions(self):
+        (self.folder / "certs").mkdir()
+        (self.folder / "certs/key").touch(0o600)
+        paths = "/etc/app/conf /run/secrets/token /certs/key /scratch /other"
+        self.compose({"app": shell(
+            f"cat /etc/app/conf; echo $(cat /run/secrets/token /etc/passwd); stat -c '%a %u:%g' {paths}; echo x >/quiet/log; "
+            "cat /quiet/log", configs=[{"source": "conf", "target": "/etc/app/conf", "uid": "70", "mode": "0440"}],
+            secrets=["token"], tmpfs=["/run", "/scratch:mode=700,uid=5,gid=6"],
+            volumes=["./certs:/certs:ro", "/dev/null:/quiet/log:ro", {"type": "bind", "source": "/dev/null", "target": "/etc/passwd"},
+                     {"type": "tmpfs", "target": "/other", "tmpfs": {"mode": 0o750}}])},
+            roles={"app": {"permissions": {"/certs/key": "600 999:998"}}}, faults={"disk-slow": "on"},
+            top={"configs": {"conf": {"content": "a: $$b\n  'c'\n"}}, "secrets": {"token": {"environment": "TOKEN"}}},
+            steps=["at 300ms power off app", "at 500ms start app"])
+        self.assertIn("needs the variable TOKEN", self.refusal())
+        wanted = ["a: $b", "  'c'", "$$x", "440 70:0", "444 0:0", "600 999:998", "700 5:6", "750 0:0"]
+        self.assertEqual(self.output("app", env={"TOKEN": "$$x"}).splitlines(), wanted * 2)
+        done = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--json", "--pack", "run.bundle", env={"TOKEN": "y"})
+        again = self.tool("octo-sim", "--replay", "run.bundle", "--json")
+        self.assertEqual(json.loads(again.stdout)["hash"], json.loads(done.stdout)["hash"])
+
+    def test_volumes_with_one_name(self):
+        self.compose({"a": shell("echo shared >/a/file", volumes=["first:/a"]),
+                      "b": shell("sleep 0.2; cat /b/file; ls /c", volumes=["second:/b", "third:/c"])},
+                     top={"volumes": {"first": {"name": "data"}, "second": {"name": "data"}, "third": {"name": "other"}}})
+        self.assertEqual(self.output("b"), "shared\n")
+
+    def test_nested_mounts_see_each_others_writes(self):
+        (self.folder / "site/conf").mkdir(parents=True)
+        (self.folder / "site/conf/a").write_text("old\n")
+        (self.folder / "site/link").symlink_to("conf")
+        fails = "2>&- || echo read-only"
+        self.compose({
+            "inner": shell(f"echo up >/in/uploads/b; sleep 0.4; cat /in/uploads/c /in/a /in/linked/a; touch /in/a {fails}; "
+                           "cd /in/uploads; pwd -P; cd -P ..; pwd",
+                           volumes=["./site/uploads:/in/uploads", "./site/conf/a:/in/a:ro", "./site/link:/in/linked"]),
+            "outer": shell("sleep 0.2; cd /site/uploads; cat b; pwd -P; echo moved >../c; perl -e 'rename q(../c), q(c) or die'; "
+                           "echo new >../conf/a; echo later >a; mv a ../conf", volumes=["./site:/site"]),
+            "own": shell(f"sleep 0.6; touch /app/conf/x {fails}; echo twice >/app/uploads/d; cat /aa/d; "
+                         "ls -d /aa/../aa /app/uploads/../conf /zz/../zz",
+                         volumes=["./site/uploads:/aa:ro", "./site:/app", "./site/conf:/app/conf:ro", "./site/new:/zz"])},
+            faults={"disk-slow": "on"})
+        self.assertEqual(self.output("inner").split(), ["moved", "new", "old", "read-only", "/in/uploads", "/in"])
+        self.assertEqual((self.folder / "kept/outer.log").read_text().split(), ["up", "/site/uploads"])
+        self.assertEqual((self.folder / "kept/own.log").read_text().split(),
+                         ["read-only", "twice", "/aa/../aa", "/app/uploads/../conf", "/zz/../zz"])
+        self.assertEqual([path.name for path in (self.folder / "site").rglob("?")], ["a"])
+
+    def test_folder_and_list_of_files(self):
+        """This Compose prints its folder and its words, as the variable of a service."""
+        (self.folder / "app").mkdir()
+        for name in "compose.yaml", "compose.override.yml":
+            (self.folder / "app" / name).touch()
+        project = json.dumps({"name": "My_App", "services": {
+            "app": shell("echo $HOW", environment={"HOW": "%s"}), "db": {"image": "db:1@sha256:00", "scale": 0}}})
+        program = self.folder / "docker-compose"
+        program.write_text(f"#!/bin/sh\nprintf '{project}' \"$PWD $*\"")
+        program.chmod(0o755)
+        how, here = {"env": {"PATH": str(self.folder)}}, self.folder.resolve()
+        for files, words, noted in [
+                ("app", f"{here}/app", False), ("app/compose.yaml", f"{here} --file {here}/app/compose.yaml", True),
+                (["app/compose.yaml", "app/compose.override.yml"],
+                 f"{here} --file {here}/app/compose.yaml --file {here}/app/compose.override.yml", False)]:
+            self.roles(None, {"compose": files})
+            done = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--record", "run.plan", status=0, **how)
+            self.assertEqual("no effect: compose.override.yml" in done.stderr, noted)
+            self.assertEqual(self.output("app", **how), f"{words} config --format json\n")
+            self.tool("octo-sim", "--replay", "run.plan", status=0, **how)
+        for files in [], ["app", "app/compose.yaml"]:
+            self.roles(None, {"compose": files})
+            self.assertIn("a folder, a file or a list of files", self.refusal(**how))
 
     def test_yaml_goes_through_compose(self):
         self.compose({"app": {"command": SLEEPS}}, {"compose": "compose.yml"})
@@ -143,7 +252,7 @@ class Images(Compose, ImageCase):
         self.traced()
         self.assertEqual([self.logs(f"n{i}")[:2] for i in range(1, 5)],
                          [["/bin/one usual a b", "stops"], ["/bin/one own c"], ["/bin/one a b"], ["/bin/two a b"]])
-        self.assertEqual([(time // 1000, node) for time, node, _ in self.seen("health", "passes")], [(2, "n1"), (4, "n2")])
+        self.assertEqual([(time // 1000, node) for time, node, _ in self.seen("health", "passes")[:2]], [(2, "n1"), (4, "n2")])
         done = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--json", "--pack", "run.bundle")
         self.assertRegex(done.stderr, r"(?s)files  from any folder of the images.*passwords.* cmd  A B\n")
         self.assertNotIn("/octo/images", done.stderr)
@@ -151,20 +260,58 @@ class Images(Compose, ImageCase):
         shutil.rmtree(self.folder / "images")
         self.assertEqual(json.loads(self.tool("octo-sim", "--replay", "run.bundle", "--json").stdout)["hash"], run["hash"])
 
+    def test_name_with_tar_is_no_path(self):
+        layout = Layout(self.folder / "images")
+        names = ["hub.target.example/app:1", "app:1.tar", "app.tar"]
+        for name in names:
+            layout.tag(name, layout.manifest(base(), Cmd=SLEEPS))
+        self.compose({name: {"image": image} for name, image in zip("abc", names)}, {"images": "images"})
+        self.traced()
+        self.compose({"a": {"image": "hub.target.example/db"}}, {"images": "all.tar"})
+        self.assertIn("`docker save -o all.tar hub.target.example/db`", self.refusal())
+
+
+class Alone(Compose):
+    """These have no workload and no `check`."""
+
+    def alone(self, services, **sections):
+        self.compose(services, {"check": None, "recovery": "4s"}, **sections)
+
+    def test_health_is_the_test(self):
+        def db(lock):
+            return shell(f"while [ -e {lock} ]; do sleep 9; done; touch {lock} /dev/shm/up",
+                         healthcheck={"test": ["CMD", "test", "-e", "/dev/shm/up"], "interval": "1s"})
+
+        steps = ["at 100ms kill db", "at 200ms start db"]
+        self.alone({"db": db("/dev/shm/lock"), "worker": {"command": SLEEPS}}, steps=steps)
+        report = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, status=0).stdout
+        self.assertIn("no data was checked, no health check of worker\n", report)
+        self.assertIn("checks that were on: health\n", report)
+        self.alone({"db": db("/lock")}, steps=steps)
+        self.assertRegex(self.traced(verdict="broken")["signature"], "liveness: the service on .* is not healthy after healing")
+
+    def test_without_evidence_it_is_undecided(self):
+        self.alone({"app": {"command": SLEEPS}})
+        self.assertIn("nothing was checked", self.traced(verdict="undecided")["why"])
+        self.alone({"app": {"command": ["sleep", "2"]}})
+        self.assertEqual(self.traced(verdict="broken")["property"], "crash")
+        holds = json.dumps({"antithesis_assert": {"id": "a", "message": "a", "assert_type": "always", "display_type": "Always",
+                                                  "hit": True, "must_hit": True, "condition": True}})
+        self.alone({"app": shell(f"echo '{holds}' >$ANTITHESIS_OUTPUT_DIR/sdk.jsonl")})
+        self.traced()
+
 
 class Mistakes(Compose):
     def test_unsupported_keys_are_named_and_can_be_ignored(self):
-        keys = {"privileged": True, "network_mode": "host", "cap_add": ["NET_ADMIN"], "mem_limit": "1g", "future": 1,
-                "platform": "linux/arm64", "post_start": [{"command": "x"}], "env_file": "a", "user": [1],
-                "networks.ipv4_address": {"a": {"ipv4_address": "10.0.0.9"}}, "ulimits.nofile": {"nofile": 64},
-                "deploy.limits": {"resources": {"limits": {"cpus": 1}}}, "configs.content": [{"source": "text"}],
-                "extra_hosts": ["a=host-gateway"], "tmpfs.size": ["/a:rw,size=1m"],
-                "deploy.delay": {"restart_policy": {"delay": "9s"}}, "networks.enable_ipv6": {"six": None},
-                "deploy.max_attempts": {"restart_policy": {"max_attempts": 1}},
+        keys = {"network_mode": "host", "future": 1, "platform": "linux/arm64", "post_start": [{"command": "x"}],
+                "env_file": "a", "user": [1], "networks.ipv4_address": {"a": {"ipv4_address": "10.0.0.9"}},
+                "deploy.devices": {"resources": {"reservations": {"devices": [{}]}}}, "extra_hosts": ["a=b"],
+                "configs.external": [{"source": "text"}], "tmpfs.huge": ["/a:rw,huge=always"],
+                "networks.enable_ipv6": {"six": None}, "deploy.max_attempts": {"restart_policy": {"max_attempts": 1}},
                 "healthcheck.interval": {"interval": "soon"}}
         cases = {name: {name.split(".")[0]: value} for name, value in keys.items()}
         cases["/run/app.sock"] = {"volumes": [{"type": "bind", "source": "/run/app.sock", "target": "/s"}]}
-        top = {"configs": {"text": {"content": "a"}}, "networks": {"six": {"enable_ipv6": True}}}
+        top = {"configs": {"text": {"external": True}}, "networks": {"six": {"enable_ipv6": True}}}
         service = {"command": SLEEPS}
         for name, case in cases.items():
             self.compose({"app": {"command": SLEEPS, **case}}, top=top)
@@ -173,17 +320,19 @@ class Mistakes(Compose):
         self.compose({"app": service}, {"compose-ignore": list(cases)}, top=top)
         self.traced()
 
-    def test_networks_that_separate(self):
-        def networks(db, web, **programs):
-            self.compose({"db": {"command": SLEEPS, "networks": db}, "web": {"command": SLEEPS, "networks": web}}, programs)
+    def test_limits_privileges_and_separation_give_one_note(self):
+        def noted(db, web={}):
+            self.compose({"db": {"command": SLEEPS, **db}, "web": {"command": SLEEPS, **web}})
+            errors = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, status=0).stderr
+            return set(errors.partition("no effect: ")[2].replace(",", "").split())
 
-        for db, web in (["back"], None), ({"back": {"aliases": ["pg"]}, "front": None}, {"front": None}):
-            networks(db, web)
-            self.assertIn("'networks.separation' of db", self.refusal())
-        networks(["back"], ["front"], **{"compose-ignore": "networks.separation"})
-        self.traced()
-        networks({"back": {"aliases": ["pg"]}}, ["front", "back"])
-        self.traced()
+        keys = {"privileged": True, "cap_drop": ["ALL"], "security_opt": ["no-new-privileges:true"], "mem_limit": "1g",
+                "ulimits": {"nofile": 64}, "deploy.limits": {"resources": {"limits": {"cpus": 1}}},
+                "tmpfs.size": ["/a:rw,size=1m"], "networks.separation": ["back"]}
+        self.assertEqual(noted({name.split(".")[0]: value for name, value in keys.items()}), set(keys))
+        hidden = {"networks": {"back": {"aliases": ["pg"]}, "front": None}}
+        self.assertEqual(noted(hidden, {"networks": ["front"]}), {"networks.separation"})
+        self.assertEqual(noted(hidden, {"networks": ["front", "back"]}), set())
 
     def test_misspelt_service(self):
         self.compose({"web": {"command": SLEEPS}}, roles={"wbe": {"serves": "on"}})
@@ -208,7 +357,7 @@ class Loop(Compose):
                                   environment={"CLEANS": cleans},
                                   healthcheck={"test": ["CMD", "test", "-e", "/tmp/lock"], "interval": "1s"}),
                       "web": {"command": SLEEPS, "depends_on": {"db": {"condition": "service_healthy"}}}},
-                     {"setup-cluster": "true", "time": "2s"}, faults={"kill": "on"})
+                     {"setup-cluster": "true", "time": "2s", "recovery": "4s"}, faults={"kill": "on"})
 
     def test_plan_follows_the_compose_file_and_bundle_keeps_it(self):
         self.store("no")

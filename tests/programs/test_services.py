@@ -1,8 +1,9 @@
 """The keys of a role that describe a service (docs/programs/services.md), with the programs of the host."""
 import json
+import re
 import unittest
 
-from test_clusters import IDLES, Cluster
+from test_clusters import IDLES, TICKS, Cluster
 
 SLEEPS = ["sleep", "1000"]
 
@@ -10,10 +11,11 @@ SLEEPS = ["sleep", "1000"]
 class Services(Cluster):
     def roles(self, roles, programs={}, **sections):
         """JSON is YAML too."""
+        programs = {"time": "1s", "check": "true"} | programs
         (self.folder / "test.yaml").write_text(json.dumps(
             {"name": "test", "summary": "a test", "host": "programs", "mix": "none",
-             "programs": {"time": "1s", "check": "true", **programs}, **({"roles": roles} if roles else {}),
-             **sections}, indent=2, ensure_ascii=False))
+             "programs": {key: value for key, value in programs.items() if value is not None},
+             **({"roles": roles} if roles else {}), **sections}, indent=2, ensure_ascii=False))
 
     def first(self, kind, pattern=""):
         return self.seen(kind, pattern)[0][0]
@@ -136,6 +138,53 @@ class Start(Services):
                 self.assertRegex(run["why"], why)
 
 
+class Recovery(Services):
+    RESTART = ["at 100ms kill db", "at 900ms start db"]
+
+    def verdict(self, again, programs={}, first=":", steps=RESTART, **keys):
+        """db runs `first` at its first start, and `again` later. It is healthy while it has the file up."""
+        node = f"rm -f up; if [ -e old ]; then {again}; else {first}; touch old up; fi; {IDLES}"
+        self.roles({"db": {"node": node, "health": "test -e up || { echo stuck; false; }", **keys}},
+                   {"health-recovery": "on", "recovery": "6s", **programs}, steps=steps)
+        self.latest = self.run_seed()
+        return self.latest["verdict"]
+
+    def test_only_the_key_demands_health(self):
+        self.assertEqual(self.verdict(":"), "broken")
+        self.assertIn("db1 is not healthy after healing", self.latest["why"])
+        self.assertIn("its last line: stuck", self.latest["why"])
+        self.assertEqual(self.verdict(":", {"health-recovery": None}), "ok")
+        client = {"client": TICKS, "clients": 1, "check": None}
+        self.assertEqual(self.verdict(":", client), "broken")
+        self.assertEqual(self.verdict("touch up", client), "ok")
+
+    def test_brief_health_is_not_enough(self):
+        self.assertEqual(self.verdict("touch up; sleep 2; rm up"), "broken")
+        self.assertEqual(self.verdict("touch up; sleep 2; exit", restart="always"), "broken")
+        self.assertEqual(self.verdict("touch up", health="test ! -e asked || sleep 99; touch asked",
+                                      **{"health-timeout": "2s"}), "broken")
+
+    def test_slow_and_flaky_services_pass(self):
+        self.assertEqual(self.verdict("sleep 30; touch up", first="sleep 30", **{"health-interval": "4s"}), "ok")
+        self.assertEqual(self.verdict("sleep 30; touch up", **{"health-start-period": "30s"}), "ok")
+        self.assertEqual(self.verdict("sleep 30; touch up"), "broken")
+        self.assertEqual(self.verdict("touch up", **{"health-interval": "1m"}), "ok")
+        self.assertEqual(self.verdict(":", health="rm odd || { touch odd; false; }"), "ok")
+
+    def test_lost_disk_excuses(self):
+        self.assertEqual(self.verdict(":", first="test $OCTO_JOINS = 0 || exec sleep 1000", steps=["at 100ms erase disk of db"],
+                                      **{"erase-budget": 1}), "ok")
+        self.assertEqual(self.latest["excused_cases"], {"unhealthy services after damage to a disk": 1})
+
+    def test_released_plan_has_no_such_demand(self):
+        self.verdict(":")
+        self.run_seed("--record", "run.plan")
+        self.tool("octo-sim", "--replay", "run.plan", status=1)
+        plan = self.folder / "run.plan"
+        plan.write_text(re.sub(r"(?m)^rules .*", "rules 3", plan.read_text()))
+        self.assertEqual(json.loads(self.tool("octo-sim", "--replay", plan, "--json").stdout)["verdict"], "ok")
+
+
 class Mistakes(Services):
     def test_refusals(self):
         for keys, message in [
@@ -148,7 +197,10 @@ class Mistakes(Services):
                 ({"depends-on": {"web": "healthy"}}, "no health check"), ({"depends_on": "x"}, "'depends-on'?"),
                 ({"depends-on": {"web": "completed"}}, "job: on"), ({"stop-signal": "HALT"}, "a signal"),
                 ({"volumes": ["v:/a/../b"]}, "NAME:/PATH"), ({"volumes": ["/a/", "v://a"]}, "two volumes at /a"),
-                ({"job": "on", "restart": "always"}, "is a job"), ({"folder": "srv"}, "absolute")]:
+                ({"job": "on", "restart": "always"}, "is a job"), ({"folder": "srv"}, "absolute"),
+                ({"permissions": {"/a": "rw"}}, "/PATH: 600"), ({"permissions": {"/a": "600 :x"}}, "/PATH: 600"),
+                ({"files": {"a": "b"}}, "/PATH: TEXT"), ({"files": "/a"}, "/PATH: TEXT"),
+                ({"replica-name": "x" * 61}, "up to 60")]:
             with self.subTest(keys):
                 self.roles({"db": {"command": SLEEPS} | keys, "web": {"command": SLEEPS, "depends-on": ["db"]}})
                 self.assertIn(message, self.refusal())

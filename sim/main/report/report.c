@@ -117,6 +117,24 @@ static void check_rows(const struct sim_program *program, uint32_t used,
     }
 }
 
+/* Faults aim at the majority of a group, and those of a compose file are guessed from names. */
+static void group_lines(const struct sim_program *program, const struct octo_sim_options *options)
+{
+    const struct programs *const programs = programs_of(options);
+    char name[SERVICE_HOST_BYTES];
+
+    for (octo_node_id id = 1; programs != NULL && id <= options->node_count; id++) {
+        const char *const group = programs_service(programs, id)->fault_group;
+        const uint32_t peers = programs_peers(options, id);
+        if (group == NULL || nodes_nth(peers, 0) != id)
+            continue;
+        fprintf(program->out, "  fault-group %s:", group);
+        for (uint32_t rest = peers; rest != 0; rest &= rest - 1)
+            fprintf(program->out, " %s", programs_host(programs, nodes_nth(rest, 0), name));
+        fputc('\n', program->out);
+    }
+}
+
 static void excuse_rows(const struct sim_program *program, const uint64_t *excuses)
 {
     for (size_t excuse = 0; excuse < OCTO_EXCUSE_COUNT; excuse++) {
@@ -255,6 +273,7 @@ void sim_report_run(const struct sim_program *program, const struct run_result *
         sim_observations_warn(program->out, &outcome->observations, 0);
     if (!statistics)
         return;
+    group_lines(program, &outcome->options);
     const bool counters = program->arguments.counters;
     const bool passed = !outcome->stopped && run_status(outcome) == SIM_EXIT_OK;
     const int columns = counters ? LABEL_COLUMNS : 0;
@@ -426,6 +445,7 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
     sum_never(program, sums);
     sim_observations_warn(program->out, &sums->observations, sums->runs);
     user_notices_print(sums->engine_checks, program->out);
+    group_lines(program, &arguments->options);
     if (arguments->known != NULL)
         row(program, "known failures", sums->known);
     if (runs_octo(program))

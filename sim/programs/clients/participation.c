@@ -192,14 +192,15 @@ static void functions_observe(const struct programs_run *run, struct observation
     }
 }
 
-static bool node_mounts(const struct octo_world *world, octo_node_id id, const char *source)
+static bool node_mounts(const struct octo_world *world, octo_node_id id,
+                        const struct service_volume *volume)
 {
     const struct service *const service = service_of(world, id);
     bool mounts = false;
 
     for (uint32_t i = 0; i < service->volume_count; i++)
-        mounts |=
-            service->volumes[i].source != NULL && strcmp(service->volumes[i].source, source) == 0;
+        mounts |= volume_within(&service->volumes[i], volume) != NULL ||
+                  volume_within(volume, &service->volumes[i]) != NULL;
     return mounts;
 }
 
@@ -210,8 +211,7 @@ static bool writes_volume_of(const struct octo_world *world, octo_node_id id, oc
 
     for (uint32_t i = 0; i < service->volume_count; i++) {
         const struct service_volume *const volume = &service->volumes[i];
-        writes |= volume->source != NULL && !volume->read_only &&
-                  node_mounts(world, other, volume->source);
+        writes |= !volume->read_only && node_mounts(world, other, volume);
     }
     return writes;
 }

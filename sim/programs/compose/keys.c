@@ -1,20 +1,12 @@
 /* This translates the keys of one service. The reader of roles checks the values that result. */
-#include "sim/programs/compose/compose.h"
+#include "sim/programs/compose/keys.h"
 #include "sim/scenario/values.h"
 
+#include <arpa/inet.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define LIMIT_LEAST 16384 /* A lower resource limit is meant to be felt. */
-
-/* A key that is being translated. */
-struct key {
-    struct translation *translation;
-    const char *service;
-    json_t *role;
-    const char *name, *target; /* in the compose file, and in the role */
-    json_t *value;
-};
+#define GATEWAY "10.0.1.1" /* The client c1 stands for the host of the containers. */
 
 void role_set(json_t *role, const char *key, json_t *value)
 {
@@ -48,8 +40,7 @@ void role_append(json_t *role, const char *key, json_t *value)
 
 /* ---- Refusals -------------------------------------------------------------------------------- */
 
-/* `words` has a blank before and after each word. */
-static bool is_among(const char *word, const char *words)
+bool is_among(const char *word, const char *words)
 {
     char wanted[ENTRY_KEY_BYTES];
 
@@ -57,7 +48,7 @@ static bool is_among(const char *word, const char *words)
            strstr(words, wanted) != NULL;
 }
 
-static bool is_waived(struct translation *translation, const char *key)
+bool is_waived(struct translation *translation, const char *key)
 {
     for (char **item = translation->waived; item != NULL && *item != NULL; item++) {
         if (strcmp(*item, key) == 0) {
@@ -74,19 +65,33 @@ void key_unsupported(struct translation *translation, const char *service, const
         role_set(translation->refused, key, json_string(service));
 }
 
-/* `part` is a key within the value, or NULL. */
-static void refuse(const struct key *key, const char *part)
+static const char *part_name(const struct key *key, const char *part,
+                             char name[2 * ENTRY_KEY_BYTES])
+{
+    (void)snprintf(name, 2 * ENTRY_KEY_BYTES, "%.47s%s%.47s", key->name, part != NULL ? "." : "",
+                   part != NULL ? part : "");
+    return name;
+}
+
+void part_refuse(const struct key *key, const char *part)
 {
     char name[2 * ENTRY_KEY_BYTES];
 
-    (void)snprintf(name, sizeof name, "%.47s%s%.47s", key->name, part != NULL ? "." : "",
-                   part != NULL ? part : "");
-    key_unsupported(key->translation, key->service, name);
+    key_unsupported(key->translation, key->service, part_name(key, part, name));
 }
 
-static void ignore(const struct key *key)
+bool part_is_waived(const struct key *key, const char *part)
 {
-    role_set(key->translation->ignored, key->name, json_null());
+    char name[2 * ENTRY_KEY_BYTES];
+
+    return is_waived(key->translation, part_name(key, part, name));
+}
+
+void part_ignore(const struct key *key, const char *part)
+{
+    char name[2 * ENTRY_KEY_BYTES];
+
+    role_set(key->translation->ignored, part_name(key, part, name), json_null());
 }
 
 static bool says_nothing(const char *name, const json_t *value)
@@ -96,15 +101,14 @@ static bool says_nothing(const char *name, const json_t *value)
            (json_is_array(value) && json_array_size(value) == 0);
 }
 
-/* Refuses the keys of an object that are not `known`. */
-static void parts_check(const struct key *key, json_t *object, const char *known)
+void parts_check(const struct key *key, json_t *object, const char *known, const char *ignored)
 {
     const char *name;
     json_t *value;
 
     json_object_foreach (object, name, value) {
         if (!is_among(name, known) && !says_nothing(name, value))
-            refuse(key, name);
+            (is_among(name, ignored) ? part_ignore : part_refuse)(key, name);
     }
 }
 
@@ -117,7 +121,7 @@ static json_t *scalar_of(const struct key *key, json_t *value)
     if (json_is_integer(value))
         return json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(value));
     if (!json_is_boolean(value))
-        refuse(key, NULL);
+        part_refuse(key, NULL);
     return json_string(json_is_true(value) ? "true" : "false");
 }
 
@@ -195,7 +199,7 @@ static uint64_t duration_at(const struct key *key, const char *part)
     uint64_t ns = 0;
 
     if (value != NULL && (!json_is_string(value) || !duration_parse(json_string_value(value), &ns)))
-        refuse(key, part);
+        part_refuse(key, part);
     return ns;
 }
 
@@ -230,13 +234,13 @@ static void policy_translate(const struct key *key, json_t *policy)
     const char *const condition = text_at(policy, "condition");
     const json_t *const attempts = json_object_get(policy, "max_attempts");
 
-    parts_check(key, policy, " condition max_attempts ");
+    parts_check(key, policy, " condition max_attempts ", " delay window ");
     restart_set(key, *condition != '\0' ? condition : "any");
     if (json_is_integer(attempts) && strcmp(condition, "on-failure") == 0)
         role_set(key->role, "restart",
                  json_sprintf("on-failure:%" JSON_INTEGER_FORMAT, json_integer_value(attempts)));
     else if (attempts != NULL)
-        refuse(key, "max_attempts");
+        part_refuse(key, "max_attempts");
 }
 
 static void deploy_translate(const struct key *key)
@@ -247,9 +251,10 @@ static void deploy_translate(const struct key *key)
 
     parts_check(key, key->value,
                 " replicas restart_policy resources mode labels placement update_config "
-                "rollback_config endpoint_mode ");
-    parts_check(key, resources, " reservations ");
-    parts_check(key, json_object_get(resources, "reservations"), " cpus memory ");
+                "rollback_config endpoint_mode ",
+                "");
+    parts_check(key, resources, " reservations ", " limits ");
+    parts_check(key, json_object_get(resources, "reservations"), " cpus memory ", "");
     if (policy != NULL)
         policy_translate(key, policy);
     if (is_among(mode, " replicated-job global-job "))
@@ -266,7 +271,7 @@ static void health_translate(const struct key *key)
     const uint64_t usual = test != NULL ? 30 * OCTO_SECOND : 0;
 
     parts_check(key, key->value,
-                " test disable interval timeout retries start_period start_interval ");
+                " test disable interval timeout retries start_period start_interval ", "");
     if (retries != NULL)
         role_set(key->role, "health-retries", scalar_of(key, retries));
     duration_set(key, "health-start-period", duration_at(key, "start_period"));
@@ -282,7 +287,7 @@ static void health_translate(const struct key *key)
     else if (json_is_string(test))
         role_set(key->role, "health", json_incref(test));
     else if (test != NULL)
-        refuse(key, "test");
+        part_refuse(key, "test");
 }
 
 static void dependency_add(const struct key *key, const char *service, json_t *how)
@@ -293,9 +298,9 @@ static void dependency_add(const struct key *key, const char *service, json_t *h
     const bool completes = strcmp(condition, "service_completed_successfully") == 0;
     const bool healthy = strcmp(condition, "service_healthy") == 0;
 
-    parts_check(key, how, " condition required restart ");
+    parts_check(key, how, " condition required restart ", "");
     if (!completes && !healthy && *condition != '\0' && strcmp(condition, "service_started") != 0)
-        refuse(key, "condition");
+        part_refuse(key, "condition");
     if (other == NULL &&
         (json_is_false(json_object_get(how, "required")) ||
          json_object_get(json_object_get(translation->project, "services"), service) != NULL))
@@ -334,10 +339,11 @@ static void networks_translate(const struct key *key)
         json_t *const definition =
             json_object_get(json_object_get(key->translation->project, "networks"), name);
         const char *const driver = text_at(definition, "driver");
-        parts_check(key, network, " aliases priority gw_priority ");
-        parts_check(key, definition, " name labels driver attachable internal external ");
+        parts_check(key, network, " aliases priority gw_priority ", "");
+        parts_check(key, definition, " name labels driver attachable internal external ",
+                    " ipam driver_opts ");
         if (*driver != '\0' && !is_among(driver, " bridge overlay "))
-            refuse(key, "driver");
+            part_refuse(key, "driver");
         for (size_t i = 0; i < json_array_size(aliases); i++)
             role_append(key->role, "aliases", scalar_of(key, json_array_get(aliases, i)));
     }
@@ -355,154 +361,60 @@ static void link_translate(const struct key *key)
         role_append(other, "aliases", json_string(colon + 1));
 }
 
-static void host_translate(const struct key *key)
+/* The name of a node has to be its own. */
+static void hostname_translate(const struct key *key)
 {
-    const char *const text = json_string_value(key->value), *const sign = strpbrk(text, "=:");
-
-    if (sign == NULL || sign[1 + strspn(sign + 1, "0123456789.")] != '\0')
-        refuse(key, NULL);
-    else
-        role_append(key->role, key->target,
-                    json_sprintf("%.*s=%s", (int)(sign - text), text, sign + 1));
-}
-
-/* ---- Volumes --------------------------------------------------------------------------------- */
-
-static bool is_within(const char *path, const char *folder)
-{
-    return strncmp(path, folder, strlen(folder)) == 0 && strchr("/", path[strlen(folder)]) != NULL;
-}
-
-/* A path in the scenario's folder becomes relative, so that every checkout has the same roles.
- * `rest` is the target with its options. */
-static void bind_add(const struct key *key, const char *path, const char *rest)
-{
-    const char *const file = entry_text(key->translation->key), *const slash = strrchr(file, '/');
-    const char *const folder = key->translation->folder, *const suffix = strrchr(path, '.');
-
-    if (is_within(path, "/dev") || is_within(path, "/proc") || is_within(path, "/sys") ||
-        (suffix != NULL && strcmp(suffix, ".sock") == 0) || path[0] == '~')
-        key_unsupported(key->translation, key->service, path);
-    else if (path[0] != '/')
-        role_append(key->role, "volumes",
-                    json_sprintf("%s%.*s%s:%s", file[0] == '/' ? "" : "./",
-                                 slash != NULL ? (int)(slash + 1 - file) : 0, file,
-                                 path + (strncmp(path, "./", 2) == 0 ? 2 : 0), rest));
-    else if (is_within(path, folder))
-        role_append(key->role, "volumes", json_sprintf(".%s:%s", path + strlen(folder), rest));
-    else
-        role_append(key->role, "volumes", json_sprintf("%s:%s", path, rest));
-}
-
-static void named_add(const struct key *key, const char *name, const char *rest)
-{
-    json_t *const volume =
-        json_object_get(json_object_get(key->translation->project, "volumes"), name);
-
-    parts_check(key, volume,
-                strcmp(text_at(volume, "driver"), "local") == 0 ? " name labels driver "
-                                                                : " name labels ");
-    role_append(key->role, "volumes", json_sprintf("%s%s%s", name, *name != '\0' ? ":" : "", rest));
-}
-
-static void short_volume_translate(const struct key *key)
-{
-    const char *const text = json_string_value(key->value), *const colon = strstr(text, ":/");
-    char *const source = strndup(text, colon != NULL ? (size_t)(colon - text) : 0);
-    const char *const rest = colon != NULL ? colon + 1 : text;
-
-    octo_assert(source != NULL);
-    if (strspn(source, "./~") > 0)
-        bind_add(key, source, rest);
-    else
-        named_add(key, source, rest);
-    free(source);
-}
-
-static void volume_translate(const struct key *key)
-{
-    if (json_is_string(key->value)) {
-        short_volume_translate(key);
-        return;
-    }
-    const char *const type = text_at(key->value, "type"), *const source =
-                                                              text_at(key->value, "source");
-    json_t *const options = json_object_get(key->value, type);
-    json_t *const rest =
-        json_sprintf("%s:%s%s", text_at(key->value, "target"),
-                     json_is_true(json_object_get(key->value, "read_only")) ? "ro" : "rw",
-                     json_is_true(json_object_get(options, "nocopy")) ? ",nocopy" : "");
-
-    octo_assert(rest != NULL);
-    parts_check(key, key->value, " type source target read_only consistency bind volume tmpfs ");
-    parts_check(key, options, " nocopy labels create_host_path selinux propagation ");
-    if (strcmp(type, "bind") == 0)
-        bind_add(key, source, json_string_value(rest));
-    else if (strcmp(type, "volume") == 0)
-        named_add(key, source, json_string_value(rest));
-    else if (strcmp(type, "tmpfs") == 0)
-        role_append(key->role, "tmpfs", json_incref(rest));
-    else
-        refuse(key, "type");
-    json_decref(rest);
-}
-
-static void tmpfs_translate(const struct key *key)
-{
-    const char *const text = json_string_value(key->value);
-
-    role_append(key->role, "tmpfs", json_stringn(text, strcspn(text, ":")));
-    for (const char *at = strchr(text, ':'); at != NULL; at = strchr(at + 1, ',')) {
-        char option[ENTRY_KEY_BYTES];
-        (void)snprintf(option, sizeof option, "%.*s", (int)strcspn(at + 1, ","), at + 1);
-        if (is_among(option, " rw exec suid nodev mode=1777 "))
-            continue;
-        option[strcspn(option, "=")] = '\0';
-        refuse(key, option);
+    if (json_object_get(key->role, key->target) != NULL) {
+        copy(key);
+    } else {
+        role_append(key->role, "aliases", json_incref(key->value));
+        part_ignore(key, "replicas");
     }
 }
 
-/* A secret or a config is a bind mount, as in Compose, where its owner and mode have no effect. */
-static void file_translate(const struct key *key)
+static void host_add(const struct key *key, const char *name, size_t size, const char *given)
 {
-    const char *const name =
-        json_is_string(key->value) ? json_string_value(key->value) : text_at(key->value, "source");
-    const char *const target =
-        *text_at(key->value, "target") != '\0' ? text_at(key->value, "target") : name;
-    json_t *const definition =
-        json_object_get(json_object_get(key->translation->project, key->name), name);
-    json_t *const rest = json_sprintf("%s%s:ro", target[0] == '/' ? "" : key->target, target);
+    char address[INET6_ADDRSTRLEN];
+    struct in6_addr parsed;
 
-    octo_assert(rest != NULL);
-    parts_check(key, definition, " name file labels ");
-    if (definition == NULL)
-        refuse(key, name);
-    if (*text_at(definition, "file") != '\0')
-        bind_add(key, text_at(definition, "file"), json_string_value(rest));
-    json_decref(rest);
+    given = given == NULL                        ? ""
+            : strcmp(given, "host-gateway") == 0 ? GATEWAY
+                                                 : given + (given[0] == '[');
+    (void)snprintf(address, sizeof address, "%.*s", (int)strcspn(given, "]"), given);
+    if (inet_pton(strchr(address, ':') != NULL ? AF_INET6 : AF_INET, address, &parsed) == 1)
+        role_append(key->role, key->target, json_sprintf("%.*s=%s", (int)size, name, address));
+    else
+        part_refuse(key, NULL);
+}
+
+static void hosts_translate(const struct key *key)
+{
+    const char *name = json_string_value(key->value);
+    json_t *value;
+
+    if (name != NULL) {
+        const size_t size = strcspn(name, "=:");
+        host_add(key, name, size, name + size + (name[size] != '\0'));
+    }
+    json_object_foreach (key->value, name, value) {
+        if (!json_is_array(value))
+            host_add(key, name, strlen(name), json_string_value(value));
+        for (size_t i = 0; i < json_array_size(value); i++)
+            host_add(key, name, strlen(name), json_string_value(json_array_get(value, i)));
+    }
 }
 
 /* ---- Keys that ask only for what is so anyway ------------------------------------------------ */
 
-static void limits_check(const struct key *key)
-{
-    const char *name;
-    json_t *limit;
-
-    ignore(key);
-    json_object_foreach (key->value, name, limit) {
-        const json_int_t soft =
-            json_integer_value(json_is_object(limit) ? json_object_get(limit, "soft") : limit);
-        if (strcmp(name, "core") != 0 &&
-            (!is_among(name, " nofile nproc memlock ") || (soft >= 0 && soft < LIMIT_LEAST)))
-            refuse(key, name);
-    }
-}
-
 static void word_check(const struct key *key)
 {
     if (!is_among(json_string_value(key->value), key->target))
-        refuse(key, NULL);
+        part_refuse(key, NULL);
+}
+
+static void word_ignore(const struct key *key)
+{
+    (is_among(json_string_value(key->value), key->target) ? part_ignore : part_refuse)(key, NULL);
 }
 
 /* ---- The table ------------------------------------------------------------------------------- */
@@ -531,11 +443,12 @@ static const struct rule {
     {"init", SWITCH, copy, "init"},
     {"tty", SWITCH, copy, "tty"},
     {"stdin_open", SWITCH, copy, "tty"},
-    {"hostname", TEXT, copy, "hostname"},
+    {"hostname", TEXT, hostname_translate, "hostname"},
     {"container_name", TEXT, append, "aliases"},
     {"networks", OBJECT | LIST, networks_translate, NULL},
+    {"network_mode", TEXT, word_ignore, " bridge default none "},
     {"links", EACH | TEXT, link_translate, NULL},
-    {"extra_hosts", EACH | TEXT, host_translate, "extra-hosts"},
+    {"extra_hosts", EACH | TEXT | OBJECT, hosts_translate, "extra-hosts"},
     {"restart", TEXT, restart_translate, NULL},
     {"deploy", OBJECT, deploy_translate, NULL},
     {"healthcheck", OBJECT, health_translate, NULL},
@@ -546,12 +459,19 @@ static const struct rule {
     {"tmpfs", EACH | TEXT, tmpfs_translate, NULL},
     {"secrets", EACH | TEXT | OBJECT, file_translate, "/run/secrets/"},
     {"configs", EACH | TEXT | OBJECT, file_translate, "/"},
-    {"ulimits", OBJECT, limits_check, NULL},
     {"platform", TEXT, word_check, " linux linux/amd64 linux/x86_64 "},
-    {"security_opt", EACH | TEXT, word_check,
-     " seccomp:unconfined seccomp=unconfined apparmor:unconfined apparmor=unconfined label:disable "
-     "label=disable "},
 };
+
+static const char without_effect[] =
+    " ports expose labels label_file annotations logging attach develop pull_policy"
+    /* Nothing outside of the simulation has a name. */
+    " dns dns_opt dns_search"
+    /* limits */
+    " blkio_config cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period"
+    " cpu_rt_runtime cpu_shares cpus cpuset mem_limit mem_reservation mem_swappiness memswap_limit"
+    " oom_kill_disable oom_score_adj pids_limit shm_size storage_opt sysctls ulimits"
+    /* privileges */
+    " cap_add cap_drop cgroup device_cgroup_rules privileged security_opt userns_mode ";
 
 static void value_translate(struct key key, const struct rule *rule)
 {
@@ -564,7 +484,7 @@ static void value_translate(struct key key, const struct rule *rule)
         if (key.value != NULL && (rule->types >> json_typeof(key.value) & 1) != 0)
             rule->translate(&key);
         else
-            refuse(&key, NULL);
+            part_refuse(&key, NULL);
     }
 }
 
@@ -587,11 +507,9 @@ void keys_translate(struct translation *translation, const char *service)
             rule++;
         if (rule < end)
             value_translate(key, rule);
-        else if (is_among(key.name, " ports expose labels label_file annotations logging attach "
-                                    "develop pull_policy"
-                                    " shm_size mem_reservation cpu_shares oom_score_adj "))
-            ignore(&key);
+        else if (is_among(key.name, without_effect))
+            part_ignore(&key, NULL);
         else
-            refuse(&key, NULL);
+            part_refuse(&key, NULL);
     }
 }

@@ -110,12 +110,13 @@ static void items_put(struct merge *merge, const json_t *list)
     }
 }
 
-/* Variables and aliases are added to those of the service. */
+/* Variables, aliases, files and permissions are added to those of the service. */
 static void amendment_put(struct merge *merge, struct entry entry, const json_t *role)
 {
     const bool aliases = strcmp(entry.key, "aliases") == 0;
 
-    if (!aliases && strcmp(entry.key, "environment") != 0) {
+    if (!aliases && strcmp(entry.key, "environment") != 0 &&
+        !(entry.is_list && is_among(entry.key, " files permissions "))) {
         entry_copy(merge, entry);
         return;
     }
@@ -187,8 +188,12 @@ static bool has_command(const struct merge *merge, const struct entry *role)
     return has;
 }
 
-static const char *group_of(const char *service, const json_t *role)
+static const char *group_of(const struct merge *merge, const char *service, const json_t *role)
 {
+    const struct entry *const stated = amendment_find(merge, service, "fault-group");
+
+    if (stated != NULL)
+        return entry_text(stated);
     return *text_at(role, "fault-group") != '\0' ? text_at(role, "fault-group") : service;
 }
 
@@ -207,14 +212,28 @@ static void serving_choose(const struct merge *merge)
         if (json_array_size(json_object_get(json_object_get(services, service), "ports")) == 0 ||
             json_object_get(role, "job") != NULL || amendment_find(merge, service, "job") != NULL)
             continue;
-        if (*chosen != '\0' && strcmp(chosen, group_of(service, role)) != 0)
+        if (*chosen != '\0' && strcmp(chosen, group_of(merge, service, role)) != 0)
             return;
-        chosen = group_of(service, role);
+        chosen = group_of(merge, service, role);
     }
     json_object_foreach (merge->translation->roles, service, role) {
-        if (strcmp(chosen, group_of(service, role)) == 0)
+        if (strcmp(chosen, group_of(merge, service, role)) == 0)
             role_set(role, "serves", json_string("on"));
     }
+}
+
+/* Without clients, nothing else shows that the services recover. */
+static void health_demand(struct merge *merge)
+{
+    const struct entries *const entries = merge->translation->entries;
+
+    if (entry_find(entries, "programs", "health-recovery") == NULL &&
+        entry_find(entries, "programs", "invoke") == NULL &&
+        entry_find(entries, "programs", "client") == NULL)
+        entry_copy(merge, (struct entry){.section = "programs",
+                                         .key = "health-recovery",
+                                         .text = "on",
+                                         .line = merge->translation->key->line});
 }
 
 static bool entries_merge(const struct translation *translation, struct entries *out)
@@ -235,8 +254,9 @@ static bool entries_merge(const struct translation *translation, struct entries 
                               "'roles' needs the name of a service, and below it keys");
     out->count = 0;
     for (const struct entry *entry = entries->items; entry < end; entry++) {
-        if (entry != section && entry != translation->key && entry != waiver &&
-            (entry < merge.first || entry >= merge.end))
+        if (entry == translation->key)
+            health_demand(&merge);
+        else if (entry != section && entry != waiver && (entry < merge.first || entry >= merge.end))
             entry_copy(&merge, *entry);
     }
     entry_put(&merge,
@@ -264,7 +284,7 @@ static bool entries_merge(const struct translation *translation, struct entries 
 
 static char *keys_join(json_t *object)
 {
-    char text[2 * ENTRIES_ERROR_BYTES] = "";
+    char text[4 * ENTRIES_ERROR_BYTES] = "";
     const char *key;
     json_t *value;
 
@@ -280,11 +300,17 @@ bool project_translate(struct translation *translation, struct entries *entries,
     const struct entry *const waiver =
         entry_find(translation->entries, "programs", "compose-ignore");
     json_t **const objects[] = {&translation->names, &translation->roles, &translation->ignored,
-                                &translation->refused};
+                                &translation->refused, &translation->unset};
 
     translation->waived = waiver != NULL ? value_list(waiver, ", \t\n") : NULL;
     for (size_t i = 0; i < sizeof objects / sizeof objects[0]; i++)
         *objects[i] = json_object();
+    if (translation->override != NULL) {
+        char note[ENTRIES_ERROR_BYTES];
+        (void)snprintf(note, sizeof note, "%s (it is merged if 'compose' names the folder)",
+                       translation->override);
+        role_set(translation->ignored, note, json_null());
+    }
     const bool good = services_translate(translation) && entries_merge(translation, entries);
     *ignored = keys_join(translation->ignored);
     for (size_t i = 0; i < sizeof objects / sizeof objects[0]; i++)

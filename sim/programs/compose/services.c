@@ -1,4 +1,4 @@
-/* Each service becomes a role. This gives those their order, their names and their fault groups. */
+/* Each service becomes a role. This gives those their order, their names and their networks. */
 #include "sim/programs/compose/compose.h"
 #include "sim/scenario/values.h"
 
@@ -87,51 +87,12 @@ static void role_create(struct translation *translation, const char *service)
     if (count == 1 && project[0] != '\0' && json_object_get(keys, "container_name") == NULL &&
         strlen(project) + strlen(service) + sizeof "--1" <= SERVICE_HOST_BYTES)
         role_append(role, "aliases", json_sprintf("%s-%s-1", project, service));
+    if (count > 1 && project[0] != '\0' &&
+        strlen(project) + strlen(service) + sizeof "--15" <= SERVICE_HOST_BYTES)
+        role_set(role, "replica-name", json_sprintf("%s-%s", project, service));
+    role_append(role, "files", json_string("/.dockerenv="));
     if (json_object_get(keys, "build") != NULL)
         role_set(role, "image", json_sprintf("%s-%s", project, service));
-}
-
-/* ---- Fault groups ---------------------------------------------------------------------------- */
-
-/* Removes the last number from a name, and a separator before it. False: it has none. */
-static bool stem_of(const char *name, char stem[SERVICE_HOST_BYTES])
-{
-    size_t end = strlen(name);
-
-    while (end > 0 && !isdigit((unsigned char)name[end - 1]))
-        end--;
-    size_t start = end;
-    while (start > 0 && strchr(DIGITS "-_.", name[start - 1]) != NULL)
-        start--;
-    (void)snprintf(stem, SERVICE_HOST_BYTES, "%.*s%s", (int)start, name, name + end);
-    return start > 0;
-}
-
-/* Returns what a service runs. Images that differ only in their tags count as one. */
-static json_t *origin_of(const json_t *service)
-{
-    const char *const image = text_at(service, "image"), *const slash = strrchr(image, '/');
-    const char *const last = slash != NULL ? slash : image;
-
-    return image[0] != '\0' ? json_stringn(image, (size_t)(last - image) + strcspn(last, ":@"))
-                            : json_string(text_at(json_object_get(service, "build"), "context"));
-}
-
-static void group_join(struct translation *translation, const char *service)
-{
-    char stem[SERVICE_HOST_BYTES], other_stem[SERVICE_HOST_BYTES];
-    json_t *const origin = origin_of(service_at(translation, service));
-    const char *other;
-    json_t *role;
-
-    json_object_foreach (translation->roles, other, role) {
-        json_t *const other_origin = origin_of(service_at(translation, other));
-        if (strcmp(other, service) != 0 && stem_of(service, stem) && stem_of(other, other_stem) &&
-            strcmp(stem, other_stem) == 0 && json_equal(origin, other_origin))
-            role_set(role, "fault-group", json_string(stem));
-        json_decref(other_origin);
-    }
-    json_decref(origin);
 }
 
 /* ---- Networks -------------------------------------------------------------------------------- */
@@ -151,6 +112,28 @@ static json_t *networks_of(const struct translation *translation, const char *se
     return networks;
 }
 
+/* Docker knows a network by its `name`, which is PROJECT_KEY unless the file gives one. */
+static void networks_name(struct translation *translation, const char *service)
+{
+    json_t *const role = json_object_get(translation->roles, service);
+    json_t *const own = networks_of(translation, service), *value;
+    const char *key;
+
+    role_set(role, "networks", json_array());
+    json_object_foreach (own, key, value) {
+        const json_t *const definition =
+            json_object_get(json_object_get(translation->project, "networks"), key);
+        char name[2 * SERVICE_HOST_BYTES];
+        if (*text_at(definition, "name") != '\0')
+            (void)snprintf(name, sizeof name, "%s", text_at(definition, "name"));
+        else
+            (void)snprintf(name, sizeof name, "%s_%s", text_at(translation->project, "name"), key);
+        if (strlen(name) < SERVICE_HOST_BYTES && name[strspn(name, NAME_LETTERS)] == '\0')
+            role_append(role, "networks", json_string(name));
+    }
+    json_decref(own);
+}
+
 /* The simulation has one network, so it can hide neither a service nor an alias from another. */
 static void separation_check(struct translation *translation, const char *service,
                              const char *other)
@@ -168,7 +151,7 @@ static void separation_check(struct translation *translation, const char *servic
             hides_alias |= json_array_size(json_object_get(network, "aliases")) > 0;
     }
     if (!reachable || hides_alias)
-        key_unsupported(translation, service, "networks.separation");
+        role_set(translation->ignored, "networks.separation", json_null());
     json_decref(own);
     json_decref(others);
 }
@@ -247,9 +230,15 @@ bool services_translate(struct translation *translation)
         role_create(translation, services[i]);
     for (size_t i = 0; i < count; i++) {
         keys_translate(translation, services[i]);
-        group_join(translation, services[i]);
+        networks_name(translation, services[i]);
         for (size_t other = 0; other < count; other++)
             separation_check(translation, services[i], services[other]);
     }
+    groups_form(translation);
+    if (json_object_size(translation->unset) > 0)
+        return entries_refuse(
+            entries, line,
+            "a secret or a config of the compose file needs the variable %.60s, which is not set",
+            json_object_iter_key(json_object_iter(translation->unset)));
     return refusals_report(translation);
 }

@@ -62,9 +62,11 @@ struct node {
 
     bool reached[SERVICE_CONDITIONS]; /* Each stays true for the rest of the run. */
     bool health_runs;
-    uint32_t health_failures;  /* since the start period of its present command */
-    octo_time_ns health_since; /* Its latest health check has begun or ended then. */
-    char health_line[160];     /* what that has last printed, or how it has ended */
+    octo_time_ns health_took;   /* from its start until it was first healthy */
+    octo_time_ns health_passed; /* Its latest check began then, and has passed. 0: that failed. */
+    uint32_t health_failures;   /* since the start period of its present command */
+    octo_time_ns health_since;  /* Its latest health check has begun or ended then. */
+    char health_line[160];      /* what that has last printed, or how it has ended */
 };
 
 /* ---- node.c ---------------------------------------------------------------------------------- */

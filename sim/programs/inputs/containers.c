@@ -127,9 +127,13 @@ static const struct container_image *store_ask(const struct programs *programs, 
     return opened->image;
 }
 
+/* A registry may be called hub.target.example, and an image app:1.tar. */
 static bool is_path(const char *text)
 {
-    return text[0] == '.' || text[0] == '/' || strstr(text, ".tar") != NULL;
+    const size_t size = strcspn(text, ":");
+
+    return text[0] == '.' || text[0] == '/' ||
+           (size > 4 && strncmp(text + size - 4, ".tar", 4) == 0);
 }
 
 /* Returns the image that PATH or PATH:NAME means. */
@@ -143,9 +147,6 @@ static const struct container_image *path_ask(const struct programs *programs, c
     (void)snprintf(path, sizeof path, "%.*s", (int)strcspn(text, ":"), text);
     if (image == NULL && error[0] == '\0' && colon != NULL)
         image = store_ask(programs, path, colon + 1, error);
-    if (image == NULL && is_path(text))
-        (void)image_fail(error, "it is missing; make it with `docker save -o %s %s`", path,
-                         colon != NULL ? colon + 1 : "NAME");
     return image;
 }
 
@@ -164,8 +165,14 @@ static void missing_report(const struct programs *programs, const char *text, ch
     char *const *const stores = programs->images_paths;
     const bool stated = stores != NULL && stores[0] != NULL;
     const char *const store = stated ? stores[0] : "images.tar";
+    const char *const colon = strchr(text, ':');
     char *names = NULL, name[IMAGE_ERROR_BYTES];
 
+    if (is_path(text)) {
+        (void)image_fail(error, "it is missing; make it with `docker save -o %.*s %s`",
+                         (int)strcspn(text, ":"), text, colon != NULL ? colon + 1 : "NAME");
+        return;
+    }
     for (uint32_t i = 0; i < 2 * OCTO_SIM_NODES_MAX; i++) {
         const char *const other = image_text(programs, 1 + i / 2, i % 2 != 0);
         if (other != NULL && !is_path(other))
@@ -202,7 +209,8 @@ static const struct container_image *image_find(const struct programs *programs,
 
     if (known != NULL)
         return known->image;
-    if (store == NULL || is_path(text))
+    if (store == NULL || is_path(text) ||
+        strstr(text, ".tar") != NULL) /* if there is such a file */
         image = path_ask(programs, text, error);
     for (; image == NULL && error[0] == '\0' && store != NULL && *store != NULL; store++)
         image = store_ask(programs, *store, text, error);

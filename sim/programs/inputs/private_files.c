@@ -65,8 +65,8 @@ static void variables_print(const struct programs_cluster *cluster, FILE *out)
     for (uint32_t i = 0; i < cluster->role_count; i++) {
         const struct service *const service = &cluster->roles[i].service;
         if (service->stated && !told)
-            fputs("It also has the commands and variables of all services, with any passwords in "
-                  "them.\n",
+            fputs("It also has the commands, variables and inline files of all services, with any "
+                  "passwords in them.\n",
                   out);
         told |= service->stated;
         if (service->environment == NULL || service->environment[0] == NULL)

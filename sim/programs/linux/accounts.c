@@ -107,6 +107,20 @@ static bool group_add(const struct computer *computer, struct byte_string *ids,
     return id != NO_ID || container_fails(computer, "its /etc/group has no group '%.64s'", name);
 }
 
+bool owner_set(struct computer *computer, struct inode *inode, const char *text)
+{
+    char *group = memcpy(temporary(computer->model, strlen(text) + 1), text, strlen(text) + 1);
+    const char *const user = strsep(&group, ":");
+
+    inode->owner = id_find(table_read(computer, "/etc/passwd"), user);
+    if (inode->owner == NO_ID)
+        return container_fails(computer, "its /etc/passwd has no user '%.64s'", user);
+    if (group != NULL)
+        inode->group = id_find(table_read(computer, "/etc/group"), group);
+    return inode->group != NO_ID ||
+           container_fails(computer, "its /etc/group has no group '%.64s'", group);
+}
+
 bool account_find(struct computer *computer, const char *text)
 {
     struct container *const container = computer->container;

@@ -186,7 +186,8 @@ static int file_system_write(struct thread *thread, const struct place *place, g
     const bool full = top != NULL && top->disk != NULL && disk_is_full(thread->computer);
     const uint64_t used = DISK_BLOCKS / 16 + (top != NULL ? top->stored / PAGE_BYTES : 0);
     const uint32_t device = inode_device(place->inode);
-    const bool read_only = top != NULL ? top->read_only : device == DEVICE_ROOT;
+    const bool read_only =
+        top != NULL ? inode_mount(place->inode)->read_only : device == DEVICE_ROOT;
     const uint64_t blocks = device < DEVICE_PROC ? DISK_BLOCKS : 0;
     const uint64_t unused = full || blocks == 0 ? 0 : blocks - used;
     const struct statfs facts = {.f_type = file_system_type(thread->computer, place),

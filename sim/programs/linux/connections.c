@@ -327,8 +327,8 @@ static int64_t dial(struct thread *thread, struct endpoint *socket, const struct
     if (!port_choose(socket, &remote))
         return -EADDRNOTAVAIL;
     port_connect(socket, source, remote);
-    if (dns_is_at(remote)) {
-        dns_connect(socket);
+    if (dns_is_at(from, remote)) {
+        dns_connect(socket, remote);
         return 0;
     }
     const struct computer *const target = computer_at(from, remote.host);

@@ -1,4 +1,4 @@
-/* This gives a container its root, and mounts its volumes at each start; see container.h. */
+/* This gives a container its root and its mounts at each start; see container.h. */
 #include "sim/programs/linux/container.h"
 
 #include "sim/programs/tracer/storage.h"
@@ -7,25 +7,8 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
-#define ROOT_NAME ""
-
-/* Several nodes mount this. Its top is the only entry of `base`. */
-struct shared_volume {
-    struct shared_volume *next;
-    const struct service_volume *volume;
-    struct inode *base;
-};
-
-/* This is a start of a container. */
-struct start {
-    struct computer *computer;
-    struct container *container;
-    struct linux_model *model;
-    const struct programs *programs;
-    const struct image_config *config; /* NULL: it has no image */
-    bool on_host;                      /* Its root begins as the host's. */
-    bool fresh;                        /* Its root is new. */
-};
+#define ROOT_NAME       ""
+#define DOCKER_RESOLVER "nameserver 127.0.0.11\noptions ndots:0\n"
 
 bool container_fails(const struct computer *computer, const char *format, ...)
 {
@@ -43,7 +26,7 @@ bool container_fails(const struct computer *computer, const char *format, ...)
 
 /* ---- Tops ------------------------------------------------------------------------------------ */
 
-static struct inode *base_create(struct linux_model *model, enum mount like)
+struct inode *base_create(struct linux_model *model, enum mount like)
 {
     struct inode *const base = inode_create(model, S_IFDIR);
 
@@ -52,8 +35,8 @@ static struct inode *base_create(struct linux_model *model, enum mount like)
     return base;
 }
 
-static struct inode *top_add(const struct start *start, struct inode *base, const char *name,
-                             uint32_t mode)
+struct inode *top_add(const struct container_start *start, struct inode *base, const char *name,
+                      uint32_t mode)
 {
     struct inode *const top = overlay_add(start->computer, base, name, mode);
 
@@ -64,27 +47,86 @@ static struct inode *top_add(const struct start *start, struct inode *base, cons
     return top;
 }
 
-static bool mount_add(const struct start *start, struct inode *point, struct inode *top,
-                      bool read_only)
+static void mount_show(const struct container_mount *mount)
+{
+    mount->top->covers = mount->aliased ? NULL : mount->point;
+    mount->top->read_only = mount->read_only;
+    mount->top->inner = mount->inner;
+}
+
+/* For other computers, the root of an inner mount is an ordinary file or directory. */
+static void inner_mounts_hide(const struct linux_model *model)
+{
+    for (octo_node_id id = 1; id <= model->world->options.node_count; id++) {
+        const struct container *const container = model->computers[id]->container;
+        for (uint32_t i = 0; container != NULL && i < container->mount_count; i++) {
+            if (container->mounts[i].inner)
+                mount_show(&(struct container_mount){.top = container->mounts[i].top});
+        }
+    }
+}
+
+const struct inode *inode_mount(const struct inode *inode)
+{
+    while (inode->top->nested && !inode->inner && inode != inode->top && inode->node != NULL &&
+           inode->node->entry != NULL)
+        inode = inode_of(inode->node->entry->directory);
+    return inode->inner ? inode : inode->top;
+}
+
+bool inode_is_read_only(const struct inode *inode)
+{
+    return inode->writable ? inode_mount(inode)->read_only : inode->device == NULL;
+}
+
+bool inode_is_below(const struct inode *inode, const struct inode *other)
+{
+    while (inode != inode->top && inode->node != NULL && inode->node->entry != NULL) {
+        inode = inode_of(inode->node->entry->directory);
+        if (inode == other)
+            return true;
+    }
+    return false;
+}
+
+bool path_passes(const struct inode *inode, const struct inode *top)
+{
+    for (; inode->above != inode; inode = inode_parent(inode)) {
+        if (inode == top || inode->covers == top)
+            return true;
+    }
+    return false;
+}
+
+bool mount_add(const struct container_start *start, struct container_mount mount)
 {
     struct container *const container = start->container;
 
-    if (point == NULL || top == NULL)
+    if (mount.point == NULL || mount.top == NULL)
         return false;
-    /* A volume that is mounted twice has one top. */
-    read_only &= !computer_mounts(start->computer, top) || top->read_only;
+    /* What a container sees at two paths is writable at both if it is at one. */
+    for (uint32_t i = 0; i < container->mount_count; i++) {
+        struct container_mount *const earlier = &container->mounts[i];
+        mount.read_only &= earlier->top != mount.top || earlier->read_only;
+        if (earlier->inner && inode_is_below(earlier->top, mount.top)) {
+            earlier->aliased |= !path_passes(mount.point, earlier->top);
+            earlier->read_only &= mount.read_only;
+            mount_show(earlier);
+        }
+    }
+    if (mount.aliased && mount.point != mount.top)
+        mount.read_only &= inode_is_read_only(mount.top);
     octo_assert(container->mount_count < CONTAINER_MOUNTS_MAX);
-    container->mounts[container->mount_count++] = (struct container_mount){point, top, read_only};
-    point->mounts++;
-    top->covers = point;
-    top->read_only = read_only;
+    container->mounts[container->mount_count++] = mount;
+    mount.point->mounts++;
+    mount_show(&mount);
     return true;
 }
 
 /* ---- The root -------------------------------------------------------------------------------- */
 
 /* Plans and bundles get the configuration, which has the digests of all layers. */
-static void image_report(const struct start *start, const char *top)
+static void image_report(const struct container_start *start, const char *top)
 {
     char key[INPUTS_TOP_BYTES + sizeof INPUTS_CONFIG];
     uint64_t digest;
@@ -95,8 +137,8 @@ static void image_report(const struct start *start, const char *top)
 }
 
 /* Returns the inode of a name that hides any input. */
-static struct inode *name_reserve(const struct start *start, const char *folder, const char *name,
-                                  uint32_t mode)
+static struct inode *name_reserve(const struct container_start *start, const char *folder,
+                                  const char *name, uint32_t mode)
 {
     struct inode *const directory = overlay_resolve(start->computer, folder, S_IFDIR | 0755);
 
@@ -106,7 +148,7 @@ static struct inode *name_reserve(const struct start *start, const char *folder,
     return node != NULL ? inode_of(node) : overlay_add(start->computer, directory, name, mode);
 }
 
-static bool root_make(const struct start *start, struct inode *base)
+static bool root_make(const struct container_start *start, struct inode *base)
 {
     struct inode *const root = top_add(start, base, ROOT_NAME, S_IFDIR | 0755);
     const uint32_t node = start->computer->node;
@@ -135,7 +177,7 @@ static bool root_make(const struct start *start, struct inode *base)
 }
 
 /* An upgrade replaces the container. A wipe has already replaced the whole disk. */
-static bool root_renew(struct start *start)
+static bool root_renew(struct container_start *start)
 {
     struct inode *const base = start->computer->mounts[MOUNT_WORK];
     const struct inode *const old = directory_find(start->model, base, ROOT_NAME);
@@ -146,7 +188,7 @@ static bool root_renew(struct start *start)
 
 /* ---- What a runtime mounts ------------------------------------------------------------------- */
 
-static struct inode *text_copy(const struct start *start, const char *name,
+static struct inode *text_copy(const struct container_start *start, const char *name,
                                const struct inode *text)
 {
     struct inode *const copy = top_add(start, start->container->transient, name, text->mode);
@@ -155,11 +197,13 @@ static struct inode *text_copy(const struct start *start, const char *name,
     octo_assert(copy != NULL);
     copy->handle = handle >= 0 ? handle : NO_HANDLE;
     copy->size = text->size;
+    if (start->container->service->networks != NULL && strcmp(name, "resolv.conf") == 0)
+        return overlay_write(start->model, copy, DOCKER_RESOLVER) ? copy : NULL;
     return handle >= 0 && storage_copy(text->handle, handle) == 0 ? copy : NULL;
 }
 
 /* The host's users and time zone stay hidden, as they do from any other computer. */
-static bool etc_mount(const struct start *start)
+static bool etc_mount(const struct container_start *start)
 {
     const struct inode *const etc = directory_find(start->model, start->container->system, "etc");
 
@@ -167,191 +211,30 @@ static bool etc_mount(const struct start *start)
         struct inode *const own = inode_of(entry->inodes[FS_CACHED]);
         struct inode *const file = mount_cross(start->computer, own);
         const bool copied = own->mount_point || strcmp(entry->name, "resolv.conf") == 0;
-        if ((copied || start->on_host) &&
-            !mount_add(start, name_reserve(start, "/etc", entry->name, S_IFREG | 0644),
-                       copied ? text_copy(start, entry->name, file) : file,
-                       start->container->service->read_only))
+        if (!copied && !start->on_host)
+            continue;
+        /* This order gives the inodes the numbers that they have in released bundles. */
+        struct container_mount mount = {.top = copied ? text_copy(start, entry->name, file) : file,
+                                        .read_only = start->container->service->read_only};
+        mount.point = name_reserve(start, "/etc", entry->name, S_IFREG | 0644);
+        if (!mount_add(start, mount))
             return container_fails(start->computer, "/etc/%s cannot be mounted", entry->name);
     }
     return true;
 }
 
-static bool system_mount(const struct start *start)
+static bool system_mount(const struct container_start *start)
 {
     static const char *const names[] = {"dev", "proc", "sys", "octo"};
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (!mount_add(start, name_reserve(start, "/", names[i], S_IFDIR | 0755),
-                       directory_find(start->model, start->container->system, names[i]), false))
+        struct container_mount mount = {
+            .top = directory_find(start->model, start->container->system, names[i])};
+        mount.point = name_reserve(start, "/", names[i], S_IFDIR | 0755);
+        if (!mount_add(start, mount))
             return false;
     }
     return etc_mount(start);
-}
-
-/* ---- Volumes --------------------------------------------------------------------------------- */
-
-static bool are_one_volume(const struct service_volume *a, const struct service_volume *b)
-{
-    return a->kind == b->kind && a->source != NULL && strcmp(a->source, b->source) == 0;
-}
-
-/* A bind mount that no node can write needs no sharing. */
-static bool is_shared(const struct start *start, const struct service_volume *volume)
-{
-    bool changes = volume->kind == VOLUME_NAMED, elsewhere = false;
-
-    for (octo_node_id id = 1; id <= start->model->world->options.node_count; id++) {
-        const struct service *const service = programs_service(start->programs, id);
-        for (uint32_t i = 0; i < service->volume_count; i++) {
-            if (!are_one_volume(volume, &service->volumes[i]))
-                continue;
-            changes |= !service->volumes[i].read_only;
-            elsewhere |= id != start->computer->node;
-        }
-    }
-    return changes && elsewhere;
-}
-
-static const struct shared_volume *shared_get(const struct start *start,
-                                              const struct service_volume *volume)
-{
-    struct shared_volume **link = &start->model->shared_volumes;
-
-    while (*link != NULL && !are_one_volume((*link)->volume, volume))
-        link = &(*link)->next;
-    if (*link == NULL) {
-        *link = model_alloc(start->model, sizeof **link);
-        **link = (struct shared_volume){NULL, volume, base_create(start->model, MOUNT_WORK)};
-    }
-    disk_share(start->computer, (*link)->base);
-    directory_keep(start->model, (*link)->base);
-    return *link;
-}
-
-/* As with Docker, a source that does not exist is an empty folder. */
-static struct inode *bind_add(const struct start *start, struct inode *base, const char *name,
-                              const struct service_volume *volume)
-{
-    char key[INPUTS_TOP_BYTES];
-    struct input_facts facts;
-
-    inputs_bind(start->programs, start->computer->node,
-                (uint32_t)(volume - start->container->service->volumes), key);
-    const bool exists = input_examine(start->model, key, &facts);
-    struct inode *const top = top_add(start, base, name, exists ? facts.mode : S_IFDIR | 0755);
-    if (top != NULL && exists) {
-        top->users = true;
-        overlay_begin(start->model, top, key, &facts);
-    }
-    return top;
-}
-
-/* A top has the name of its first mount. */
-static struct inode *top_get(const struct start *start, const struct service_volume *volume)
-{
-    const struct service_volume *first = volume;
-    struct inode *base = start->computer->mounts[MOUNT_WORK];
-
-    if (volume->kind == VOLUME_TMPFS)
-        return top_add(start, start->container->transient, volume->target, S_IFDIR | 01777);
-    if (is_shared(start, volume)) {
-        const struct shared_volume *const shared = shared_get(start, volume);
-        base = shared->base;
-        first = shared->volume;
-    } else if (volume->source != NULL) {
-        for (first = start->container->service->volumes; !are_one_volume(volume, first);)
-            first++;
-    }
-    struct inode *const top = directory_find(start->model, base, first->target);
-    if (top != NULL)
-        return top;
-    return volume->kind == VOLUME_BIND ? bind_add(start, base, first->target, volume)
-                                       : top_add(start, base, first->target, S_IFDIR | 0755);
-}
-
-/* A new container gives an empty volume the files and the owner that its image has there. */
-static void volume_fill(const struct start *start, struct inode *top, const struct inode *original)
-{
-    struct input_facts facts;
-
-    if (original != NULL && original->input != NULL && S_ISDIR(original->mode) &&
-        directory_complete(start->model, top) == 0 && top->node->first == NULL &&
-        input_examine(start->model, original->input, &facts))
-        overlay_begin(start->model, top, original->input, &facts);
-}
-
-/* `original` is what the root has at the target, or NULL. */
-static bool volume_mount(const struct start *start, const struct service_volume *volume,
-                         const struct inode *original)
-{
-    struct inode *const top = top_get(start, volume);
-
-    if (top == NULL)
-        return false;
-    struct inode *const point =
-        overlay_resolve(start->computer, volume->target, (top->mode & S_IFMT) | 0755);
-    if (point == NULL || point == start->computer->root || point->proc.entry != NULL ||
-        S_ISDIR(point->mode) != S_ISDIR(top->mode))
-        return container_fails(start->computer, "a %s cannot be mounted at %.120s",
-                               S_ISDIR(top->mode) ? "folder" : "file", volume->target);
-    for (const struct inode *above = point; above->above != above; above = inode_parent(above)) {
-        if (above == top || above->covers == top)
-            return container_fails(start->computer, "%.120s is mounted in itself", volume->target);
-    }
-    if (start->fresh && !start->on_host && !volume->no_copy &&
-        (volume->kind == VOLUME_OWN || volume->kind == VOLUME_NAMED))
-        volume_fill(start, top, original);
-    return mount_add(start, point, top, volume->read_only);
-}
-
-static int volume_compare(const void *a, const void *b)
-{
-    return strcmp((*(const struct service_volume *const *)a)->target,
-                  (*(const struct service_volume *const *)b)->target);
-}
-
-/* Returns a VOLUME of the image, which lasts for the present item, or NULL if it is listed. */
-static const struct service_volume *image_volume(const struct start *start, const char *path,
-                                                 const struct service_volume *const *listed)
-{
-    struct service_volume *const volume =
-        model_alloc(start->model, sizeof *volume + strlen(path) + 2);
-    char *end = volume->target = (char *)(volume + 1);
-
-    model_free(start->model, volume);
-    volume->kind = VOLUME_OWN;
-    for (size_t size; *(path += strspn(path, "/")) != '\0'; path += size) {
-        size = strcspn(path, "/");
-        *end++ = '/';
-        end = mempcpy(end, path, size);
-    }
-    while (*listed != NULL && strcmp((*listed)->target, volume->target) != 0)
-        listed++;
-    return *listed == NULL && end != volume->target ? volume : NULL;
-}
-
-/* A volume may hide the target of another, so all are first looked up in the root. */
-static bool volumes_mount(const struct start *start)
-{
-    const struct service *const service = start->container->service;
-    const struct service_volume *volumes[SERVICE_VOLUMES_MAX + IMAGE_VOLUMES_MAX + 1] = {NULL};
-    const struct inode *originals[SERVICE_VOLUMES_MAX + IMAGE_VOLUMES_MAX];
-    uint32_t count = 0;
-
-    for (; count < service->volume_count; count++)
-        volumes[count] = &service->volumes[count];
-    for (size_t i = 0; start->config != NULL && start->config->volumes[i] != NULL; i++) {
-        volumes[count] = image_volume(start, start->config->volumes[i], volumes);
-        count += volumes[count] != NULL;
-    }
-    qsort(volumes, count, sizeof *volumes, volume_compare);
-    for (uint32_t i = 0; i < count; i++)
-        originals[i] = overlay_resolve(start->computer, volumes[i]->target, 0);
-    for (uint32_t i = 0; i < count; i++) {
-        if (!volume_mount(start, volumes[i], originals[i]))
-            return false;
-    }
-    return true;
 }
 
 /* ---- Containers ------------------------------------------------------------------------------ */
@@ -369,11 +252,12 @@ void container_create(struct computer *computer)
 }
 
 /* What was in its memory ends with a container. */
-static void transients_drop(const struct start *start)
+static void transients_drop(const struct container_start *start)
 {
     struct container *const container = start->container;
     struct fs *const fs = inode_fs(start->model, container->transient);
 
+    inner_mounts_hide(start->model);
     while (container->mount_count > 0)
         container->mounts[--container->mount_count].point->mounts--;
     for (struct fs_entry *entry; (entry = container->transient->node->first) != NULL;) {
@@ -386,7 +270,7 @@ static void transients_drop(const struct start *start)
     semaphores_drop(start->computer);
 }
 
-static bool user_and_folder_find(const struct start *start)
+static bool user_and_folder_find(const struct container_start *start)
 {
     struct container *const container = start->container;
     const char *user = container->service->user, *folder = container->service->folder;
@@ -407,10 +291,10 @@ static bool user_and_folder_find(const struct start *start)
 bool container_start(struct computer *computer)
 {
     struct linux_model *const model = computer->model;
-    struct start start = {.computer = computer,
-                          .container = computer->container,
-                          .model = model,
-                          .programs = model->settings.inputs};
+    struct container_start start = {.computer = computer,
+                                    .container = computer->container,
+                                    .model = model,
+                                    .programs = model->settings.inputs};
 
     if (start.container == NULL)
         return true;
@@ -423,18 +307,22 @@ bool container_start(struct computer *computer)
         return false;
     simfs_collect(inode_fs(model, computer->root));
     inodes_release(model);
-    return system_mount(&start) && volumes_mount(&start) && user_and_folder_find(&start);
+    return system_mount(&start) && volumes_mount(&start) && files_provide(&start) &&
+           user_and_folder_find(&start);
 }
 
 void container_enter(struct computer *computer)
 {
     const struct container *const container = computer->container;
+    const uint32_t count = container != NULL ? container->mount_count : 0;
+    bool nests = false;
 
-    for (uint32_t i = 0; container != NULL && i < container->mount_count; i++) {
-        const struct container_mount *const mount = &container->mounts[i];
-        mount->top->covers = mount->point;
-        mount->top->read_only = mount->read_only;
-    }
+    for (uint32_t i = 0; i < count; i++)
+        nests |= container->mounts[i].top->nested;
+    if (nests)
+        inner_mounts_hide(computer->model);
+    for (uint32_t i = 0; i < count; i++)
+        mount_show(&container->mounts[i]);
 }
 
 void container_admit(struct process *process)
@@ -473,7 +361,8 @@ struct inode *mount_cross(const struct computer *computer, struct inode *inode)
 bool computer_mounts(const struct computer *computer, const struct inode *top)
 {
     for (uint32_t i = 0; computer->container != NULL && i < computer->container->mount_count; i++) {
-        if (computer->container->mounts[i].top == top)
+        const struct container_mount *const mount = &computer->container->mounts[i];
+        if ((mount->inner ? mount->top->top : mount->top) == top)
             return true;
     }
     return top == computer->root || top == computer->mounts[top->mount];

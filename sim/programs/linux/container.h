@@ -7,7 +7,8 @@
  *
  * On a disk, the top of each tree is a hidden entry of the disk's root, with the path of its mount
  * as its name. No look-up can reach that, and traces show the paths that programs use. A volume of
- * several nodes has a disk of its own. */
+ * several nodes has a disk of its own. A bind mount whose source lies within that of another is an
+ * *inner* mount: it has no tree of its own, but shows a part of the other's. */
 #ifndef OCTO_SIM_PROGRAMS_LINUX_CONTAINER_H
 #define OCTO_SIM_PROGRAMS_LINUX_CONTAINER_H
 
@@ -20,6 +21,8 @@
 struct container_mount {
     struct inode *point, *top;
     bool read_only;
+    bool inner;   /* `top` lies within the top of its tree. */
+    bool aliased; /* It also lies within another mount, and has the path in that. */
 };
 
 struct container {
@@ -35,9 +38,38 @@ struct container {
     struct container_mount mounts[CONTAINER_MOUNTS_MAX];
 };
 
+/* This is a start of a container. */
+struct container_start {
+    struct computer *computer;
+    struct container *container;
+    struct linux_model *model;
+    const struct programs *programs;
+    const struct image_config *config; /* NULL: it has no image */
+    bool on_host;                      /* Its root begins as the host's. */
+    bool fresh;                        /* Its root is new. */
+};
+
 /* container_fails makes the run undecided, and returns false. */
 __attribute__((format(printf, 2, 3))) bool container_fails(const struct computer *computer,
                                                            const char *format, ...);
+
+/* base_create returns a directory for tops, and top_add a new top in one, or NULL. mount_add
+ * returns false if the point or the top is NULL. */
+struct inode *base_create(struct linux_model *model, enum mount like);
+struct inode *top_add(const struct container_start *start, struct inode *base, const char *name,
+                      uint32_t mode);
+bool mount_add(const struct container_start *start, struct container_mount mount);
+/* inode_is_below says whether an inode lies within another of the same tree. path_passes says
+ * whether its path, across mounts, leads through `top`. */
+bool inode_is_below(const struct inode *inode, const struct inode *other);
+bool path_passes(const struct inode *inode, const struct inode *top);
+
+/* ---- container_volumes.c ---- */
+
+/* volumes_mount mounts those of the role and of its image. files_provide then applies the role's
+ * `files` and `permissions`. False: the run is undecided. */
+bool volumes_mount(const struct container_start *start);
+bool files_provide(const struct container_start *start);
 
 /* ---- inputs.c ---- */
 
@@ -72,11 +104,16 @@ struct inode *overlay_input(struct linux_model *model, struct inode *directory, 
  * makes what is missing: directories, and the last name with that mode. NULL: that is impossible.
  */
 struct inode *overlay_resolve(struct computer *computer, const char *path, uint32_t mode);
+/* overlay_write gives a file that no program has written its contents, durably. False: the host has
+ * no memory for them. */
+bool overlay_write(struct linux_model *model, struct inode *inode, const char *text);
 
 /* ---- accounts.c ---- */
 
 /* account_find sets `user` and `home` of a container from USER or USER:GROUP. False: the run is
  * undecided. */
 bool account_find(struct computer *computer, const char *text);
+/* owner_set gives a file the owner that such a text names, and the group if it names one. */
+bool owner_set(struct computer *computer, struct inode *inode, const char *text);
 
 #endif

@@ -269,8 +269,8 @@ static int64_t udp_write(struct endpoint *socket, struct transfer *transfer)
     datagram.receiver = computer_at(sender, to.host);
     if (is_for_group(to.host))
         group_send(socket, &datagram);
-    else if (dns_is_at(to))
-        dns_datagram(sender, datagram.from, transfer->bytes, transfer->size);
+    else if (dns_is_at(sender, to))
+        dns_datagram(sender, datagram.from, to, transfer->bytes, transfer->size);
     else if (datagram.receiver == sender)
         datagram_arrive(&datagram);
     else if (datagram.receiver != NULL)

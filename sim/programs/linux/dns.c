@@ -1,5 +1,6 @@
 /* The DNS server, on UDP and TCP. It knows the names and addresses of the computers. It is no
- * computer itself: no partition hides it, and its only fault is look-up-failed. */
+ * computer itself: no partition hides it, and its only fault is look-up-failed. Containers also
+ * reach it at the address of Docker's embedded server. */
 #include "sim/faults/exempt.h"
 #include "sim/programs/linux/dns_message.h"
 #include "sim/programs/linux/launch.h"
@@ -7,19 +8,22 @@
 #include "sim/world/vacuous.h"
 #include "sim/scenario/quirks.h"
 
-#define DNS_HOSTS    (LINUX_COMPUTERS + LINUX_CLIENT * (2 + SERVICE_ALIASES_MAX))
-#define DNS_PORT     53u
-#define ANSWER_NS    (200 * US)
-#define FAILURE_NS   (100 * OCTO_MS)   /* This covers the retries of a resolver. */
-#define SLOW_NS      (8 * OCTO_SECOND) /* at most; resolvers usually wait 5 s for each attempt */
-#define LENGTH_BYTES 2u                /* before each message on a connection */
-#define QUERIES_MAX  1000u             /* It closes a connection after so many. */
+#define DNS_HOSTS           (LINUX_COMPUTERS + LINUX_CLIENT * (3 + SERVICE_ALIASES_MAX))
+#define DOCKER_HOST         0x7f00000bu /* 127.0.0.11 */
+#define DOCKER_LIFE_SECONDS 600u
+#define DNS_PORT            53u
+#define ANSWER_NS           (200 * US)
+#define FAILURE_NS          (100 * OCTO_MS) /* This covers the retries of a resolver. */
+#define SLOW_NS             (8 * OCTO_SECOND) /* at most; resolvers usually wait 5 s for each attempt */
+#define LENGTH_BYTES        2u                /* before each message on a connection */
+#define QUERIES_MAX         1000u             /* It closes a connection after so many. */
 
 /* In the order of the words of `how=` in a plan. */
 enum look_up_fault { LOOK_UP_FAILS, LOOK_UP_SLOW };
 
 struct dns_stream {
     struct endpoint *socket; /* NULL: it has been closed */
+    struct inet server;
     uint32_t queries, unanswered;
     size_t size;
     uint8_t bytes[LENGTH_BYTES + UINT16_MAX]; /* the query that has begun to arrive */
@@ -28,39 +32,57 @@ struct dns_stream {
 struct dns_answer {
     struct computer *computer;
     struct dns_stream *stream; /* NULL: it is a datagram */
-    struct inet to;
+    struct inet server, to;
     size_t size; /* without the length */
     uint8_t bytes[LENGTH_BYTES + DNS_ANSWER_BYTES];
 };
 
-bool dns_is_at(struct inet address)
+struct host_list {
+    size_t count;
+    struct dns_host hosts[DNS_HOSTS];
+    char replicas[LINUX_CLIENT + 1][SERVICE_HOST_BYTES];
+};
+
+bool dns_is_at(const struct computer *computer, struct inet address)
 {
-    return address.host == DNS_HOST && address.port == DNS_PORT;
+    return address.port == DNS_PORT && (address.host == DNS_HOST || (address.host == DOCKER_HOST &&
+                                                                     computer->container != NULL));
 }
 
 /* ---- Answers --------------------------------------------------------------------------------- */
 
-static size_t hosts_list(const struct linux_model *model, struct dns_host hosts[DNS_HOSTS])
+static void name_add(struct host_list *list, const struct computer *computer, const char *name)
+{
+    octo_assert(list->count < DNS_HOSTS);
+    list->hosts[list->count++] =
+        (struct dns_host){name, computer->address, computer_service(computer)->networks};
+}
+
+static void hosts_list(const struct linux_model *model, struct host_list *list)
 {
     const struct programs *const programs = model->settings.inputs;
-    size_t count = 0;
 
-    hosts[count++] = (struct dns_host){"localhost", INADDR_LOOPBACK};
+    list->hosts[0] = (struct dns_host){"localhost", INADDR_LOOPBACK, NULL};
+    list->count = 1;
     for (uint32_t i = 1; i < LINUX_COMPUTERS; i++) {
         const struct computer *const computer = model->computers[i];
         if (computer == NULL)
             continue;
         const struct service *const service = computer_service(computer);
         if (computer->node != 0)
-            hosts[count++] = (struct dns_host){computer->name, computer->address};
+            name_add(list, computer, computer->name);
         if (programs_named(programs, computer->label) == 0) /* A service may be called n1. */
-            hosts[count++] = (struct dns_host){computer->label, computer->address};
+            name_add(list, computer, computer->label);
         if (service->stated)
-            hosts[count++] = (struct dns_host){programs_role(programs, i)->name, computer->address};
+            name_add(list, computer, programs_role(programs, i)->name);
         for (char **alias = service->aliases; alias != NULL && *alias != NULL; alias++)
-            hosts[count++] = (struct dns_host){*alias, computer->address};
+            name_add(list, computer, *alias);
+        if (service->replica_name != NULL) {
+            (void)snprintf(list->replicas[i], SERVICE_HOST_BYTES, "%s-%u", service->replica_name,
+                           i + 1 - nodes_nth(programs_role(programs, i)->nodes, 0));
+            name_add(list, computer, list->replicas[i]);
+        }
     }
-    return count;
 }
 
 static void harm_record(const struct computer *computer, octo_time_ns until)
@@ -107,15 +129,19 @@ static void fault_decide(struct computer *computer, uint32_t address)
 }
 
 /* Returns the answer, which is on its way, or NULL if there is none. */
-static struct dns_answer *query_take(struct computer *computer, const uint8_t *bytes, size_t size)
+static struct dns_answer *query_take(struct computer *computer, struct inet server,
+                                     const uint8_t *bytes, size_t size)
 {
     struct linux_model *const model = computer->model;
-    struct dns_host hosts[DNS_HOSTS];
+    struct host_list list;
     struct dns_query query;
     octo_time_ns leaves = model->world->now;
 
-    if (!dns_query_read(bytes, size, hosts, hosts_list(model, hosts), &query))
+    hosts_list(model, &list);
+    if (!dns_query_read(bytes, size, list.hosts, list.count, &query))
         return NULL;
+    if (server.host == DOCKER_HOST)
+        query.life_seconds = DOCKER_LIFE_SECONDS;
     fault_decide(computer, query.host != NULL ? query.host->address : 0);
     if (leaves < computer->dns_faulty_until && computer->dns_fails)
         query.code = DNS_SERVER_FAILURE;
@@ -123,6 +149,7 @@ static struct dns_answer *query_take(struct computer *computer, const uint8_t *b
         leaves = octo_max_u64(leaves, computer->dns_faulty_until);
     struct dns_answer *const answer = model_alloc(model, sizeof *answer);
     answer->computer = computer;
+    answer->server = server;
     answer->size = dns_answer_write(&query, answer->bytes + LENGTH_BYTES);
     answer->bytes[0] = (uint8_t)(answer->size >> 8);
     answer->bytes[1] = (uint8_t)answer->size;
@@ -135,9 +162,10 @@ static struct dns_answer *query_take(struct computer *computer, const uint8_t *b
     return answer;
 }
 
-void dns_datagram(struct computer *computer, struct inet from, const uint8_t *bytes, size_t size)
+void dns_datagram(struct computer *computer, struct inet from, struct inet server,
+                  const uint8_t *bytes, size_t size)
 {
-    struct dns_answer *const answer = query_take(computer, bytes, size);
+    struct dns_answer *const answer = query_take(computer, server, bytes, size);
 
     if (answer != NULL)
         answer->to = from;
@@ -160,11 +188,12 @@ static void stream_settle(struct linux_model *model, struct dns_stream *stream)
     }
 }
 
-void dns_connect(struct endpoint *socket)
+void dns_connect(struct endpoint *socket, struct inet server)
 {
     octo_assert(socket->dns == NULL);
     socket->dns = model_alloc(socket->file.computer->model, sizeof *socket->dns);
     socket->dns->socket = socket;
+    socket->dns->server = server;
     socket->state = SOCKET_CONNECTED;
     file_changed(&socket->file, POLLOUT);
 }
@@ -180,7 +209,7 @@ void dns_write(struct endpoint *socket, const uint8_t *bytes, size_t size)
         if (stream->size < LENGTH_BYTES + length)
             continue;
         struct dns_answer *const answer =
-            query_take(socket->file.computer, stream->bytes + LENGTH_BYTES, length);
+            query_take(socket->file.computer, stream->server, stream->bytes + LENGTH_BYTES, length);
         stream->size = 0;
         stream->queries++;
         if (answer != NULL) {
@@ -212,8 +241,8 @@ void dns_item(struct linux_model *model, const struct octo_item *item)
     struct dns_stream *const stream = answer->stream;
 
     if (stream == NULL) {
-        datagram_deliver(answer->computer, (struct inet){DNS_HOST, DNS_PORT}, answer->to,
-                         answer->bytes + LENGTH_BYTES, answer->size);
+        datagram_deliver(answer->computer, answer->server, answer->to, answer->bytes + LENGTH_BYTES,
+                         answer->size);
     } else {
         if (stream->socket != NULL)
             message_deliver(stream->socket,

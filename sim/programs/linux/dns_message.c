@@ -56,19 +56,39 @@ static int lower(int letter)
     return letter >= 'A' && letter <= 'Z' ? letter - 'A' + 'a' : letter;
 }
 
-/* Compares a well-formed name, in any case, with a text that has dots between its labels. */
-static bool name_is(const uint8_t *name, const char *text)
+/* Compares the start of a well-formed name, in any case, with a text that has dots between its
+ * labels. Returns the rest of the name, or NULL. */
+static const uint8_t *name_after(const uint8_t *name, const char *text)
 {
-    for (; *name != 0; name += 1u + *name) {
-        if (strcspn(text, ".") != *name)
-            return false;
+    for (; *text != '\0'; name += 1u + *name) {
+        if (*name == 0 || strcspn(text, ".") != *name)
+            return NULL;
         for (size_t i = 1; i <= *name; i++, text++) {
             if (lower(name[i]) != lower(*text))
-                return false;
+                return NULL;
         }
         text += *text == '.';
     }
-    return *text == '\0';
+    return name;
+}
+
+static bool name_is(const uint8_t *name, const char *text)
+{
+    const uint8_t *const rest = name_after(name, text);
+
+    return rest != NULL && *rest == 0;
+}
+
+static bool name_is_host(const uint8_t *name, const struct dns_host *host)
+{
+    const uint8_t *const rest = name_after(name, host->name);
+
+    for (char *const *domain = host->domains; rest != NULL && domain != NULL && *domain != NULL;
+         domain++) {
+        if (name_is(rest, *domain))
+            return true;
+    }
+    return rest != NULL && *rest == 0;
 }
 
 static bool name_is_address(const uint8_t *name, uint32_t address)
@@ -97,7 +117,7 @@ static enum dns_code question_read(struct dns_query *query, size_t size,
         return DNS_REFUSED;
     for (size_t i = 0; i < count; i++) {
         query->reverse = name_is_address(name, hosts[i].address);
-        if (query->reverse || name_is(name, hosts[i].name)) {
+        if (query->reverse || name_is_host(name, &hosts[i])) {
             query->host = &hosts[i];
             return DNS_NO_ERROR;
         }
@@ -110,7 +130,10 @@ bool dns_query_read(const uint8_t *bytes, size_t size, const struct dns_host *ho
 {
     if (size < DNS_HEADER_BYTES || (word_at(bytes + 2) & FLAG_ANSWER) != 0)
         return false;
-    *query = (struct dns_query){.bytes = bytes, .size = DNS_HEADER_BYTES, .end = hosts + count};
+    *query = (struct dns_query){.bytes = bytes,
+                                .size = DNS_HEADER_BYTES,
+                                .life_seconds = LIFE_SECONDS,
+                                .end = hosts + count};
     query->code = question_read(query, size, hosts, count);
     octo_assert(query->size <= size);
     return true;
@@ -122,7 +145,7 @@ static uint8_t *record_put(uint8_t *at, const struct dns_query *query, const str
     at = word_put(at, NAME_POINTER | DNS_HEADER_BYTES);
     at = word_put(at, query->reverse ? TYPE_PTR : TYPE_A);
     at = word_put(at, CLASS_INTERNET);
-    at = word_put(word_put(at, 0), LIFE_SECONDS);
+    at = word_put(word_put(at, query->life_seconds >> 16), query->life_seconds);
     if (!query->reverse)
         return word_put(word_put(word_put(at, 4), host->address >> 16), host->address);
     at = word_put(at, strlen(host->name) + 2);
@@ -154,7 +177,7 @@ size_t dns_answer_write(const struct dns_query *query, uint8_t answer[DNS_ANSWER
     for (const struct dns_host *host = query->host;
          has_record && host < query->end && count < RECORDS_MAX; host++) {
         if (last == NULL || (host->address != last->address && !query->reverse &&
-                             name_is(query->bytes + DNS_HEADER_BYTES, host->name))) {
+                             name_is_host(query->bytes + DNS_HEADER_BYTES, host))) {
             end = record_put(end, query, host);
             last = host;
             count++;

@@ -21,14 +21,16 @@ enum dns_code {
 
 /* Those with the same address are adjacent. */
 struct dns_host {
-    const char *name; /* at most 63 bytes, with dots between its labels */
-    uint32_t address; /* in host order */
+    const char *name;     /* at most 63 bytes, with dots between its labels */
+    uint32_t address;     /* in host order */
+    char *const *domains; /* The name also resolves in each of these. NULL, or it ends with NULL. */
 };
 
 struct dns_query {
-    const uint8_t *bytes; /* the caller's message */
-    size_t size;          /* of its header and question, which the answer repeats */
-    enum dns_code code;   /* The caller may replace it before dns_answer_write. */
+    const uint8_t *bytes;  /* the caller's message */
+    size_t size;           /* of its header and question, which the answer repeats */
+    enum dns_code code;    /* The caller may replace it before dns_answer_write. */
+    uint32_t life_seconds; /* of the answer's records; likewise */
     uint16_t type;
     const struct dns_host *host; /* the first that it asks about, or NULL */
     const struct dns_host *end;  /* of all hosts */

@@ -294,7 +294,9 @@ struct inode {
 
     /* These are for containers; see container.h. */
     bool uncopied;             /* It is writable, but its contents are still those of the input. */
-    bool read_only;            /* This top is mounted so on the computer that runs. */
+    bool read_only;            /* It is mounted so on the computer that runs. */
+    bool inner;                /* That computer mounts it, although it lies within a top. */
+    bool nested;               /* It has been such a mount, or is the top of one. */
     uint32_t mounts;           /* So many are on it. */
     uint32_t ungrafted_links;  /* The inputs have so many more names for it. */
     struct inode *next_linked; /* The list of such files begins at their top. */
@@ -327,11 +329,6 @@ static inline uint32_t inode_links(const struct inode *inode)
 static inline uint64_t contents_identity(const struct inode *inode)
 {
     return inode->number | (uint64_t)inode->uncopied << 62;
-}
-
-static inline bool inode_is_read_only(const struct inode *inode)
-{
-    return inode->writable ? inode->top->read_only : inode->device == NULL;
 }
 
 static inline bool directory_is_removed(const struct inode *directory)
@@ -429,6 +426,9 @@ void container_enter(struct computer *computer);
 /* mount_cross returns what a computer has mounted on an inode, or else that, which may be NULL. */
 struct inode *mount_cross(const struct computer *computer, struct inode *inode);
 bool computer_mounts(const struct computer *computer, const struct inode *top);
+/* inode_mount returns the root of a writable inode's mount. Both are for the computer that runs. */
+const struct inode *inode_mount(const struct inode *inode);
+bool inode_is_read_only(const struct inode *inode);
 /* inode_copy_up precedes any change of an open file's contents. It returns 0 or CALL_SETTLED. */
 int64_t inode_copy_up(const struct thread *thread, struct inode *inode);
 

@@ -153,6 +153,26 @@ static bool contents_copy(const struct inode *inode, int to)
     return true;
 }
 
+bool overlay_write(struct linux_model *model, struct inode *inode, const char *text)
+{
+    const size_t size = strlen(text);
+    const int handle = storage_create();
+
+    if (handle < 0)
+        return false;
+    if (inode->handle != NO_HANDLE)
+        storage_close(inode->handle);
+    inode->handle = handle;
+    inode->uncopied = false;
+    inode->size = size;
+    inode_stored_set(model, inode, size);
+    bool good = storage_write(handle, 0, text, size) == (int64_t)size;
+    for (size_t at = 0; good && inode->disk != NULL && at < size; at += FS_BLOCK)
+        good = simfs_preload(disk_fs(inode->disk)->pool, &inode->node->content,
+                             (const uint8_t *)text + at, octo_min_u64(FS_BLOCK, size - at));
+    return good;
+}
+
 int64_t inode_copy_up(const struct thread *thread, struct inode *inode)
 {
     struct linux_model *const model = model_of(thread);

@@ -28,13 +28,26 @@ static void input_note(const struct thread *thread, const struct place *place)
                                           inode != NULL ? inode->target : NULL});
 }
 
+/* This is one path that is being resolved, with the symbolic links that it has led through. */
+struct walk {
+    const struct thread *thread;
+    struct place *place;
+    uint32_t links;
+    /* A container may see a directory at several paths. The last such one was entered from here. */
+    struct inode *entered, *entered_from;
+};
+
 /* Looks up place->name in place->directory. */
-static void place_look(const struct thread *thread, struct place *place, bool follow)
+static void place_look(struct walk *state, bool follow)
 {
+    const struct thread *const thread = state->thread;
+    struct place *const place = state->place;
     struct inode *const directory = place->directory;
 
     place->file = NULL;
-    if (name_is_dots(place->name)) {
+    if (directory == state->entered && strcmp(place->name, "..") == 0) {
+        place->inode = state->entered_from;
+    } else if (name_is_dots(place->name)) {
         place->inode = place->name[1] == '.' ? inode_parent(directory) : directory;
     } else if (directory->proc.entry != NULL) {
         proc_look(thread, place, follow);
@@ -47,6 +60,11 @@ static void place_look(const struct thread *thread, struct place *place, bool fo
             place->inode = shown_find(thread->computer, place->name);
     }
     place->inode = mount_cross(thread->computer, place->inode);
+    if (place->inode != NULL && place->inode->inner && !name_is_dots(place->name) &&
+        directory->proc.entry == NULL) {
+        state->entered = place->inode;
+        state->entered_from = directory;
+    }
 }
 
 /* Moves a place on to the next name of a path, but does not look that up. */
@@ -67,13 +85,6 @@ static int place_enter(const struct thread *thread, struct place *place, const c
     return 0;
 }
 
-/* This is one path that is being resolved, with the symbolic links that it has led through. */
-struct walk {
-    const struct thread *thread;
-    struct place *place;
-    uint32_t links;
-};
-
 static int walk(struct walk *state, struct inode *start, const char *path, int how)
 {
     struct place *const place = state->place;
@@ -91,7 +102,7 @@ static int walk(struct walk *state, struct inode *start, const char *path, int h
         if (slash && (own & RESOLVE_CREATE) != 0 && !name_is_dots(place->name))
             return -EISDIR;
         const bool follow = (own & RESOLVE_FOLLOW) != 0 || (slash && (own & RESOLVE_NAME) == 0);
-        place_look(state->thread, place, follow);
+        place_look(state, follow);
         if (follow && place->inode != NULL && place->inode->target != NULL && place->file == NULL) {
             if (++state->links > LINKS_MAX)
                 return -ELOOP;
@@ -123,7 +134,7 @@ int path_resolve(const struct thread *thread, uint64_t base, const char *path, i
         return 0;
     if (start == NULL)
         return -ENOTDIR;
-    return walk(&(struct walk){thread, place, 0}, start, path, how);
+    return walk(&(struct walk){.thread = thread, .place = place}, start, path, how);
 }
 
 int path_read(const struct thread *thread, int base, guest_ptr address, int how,

@@ -287,11 +287,12 @@ bool multicast_reaches(const struct endpoint *socket, uint64_t group,
 
 /* ---- dns.c ---- */
 
-bool dns_is_at(struct inet address);
-void dns_datagram(struct computer *computer, struct inet from, const uint8_t *bytes, size_t size);
+bool dns_is_at(const struct computer *computer, struct inet address);
+void dns_datagram(struct computer *computer, struct inet from, struct inet server,
+                  const uint8_t *bytes, size_t size);
 /* These stand in for the stream of a TCP socket that connects to the server. The last two ignore
  * other sockets. */
-void dns_connect(struct endpoint *socket);
+void dns_connect(struct endpoint *socket, struct inet server);
 void dns_write(struct endpoint *socket, const uint8_t *bytes, size_t size);
 void dns_shutdown(struct endpoint *socket);
 void dns_close(struct endpoint *socket);

@@ -201,10 +201,11 @@ void inode_stored_set(struct linux_model *model, struct inode *inode, uint64_t b
     inode->stored = bytes;
 }
 
+/* A bind mount still shows a file that another container has replaced. */
 static void contents_release(struct linux_model *model, struct inode *inode)
 {
     if (inode->opened > 0 || inode->handle == NO_HANDLE ||
-        (inode->writable && !inode->uncopied && inode_links(inode) > 0))
+        (inode->writable && !inode->uncopied && (inode_links(inode) > 0 || inode->nested)))
         return;
     disk_store(inode); /* The file may come back after a power loss. */
     storage_close(inode->handle);

@@ -1,4 +1,4 @@
-#include "sim/programs/state.h"
+#include "sim/programs/phases/supervisor.h"
 #include "sim/workload/clients.h"
 #include "sim/scenario/quirks.h"
 
@@ -180,11 +180,19 @@ bool census_judge(struct octo_world *world)
     const struct programs_run *const run = run_of(world);
     struct octo_clients *const clients = world->clients;
     char complaint[COMPLAINT_BYTES];
+    const bool only_services = !programs_check_data(run->programs);
+    const uint32_t theirs = 1u << PROGRAMS_CHECKED_HEALTH | 1u << PROGRAMS_CHECKED_ASSERTIONS;
 
-    if (clients->begun == 0 && run->phases.census.asserted) /* They count as one operation. */
+    /* Assertions and health checks count as one operation. */
+    if (clients->begun == 0 &&
+        (run->phases.census.asserted || (only_services && (run->judgement.checks & theirs) != 0)))
         clients->begun = clients->acked = 1;
     (void)service_complaint(world, complaint);
-    if (clients->acked == 0)
+    if (clients->acked == 0 && only_services)
+        (void)operations_refuse(
+            world, "nothing was checked: no health check has passed after the faults, and no "
+                   "assertion was reached; add a health check, a 'workload' or a 'check'");
+    else if (clients->acked == 0)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
                     "no operation succeeded; the clients printed %u :invoke and no :ok%s",
                     clients->begun, complaint);
@@ -205,6 +213,7 @@ void census_observe(const struct octo_world *world, struct observations *out)
     uint32_t absent = census->sent_before & ~census->sent_after;
     char name[SERVICE_HOST_BYTES];
 
+    health_observe(world, out);
     if (census->writes && !census->wrote_after)
         observations_add(out, OBSERVED_MISSING_EVIDENCE,
                          census->wrote ? "a write after the faults" : "an acknowledged write", 1);

@@ -1,6 +1,6 @@
 /* This leads a run through its phases: from the setup to the work, and after the faults through the
  * recovery and the checks. */
-#include "sim/programs/state.h"
+#include "sim/programs/phases/supervisor.h"
 #include "sim/workload/clients.h"
 
 #include <inttypes.h>
@@ -236,13 +236,36 @@ static void check_begin(struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
 
-    for (uint32_t i = 0; i < run->clients.count; i++)
-        linux_kill(run->model, FIRST_CLIENT + i);
     phase_begin(world, has(world, PROGRAMS_CHECK) ? PHASE_CHECK : PHASE_DONE);
     if (run->phases.current == PHASE_CHECK) {
         output_trace(world, FIRST_CLIENT, "check", "starts");
         command_start(world, FIRST_CLIENT, PROGRAMS_CHECK);
     }
+}
+
+static void clients_end(struct octo_world *world)
+{
+    const struct programs_run *const run = run_of(world);
+
+    for (uint32_t i = 0; i < run->clients.count; i++)
+        linux_kill(run->model, FIRST_CLIENT + i);
+    if (run->judgement.stall[0] == '\0' && health_is_demanded(world))
+        phase_begin(world, PHASE_HEALTH);
+    else
+        check_begin(world);
+}
+
+static void services_look(struct octo_world *world)
+{
+    char why[OCTO_WHY_BYTES];
+
+    if (health_awaited(world, why) || (why[0] == '\0' && !nodes_are_back(world)))
+        return;
+    health_judge(world);
+    if (why[0] != '\0')
+        commands_stalled(world, why);
+    else
+        check_begin(world);
 }
 
 static void check_overdue(struct octo_world *world, octo_time_ns lasted)
@@ -280,6 +303,7 @@ void phase_look(struct octo_world *world)
 
     node_checks_look(world);
     setups_look(world);
+    health_watch(world);
     if (world->over)
         return;
     if (run->phases.current == PHASE_SETUP)
@@ -292,7 +316,9 @@ void phase_look(struct octo_world *world)
         clients_look(world);
     else if (run->phases.current == PHASE_STOPPING &&
              (lasted >= CLIENT_STOP_NS || !clients_run(run)))
-        check_begin(world);
+        clients_end(world);
+    else if (run->phases.current == PHASE_HEALTH)
+        services_look(world);
     else if (run->phases.current == PHASE_CHECK && lasted > recovery_ns(world))
         check_overdue(world, lasted);
 }

@@ -13,6 +13,7 @@ enum phase {
     PHASE_WORK,     /* Clients work, through the faults and then until the cluster has recovered. */
     PHASE_FINAL,    /* The clients of a workload show that it has recovered. */
     PHASE_STOPPING, /* Clients have been asked to end. */
+    PHASE_HEALTH,   /* The services have to be healthy again; see supervisor.h. */
     PHASE_CHECK,
     PHASE_DONE,
 };

@@ -2,8 +2,10 @@
 #include "sim/programs/phases/supervisor.h"
 #include "sim/programs/linux/meter.h"
 #include "sim/programs/inputs/image_config.h"
+#include "sim/scenario/quirks.h"
 
 #include <ctype.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -14,6 +16,8 @@
 #define START_INTERVAL_NS (5 * OCTO_SECOND)
 #define TIMEOUT_NS        (30 * OCTO_SECOND)
 #define PATIENCE_NS       (3600 * OCTO_SECOND) /* Retries prolong a start by at most this. */
+#define RECHECK_NS        (5 * OCTO_SECOND)    /* the longest pause in PHASE_HEALTH */
+#define HOLD_NS           (10 * OCTO_SECOND)   /* A check that begins sooner may miss the damage. */
 
 static const struct image_config *image_of(const struct octo_world *world, octo_node_id id)
 {
@@ -150,11 +154,15 @@ static octo_time_ns first_given(octo_time_ns own, octo_time_ns image, octo_time_
     return own != 0 ? own : image != 0 ? octo_min_u64(image, 3600 * OCTO_SECOND) : usual;
 }
 
+static octo_time_ns start_period(const struct octo_world *world, octo_node_id id)
+{
+    return first_given(service_of(world, id)->health.start_period_ns,
+                       image_of(world, id)->health_start_period_ns, 0);
+}
+
 static bool is_in_start_period(const struct octo_world *world, octo_node_id id, octo_time_ns time)
 {
-    return time < run_of(world)->computers[id].started +
-                      first_given(service_of(world, id)->health.start_period_ns,
-                                  image_of(world, id)->health_start_period_ns, 0);
+    return time < run_of(world)->computers[id].started + start_period(world, id);
 }
 
 /* Returns 0 if neither the role nor its image has a limit. */
@@ -203,6 +211,8 @@ static void health_begin(struct octo_world *world, octo_node_id id)
     if (own == NULL && strcmp(test[0], "CMD-SHELL") == 0)
         words_add(&words, NULL, shell);
     words_add(&words, own, own == NULL ? test + 1 : NULL);
+    if (node->reached[SERVICE_HEALTHY])
+        node->health_line[0] = '\0';
     node->health_runs = true;
     node->health_since = world->now;
     meter_command(LINUX_HEALTH + id, "health", "", START_UNTIL_CONNECT);
@@ -218,10 +228,16 @@ void health_line(struct octo_world *world, uint32_t owner, const char *text)
         (void)snprintf(node->health_line, sizeof node->health_line, "its last line: %.140s", text);
 }
 
-static void health_ended(struct octo_world *world, octo_node_id id, const char *how)
+/* `failure` is NULL if the check has passed. */
+static void health_ended(struct octo_world *world, octo_node_id id, const char *failure)
 {
     struct node *const node = node_of(world, id);
+    const char *const how = failure != NULL ? failure : "passes";
 
+    if (failure == NULL && !node->reached[SERVICE_HEALTHY])
+        node->health_took = world->now - run_of(world)->computers[id].started;
+    node->reached[SERVICE_HEALTHY] |= failure == NULL;
+    node->health_passed = failure == NULL ? node->health_since : 0;
     node->health_failures +=
         !node->reached[SERVICE_HEALTHY] && !is_in_start_period(world, id, node->health_since);
     node->health_runs = false;
@@ -238,15 +254,14 @@ void health_exited(struct octo_world *world, const struct linux_exit *exit)
 
     if (!exit->first)
         return;
-    node_of(world, id)->reached[SERVICE_HEALTHY] |= exit->status == 0;
     (void)snprintf(how, sizeof how, "exits with status %d",
                    WIFEXITED(exit->status) ? WEXITSTATUS(exit->status)
                                            : 128 + WTERMSIG(exit->status));
-    health_ended(world, id, exit->status == 0 ? "passes" : how);
+    health_ended(world, id, exit->status == 0 ? NULL : how);
 }
 
-/* Only the first start waits for health, so no check runs after one has passed. */
-static void health_poll(struct octo_world *world, octo_node_id id)
+/* Ends a check that takes too long. If one is `wanted`, it begins after its pause. */
+static void health_poll(struct octo_world *world, octo_node_id id, bool wanted)
 {
     const struct node *const node = node_of(world, id);
     const octo_time_ns since =
@@ -258,10 +273,12 @@ static void health_poll(struct octo_world *world, octo_node_id id)
         (node->health_runs && world->now < since + timeout))
         return;
     linux_kill_guests(run_of(world)->model, id, LINUX_HEALTH + id);
+    octo_time_ns pause = health_interval(world, id, since);
+    if (run_of(world)->phases.current == PHASE_HEALTH)
+        pause = octo_min_u64(pause, RECHECK_NS);
     if (node->health_runs)
         health_ended(world, id, "times out");
-    else if (!node->reached[SERVICE_HEALTHY] &&
-             world->now >= since + health_interval(world, id, since))
+    else if (wanted && world->now >= since + pause)
         health_begin(world, id);
 }
 
@@ -333,7 +350,7 @@ void supervisor_look(struct octo_world *world)
         node_proceed(world, id);
         if (node->state == NODE_RUNNING && (waited || health_is_patient(world, id)))
             run->phases.awaited_since = world->now;
-        health_poll(world, id);
+        health_poll(world, id, !node->reached[SERVICE_HEALTHY]);
         up &= !is_pending(world, id, goal_of(world, id));
     }
     run->phases.services_up = up && !world->over;
@@ -381,5 +398,153 @@ void supervisor_explain(const struct octo_world *world, char *text, size_t size)
                        unhealthy != 0 ? " within its retries" : "",
                        node->health_line[0] != '\0' ? "; " : "", node->health_line,
                        line[0] != '\0' ? "; the node's last line: " : "", line);
+    }
+}
+
+/* ---- Health after the faults ----------------------------------------------------------------- */
+
+/* Returns the nodes in service that have been healthy. */
+static uint32_t nodes_obliged(const struct octo_world *world)
+{
+    uint32_t nodes = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (node_of(world, id)->reached[SERVICE_HEALTHY] && has_health(world, id) &&
+            !service_of(world, id)->job && !world->hosts[id].held)
+            nodes |= 1u << id;
+    }
+    return nodes;
+}
+
+bool health_is_demanded(const struct octo_world *world)
+{
+    const struct programs *const programs = run_of(world)->programs;
+
+    return programs->health_recovers && liveness_is_on(world) &&
+           !has_quirk(&world->options, QUIRK_HEALTH_ENDS_WITH_THE_START) &&
+           (nodes_obliged(world) != 0 || !programs_check_data(programs));
+}
+
+/* Returns when a check shows that a node has recovered. With 0, only the faults count. */
+static octo_time_ns convincing_from(const struct octo_world *world, octo_node_id id)
+{
+    return octo_max_u64(octo_max_u64(world->quiet_since, host_late(world)),
+                        run_of(world)->computers[id].started) +
+           octo_min_u64(HOLD_NS, programs_value(world, PROGRAMS_RECOVERY) / 2);
+}
+
+static uint32_t nodes_unhealthy(const struct octo_world *world)
+{
+    uint32_t nodes = nodes_obliged(world);
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (node_of(world, id)->state == NODE_RUNNING &&
+            node_of(world, id)->health_passed >= convincing_from(world, id))
+            nodes &= ~(1u << id);
+    }
+    return nodes;
+}
+
+/* Any service may have to wait for the one that starts most slowly. */
+static bool health_is_overdue(const struct octo_world *world)
+{
+    octo_time_ns slowest = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        slowest = octo_max_u64(
+            slowest, octo_max_u64(node_of(world, id)->health_took, start_period(world, id)));
+    return world->now >= run_of(world)->phases.since + programs_value(world, PROGRAMS_RECOVERY) +
+                             slowest + RECHECK_NS;
+}
+
+/* Without clients, the checks are the only requests that meet the faults. */
+void health_watch(struct octo_world *world)
+{
+    const struct programs_run *const run = run_of(world);
+    const enum phase phase = run->phases.current;
+
+    if (phase < PHASE_WORK || phase > PHASE_HEALTH ||
+        (phase != PHASE_HEALTH && programs_have_clients(run->programs)) ||
+        !health_is_demanded(world))
+        return;
+    for (uint32_t rest = nodes_obliged(world); rest != 0 && !world->over; rest &= rest - 1) {
+        if (!host_is_paused(world, nodes_nth(rest, 0)))
+            health_poll(world, nodes_nth(rest, 0),
+                        phase != PHASE_HEALTH || !health_is_overdue(world));
+    }
+}
+
+/* A health check may need any other service, and nobody repairs a disk. */
+static bool health_is_excused(const struct octo_world *world)
+{
+    bool excused = harmed(world, roles_in_service(world), HARM_DAMAGE | HARM_DISK_LOST, 0);
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        excused |= harmed(world, 1u << id, HARM_DISK_ERROR, run_of(world)->computers[id].started);
+    return excused;
+}
+
+/* Returns the first of these nodes that depends on no other one. */
+static octo_node_id culprit_find(const struct octo_world *world, uint32_t nodes)
+{
+    for (uint32_t rest = nodes;; rest &= rest - 1) {
+        const uint32_t *const awaited = service_of(world, nodes_nth(rest, 0))->awaited;
+        if (((awaited[SERVICE_STARTED] | awaited[SERVICE_HEALTHY]) & nodes) == 0)
+            return nodes_nth(rest, 0); /* Dependencies form no cycle. */
+    }
+}
+
+bool health_awaited(const struct octo_world *world, char why[OCTO_WHY_BYTES])
+{
+    const struct programs_run *const run = run_of(world);
+    const uint32_t unhealthy = nodes_unhealthy(world);
+    bool awaited = !health_is_overdue(world);
+
+    why[0] = '\0';
+    if (unhealthy == 0)
+        return world->now < convincing_from(world, 0);
+    for (uint32_t rest = unhealthy; rest != 0; rest &= rest - 1) {
+        const struct node *const node = node_of(world, nodes_nth(rest, 0));
+        awaited |= node->health_runs && node->state == NODE_RUNNING;
+    }
+    if (awaited || health_is_excused(world))
+        return awaited;
+    const octo_node_id id = culprit_find(world, unhealthy);
+    const struct node *const node = node_of(world, id);
+    const char *const line = run->computers[id].last_line;
+    (void)snprintf(why, OCTO_WHY_BYTES,
+                   "the service on %s is not healthy after healing; %" PRIu64
+                   " ms have passed; %s%.160s%s%.100s",
+                   linux_name(run->model, id),
+                   (world->now - world->quiet_since) / (uint64_t)OCTO_MS,
+                   node->health_passed == 0 ? "its health check fails; " : "it keeps restarting",
+                   node->health_passed == 0 ? node->health_line : "",
+                   line[0] != '\0' ? "; the node's last line: " : "", line);
+    return false;
+}
+
+void health_judge(struct octo_world *world)
+{
+    const uint32_t excused = health_is_excused(world) ? nodes_unhealthy(world) : 0;
+
+    if (excused != 0)
+        observations_add(&run_of(world)->reached, OBSERVED_EXCUSE,
+                         "unhealthy services after damage to a disk", host_count(excused));
+    check_judged(world, PROGRAMS_CHECKED_HEALTH, host_count(nodes_obliged(world) & ~excused));
+}
+
+void health_observe(const struct octo_world *world, struct observations *out)
+{
+    const struct programs *const programs = run_of(world)->programs;
+    char name[OBSERVATION_NAME_BYTES];
+
+    if (programs_check_data(programs))
+        return;
+    observations_add(out, OBSERVED_MISSING_EVIDENCE, "no data was checked", 1);
+    for (uint32_t i = 0; i < programs->cluster.role_count; i++) {
+        const struct programs_role *const role = &programs->cluster.roles[i];
+        (void)snprintf(name, sizeof name, "no health check of %s", role->name);
+        if (!role->service.job && !has_health(world, nodes_nth(role->nodes, 0)))
+            observations_add(out, OBSERVED_MISSING_EVIDENCE, name, 1);
     }
 }

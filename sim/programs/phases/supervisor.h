@@ -1,5 +1,6 @@
 /* What a container engine does for the services of a scenario (docs/programs/compose.md): it finds
- * their commands, checks their health, and orders their first starts. Private to sim/programs/. */
+ * their commands, checks their health, and orders their first starts. It also judges their health
+ * after the faults. Private to sim/programs/. */
 #ifndef OCTO_SIM_PROGRAMS_PHASES_SUPERVISOR_H
 #define OCTO_SIM_PROGRAMS_PHASES_SUPERVISOR_H
 
@@ -27,6 +28,16 @@ void supervisor_look(struct octo_world *world);
 void supervisor_explain(const struct octo_world *world, char *text, size_t size);
 /* supervisor_gives_up says whether a node waits for one that has used up its `health-retries`. */
 bool supervisor_gives_up(const struct octo_world *world);
+
+/* health_watch is called periodically, and runs the checks that follow the start.
+ * health_is_demanded says whether the run has PHASE_HEALTH. health_awaited says whether that has to
+ * go on, and otherwise writes why liveness is violated, or "". health_judge then counts its cases.
+ * health_observe adds what a run without clients has left unchecked. */
+void health_watch(struct octo_world *world);
+bool health_is_demanded(const struct octo_world *world);
+bool health_awaited(const struct octo_world *world, char why[OCTO_WHY_BYTES]);
+void health_judge(struct octo_world *world);
+void health_observe(const struct octo_world *world, struct observations *out);
 
 /* These take the lines and the exits of owners above LINUX_HEALTH. */
 void health_line(struct octo_world *world, uint32_t owner, const char *text);
