@@ -23,6 +23,7 @@ oracle_sources = files(
   'history/requirements.c',
   'history/search.c',
   'history/set.c',
+  'history/store.c',
   'history/value.c',
   'image/compare.c',
   'image/durable_ack.c',

@@ -79,7 +79,9 @@ OCTO_C_BEGIN
     D(RELEASE, "release")                     /* a window's upgrade or rollback of programs */     \
     D(CLIENT_FAULT, "client-fault")           /* a window's fault of a client that is a program */ \
     D(PREEMPTION, "preemption")               /* whether a thread of a program is preempted */     \
-    D(WAIT, "wait")                           /* a plan of programs waits for an event */
+    D(WAIT, "wait")                           /* a plan of programs waits for an event */          \
+    D(IO_FAULT, "io-fault") /* an error or a kill at a file operation of programs */               \
+    D(NETWORK, "network")   /* a window's fault of connections or addresses of programs */
 
 enum octo_decision {
     OCTO_DECIDE_NONE = 0,

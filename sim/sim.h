@@ -235,6 +235,7 @@ enum octo_sim_action {
     OCTO_SIM_ROLL_BACK, /* The node restarts with the release that it had before its upgrade. */
     OCTO_SIM_RUN,       /* An action of the operator begins. */
     OCTO_SIM_DAMAGE,    /* Synced files are corrupted or truncated. */
+    OCTO_SIM_NETWORK,   /* Connections are lost, cut or held, or a node gets another address. */
     OCTO_SIM_ACTION_COUNT,
 };
 

@@ -44,7 +44,7 @@ static const struct command_flag flags[] = {
 
     COMMAND_HEADING("What to check"),
     {"model", 'm', "MODEL",
-     "register, cas-register, kv, set, list-append, log, queue, lock or bank; by default "
+     "register, cas-register, kv, set, list-append, log, queue, lock, bank or store; by default "
      "detected from the operations",
      COMMAND_TEXT, COMMAND_INTO(struct options, model)},
     {"isolation", 0, "LEVEL",
@@ -77,9 +77,10 @@ static const struct command_flag flags[] = {
 static const struct command command = {
     .name = "octo-check",
     .usage = "octo-check [FLAG]... FILE...",
-    .about = "Checks recorded client histories: registers for linearizability, transactions for\n"
-             "isolation, and sets, logs, queues, locks and banks for their guarantees. Reads\n"
-             "histories from octo-sim, octo-load, Jepsen and Porcupine. '-' is standard input.\n",
+    .about =
+        "Checks recorded client histories: registers for linearizability, transactions for\n"
+        "isolation, and sets, logs, queues, locks, banks and stores for their guarantees.\n"
+        "Reads histories from octo-sim, octo-load, Jepsen and Porcupine. '-' is standard input.\n",
     .examples = "  %1$s history.edn\n"
                 "  %1$s --isolation snapshot-isolation --html cycle.html history.edn\n",
     .notes = "Exit status:\n"
@@ -231,7 +232,7 @@ static const char *level_of(const struct history *history, const struct octo_ops
         return history_isolation_names[checks->isolation];
     if (history->model == HISTORY_MODEL_SET)
         return checks->linearizable ? "linearizable" : "eventual";
-    if (history->model == HISTORY_MODEL_LOCK || history->model == HISTORY_MODEL_BANK)
+    if (history->model >= HISTORY_MODEL_LOCK)
         return NULL;
     return checks->duplicates ? "at-least-once" : "exactly-once";
 }

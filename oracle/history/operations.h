@@ -1,5 +1,5 @@
-/* Histories of transactions, sets, logs, queues, locks and banks, and what a checker finds in one.
- * docs/histories.md defines the anomalies. Registers have their own form (linearizable.h).
+/* Histories of transactions, sets, logs, queues, locks, banks and stores, and what a checker finds
+ * in one. docs/histories.md defines the anomalies. Registers have their own form (linearizable.h).
  *
  * A checker is a pure function of a history. It takes its memory from `scratch`, and the arrays of
  * a finding stay valid as long as that memory does. If `scratch` runs out, the verdict is
@@ -21,6 +21,13 @@ enum octo_op_function {
     OCTO_OP_RELEASE,
     OCTO_OP_TRANSFER,
     OCTO_OP_ABANDON, /* It receives an element of a queue, and never acknowledges it. */
+    /* These are of a store. The `list` of each but the last three has keys and values. */
+    OCTO_OP_CHANGE, /* a put, a delete or a batch; the value OCTO_OP_NIL deletes */
+    OCTO_OP_GET,
+    OCTO_OP_SCAN,
+    OCTO_OP_SYNC,
+    OCTO_OP_COMPACT,
+    OCTO_OP_OPEN, /* Another process has the store from here on. */
 };
 
 enum octo_op_outcome {
@@ -93,6 +100,7 @@ struct octo_ops_options {
     bool duplicates;               /* log, queue: at-least-once delivery is allowed */
     bool negative_balances;        /* bank: accounts may be overdrawn */
     struct octo_opening opening;   /* bank */
+    bool needs_sync; /* store: a write is durable only at the next sync; implied by any sync */
 };
 
 enum octo_ops_verdict { OCTO_OPS_VALID = 1, OCTO_OPS_VIOLATED, OCTO_OPS_UNDECIDED };
@@ -131,6 +139,6 @@ typedef void octo_ops_checker(const struct octo_ops *history,
                               struct octo_ops_finding *finding);
 
 octo_ops_checker octo_check_list_append, octo_check_set, octo_check_log, octo_check_queue,
-    octo_check_lock, octo_check_bank;
+    octo_check_lock, octo_check_bank, octo_check_store;
 
 #endif

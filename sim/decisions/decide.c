@@ -318,6 +318,18 @@ uint64_t plan_value_refused(struct octo_world *world, enum plan_value name, uint
     return drawn;
 }
 
+/* The loss may follow from the absence of a line, so this blames the latest fault. */
+void plan_loss_impossible(struct octo_world *world, const char *path)
+{
+    const struct octo_world_plan *const plan = world->plan;
+    const struct plan_entry *const entry = current.entry != NULL ? current.entry
+                                           : plan->faults_done > 0
+                                               ? &plan->faults[plan->faults_done - 1]
+                                               : &(struct plan_entry){.number = 0};
+
+    plan_stale(world, entry, "this file system cannot lose or damage that change of %.60s", path);
+}
+
 void plan_describe(struct octo_world *world, enum plan_value name, uint64_t value)
 {
     if (current.entry != NULL && plan_line_has(&current.entry->line, name) &&

@@ -55,6 +55,10 @@ octo_time_ns plan_permanent_ns(const struct octo_world *world);
 /* The start of the sentence of each verdict that is ABOUT_PLAN. */
 #define PLAN_STALE "the plan is stale: "
 
+/* plan_loss_impossible makes the plan stale, because a power loss cannot harm this file as it says.
+ */
+void plan_loss_impossible(struct octo_world *world, const char *path);
+
 /* plan_wants returns true if the plan is stale unless the run reaches the coverage probe. */
 bool plan_wants(const struct octo_world *world, enum octo_mark probe);
 

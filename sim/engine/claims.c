@@ -132,6 +132,7 @@ static enum octo_fault step_fault(enum octo_sim_action action)
     case OCTO_SIM_ROLL_BACK:
     case OCTO_SIM_RUN:
     case OCTO_SIM_DAMAGE:
+    case OCTO_SIM_NETWORK:
     case OCTO_SIM_ACTION_COUNT:
         break;
     }

@@ -260,7 +260,8 @@ static void inject(struct octo_world *world, const struct octo_sim_step *step, o
         record_fault(world, OCTO_FAULT_PARTITION_ONE_WAY, id, 0, step->until);
         return;
     case OCTO_SIM_HEAL:
-    case OCTO_SIM_TERMINATE: /* Only programs have these four. */
+    case OCTO_SIM_TERMINATE: /* Only programs have these five. */
+    case OCTO_SIM_NETWORK:
     case OCTO_SIM_ROLL_BACK:
     case OCTO_SIM_RUN:
     case OCTO_SIM_DAMAGE:
@@ -274,7 +275,7 @@ bool steps_last(uint8_t action)
     return action != OCTO_SIM_START && action != OCTO_SIM_RESTART && action != OCTO_SIM_PAUSE &&
            action != OCTO_SIM_HEAL && action != OCTO_SIM_CLOCK && action != OCTO_SIM_UPGRADE &&
            action != OCTO_SIM_ERASE_LOG && action != OCTO_SIM_ROLL_BACK && action != OCTO_SIM_RUN &&
-           action != OCTO_SIM_DAMAGE;
+           action != OCTO_SIM_DAMAGE && action != OCTO_SIM_NETWORK;
 }
 
 /* Returns true if the step can be applied to these nodes now. */

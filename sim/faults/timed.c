@@ -94,6 +94,7 @@ static struct octo_plan_line line_renamed(struct octo_world *world,
 
     name_give(world, plan_line_value(given, VALUE_LEADER), host_leader(world));
     line.key.actor = plan_node(plan, line.key.actor);
+    line.key.target = plan_node(plan, line.key.target);
     if (plan_line_has(given, VALUE_NODE))
         plan_line_set(&line, VALUE_NODE, plan_node(plan, plan_line_value(given, VALUE_NODE)));
     if (!plan_line_has(given, VALUE_CUT))

@@ -1,6 +1,7 @@
 /* The errors of file operations. Whether one occurs follows the same rules as on the disks of
  * Octo's own nodes. FILE_FAULT decisions add what a real file system makes of it. */
 #include "sim/files/volume.h"
+#include "sim/world/disk.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -9,10 +10,11 @@
 #define LATE_ERROR_PPM   500000u
 #define EVICTION_PPM     250000u
 #define SHORT_WRITE_PPM  500000u
+#define NO_INODE_PPM     125000u
 
 /* These are answers to the disk's questions; see vfs/vfs.h. */
-enum { SYNC_EVICTS = 1 };
-enum { WRITE_NOTHING = 1, WRITE_SHORT = 3 };
+enum { SYNC_EVICTS = 1, SYNC_KEEPS };
+enum { WRITE_NOTHING = 1, WRITE_PART, WRITE_SHORT };
 
 struct call {
     struct fs_volume *volume;
@@ -25,8 +27,22 @@ struct call {
 
 static uint64_t ask(const struct call *call, enum octo_disk_chance_kind kind)
 {
+    static const struct {
+        enum octo_disk_chance_kind kind;
+        uint8_t answer;
+    } forced[IO_READ_FAILED] = {
+        [IO_WRITE_FAILED] = {OCTO_CHANCE_WRITE_ERROR, WRITE_NOTHING},
+        [IO_PARTLY_WRITTEN] = {OCTO_CHANCE_WRITE_ERROR, WRITE_PART},
+        [IO_SHORT_WRITE] = {OCTO_CHANCE_WRITE_ERROR, WRITE_SHORT},
+        [IO_NO_SPACE] = {OCTO_CHANCE_NO_SPACE, 1},
+        [IO_PAGES_DROPPED] = {OCTO_CHANCE_SYNC_ERROR, SYNC_EVICTS},
+        [IO_PAGES_NEVER_DURABLE] = {OCTO_CHANCE_SYNC_ERROR, SYNC_KEEPS},
+    };
+    const uint32_t fault = call->volume->forced;
     struct octo_disk_question question = call->question;
 
+    if (fault != 0)
+        return forced[fault - 1].kind == kind ? forced[fault - 1].answer : 0;
     question.kind = kind;
     return call->volume->host->disk_host.ask(call->volume->host, &question);
 }
@@ -103,6 +119,18 @@ static bool change_fails(const struct call *call)
     return answer != WRITE_SHORT;
 }
 
+/* An empty file needs no block, and its directory seldom needs another. */
+static bool takes_name(const struct call *call)
+{
+    const enum octo_fs_op op = call->request->op;
+    const struct fs_volume *const volume = call->volume;
+
+    return volume->spares_inodes && volume->forced == 0 &&
+           (op == OCTO_FS_OPEN || op == OCTO_FS_LINK) &&
+           host_disk_is_full(volume->world, volume->host->id) &&
+           !happens(call, FS_DETAIL_NO_INODE, NO_INODE_PPM, NULL);
+}
+
 /* write(2): a write takes what fits, which includes the last free blocks of the disk. */
 static bool lacks_space(const struct call *call)
 {
@@ -110,7 +138,8 @@ static bool lacks_space(const struct call *call)
     struct octo_fs_request *const request = call->request;
     uint64_t fits, seed;
 
-    if (!simfs_needs_space(fs, call->operation, &fits) || ask(call, OCTO_CHANCE_NO_SPACE) == 0)
+    if (!simfs_needs_space(fs, call->operation, &fits) || takes_name(call) ||
+        ask(call, OCTO_CHANCE_NO_SPACE) == 0)
         return false;
     if (request->op != OCTO_FS_WRITE)
         return true;

@@ -272,6 +272,17 @@ static bool is_spared(const struct judge *judge, const struct octo_key *key,
                               drawn != FS_LOST || partial);
 }
 
+/* A released plan may name a loss that the profile has excluded since. */
+static void withdrawal_check(const struct judge *judge, const struct fs_change *change)
+{
+    struct octo_world *const world = judge->volume->world;
+
+    if (world->plan != NULL && world->options.host == OCTO_SIM_HOST_PROGRAMS &&
+        has_quirk(&world->options, QUIRK_NAMES_WITHDRAWN_LOSSES) &&
+        simfs_is_withdrawn(&judge->volume->fs, change, change->outcome))
+        plan_loss_impossible(world, simfs_change_path(change));
+}
+
 static void ask(void *context, struct fs_change *change, uint32_t outcomes)
 {
     const struct judge *const judge = context;
@@ -296,8 +307,10 @@ static void ask(void *context, struct fs_change *change, uint32_t outcomes)
                             ? FS_CHOSEN
                             : FS_BY_DEFAULT;
     }
+    withdrawal_check(judge, change);
     if (change->outcome != FS_WHOLE &&
-        world->options.tuning.kinds[fault_of(change, change->outcome)] == OCTO_SIM_KIND_OFF) {
+        (world->options.tuning.kinds[fault_of(change, change->outcome)] == OCTO_SIM_KIND_OFF ||
+         simfs_is_withdrawn(&judge->volume->fs, change, change->outcome))) {
         change->outcome = FS_WHOLE;
         change->cause = FS_CHOSEN;
     }

@@ -16,6 +16,14 @@ struct rot_aim {
     uint32_t kinds; /* bits of enum rot_how */
 };
 
+/* A file operation at which an IO_FAULT decision is made. */
+struct fs_site {
+    uint32_t detail;
+    const char *path;
+    uint64_t size;   /* of a write */
+    uint32_t faults; /* that are possible there, as bits of enum io_fault */
+};
+
 struct fs_volume {
     struct octo_world *world;
     struct octo_host_node *host;
@@ -32,6 +40,13 @@ struct fs_volume {
     uint32_t (*guide)(struct fs_volume *volume, uint32_t detail, const char *path, uint32_t ppm);
     bool tears; /* With a guide, power losses damage every unsynced write that they can. */
     const struct fs_veto *veto; /* may be NULL */
+    /* These are for aimed.c. `error_guide` returns the chance of a fault at an operation, and may
+     * rule some of its faults out. */
+    uint32_t (*error_guide)(struct fs_volume *volume, struct fs_site *site);
+    enum io_fault lasting; /* This fault goes on for `lasting_count` further operations. */
+    uint32_t lasting_count;
+    uint32_t forced;    /* 1 + the enum io_fault of the operation that is being performed, or 0 */
+    bool spares_inodes; /* A full disk mostly creates a file, and refuses its first write. */
 };
 
 /* Each is asked about a fault that the seed has drawn, and returns true to prevent it. `detail` is
@@ -79,6 +94,15 @@ void simfs_fault(struct fs_volume *volume, enum octo_fault fault, const char *te
 /* simfs_inject returns true if a fault has ended the request with *result, perhaps after a part of
  * it. Otherwise it may have shortened the request. */
 bool simfs_inject(struct fs_volume *volume, struct fs_operation *operation, int64_t *result);
+
+/* ---- Aimed errors and kills (aimed.c) -------------------------------------------------------- */
+
+/* simfs_site_of describes an operation that changes or syncs something. */
+struct fs_site simfs_site_of(struct fs_volume *volume, const struct fs_operation *operation);
+
+/* simfs_fault_at decides the fault at a site, and counts it unless it is IO_KILL. It returns
+ * IO_FAULTS if there is none, as always without an `error_guide`. */
+enum io_fault simfs_fault_at(struct fs_volume *volume, const struct fs_site *site);
 
 /* ---- Power losses (power_loss.c) ------------------------------------------------------------- */
 

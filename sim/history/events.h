@@ -15,7 +15,7 @@ enum event_type {
 
 /* The kind of an event is an enum octo_history_kind, EVENT_OPS plus an enum octo_op_function, or
  * EVENT_DRAIN. The read of a set or a bank is an OCTO_HISTORY_READ. */
-enum { EVENT_OPS = 16, EVENT_DRAIN = 32 };
+enum { EVENT_OPS = 16, EVENT_DRAIN = 48 };
 
 #define EVENT_UNNUMBERED UINT64_MAX
 

@@ -7,9 +7,9 @@
 
 #define SCRATCH_BYTES_MIN (64u << 10)
 
-const char *const history_model_names[] = {
-    "",    "register", "cas-register", "kv",   "set", "list-append",
-    "log", "queue",    "lock",         "bank", NULL};
+const char *const history_model_names[] = {"",     "register",    "cas-register", "kv",
+                                           "set",  "list-append", "log",          "queue",
+                                           "lock", "bank",        "store",        NULL};
 const char *const history_isolation_names[] = {
     "", "read-committed", "snapshot-isolation", "serializable", "strict-serializable", NULL};
 
@@ -78,6 +78,7 @@ static void keys_check(const struct history *history, const struct octo_ops_opti
         [HISTORY_MODEL_QUEUE] = octo_check_queue,
         [HISTORY_MODEL_LOCK] = octo_check_lock,
         [HISTORY_MODEL_BANK] = octo_check_bank,
+        [HISTORY_MODEL_STORE] = octo_check_store,
     };
     const uint32_t *const keys = history->store->keys;
     uint32_t checked = 0, stale_reads = 0, redelivered = 0, excused = 0;

@@ -48,6 +48,11 @@ static const struct function {
     {"release", EVENT_OPS + OCTO_OP_RELEASE, false},
     {"transfer", EVENT_OPS + OCTO_OP_TRANSFER, false},
     {"abandon", EVENT_OPS + OCTO_OP_ABANDON, false},
+    {"batch", EVENT_OPS + OCTO_OP_CHANGE, false},
+    {"scan", EVENT_OPS + OCTO_OP_SCAN, false},
+    {"sync", EVENT_OPS + OCTO_OP_SYNC, false},
+    {"compact", EVENT_OPS + OCTO_OP_COMPACT, false},
+    {"open", EVENT_OPS + OCTO_OP_OPEN, false},
     {NULL, 0, false},
 };
 
@@ -151,7 +156,9 @@ static enum history_model model_of(uint8_t kind)
         [EVENT_DRAIN] = HISTORY_MODEL_QUEUE,
     };
 
-    return models[kind];
+    return kind >= EVENT_OPS + OCTO_OP_CHANGE && kind <= EVENT_OPS + OCTO_OP_OPEN
+               ? HISTORY_MODEL_STORE
+               : models[kind];
 }
 
 /* The first invocation other than a read gives the family, because sets have reads too. A process
@@ -165,7 +172,10 @@ static enum history_model model_detect(const struct history *history, const stru
     for (uint32_t i = 0; i < events->count; i++) {
         const struct event *event = &events->items[i];
         has_cas = has_cas || event->kind == OCTO_HISTORY_CAS;
-        if (decided || event->type != EVENT_INVOKE || event->kind == OCTO_HISTORY_READ)
+        if (event->kind == EVENT_OPS + OCTO_OP_OPEN && !events_is_named(history, event->process))
+            return HISTORY_MODEL_STORE;
+        if (decided || event->type != EVENT_INVOKE || event->kind == OCTO_HISTORY_READ ||
+            model_of(event->kind) == HISTORY_MODEL_STORE)
             continue;
         decided = !events_is_named(history, event->process);
         if (decided ||
@@ -201,6 +211,8 @@ static bool is_in_model(const struct history *history, uint8_t kind)
 {
     if (!history_has_ops(history))
         return model_of(kind) <= history->model;
+    if (history->model == HISTORY_MODEL_STORE && model_of(kind) == HISTORY_MODEL_REGISTER)
+        return true;
     return model_of(kind) == history->model ||
            (kind == OCTO_HISTORY_READ &&
             (history->model == HISTORY_MODEL_SET || history->model == HISTORY_MODEL_BANK));

@@ -400,6 +400,46 @@ bool op_opening_read(struct history *history, const char *text)
     return true;
 }
 
+/* ---- Stores ---------------------------------------------------------------------------------- */
+
+/* Reads [KEY VALUE], or a list of those. A value may be nil, except in a scan. */
+static bool pairs_read(struct op_reader *reader, struct history_slice form, bool listed,
+                       struct octo_op *op)
+{
+    struct history *const history = reader->history;
+    struct history_slice item = form, pair[2];
+    struct edn edn = {.text = NULL};
+
+    op->count = 0;
+    if (listed && op_is_nil(history, form))
+        return true;
+    if (listed && !list_enter(history, form, false, &edn))
+        return refuse(reader, "a list of [KEY VALUE]", form);
+    int64_t *entry = block_reserve(history, (form.size / 2 + 2) * sizeof *entry);
+    if (entry == NULL)
+        return false;
+    for (op->list = entry; listed ? item_next(&edn, &item) : op->count == 0;
+         op->count++, entry += 2) {
+        if (!edn_pair(history->text, item, pair))
+            return refuse(reader, "[KEY VALUE]", item);
+        entry[1] = OCTO_OP_NIL;
+        if (!op_element_read(reader, pair[0], &entry[0]) ||
+            ((!op_is_nil(history, pair[1]) || op->function == OCTO_OP_SCAN) &&
+             !op_element_read(reader, pair[1], &entry[1])))
+            return false;
+    }
+    block_commit(history, 2 * sizeof *entry * op->count);
+    return true;
+}
+
+static bool get_complete(struct op_reader *reader, struct history_slice form, struct octo_op *op)
+{
+    const int64_t key = op->list[0];
+
+    return pairs_read(reader, form, false, op) &&
+           (op->list[0] == key || refuse(reader, "the key of the invocation", form));
+}
+
 /* ---- Operations ------------------------------------------------------------------------------ */
 
 bool op_invocation_read(struct op_reader *reader, struct history_slice value, struct octo_op *op)
@@ -420,7 +460,14 @@ bool op_invocation_read(struct op_reader *reader, struct history_slice value, st
     case OCTO_OP_ABANDON:
     case OCTO_OP_ACQUIRE:
         return op_is_nil(reader->history, value) || refuse(reader, "nil", value);
+    case OCTO_OP_CHANGE:
+    case OCTO_OP_GET:
+        return pairs_read(reader, value, reader->is_batch, op);
     case OCTO_OP_RELEASE:
+    case OCTO_OP_SCAN:
+    case OCTO_OP_SYNC:
+    case OCTO_OP_COMPACT:
+    case OCTO_OP_OPEN:
         break;
     }
     return true;
@@ -449,6 +496,14 @@ bool op_completion_read(struct op_reader *reader, struct history_slice value, st
     case OCTO_OP_ACQUIRE:
         return op_is_nil(history, value) || is_integer(history, value, &op->result) ||
                refuse(reader, "a fencing token or nil", value);
+    case OCTO_OP_GET:
+        return get_complete(reader, value, op);
+    case OCTO_OP_SCAN:
+        return pairs_read(reader, value, true, op);
+    case OCTO_OP_CHANGE:
+    case OCTO_OP_SYNC:
+    case OCTO_OP_COMPACT:
+    case OCTO_OP_OPEN:
     case OCTO_OP_ADD:
     case OCTO_OP_ENQUEUE:
     case OCTO_OP_RELEASE:

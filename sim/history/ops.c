@@ -27,8 +27,10 @@ void ops_free(struct history *history)
     free(history->ops);
 }
 
-static enum octo_op_function function_of(const struct event *event)
+static enum octo_op_function function_of(const struct history *history, const struct event *event)
 {
+    if (history->model == HISTORY_MODEL_STORE && event->kind < EVENT_OPS)
+        return event->kind == OCTO_HISTORY_READ ? OCTO_OP_GET : OCTO_OP_CHANGE;
     if (event->kind == OCTO_HISTORY_READ)
         return OCTO_OP_READ;
     return event->kind == EVENT_DRAIN ? OCTO_OP_DEQUEUE
@@ -40,11 +42,11 @@ static enum keying keying_detect(const struct history *history, const struct eve
 {
     bool members = true, pairs = true, shown = false;
 
-    if (history->model == HISTORY_MODEL_LIST_APPEND)
+    if (history->model == HISTORY_MODEL_LIST_APPEND || history->model == HISTORY_MODEL_STORE)
         return KEYS_NONE;
     for (uint32_t i = 0; i < events->count && (members || pairs); i++) {
         const struct event *const event = &events->items[i];
-        const enum octo_op_function function = function_of(event);
+        const enum octo_op_function function = function_of(history, event);
         struct history_slice pair[2];
         if (event->type != EVENT_INVOKE)
             continue;
@@ -109,7 +111,7 @@ static bool invoke(struct pairing *pairing, const struct event *event, uint32_t 
     if (is_pending(history, last))
         return events_refuse_pairing(history, event, &history->sources[last - 1]);
     struct octo_op op = {
-        .function = function_of(event),
+        .function = function_of(history, event),
         .outcome = OCTO_OP_INFO,
         .final = event->is_final,
         .drains = event->kind == EVENT_DRAIN,
@@ -119,6 +121,7 @@ static bool invoke(struct pairing *pairing, const struct event *event, uint32_t 
         .value = OCTO_OP_NIL,
         .result = OCTO_OP_NIL,
     };
+    pairing->reader.is_batch = event->kind == EVENT_OPS + OCTO_OP_CHANGE;
     if (pairing->keying == KEYS_MEMBER)
         pair[0] = event->key;
     else if (pairing->keying == KEYS_PAIRS)
@@ -181,7 +184,7 @@ static bool complete(struct pairing *pairing, const struct event *event, uint32_
         return events_refuse_pairing(history, event, NULL);
     struct octo_op *const op = &history->ops[last - 1];
     struct history_source *const source = &history->sources[last - 1];
-    if (op->function != function_of(event) || op->drains != (event->kind == EVENT_DRAIN))
+    if (op->function != function_of(history, event) || op->drains != (event->kind == EVENT_DRAIN))
         return events_refuse_pairing(history, event, source);
     source->answered = event->at;
     op->final = op->final || event->is_final;

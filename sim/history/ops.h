@@ -23,7 +23,8 @@ void ops_free(struct history *history);
 
 struct op_reader {
     struct history *history;
-    uint32_t at; /* of the current event */
+    uint32_t at;   /* of the current event */
+    bool is_batch; /* That event is the invocation of one. */
     struct edn_values values;
     struct table names; /* by hash: 1 + the index in the store's names */
 };

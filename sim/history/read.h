@@ -26,6 +26,7 @@ enum history_model {
     HISTORY_MODEL_QUEUE = 7,
     HISTORY_MODEL_LOCK = 8,
     HISTORY_MODEL_BANK = 9,
+    HISTORY_MODEL_STORE = 10,
 };
 
 /* The meaning of a failed CAS. */

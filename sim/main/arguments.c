@@ -6,6 +6,7 @@
 #include "sim/main/run_flags.h"
 #include "sim/plan/values.h"
 #include "sim/scenario/programs.h"
+#include "sim/main/run/sweep.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -108,8 +109,9 @@ static const struct command_flag flags[] = {
     {"fail-on-warning", 0, "", "exit with status 1 if a run has a warning", COMMAND_SWITCH,
      INTO(fail_on_warning)},
     {"sweep", 0, "FOLDER",
-     "programs: cut the power at each file operation in turn, and save the plans of failures in "
-     "FOLDER",
+     "programs: try a power loss, a kill and each disk error at each file operation in turn, and "
+     "save "
+     "the plans of failures in FOLDER",
      COMMAND_TEXT, INTO(sweep), .wants = OUTPUT},
     SIM_RUN_FLAGS,
 
@@ -316,9 +318,10 @@ static bool files_differ(const struct sim_program *program)
 static const char *sweep_flaw(const struct sim_arguments *arguments)
 {
     if (arguments->options.host != OCTO_SIM_HOST_PROGRAMS ||
-        arguments->options.tuning.kinds[OCTO_FAULT_CRASH_AT_IO] != OCTO_SIM_KIND_ON)
+        (!programs_enable(&arguments->options, OCTO_FAULT_CRASH_AT_IO) &&
+         sim_sweep_faults(&arguments->options) == 0))
         return "--sweep needs a scenario with 'host: programs', and with 'crash-at-io: on' in its "
-               "section 'faults'";
+               "section 'faults', or with disk errors";
     if (arguments->record != NULL || arguments->trace != NULL || arguments->html != NULL ||
         sim_stops(arguments) || arguments->dump != 0 || arguments->branches ||
         arguments->check_determinism || arguments->history != NULL || arguments->keep != NULL)

@@ -58,9 +58,30 @@ const char *simfs_detail_text(uint32_t detail)
         [FS_DETAIL_LATE_ERROR - FS_DETAIL] = "late-error",
         [FS_DETAIL_EVICTION - FS_DETAIL] = "eviction",
         [FS_DETAIL_SHORT_WRITE - FS_DETAIL] = "short-write",
+        [FS_DETAIL_NO_INODE - FS_DETAIL] = "no-inode",
+        [FS_DETAIL_MAP - FS_DETAIL] = "map",
     };
 
     return detail - FS_DETAIL < sizeof names / sizeof names[0] ? names[detail - FS_DETAIL] : NULL;
+}
+
+enum octo_fault io_fault_kind(enum io_fault fault)
+{
+    static const enum octo_fault kinds[IO_FAULTS] = {
+        [IO_WRITE_FAILED] = OCTO_FAULT_DISK_WRITE_ERROR,
+        [IO_PARTLY_WRITTEN] = OCTO_FAULT_DISK_WRITE_ERROR,
+        [IO_SHORT_WRITE] = OCTO_FAULT_DISK_WRITE_ERROR,
+        [IO_NO_SPACE] = OCTO_FAULT_DISK_FULL,
+        [IO_PAGES_DROPPED] = OCTO_FAULT_DISK_SYNC_ERROR,
+        [IO_PAGES_NEVER_DURABLE] = OCTO_FAULT_DISK_SYNC_ERROR,
+        [IO_READ_FAILED] = OCTO_FAULT_DISK_READ_ERROR,
+        [IO_OPEN_FAILED] = OCTO_FAULT_OPEN_FAILED,
+        [IO_MAP_FAILED] = OCTO_FAULT_ALLOCATION_FAILED,
+        [IO_KILL] = OCTO_FAULT_KILL,
+    };
+
+    octo_assert(fault < IO_FAULTS);
+    return kinds[fault];
 }
 
 uint8_t simfs_crash_detail(uint8_t detail)

@@ -4,6 +4,7 @@
 #define OCTO_SIM_PLAN_FILE_WORDS_H
 
 #include "sim/files.h"
+#include "sim/sim.h"
 
 /* The detail of a decision about a named file is FS_DETAIL plus its enum octo_fs_op. */
 #define FS_DETAIL        64u
@@ -16,6 +17,30 @@
 #define FS_DETAIL_LATE_ERROR   100u /* It returns 0, and the next one reports the error. */
 #define FS_DETAIL_EVICTION     101u /* Its failed pages leave the cache. */
 #define FS_DETAIL_SHORT_WRITE  102u /* A full disk takes a part of a write. */
+#define FS_DETAIL_NO_INODE     103u /* It refuses a new name too. */
+#define FS_DETAIL_MAP          104u /* The operation of an IO_FAULT decision is mmap. */
+
+/* What an IO_FAULT decision does to a file operation. The words of `how=` have the same order. */
+enum io_fault {
+    IO_WRITE_FAILED, /* Any change fails with EIO. */
+    IO_PARTLY_WRITTEN,
+    IO_SHORT_WRITE,
+    IO_NO_SPACE,
+    IO_PAGES_DROPPED,
+    IO_PAGES_NEVER_DURABLE,
+    IO_READ_FAILED,
+    IO_OPEN_FAILED,
+    IO_MAP_FAILED,
+    IO_KILL, /* The node is killed just before the operation. */
+    IO_FAULTS,
+};
+#define IO_FAULT_WORDS                                                \
+    "write-failed partly-written short-write no-space pages-dropped " \
+    "pages-never-durable read-failed open-failed map-failed kill"
+#define IO_FAULT_LASTS 100000u /* As `operations=`, this means "from then on". */
+
+/* io_fault_kind returns the kind that a scenario has to enable for a fault. */
+enum octo_fault io_fault_kind(enum io_fault fault);
 
 /* These are the kinds of rot, in the order of the words of `how=` in a plan. Files treat OLD as
  * ZERO. TRUNCATE cuts a file within the sector, at byte `seed=` modulo the sector's size. */

@@ -32,7 +32,7 @@ bool plan_key_among_nodes(const struct octo_key *key)
 static bool is_file(const struct octo_key *key)
 {
     return key->purpose == OCTO_DECIDE_FILE_KEPT || key->purpose == OCTO_DECIDE_FILE_LOST ||
-           key->purpose == OCTO_DECIDE_FILE_FAULT;
+           key->purpose == OCTO_DECIDE_FILE_FAULT || key->purpose == OCTO_DECIDE_IO_FAULT;
 }
 
 bool plan_key_is_disk(const struct octo_key *key)

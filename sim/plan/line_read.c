@@ -227,6 +227,12 @@ static bool is_node(uint8_t actor)
     return actor >= 1 && actor <= OCTO_SIM_NODES_MAX;
 }
 
+static bool is_computer(uint8_t actor)
+{
+    return is_node(actor) ||
+           (actor > OCTO_ACTOR_CLIENT && actor <= OCTO_ACTOR_CLIENT + PROGRAMS_CLIENTS_MAX);
+}
+
 /* Returns what is wrong with a timed action, upgrade, wait or fault of a client, or NULL. */
 static const char *operator_check(const struct octo_plan_line *line)
 {
@@ -239,8 +245,12 @@ static const char *operator_check(const struct octo_plan_line *line)
     if (key->purpose == OCTO_DECIDE_CLIENT_FAULT &&
         (key->actor <= OCTO_ACTOR_CLIENT || key->actor > OCTO_ACTOR_CLIENT + PROGRAMS_CLIENTS_MAX))
         return "client-fault needs by= with a client, c1 to c64";
-    if (key->target != 0 || key->detail != 0 || key->incarnation != 0 || key->attempt != 0 ||
-        key->identity[0] != 0 || key->identity[1] != 0 || line->fault != 0 || line->none)
+    const bool links = key->purpose == OCTO_DECIDE_NETWORK;
+    if (links && (!is_computer(key->actor) || (key->target != 0 && !is_computer(key->target))))
+        return "network needs by=, and may have to=, with a node or a client from c1 on";
+    if ((key->target != 0 && !links) || key->detail != 0 || key->incarnation != 0 ||
+        key->attempt != 0 || key->identity[0] != 0 || key->identity[1] != 0 || line->fault != 0 ||
+        line->none)
         return "this line does not accept to=, fault=, window=, life=, what= and the like";
     return NULL;
 }
@@ -257,7 +267,7 @@ static const char *timed_check(struct octo_plan_line *line)
     if (!partition && !crash && key->purpose != OCTO_DECIDE_PAUSE &&
         key->purpose != OCTO_DECIDE_DAMAGE)
         return "time= goes only with crash, partition, pause, damage, action, release, "
-               "client-fault, wait and op";
+               "client-fault, network, wait and op";
     if (line->fault == 0 && !line->none && (partition || key->purpose == OCTO_DECIDE_PAUSE))
         line->fault = partition ? OCTO_FAULT_PARTITION_SYMMETRIC : OCTO_FAULT_PAUSE;
     const struct octo_plan_line window = {
@@ -375,6 +385,8 @@ bool plan_line_read(char *text, struct octo_plan *plan, struct octo_plan_line *l
         wrong = timed_check(line);
     else if (plan_line_is_wait(line))
         wrong = "a wait needs time=";
+    else if (line->key.purpose == OCTO_DECIDE_NETWORK)
+        wrong = "a fault of the network needs time=";
     else if (!decision_check(line, shown, error))
         return false;
     return wrong != NULL ? plan_refuse(error, shown, wrong)

@@ -4,7 +4,7 @@
 #include <stdarg.h>
 
 const char *const generated_kind_names[] = {"",      "register", "set",  "list-append", "log",
-                                            "queue", "lock",     "bank", NULL};
+                                            "queue", "lock",     "bank", "store",       NULL};
 
 static const struct {
     const char *name;
@@ -40,6 +40,8 @@ uint32_t generated_functions_of(enum generated_kind kind)
 {
     uint32_t bits = 0;
 
+    if (kind == GENERATED_STORE)
+        return 1u << FUNCTION_PUT | 1u << FUNCTION_GET;
     for (enum generated_function function = 0; function < FUNCTION_COUNT; function++)
         bits |= (uint32_t)(functions[function].kind == kind) << function;
     return bits & ~(1u << FUNCTION_ABANDON);
@@ -48,7 +50,7 @@ uint32_t generated_functions_of(enum generated_kind kind)
 struct generated_op generated_op_of(enum generated_function function, int64_t key, int64_t value)
 {
     return (struct generated_op){
-        .function = function, .count = 1, .parts = {{functions[function].writes, key, value}}};
+        .function = function, .count = 1, .parts = {{functions[function].writes, key, value, 0}}};
 }
 
 bool generated_op_writes(const struct generated_op *op)
@@ -84,6 +86,7 @@ uint32_t generated_op_text(const struct generated_op *op, char text[GENERATED_TE
             : *argument == 'e' ? op->expected
             : *argument == 'f' ? op->from
             : *argument == 't' ? op->to
+            : *argument == 's' ? op->parts[0].size
                                : op->parts[0].value);
     for (uint32_t i = 0; op->function == FUNCTION_TXN && i < op->count; i++) {
         const struct generated_part *const part = &op->parts[i];
@@ -91,6 +94,13 @@ uint32_t generated_op_text(const struct generated_op *op, char text[GENERATED_TE
             part->key);
         if (part->writes)
             put(text, &size, " %" PRId64, part->value);
+    }
+    for (uint32_t i = 0; op->function == FUNCTION_BATCH && i < op->count; i++) {
+        const struct generated_part *const part = &op->parts[i];
+        put(text, &size, "%s %s %" PRId64, i > 0 ? "," : "", part->value != 0 ? "put" : "delete",
+            part->key);
+        if (part->value != 0)
+            put(text, &size, " %" PRId64 " %" PRId64, part->value, part->size);
     }
     return size;
 }
@@ -128,11 +138,34 @@ uint32_t generated_op_json(const struct generated_op *op, const char *host,
     return size;
 }
 
+static void pair_edn(const struct generated_part *part, FILE *out)
+{
+    fprintf(out, part->value != 0 ? "[%" PRId64 " %" PRId64 "]" : "[%" PRId64 " nil]", part->key,
+            part->value);
+}
+
+static void store_edn(const struct generated_op *op, FILE *out)
+{
+    if (op->function == FUNCTION_BATCH) {
+        for (uint32_t i = 0; i < op->count; i++) {
+            fputc(i == 0 ? '[' : ' ', out);
+            pair_edn(&op->parts[i], out);
+        }
+        fputc(']', out);
+    } else if (functions[op->function].arguments[0] == 'k') {
+        pair_edn(&op->parts[0], out);
+    } else {
+        fputs("nil", out);
+    }
+}
+
 void generated_op_edn(const struct generated_op *op, FILE *out)
 {
     const struct generated_part *const first = &op->parts[0];
 
-    if (op->function == FUNCTION_TXN) {
+    if (functions[op->function].kind == GENERATED_STORE) {
+        store_edn(op, out);
+    } else if (op->function == FUNCTION_TXN) {
         for (const struct generated_part *part = first; part < first + op->count; part++) {
             fputs(part == first ? "[" : " ", out);
             fprintf(out,
@@ -189,16 +222,30 @@ static bool number_take(struct words *words, int64_t most, int64_t *number)
     return size > 0;
 }
 
+static bool word_is(const char *word, size_t size, const char *wanted)
+{
+    return size == strlen(wanted) && memcmp(word, wanted, size) == 0;
+}
+
+static bool part_take(struct words *words, bool batch, struct generated_part *part)
+{
+    const char *word;
+    const size_t size = word_take(words, &word);
+    const bool valued = word_is(word, size, batch ? "put" : "append");
+
+    *part = (struct generated_part){.writes = batch || valued};
+    if ((!valued && !word_is(word, size, batch ? "delete" : "r")) ||
+        !number_take(words, GENERATED_VALUE_LIMIT - 1, &part->key))
+        return false;
+    return !valued ||
+           (number_take(words, GENERATED_VALUE_LIMIT - 1, &part->value) &&
+            (!batch || (part->value != 0 && number_take(words, GENERATED_SIZE_MAX, &part->size))));
+}
+
 static bool parts_take(struct words *words, struct generated_op *op)
 {
     for (op->count = 0; op->count < GENERATED_PARTS_MAX; words->at++) {
-        struct generated_part *const part = &op->parts[op->count++];
-        const char *word;
-        const size_t size = word_take(words, &word);
-        part->writes = size == 6 && memcmp(word, "append", size) == 0;
-        if ((!part->writes && (size != 1 || *word != 'r')) ||
-            !number_take(words, GENERATED_VALUE_LIMIT - 1, &part->key) ||
-            (part->writes && !number_take(words, GENERATED_VALUE_LIMIT - 1, &part->value)))
+        if (!part_take(words, op->function == FUNCTION_BATCH, &op->parts[op->count++]))
             return false;
         blanks_skip(words);
         if (words->at == words->end || *words->at != ',')
@@ -220,15 +267,19 @@ bool generated_op_parse(enum generated_kind kind, const char *text, size_t size,
     *op = generated_op_of(function, 0, 0);
     for (const char *argument = functions[function].arguments; *argument != '\0'; argument++) {
         if (!number_take(&words,
-                         *argument == 'o' ? GENERATED_NUMBER_MAX : GENERATED_VALUE_LIMIT - 1,
+                         *argument == 'o'   ? GENERATED_NUMBER_MAX
+                         : *argument == 's' ? GENERATED_SIZE_MAX
+                                            : GENERATED_VALUE_LIMIT - 1,
                          *argument == 'k'   ? &op->parts[0].key
                          : *argument == 'e' ? &op->expected
                          : *argument == 'f' ? &op->from
                          : *argument == 't' ? &op->to
+                         : *argument == 's' ? &op->parts[0].size
                                             : &op->parts[0].value))
             return false;
     }
-    if (function == FUNCTION_TXN && !parts_take(&words, op))
+    if (((function == FUNCTION_TXN || function == FUNCTION_BATCH) && !parts_take(&words, op)) ||
+        (function == FUNCTION_PUT && op->parts[0].value == 0))
         return false;
     if (function == FUNCTION_TRANSFER &&
         (op->from == op->to || op->from >= GENERATED_ACCOUNTS || op->to >= GENERATED_ACCOUNTS))
@@ -247,6 +298,7 @@ const char *generated_op_examples(enum generated_kind kind)
         [GENERATED_QUEUE] = "'enqueue VALUE', 'dequeue' or 'abandon'",
         [GENERATED_LOCK] = "'acquire' or 'release'",
         [GENERATED_BANK] = "'read' or 'transfer FROM TO AMOUNT' between two of the accounts 0 to 7",
+        [GENERATED_STORE] = "put KEY VALUE SIZE, get KEY, delete KEY, batch, scan, compact or sync",
     };
 
     octo_assert(kind != GENERATED_NONE);

@@ -17,10 +17,12 @@ enum generated_kind {
     GENERATED_QUEUE,
     GENERATED_LOCK,
     GENERATED_BANK,
+    GENERATED_STORE,
 };
 
 /* The table lists (name, text, workload, whether it writes, its arguments). An argument
- * is a key, an expected value, a value, an offset, or the account from or to which money moves. */
+ * is a key, an expected value, a value, its size, an offset, or the account from or to which money
+ * moves. An adapter never gets `reopen`, but the end of its input. */
 /* clang-format off */
 #define GENERATED_FUNCTIONS(F) \
     F(READ,     "read",    REGISTER,    false, "k") \
@@ -37,7 +39,15 @@ enum generated_kind {
     F(RELEASE,  "release", LOCK,        false, "") \
     F(ABANDON,  "abandon", QUEUE,       false, "") \
     F(BALANCES, "read",    BANK,        false, "") \
-    F(TRANSFER, "transfer", BANK,       true,  "ftv")
+    F(TRANSFER, "transfer", BANK,       true,  "ftv") \
+    F(PUT,      "put",     STORE,       true,  "kvs") \
+    F(GET,      "get",     STORE,       false, "k") \
+    F(DELETE,   "delete",  STORE,       true,  "k") \
+    F(BATCH,    "batch",   STORE,       true,  "") \
+    F(SCAN,     "scan",    STORE,       false, "") \
+    F(COMPACT,  "compact", STORE,       false, "") \
+    F(SYNC,     "sync",    STORE,       false, "") \
+    F(REOPEN,   "reopen",  STORE,       false, "")
 /* clang-format on */
 
 enum generated_function {
@@ -54,16 +64,18 @@ enum generated_function {
 #define GENERATED_VALUE_LIMIT INT64_C(1000000000)
 #define GENERATED_NUMBER_MAX  INT64_C(8999999999999999999) /* of an offset, or in an answer */
 
+#define GENERATED_SIZE_MAX INT64_C(262144) /* of the filling of a store's value */
 /* A bank has so many accounts, from 0 on, which the user opens with this balance each. */
 #define GENERATED_ACCOUNTS 8u
 #define GENERATED_BALANCE  100
 #define GENERATED_OPENING  "[100 100 100 100 100 100 100 100]"
 
-/* One part of a transaction, or what another function does. */
+/* One part of a transaction or a batch, or what another function does. */
 struct generated_part {
     bool writes;
     int64_t key;
     int64_t value; /* what is written; the offset of a poll; the amount of a transfer */
+    int64_t size;  /* A value of a store has so many bytes of filling. The value 0 deletes. */
 };
 
 struct generated_op {
@@ -71,7 +83,7 @@ struct generated_op {
     octo_node_id node;
     int64_t expected; /* by a compare-and-set */
     int64_t from, to; /* the accounts of a transfer, which differ */
-    uint32_t count;   /* Only a transaction has more than one part. */
+    uint32_t count;   /* Only a transaction or a batch has more than one part. */
     struct generated_part parts[GENERATED_PARTS_MAX];
 };
 
@@ -81,7 +93,7 @@ extern const char *const generated_kind_names[];
 const char *generated_function_name(enum generated_function function);
 /* generated_function_find returns FUNCTION_COUNT if the workload has no such function.
  * generated_functions_of returns those that every client of it knows, as bits. A client gets
- * `abandon` only if its scenario names it. */
+ * `abandon`, and a store more than `put` and `get`, only if its scenario names them. */
 enum generated_function generated_function_find(enum generated_kind kind, const char *name,
                                                 size_t size);
 uint32_t generated_functions_of(enum generated_kind kind);
@@ -99,7 +111,7 @@ bool generated_op_parse(enum generated_kind kind, const char *text, size_t size,
 const char *generated_op_examples(enum generated_kind kind);
 
 /* generated_op_json writes the line that a client gets, with its end, and returns its size. `host`
- * is the name of its node. */
+ * is the name of its node. That of a store is in workload/generated/store_text.h. */
 uint32_t generated_op_json(const struct generated_op *op, const char *host,
                            char text[GENERATED_TEXT_BYTES]);
 /* generated_op_edn writes the value of the invocation. */

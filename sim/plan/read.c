@@ -219,6 +219,9 @@ static bool nodes_exist(const struct octo_plan_line *line, uint32_t nodes)
     }
     if (plan_line_has(line, VALUE_NODE) && plan_line_value(line, VALUE_NODE) > nodes)
         return false;
+    if (line->key.purpose == OCTO_DECIDE_NETWORK)
+        return (line->key.actor <= nodes || line->key.actor > OCTO_ACTOR_CLIENT) &&
+               (line->key.target <= nodes || line->key.target > OCTO_ACTOR_CLIENT);
     return (line->key.actor <= nodes || line->key.purpose == OCTO_DECIDE_CLIENT_FAULT) &&
            line->key.target <= nodes;
 }

@@ -3,6 +3,7 @@
 #include "sim/plan/vocabulary.h"
 #include "sim/scenario/programs.h"
 #include "sim/plan/preemptions.h"
+#include "sim/plan/file_words.h"
 
 #include <stdlib.h>
 
@@ -236,6 +237,10 @@ static struct plan_form timed_form(const struct octo_plan_line *line)
         timed = (struct plan_form){V(DOWN), V(HOW), "rollback upgrade", false};
     else if (line->key.purpose == OCTO_DECIDE_CLIENT_FAULT)
         timed = (struct plan_form){0, V(HOW) | V(FOR), "kill pause partition", false};
+    else if (line->key.purpose == OCTO_DECIDE_NETWORK) /* in the order of enum programs_fault */
+        timed =
+            (struct plan_form){V(FOR) | V(DOWN) | V(CONNECTIONS) | V(SIZE) | V(SEED), V(HOW),
+                               "connection-lost connection-cut link-slow address-change", false};
     else if (line->fault == OCTO_FAULT_DISK_WIPE)
         timed.required = V(DOWN);
     else if (line->fault == OCTO_FAULT_DISK_SWAP)
@@ -327,6 +332,8 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
         return form(V(HOW) | V(SEED), "whole torn zeros garbage");
     case OCTO_DECIDE_FILE_FAULT:
         return form(V(SEED), NULL);
+    case OCTO_DECIDE_IO_FAULT:
+        return (struct plan_form){V(HOW) | V(OPERATIONS), V(HOW), IO_FAULT_WORDS, false};
     case OCTO_DECIDE_PREEMPTION:
         if (plan_key_names_function(&line->key))
             return (struct plan_form){V(HOW) | V(STEPS) | V(DELAY) | V(IN) | V(CALLER) | V(FROM),
@@ -342,7 +349,8 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
         return form(
             V(HOW) | V(NODES) | V(FOR) | V(AIM),
             "kill power-loss start restart pause cut cut-one-way heal fill-disk hang-disk "
-            "fail-disk slow-disk step-clock upgrade erase-disk terminate rollback run damage");
+            "fail-disk slow-disk step-clock upgrade erase-disk terminate rollback run damage "
+            "network");
     case OCTO_DECIDE_BRANCH:
     case OCTO_DECIDE_CONNECTION_RESET:
         return (struct plan_form){.accepted = V(FROM), .random = true};

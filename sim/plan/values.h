@@ -80,7 +80,8 @@ enum plan_type {
       PLAN_OPERATIONS_MAX) /* only in the text: the reader copies the line */ \
     V(AIM, "aim", TEXT, 0, 127)                                               \
     V(TRIGGER, "trigger", TEXT, 0, PLAN_PATTERN_BYTES - 1)                    \
-    V(LOSES, "loses", TEXT, 0, PLAN_PATTERN_BYTES - 1)
+    V(LOSES, "loses", TEXT, 0, PLAN_PATTERN_BYTES - 1)                        \
+    V(CONNECTIONS, "connections", NUMBER, 1, 65536)
 
 enum plan_value {
     VALUE_UNUSED = 0,
@@ -268,7 +269,8 @@ const char *plan_node_parse(const char *text, octo_node_id *id);
 /* operator_decides says whether a purpose is a family that the engine injects itself. */
 static inline bool operator_decides(enum octo_decision purpose)
 {
-    return purpose >= OCTO_DECIDE_ACTION && purpose <= OCTO_DECIDE_CLIENT_FAULT;
+    return (purpose >= OCTO_DECIDE_ACTION && purpose <= OCTO_DECIDE_CLIENT_FAULT) ||
+           purpose == OCTO_DECIDE_NETWORK;
 }
 
 /* The state of a client is the detail of its decisions. */

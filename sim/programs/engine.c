@@ -148,9 +148,9 @@ static void input(struct octo_world *world, const char *path)
 static bool create(struct octo_world *world)
 {
     static const struct linux_observer observer = {
-        output_line,     command_exited,     input,           node_power_fails, service_received,
-        service_refused, service_unwatched,  assertions_line, run_repeat,       events_heard,
-        event_tell,      promises_unfinished};
+        output_line,     command_exited,      input,           node_power_fails, service_received,
+        service_refused, service_unwatched,   assertions_line, run_repeat,       events_heard,
+        event_tell,      promises_unfinished, node_io_fault,   network_severed};
     struct programs_run *const run = run_of(world);
     struct linux_settings settings = {.observer = &observer,
                                       .inputs = run->programs,
@@ -162,7 +162,7 @@ static bool create(struct octo_world *world)
     settings.environment[0] = PROGRAMS_SDK_FILE_VARIABLE "=" LINUX_SDK_FILE;
     settings.environment[1] = PROGRAMS_SDK_FOLDER_VARIABLE "=" LINUX_SDK_FOLDER;
     settings.cores = programs_inspection.wanted.keep;
-    settings.keeps_output = has(world, PROGRAMS_CHECK_NODE);
+    settings.keeps_output = has(world, PROGRAMS_CHECK_NODE) || drives_store(world);
     settings.actions = run->programs->cluster.action_count;
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         (void)programs_host(run->programs, id, settings.hosts[id]);
@@ -175,8 +175,8 @@ static bool create(struct octo_world *world)
     settings.logs_draw = has_quirk(&world->options, QUIRK_LOGS_ARE_SCHEDULED);
     settings.preempts =
         run->programs->texts[PROGRAMS_PREEMPTION] == NULL || run->programs->preempts;
-    settings.tests_threads = !programs_have_clients(run->programs) &&
-                             !has(world, PROGRAMS_CHECK_NODE) && programs_check_data(run->programs);
+    settings.tests_threads = !programs_have_clients(run->programs) && !tests_storage(world) &&
+                             programs_check_data(run->programs);
     run->file_system = "none";
     if (programs_have_disks(&world->options)) {
         run->pool = (struct block_pool){.arena = &world->arena, .left = POOL_BYTES};
@@ -185,6 +185,8 @@ static bool create(struct octo_world *world)
         run->file_system = octo_fs_profile_text(settings.file_system);
         settings.disk_guide = programs_aim(&world->options) ? search_guide : NULL;
         settings.disks_fail = programs_disks_fail(&world->options);
+        settings.error_guide =
+            settings.disks_fail || tests_storage(world) ? search_error_guide : NULL;
     }
     world->items_max = ITEMS_MAX;
     inputs_shown(run->programs, run->shown);

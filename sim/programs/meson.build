@@ -4,6 +4,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   programs_sources = fatal_line_sources + files(
     'copier.c', 'engine.c', 'output.c', 'repeat.c', 'swarm.c',
     'clients/deliveries.c', 'clients/driver.c', 'clients/load.c', 'clients/participation.c',
+    'clients/recovery_test.c', 'clients/store.c',
     'compose/groups.c', 'compose/init.c', 'compose/keys.c', 'compose/load.c', 'compose/merge.c', 'compose/mounts.c',
     'compose/services.c',
     'coverage/debug_info.c', 'coverage/points.c', 'coverage/scope.c',
@@ -13,6 +14,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'faults/events.c', 'faults/exits.c', 'faults/injector.c', 'faults/lines.c', 'faults/moments.c', 'faults/node.c',
     'faults/operator.c', 'faults/pairs.c', 'faults/policies.c', 'faults/replacements.c', 'faults/search.c',
     'faults/steps.c', 'faults/strategies.c', 'faults/ties.c', 'faults/windows.c',
+    'faults/network.c', 'faults/network_policy.c',
     'gdb/choice.c', 'gdb/conditions.c', 'gdb/connection.c', 'gdb/files.c', 'gdb/packets.c', 'gdb/queries.c',
     'gdb/server.c', 'gdb/session.c',
     'inputs/bundle.c', 'inputs/containers.c', 'inputs/facts.c', 'inputs/host.c', 'inputs/images/cache.c',
@@ -37,6 +39,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/sdk_library.c', 'linux/segments.c', 'linux/semaphores.c', 'linux/signals.c', 'linux/sites.c',
     'linux/sockets.c', 'linux/splice.c', 'linux/stacks.c', 'linux/stand_ins.c', 'linux/start_calls.c', 'linux/starts.c',
     'linux/timers.c', 'linux/transfers.c', 'linux/tree.c', 'linux/unix.c', 'linux/waits.c', 'linux/xattrs.c',
+    'linux/disk_faults.c',
     'logs/sanitizers.c', 'logs/sdk_lines.c',
     'phases/census.c', 'phases/commands.c', 'phases/phases.c', 'phases/recovery.c', 'phases/serving.c',
     'phases/setup.c', 'phases/shared_start.c', 'phases/streaks.c',
@@ -47,7 +50,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'tracer/stacks.c', 'tracer/startup.c', 'tracer/storage.c', 'tracer/traps.c', 'tracer/trial.c', 'tracer/vdso.c',
     'tracer/vsyscall.c', 'tracer/watches.c',
     'verdict/assertions.c', 'verdict/availability.c', 'verdict/exit_report.c', 'verdict/history_check.c',
-    'verdict/operations.c', 'verdict/promises.c',
+    'verdict/operations.c', 'verdict/promises.c', 'verdict/hangs.c', 'verdict/timers.c',
   ) + custom_target('call-names', output: 'call_names.c',
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])
   # Only --stacks and --coverage use it, for source lines.

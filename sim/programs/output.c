@@ -165,9 +165,11 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
         linux_output_add(run->model, computer, text, size);
     promises_line(world, computer);
     size = line_clean(text, size);
-    const bool answers = run->computers[computer].command == PROGRAMS_INVOKE && !errors;
-    if (size == 0 || (answers && driver_line(world, computer, text, size)) ||
-        (!generates(world) && operations_take(world, computer, 0, text))) {
+    const bool answers = command_answers(world, run->computers[computer].command) && !errors;
+    if (size == 0 ||
+        (answers &&
+         (drives_store(world) ? store_line : driver_line)(world, computer, text, size)) ||
+        (!has_workload(world) && operations_take(world, computer, 0, text))) {
         assertions_printed(world, computer, text);
         return;
     }

@@ -96,9 +96,26 @@ static inline uint64_t programs_value(const struct octo_world *world, enum progr
     return world->options.tuning.engine_values[value];
 }
 
-static inline bool generates(const struct octo_world *world)
+static inline bool has_workload(const struct octo_world *world)
 {
     return run_of(world)->programs->workload != GENERATED_NONE;
+}
+
+static inline bool drives_store(const struct octo_world *world)
+{
+    return run_of(world)->programs->workload == GENERATED_STORE;
+}
+
+/* The operations of the workload go to the command `invoke`. */
+static inline bool generates(const struct octo_world *world)
+{
+    return has_workload(world) && !drives_store(world);
+}
+
+/* Programs may have backed off for as long as an outage has lasted. */
+static inline octo_time_ns recovery_time(const struct octo_world *world)
+{
+    return programs_value(world, PROGRAMS_RECOVERY) + run_of(world)->phases.outage_ns;
 }
 
 static inline bool liveness_is_on(const struct octo_world *world)
@@ -122,6 +139,13 @@ static inline bool works_alone(const struct octo_world *world, octo_node_id id)
 {
     return node_has(world, id, PROGRAMS_CHECK_NODE) &&
            !programs_have_clients(run_of(world)->programs);
+}
+
+/* The nodes need no other computer, so only their disks and their ends matter. */
+static inline bool tests_storage(const struct octo_world *world)
+{
+    return drives_store(world) ||
+           (has(world, PROGRAMS_CHECK_NODE) && !programs_have_clients(run_of(world)->programs));
 }
 
 /* A sector of the node's disk has rotted or become unreadable. */

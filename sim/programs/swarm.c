@@ -8,6 +8,12 @@
 #define FAULTS_FROM_NS (2 * OCTO_SECOND) /* Most programs have started by then. */
 #define OUTAGE_WINDOWS 12u /* An outage begins early, and leaves windows for the other kinds. */
 
+/* The seeds with these places in their group get power losses and disk errors. A third has neither,
+ * so that one defect at a restart does not end every run. A test of storage has more errors. */
+#define POWER_PLACES         0xb4aau
+#define ERROR_PLACES         0x5222u
+#define STORAGE_ERROR_PLACES 0x7776u
+
 /* These are details of DRAWING decisions. */
 enum {
     ITEM_WINDOW = 200,
@@ -27,6 +33,7 @@ enum {
     ITEM_SYNC_ERROR,
     ITEM_DAMAGE,
     ITEM_LOOK_UP,
+    ITEM_ERROR_KINDS,
 };
 
 /* There are enough windows to try each kind that the scenario turns on. */
@@ -96,6 +103,97 @@ static void disks_draw(struct octo_world *world, bool alone)
         swarm->on[OCTO_FAULT_CRASH_AT_IO] = true;
 }
 
+/* ---- Kinds ---- */
+
+static bool is_drawn(const struct octo_world *world, enum octo_fault kind)
+{
+    return world->options.tuning.kinds[kind] == OCTO_SIM_KIND_DRAWN &&
+           programs_enable(&world->options, kind);
+}
+
+static bool place_is_in(const struct octo_world *world, uint32_t places)
+{
+    return (places >> (world->options.seed - 1) % PROGRAMS_GROUP_SEEDS & 1) != 0;
+}
+
+/* Each kind comes in half of these seeds, and one of those that hit most programs in all of them.
+ */
+static void error_kinds_draw(struct octo_world *world)
+{
+    static const enum octo_fault common[] = {OCTO_FAULT_DISK_WRITE_ERROR, OCTO_FAULT_DISK_FULL,
+                                             OCTO_FAULT_DISK_SYNC_ERROR};
+    const bool has_errors =
+        place_is_in(world, tests_storage(world) ? STORAGE_ERROR_PLACES : ERROR_PLACES);
+    const uint64_t bits = swarm_bits(world, ITEM_ERROR_KINDS, 0);
+
+    for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++) {
+        if (!programs_kind_is_error(kind) || !is_drawn(world, kind))
+            continue;
+        if (has_errors)
+            world->swarm.on[kind] = octo_mix(bits + kind) % 2 == 0;
+        else if (!programs_claim(&world->options, kind) && world->options.io_error_ppm == 0)
+            world->swarm.on[kind] = false;
+    }
+    for (uint64_t i = 0; has_errors && i < 3; i++) {
+        const enum octo_fault kind = common[(bits % 3 + i) % 3];
+        if (is_drawn(world, kind)) {
+            world->swarm.on[kind] = true;
+            break;
+        }
+    }
+}
+
+static void kinds_share(struct octo_world *world)
+{
+    bool *const on = world->swarm.on;
+
+    if (world->options.faults != OCTO_SIM_FAULTS_SWARM ||
+        has_quirk(&world->options, QUIRK_ERRORS_ARE_NOT_AIMED))
+        return;
+    if (programs_disks_fail(&world->options) && world->options.io_error_ppm == 0)
+        error_kinds_draw(world);
+    if (!run_of(world)->programs->power_losses || tests_storage(world))
+        return;
+    if (is_drawn(world, OCTO_FAULT_POWER_LOSS))
+        on[OCTO_FAULT_POWER_LOSS] = place_is_in(world, POWER_PLACES);
+    if (is_drawn(world, OCTO_FAULT_CRASH_AT_IO))
+        on[OCTO_FAULT_CRASH_AT_IO] &= place_is_in(world, POWER_PLACES);
+}
+
+/* `power-losses: off` wins over whatever else has brought simulated disks. */
+static void kinds_limit(struct octo_world *world)
+{
+    if (run_of(world)->programs->texts[PROGRAMS_POWER_LOSSES] == NULL)
+        return;
+    world->swarm.on[OCTO_FAULT_POWER_LOSS] &=
+        programs_enable(&world->options, OCTO_FAULT_POWER_LOSS);
+    world->swarm.on[OCTO_FAULT_CRASH_AT_IO] &=
+        programs_enable(&world->options, OCTO_FAULT_CRASH_AT_IO);
+}
+
+/* A run of a store lasts for some milliseconds of each operation, and has no network. */
+static void store_draw(struct octo_world *world)
+{
+    struct octo_swarm *const swarm = &world->swarm;
+    const uint32_t length = store_load_length(world->options.seed);
+
+    for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++) {
+        if (world->options.tuning.kinds[kind] == OCTO_SIM_KIND_DRAWN &&
+            (family_of(kind) == TARGET_PARTITION || kind == OCTO_FAULT_TERMINATE ||
+             kind == OCTO_FAULT_MAJORITY_CRASH))
+            swarm->on[kind] = false;
+    }
+    swarm->window_ns = length * OCTO_MS;
+    swarm->down_ns = swarm->pause_ns = 20 * OCTO_MS;
+    swarm->damage_ns = swarm->window_ns / 2;
+    swarm->crash_at_io_ppm = swarm->crash_at_io_ppm * 50 / (uint32_t)octo_max_u64(length, 50);
+    for (enum octo_disk_chance_kind kind = OCTO_CHANCE_WRITE_ERROR;
+         kind <= OCTO_CHANCE_SYNC_ERROR && world->options.io_error_ppm == 0; kind++)
+        swarm->disk_ppm[kind] /= 8; /* Most are aimed. */
+}
+
+/* ---- The whole ---- */
+
 void programs_draw(struct octo_world *world)
 {
     struct octo_swarm *const swarm = &world->swarm;
@@ -103,6 +201,8 @@ void programs_draw(struct octo_world *world)
     struct programs_run *const run = run_of(world);
 
     swarm_draw_faults(world);
+    kinds_share(world);
+    kinds_limit(world);
     cluster_draw(world);
     /* Without kills, the world crashes a majority by power losses. */
     if (!swarm->on[OCTO_FAULT_POWER_LOSS]) {
@@ -117,12 +217,15 @@ void programs_draw(struct octo_world *world)
     swarm->faults_from_ns = octo_min_u64(FAULTS_FROM_NS, time / 4);
     swarm->faults_to_ns = time;
     if (programs_have_disks(&world->options))
-        disks_draw(world, has(world, PROGRAMS_CHECK_NODE) && !programs_have_clients(run->programs));
+        disks_draw(world, tests_storage(world));
+    if (drives_store(world))
+        store_draw(world);
+    kinds_limit(world);
     tuning_apply(world);
     swarm_rates_off(swarm);
     swarm->faults_to_ns = octo_min_u64(swarm->faults_to_ns, time);
     swarm->faults_from_ns = octo_min_u64(swarm->faults_from_ns, swarm->faults_to_ns - 1);
-    if (!tuning_has(tuning, OCTO_TUNE_WINDOW))
+    if (!tuning_has(tuning, OCTO_TUNE_WINDOW) && !drives_store(world))
         swarm->window_ns = octo_min_u64(
             swarm_scaled(world, ITEM_WINDOW, OCTO_SECOND, 4 * OCTO_SECOND), window_most(world));
     swarm->faults_end_ns = time;

@@ -25,6 +25,8 @@
     K(AVOIDED, "avoided", "known defects that are avoided") \
     K(SEARCH_OFF, "search_off", "parts of the search that are off") \
     K(CLIENT_START, "client_starts", "starts of 'invoke'") \
+    K(REPLACED_CLIENT, "replaced_clients", "clients that were replaced; 'client-recovery: on' tests them instead") \
+    K(UNINJECTED, "uninjected_faults", "faults that are claimed, but were not injected") \
     K(IDLE_CLIENT, "idle_clients", "clients without a successful operation") \
     K(IDLE_NODE, "idle_nodes", "nodes that served no operation") \
     K(UNREAD_NODE, "unread_nodes", "nodes that did not complete the final reads") \
@@ -40,7 +42,8 @@
     K(VANISHED, "vanished_failures", "failures that vanished") /* Only release 0.5.0 had any. */ \
     K(LATE_SIGNAL, "late_signals", "signals that came after a fault, since 'ready' does not name them") \
     K(FAILING_FUNCTION, "failing_functions", "functions that never succeeded") \
-    K(FIXED_CLIENT, "fixed_clients", "clients that keep to one node in spite of 'client-nodes: any'")
+    K(FIXED_CLIENT, "fixed_clients", "clients that keep to one node in spite of 'client-nodes: any'") \
+    K(HUNG_NODE, "hung_nodes", "nodes that hang after a disk error, although they end without faults")
 /* clang-format on */
 
 enum observation_kind {

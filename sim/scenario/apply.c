@@ -97,7 +97,8 @@ bool entries_apply(const struct entries *entries, struct scenario_origin *origin
             !programs_begin(entries, origin, own, scenario))
             return false;
     }
-    if (!roles_read(entries, scenario) || !actions_name(entries, scenario))
+    if (!roles_read(entries, scenario) || !actions_name(entries, scenario) ||
+        !edition_apply(entries, scenario))
         return false;
     for (uint32_t i = 0; i < entries->count; i++) {
         apply.entry = &entries->items[i];
@@ -108,7 +109,8 @@ bool entries_apply(const struct entries *entries, struct scenario_origin *origin
         !targets_read(entries, scenario) || !requests_fit(entries, scenario))
         return false;
     if (!apply_steps(entries, scenario) || !whole_ok(entries, scenario) ||
-        !workload_keys_fit(entries, scenario) || !damage_keys_fit(entries, scenario))
+        !workload_keys_fit(entries, scenario) || !damage_keys_fit(entries, scenario) ||
+        !demand_keys_fit(entries, scenario))
         return false;
     return octo_sim_host_narrow(&scenario->options, why) || entries_refuse(entries, 0, "%s", why);
 }

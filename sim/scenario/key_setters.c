@@ -379,6 +379,7 @@ static bool set_burst(const struct apply *apply)
 const struct plain_key plain_keys[] = {
     {"", "name", set_name},
     {"", "summary", set_summary},
+    {"", "edition", set_later},
     {"", "nodes", set_nodes},
     {"", "operations", set_operations},
     {"", "seeds", set_seeds},

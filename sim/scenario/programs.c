@@ -158,22 +158,6 @@ bool programs_begin(const struct entries *entries, struct scenario_origin *origi
     return true;
 }
 
-/* Few programs claim to survive these, so no seed draws them unasked. */
-static bool is_error(enum octo_fault fault)
-{
-    return fault == OCTO_FAULT_DISK_WRITE_ERROR || fault == OCTO_FAULT_DISK_SYNC_ERROR ||
-           fault == OCTO_FAULT_DISK_FULL || fault == OCTO_FAULT_DISK_NO_SPACE ||
-           fault == OCTO_FAULT_DISK_ROT || fault == OCTO_FAULT_DISK_UNREADABLE ||
-           fault == OCTO_FAULT_DISK_DEAD || fault == OCTO_FAULT_DISK_STAYS_FULL;
-}
-
-/* These occur only if the scenario names them. */
-static bool is_on_request(enum octo_fault fault)
-{
-    return is_error(fault) || fault_is_permanent(fault) || fault == OCTO_FAULT_LOOK_UP_FAILED ||
-           fault == OCTO_FAULT_CLIENT_CRASH || fault == OCTO_FAULT_DISK_WIPE;
-}
-
 /* Reads a list of fault kinds, separated by commas or spaces. */
 static bool survives_read(const struct apply *apply, const char *text, struct programs *programs)
 {
@@ -184,11 +168,12 @@ static bool survives_read(const struct apply *apply, const char *text, struct pr
                                             octo_fault_text(fault)[size] != '\0'))
             fault++;
         struct programs_request *const request = request_of(programs, text, size);
-        if (!is_on_request(fault) && request == NULL)
-            return value_refuse(apply, "some of disk-write-error, disk-sync-error, disk-full, "
-                                       "disk-rot and disk-unreadable, or permanent faults such as "
-                                       "node-deaf, or look-up-failed, client-pause or upgrade");
-        *(is_on_request(fault) ? &programs->survives[fault] : &request->survived) = true;
+        if (!kind_is_on_request(fault) && request == NULL)
+            return value_refuse(apply,
+                                "disk errors such as disk-write-error, disk-full or disk-rot, "
+                                "permanent faults such as node-deaf, or look-up-failed, "
+                                "client-pause, upgrade, connection-lost or address-change");
+        *(kind_is_on_request(fault) ? &programs->survives[fault] : &request->survived) = true;
     }
     return true;
 }
@@ -220,6 +205,7 @@ bool programs_read(const struct apply *apply, size_t number)
     if (number >= PROGRAMS_TEXT_COUNT) {
         number -= PROGRAMS_TEXT_COUNT;
         programs->time_is_stated |= number_keys[number].value == PROGRAMS_TIME;
+        programs->recovery_is_stated |= number_keys[number].value == PROGRAMS_RECOVERY;
         return value_number(
             apply, number_keys[number].unit, number_keys[number].least, number_keys[number].most,
             &apply->scenario->options.tuning.engine_values[number_keys[number].value]);
@@ -255,7 +241,8 @@ bool programs_text_read(const struct apply *apply, enum programs_text number, ch
                           !programs_any(programs, PROGRAMS_SETUP_ONCE);
     const char *text = entry_text(apply->entry);
 
-    if (!workload_key_read(apply, number, &text) || !damage_key_read(apply, number))
+    if (!workload_key_read(apply, number, &text) || !damage_key_read(apply, number) ||
+        !demand_key_read(apply, number))
         return false;
     if (number == PROGRAMS_AIM && !value_switch(apply, &programs->aims))
         return false;
@@ -275,77 +262,13 @@ bool programs_text_read(const struct apply *apply, enum programs_text number, ch
         return false;
     if (number == PROGRAMS_IMAGES)
         programs->images_paths = value_list(apply->entry, "\n");
+    free(*to); /* That was the default of an edition. */
     *to = strdup(text);
     return (*to != NULL && (!prepares || registered->prepare(programs->cache))) ||
            entries_refuse(apply->entries, 0, "no memory for a scenario");
 }
 
 /* ---- What fits ------------------------------------------------------------------------------- */
-
-static bool is_of_power(enum octo_fault fault)
-{
-    return fault == OCTO_FAULT_POWER_LOSS || fault == OCTO_FAULT_CRASH_AT_IO ||
-           fault == OCTO_FAULT_DISK_SECTOR_LOST || fault == OCTO_FAULT_DISK_SECTOR_TORN ||
-           fault == OCTO_FAULT_DISK_SECTOR_GARBAGE || fault == OCTO_FAULT_DISK_ENTRY_LOST ||
-           fault == OCTO_FAULT_DISK_SIZE_WRONG || fault == OCTO_FAULT_DISK_SLOW;
-}
-
-static bool is_asked(const struct octo_sim_tuning *tuning, enum octo_fault fault)
-{
-    return tuning->kinds[fault] == OCTO_SIM_KIND_ON || tuning->required_faults[fault] > 0;
-}
-
-static bool asks_for(const struct octo_sim_tuning *tuning, bool (*is)(enum octo_fault fault),
-                     enum octo_sim_action first, enum octo_sim_action second)
-{
-    bool asks = false;
-
-    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
-        asks |= is(fault) && is_asked(tuning, fault);
-    for (uint32_t i = 0; i < tuning->step_count; i++)
-        asks |= tuning->steps[i].action == first || tuning->steps[i].action == second;
-    return asks;
-}
-
-bool programs_disks_fail(const struct octo_sim_options *options)
-{
-    const struct programs *const programs = programs_of(options);
-    bool claimed = false;
-
-    for (enum octo_fault fault = 0; programs != NULL && fault < OCTO_FAULT_COUNT; fault++)
-        claimed |= programs->survives[fault] && is_error(fault);
-    return options->io_error_ppm > 0 || claimed ||
-           asks_for(&options->tuning, is_error, OCTO_SIM_FILL, OCTO_SIM_FAIL);
-}
-
-bool programs_have_disks(const struct octo_sim_options *options)
-{
-    const struct programs *const programs = programs_of(options);
-
-    return options->faults == OCTO_SIM_FAULTS_DISK ||
-           options->tuning.file_system != OCTO_FS_DEFAULT ||
-           (programs != NULL && programs_any(programs, PROGRAMS_CHECK_NODE)) ||
-           (programs != NULL && (programs_survive(options, OCTO_FAULT_DISK_HUNG) ||
-                                 programs_survive(options, OCTO_FAULT_DISK_CRAWLS))) ||
-           asks_for(&options->tuning, is_of_power, OCTO_SIM_POWER_LOSS, OCTO_SIM_SLOW) ||
-           programs_steps_have(options, OCTO_SIM_DAMAGE) || programs_disks_fail(options);
-}
-
-bool programs_survive(const struct octo_sim_options *options, enum octo_fault fault)
-{
-    if (options->io_error_ppm > 0 &&
-        (fault == OCTO_FAULT_DISK_WRITE_ERROR || fault == OCTO_FAULT_DISK_SYNC_ERROR))
-        return true;
-    if (is_on_request(fault))
-        return is_asked(&options->tuning, fault) || programs_of(options)->survives[fault];
-    if (is_of_power(fault))
-        return programs_have_disks(options);
-    return (fault <= OCTO_FAULT_PARTITION_CLIENTS && fault != OCTO_FAULT_MESSAGE_CORRUPTED) ||
-           fault == OCTO_FAULT_KILL || fault == OCTO_FAULT_MAJORITY_CRASH ||
-           fault == OCTO_FAULT_PAUSE || fault == OCTO_FAULT_CLOCK_OFFSET ||
-           fault == OCTO_FAULT_CLOCK_DRIFT || fault == OCTO_FAULT_CONNECTION_RESET ||
-           fault == OCTO_FAULT_TERMINATE;
-}
 
 /* Returns a setting that means nothing to programs, or NULL. */
 static const char *foreign_setting(const struct octo_sim_options *options)
@@ -366,7 +289,7 @@ static const char *foreign_setting(const struct octo_sim_options *options)
     if ((tuning->set & ~known) != 0)
         return keys[__builtin_ctzll(tuning->set & ~known)];
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
-        if (!programs_survive(options, fault) && is_asked(tuning, fault))
+        if (!programs_survive(options, fault) && kind_is_asked(tuning, fault))
             return octo_fault_text(fault);
     }
     for (uint32_t i = 0; i < tuning->step_count; i++) {
@@ -455,6 +378,9 @@ static const char *flaw(const struct octo_sim_options *options)
     if (programs->cluster.counts.spares >= options->node_count ||
         (tuning->node_counts & ((2u << programs->cluster.counts.spares) - 1)) != 0)
         return "there have to be more nodes than 'spares'";
+    if (programs->workload == GENERATED_STORE &&
+        (options->node_count != 1 || tuning->node_counts != 0))
+        return "the workload 'store' has one node";
     if (!programs_check_data(programs) && !(programs->health_recovers && has_services(programs)))
         return "the section 'programs' needs a 'client' or a 'check' or 'check-node', or nothing "
                "would be tested; with 'workload' and 'invoke', Octo makes the operations";

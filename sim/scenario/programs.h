@@ -50,7 +50,10 @@ static inline uint64_t programs_start_group(uint64_t seed)
     T(ROT_KINDS, "rot-kinds") T(PREEMPTION, "preemption") T(AIM, "aim") T(RESTART, "restart") \
     T(EXCUSED_EXITS, "excused-exits") T(IMAGES, "images") T(COMPOSE, "compose") \
     T(HEALTH_RECOVERY, "health-recovery") \
-    T(CLIENT_COPIES, "client-copies") T(CLIENT_NODES, "client-nodes")
+    T(CLIENT_COPIES, "client-copies") T(CLIENT_NODES, "client-nodes") \
+    T(POWER_LOSSES, "power-losses") T(DISK_ERRORS, "disk-errors") T(AFTER_ERROR, "after-error") \
+    T(CHECK_ON_COPY, "check-on-copy") T(HANGS, "hangs") T(CLIENT_RECOVERY, "client-recovery") \
+    T(LOAD, "load") T(LONG_OUTAGE, "long-outage")
 /* clang-format on */
 
 enum programs_text {
@@ -128,7 +131,9 @@ struct programs_request {
 /* clang-format off */
 #define PROGRAMS_FAULTS(F) \
     F(CLIENT_CRASH, "client-crash") F(CLIENT_PAUSE, "client-pause") \
-    F(CLIENT_PARTITION, "client-partition") F(UPGRADE, "upgrade") F(ROLLBACK, "rollback")
+    F(CLIENT_PARTITION, "client-partition") F(UPGRADE, "upgrade") F(ROLLBACK, "rollback") \
+    F(CONNECTION_LOST, "connection-lost") F(CONNECTION_CUT, "connection-cut") \
+    F(LINK_SLOW, "link-slow") F(ADDRESS_CHANGE, "address-change")
 /* clang-format on */
 enum programs_fault {
 #define PROGRAMS_FAULT_ENUM(name, text) PROGRAMS_##name,
@@ -136,6 +141,8 @@ enum programs_fault {
 #undef PROGRAMS_FAULT_ENUM
         PROGRAMS_FAULT_COUNT,
 };
+
+#define PROGRAMS_FIRST_NETWORK_FAULT PROGRAMS_CONNECTION_LOST
 
 /* An action may do one of these with its target. */
 enum action_effect {
@@ -159,7 +166,8 @@ struct programs_action {
 /* What a struct octo_sim_step cannot hold. */
 struct programs_step {
     uint64_t clients, from_clients;
-    uint32_t action;
+    uint32_t action; /* its number; for OCTO_SIM_NETWORK, an enum programs_fault */
+    uint8_t peer;    /* of such a fault, as `to=` of its line; 0: any computer */
     char files[PROGRAMS_PATTERN_BYTES]; /* the pattern of `corrupt` or `truncate` */
     bool truncates;
     uint64_t size;          /* that is left; UINT64_MAX: the seed chooses */
@@ -195,6 +203,8 @@ struct programs_cache {
     uint32_t rate_count;
 };
 
+enum client_recovery { CLIENTS_ARE_REPLACED = 0, CLIENTS_RECOVER, CLIENTS_ARE_SUPERVISED };
+
 /* This is a part of an entry of table.h. A plan that is read gets one of its own. */
 struct programs {
     char *texts[PROGRAMS_TEXT_COUNT]; /* NULL: not given */
@@ -219,10 +229,18 @@ struct programs {
     bool preempts;        /* if the key `preemption` is given */
     bool aims;            /* This is `aim`, if that is given. */
     bool clients_move;    /* This is `client-nodes: any`. */
-    bool time_is_stated;
     bool health_recovers; /* This is `health-recovery`. */
-    uint32_t rot_kinds;   /* bits of enum rot_how; 0: the usual ones */
-    char **images_paths;  /* This is `images`, as a list of service.h. */
+    bool time_is_stated, recovery_is_stated;
+    bool states_edition;            /* This is only for the note of a report. */
+    bool power_losses, disk_errors; /* if their keys are given */
+    bool store_continues;           /* This is `after-error: continues`. */
+    bool checks_on_copy, hangs_fail;
+    enum client_recovery client_recovery;
+    octo_time_ns load_gap_ns;    /* between operations, on average; 0: `load` is not given */
+    octo_time_ns long_outage_ns; /* 0: there are none */
+    bool is_trial;               /* The run is that of --try. */
+    uint32_t rot_kinds;          /* bits of enum rot_how; 0: the usual ones */
+    char **images_paths;         /* This is `images`, as a list of service.h. */
     char *ignored; /* the keys of the compose file that have no effect, as a sentence, or NULL */
     const struct avoidances *avoided; /* by its seeds; see sim/plan/avoidance.h; may be NULL */
     struct vary vary;
@@ -238,7 +256,8 @@ static inline bool programs_have_clients(const struct programs *programs)
 /* Without one of these commands, only health checks and assertions judge a run. */
 static inline bool programs_check_data(const struct programs *programs)
 {
-    bool checks = programs_have_clients(programs) || programs->texts[PROGRAMS_CHECK] != NULL ||
+    bool checks = programs_have_clients(programs) || programs->workload != GENERATED_NONE ||
+                  programs->texts[PROGRAMS_CHECK] != NULL ||
                   programs->texts[PROGRAMS_CHECK_NODE] != NULL;
 
     for (uint32_t i = 0; i < programs->cluster.role_count; i++)
@@ -305,6 +324,14 @@ void programs_add_line(char **lines, const char *line);
 bool programs_have_disks(const struct octo_sim_options *options);
 bool programs_disks_fail(const struct octo_sim_options *options);
 bool programs_survive(const struct octo_sim_options *options, enum octo_fault fault);
+/* programs_claim says whether the scenario itself names a kind, under `faults` or `survives`.
+ * programs_enable says whether some seeds have it, or would with any `mix`. */
+bool programs_claim(const struct octo_sim_options *options, enum octo_fault fault);
+bool programs_enable(const struct octo_sim_options *options, enum octo_fault fault);
+
+/* programs_kind_is_error says whether `disk-errors` covers a kind. */
+bool programs_kind_is_error(enum octo_fault fault);
+
 /* programs_steps_have says whether any step has this action. programs_damage_fits says whether
  * `nodes` may lose data, after `damaged` and those that steps name. That is a minority of each role
  * but one node at least, or its `erase-budget`. Without `nodes`, it checks every role. */
@@ -325,7 +352,7 @@ bool programs_fit(const struct octo_sim_options *options,
     C(COMMAND, "the final check", "the command 'check'", ALWAYS) \
     C(NODE, "the check of each restart", "the command 'check-node'", ALWAYS) \
     C(AVAILABILITY, "availability", "the key 'availability'", AVAILABILITY) \
-    C(CONSISTENCY, "consistency", "a set, list-append, log, queue or lock that is written and read", CONSISTENCY) \
+    C(CONSISTENCY, "consistency", "a set, list-append, log, queue, lock or store that is written and read", CONSISTENCY) \
     C(ASSERTIONS, "assertions", "programs that use an SDK of Antithesis", ALWAYS) \
     C(HEALTH, "health", "services with health checks, and 'health-recovery'", LIVENESS)
 /* clang-format on */

@@ -33,6 +33,12 @@ enum { PROGRAMS_NEWEST_RULES = 4 };
     Q(CENSUS_ENDS_AT_FIRST_FAULT, 1, 3)   /* A node that first serves later need not recover. */ \
     Q(HEALTH_ENDS_WITH_THE_START, 1, 3)   /* `health-recovery` has no effect. */ \
     Q(BINDS_DO_NOT_NEST, 1, 3)            /* A source within another is a separate copy. */ \
+    Q(ERRORS_ARE_NOT_AIMED, 1, 3)         /* nor are kills at file operations */ \
+    Q(FULL_DISKS_REFUSE_NAMES, 1, 3)      /* always, and not only by a decision */ \
+    Q(ONLY_THREADS_ARE_STALLED, 1, 3)     /* and no processes that share files */ \
+    Q(HANGS_ARE_NOT_AWAITED, 1, 3) /* of a crash test after a disk error */ \
+    Q(LONE_NODES_HAVE_NO_OUTAGES, 1, 3) \
+    Q(NAMES_WITHDRAWN_LOSSES, 1, 3)       /* See simfs_is_withdrawn. */ \
     Q(LIBRARY_CACHE_MOVES_MAPS, 1, 3)     /* The size of /etc/ld.so.cache decides addresses. */
 /* clang-format on */
 

@@ -44,6 +44,17 @@ static const struct {
 
 #define VERBS (sizeof verbs / sizeof verbs[0])
 
+/* These are faults of the network. Their words are free as names of roles. */
+static const struct {
+    const char *first, *second;
+    enum programs_fault fault;
+} network_verbs[] = {
+    {"lose", "connections", PROGRAMS_CONNECTION_LOST},
+    {"cut", "connections", PROGRAMS_CONNECTION_CUT},
+    {"slow", "link", PROGRAMS_LINK_SLOW},
+    {"change", "address", PROGRAMS_ADDRESS_CHANGE},
+};
+
 static const struct {
     const char *word;
     uint32_t who;
@@ -197,11 +208,33 @@ static bool take_whom(struct sentence *sentence, uint32_t allowed, const char *w
 /* ---- What, and for how long --------------------------------------------------------------------
  */
 
+static bool take_network_verb(struct sentence *sentence, const char *first, const char *second)
+{
+    struct programs_computers role = {.nodes = 0};
+
+    if (sentence->programs == NULL || second == NULL ||
+        (strcasecmp(first, "cut") == 0 && computers_named(sentence->options, second, &role)))
+        return false;
+    for (size_t i = 0; i < sizeof network_verbs / sizeof network_verbs[0]; i++) {
+        if (strcasecmp(network_verbs[i].first, first) != 0 ||
+            strcasecmp(network_verbs[i].second, second) != 0)
+            continue;
+        sentence->step.action = network_verbs[i].fault;
+        sentence->at += 2;
+        (void)take(sentence, "from");
+        return true;
+    }
+    return false;
+}
+
 static bool take_verb(struct sentence *sentence, uint8_t *action)
 {
     const char *first = next(sentence);
     const char *second = first != NULL ? sentence->words[sentence->at + 1] : NULL;
 
+    *action = OCTO_SIM_NETWORK;
+    if (take_network_verb(sentence, first, second))
+        return true;
     for (size_t i = 0; first != NULL && i < VERBS; i++) {
         const bool both =
             verbs[i].second == NULL || (second != NULL && strcasecmp(verbs[i].second, second) == 0);
@@ -215,10 +248,12 @@ static bool take_verb(struct sentence *sentence, uint8_t *action)
         return true;
     }
     if (sentence->programs != NULL)
-        return refuse(sentence,
-                      "a step needs stop, terminate, power off, start, restart, upgrade, "
-                      "roll back, run, pause, cut, heal, fill disk, fail disk, slow disk, "
-                      "corrupt, truncate, erase log or step clock");
+        return refuse(
+            sentence,
+            "a step needs stop, terminate, power off, start, restart, upgrade, "
+            "roll back, run, pause, cut, heal, fill disk, fail disk, slow disk, "
+            "corrupt, truncate, erase log, step clock, lose connections, cut connections, "
+            "slow link or change address");
     return refuse(sentence,
                   "a step needs stop, power off, start, restart, upgrade, pause, cut, heal, fill "
                   "disk, hang disk, fail disk, slow disk, erase log or step clock");
@@ -236,6 +271,23 @@ static bool take_from(struct sentence *sentence, struct octo_sim_step *step)
     return take_whom(sentence,
                      OCTO_SIM_LEADER | OCTO_SIM_FOLLOWER | OCTO_SIM_OTHERS | OCTO_SIM_CLIENTS,
                      wants, step);
+}
+
+/* The other end of a link is one computer, or else any. */
+static bool take_peer(struct sentence *sentence)
+{
+    struct programs_computers named = {.nodes = 0};
+
+    if (sentence->step.action == PROGRAMS_ADDRESS_CHANGE || !take(sentence, "to"))
+        return true;
+    if (next(sentence) == NULL || !computers_named(sentence->options, next(sentence), &named) ||
+        host_count(named.nodes) + (uint32_t)__builtin_popcountll(named.clients) != 1)
+        return refuse(sentence, "'to' needs the name of one node or client");
+    sentence->step.peer =
+        (uint8_t)(named.nodes != 0 ? __builtin_ctz(named.nodes)
+                                   : (int)OCTO_ACTOR_CLIENT + 1 + __builtin_ctzll(named.clients));
+    sentence->at++;
+    return true;
 }
 
 static bool take_clock(struct sentence *sentence, struct octo_sim_step *step)
@@ -261,9 +313,16 @@ static bool take_end(struct sentence *sentence, struct octo_sim_step *step)
                       step->action == OCTO_SIM_UPGRADE || step->action == OCTO_SIM_ERASE_LOG ||
                       step->action == OCTO_SIM_ROLL_BACK || step->action == OCTO_SIM_RUN;
 
+    const bool network = step->action == OCTO_SIM_NETWORK;
+
     if (!length && !take(sentence, "until"))
-        return step->action != OCTO_SIM_PAUSE ||
-               refuse(sentence, "'pause' needs an end: 'for 2s' or 'until 9s'");
+        return (step->action != OCTO_SIM_PAUSE ||
+                refuse(sentence, "'pause' needs an end: 'for 2s' or 'until 9s'")) &&
+               (!network || sentence->step.action != PROGRAMS_LINK_SLOW ||
+                refuse(sentence, "'slow link' needs an end: 'for 2s' or 'until 9s'"));
+    if (network && sentence->step.action < PROGRAMS_LINK_SLOW)
+        return entries_refuse(sentence->entries, sentence->line,
+                              "connections are lost or cut for good, and take no 'for' or 'until'");
     if (step->action == OCTO_SIM_ROLL_BACK || step->action == OCTO_SIM_RUN)
         return entries_refuse(sentence->entries, sentence->line,
                               "roll back and run take no 'for' or 'until'");
@@ -353,8 +412,10 @@ static const char *programs_flaw(const struct sentence *sentence, const struct o
                                  1u << OCTO_SIM_CUT | 1u << OCTO_SIM_MUTE | 1u << OCTO_SIM_HEAL;
     const uint32_t erased = step->action == OCTO_SIM_ERASE_LOG ? erased_by(sentence, step) : 0;
 
-    if (sentence->step.clients != 0 && (for_clients >> step->action & 1) == 0)
-        return "only stop, kill, start, restart, pause, cut and heal apply to a client";
+    if (sentence->step.clients != 0 && (for_clients >> step->action & 1) == 0 &&
+        (step->action != OCTO_SIM_NETWORK || sentence->step.action == PROGRAMS_ADDRESS_CHANGE))
+        return "only stop, kill, start, restart, pause, cut, heal and the faults of links apply to "
+               "a client";
     if (sentence->step.clients != 0 &&
         (sentence->step.from_clients != 0 || (step->from & OCTO_SIM_CLIENTS) != 0))
         return "'cut' separates a client from nodes, not from other clients";
@@ -390,6 +451,8 @@ static bool take_step(struct sentence *sentence, struct octo_sim_step *step)
                  step))
         return false;
     if (step->action == OCTO_SIM_CUT && !take_from(sentence, step))
+        return false;
+    if (step->action == OCTO_SIM_NETWORK && !take_peer(sentence))
         return false;
     if (step->action == OCTO_SIM_CLOCK && !take_clock(sentence, step))
         return false;

@@ -33,6 +33,8 @@ static bool has_warm_phase(const struct octo_sim_options *options)
     const struct octo_sim_tuning *const tuning = &options->tuning;
     bool faults = options->faults != OCTO_SIM_FAULTS_NONE, steps = false;
 
+    if (programs->workload == GENERATED_STORE)
+        return false;
     if (programs->workload != GENERATED_NONE || programs->texts[PROGRAMS_READY] != NULL ||
         programs_start_is_ordered(programs))
         return true;

@@ -110,6 +110,19 @@ bool damage_key_read(const struct apply *apply, enum programs_text key);
 bool damage_keys_fit(const struct entries *entries, const struct octo_scenario *scenario);
 const char *damage_pattern_flaw(const char *pattern, size_t size);
 
+/* kinds.c. A kind that is on request occurs only if the scenario names it. One that is asked for is
+ * on under `faults`, or required. */
+bool kind_is_on_request(enum octo_fault fault);
+bool kind_is_asked(const struct octo_sim_tuning *tuning, enum octo_fault fault);
+
+/* demands.c. demand_key_read takes the value of a key that adds faults or demands, and passes any
+ * other key. demand_keys_fit checks them at the end. */
+bool demand_key_read(const struct apply *apply, enum programs_text key);
+bool demand_keys_fit(const struct entries *entries, const struct octo_scenario *scenario);
+
+/* edition.c. edition_apply gives a scenario the defaults of its edition, before its own entries. */
+bool edition_apply(const struct entries *entries, struct octo_scenario *scenario);
+
 /* vary.c. vary_read takes an entry of the section `vary`. */
 bool vary_read(const struct apply *apply);
 

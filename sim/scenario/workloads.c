@@ -1,10 +1,11 @@
 /* This reads the keys of the section `programs` that choose a workload and its checker
  * (docs/programs/workloads.md), and refuses those that do not go together. */
 #include "sim/scenario/values.h"
+#include "sim/scenario/apply.h"
 
 #include <strings.h>
 
-#define WORKLOADS "register, set, list-append, log, queue, lock or bank"
+#define WORKLOADS "register, set, list-append, log, queue, lock, bank or store"
 
 static const char *const models[] = {"register", "cas-register", "kv",   "set",  "list-append",
                                      "log",      "queue",        "lock", "bank", NULL};
@@ -94,7 +95,7 @@ static bool functions_read(const struct entries *entries, struct programs *progr
         size = strcspn(text, ", \t\n");
         const enum generated_function function =
             generated_function_find(programs->workload, text, size);
-        if (function == FUNCTION_COUNT)
+        if (function == FUNCTION_COUNT || function == FUNCTION_REOPEN)
             return entries_refuse(entries, line_of(entries, "functions"),
                                   "the workload '%s' has no function '%.*s'; its operations are %s",
                                   programs->texts[PROGRAMS_WORKLOAD], (int)octo_min_u64(size, 40),
@@ -106,6 +107,11 @@ static bool functions_read(const struct entries *entries, struct programs *progr
         return entries_refuse(entries, line_of(entries, "functions"), "'functions' needs %s",
                               programs->functions == 0 ? "names such as 'read, write'"
                                                        : "both acquire and release for a lock");
+    if (programs->workload == GENERATED_STORE)
+        return ((programs->functions >> FUNCTION_PUT & 1) != 0 &&
+                (programs->functions & (1u << FUNCTION_GET | 1u << FUNCTION_SCAN)) != 0) ||
+               entries_refuse(entries, line_of(entries, "functions"),
+                              "'functions' of a store needs put, and get or scan");
     if ((programs->functions & ~all) != 0 && (programs->functions & all) != all)
         return entries_refuse(entries, line_of(entries, "functions"),
                               "'functions' needs enqueue and dequeue with abandon");
@@ -138,15 +144,42 @@ static bool model_keys_fit(const struct entries *entries, const struct programs 
     return true;
 }
 
+/* Octo drives the command `node` itself, and gives it as much time as its operations need. */
+static bool store_keys_fit(const struct entries *entries, struct octo_scenario *scenario)
+{
+    static const char *const foreign[] = {
+        "invoke",  "client",      "clients",      "check-node",      "ready", "setup-cluster",
+        "timeout", "min-serving", "client-nodes", "client-recovery", "load",  "model"};
+    struct programs *const programs = programs_draft(&scenario->options);
+    const struct entry *const roles = entry_find(entries, "", "roles");
+
+    for (size_t i = 0; i < sizeof foreign / sizeof foreign[0]; i++) {
+        if (line_of(entries, foreign[i]) != 0)
+            return entries_refuse(entries, line_of(entries, foreign[i]),
+                                  "the workload 'store' takes no '%s': its adapter is the command "
+                                  "'node', which performs one operation at a time",
+                                  foreign[i]);
+    }
+    if (roles != NULL)
+        return entries_refuse(entries, roles->line,
+                              "the workload 'store' has one node, and no roles");
+    if (entry_find(entries, "", "nodes") == NULL)
+        scenario->options.node_count = 1;
+    return model_keys_fit(entries, programs) && functions_read(entries, programs);
+}
+
 bool workload_keys_fit(const struct entries *entries, struct octo_scenario *scenario)
 {
-    static const char *const generated[] = {"invoke",      "functions",     "timeout",
-                                            "min-serving", "client-copies", "client-nodes"};
+    static const char *const generated[] = {"invoke",          "functions",     "timeout",
+                                            "min-serving",     "client-copies", "client-nodes",
+                                            "client-recovery", "load"};
     static const char *const printed[] = {"client", "model"};
     struct programs *const programs = programs_draft(&scenario->options);
 
     if (programs == NULL)
         return true;
+    if (programs->workload == GENERATED_STORE)
+        return store_keys_fit(entries, scenario);
     const bool generates = programs->workload != GENERATED_NONE;
     for (size_t i = 0; !generates && i < sizeof generated / sizeof generated[0]; i++) {
         if (line_of(entries, generated[i]) != 0)

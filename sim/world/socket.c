@@ -189,7 +189,9 @@ void socket_write(struct octo_world *world, struct socket *socket, const void *d
     uint64_t bits;
 
     octo_assert(socket->handler != NULL);
-    if (size == 0 || socket->shut || reset_occurs(world, socket, bytes, size))
+    if (size == 0 || socket->shut ||
+        (kernel_of(world) != NULL && middlebox_takes(world, socket, bytes, size)) ||
+        reset_occurs(world, socket, bytes, size))
         return;
     const struct octo_key key = socket_key(socket, OCTO_DECIDE_STREAM);
     bool lost = false;
@@ -340,6 +342,8 @@ void socket_close(struct octo_world *world, struct socket *socket, enum socket_e
     }
     if (!kernel && (ending == SOCKET_RESET || (ending == SOCKET_VANISH && socket->machine != 0)))
         socket_packets_drop(world, socket->other, NULL);
+    if (socket->stream->severed) /* The other end has had its last packet. */
+        return;
     if (ending == SOCKET_RESET || (ending == SOCKET_CLOSE && unread))
         socket_signal(world, socket, PACKET_RESET);
     else if (ending == SOCKET_CLOSE)
@@ -416,8 +420,9 @@ static void packet_deliver(struct octo_world *world, struct socket *socket,
     if (packet->kind == PACKET_SYN) {
         syn_arrives(world, socket);
     } else if (handler == NULL) {
-        if (packet->kind == PACKET_DATA ||
-            (kernel_of(world) != NULL && packet->kind != PACKET_RESET))
+        if (!socket->stream->severed &&
+            (packet->kind == PACKET_DATA ||
+             (kernel_of(world) != NULL && packet->kind != PACKET_RESET)))
             socket_signal(world, socket, PACKET_RESET);
     } else if (packet->kind == PACKET_RESET) {
         reset_arrives(world, socket);
@@ -427,6 +432,7 @@ static void packet_deliver(struct octo_world *world, struct socket *socket,
         world->deliveries += counts;
         world->streamed += counts;
         socket->ended = packet->kind == PACKET_FIN;
+        socket->awaits = false;
         handler->received(world, socket->context, packet->bytes, packet->size);
     } else if (handler->connected != NULL) {
         handler->connected(world, socket->context);

@@ -60,6 +60,9 @@ struct socket {
     bool ended;    /* It has received the end of the stream. */
     bool stalled;  /* The first packet waits until a link or a host recovers. */
     bool vanished; /* It was closed with SOCKET_VANISH. */
+    bool refused;  /* Its first packet is the reset of a middlebox that has forgotten the stream. */
+    bool awaits;   /* It has written since it last received data. */
+    octo_time_ns held_until; /* No packet reaches it before. */
     struct packet *first, *last;
     uint32_t queued_count, queued_bytes;
     uint64_t writes;
@@ -79,8 +82,10 @@ struct stream {
     struct stream *next_free;
     struct socket ends[2]; /* the end that connects, and the end that accepts */
     enum stream_path path;
-    bool lost;   /* The network drops everything on this connection, and tells neither end. */
-    bool broken; /* With a kernel: a fault has sent a reset to both ends. */
+    bool lost;      /* The network drops everything on this connection, and tells neither end. */
+    bool broken;    /* With a kernel: a fault has sent a reset to both ends. */
+    bool forgotten; /* It is `lost`, and after the faults each end that sends gets a reset. */
+    bool severed;   /* A proxy has sent the end of the stream to both ends, and is gone. */
     uint8_t port, address; /* defined by the engine */
     void *kept;            /* a pointer of the engine, preserved when the struct is reused */
     uint32_t incarnation;  /* The keys of decisions consist of these two and the actors. */
@@ -103,6 +108,8 @@ struct socket_kernel {
     /* traced reports that a packet leaves this socket for another computer, or arrives from one. */
     void (*traced)(struct octo_world *world, const struct socket *socket, bool arrives,
                    const char *kind, uint32_t size);
+    /* severed reports that sockets_cut_next has hit a write of this socket after `size` bytes. */
+    void (*severed)(struct octo_world *world, const struct socket *socket, uint32_t size);
 };
 
 struct socket_rules {
@@ -182,6 +189,44 @@ octo_time_ns socket_transit_ns(struct octo_world *world, struct octo_key key, ui
                                octo_time_ns resend_ns);
 uint8_t *socket_packet_send(struct octo_world *world, struct socket *from, octo_time_ns arrives,
                             const uint8_t *bytes, uint32_t size);
+
+/* ---- middlebox.c: faults of NATs, proxies and queues, for an engine whose rules have a kernel
+ * ---- */
+
+/* The direction from one actor to another, or with 0 to any other computer. */
+struct socket_link {
+    uint8_t from, to;
+};
+
+/* sockets_link_pick chooses the link of a sound connection, most often of the one that has been
+ * `idle` longest if that is asked for. Without any, it takes that of the latest write. Only links
+ * that `allows` count. It returns false if there is none. */
+bool sockets_link_pick(const struct octo_world *world, uint64_t bits, bool idle,
+                       bool (*allows)(const struct octo_world *world, uint8_t actor),
+                       struct socket_link *link);
+
+/* sockets_count returns how many sound connections a link has. sockets_forget loses up to `most` of
+ * them in both directions, those first that have been idle longest. */
+uint32_t sockets_count(const struct octo_world *world, struct socket_link link);
+void sockets_forget(struct octo_world *world, struct socket_link link, uint32_t most);
+
+/* sockets_cut_next makes a proxy close the connection of the next write on a link, after `size`
+ * bytes but before its last. With a size of 0, the random bits choose. */
+void sockets_cut_next(struct octo_world *world, struct socket_link link, uint32_t size,
+                      uint64_t bits);
+
+/* sockets_hold keeps the packets of a link back until a time, or until the faults end. Unless
+ * `most` is UINT32_MAX, that concerns only so many of its connections, the latest to be active
+ * first. sockets_held_until returns that time for a whole link, or 0. */
+void sockets_hold(struct octo_world *world, struct socket_link link, uint32_t most,
+                  octo_time_ns until);
+octo_time_ns sockets_held_until(const struct octo_world *world, struct socket_link link);
+
+/* sockets_rescue returns the open socket of a forgotten connection whose keep-alive is due next, or
+ * NULL. Unless `actor` is 0, only its own count. sockets_await_answer says whether an actor has
+ * written last on a sound connection. */
+const struct socket *sockets_rescue(const struct octo_world *world, uint8_t actor);
+bool sockets_await_answer(const struct octo_world *world, uint8_t actor);
 
 /* ---- tcp.c: for open sockets of an engine whose rules have a kernel ---- */
 

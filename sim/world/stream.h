@@ -1,4 +1,4 @@
-/* What socket.c, packets.c and tcp.c share. This is private to them. */
+/* What socket.c, packets.c, tcp.c and middlebox.c share. This is private to them. */
 #ifndef OCTO_SIM_WORLD_STREAM_H
 #define OCTO_SIM_WORLD_STREAM_H
 
@@ -16,11 +16,25 @@ struct packet {
     uint8_t bytes[];
 };
 
+#define LINK_RULES 16u /* A further one replaces the oldest. */
+
+/* What a middlebox does to a link. */
+struct link_rule {
+    struct socket_link link;
+    octo_time_ns until; /* It holds packets until then. */
+    bool cuts;          /* It cuts the next write, as `size` and `bits` say. */
+    uint32_t size;
+    uint64_t bits;
+};
+
 struct sockets {
     struct socket_rules rules;
     struct block_pool pool;
     struct stream *streams, *free;
     struct timer retry;
+    struct link_rule link_rules[LINK_RULES];
+    uint32_t link_rule_count;     /* so far */
+    struct socket_link last_link; /* of a write to another computer */
 };
 
 /* ---- packets.c ---- */
@@ -51,6 +65,20 @@ bool socket_is_unreachable(const struct octo_world *world, const struct socket *
 octo_time_ns socket_latency_ns(const struct octo_world *world, const struct socket *from);
 /* socket_arrive delivers the first packet, and returns false if it has to wait. */
 bool socket_arrive(struct octo_world *world, struct socket *socket);
+
+/* ---- middlebox.c: these are called only if the rules have a kernel ---- */
+
+/* middlebox_takes says whether a middlebox has dealt with a write. middlebox_holds_up says whether
+ * it keeps the first packet from a socket; it may drop it. */
+bool middlebox_takes(struct octo_world *world, struct socket *from, const uint8_t *bytes,
+                     uint32_t size);
+bool middlebox_holds_up(struct octo_world *world, struct socket *to);
+
+/* middlebox_refuses says whether what a socket sends now is answered by a reset, and sends that. */
+bool middlebox_refuses(struct octo_world *world, struct socket *from);
+
+/* middlebox_heal lets a socket notice that the faults have ended. */
+void middlebox_heal(struct octo_world *world, struct socket *socket);
 
 /* ---- tcp.c: these are called only if the rules have a kernel ---- */
 

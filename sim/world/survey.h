@@ -25,6 +25,8 @@ struct run_survey {
     /* The file system makes a CRASH_AT_IO or FILE_KEPT decision. The latter comes with the bits of
      * the possible enum fs_outcome. */
     void (*asked)(void *context, octo_time_ns now, const struct octo_key *key, uint32_t outcomes);
+    /* It makes an IO_FAULT decision, with the bits of the possible enum io_fault. */
+    void (*may_fail)(void *context, octo_time_ns now, const struct octo_key *key, uint32_t faults);
     void (*begins)(void *context, struct octo_world *world); /* before the first of the others */
 };
 

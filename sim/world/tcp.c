@@ -154,6 +154,8 @@ static void retransmit(struct octo_world *world, struct socket *socket)
     if (tcp->connecting) {
         if (peer->handler == NULL && peer->first == NULL)
             socket_signal(world, socket, PACKET_SYN);
+    } else if (middlebox_refuses(world, socket)) {
+        return;
     } else if (!path_is_open(world, socket)) {
         wait_begin(world, socket, &tcp->unanswered_since);
     } else if (peer->handler == NULL) {
@@ -181,7 +183,7 @@ static bool keep_alive(struct octo_world *world, struct socket *socket)
         return false;
     tcp->probes++;
     tcp->probed_at = world->now;
-    if (!path_is_open(world, socket))
+    if (middlebox_refuses(world, socket) || !path_is_open(world, socket))
         return true;
     if (socket->other->handler == NULL)
         socket_signal(world, socket->other, PACKET_RESET);
@@ -220,6 +222,7 @@ static void expire(struct octo_world *world, void *context)
  * fault does, and ends when all faults do. */
 void socket_tcp_path_changed(struct octo_world *world, struct socket *socket)
 {
+    middlebox_heal(world, socket);
     if (socket->handler == NULL || socket->tcp.unanswered_since == OCTO_NEVER ||
         socket->stream->path == STREAM_LOCAL || !path_is_open(world, socket))
         return;
@@ -291,6 +294,10 @@ bool socket_tcp_holds_up(struct octo_world *world, struct socket *to)
         timer_set(world, &to->timer, to->first->arrives);
         return true;
     }
+    if (to->refused)
+        return false;
+    if (middlebox_holds_up(world, to))
+        return true;
     if (to->first->kind == PACKET_SYN) {
         if (path_is_open(world, to) && !kernel_of(world)->overflows(world, to))
             return false;
@@ -352,7 +359,7 @@ void socket_tcp_open(struct octo_world *world, struct socket *socket)
 void socket_tcp_closed(struct octo_world *world, struct socket *socket)
 {
     timer_set(world, &socket->tcp.timer, OCTO_NEVER);
-    if (!socket->stream->broken)
+    if (!socket->stream->broken && !socket->stream->severed && !socket->other->refused)
         unsent_drop(world, socket->other, FLIGHT_BYTES);
 }
 

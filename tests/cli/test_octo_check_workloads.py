@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests octo-check on histories of sets, transactions, logs, queues, locks and banks.
+"""Tests octo-check on histories of sets, transactions, logs, queues, locks, banks and stores.
 
 usage: test_octo_check_workloads.py PATH-TO-octo-check [unittest arguments]
 """
@@ -56,9 +56,34 @@ TRANSFER = {"from": 0, "to": 1, "amount": 3}
 MOVED = op("transfer", TRANSFER)
 OPENING = ["--initial", "[100 0]"]
 ABANDONED = op("enqueue", 1) + op("abandon", None, 1)
+STORE = ["--model", "store"]
+OPEN, SYNC = op("open"), op("sync")
+PUT = op("put", [1, 10])
+BATCH = [[1, 20], [2, 21]]
+
+
+def got(key, value):
+    return op("get", [key, None], [key, value])
+
 
 # What it is, the events, the flags, and the anomaly, "ok" or "undecided".
 HISTORIES = [
+    ("a store", PUT + op("batch", BATCH) + op("delete", [2, None]) + OPEN + op("scan", None, [[1, 20]]), STORE, "ok"),
+    ("a write that a restart loses", PUT + OPEN + got(1, None), STORE, "lost"),
+    ("a write that is not visible at once", PUT + SYNC + op("put", [1, 11]) + got(1, 10), STORE, "stale"),
+    ("a write without a sync", PUT + SYNC + op("put", [1, 11]) + got(1, 11) + OPEN + got(1, 10), STORE, "ok"),
+    ("a sync of the next process", PUT + OPEN + SYNC + OPEN + got(1, None), STORE, "ok"),
+    ("a sync that has not succeeded", PUT + op("sync", outcome="info") + OPEN + got(1, None), STORE, "ok"),
+    ("a deleted key", PUT + op("delete", [1, None]) + OPEN + op("scan", None, [[1, 10]]), STORE, "resurrected"),
+    ("a value of another key", PUT + got(2, 10), STORE, "corrupt"),
+    ("a key twice", PUT + op("scan", None, [[1, 10], [1, 10]]), STORE, "corrupt"),
+    ("half a batch", PUT + op("batch", BATCH, outcome="info") + OPEN + got(2, 21) + got(1, 10), STORE, "half-batch"),
+    ("an unknown write that takes effect later", PUT + op("put", [1, 11], outcome="info") + got(1, 10) + got(1, 11), STORE, "ok"),
+    ("and vanishes at a restart", PUT + op("put", [1, 11], outcome="info") + got(1, 11) + OPEN + got(1, 10), STORE, "ok"),
+    ("but not before", PUT + op("put", [1, 11], outcome="info") + got(1, 11) + got(1, 10), STORE, "stale"),
+    ("a write that has failed", PUT + op("put", [1, 11], outcome="fail") + got(1, 11), STORE, "failed-but-present"),
+    ("a key that changes by itself", PUT + op("put", [1, 11], outcome="info") + OPEN + got(1, 10) + got(1, 11), STORE, "unstable"),
+    ("operations of a store that overlap", overlap(PUT, op("put", [2, 11], process=1)) + got(1, 10), STORE, "undecided"),
     ("a bank", op("transfer", TRANSFER, ["negative", 2, -1], outcome="fail") + NEMESIS + MOVED + op("read", None, {1: 3, 0: 97}), [], "ok"),
     ("balances in a list", MOVED + op("read", None, [97, 3], final=True), OPENING, "ok"),
     ("accounts with names", op("transfer", {"from": "a", "to": "b", "amount": 100}) + op("read", None, {"b": 100}), [], "ok"),

@@ -16,6 +16,8 @@ from socket import (AF_INET, AF_INET6, IP_ADD_MEMBERSHIP, IP_DROP_MEMBERSHIP, IP
                     SO_REUSEADDR, SOCK_DGRAM, SOL_SOCKET, create_connection, create_server, inet_aton, socket)
 
 SERVER = ("10.0.0.1", 7000)
+ECHO = ("10.0.0.1", 7010)
+PROXY_PORT = 7011
 GROUP = "239.1.2.3"
 START = time.monotonic()
 
@@ -62,8 +64,24 @@ def serve():
     server = create_server(("", 7000), backlog=50)
     print("listening", flush=True)
     kept = []
+    threading.Thread(target=echo, args=[create_server(("", ECHO[1]))], daemon=True).start()
     while True:
         kept.append(server.accept())
+
+
+def echo(server):
+    while True:
+        peer = server.accept()[0]
+        threading.Thread(target=lambda peer=peer: peer.sendall(peer.recv(100)), daemon=True).start()
+
+
+def proxy():
+    """Passes one request on, and closes in good order after half of the reply."""
+    server = create_server(("", PROXY_PORT))
+    print("listening", flush=True)
+    with server.accept()[0] as peer, create_connection(ECHO) as behind:
+        behind.sendall(peer.recv(100))
+        peer.sendall(behind.recv(100)[:50])
 
 
 def reads(**options):
@@ -105,6 +123,31 @@ def killed():
     """The server is killed at 1.5 s."""
     until(0.5)
     together(read=(0.5, reads()), connect=(2.5, lambda: tuned().connect(SERVER)))
+
+
+def forgotten():
+    """The connections that exist at 1.5 s are lost."""
+    until(0.5)
+    idle = connected()
+    together(idle=(0.5, lambda: select.select([idle], [], [], 4)[0]),
+             keep_alive=(0.5, reads(TCP_KEEPIDLE=2, TCP_KEEPINTVL=1, TCP_KEEPCNT=2)),
+             user_timeout=(2.5, asks(TCP_USER_TIMEOUT=2000)),
+             new=(2.5, lambda: ((made := create_connection(ECHO)).send(b"x"), made.recv(1))))
+
+
+def severed():
+    """The first reply after 1.5 s is cut. On the real Linux, the connection leads through `proxy`."""
+    until(0.5)
+    made = create_connection(ECHO if "OCTO_NODE" in os.environ else (ECHO[0], PROXY_PORT))
+    until(2)
+    made.send(bytes(100))
+    tell("part", lambda: 0 < len(made.recv(100)) < 100)
+    tell("end", lambda: made.recv(100))
+    tell("first write", lambda: made.send(b"x"))
+    until(2.5)
+    tell("read after it", lambda: made.recv(100))
+    tell("second write", lambda: made.send(b"x"))
+    tell("new", lambda: ((other := create_connection(ECHO)).send(b"x"), other.recv(1)))
 
 
 def receiver(family, host, port, *options):
@@ -160,6 +203,6 @@ def addresses():
     groups()
 
 
-if sys.argv[1] != "serve":
+if sys.argv[1] not in ("serve", "proxy"):
     print("{}", flush=True)  # The steps count from here.
 globals()[sys.argv[1]]()

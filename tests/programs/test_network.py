@@ -32,6 +32,11 @@ REBOOTED = {
 }
 GONE = {"write": ("ETIMEDOUT", 920, 1000), "connect": ("ETIMEDOUT", 126, 136)}
 KILLED = {"read": ("b''", 0.5, 1.5), "connect": ("ECONNREFUSED", 0, 0.5)}
+FORGOTTEN = {"idle": ("[]", 4, 4.5), "keep_alive": ("ETIMEDOUT", 3.8, 4.6), "user_timeout": ("ETIMEDOUT", 2.1, 2.9),
+             "new": ("(1, b'x')", 0, 0.5)}
+SEVERED = {name: (result, 0, 0.5) for name, result in {
+    "part": "True", "end": "b''", "first write": "1", "read after it": "b''", "second write": "EPIPE",
+    "new": "(1, b'x')"}.items()}
 HEARD = "(b'x', ('10.0.0.2', 7005))"
 ADDRESSES = {name: (result, 0, 1) for name, result in {
     "both ::1": "('::1', '::1')",
@@ -84,6 +89,12 @@ class Peers:
     def test_a_peer_that_is_killed(self):
         self.expect(KILLED, self.peers("killed", 5, {1.5: "stop"}))
 
+    def test_a_connection_that_is_lost(self):
+        self.expect(FORGOTTEN, self.peers("forgotten", 6, {1.5: "lose connections"}))
+
+    def test_a_connection_that_is_cut(self):
+        self.expect(SEVERED, self.peers("severed", 4, {1.5: "cut connections"}))
+
     def test_ipv6_and_groups(self):
         self.expect(ADDRESSES, self.peers("addresses", 5, {}))
 
@@ -105,8 +116,8 @@ class Native(Peers, Case):
     def start(self, space, function):
         return self.spawn("ip", "netns", "exec", space, "python3", HERE / "peers.py", function)
 
-    def server(self, space):
-        server = self.start(space, "serve")
+    def server(self, space, function="serve"):
+        server = self.start(space, function)
         self.assertEqual(server.stdout.readline(), "listening\n")
         return server
 
@@ -118,6 +129,8 @@ class Native(Peers, Case):
             self.ip(space, f"address add 10.0.0.{number}/16 brd + dev eth0")
             self.ip(space, "link set eth0 up")
         server, _ = self.server(one), self.server(again)
+        if "cut connections" in steps.values():
+            self.server(one, "proxy")
         client = self.start(two, function)
         self.assertEqual(client.stdout.readline(), "{}\n")
         begun = time.monotonic()
@@ -129,7 +142,9 @@ class Native(Peers, Case):
                 self.ip(two, "neighbour replace 10.0.0.1 lladdr 02:00:00:00:00:01 dev eth0 nud permanent")
             if step == "start":
                 self.ip(again, "address add 10.0.0.1/16 dev eth0")
-            else:
+            elif step == "lose connections":  # Only those connections have this port.
+                self.ip(one, "rule add ipproto tcp sport 7000 blackhole")
+            elif step != "cut connections":
                 server.end()
         return client.communicate(timeout=seconds + 60)[0]
 

@@ -56,12 +56,15 @@ def copy_examples(scope: Scope) -> tuple[pathlib.Path, set[str]]:
 
 def programs(scope: Scope) -> None:
     """new seeds of etcd, octod and PostgreSQL pass; workloads, minimizing, power losses"""
-    RELEASE.make(scope.report, "tools/octo-sim", "tools/octo-min", "tools/octod", "tools/octoctl")
+    RELEASE.make(scope.report, "tools/octo-sim", "tools/octo-min", "tools/octod", "tools/octoctl", "tests/store",
+                 "tests/client")
     count, parts = (2, 1) if scope.quick else (16, 12)
     examples = [("Minimized", "1..1"), ("Findings", "1..1"),
                 *((case, scope.new_seeds(count)) for case in ["Power", "Workloads", *["Serializable"] * parts])]
     scope.report.in_parallel(
         [Check("programs: dead peers on the real Linux", test("network", "Native")),
+         Check("programs: a correct store, with many seeds", test("stores", "Long")),
+         Check("programs: a correct client, with many seeds", test("recovery", "Long")),
          Check("programs: PostgreSQL from an image", test("entries", "PostgreSQL")),
          Check("programs: bugs in the shim", test("shim_bugs", "Hunt"), show=True),
          Check("programs: endless allocation, and Go's race detector", test("sanitizers", "Long"), may_skip=True)] +

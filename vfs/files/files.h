@@ -29,15 +29,17 @@ struct fs_rules {
     /* Space is allocated and pages are written in blocks. So a size ends at a block or at the end
      * of a write, and the sizes of a file persist in order. */
     bool blocks;
-    bool zeros;             /* The size of an append may persist without its data. */
-    bool size_follows_data; /* That needs later data that has survived, and no truncation. */
-    bool journal;           /* Names and truncations persist in order, and before later sizes. */
-    bool parents;           /* A name persists after that of its directory. */
-    bool safe_file;         /* A sync of a file covers its names. */
-    bool lean_datasync;     /* Of those, a datasync covers only the creation. */
-    bool sized_replacement; /* A file that replaces another by a rename has its size. */
-    bool splits_moves;      /* A sync of the directory that a file moved to leaves its old name. */
-    bool copy_on_write;     /* An overwrite needs space, and checksums make rot unreadable. */
+    bool zeros;              /* The size of an append may persist without its data. */
+    bool size_follows_data;  /* That needs later data that has survived, and no truncation. */
+    bool journal;            /* Names and truncations persist in order, and before later sizes. */
+    bool parents;            /* A name persists after that of its directory. */
+    bool safe_file;          /* A sync of a file covers its names. */
+    bool lean_datasync;      /* Of those, a datasync covers only the creation. */
+    bool sized_replacement;  /* A file that replaces another by a rename has its size. */
+    bool splits_moves;       /* A sync of the directory that a file moved to leaves its old name. */
+    bool copy_on_write;      /* An overwrite needs space, and checksums make rot unreadable. */
+    bool size_needs_a_write; /* A size persists only when some write of its file completes. */
+    uint32_t commit_seconds; /* A change of a name of this age is durable. 0: no age makes it so. */
     uint32_t write_back_seconds; /* A change of this age is durable. 0: no age makes it so. */
 };
 
@@ -377,5 +379,10 @@ struct fs_judge {
     void (*report)(void *context, const struct fs_change *change);
 };
 void simfs_power_loss(struct fs *fs, const struct fs_judge *judge);
+
+/* simfs_is_withdrawn says whether `size_needs_a_write` or `commit_seconds` excludes an outcome.
+ * Releases up to 0.5.0 allowed those. */
+bool simfs_is_withdrawn(const struct fs *fs, const struct fs_change *change,
+                        enum fs_outcome outcome);
 
 #endif

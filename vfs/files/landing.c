@@ -53,6 +53,20 @@ static uint32_t outcomes_of(const struct fs_rules *rules, const struct fs_change
     return outcomes | (tears && !change->sized ? 1u << FS_TORN : 0);
 }
 
+static bool is_lone(const struct fs_rules *rules, const struct fs_change *write)
+{
+    return rules->size_needs_a_write && write->inode->inside.count == 1;
+}
+
+bool simfs_is_withdrawn(const struct fs *fs, const struct fs_change *change,
+                        enum fs_outcome outcome)
+{
+    if (simfs_changes_name(change))
+        return outcome == FS_LOST && fs->rules.commit_seconds != 0 &&
+               fs->now - change->made >= fs->rules.commit_seconds * OCTO_SECOND;
+    return outcome == FS_ZEROS && is_lone(&fs->rules, change) && units_of(change, FS_BLOCK) == 1;
+}
+
 /* ---- Damage ---------------------------------------------------------------------------------- */
 
 /* Returns a number below `bound`. Each `part` is independent of the others. */
@@ -164,6 +178,8 @@ static bool append_lands(const struct fs_rules *rules, const struct fs_change *w
     if (write->outcome == FS_TORN)
         return (reach > write->old_size && from + rules->atomic_bytes > write->old_size) ||
                shape < 2 || draw(write, part, 2) == 0;
+    if (is_lone(rules, write) && from <= write->offset)
+        return true;
     if (rules->size_follows_data && !write->sized && from / FS_BLOCK == (reach - 1) / FS_BLOCK)
         return true;
     return shape >= 2 && draw(write, part, 2) == 0;
@@ -334,6 +350,11 @@ void simfs_power_loss(struct fs *fs, const struct fs_judge *judge)
         judge->ask(judge->context, change, outcomes);
         if ((outcomes >> change->outcome & 1) == 0)
             imply(change, FS_WHOLE);
+        if (simfs_is_withdrawn(fs, change, change->outcome) ||
+            simfs_is_withdrawn(fs, change, FS_LOST)) {
+            change->outcome = FS_WHOLE;
+            change->cause = FS_CHOSEN;
+        }
     }
     losses_spread(fs);
     survivals_spread(fs);

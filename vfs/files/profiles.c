@@ -3,13 +3,15 @@
  * - ALICE: Pillai et al., "All File Systems Are Not Created Equal", OSDI 2014.
  * - Ferrite: the model of ext4 that belongs to Bornholt et al., ASPLOS 2016.
  * - seen: the program of this name in tests/files/litmus.txt, on a real image.
+ * - Linux: the function or constant of this name in its source.
  *
- * XFS logs a new size when the write of the block that holds it has completed; see
- * xfs_setfilesize in Linux.
+ * A sector may have any content that it has had since the last sync. Linux may write a page several
+ * times without a flush, and a disk's cache keeps no order (Linux's writeback_cache_control.rst).
  *
  * Dirty data expires after 30 s, and the flusher looks every 5 s. The commit that makes it
  * reachable follows within 5 s on ext4, and within 30 s on XFS and btrfs. `write_back_seconds` is
- * that sum with a margin, and tests/files/write_back.py measures it.
+ * that sum with a margin, and tests/files/write_back.py measures it. A name waits only for the
+ * commit.
  */
 #include "vfs/files/files.h"
 
@@ -30,17 +32,19 @@ static const struct fs_rules profiles[OCTO_FS_ANY] = {
             .safe_file = true,         /* ALICE, table 3 (d) */
             .lean_datasync = true,     /* fsync(2); seen: rename-then-datasync */
             .sized_replacement = true, /* ext4(5), auto_da_alloc; seen: replace-then-dirsync */
-            .write_back_seconds = 45,
+            .commit_seconds = 10,      /* Linux: JBD2_DEFAULT_MAX_COMMIT_AGE */
+            .write_back_seconds = 45,  /* Linux: dirty_expire_interval */
         },
     [OCTO_FS_XFS] =
         {
             .atomic_bytes = OCTO_FS_SECTOR_BYTES, /* ALICE, 2.2.1 */
             .blocks = true,                       /* ALICE, 2.2.1 and 2.2.2 */
             .zeros = true,                        /* seen: two-appends */
-            .size_follows_data = true, /* ALICE, 2.2.1; seen: prefix-append, write-then-extend */
-            .journal = true,           /* ALICE, 2.2.2 */
-            .safe_file = true,         /* ALICE, 4.4.3; seen: safe-new-file */
-            .write_back_seconds = 75,
+            .size_follows_data = true,            /* Linux: xfs_setfilesize; seen: prefix-append */
+            .journal = true,                      /* ALICE, 2.2.2 */
+            .safe_file = true,                    /* ALICE, 4.4.3; seen: safe-new-file */
+            .commit_seconds = 40,                 /* Linux: xfs_syncd_centisecs */
+            .write_back_seconds = 75,             /* Linux: dirty_expire_interval */
         },
     /* ALICE also has a safe rename, which Linux 3.17 has given up; seen: replace-then-dirsync. */
     [OCTO_FS_BTRFS] =
@@ -48,11 +52,13 @@ static const struct fs_rules profiles[OCTO_FS_ANY] = {
             .atomic_bytes = OCTO_FS_BLOCK_BYTES, /* ALICE, 2.2.1 */
             .blocks = true,                      /* ALICE, 2.2.1 and 2.2.2 */
             .zeros = true,                       /* seen: two-appends, write-then-extend */
-            .parents = true,       /* ALICE, 4.4.3; no other names are ordered: 2.2.2 */
-            .safe_file = true,     /* ALICE, table 3 (d) */
-            .splits_moves = true,  /* seen: move */
-            .copy_on_write = true, /* btrfs(5), datacow and datasum */
-            .write_back_seconds = 75,
+            .parents = true,            /* ALICE, 4.4.3; no other names are ordered: 2.2.2 */
+            .safe_file = true,          /* ALICE, table 3 (d) */
+            .splits_moves = true,       /* seen: move */
+            .copy_on_write = true,      /* btrfs(5), datacow and datasum */
+            .size_needs_a_write = true, /* Linux: btrfs_finish_one_ordered */
+            .commit_seconds = 40,       /* Linux: BTRFS_DEFAULT_COMMIT_INTERVAL */
+            .write_back_seconds = 75,   /* Linux: dirty_expire_interval */
         },
     /* This is ALICE's model of ext3 with data=journal, 3.2.2, in sectors instead of blocks. */
     [OCTO_FS_PREFIX] = {.atomic_bytes = OCTO_FS_SECTOR_BYTES, .in_order = true, .safe_file = true},

@@ -17,8 +17,25 @@ void sim_observations_list(FILE *out, const struct observations *all, enum obser
     }
 }
 
+/* One run has only some kinds, so this is news only of a search. */
+static void uninjected_note(FILE *out, const struct observations *all, uint64_t runs)
+{
+    uint32_t count, shown = 0;
+    const struct observation *const items = observations_of(all, OBSERVED_UNINJECTED, &count);
+
+    for (uint32_t i = 0; i < count && runs > 1; i++) {
+        if (items[i].count < runs)
+            continue;
+        if (shown++ == 0)
+            fprintf(out, "  note      %s", observation_heading(OBSERVED_UNINJECTED));
+        fprintf(out, "%s%s", shown == 1 ? ": " : ", ", items[i].name);
+    }
+    fputs(shown > 0 ? "\n" : "", out);
+}
+
 void sim_observations_warn(FILE *out, const struct observations *all, uint64_t runs)
 {
+    uninjected_note(out, all, runs);
     for (enum observation_kind kind = OBSERVED_FIRST_WARNING; kind < OBSERVATION_KIND_COUNT;
          kind++) {
         uint32_t count;
@@ -118,7 +135,7 @@ void sim_assertions_print(FILE *out, const struct observations *all, int indent)
 void sim_observations_tables(FILE *out, const struct observations *all, bool cost, int indent)
 {
     for (enum observation_kind kind = OBSERVED_FIRST_TABLE; kind < OBSERVED_FIRST_WARNING; kind++) {
-        if (kind != OBSERVED_CLIENT_START || cost)
+        if ((kind != OBSERVED_CLIENT_START || cost) && kind != OBSERVED_UNINJECTED)
             sim_observations_table(out, all, kind, indent);
     }
     sim_assertions_print(out, all, indent);

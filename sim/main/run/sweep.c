@@ -5,6 +5,10 @@
  * The power fails just before an operation. That leaves the same files as a power loss just after
  * the previous operation, and the program has promised at least as much by then.
  *
+ * The same run lists the points at which an operation can fail, or its node be killed. Each gets
+ * every such fault that the scenario enables. One crash then leads into a recovery, whose first
+ * points are tried in the same ways.
+ *
  * A trial begins at a checkpoint before its point. */
 #include "sim/main/run/sweep.h"
 
@@ -27,9 +31,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define SINGLES_MAX 8u /* This many of the newest changes are each lost individually. */
-#define LINES_MAX   3u /* most lines in a trial's plan */
-#define DOWN_NS     (100 * OCTO_MS)
+#define SINGLES_MAX     8u /* This many of the newest changes are each lost individually. */
+#define LINES_MAX       4u /* most lines in a trial's plan */
+#define RECOVERY_POINTS 64u
+#define AFTER_ERROR_NS  (OCTO_MS / 5) /* A power loss interrupts the handling of an error. */
+#define STORE_TAIL_NS \
+    (500 * OCTO_MS) /* The faults of a store end this long after its operations. */
+#define RARE_ATTEMPTS 2u
+#define DOWN_NS       (100 * OCTO_MS)
 
 /* The changes that are unsynced at a point. */
 struct changes {
@@ -51,11 +60,14 @@ struct sweep {
     struct checkpoints *cache;
     struct sim_groups groups;
     struct octo_plan plan;   /* of the current trial */
-    struct octo_plan points; /* a line that cuts the power, for each point */
+    uint32_t prefix;         /* So many of its lines lead into a recovery. */
+    struct octo_plan points; /* a line for each point; `bits` of an io-fault are its faults */
+    uint32_t faults;         /* that the scenario enables, as bits of enum io_fault */
+    bool cuts_power;
     struct trial trial;
     struct run_result outcome;   /* of the latest run */
     struct observations missing; /* the evidence that the runs without faults have lacked */
-    uint64_t swept, runs, broken, undecided;
+    uint64_t swept, failed, runs, broken, undecided;
     enum sim_exit error; /* The sweep itself has failed, unless this is SIM_EXIT_OK. */
 };
 
@@ -74,6 +86,26 @@ static void line_add(struct octo_plan *plan, const struct octo_plan_line *line)
 
 /* ---- What the file system asks --------------------------------------------------------------- */
 
+static bool is_wanted(const struct sweep *sweep, const struct octo_key *key)
+{
+    const struct octo_key *const crash = &sweep->plan.lines[0].key;
+
+    return sweep->prefix == 0 ||
+           (key->actor == crash->actor && key->incarnation == crash->incarnation + 1 &&
+            sweep->points.count < RECOVERY_POINTS);
+}
+
+static void site_seen(void *context, octo_time_ns now, const struct octo_key *key, uint32_t faults)
+{
+    struct sweep *const sweep = context;
+    struct octo_plan_line line = {.key = *key, .at_ns = now, .readable = true};
+
+    if ((faults & sweep->faults) == 0 || !is_wanted(sweep, key))
+        return;
+    line.bits = faults & sweep->faults;
+    line_add(&sweep->points, &line);
+}
+
 /* A point after an acknowledgement is needed only if no operation follows it on its node. */
 static void point_seen(void *context, octo_time_ns now, const struct octo_key *key,
                        uint32_t outcomes)
@@ -84,12 +116,13 @@ static void point_seen(void *context, octo_time_ns now, const struct octo_key *k
     uint32_t last = points->count;
 
     (void)outcomes;
-    if (key->purpose != OCTO_DECIDE_CRASH_AT_IO)
+    if (key->purpose != OCTO_DECIDE_CRASH_AT_IO || !sweep->cuts_power || !is_wanted(sweep, key))
         return;
     if (key->detail != FS_DETAIL_ACK)
         plan_line_set(&line, VALUE_HOW, 0);
     plan_line_set(&line, VALUE_DOWN, DOWN_NS);
-    while (last > 0 && points->lines[last - 1].key.actor != key->actor)
+    while (last > 0 && (points->lines[last - 1].key.actor != key->actor ||
+                        points->lines[last - 1].key.purpose != key->purpose))
         last--;
     if (last > 0 && points->lines[last - 1].key.detail == FS_DETAIL_ACK)
         points->lines[last - 1] = line;
@@ -164,14 +197,22 @@ static void sums_print(const struct sim_program *program, const struct sweep *sw
 {
     const bool json = program->arguments.json;
 
-    if (json || !program->arguments.quiet || interrupted)
+    char errors[64] = "";
+
+    if (sweep->failed > 0)
+        (void)snprintf(errors, sizeof errors, ", and errors or kills came at %" PRIu64 ",",
+                       sweep->failed);
+    if (json)
         fprintf(program->out,
-                json ? "{\"summary\":true,\"points\":%" PRIu64 ",\"runs\":%" PRIu64
-                       ",\"broken\":%" PRIu64 ",\"undecided\":%" PRIu64 "%s}\n"
-                     : "the power failed at %" PRIu64 " points in %" PRIu64 " runs: %" PRIu64
-                       " broken, %" PRIu64 " undecided%s\n",
-                sweep->swept, sweep->runs, sweep->broken, sweep->undecided,
-                json && interrupted ? ",\"interrupted\":true" : "");
+                "{\"summary\":true,\"points\":%" PRIu64 ",\"error_points\":%" PRIu64
+                ",\"runs\":%" PRIu64 ",\"broken\":%" PRIu64 ",\"undecided\":%" PRIu64 "%s}\n",
+                sweep->swept, sweep->failed, sweep->runs, sweep->broken, sweep->undecided,
+                interrupted ? ",\"interrupted\":true" : "");
+    else if (!program->arguments.quiet || interrupted)
+        fprintf(program->out,
+                "the power failed at %" PRIu64 " points%s in %" PRIu64 " runs: %" PRIu64
+                " broken, %" PRIu64 " undecided\n",
+                sweep->swept, errors, sweep->runs, sweep->broken, sweep->undecided);
     if (!json && sim_groups_wanted(program))
         sim_groups_report(program, &sweep->groups, NULL);
     if (!json && interrupted)
@@ -212,18 +253,31 @@ static bool plan_try(struct sweep *sweep)
     const struct run_survey survey = {
         .context = &sweep->trial, .context_bytes = sizeof sweep->trial, .asked = change_seen};
 
-    sweep->trial = (struct trial){.point = sweep->plan.lines[0].key};
+    sweep->trial = (struct trial){.point = sweep->plan.lines[sweep->prefix].key};
     return plan_run(sweep, &survey, NULL);
 }
 
-/* Runs sweep->plan, unless the sweep is over. A plan without lines lists the points. Any other is
+/* A store that had all of `time` would be idle for most of it, and have all its files written back.
+ * It needs as long to start again as it has to start. */
+static void quiet_advance(struct octo_plan *plan, const struct octo_plan *recording)
+{
+    octo_time_ns last = 0;
+
+    for (uint32_t i = 0; i < recording->count; i++)
+        last = recording->lines[i].key.purpose == OCTO_PLAN_OP ? recording->lines[i].at_ns : last;
+    if (programs_workload(&plan->options) == GENERATED_STORE && plan->count == 0)
+        plan->quiet_ns = plan->stage_ns = octo_min_u64(plan->quiet_ns, 2 * last + STORE_TAIL_NS);
+}
+
+/* Runs sweep->plan, unless the sweep is over. A plan without a point lists the points. Any other is
  * recorded only if its result is reported. */
 static enum sim_exit trial_run(struct sweep *sweep)
 {
     const struct sim_program *const program = sweep->program;
     struct run_result *const outcome = &sweep->outcome;
-    const bool lists = sweep->plan.count == 0;
-    const struct run_survey listing = {.context = sweep, .asked = point_seen};
+    const bool lists = sweep->plan.count == sweep->prefix;
+    const struct run_survey listing = {
+        .context = sweep, .asked = point_seen, .may_fail = site_seen};
     struct octo_plan recording = {0};
 
     if (is_over(sweep))
@@ -242,6 +296,7 @@ static enum sim_exit trial_run(struct sweep *sweep)
         if (ran)
             failure_report(sweep, outcome, &recording);
     }
+    quiet_advance(&sweep->plan, &recording);
     octo_plan_free(&recording);
     if (ran)
         return status;
@@ -254,14 +309,14 @@ static enum sim_exit trial_run(struct sweep *sweep)
 static void state_try(struct sweep *sweep, bool others_kept, const struct octo_key *change,
                       enum fs_outcome outcome)
 {
-    const struct octo_key *const point = &sweep->plan.lines[0].key;
+    const struct octo_key *const point = &sweep->plan.lines[sweep->prefix].key;
     const struct octo_plan_line others = {.key = {.purpose = OCTO_DECIDE_FILE_KEPT,
                                                   .detail = FS_DETAIL_OTHERS,
                                                   .actor = point->actor,
                                                   .incarnation = point->incarnation},
                                           .readable = true};
 
-    sweep->plan.count = 1;
+    sweep->plan.count = sweep->prefix + 1;
     if (others_kept)
         line_add(&sweep->plan, &others);
     if (change != NULL) {
@@ -277,10 +332,10 @@ static void state_try(struct sweep *sweep, bool others_kept, const struct octo_k
     (void)trial_run(sweep);
 }
 
-static void point_try(struct sweep *sweep, const struct octo_plan_line *point)
+static void power_try(struct sweep *sweep, const struct octo_plan_line *point)
 {
     sweep->swept++;
-    sweep->plan.count = 0;
+    sweep->plan.count = sweep->prefix;
     line_add(&sweep->plan, point);
     (void)trial_run(sweep); /* All are lost. */
     const struct changes changes = sweep->trial.changes;
@@ -295,6 +350,84 @@ static void point_try(struct sweep *sweep, const struct octo_plan_line *point)
         state_try(sweep, false, &changes.keys[0], FS_WHOLE);
     for (uint32_t i = 0; changes.count > 1 && i < changes.count && i < SINGLES_MAX; i++)
         state_try(sweep, true, &changes.keys[i], FS_LOST);
+}
+
+static struct octo_plan_line fault_line(const struct octo_plan_line *point, enum io_fault fault)
+{
+    struct octo_plan_line line = {.key = point->key, .at_ns = point->at_ns, .readable = true};
+
+    plan_line_set(&line, VALUE_HOW, fault);
+    return line;
+}
+
+static void fault_try(struct sweep *sweep, const struct octo_plan_line *point, enum io_fault fault)
+{
+    const uint32_t lasting = 1u << IO_WRITE_FAILED | 1u << IO_NO_SPACE | 1u << IO_READ_FAILED;
+    const uint32_t harmful =
+        1u << IO_WRITE_FAILED | 1u << IO_PARTLY_WRITTEN | 1u << IO_PAGES_DROPPED;
+    struct octo_plan_line line = fault_line(point, fault);
+    struct octo_plan_line crash =
+        plan_timed_line(OCTO_DECIDE_CRASH, OCTO_FAULT_POWER_LOSS, point->key.actor);
+
+    sweep->plan.count = sweep->prefix;
+    line_add(&sweep->plan, &line);
+    (void)trial_run(sweep);
+    crash.at_ns = point->at_ns + AFTER_ERROR_NS;
+    plan_line_set(&crash, VALUE_DOWN, DOWN_NS);
+    if ((harmful >> fault & 1) != 0 && sweep->cuts_power && crash.at_ns < sweep->plan.quiet_ns) {
+        line_add(&sweep->plan, &crash);
+        (void)trial_run(sweep);
+    }
+    sweep->plan.count = sweep->prefix;
+    plan_line_set(&line, VALUE_OPERATIONS, IO_FAULT_LASTS);
+    line_add(&sweep->plan, &line);
+    if ((lasting >> fault & 1) != 0)
+        (void)trial_run(sweep);
+}
+
+/* The first operations of each kind on each file of a store come first: they take the most paths.
+ */
+static void points_try(struct sweep *sweep)
+{
+    const bool sorts = programs_workload(&sweep->plan.options) == GENERATED_STORE;
+    uint32_t done = 0;
+
+    for (uint32_t i = 0; i < 2 * sweep->points.count && !is_over(sweep); i++) {
+        const struct octo_plan_line *const point = &sweep->points.lines[i % sweep->points.count];
+        if ((i < sweep->points.count) != (!sorts || point->key.attempt < RARE_ATTEMPTS) ||
+            point->at_ns >= sweep->plan.quiet_ns)
+            continue;
+        (void)sim_progress_show(&sweep->progress, "seed %" PRIu64 ", %spoint %u of %u",
+                                sweep->plan.options.seed, sweep->prefix > 0 ? "recovery, " : "",
+                                ++done, sweep->points.count);
+        if (point->key.purpose == OCTO_DECIDE_CRASH_AT_IO) {
+            power_try(sweep, point);
+            continue;
+        }
+        sweep->failed++;
+        for (uint64_t rest = point->bits; rest != 0; rest &= rest - 1)
+            fault_try(sweep, point, (enum io_fault)__builtin_ctzll(rest));
+    }
+}
+
+/* The crash comes at two thirds of the points, so that a recovery has much to do. */
+static void recovery_sweep(struct sweep *sweep)
+{
+    sweep->plan.count = 0;
+    for (uint32_t i = sweep->points.count * 2 / 3;
+         i < sweep->points.count && sweep->plan.count == 0; i++) {
+        const struct octo_plan_line *const point = &sweep->points.lines[i];
+        const struct octo_plan_line kill = fault_line(point, IO_KILL);
+        if (point->at_ns >= sweep->plan.quiet_ns)
+            return;
+        if (sweep->cuts_power ? point->key.purpose == OCTO_DECIDE_CRASH_AT_IO
+                              : (point->bits >> IO_KILL & 1) != 0)
+            line_add(&sweep->plan, sweep->cuts_power ? point : &kill);
+    }
+    sweep->prefix = sweep->plan.count;
+    sweep->points.count = 0;
+    if (sweep->prefix > 0 && trial_run(sweep) == SIM_EXIT_OK)
+        points_try(sweep);
 }
 
 /* This follows the run without faults, whose other warnings say nothing about the trials. */
@@ -318,10 +451,14 @@ static void seed_sweep(struct sweep *sweep, uint64_t seed)
 {
     const struct sim_program *const program = sweep->program;
 
-    sweep->plan.count = sweep->points.count = 0;
+    sweep->plan.count = sweep->points.count = sweep->prefix = 0;
     sweep->plan.options = program->arguments.options;
     octo_sim_options_seed(&sweep->plan.options, seed);
     sweep->plan.options.tuning.engine_values[PROGRAMS_START] = PROGRAMS_START_OWN;
+    if (sweep->plan.options.faults != OCTO_SIM_FAULTS_NONE &&
+        sweep->plan.options.tuning.kinds[OCTO_FAULT_CRASH_AT_IO] != OCTO_SIM_KIND_ON)
+        sweep->plan.options.faults =
+            OCTO_SIM_FAULTS_ALL; /* The seed might draw none of its kinds. */
     sweep->plan.base = OCTO_BASE_CALM;
     sweep->plan.quiet_ns = sweep->plan.stage_ns =
         sweep->plan.options.tuning.engine_values[PROGRAMS_TIME];
@@ -335,11 +472,9 @@ static void seed_sweep(struct sweep *sweep, uint64_t seed)
                               "syncs a file in its working directory");
         sweep->error = SIM_EXIT_USAGE;
     }
-    for (uint32_t i = 0; i < sweep->points.count && !is_over(sweep); i++) {
-        (void)sim_progress_show(&sweep->progress, "seed %" PRIu64 ", point %u of %u", seed, i + 1,
-                                sweep->points.count);
-        point_try(sweep, &sweep->points.lines[i]);
-    }
+    points_try(sweep);
+    if (sweep->broken == sweep->groups.known_runs && sweep->failed > 0)
+        recovery_sweep(sweep);
     sim_progress_clear(&sweep->progress);
 }
 
@@ -354,7 +489,7 @@ static enum sim_exit sums_report(const struct sweep *sweep)
     search.found[FOUND_FAILURE] = sweep->broken > sweep->groups.known_runs;
     search.found[FOUND_UNDECIDED] = sweep->undecided > 0;
     /* A known failure before the first file operation leaves nothing swept. */
-    search.found[FOUND_NOT_TESTED] = sweep->swept == 0;
+    search.found[FOUND_NOT_TESTED] = sweep->swept + sweep->failed == 0;
     search.found[FOUND_WARNING] = sweep->missing.count > 0;
     return sim_judge(sweep->program, &search);
 }
@@ -384,6 +519,15 @@ static enum sim_exit seeds_sweep(struct sweep *sweep)
     return sweep->error != SIM_EXIT_OK ? sweep->error : sums_report(sweep);
 }
 
+uint32_t sim_sweep_faults(const struct octo_sim_options *options)
+{
+    uint32_t faults = 0;
+
+    for (enum io_fault fault = 0; fault < IO_FAULTS && programs_have_disks(options); fault++)
+        faults |= (uint32_t)programs_enable(options, io_fault_kind(fault)) << fault;
+    return faults;
+}
+
 /* The folder is made first, because programs may see it in a listing of the scenario's folder. */
 enum sim_exit sim_sweep(const struct sim_program *program)
 {
@@ -393,6 +537,8 @@ enum sim_exit sim_sweep(const struct sim_program *program)
     sweep = (struct sweep){
         .program = program,
         .progress = sim_progress_begin(program->arguments.quiet, program->arguments.json)};
+    sweep.cuts_power = programs_enable(&program->arguments.options, OCTO_FAULT_CRASH_AT_IO);
+    sweep.faults = sim_sweep_faults(&program->arguments.options);
     if (!sim_groups_read(program, &sweep.groups))
         return SIM_EXIT_USAGE;
     if (mkdir(folder, 0777) != 0 && errno != EEXIST) {

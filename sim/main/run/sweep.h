@@ -7,4 +7,8 @@
 /* sim_sweep sweeps the run of each seed, and writes a plan for each signature of a failure. */
 enum sim_exit sim_sweep(const struct sim_program *program);
 
+/* sim_sweep_faults returns the errors and kills that a sweep of programs tries, as bits of enum
+ * io_fault. */
+uint32_t sim_sweep_faults(const struct octo_sim_options *options);
+
 #endif

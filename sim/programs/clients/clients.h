@@ -5,12 +5,14 @@
 #include "sim/programs/clients/deliveries.h"
 #include "sim/programs/clients/driver.h"
 #include "sim/results/observations.h"
+#include "sim/programs/clients/store.h"
 
 #define COMPLAINT_BYTES 224u
 
 struct client_side {
     uint32_t count;       /* of the clients' computers */
     struct driver driver; /* with `workload` */
+    struct store_run store;
     struct deliveries deliveries;
     char last_error[COMPLAINT_BYTES]; /* of an operation, as service_complaint returns it */
     octo_time_ns last_error_at;

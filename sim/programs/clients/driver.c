@@ -37,7 +37,8 @@ void driver_create(struct octo_world *world)
         .functions = run->programs->functions,
         .clients = run->clients.count,
         .nodes = programs_serving(&world->options),
-        .time_ns = run->phases.time_ns + after_healing_ns(world),
+        .gap_ns = run->programs->load_gap_ns,
+        .time_ns = run->phases.time_ns - run->policies.long_ns + after_healing_ns(world),
         .impatient = programs_value(world, PROGRAMS_AVAILABILITY) != 0};
 
     generator_init(&run->clients.driver.generator, world, &settings);
@@ -97,6 +98,8 @@ static octo_time_ns client_due(const struct octo_world *world, uint32_t number)
         const octo_node_id id = final_node(world, number);
         return id != 0 ? run_of(world)->phases.recovery.nodes[id].due : OCTO_NEVER;
     }
+    if (driver->test_stage == TEST_RUNS)
+        return recovery_test_wants(world, number) ? 0 : OCTO_NEVER;
     if (phase == PHASE_STARTING || !client->probed)
         return 0;
     if (driver->planned)
@@ -108,6 +111,10 @@ static octo_time_ns client_due(const struct octo_world *world, uint32_t number)
 
 void driver_wake(struct octo_world *world)
 {
+    if (drives_store(world)) {
+        store_wake(world);
+        return;
+    }
     for (uint32_t i = 0; i < run_of(world)->clients.count; i++) {
         struct driver_client *const client = &driver_of(world)->clients[i];
         if (client->busy)
@@ -131,7 +138,7 @@ bool driver_finished(const struct octo_world *world)
     for (uint32_t i = 0; i < run_of(world)->clients.count; i++) {
         const struct driver_client *const client = &driver->clients[i];
         finished &= !client->busy;
-        if (final)
+        if (final || driver->test_stage == TEST_RUNS)
             finished &= client_due(world, i) == OCTO_NEVER;
         else if (driver->planned && (client->refusals == 0 || client->purpose != PURPOSE_RELEASE))
             finished &= op_lines_due(&driver->lines, world, i) == OCTO_NEVER;
@@ -147,8 +154,7 @@ bool driver_rests(const struct octo_world *world, uint32_t client)
 
 /* ---- The history ----------------------------------------------------------------------------- */
 
-/* Without an answer, this adds the invocation. */
-static void history_add(struct octo_world *world, uint32_t number, const struct generated_op *op,
+void driver_history_add(struct octo_world *world, uint32_t number, const struct generated_op *op,
                         const struct answer *answer, const char *value)
 {
     static const char *const types[] = {"invoke", "ok", "fail", "info"};
@@ -188,6 +194,9 @@ static void process_end(struct octo_world *world, uint32_t number)
     client->holds = false;
     client->refusals = 0;
     client->exit[0] = '\0';
+    client->test.has_answered = false;
+    if (driver_of(world)->test_stage == TEST_AWAITED)
+        client->test.passed = 0;
 }
 
 static void process_start(struct octo_world *world, uint32_t number, octo_node_id node)
@@ -210,7 +219,10 @@ static void operation_begin(struct octo_world *world, uint32_t number, struct ge
     struct driver_client *const client = &driver_of(world)->clients[number];
     char text[GENERATED_TEXT_BYTES];
 
-    op.node = op.function == FUNCTION_RELEASE ? client->node : op.node;
+    /* A move would replace a process that is under test. */
+    const bool stays = client_is_tested(world, number) && !run_of(world)->programs->clients_move;
+
+    op.node = op.function == FUNCTION_RELEASE || stays ? client->node : op.node;
     octo_assert(op.node >= 1 && op.node <= world->options.node_count);
     if (purpose == PURPOSE_WORK)
         op_lines_record(world, number, &op);
@@ -227,10 +239,13 @@ static void operation_begin(struct octo_world *world, uint32_t number, struct ge
     client->purpose = purpose;
     client->began = world->now;
     client->began_event = world->events;
-    client->wake = world->now + programs_value(world, PROGRAMS_TIMEOUT);
-    world_at(world, client->wake, ITEM_CLIENT, FIRST_CLIENT + number, 0);
+    client->wake = client_is_tested(world, number)
+                       ? OCTO_NEVER
+                       : world->now + programs_value(world, PROGRAMS_TIMEOUT);
+    if (client->wake != OCTO_NEVER)
+        world_at(world, client->wake, ITEM_CLIENT, FIRST_CLIENT + number, 0);
     final_reads_invoked(&run_of(world)->phases.recovery.reads, &op);
-    history_add(world, number, &op, NULL, NULL);
+    driver_history_add(world, number, &op, NULL, NULL);
     linux_input(run_of(world)->model, FIRST_CLIENT + number, text,
                 generated_op_json(&op, linux_name(run_of(world)->model, op.node), text));
 }
@@ -275,6 +290,8 @@ static void next_begin(struct octo_world *world, uint32_t number)
     } else if (phase == PHASE_FINAL) {
         operation_begin(world, number, recovery_next(world, final_node(world, number)),
                         PURPOSE_FINAL);
+    } else if (driver->test_stage == TEST_RUNS) {
+        operation_begin(world, number, recovery_test_next(world, number), PURPOSE_TEST);
     } else if (phase == PHASE_STARTING || !client->probed) {
         client->probed = phase != PHASE_STARTING;
         operation_begin(world, number,
@@ -323,8 +340,9 @@ static void final_end(struct octo_world *world, uint32_t number, struct answer *
     fputs(recovery_take(world, &client->op, client->began, answer) ? " :final" : "", out);
     const bool written = fclose(out) == 0;
     octo_assert(written);
-    history_add(world, number, &client->op, answer, value);
+    driver_history_add(world, number, &client->op, answer, value);
     free(value);
+    recovery_taken(world);
 }
 
 /* A report has little space, so it gets the exception without the words about the exit. */
@@ -359,10 +377,11 @@ static void operation_end(struct octo_world *world, uint32_t number, struct answ
     if (client->purpose == PURPOSE_FINAL) {
         final_end(world, number, answer);
     } else {
-        history_add(world, number, op, answer, NULL);
+        driver_history_add(world, number, op, answer, NULL);
         final_reads_note(&run_of(world)->phases.recovery.reads, op, answer);
     }
     census_answered(world, op, client->began, answer);
+    recovery_test_note(world, number, answer, lost);
     if (!ok)
         failure_note(world, client, answer);
     /* A client may use another node than it was told, or none, as with a shared file. */
@@ -383,7 +402,7 @@ static void operation_end(struct octo_world *world, uint32_t number, struct answ
     }
     if (ok)
         client->setbacks = 0;
-    else if (!lost && (client->purpose == PURPOSE_PROBE || client->purpose == PURPOSE_RELEASE))
+    else if (!lost && client->purpose != PURPOSE_WORK && client->purpose != PURPOSE_FINAL)
         client_pause(world, client);
     if (client->purpose == PURPOSE_WORK && driver->planned)
         line_end(world, number, ok);
@@ -395,11 +414,27 @@ static void operation_end(struct octo_world *world, uint32_t number, struct answ
 
 /* ---- What a process does --------------------------------------------------------------------- */
 
+void driver_answer_refuse(struct octo_world *world, uint32_t computer,
+                          const struct generated_op *op, const char *text, size_t size)
+{
+    char request[GENERATED_TEXT_BYTES] = "";
+    const uint32_t length =
+        op == NULL ? 0
+        : drives_store(world)
+            ? generated_op_text(op, request)
+            : generated_op_json(op, linux_name(run_of(world)->model, op->node), request) - 1;
+
+    (void)operations_refuse(
+        world, "%s answers %.*s%s%s%.*s, but %s", linux_name(run_of(world)->model, computer),
+        (int)octo_min_u64(size, SHOWN_BYTES), text, size > SHOWN_BYTES ? "..." : "",
+        op != NULL ? " to " : "", (int)octo_min_u64(length, 2 * SHOWN_BYTES - 40), request,
+        driver_of(world)->answer.error);
+}
+
 bool driver_line(struct octo_world *world, uint32_t computer, const char *text, size_t size)
 {
     struct driver *const driver = driver_of(world);
     struct driver_client *const client = &driver->clients[computer - FIRST_CLIENT];
-    char request[GENERATED_TEXT_BYTES] = "", why[OCTO_WHY_BYTES];
 
     if (run_of(world)->phases.current > PHASE_FINAL)
         return false;
@@ -410,18 +445,7 @@ bool driver_line(struct octo_world *world, uint32_t computer, const char *text, 
         operation_end(world, computer - FIRST_CLIENT, &driver->answer, false);
         driver_wake(world);
     } else if (result == ANSWER_MALFORMED) {
-        const uint32_t length =
-            client->busy
-                ? generated_op_json(&client->op, linux_name(run_of(world)->model, client->op.node),
-                                    request) -
-                      1
-                : 0;
-        (void)snprintf(why, sizeof why, "%s answers %.*s%s%s%.*s, but %s",
-                       linux_name(run_of(world)->model, computer),
-                       (int)octo_min_u64(size, SHOWN_BYTES), text, size > SHOWN_BYTES ? "..." : "",
-                       client->busy ? " to " : "", (int)octo_min_u64(length, 2 * SHOWN_BYTES - 40),
-                       request, driver->answer.error);
-        world->engine->checks->undecided(world, why);
+        driver_answer_refuse(world, computer, client->busy ? &client->op : NULL, text, size);
     }
     return result == ANSWER_READ || result == ANSWER_MALFORMED;
 }
@@ -430,6 +454,7 @@ void driver_exited(struct octo_world *world, const struct linux_exit *exit)
 {
     struct driver_client *const client = &driver_of(world)->clients[exit->computer - FIRST_CLIENT];
 
+    recovery_test_exited(world, exit);
     if (!exit->first)
         return;
     exit_describe(world, exit, "the command 'invoke'", client->exit, sizeof client->exit);
@@ -449,13 +474,17 @@ static void process_lose(struct octo_world *world, uint32_t number)
                    client->garbled ? ", but a line that is not JSON: " : "",
                    client->garbled ? SHOWN_BYTES : 0, line);
     answer_error_set(&answer, client->exit[0] != '\0' ? client->exit : why);
+    if (client->test.has_answered && client->busy &&
+        run_of(world)->programs->client_recovery == CLIENTS_ARE_REPLACED)
+        observations_add(&run_of(world)->reached, OBSERVED_REPLACED_CLIENT,
+                         client->exit[0] != '\0' ? "after an exit" : "after a timeout", 1);
     if (client->busy)
         operation_end(world, number, &answer, true);
     process_end(world, number);
     client_pause(world, client);
 }
 
-static void process_kill(struct octo_world *world, uint32_t number, const char *why)
+void driver_replace(struct octo_world *world, uint32_t number, const char *why)
 {
     struct driver_client *const client = &driver_of(world)->clients[number];
     struct answer answer = {.type = ANSWER_INFO};
@@ -470,7 +499,7 @@ static void process_kill(struct octo_world *world, uint32_t number, const char *
 
 void driver_kill(struct octo_world *world, uint32_t number)
 {
-    process_kill(world, number, "a fault has killed the client");
+    driver_replace(world, number, "a fault has killed the client");
 }
 
 /* With `availability`, a wait is what the run measures. */
@@ -480,8 +509,9 @@ void driver_give_up(struct octo_world *world, octo_node_id id, octo_time_ns lost
         const struct driver_client *const client = &driver_of(world)->clients[i];
         if (client->busy && client->purpose == PURPOSE_WORK && client->began < lost_at &&
             !client->holds && run_of(world)->computers[FIRST_CLIENT + i].heard == id &&
-            !client_is_harmed(world, i) && !driver_of(world)->generator.settings.impatient)
-            process_kill(world, i, "no answer before its node lost power and started again");
+            !client_is_harmed(world, i) && !client_is_tested(world, i) &&
+            !driver_of(world)->generator.settings.impatient)
+            driver_replace(world, i, "no answer before its node lost power and started again");
     }
 }
 
@@ -491,7 +521,7 @@ void driver_pause(struct octo_world *world, uint32_t number, octo_time_ns from, 
     struct driver_client *const client = &driver_of(world)->clients[number];
 
     client->ready = octo_max_u64(client->ready, until);
-    if (client->busy && until > from) {
+    if (client->busy && until > from && client->wake != OCTO_NEVER) {
         client->wake += until - from;
         world_at(world, client->wake, ITEM_CLIENT, FIRST_CLIENT + number, 0);
     } else if (!client->busy) {

@@ -2,6 +2,9 @@
  * faults/pairs.c has aimed, or else one of the generator. */
 #include "sim/programs/state.h"
 
+#define OUTAGE_PAUSE_NS (15 * OCTO_SECOND) /* between the operations of a client in a long outage \
+                                            */
+
 /* The last clients are the pair. The others get a number that no side has. */
 static uint32_t side_of(const struct programs_run *run, uint32_t client)
 {
@@ -29,8 +32,14 @@ octo_time_ns load_due(const struct octo_world *world, uint32_t client)
     const struct programs_run *const run = run_of(world);
     const bool kept_free = client != 0 && is_paired(run, client);
 
-    return octo_min_u64(aimed_due(world, client),
-                        kept_free ? OCTO_NEVER : run->clients.driver.generator.clients[client].due);
+    const struct driver *const driver = &run->clients.driver;
+    const octo_time_ns burst = run->programs->load_gap_ns * (run->clients.count - 1);
+    const octo_time_ns rested = driver->clients[client].ended + OUTAGE_PAUSE_NS;
+    const octo_time_ns due = octo_min_u64(
+        aimed_due(world, client), kept_free ? OCTO_NEVER : driver->generator.clients[client].due);
+
+    return octo_max_u64(octo_max_u64(due, long_outage_lasts(&run->policies, rested) ? rested : 0),
+                        driver->loaded_until - octo_min_u64(driver->loaded_until, burst));
 }
 
 struct generated_op load_next(struct octo_world *world, uint32_t client)
@@ -38,6 +47,9 @@ struct generated_op load_next(struct octo_world *world, uint32_t client)
     struct programs_run *const run = run_of(world);
     struct generator *const generator = &run->clients.driver.generator;
 
+    if (run->programs->load_gap_ns != 0)
+        run->clients.driver.loaded_until =
+            octo_max_u64(run->clients.driver.loaded_until, world->now) + run->programs->load_gap_ns;
     if (aimed_due(world, client) > world->now)
         return generator_next(generator, world, client, run->clients.driver.clients[client].holds);
     struct pair_side *const side = &run->policies.pair.sides[side_of(run, client)];

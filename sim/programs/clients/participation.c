@@ -234,6 +234,27 @@ static void volumes_observe(const struct octo_world *world, struct observations 
     }
 }
 
+/* A search reports those that none of its runs has had. An edition alone claims no kind. */
+static void claims_observe(const struct octo_world *world, struct observations *out)
+{
+    const struct programs_run *const run = run_of(world);
+
+    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT && !plan_calm(world); fault++) {
+        if (run->programs->survives[fault] && programs_enable(&world->options, fault) &&
+            world->faults[fault] == 0)
+            observations_add(out, OBSERVED_UNINJECTED, octo_fault_text(fault), 1);
+    }
+    for (enum programs_fault fault = PROGRAMS_CLIENT_PAUSE;
+         fault < PROGRAMS_FAULT_COUNT && !plan_calm(world); fault++) {
+        const struct programs_request *const request = &run->programs->cluster.faults[fault];
+        if (request->survived && request->kind == OCTO_SIM_KIND_DRAWN &&
+            run->cluster.counts[fault] == 0 &&
+            (fault < PROGRAMS_FIRST_NETWORK_FAULT || fault == PROGRAMS_ADDRESS_CHANGE ||
+             !run->programs->states_edition))
+            observations_add(out, OBSERVED_UNINJECTED, programs_fault_text(fault), 1);
+    }
+}
+
 /* A run that ends early has had no time to use every computer and fault. */
 void service_observe(const struct octo_world *world, struct observations *out)
 {
@@ -245,6 +266,7 @@ void service_observe(const struct octo_world *world, struct observations *out)
             out->items[i].count = 1; /* A warning counts runs. */
     }
     search_observe(world, out);
+    claims_observe(world, out);
     steps_observe(world, out);
     avoid_observe(world, out);
     if (run->phases.current != PHASE_DONE)

@@ -103,8 +103,9 @@ static char *command_of(const struct octo_world *world, const struct programs_ac
     octo_assert(out != NULL);
     command_variables(world, action->effect == ACTION_RUNS_THERE ? target : 0, out);
     command_members(world, target, out);
-    fprintf(out, "export OCTO_TARGET=%s OCTO_TARGET_ADDRESS=10.0.0.%u; %s",
-            linux_name(run_of(world)->model, target), target, action->command);
+    fprintf(out, "export OCTO_TARGET=%s OCTO_TARGET_ADDRESS=10.0.%u.%u; %s",
+            linux_name(run_of(world)->model, target),
+            linux_address(run_of(world)->model, target) >> 8 & 0xff, target, action->command);
     const bool written = fclose(out) == 0;
     octo_assert(written);
     return text;

@@ -9,6 +9,7 @@
 #define LEADER_PPM      900000u /* The guess of the leader may be wrong. */
 #define SAME_NODE_PPM   600000u
 #define ARMED_NS        OCTO_SECOND
+#define LONG_MARGIN_NS  (5 * OCTO_SECOND) /* The end of a long outage meets the usual load. */
 #define SENT_MAX        64u
 #define OPERATOR_PPM    200000u /* of the ties, if the operator has something to do */
 
@@ -67,7 +68,10 @@ static enum octo_fault kind_pick(const struct octo_world *world, const bool *on,
     for (size_t i = 0; i < sizeof AIMS / sizeof AIMS[0]; i++) {
         const enum octo_fault kind = AIMS[i].kind;
         const enum target_family family = family_of(kind);
-        const uint32_t weight = AIMS[i].weights[use];
+        /* Clients are all that a lone server can be cut off from. */
+        const bool lone =
+            use == FOR_OUTAGE && family == TARGET_PARTITION && world->options.node_count == 1;
+        const uint32_t weight = lone ? kind == OCTO_FAULT_PARTITION_CLIENTS : AIMS[i].weights[use];
         if (weight == 0 || !on[kind] || (families >> family & 1) == 0 ||
             (use != FOR_TIE && roles_allowed(world, family) == 0) ||
             (use == FOR_OUTAGE && outage_obstacle(world, family) != NULL))
@@ -79,11 +83,11 @@ static enum octo_fault kind_pick(const struct octo_world *world, const bool *on,
     return picked;
 }
 
-/* An outage needs another node that can notice it. */
+/* An outage needs another node or a client that can notice it. */
 bool outage_possible(const struct policies *policies, const struct octo_world *world,
                      enum target_family family)
 {
-    return policies->aims && world->options.node_count > 1 &&
+    return policies->aims && (world->options.node_count > 1 || policies->alone_has_outage) &&
            kind_pick(world, world->swarm.on, 1u << family, FOR_OUTAGE, 0) != OCTO_FAULT_COUNT;
 }
 
@@ -149,9 +153,9 @@ static octo_node_id follower_pick(const struct policies *policies, const struct 
 
 /* ---- Proposing ------------------------------------------------------------------------------- */
 
-static octo_time_ns faults_span(const struct octo_world *world)
+static octo_time_ns faults_span(const struct policies *policies, const struct octo_world *world)
 {
-    return world->swarm.faults_to_ns - world->swarm.faults_from_ns;
+    return world->swarm.faults_to_ns - world->swarm.faults_from_ns - policies->long_ns;
 }
 
 /* A crash is often over before any timeout, so that the others take the node for the same. */
@@ -280,7 +284,7 @@ void tie_wake(struct policies *policies, const struct run_view *view, const stru
     aimed_propose(view, &aimed, out);
     for (uint32_t i = 0; i < out->count && policies->strategy.outages == OUTAGES_BRIEF; i++)
         out->faults[i].length_ns =
-            octo_min_u64(out->faults[i].length_ns, faults_span(view->world) / 4 + 1);
+            octo_min_u64(out->faults[i].length_ns, faults_span(policies, view->world) / 4 + 1);
 }
 
 /* ---- Outages --------------------------------------------------------------------------------- */
@@ -298,7 +302,7 @@ static enum octo_fault outage_kind(const struct policies *policies, const struct
 static octo_time_ns outage_length(const struct policies *policies, const struct run_view *view,
                                   enum octo_fault kind, uint64_t bits)
 {
-    const octo_time_ns span = faults_span(view->world), timeout = view->timeout_ns;
+    const octo_time_ns span = faults_span(policies, view->world), timeout = view->timeout_ns;
 
     if (policies->strategy.outages == OUTAGES_BRIEF)
         return span / 3 + 1 - octo_range(bits, span / 6);
@@ -320,8 +324,9 @@ static bool outage_is_early(const struct policies *policies, const struct run_vi
     const octo_time_ns passed = view->world->now - view->world->swarm.faults_from_ns;
 
     if (view->timeout_ns != 0 && policies->server == 0)
-        return passed < faults_span(view->world) / 2;
-    return policies->strategy.outages == OUTAGES_LATE && passed < faults_span(view->world) / 8;
+        return passed < faults_span(policies, view->world) / 2;
+    return policies->strategy.outages == OUTAGES_LATE &&
+           passed < faults_span(policies, view->world) / 8;
 }
 
 /* Without operations, only time can tell. */
@@ -329,7 +334,13 @@ bool recovery_awaited(const struct policies *policies, const struct octo_world *
 {
     return policies->strategy.outages == OUTAGES_BRIEF &&
            policies->served_at < policies->harmed_until &&
-           world->now < policies->harmed_until + faults_span(world) / 8;
+           world->now < policies->harmed_until + faults_span(policies, world) / 8;
+}
+
+bool long_outage_lasts(const struct policies *policies, octo_time_ns now)
+{
+    return policies->long_ns != 0 && policies->outage_count == 1 &&
+           now + LONG_MARGIN_NS < policies->outage_ends_ns;
 }
 
 bool outages_window(struct policies *policies, const struct run_view *view)
@@ -376,7 +387,7 @@ void outage_wake(struct policies *policies, const struct run_view *view, uint64_
     const struct octo_world *const world = view->world;
     const enum outage_victim victim = policies->strategy.victim;
     const bool relay = policies->strategy.outages == OUTAGES_RELAY;
-    const octo_time_ns span = faults_span(world);
+    const octo_time_ns span = faults_span(policies, world);
     const octo_time_ns lag = relay ? time_scaled(octo_mix(bits), span / 32 + 1, span / 4 + 1) : 0;
     const uint64_t whom = schedule_part(bits, PART_MEMBER);
     struct intent aimed = {.bits = bits, .kind = outage_kind(policies, view, bits)};
@@ -385,7 +396,8 @@ void outage_wake(struct policies *policies, const struct run_view *view, uint64_
         return;
     const uint32_t victims = victims_of(policies, view, aimed.kind, bits);
     const octo_time_ns length =
-        outage_length(policies, view, aimed.kind, schedule_part(bits, PART_LENGTH));
+        outage_length(policies, view, aimed.kind, schedule_part(bits, PART_LENGTH)) +
+        (policies->outage_count == 0 ? policies->long_ns : 0);
     aimed.node = victim == VICTIM_FOLLOWER || relay
                      ? follower_pick(policies, view, victims, whom)
                      : node_pick(victims, leader_guess(policies, view), LEADER_PPM, whom);

@@ -65,8 +65,9 @@ void cluster_draw(struct octo_world *world)
                        fault == PROGRAMS_CLIENT_CRASH ? OCTO_TUNE_CRASH_RATE
                                                       : OCTO_TUNE_PARTITION_RATE,
                        &request.ppm);
+        const bool network = fault >= PROGRAMS_FIRST_NETWORK_FAULT;
         own->ppm[fault] = rate_draw(world, &request, request.survived ? SURVIVED_PPM : 0,
-                                    swarm_bits(world, ITEM_FAULT, fault));
+                                    swarm_bits(world, ITEM_FAULT, fault + network));
         if (fault < PROGRAMS_UPGRADE && own->ppm[fault] != 0)
             world->swarm.kinds_of_clients |= 1ull << likes[fault];
     }
@@ -82,21 +83,24 @@ void cluster_draw(struct octo_world *world)
     world->swarm.on[OCTO_FAULT_DISK_WIPE] =
         rate_draw(world, &wipes,
                   programs_survive(&world->options, OCTO_FAULT_DISK_WIPE) ? SURVIVED_PPM : 0,
-                  swarm_bits(world, ITEM_FAULT, PROGRAMS_FAULT_COUNT)) != 0;
+                  swarm_bits(world, ITEM_FAULT, PROGRAMS_FIRST_NETWORK_FAULT)) != 0;
 }
 
 uint32_t cluster_windows(const struct octo_world *world)
 {
     const struct programs_cluster *const cluster = &run_of(world)->programs->cluster;
-    uint32_t actions = 0, clients = 0, releases = 0;
+    uint32_t actions = 0, clients = 0, releases = 0, network = 0;
 
     for (uint32_t i = 0; i < cluster->action_count; i++)
         actions += cluster->actions[i].request.kind == OCTO_SIM_KIND_ON;
     for (enum programs_fault fault = 0; fault < PROGRAMS_FAULT_COUNT; fault++)
-        *(fault < PROGRAMS_UPGRADE ? &clients : &releases) +=
+        *(fault < PROGRAMS_UPGRADE               ? &clients
+          : fault < PROGRAMS_FIRST_NETWORK_FAULT ? &releases
+                                                 : &network) +=
             cluster->faults[fault].kind == OCTO_SIM_KIND_ON;
     releases *= 2 * host_count(roles_in_service(world) & ~(uint32_t)world->roles.spared);
-    return 2 * (uint32_t)octo_max_u64(octo_max_u64(actions, clients), releases);
+    return 2 * (uint32_t)octo_max_u64(octo_max_u64(actions, clients),
+                                      octo_max_u64(releases, 2 * network));
 }
 
 /* ---- What has happened ----------------------------------------------------------------------- */
@@ -116,8 +120,12 @@ void cluster_result(const struct octo_world *world, struct octo_sim_result *resu
         result->faults[fault] = world->faults[fault] - own->taken[fault];
     result->faults[OCTO_FAULT_PAUSE] += own->counts[PROGRAMS_CLIENT_PAUSE];
     result->faults[OCTO_FAULT_PARTITION_CLIENTS] += own->counts[PROGRAMS_CLIENT_PARTITION];
-    result->faults[OCTO_FAULT_OPERATOR_RESTART] +=
-        own->counts[PROGRAMS_UPGRADE] + own->counts[PROGRAMS_ROLLBACK];
+    result->faults[OCTO_FAULT_OPERATOR_RESTART] += own->counts[PROGRAMS_UPGRADE] +
+                                                   own->counts[PROGRAMS_ROLLBACK] +
+                                                   own->counts[PROGRAMS_ADDRESS_CHANGE];
+    result->faults[OCTO_FAULT_CONNECTION_RESET] +=
+        own->counts[PROGRAMS_CONNECTION_LOST] + own->counts[PROGRAMS_CONNECTION_CUT];
+    result->faults[OCTO_FAULT_MESSAGE_DELAYED] += own->counts[PROGRAMS_LINK_SLOW];
 }
 
 bool cluster_busy(const struct octo_world *world)

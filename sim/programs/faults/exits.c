@@ -27,6 +27,7 @@ static const enum ruling RULINGS[EXIT_UNASKED + 1][ENDINGS] = {
     [EXIT_ANNOUNCED] =          {EXCUSED, EXCUSED, EXCUSED, EXCUSED, EXCUSED, CRASH},
     [EXIT_DISK_ERROR] =         {EXCUSED, EXCUSED, EXCUSED, EXCUSED, EXCUSED, CRASH},
     [EXIT_IN_SETUP] =           {ALLOWED, CRASH,   CRASH,   CRASH,   CRASH,   CRASH},
+    [EXIT_IN_CLOSE] =           {ALLOWED, CRASH,   CRASH,   CRASH,   CRASH,   CRASH},
     [EXIT_IN_SHUTDOWN] =        {ALLOWED, ALLOWED, ALLOWED, CRASH,   CRASH,   CRASH},
     [EXIT_IN_CHECK] =           {ALLOWED, FAILED,  FAILED,  FAILED,  CRASH,   CRASH},
     [EXIT_IN_REMOVAL] =         {ALLOWED, ALLOWED, ALLOWED, CRASH,   CRASH,   CRASH},
@@ -88,20 +89,22 @@ static enum exit_context context_of(const struct octo_world *world, octo_node_id
     const struct node *const node = node_of(world, id);
     const char *const restart = programs_text(run_of(world)->programs, id, PROGRAMS_RESTART);
     const bool supervised =
-        !world->quiet || world->now < octo_max_u64(world->quiet_since, host_late(world)) +
-                                          programs_value(world, PROGRAMS_RECOVERY);
+        !world->quiet ||
+        world->now < octo_max_u64(world->quiet_since, host_late(world)) + recovery_time(world);
     const bool explained = ending == ENDS_IN_PANIC && is_rotten(world, id);
 
     if (service_of(world, id)->job && node->state == NODE_RUNNING && ending == ENDS_CLEANLY)
         return EXIT_JOB_DONE;
     if (node->announced_at != 0 && supervised)
         return EXIT_ANNOUNCED;
-    if (node->set_up && linux_disk_failed(run_of(world)->model, id))
+    if (node->set_up && linux_disk_failed(run_of(world)->model, id) && !store_has_to_go_on(world))
         return EXIT_DISK_ERROR;
     if (node->state == NODE_SETTING_UP)
         return EXIT_IN_SETUP;
     if (node->state == NODE_STOPPING && !explained)
         return EXIT_IN_SHUTDOWN;
+    if (run_of(world)->clients.store.closes && !explained)
+        return EXIT_IN_CLOSE;
     if (node->state == NODE_CHECKING)
         return EXIT_IN_CHECK;
     if (world->now < node->leaves_until && !explained)
@@ -164,6 +167,8 @@ static const char *command_name(const struct octo_world *world, octo_node_id id)
         return run->programs->makes_images ? "the command 'setup-once'" : "the command 'setup'";
     if (run->computers[id].command != PROGRAMS_NODE)
         return "the command 'check-node'";
+    if (drives_store(world))
+        return store_name(world);
     if (service_of(world, id)->job)
         return "the job";
     return node_has(world, id, PROGRAMS_NODE) ? "the command 'node'" : "the service";
@@ -178,7 +183,8 @@ bool node_exited(struct octo_world *world, const struct linux_exit *exit)
         node->panicked_at = octo_max_u64(world->now, 1);
     const bool stops = node->state == NODE_STOPPING ||
                        (node->state == NODE_RUNNING && world->now < node->leaves_until);
-    const bool expected = stops || node->state != NODE_RUNNING || works_alone(world, id);
+    const bool expected = stops || node->state != NODE_RUNNING || works_alone(world, id) ||
+                          run_of(world)->clients.store.closes;
     const enum ending ending = ending_of(world, exit, expected);
     const enum exit_context context = context_of(world, id, ending);
     const bool fatal = ending >= ENDS_BY_ABORT || (stops && ending == ENDS_IN_PANIC);

@@ -5,7 +5,8 @@
 #include "sim/world/network.h"
 #include "sim/scenario/quirks.h"
 
-#define FLAPS 6u /* A flapping partition has this many periods. */
+#define LONG_NS (60 * OCTO_SECOND) /* With `long-outage`, such a fault adds to `recovery`. */
+#define FLAPS   6u                 /* A flapping partition has this many periods. */
 
 /* ---- Obstacles ------------------------------------------------------------------------------- */
 
@@ -72,6 +73,10 @@ const char *fault_obstacle(const struct octo_world *world, const struct fault *f
     octo_assert(id <= world->options.node_count);
     if (fault->origin == FROM_POLICY && fault_is_used_up(world, fault->kind))
         return "'require' allows no more";
+    if (fault->origin == FROM_POLICY && store_is_silent(world)) /* A restart would hide a hang. */
+        return "the store has not answered lately";
+    if (fault->action == OCTO_SIM_NETWORK)
+        return network_obstacle(world, fault);
     if (fault->client != 0)
         return step || client_can_suffer(world, fault->client - 1)
                    ? NULL
@@ -119,6 +124,7 @@ const char *fault_obstacle(const struct octo_world *world, const struct fault *f
     case OCTO_SIM_FAIL:
     case OCTO_SIM_SLOW:
     case OCTO_SIM_CLOCK:
+    case OCTO_SIM_NETWORK:
         break;
     }
     return NULL;
@@ -286,6 +292,9 @@ static void fault_apply(struct octo_world *world, const struct fault *fault)
     case OCTO_SIM_DAMAGE:
         event_tell(world, &(struct node_event){.kind = EVENT_ROT, .node = id});
         return;
+    case OCTO_SIM_NETWORK:
+        network_apply(world, fault);
+        return;
     case OCTO_SIM_HEAL:
     case OCTO_SIM_HANG:
     case OCTO_SIM_ACTION_COUNT:
@@ -309,7 +318,10 @@ const char *fault_inject(struct octo_world *world, const struct fault *fault)
         line_record(world, fault);
     if (fault->aim[0] != '\0')
         output_trace(world, fault->node, "aim", "%s", fault->aim);
-    if (fault->client != 0)
+    if (run_of(world)->programs->long_outage_ns != 0 && fault->length_ns >= LONG_NS)
+        run_of(world)->phases.outage_ns =
+            octo_max_u64(run_of(world)->phases.outage_ns, fault->length_ns);
+    if (fault->client != 0 && fault->action != OCTO_SIM_NETWORK)
         client_fault_apply(world, fault);
     else
         fault_apply(world, fault);

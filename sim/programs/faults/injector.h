@@ -35,6 +35,8 @@ enum {
     ITEM_SELECTED = 235,
     ITEM_SELECTION,
     ITEM_DISK,
+    ITEM_ERRORS,
+    ITEM_LONG_OUTAGE,
     ITEM_FAULT = 245,
     ITEM_ACTION,
     ITEM_STEP_TARGET,
@@ -57,8 +59,14 @@ struct fault {
     uint32_t number;                        /* of the action for RUN, and otherwise of the step */
     const struct octo_plan_line *sector;    /* for DAMAGE that is no step */
     uint64_t bits;                          /* With these, a policy leaves the sector open. */
-    const char *loses;                      /* as `loses=` of a line, or NULL */
-    char aim[TRIGGER_TEXT_BYTES];           /* the event that it follows, or "" */
+    struct network_fault {
+        enum programs_fault kind;
+        uint8_t peer;             /* as `to=` of a line; 0: any computer */
+        uint32_t connections;     /* 0: all of the link */
+        uint32_t size;            /* as for sockets_cut_next, with `bits` */
+    } network;                    /* for NETWORK */
+    const char *loses;            /* as `loses=` of a line, or NULL */
+    char aim[TRIGGER_TEXT_BYTES]; /* the event that it follows, or "" */
 };
 
 /* A directed link is cut until a time, and also in every second period of a flapping. */
@@ -79,6 +87,20 @@ bool fault_is_used_up(const struct octo_world *world, enum octo_fault kind);
  * that nodes outside of the set stay down, and that pauses last for their whole time. */
 void links_update(struct octo_world *world);
 void injector_heal(struct octo_world *world, uint32_t nodes);
+
+/* ---- network.c: lost and cut connections, slow links and new addresses ---- */
+
+/* Sockets and the keys of decisions name a computer by its actor. */
+uint8_t network_actor(uint32_t computer);
+uint32_t network_computer(uint8_t actor);
+
+const char *network_obstacle(const struct octo_world *world, const struct fault *fault);
+void network_apply(struct octo_world *world, const struct fault *fault);
+
+/* network_severed is the observer's `severed`. network_move precedes the start of a node that
+ * moves. */
+void network_severed(struct octo_world *world, uint32_t computer, uint32_t peer, uint32_t size);
+void network_move(struct octo_world *world, octo_node_id id);
 
 /* ---- lines.c --------------------------------------------------------------------------------- */
 
@@ -132,8 +154,12 @@ void search_listen(struct octo_world *world, const struct node_event *event);
 /* search_follow is called after a fault, and search_action_ended after an action on a node. */
 void search_follow(struct octo_world *world, const struct fault *fault);
 void search_action_ended(struct octo_world *world, octo_node_id id);
-/* search_guide is `guide` of struct fs_volume. */
+/* These are `guide` and `error_guide` of struct fs_volume. search_io_fault follows a fault at the
+ * site that the latter has seen last. */
 struct fs_volume;
+struct fs_site;
+uint32_t search_error_guide(struct fs_volume *volume, struct fs_site *site);
+void search_io_fault(struct octo_world *world, octo_node_id id, bool kills);
 uint32_t search_guide(struct fs_volume *volume, uint32_t detail, const char *path, uint32_t ppm);
 /* search_observe names the parts of the search that are off, and why. */
 void search_observe(const struct octo_world *world, struct observations *out);

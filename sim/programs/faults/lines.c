@@ -33,6 +33,10 @@ static const struct form {
     {OCTO_DECIDE_CLIENT_FAULT, OCTO_SIM_STOP, NO_KIND, NO_KIND, VALUE_FOR, 0},
     {OCTO_DECIDE_CLIENT_FAULT, OCTO_SIM_PAUSE, NO_KIND, NO_KIND, VALUE_FOR, 1},
     {OCTO_DECIDE_CLIENT_FAULT, OCTO_SIM_CUT, NO_KIND, NO_KIND, VALUE_FOR, 2},
+    {OCTO_DECIDE_NETWORK, OCTO_SIM_NETWORK, NO_KIND, NO_KIND, VALUE_UNUSED, 0},
+    {OCTO_DECIDE_NETWORK, OCTO_SIM_NETWORK, NO_KIND, NO_KIND, VALUE_UNUSED, 1},
+    {OCTO_DECIDE_NETWORK, OCTO_SIM_NETWORK, NO_KIND, NO_KIND, VALUE_FOR, 2},
+    {OCTO_DECIDE_NETWORK, OCTO_SIM_NETWORK, NO_KIND, NO_KIND, VALUE_DOWN, 3},
 };
 #define FORMS_END (FORMS + sizeof FORMS / sizeof FORMS[0])
 
@@ -67,6 +71,22 @@ static bool action_read(const struct octo_world *world, const struct octo_plan_l
     return false;
 }
 
+static uint64_t value_or_zero(const struct octo_plan_line *line, enum plan_value name)
+{
+    return plan_line_has(line, name) ? plan_line_value(line, name) : 0;
+}
+
+static void network_read(const struct octo_plan_line *line, struct fault *fault)
+{
+    fault->network = (struct network_fault){
+        (enum programs_fault)(PROGRAMS_FIRST_NETWORK_FAULT + plan_line_value(line, VALUE_HOW)),
+        line->key.target, (uint32_t)value_or_zero(line, VALUE_CONNECTIONS),
+        (uint32_t)value_or_zero(line, VALUE_SIZE)};
+    fault->bits = value_or_zero(line, VALUE_SEED);
+    if (fault->network.kind < PROGRAMS_LINK_SLOW)
+        fault->length_ns = 0;
+}
+
 const char *line_inject(struct octo_world *world, const struct octo_plan_line *line)
 {
     const struct form *const form = form_of_line(line);
@@ -92,6 +112,8 @@ const char *line_inject(struct octo_world *world, const struct octo_plan_line *l
         fault.loses = plan_line_text(world->plan->data, line, VALUE_LOSES, text);
     if (form->purpose == OCTO_DECIDE_PARTITION)
         plan_line_links(line, fault.links);
+    if (form->purpose == OCTO_DECIDE_NETWORK)
+        network_read(line, &fault);
     if (form->purpose == OCTO_DECIDE_ACTION && !action_read(world, line, &fault))
         return "the scenario lacks its action";
     return fault_inject(world, &fault);
@@ -130,14 +152,33 @@ void line_aim_record(const char *aim)
         plan_record_text(VALUE_AIM, aim);
 }
 
+static bool form_fits(const struct form *form, const struct fault *fault)
+{
+    if (form->action != fault->action)
+        return false;
+    return form->purpose == OCTO_DECIDE_NETWORK
+               ? PROGRAMS_FIRST_NETWORK_FAULT + form->how == fault->network.kind
+               : (form->purpose == OCTO_DECIDE_CLIENT_FAULT) == (fault->client != 0);
+}
+
+static void network_write(const struct fault *fault, struct octo_plan_line *line)
+{
+    line->key.target = fault->network.peer;
+    if (fault->network.connections != 0)
+        plan_line_set(line, VALUE_CONNECTIONS, fault->network.connections);
+    if (fault->network.size != 0)
+        plan_line_set(line, VALUE_SIZE, fault->network.size);
+    else if (fault->network.kind == PROGRAMS_CONNECTION_CUT)
+        plan_line_set(line, VALUE_SEED, fault->bits);
+}
+
 void line_record(const struct octo_world *world, const struct fault *fault)
 {
     const struct form *form = FORMS;
 
     if (plan_recorder() == NULL)
         return;
-    while (form->action != fault->action ||
-           (form->purpose == OCTO_DECIDE_CLIENT_FAULT) != (fault->client != 0)) {
+    while (!form_fits(form, fault)) {
         form++;
         octo_assert(form < FORMS_END);
     }
@@ -152,12 +193,15 @@ void line_record(const struct octo_world *world, const struct fault *fault)
         line.key.actor = 0;
         plan_line_set(&line, VALUE_NODE, fault->node);
     } else {
-        plan_line_set(&line, form->length, octo_min_u64(fault->length_ns, PLAN_DURATION_MAX));
+        if (form->length != VALUE_UNUSED)
+            plan_line_set(&line, form->length, octo_min_u64(fault->length_ns, PLAN_DURATION_MAX));
         if (form->first == NO_KIND)
             plan_line_set(&line, VALUE_HOW, form->how);
     }
     if (form->purpose == OCTO_DECIDE_PARTITION)
         plan_line_set_links(&line, fault->links);
+    if (form->purpose == OCTO_DECIDE_NETWORK)
+        network_write(fault, &line);
     if (fault->majority)
         plan_line_set(&line, VALUE_MAJORITY, 1);
     if (host_leader(world) != 0)

@@ -19,6 +19,9 @@
 #define BEHIND_PPM      50000u
 #define CHANGES_SEEN    16u /* A name depends on this many of the newest unsynced changes. */
 #define STAKES_MAX      2u
+#define ERRORS_PER_NAME 3u
+#define ERRORS_PER_RUN  12u
+#define OPENING_ERRORS  3u  /* of those; each brings the operations of another opening */
 #define RESIZING_BIT    48u /* This is above those of enum octo_fs_op. */
 
 #define US         1000ull
@@ -32,7 +35,8 @@ enum moment_kind {
     MOMENT_FILE,
     MOMENT_CONNECTION,
     MOMENT_RESTART,
-    MOMENT_DISK = 6
+    MOMENT_DISK = 6,
+    MOMENT_ERROR
 };
 
 static bool is_digit(char c)
@@ -248,4 +252,33 @@ uint32_t moment_on_disk(struct policies *policies, const struct fs_volume *volum
         (detail == OCTO_DISK_WRITE ? 1u : 2u) * (1 + octo_min_u64(stakes, STAKES_MAX));
     const uint64_t aimed = policies->disk_ppm * halves / 2 / count->in_faults / count->in_faults;
     return ppm / 4 + paced(policies, volume->world, (uint32_t)octo_min_u64(aimed, FIRST_PPM));
+}
+
+/* A program has one error path for each kind of operation on each kind of file. So a seed selects
+ * some of those, and tries each at its first few operations, however rare they are. Programs mostly
+ * read while they start, and a failure of that hides all later work. */
+uint32_t moment_of_error(struct policies *policies, const struct octo_world *world,
+                         const struct fs_site *site, bool opens)
+{
+    const struct moment_count *const count =
+        count_add(policies, world, MOMENT_ERROR, text_name(site->path) + octo_mix(site->detail));
+    const uint64_t selection = plan_branch_seed(world, policies->error_selection);
+    const bool reads = site->faults == 1u << IO_READ_FAILED || site->faults == 1u << IO_OPEN_FAILED;
+
+    policies->error_slot = (uint32_t)(count - policies->counts);
+    if (count->faults >= ERRORS_PER_NAME || policies->error_count >= ERRORS_PER_RUN ||
+        (opens && policies->opening_errors >= OPENING_ERRORS) ||
+        octo_mix(selection ^ count->name) % (2 + selection % 3) != 0)
+        return 0;
+    return policies->error_ppm / (uint32_t)octo_min_u64(count->in_faults, 16) /
+           (site->faults == 1u << IO_KILL ? 4
+            : reads                       ? 2
+                                          : 1);
+}
+
+void moment_of_error_struck(struct policies *policies, bool opens)
+{
+    policies->counts[policies->error_slot].faults++;
+    policies->error_count++;
+    policies->opening_errors += opens;
 }

@@ -5,6 +5,7 @@
 
 #define NODE_STOP_NS     (10 * OCTO_SECOND) /* from SIGTERM to SIGKILL */
 #define EXCUSED_NS       (500 * OCTO_MS)    /* after a disk error or a text of `excused-exits` */
+#define REOPEN_NS        (10 * OCTO_MS)     /* for a store that has ended by itself */
 #define BACK_OFF_NS      (100 * OCTO_MS)    /* A supervisor doubles this at each restart, */
 #define BACK_OFF_MOST_NS (5 * OCTO_SECOND)
 #define STABLE_NS        (10 * OCTO_SECOND) /* unless the command has run for this long. */
@@ -63,8 +64,13 @@ static void command_begin(struct octo_world *world, octo_node_id id, enum node_s
     node->health_runs = false;
     node->health_failures = 0;
     node->announced_at = node->panicked_at = 0;
+    if (state == NODE_CHECKING && run_of(world)->programs->checks_on_copy &&
+        !linux_scratch_begin(run_of(world)->model, id, true))
+        (void)operations_refuse(world, "the host lacks memory or open files for 'check-on-copy'");
     if (state != NODE_FINISHED && state != NODE_WAITING)
         command_start(world, id, commands[state]);
+    if (state == NODE_RUNNING && drives_store(world))
+        store_started(world);
     if (state == NODE_RUNNING)
         event_tell(world, &(struct node_event){.kind = EVENT_START, .node = id});
     if (run_of(world)->phases.current == PHASE_SETUP)
@@ -93,6 +99,8 @@ void node_start(struct octo_world *world, octo_node_id id)
      * timeout. Seeds with many faults have no time for that. */
     if (node->set_up && run_of(world)->policies.many_losses && generates(world))
         driver_give_up(world, id, node->power_lost_at);
+    if (node->moves)
+        network_move(world, id);
     node->computer = COMPUTER_ON;
     node->state = NODE_SETTING_UP;
     node->down_until = node->waits_until = node->down_ns = 0;
@@ -109,6 +117,7 @@ static void processes_end(struct octo_world *world, octo_node_id id)
 {
     linux_kill(run_of(world)->model, id);
     actions_node_killed(world, id);
+    linux_scratch_end(run_of(world)->model, id);
 }
 
 void node_stop(struct octo_world *world, octo_node_id id, bool power_loss)
@@ -117,6 +126,11 @@ void node_stop(struct octo_world *world, octo_node_id id, bool power_loss)
 
     node->state = NODE_DOWN;
     node->restarts = 0;
+    if (node->is_killed) {
+        node->is_killed = false;
+        node->computer = COMPUTER_ON;
+        linux_release(run_of(world)->model, id);
+    }
     if (power_loss || node->computer == COMPUTER_FAILING) {
         linux_unplug(run_of(world)->model, id);
         node->computer = COMPUTER_OFF;
@@ -124,6 +138,8 @@ void node_stop(struct octo_world *world, octo_node_id id, bool power_loss)
     }
     processes_end(world, id);
     operations_holder_ended(world, id);
+    if (drives_store(world))
+        store_ended(world);
     if (node->computer == COMPUTER_OFF)
         linux_power_off(run_of(world)->model, id);
 }
@@ -153,14 +169,25 @@ void node_power_fails(struct octo_world *world, octo_node_id id, octo_time_ns do
     world_at(world, world->now, ITEM_POWER, id, run_of(world)->computers[id].incarnation);
 }
 
-static void power_cut(struct octo_world *world, octo_node_id id, enum octo_fault kind,
-                      octo_time_ns down)
+void node_io_fault(struct octo_world *world, octo_node_id id, bool kills)
 {
-    const char *const obstacle = fault_inject(world, &(struct fault){.origin = FROM_DECISION,
-                                                                     .action = OCTO_SIM_POWER_LOSS,
-                                                                     .kind = kind,
-                                                                     .node = id,
-                                                                     .length_ns = down});
+    search_io_fault(world, id, kills);
+    if (!kills)
+        return;
+    node_of(world, id)->is_killed = true;
+    node_power_fails(world, id, FAULT_RESTART_NS);
+}
+
+static void end_inject(struct octo_world *world, octo_node_id id, enum octo_fault kind,
+                       octo_time_ns down)
+{
+    const char *const obstacle =
+        fault_inject(world, &(struct fault){.origin = FROM_DECISION,
+                                            .action = kind == OCTO_FAULT_KILL ? OCTO_SIM_STOP
+                                                                              : OCTO_SIM_POWER_LOSS,
+                                            .kind = kind,
+                                            .node = id,
+                                            .length_ns = down});
 
     octo_assert(obstacle == NULL);
 }
@@ -168,14 +195,21 @@ static void power_cut(struct octo_world *world, octo_node_id id, enum octo_fault
 void node_power_cut(struct octo_world *world, octo_node_id id)
 {
     if (node_of(world, id)->computer == COMPUTER_FAILING)
-        power_cut(world, id, OCTO_FAULT_CRASH_AT_IO, node_of(world, id)->down_ns);
+        end_inject(world, id,
+                   node_of(world, id)->is_killed ? OCTO_FAULT_KILL : OCTO_FAULT_CRASH_AT_IO,
+                   node_of(world, id)->down_ns);
+}
+
+void node_unplug(struct octo_world *world, octo_node_id id)
+{
+    end_inject(world, id, OCTO_FAULT_POWER_LOSS, 1);
 }
 
 void node_check_last(struct octo_world *world, octo_node_id id)
 {
     if (world->options.tuning.kinds[OCTO_FAULT_POWER_LOSS] == OCTO_SIM_KIND_ON &&
         host_may_crash(world, id)) {
-        power_cut(world, id, OCTO_FAULT_POWER_LOSS, 1);
+        node_unplug(world, id);
     } else {
         processes_end(world, id);
         command_begin(world, id, NODE_CHECKING);
@@ -341,8 +375,11 @@ void node_command_ended(struct octo_world *world, octo_node_id id)
     } else if (state == NODE_RUNNING && is_rotten(world, id) && world->quiet) {
         output_trace(world, id, "exit", "it has ended on a rotten disk, and stays down");
         node->state = NODE_FINISHED;
+    } else if (node->excuse == EXIT_IN_CLOSE) {
+        node_stopped(world, id, REOPEN_NS, "it has closed the store");
     } else if (node->excuse == EXIT_DISK_ERROR || node->excuse == EXIT_ROTTEN_DISK) {
-        node_stopped(world, id, EXCUSED_NS, "it has ended after a disk error");
+        node_stopped(world, id, drives_store(world) ? REOPEN_NS : EXCUSED_NS,
+                     "it has ended after a disk error");
     } else {
         supervisor_restart(world, id);
     }

@@ -9,7 +9,8 @@
 enum node_computer {
     COMPUTER_OFF,
     COMPUTER_ON,      /* It keeps its page cache, even while its command is down. */
-    COMPUTER_FAILING, /* Its power has failed at a file operation, in this instant. */
+    COMPUTER_FAILING, /* Its power has failed at a file operation in this instant, or it
+                         `is_killed`. */
 };
 
 /*     DOWN --> [SETTING_UP | CHECKING] --> [WAITING] --> RUNNING --> [STOPPING] --> DOWN
@@ -31,6 +32,7 @@ enum exit_context {
     EXIT_ANNOUNCED, /* It has printed a text of `excused-exits`. */
     EXIT_DISK_ERROR,
     EXIT_IN_SETUP,
+    EXIT_IN_CLOSE, /* The input of a store has ended. */
     EXIT_IN_SHUTDOWN,
     EXIT_IN_CHECK,
     EXIT_IN_REMOVAL,
@@ -50,9 +52,11 @@ struct node {
     octo_time_ns leaves_until;  /* An action takes it out of service. 0: none has tried. */
     octo_time_ns power_lost_at; /* most recently */
 
-    bool set_up;   /* Its disk has been through `setup`, or needs none. */
-    bool joins;    /* It has got that disk after the start of the run. */
-    bool upgraded; /* OCTO_RELEASE is 2. */
+    bool set_up;    /* Its disk has been through `setup`, or needs none. */
+    bool joins;     /* It has got that disk after the start of the run. */
+    bool is_killed; /* at a file operation */
+    bool moves;     /* It gets another address at its next start. */
+    bool upgraded;  /* OCTO_RELEASE is 2. */
 
     /* Its command has printed a text of `excused-exits`, or a panic, then. 0: it has not. */
     octo_time_ns announced_at, panicked_at;
@@ -78,7 +82,8 @@ void node_stop(struct octo_world *world, octo_node_id id, bool power_loss);
  * fault, a step or its supervisor holds it back, or it is a spare. */
 void node_keep_down(struct octo_world *world, octo_node_id id, octo_time_ns down);
 void node_start_if_due(struct octo_world *world, octo_node_id id);
-/* node_power_fails is called in a file operation, and node_power_cut handles its ITEM_POWER. */
+/* The first two are called in a file operation, and node_power_cut handles their ITEM_POWER. */
+void node_io_fault(struct octo_world *world, octo_node_id id, bool kills);
 void node_power_fails(struct octo_world *world, octo_node_id id, octo_time_ns down);
 void node_power_cut(struct octo_world *world, octo_node_id id);
 /* node_terminate begins an orderly stop. node_stopped takes a node that is up down now. */
@@ -86,6 +91,9 @@ void node_terminate(struct octo_world *world, octo_node_id id, octo_time_ns down
 void node_stopped(struct octo_world *world, octo_node_id id, octo_time_ns down, const char *how);
 /* node_proceed starts the command of a node that is WAITING, if it may start now. */
 void node_proceed(struct octo_world *world, octo_node_id id);
+/* node_unplug cuts the power of a node for an instant, as the last test of a run. */
+void node_unplug(struct octo_world *world, octo_node_id id);
+
 /* node_check_last ends a node that works alone, for its last `check-node`. */
 void node_check_last(struct octo_world *world, octo_node_id id);
 /* node_command_ended follows node_exited in an item. */

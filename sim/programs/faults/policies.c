@@ -146,7 +146,10 @@ void policies_window(struct policies *policies, const struct run_view *view)
     const bool outage = view->serves && outages_window(policies, view);
 
     windows_begin(policies, view, outage);
-    operator_window(policies, view);
+    if (!long_outage_lasts(policies, view->world->now)) {
+        operator_window(policies, view);
+        network_window(policies, view);
+    }
     if (policies->pair.sides[0].node == 0) /* The pair connects before it is needed. */
         pairs_await(policies, view->world->now + 1, leader_guess(policies, view), 0, CERTAIN_PPM);
 }
@@ -190,6 +193,8 @@ void policies_wake(struct policies *policies, const struct run_view *view, uint3
         outage_wake(policies, view, intent.bits, out);
     else if (slot == SLOT_MOMENT)
         moment_wake(policies, view, &intent, out);
+    else if (slot == SLOT_NETWORK)
+        network_propose(policies, view, intent.bits, out);
     else if (slot >= SLOT_TIE)
         tie_wake(policies, view, &intent, out);
     else if (slot != SLOT_ACTION || !operator_waits(policies, view))

@@ -10,6 +10,7 @@
  *     ties.c       which faults and actions get another one tied to them, and when
  *     pairs.c      aimed operations
  *     operator.c   actions, upgrades and faults of clients
+ *     network_policy.c   lost and cut connections, slow links and new addresses
  */
 #ifndef OCTO_SIM_PROGRAMS_FAULTS_POLICIES_H
 #define OCTO_SIM_PROGRAMS_FAULTS_POLICIES_H
@@ -25,7 +26,7 @@
 #define PAIR_SIDES  2u
 
 /* These are the details of AIMED decisions. */
-enum { AIMED_PLACE = 1, AIMED_TIE, AIMED_PAIR };
+enum { AIMED_PLACE = 1, AIMED_TIE, AIMED_PAIR, AIMED_ERROR };
 
 enum tie_point { TIE_START, TIE_MIDDLE, TIE_END };
 
@@ -60,6 +61,7 @@ enum slot {
     SLOT_ACTION,
     SLOT_RELEASE,
     SLOT_CLIENT,
+    SLOT_NETWORK,
     SLOT_TIE,
     SLOT_PAIR = SLOT_TIE + SLOTS_EACH,
     SLOT_COUNT = SLOT_PAIR + SLOTS_EACH,
@@ -111,6 +113,13 @@ struct policies {
     bool many_losses;      /* Such losses are spread over the whole run. */
     bool tears;            /* They come at any write, and damage it. */
 
+    uint32_t error_ppm; /* the chance of an error or a kill at the first file operation of a name */
+    uint64_t error_selection;             /* random bits that say which names can get one */
+    uint32_t error_count, opening_errors; /* so far; those while a store was being opened */
+    uint32_t error_slot;                  /* in `counts`, of the latest such operation */
+    uint32_t network_attempts;            /* in this window */
+    bool alone_has_outage;                /* A lone server may get one. */
+    octo_time_ns long_ns;                 /* The first outage lasts so much longer. */
     struct intent intents[SLOT_COUNT];
     uint32_t turn;     /* This counts the crashes for `crash-target: turn`. */
     bool rolling_back; /* The operator has begun a rollback. */
@@ -232,6 +241,9 @@ void moment_wake(const struct policies *policies, const struct run_view *view,
                  const struct intent *intent, struct proposals *out);
 void tie_wake(struct policies *policies, const struct run_view *view, const struct intent *tie,
               struct proposals *out);
+/* long_outage_lasts says whether the run waits out an outage of minutes. */
+bool long_outage_lasts(const struct policies *policies, octo_time_ns now);
+
 /* leader_guess returns 0 if nothing points to a leader. node_hit returns the node that a fault
  * harms most, or else that guess. */
 octo_node_id leader_guess(const struct policies *policies, const struct run_view *view);
@@ -248,8 +260,22 @@ void moments_listen(struct policies *policies, const struct octo_world *world,
 uint32_t moment_on_disk(struct policies *policies, const struct fs_volume *volume, uint32_t detail,
                         const char *path, uint32_t ppm);
 
+/* moment_of_error returns the chance of an error or a kill at a file operation. `opens` says that a
+ * store has not answered yet. moment_of_error_struck follows such a fault. */
+uint32_t moment_of_error(struct policies *policies, const struct octo_world *world,
+                         const struct fs_site *site, bool opens);
+void moment_of_error_struck(struct policies *policies, bool opens);
+
+/* ---- network_policy.c ---- */
+
+void network_window(struct policies *policies, const struct run_view *view);
+void network_propose(struct policies *policies, const struct run_view *view, uint64_t bits,
+                     struct proposals *out);
+
 /* ---- ties.c ---------------------------------------------------------------------------------- */
 
+/* ties_error follows an aimed error of a node that works alone. */
+void ties_error(struct policies *policies, const struct octo_world *world, octo_node_id id);
 void ties_follow(struct policies *policies, const struct run_view *view, const struct fault *fault);
 /* Nobody knows how long an action takes. So ties_reach is called with TIE_MIDDLE when a node shows
  * a moment, and with TIE_END when an action on it ends. */

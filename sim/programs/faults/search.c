@@ -217,6 +217,35 @@ uint32_t search_guide(struct fs_volume *volume, uint32_t detail, const char *pat
     return moment_on_disk(&run_of(volume->world)->policies, volume, detail, path, ppm);
 }
 
+/* Other programs get kills after their moments. */
+uint32_t search_error_guide(struct fs_volume *volume, struct fs_site *site)
+{
+    struct octo_world *const world = volume->world;
+    struct policies *const policies = &run_of(world)->policies;
+
+    for (enum io_fault fault = 0; fault < IO_FAULTS; fault++) {
+        if (fault_is_used_up(world, io_fault_kind(fault)) ||
+            (fault == IO_KILL &&
+             (!tests_storage(world) || !host_may_crash(world, volume->host->id) ||
+              run_of(world)->avoid != NULL)))
+            site->faults &= ~(1u << fault);
+    }
+    return site->faults != 0 && policies->error_ppm != 0
+               ? moment_of_error(policies, world, site, store_opens(world))
+               : 0;
+}
+
+void search_io_fault(struct octo_world *world, octo_node_id id, bool kills)
+{
+    struct policies *const policies = &run_of(world)->policies;
+
+    moment_of_error_struck(policies, store_opens(world));
+    if (kills || !tests_storage(world) || policies->error_ppm == 0)
+        return;
+    ties_error(policies, world, id);
+    wake_queue(world);
+}
+
 static void part_off(struct observations *out, const char *part, const char *why, const char *key)
 {
     char name[OBSERVATION_NAME_BYTES];
@@ -251,7 +280,7 @@ void search_observe(const struct octo_world *world, struct observations *out)
         part_off(out, "aimed power losses", "there is a rate for", "crash-at-io");
     if (families != 0 && generates(world) && programs_value(world, PROGRAMS_AVAILABILITY) != 0)
         part_off(out, "aimed operations", "their waits would count for", "availability");
-    if (families != 0 && !run_of(world)->policies.aims)
+    if (families != 0 && !run_of(world)->policies.aims && !drives_store(world))
         part_off(out, "outages and moments", "no client, and", "check-node");
     for (enum target_family family = 0; family < TARGET_DISK; family++) {
         if ((families >> family & 1) != 0 && outage_obstacle(world, family) != NULL)

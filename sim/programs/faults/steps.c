@@ -106,6 +106,9 @@ static struct fault fault_of(const struct octo_world *world, uint32_t number, oc
     const bool held = steps_last(step->action);
 
     return (struct fault){.origin = FROM_STEP,
+                          .network = {(enum programs_fault)details_of(world, number)->action,
+                                      details_of(world, number)->peer, 0, 0},
+                          .bits = octo_mix(world->options.seed + number),
                           .action = (enum octo_sim_action)step->action,
                           .kind = kind_of(step),
                           .node = id,
@@ -208,8 +211,11 @@ static void step_begin(struct octo_world *world, uint32_t number, uint16_t whom,
         struct fault fault = fault_of(world, number, 0);
         fault.client = i + 1;
         fault.kind = OCTO_FAULT_COUNT;
-        if (((details->clients | details->from_clients) >> i & 1) != 0)
-            (void)fault_inject(world, &fault);
+        const char *const obstacle = ((details->clients | details->from_clients) >> i & 1) != 0
+                                         ? fault_inject(world, &fault)
+                                         : NULL;
+        if (obstacle != NULL)
+            step_warn(world, number, obstacle);
     }
     client_faults_look(world);
     if (action == OCTO_SIM_UPGRADE || action == OCTO_SIM_ROLL_BACK) {

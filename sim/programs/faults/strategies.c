@@ -8,6 +8,9 @@
 #define TIE_PPM       500000u
 #define SHORT_DOWN_NS (200 * OCTO_MS)
 
+#define LONG_LEAST_NS (120 * OCTO_SECOND)
+#define SERVER_ERRORS 4u /* A server has fewer aimed errors, as each may end its part in a run. */
+
 /* Plans with rules before 3 have none of these. */
 enum extra {
     PAIR = 1u << 0,  /* aimed operations */
@@ -44,12 +47,11 @@ static bool can_have_outage(const struct octo_world *world, enum target_family f
     return outage_possible(&run_of(world)->policies, world, family);
 }
 
-static bool time_is_open(const struct octo_world *world)
+static bool time_may_grow(const struct octo_world *world)
 {
     const struct octo_sim_tuning *const tuning = &world->options.tuning;
 
-    return !run_of(world)->programs->time_is_stated && tuning->step_count == 0 &&
-           !tuning_has(tuning, OCTO_TUNE_FAULTS_TO) &&
+    return tuning->step_count == 0 && !tuning_has(tuning, OCTO_TUNE_FAULTS_TO) &&
            programs_value(world, PROGRAMS_AVAILABILITY) == 0;
 }
 
@@ -62,12 +64,17 @@ static void kinds_ensure(struct octo_world *world, const struct strategy *strate
                                             [TARGET_PAUSE] = OCTO_FAULT_PAUSE};
     const struct octo_sim_tuning *const tuning = &world->options.tuning;
 
-    if (world->options.faults != OCTO_SIM_FAULTS_SWARM || world->options.node_count == 1 ||
+    const bool lone = world->options.node_count == 1;
+    const enum octo_fault kind = lone && strategy->family == TARGET_PARTITION
+                                     ? OCTO_FAULT_PARTITION_CLIENTS
+                                     : kinds[strategy->family];
+
+    if (world->options.faults != OCTO_SIM_FAULTS_SWARM ||
+        (lone && !run_of(world)->policies.alone_has_outage) ||
         !programs_start_is_shared(&world->options))
         return;
-    if (!can_have_outage(world, strategy->family) &&
-        tuning->kinds[kinds[strategy->family]] == OCTO_SIM_KIND_DRAWN)
-        world->swarm.on[kinds[strategy->family]] = true;
+    if (!can_have_outage(world, strategy->family) && tuning->kinds[kind] == OCTO_SIM_KIND_DRAWN)
+        world->swarm.on[kind] = true;
     if (strategy->outages == OUTAGES_BRIEF && strategy->family == TARGET_CRASH &&
         tuning->kinds[OCTO_FAULT_CRASH_AT_IO] == OCTO_SIM_KIND_DRAWN &&
         tuning->kinds[OCTO_FAULT_POWER_LOSS] != OCTO_SIM_KIND_OFF)
@@ -116,6 +123,32 @@ static bool pair_is_of_use(const struct octo_world *world)
            programs_value(world, PROGRAMS_AVAILABILITY) == 0;
 }
 
+/* Minutes of a cluster cost much, so its groups take the partition and the crash in turn. */
+static octo_time_ns long_outage_draw(struct octo_world *world, const struct strategy *row)
+{
+    const octo_time_ns most = run_of(world)->programs->long_outage_ns;
+    const octo_time_ns least = octo_min_u64(most, octo_max_u64(LONG_LEAST_NS, most / 2));
+    const enum target_family turn =
+        programs_start_group(world->options.seed) % 2 == 0 ? TARGET_PARTITION : TARGET_CRASH;
+
+    if (most == 0 || !time_may_grow(world) || row->family == TARGET_PAUSE ||
+        (world->options.node_count > 1 && row->family != turn))
+        return 0;
+    return least + octo_range(swarm_bits(world, ITEM_LONG_OUTAGE, 0), most - least + 1);
+}
+
+static void errors_draw(struct octo_world *world)
+{
+    struct policies *const policies = &run_of(world)->policies;
+
+    if (has_quirk(&world->options, QUIRK_ERRORS_ARE_NOT_AIMED))
+        return;
+    policies->error_selection = swarm_bits(world, ITEM_ERRORS, 0);
+    policies->error_ppm =
+        (150000 + (uint32_t)octo_range(octo_mix(policies->error_selection), 450000)) /
+        (tests_storage(world) ? 1 : SERVER_ERRORS);
+}
+
 octo_time_ns strategy_draw(struct octo_world *world)
 {
     struct policies *const policies = &run_of(world)->policies;
@@ -123,14 +156,16 @@ octo_time_ns strategy_draw(struct octo_world *world)
     const uint64_t place = (world->options.seed - 1) % PROGRAMS_GROUP_SEEDS;
     const uint32_t extras =
         !has_quirk(&world->options, QUIRK_STRATEGIES_HAVE_NO_EXTRAS) ? STRATEGIES[place].extras : 0;
-    const bool alone =
-        has(world, PROGRAMS_CHECK_NODE) && !programs_have_clients(run_of(world)->programs);
 
     policies->decider = world;
-    policies->aims = programs_aim(&world->options) && !alone;
+    policies->aims = programs_aim(&world->options) && !tests_storage(world);
     if (!programs_aim(&world->options) || world->start.shared)
         return 0;
     *strategy = STRATEGIES[place].strategy;
+    policies->alone_has_outage = strategy->outages == OUTAGES_LATE &&
+                                 programs_have_clients(run_of(world)->programs) &&
+                                 !has_quirk(&world->options, QUIRK_LONE_NODES_HAVE_NO_OUTAGES);
+    errors_draw(world);
     if ((extras & BRIEF) != 0 && policies->aims && world->options.node_count > 1) {
         strategy->moments = MOMENTS_NONE;
         strategy->outages = OUTAGES_BRIEF;
@@ -140,8 +175,8 @@ octo_time_ns strategy_draw(struct octo_world *world)
     strategy_adapt(world, strategy);
     policies->tie_ppm = (extras & TIES) != 0 ? TIE_PPM : 0;
     policies->pair.on = (extras & PAIR) != 0 && pair_is_of_use(world);
-    policies->tears = strategy->outages == OUTAGES_BRIEF && (extras & TEARS) != 0 &&
-                      world->swarm.on[OCTO_FAULT_CRASH_AT_IO];
+    policies->tears = (strategy->outages == OUTAGES_BRIEF || drives_store(world)) &&
+                      (extras & TEARS) != 0 && world->swarm.on[OCTO_FAULT_CRASH_AT_IO];
     policies->many_losses = strategy->moments == MOMENTS_MANY || policies->tears;
     if (strategy->moments != MOMENTS_NONE) {
         const uint32_t part = strategy->moments == MOMENTS_MANY ? 1 : 4;
@@ -150,7 +185,11 @@ octo_time_ns strategy_draw(struct octo_world *world)
         policies->selection = swarm_bits(world, ITEM_SELECTION, 0);
         policies->disk_ppm = (uint32_t)swarm_scaled(world, ITEM_DISK, 40000, 319999) / part;
     }
-    return strategy->outages == OUTAGES_LATE && time_is_open(world) ? OVERTIME_NS : 0;
+    if (strategy->outages != OUTAGES_LATE)
+        return 0;
+    policies->long_ns = long_outage_draw(world, &STRATEGIES[place].strategy);
+    return policies->long_ns +
+           (time_may_grow(world) && !run_of(world)->programs->time_is_stated ? OVERTIME_NS : 0);
 }
 
 /* In a cluster, moments mostly follow faults, so the seeds that aim at them have more of those.

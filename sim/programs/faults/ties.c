@@ -12,6 +12,8 @@ static const char *name_of(const struct run_view *view, const struct fault *faul
 {
     if (fault->action == OCTO_SIM_RUN)
         return view->scenario->actions[fault->number].name;
+    if (fault->action == OCTO_SIM_NETWORK)
+        return programs_fault_text(fault->network.kind);
     if (fault->client != 0)
         return "client-fault";
     if (fault->kind != OCTO_FAULT_COUNT)
@@ -90,6 +92,23 @@ void ties_follow(struct policies *policies, const struct run_view *view, const s
         tie.at_ns =
             world->now + delay_draw(point, fault->length_ns, schedule_part(tie.bits, PART_OFFSET));
     *slot = tie;
+}
+
+/* Otherwise more work follows the error. */
+void ties_error(struct policies *policies, const struct octo_world *world, octo_node_id id)
+{
+    const struct octo_key key = {
+        .purpose = OCTO_DECIDE_AIMED, .detail = AIMED_ERROR, .identity = {world->now}};
+    struct intent *const slot = intent_vacant(policies, SLOT_TIE);
+    uint64_t bits;
+
+    if (slot != NULL && policies_decide(policies, key, &bits) && bits % 3 == 0)
+        *slot = (struct intent){.at_ns = world->now + time_scaled(schedule_part(bits, PART_OFFSET),
+                                                                  OCTO_MS / 50, 32 * OCTO_MS),
+                                .bits = octo_mix(bits),
+                                .node = id,
+                                .crashes = true,
+                                .aim = "a disk error"};
 }
 
 void ties_reach(struct policies *policies, const struct octo_world *world, octo_node_id id,

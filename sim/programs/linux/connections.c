@@ -279,9 +279,22 @@ static void traced(struct octo_world *world, const struct socket *end, bool arri
     traffic_trace(computer_of(world, end), computer_of(world, end->other), arrives, kind, size);
 }
 
+static void severed(struct octo_world *world, const struct socket *end, uint32_t size)
+{
+    const struct computer *const computer = computer_of(world, end);
+
+    computer->model->settings.observer->severed(world, computer->number,
+                                                computer_of(world, end->other)->number, size);
+}
+
 bool connections_create(struct linux_model *model)
 {
-    static const struct socket_kernel kernel = {overflows, window, on_ended, draw, traced};
+    static const struct socket_kernel kernel = {.overflows = overflows,
+                                                .window = window,
+                                                .ended = on_ended,
+                                                .draw = draw,
+                                                .traced = traced,
+                                                .severed = severed};
 
     return sockets_create(model->world, (struct socket_rules){.kernel = &kernel,
                                                               .owner = model,

@@ -2,6 +2,7 @@
  * receive buffer full is dropped. A multicast or a broadcast is a datagram to each computer. */
 #include "sim/programs/linux/sockets.h"
 #include "sim/world/network.h"
+#include "sim/world/socket.h"
 
 #define UDP_BYTES_MAX  65507u
 #define UDP6_BYTES_MAX 65527u
@@ -140,7 +141,10 @@ static void copy_launch(const struct datagram *datagram, struct octo_key *key)
     const uint64_t name = octo_key_hash(0, key);
     const octo_time_ns latency =
         network_latency_of(world, key, model_draw(datagram->sender, DRAW_TRANSIT, name, 0));
-    world_at_named(world, world->now + late + latency, ITEM_DATAGRAM, 0, (uintptr_t)copy, name | 1);
+    const octo_time_ns held = sockets_held_until(
+        world, (struct socket_link){datagram->sender->actor, datagram->receiver->actor});
+    world_at_named(world, octo_max_u64(world->now + late + latency, held), ITEM_DATAGRAM, 0,
+                   (uintptr_t)copy, name | 1);
 }
 
 static void datagram_carry(const struct datagram *datagram)

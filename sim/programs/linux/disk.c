@@ -72,7 +72,7 @@ static int64_t operation_finish(struct disk *disk, const struct fs_operation *op
     const struct octo_fs_request *const request = &operation->request;
     const int64_t result = disk->computer->spared
                                ? simfs_apply(&disk->volume.fs, operation, horizon)
-                               : simfs_perform(&disk->volume, operation, horizon);
+                               : disk_perform(disk, operation, horizon);
 
     disk->computer->disk_failed |=
         result == -EIO || result == -ENOSPC ||
@@ -387,7 +387,7 @@ static uint64_t horizon_take(struct computer *computer)
 
 int disk_sync_begin(struct computer *computer, const struct sync *sync, uint64_t *horizon)
 {
-    if (computer->disk == NULL)
+    if (computer->disk == NULL || computer->hidden_work != NULL)
         return 0;
     FOR_DISKS (disk, computer) {
         if (sync->inode == NULL)
@@ -401,7 +401,7 @@ int disk_sync_begin(struct computer *computer, const struct sync *sync, uint64_t
 
 int disk_sync_end(struct computer *computer, const struct sync *sync, uint64_t horizon)
 {
-    if (computer->disk == NULL)
+    if (computer->disk == NULL || computer->hidden_work != NULL)
         return 0;
     if (sync->inode != NULL)
         return file_sync(sync, horizon);

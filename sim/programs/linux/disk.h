@@ -1,4 +1,4 @@
-/* What disk.c and disk_power.c share. */
+/* What disk.c, disk_power.c and disk_faults.c share. */
 #ifndef OCTO_SIM_PROGRAMS_LINUX_DISK_H
 #define OCTO_SIM_PROGRAMS_LINUX_DISK_H
 
@@ -24,6 +24,9 @@ struct disk *disk_next(struct computer *computer, const struct disk *disk);
 /* disks_lose applies one power loss to a node's own disk, and to the shared ones that follow it. */
 #define DISKS_MAX (1 + SERVICE_VOLUMES_MAX)
 void disks_lose(struct disk *const *disks, uint32_t count);
+/* disk_perform is simfs_perform with aimed faults. */
+int64_t disk_perform(struct disk *disk, const struct fs_operation *operation, uint64_t horizon);
+
 /* After power_cut, no thread of the computer runs again, so none sees the result of its call. */
 void power_cut(struct computer *computer, const struct fs_crash *crash);
 

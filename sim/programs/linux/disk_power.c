@@ -1,6 +1,7 @@
 /* Which disks a node has, and when they lose power. */
 #include "sim/programs/linux/container.h"
 #include "sim/programs/linux/disk.h"
+#include "sim/scenario/quirks.h"
 
 static struct disk *disk_make(struct computer *computer, struct inode *top)
 {
@@ -10,6 +11,8 @@ static struct disk *disk_make(struct computer *computer, struct inode *top)
     simfs_volume_init(&disk->volume, &model->world->hosts[computer->node], model->settings.pool,
                       model->settings.file_system);
     disk->volume.guide = model->settings.disk_guide;
+    disk->volume.error_guide = model->settings.error_guide;
+    disk->volume.spares_inodes = !has_quirk(&model->world->options, QUIRK_FULL_DISKS_REFUSE_NAMES);
     octo_assert(top->node == NULL);
     disk->computer = computer;
     disk->volume.fs.root.holder = &top->node;
@@ -112,9 +115,4 @@ void linux_power_off(struct linux_model *model, uint32_t number)
     semaphores_drop(computer);
     computer_halt(computer);
     computer->powerless = false;
-}
-
-bool linux_disk_failed(const struct linux_model *model, uint32_t computer)
-{
-    return model->computers[computer]->disk_failed;
 }

@@ -46,3 +46,38 @@ void file_event_end(const struct thread *thread, const struct file_event *event)
 {
     tell(thread, event, false);
 }
+
+void file_use_note(const struct thread *thread, const struct inode *inode)
+{
+    if (inode == NULL || !inode->writable || inode->input != NULL || inode->mount == MOUNT_SDK)
+        return;
+    thread->process->used_mount = inode->top;
+    thread->process->used_by = thread->id;
+}
+
+/* Another process of the same program may be about to. */
+static bool works_beside(const struct process *other, const struct process *own)
+{
+    return other != own && other->threads != NULL &&
+           (other->used_mount == own->used_mount ||
+            (other->parent == own->parent && other->computer == own->computer &&
+             other->program == own->program));
+}
+
+bool file_use_is_shared(const struct thread *thread)
+{
+    struct process *const own = thread->process;
+    struct computer *const *const computers = model_of(thread)->computers;
+
+    if (own->used_by != thread->id)
+        return false;
+    own->used_by = 0;
+    for (uint32_t i = 1; i < LINUX_COMPUTERS && !thread->computer->spared; i++) {
+        for (const struct process *other = computers[i] != NULL ? computers[i]->processes : NULL;
+             other != NULL; other = other->next) {
+            if (works_beside(other, own))
+                return true;
+        }
+    }
+    return false;
+}

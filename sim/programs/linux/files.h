@@ -578,6 +578,16 @@ int sync_at_once(struct thread *thread, const struct sync *sync);
 /* disk_acknowledge follows a write to any file, which may tell others that work is done. */
 void disk_acknowledge(const struct file *file);
 
+/* ---- disk_faults.c ---- */
+
+/* These precede the use of any inode, and return 0 or the negative errno of an injected error. */
+int disk_read_error(const struct inode *inode);
+int disk_open_error(const struct inode *inode);
+int disk_map_error(const struct inode *inode);
+
+/* disk_faults_end gives a computer sound disks for its next command. */
+void disk_faults_end(struct computer *computer);
+
 /* ---- listings.c ---- */
 
 extern const struct file_kind directory_kind;
@@ -596,5 +606,11 @@ struct file_event {
  * operation that has succeeded. */
 bool file_event_begin(struct thread *thread, const struct file_event *event);
 void file_event_end(const struct thread *thread, const struct file_event *event);
+
+/* file_use_note follows a look at, a transfer with or a lock of an inode, which may be NULL.
+ * file_use_is_shared says whether the thread's latest call was one, where another process works
+ * too. It says so once. */
+void file_use_note(const struct thread *thread, const struct inode *inode);
+bool file_use_is_shared(const struct thread *thread);
 
 #endif

@@ -230,7 +230,9 @@ static int changes_save(struct saving *saving, const struct inode *directory)
 
 int linux_save(const struct linux_model *model, uint32_t computer, const char *path)
 {
-    const struct inode *const top = model->computers[computer]->mounts[MOUNT_WORK];
+    const struct inode *const hidden = model->computers[computer]->hidden_work;
+    const struct inode *const top =
+        hidden != NULL ? hidden : model->computers[computer]->mounts[MOUNT_WORK];
     int error = -storage_save(path, top->mode, NO_HANDLE, NULL);
 
     if (error == 0 && model->computers[computer]->container != NULL) {

@@ -1,6 +1,7 @@
 /* This starts commands, with an environment that is the same wherever the simulator runs. */
 #include "sim/programs/linux/launch.h"
 #include "sim/programs/linux/starts.h"
+#include "sim/programs/linux/files.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -96,8 +97,8 @@ static void octo_variables_set(const struct computer *computer, struct variables
     char all[32 + 12 * OCTO_SIM_NODES_MAX] = "";
 
     for (uint32_t id = 1; id <= nodes; id++)
-        (void)snprintf(all + strlen(all), sizeof all - strlen(all), "%s10.0.0.%u",
-                       id > 1 ? " " : "", id);
+        (void)snprintf(all + strlen(all), sizeof all - strlen(all), "%s10.0.%u.%u",
+                       id > 1 ? " " : "", linux_address(computer->model, id) >> 8 & 0xff, id);
     variable_set(variables, "OCTO_FILES=" INPUTS_FILES);
     variable_set(variables, "OCTO_%s=%s", computer->node != 0 ? "NODE" : other,
                  computer->label + 1);
@@ -161,7 +162,7 @@ static void command_run(struct linux_model *model, uint32_t number, char *const 
     computer->incarnation++;
     computer->draws = 0;
     computer->lack_count = 0;
-    computer->disk_failed = false;
+    disk_faults_end(computer);
     start_end(computer);
     computer->held_until = 0;
     (void)computer_wall(computer);

@@ -30,6 +30,7 @@
 #define LINUX_STREAMS_MIB 256u /* The world's streams may take this much of its arena. */
 
 struct linux_model;
+struct fs_site;
 
 /* Computers 1 .. node_count are the nodes. Client c has the computer LINUX_CLIENT + c, from c = 1.
  * Action a of the operator has LINUX_ACTION + a, from a = 1. It is like that of a client. */
@@ -91,6 +92,11 @@ struct linux_observer {
     void (*event)(struct octo_world *world, const struct node_event *event);
     /* A process ends in the middle of a line, which `line` gets next. */
     void (*unfinished)(struct octo_world *world, uint32_t computer);
+    /* A file operation gets an aimed error. If it `kills` instead, nothing runs on the node until
+     * linux_release. */
+    void (*io_fault)(struct octo_world *world, octo_node_id id, bool kills);
+    /* A proxy has closed a connection after so many bytes of a computer's write. */
+    void (*severed)(struct octo_world *world, uint32_t computer, uint32_t peer, uint32_t size);
 };
 
 struct linux_settings {
@@ -113,6 +119,7 @@ struct linux_settings {
     enum octo_fs_profile file_system;
     bool disks_fail; /* File operations may get errors. */
     uint32_t (*disk_guide)(struct fs_volume *, uint32_t, const char *, uint32_t); /* or NULL */
+    uint32_t (*error_guide)(struct fs_volume *, struct fs_site *); /* NULL: none is aimed */
 };
 
 /* linux_create returns NULL if the host lacks resources. linux_destroy kills all processes. */
@@ -145,9 +152,9 @@ void linux_clocks_look(struct linux_model *model);
 /* linux_start runs a shell command on a computer that has no processes. It makes the run undecided
  * if that is impossible. */
 void linux_start(struct linux_model *model, uint32_t number, const char *command);
-/* linux_start_piped does so with a pipe on standard input. linux_input writes at most 4096 bytes to
- * it, which are lost if it is full or has no reader. linux_input_end closes it, if it is open.
- * A computer must always get the same such command. */
+/* linux_start_piped does so with a pipe on standard input. linux_input writes to it. The bytes
+ * are lost if it has no reader, and up to 4096 also if it is full. linux_input_end closes it, if it
+ * is open. A computer must always get the same such command. */
 void linux_start_piped(struct linux_model *model, uint32_t number, const char *command);
 void linux_input(struct linux_model *model, uint32_t number, const char *text, size_t size);
 void linux_input_end(struct linux_model *model, uint32_t number);
@@ -186,6 +193,20 @@ void linux_upgrade(struct linux_model *model, uint32_t node, bool upgraded);
  * Loading follows linux_wipe. They return false if the host lacks resources. */
 bool linux_image_save(struct linux_model *model, uint32_t node, int handle, uint64_t at);
 bool linux_image_load(struct linux_model *model, uint32_t node, int handle, uint64_t at);
+/* linux_scratch_begin hides the working directory of a node without processes behind one in memory,
+ * which is empty or a copy. False: the host lacks resources. linux_scratch_end undoes that, if it
+ * has been done. */
+bool linux_scratch_begin(struct linux_model *model, uint32_t node, bool copies);
+void linux_scratch_end(struct linux_model *model, uint32_t node);
+
+/* linux_address returns the IPv4 address of a computer. linux_move gives a node without processes
+ * one that nobody has, and returns false if the host lacks resources. */
+uint32_t linux_address(const struct linux_model *model, uint32_t computer);
+bool linux_move(struct linux_model *model, uint32_t node);
+
+/* linux_stalled_until returns when the latest long stall of a node's threads ends. */
+octo_time_ns linux_stalled_until(const struct linux_model *model, uint32_t node);
+
 /* linux_output_add appends a line to a node's LINUX_OUTPUT. */
 void linux_output_add(struct linux_model *model, uint32_t computer, const char *text, size_t size);
 /* linux_tmp_add puts a file into a computer's /tmp. False: the host lacks resources. */
@@ -198,6 +219,7 @@ bool linux_tmp_add(struct linux_model *model, uint32_t computer, const char *nam
 void linux_sync(struct linux_model *model, uint32_t number);
 void linux_power_off(struct linux_model *model, uint32_t number);
 bool linux_disk_failed(const struct linux_model *model, uint32_t computer);
+void linux_release(struct linux_model *model, uint32_t node); /* See `io_fault`. */
 
 /* linux_volume returns the disk of a node that has one. linux_rot damages the sector that a plan's
  * line names, and returns false if there is no such sector. It does not tell the plan. */

@@ -139,6 +139,7 @@ static int64_t lock_take(struct thread *thread, struct file *file, struct lock w
 
     octo_assert(file == thread->file);
     thread->lock.owner = NULL;
+    file_use_note(thread, file->inode);
     if (held == NULL) {
         lock_set(file, wanted);
         return 0;

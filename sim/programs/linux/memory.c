@@ -252,6 +252,8 @@ int64_t call_mmap(struct thread *thread, guest_ptr address, size_t size, uint32_
         return error;
     if (file == NULL || file->kind == &zero_kind)
         return anonymous_map(thread, added, wanted, flags);
+    if ((error = disk_map_error(file->inode)) != 0)
+        return error;
     inode_accessed(thread->computer, file->inode);
     added.kind = KIND_FILE;
     added.file = file;

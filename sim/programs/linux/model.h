@@ -125,6 +125,7 @@ struct computer {
     struct timer *timers;
     octo_time_ns timers_due; /* the virtual time of their item */
     struct inode *mounts[MOUNTS];
+    struct inode *hidden_work;   /* See linux_scratch_begin. */
     struct container *container; /* NULL: it is none */
     struct disk *disk;           /* under MOUNT_WORK, or NULL */
     bool spared;                 /* Its disk gets no errors, and its operations are not traced. */
@@ -233,6 +234,9 @@ struct process {
     uint64_t started_ns;              /* on the monotonic clock */
     uint64_t cpu_ns, children_cpu_ns; /* The latter counts those that it has waited for. */
     struct process_io io;
+    const struct inode *used_mount; /* Its latest operation on a file of its own was there. */
+    int used_by;                    /* This thread has just made it, or 0. */
+    uint64_t uses;                  /* so far */
     bool has_cpu_timers;
     int next_timer;
     struct byte_string lines[2]; /* that it has begun to print, by `errors` of the file */

@@ -166,7 +166,8 @@ int64_t call_openat(struct thread *thread, int base, guest_ptr path, int flags, 
     }
     if (place.inode == NULL)
         return descriptor_reopen(thread, place.file, flags);
-    if ((error = open_check(thread, place.inode, flags)) != 0)
+    if ((error = open_check(thread, place.inode, flags)) != 0 ||
+        ((flags & O_PATH) == 0 && (error = disk_open_error(place.inode)) != 0))
         return error;
     const int64_t failure = stand_in_find(thread, model_of(thread)->path, flags, &place.inode);
     return failure != 0 ? failure : descriptor_open(thread, place.inode, flags);

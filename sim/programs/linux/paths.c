@@ -150,7 +150,12 @@ int path_read(const struct thread *thread, int base, guest_ptr address, int how,
             return error;
         }
     }
-    return path_resolve(thread, (uint64_t)base, path, how, place);
+    const int error = path_resolve(thread, (uint64_t)base, path, how, place);
+    if (error == 0)
+        file_use_note(thread, place->inode != NULL  ? place->inode
+                              : place->file == NULL ? place->directory
+                                                    : NULL);
+    return error;
 }
 
 int path_existing(const struct thread *thread, int base, guest_ptr address, int how,

@@ -1,5 +1,6 @@
 /* A thread is preempted at a site (sites.c), at the start of a stretch, or a few instructions after
- * either. Each preemption is a decision.
+ * either. So is a process after an operation on files that it shares. Each preemption is a
+ * decision.
  *
  * As in PCT (Burckhardt and others, 2010), threads keep their order except at a few points, where
  * one drops to the lowest priority: the others then run for as long as they can, up to a delay. The
@@ -8,6 +9,8 @@
 #include "sim/faults/exempt.h"
 #include "sim/faults/roles.h"
 #include "sim/programs/linux/threads.h"
+#include "sim/scenario/quirks.h"
+#include "sim/programs/linux/files.h"
 
 #include <inttypes.h>
 
@@ -136,7 +139,9 @@ static struct preemption preemption_draw(const struct thread *thread, enum point
     const uint64_t how = octo_mix(bits + 1), where = octo_mix(bits + 2), far = octo_mix(where);
     struct preemption drawn = {HOW_STALL, 0, delay_draw(thread->computer, octo_mix(bits + 3))};
 
-    if (at_site && thread->process->space->threads.is_go && goroutine_yields(thread, how >> 8))
+    if (thread->process->threads->next == NULL) /* Only its calls matter to other processes. */
+        drawn.steps = 0;
+    else if (at_site && thread->process->space->threads.is_go && goroutine_yields(thread, how >> 8))
         drawn = (struct preemption){HOW_YIELD, 0, 0};
     else if (!at_site && how % 8 == 0)
         drawn = (struct preemption){HOW_LATE, 0, scale_draw(far, 31, 6) * US};
@@ -169,6 +174,11 @@ static octo_time_ns stall_record(struct computer *computer, octo_time_ns delay)
     harms_add(world, computer->node, HARM_PAUSE, until);
     computer->stalls_from = until + STALL_EVERY_NS;
     return until - world->now;
+}
+
+octo_time_ns linux_stalled_until(const struct linux_model *model, uint32_t node)
+{
+    return octo_max_u64(model->computers[node]->stalls_from, STALL_EVERY_NS) - STALL_EVERY_NS;
 }
 
 static void preemption_trace(const struct thread *thread, const struct preemption *preemption)
@@ -258,14 +268,18 @@ bool preemption_at_start(struct thread *thread)
                                  .identity = {(uint64_t)thread->id, thread->steps}};
     uint64_t bits;
 
-    if (thread->process->threads->next == NULL || thread->computer->starting)
+    const bool alone = thread->process->threads->next == NULL;
+    const bool shares = !has_quirk(&model->world->options, QUIRK_ONLY_THREADS_ARE_STALLED) &&
+                        file_use_is_shared(thread);
+    if ((alone && !shares) || thread->computer->starting)
         return false;
-    const bool began = sites_prepare(thread);
+    const bool began = !alone && sites_prepare(thread);
     for (uint32_t i = 0; began && i < POINTS; i++)
         heat[i] -= model->settings.tests_threads ? heat[i] / 2 : heat[i] / 16;
     const bool is_young = thread->steps < YOUNG_STOPS && !thread->process->space->threads.is_go;
-    const uint32_t ppm = is_young ? chance_ppm(model, 1, heat[POINT_START] / 8)
-                                  : chance_ppm(model, 2 + thread->steps / 2, heat[POINT_START]);
+    const uint32_t ppm = shares     ? chance_ppm(model, 1 + thread->process->uses++ / 4, 0)
+                         : is_young ? chance_ppm(model, 1, heat[POINT_START] / 8)
+                                    : chance_ppm(model, 2 + thread->steps / 2, heat[POINT_START]);
     /* A reading of the counter also takes the chances of those that will be no stops. */
     const uint64_t chances =
         1 + (thread->call.kind == STOP_COUNTER ? thread->computer->clock->free_readings : 0);

@@ -61,6 +61,7 @@ static int64_t change_make(const struct thread *thread, struct inode *inode,
 
     if (result < 0)
         return result;
+    file_use_note(thread, inode);
     file_event_end(thread, &(struct file_event){.kind = EVENT_WRITE, .inode = inode});
     if (resizing != EVENT_NONE)
         file_event_end(thread, &(struct file_event){.kind = resizing, .inode = inode});
@@ -133,8 +134,9 @@ static int64_t regular_read(struct file *file, struct transfer *transfer)
     if ((file->flags & O_DIRECT) != 0)
         disk_evict(file->inode);
     const uint64_t readable = disk_readable(file->inode, at, transfer->size);
-    if (readable == 0)
+    if (readable == 0 || (at < file->inode->size && disk_read_error(file->inode) != 0))
         return -EIO;
+    file_use_note(transfer->thread, file->inode);
     const int64_t size = storage_read(file->inode->handle, at, transfer->bytes, readable);
     if (size > 0 && transfer->position == POSITION_CURRENT)
         file->position += (uint64_t)size;

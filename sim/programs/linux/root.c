@@ -99,26 +99,57 @@ static void specials_add(struct computer *computer)
     folder_add(model, INPUTS_TOOLS);
 }
 
+static struct inode *top_create(struct computer *computer, enum mount mount)
+{
+    struct linux_model *const model = computer->model;
+    struct inode *const top = inode_create(model, S_IFDIR | (mount == MOUNT_WORK ? 0700 : 01777));
+    top->number = ++model->own_inodes;
+    top->owner = top->group = mount == MOUNT_WORK ? TRACER_USER : 0;
+    top->writable = true;
+    top->mount = (uint8_t)mount;
+    top->top = top;
+    top->covers = computer->mount_points[mount];
+    return top;
+}
+
 void root_mount(struct computer *computer)
 {
     struct linux_model *const model = computer->model;
 
-    for (enum mount mount = 0; mount < MOUNT_HOST_NAME; mount++) {
-        struct inode *const top =
-            inode_create(model, S_IFDIR | (mount == MOUNT_WORK ? 0700 : 01777));
-        top->number = ++model->own_inodes;
-        top->owner = top->group = mount == MOUNT_WORK ? TRACER_USER : 0;
-        top->writable = true;
-        top->mount = (uint8_t)mount;
-        top->top = top;
-        top->covers = computer->mount_points[mount];
-        computer->mounts[mount] = top;
-    }
+    for (enum mount mount = 0; mount < MOUNT_HOST_NAME; mount++)
+        computer->mounts[mount] = top_create(computer, mount);
     if (computer->number > LINUX_CLIENT + 1)
         computer->mounts[MOUNT_WORK] = model->computers[LINUX_CLIENT + 1]->mounts[MOUNT_WORK];
     disk_create(computer);
     for (enum mount mount = 0; mount <= MOUNT_SHM; mount++)
         directory_keep(model, computer->mounts[mount]);
+}
+
+bool linux_scratch_begin(struct linux_model *model, uint32_t node, bool copies)
+{
+    struct computer *const computer = model->computers[node];
+    const int image = copies ? storage_create() : NO_HANDLE;
+    bool made = !copies || (image >= 0 && linux_image_save(model, node, image, 0));
+
+    octo_assert(computer->processes == NULL && computer->hidden_work == NULL);
+    computer->hidden_work = computer->mounts[MOUNT_WORK];
+    computer->mounts[MOUNT_WORK] = top_create(computer, MOUNT_WORK);
+    directory_keep(model, computer->mounts[MOUNT_WORK]);
+    made = made && (!copies || linux_image_load(model, node, image, 0));
+    if (image >= 0)
+        storage_close(image);
+    return made;
+}
+
+void linux_scratch_end(struct linux_model *model, uint32_t node)
+{
+    struct computer *const computer = model->computers[node];
+
+    if (computer->hidden_work == NULL)
+        return;
+    directory_empty(model, computer->mounts[MOUNT_WORK]);
+    computer->mounts[MOUNT_WORK] = computer->hidden_work;
+    computer->hidden_work = NULL;
 }
 
 static bool text_mount(struct computer *computer, enum mount mount, const char *text)
@@ -146,6 +177,22 @@ static bool hosts_mount(struct computer *computer)
     const bool made = text_mount(computer, MOUNT_HOSTS, text.bytes);
     model_free(model, text.bytes);
     return made;
+}
+
+uint32_t linux_address(const struct linux_model *model, uint32_t computer)
+{
+    return model->computers[computer]->address;
+}
+
+/* The networks up to 10.0.3.0 are taken. */
+bool linux_move(struct linux_model *model, uint32_t node)
+{
+    struct computer *const computer = model->computers[node];
+    const uint32_t network = computer->address >> 8 & 0xff;
+
+    computer->address =
+        (computer->address & 0xffff00ffu) | (network < 4 || network == 254 ? 4 : network + 1) << 8;
+    return hosts_mount(computer);
 }
 
 void linux_output_add(struct linux_model *model, uint32_t computer, const char *text, size_t size)

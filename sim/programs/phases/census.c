@@ -106,8 +106,8 @@ static uint32_t nodes_harmed(const struct octo_world *world, uint32_t harms, boo
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (harmed(world, 1u << id, harms, 0) ||
-            (errors &&
-             harmed(world, 1u << id, HARM_DISK_ERROR, run_of(world)->computers[id].started)))
+            (errors && harmed(world, 1u << id, HARM_DISK_ERROR | HARM_MEMORY,
+                              run_of(world)->computers[id].started)))
             nodes |= 1u << id;
     }
     return nodes & roles_in_service(world);

@@ -59,6 +59,11 @@ void command_reset(struct octo_world *world, uint32_t computer)
     state->senders = 0;
 }
 
+bool command_answers(const struct octo_world *world, enum programs_text command)
+{
+    return command == (drives_store(world) ? PROGRAMS_NODE : PROGRAMS_INVOKE);
+}
+
 static void shell_start(struct octo_world *world, uint32_t computer, enum programs_text command)
 {
     struct programs_run *const run = run_of(world);
@@ -80,10 +85,13 @@ static void shell_start(struct octo_world *world, uint32_t computer, enum progra
         fputs("export OCTO_HISTORY=/tmp/" HISTORY_NAME "; ", out);
         operations_offer(world, computer);
     }
-    fputs(programs_text(run->programs, id, command), out);
+    if (command == PROGRAMS_HANGS && node_has(world, id, PROGRAMS_SETUP))
+        fprintf(out, "(%s\n) || exit\n", programs_text(run->programs, id, PROGRAMS_SETUP));
+    fputs(programs_text(run->programs, id, command == PROGRAMS_HANGS ? PROGRAMS_NODE : command),
+          out);
     const bool written = fclose(out) == 0;
     octo_assert(written);
-    (command == PROGRAMS_INVOKE ? linux_start_piped : linux_start)(run->model, computer, text);
+    (command_answers(world, command) ? linux_start_piped : linux_start)(run->model, computer, text);
     free(text);
 }
 
@@ -96,11 +104,13 @@ static void command_meter(const struct programs *programs, uint32_t computer,
     const struct programs_role *const role =
         programs_role(programs, computer <= LINUX_CLIENT ? computer : 0);
 
-    meter_command(computer, keys[programs->makes_images ? PROGRAMS_SETUP_ONCE : command],
-                  role != NULL ? role->name : "",
-                  command == PROGRAMS_NODE     ? START_UNTIL_LISTEN
-                  : command == PROGRAMS_INVOKE ? START_UNTIL_INPUT
-                                               : START_UNTIL_CONNECT);
+    meter_command(
+        computer, keys[programs->makes_images ? PROGRAMS_SETUP_ONCE : command],
+        role != NULL ? role->name : "",
+        command == PROGRAMS_NODE
+            ? (programs->workload == GENERATED_STORE ? START_UNTIL_INPUT : START_UNTIL_LISTEN)
+        : command == PROGRAMS_INVOKE ? START_UNTIL_INPUT
+                                     : START_UNTIL_CONNECT);
 }
 
 void command_start(struct octo_world *world, uint32_t computer, enum programs_text command)
@@ -112,7 +122,7 @@ void command_start(struct octo_world *world, uint32_t computer, enum programs_te
     state->command = command;
     command_meter(run_of(world)->programs, computer, command);
     supervisor_prepare(world, computer);
-    if (node_has(world, computer, command))
+    if (node_has(world, computer, command) || command == PROGRAMS_HANGS)
         shell_start(world, computer, command);
     else
         supervisor_launch(world, computer);
@@ -136,10 +146,10 @@ static bool client_exited(struct octo_world *world, const struct linux_exit *exi
     }
     if (!exit->first || exit->status == 0 || phase == PHASE_STOPPING)
         return exit->first && phase == PHASE_CHECK;
-    if (phase == PHASE_CHECK)
-        exit_break(world, exit, OCTO_PROPERTY_ALWAYS, "the command 'check'");
-    else
+    if (phase != PHASE_CHECK)
         exit_break(world, exit, OCTO_PROPERTY_CRASH, "the command 'client'");
+    else if (!timers_excuse(world, "the command 'check' fails"))
+        exit_break(world, exit, OCTO_PROPERTY_ALWAYS, "the command 'check'");
     return false;
 }
 
@@ -147,6 +157,10 @@ void command_exited(struct octo_world *world, const struct linux_exit *exit)
 {
     if (exit->computer > LINUX_HEALTH) {
         health_exited(world, exit);
+        return;
+    }
+    if (run_of(world)->computers[exit->computer].command == PROGRAMS_HANGS) {
+        hangs_control_exited(world, exit);
         return;
     }
     follow_exit(world, exit);
@@ -183,6 +197,8 @@ void commands_begin(struct octo_world *world)
 {
     if (generates(world))
         driver_create(world);
+    else if (drives_store(world))
+        store_create(world);
     world_at(world, LOOK_NS, ITEM_LOOK, 0, 1);
 }
 
@@ -193,7 +209,10 @@ void commands_item(struct octo_world *world, const struct octo_item *item)
 
     switch ((enum programs_item)item->kind) {
     case ITEM_CLIENT:
-        driver_item(world, computer);
+        if (drives_store(world))
+            store_item(world);
+        else
+            driver_item(world, computer);
         return;
     case ITEM_CLIENT_FAULT:
         client_faults_look(world);

@@ -69,9 +69,12 @@ static bool nodes_are_back(const struct octo_world *world)
     return !cluster_busy(world);
 }
 
-static octo_time_ns recovery_ns(const struct octo_world *world)
+octo_time_ns healed_at(const struct octo_world *world)
 {
-    return world->options.tuning.engine_values[PROGRAMS_RECOVERY];
+    const struct programs_run *const run = run_of(world);
+
+    return octo_max_u64(octo_max_u64(world->quiet_since, run->phases.rescued_at),
+                        octo_max_u64(host_late(world), run->cluster.busy_at));
 }
 
 /* Returns false if the nodes have been stopped for one more check. A scenario that turns power
@@ -91,9 +94,8 @@ static bool nodes_checked(struct octo_world *world)
     return run->phases.last_check == checked;
 }
 
-/* Writes a clause about the last line of a command that does not end, or "". */
-static const char *last_line_clause(const struct octo_world *world, uint32_t computer,
-                                    char text[OCTO_WHY_BYTES])
+const char *last_line_clause(const struct octo_world *world, uint32_t computer,
+                             char text[OCTO_WHY_BYTES])
 {
     const char *const line = run_of(world)->computers[computer].last_line;
 
@@ -101,9 +103,8 @@ static const char *last_line_clause(const struct octo_world *world, uint32_t com
     return text;
 }
 
-/* Keeps the stacks of a computer's threads, and writes a clause about its deadlock, or "". */
-static const char *deadlock_clause(const struct octo_world *world, uint32_t computer,
-                                   char text[OCTO_WHY_BYTES])
+const char *deadlock_clause(const struct octo_world *world, uint32_t computer,
+                            char text[OCTO_WHY_BYTES])
 {
     struct programs_run *const run = run_of(world);
 
@@ -113,7 +114,8 @@ static const char *deadlock_clause(const struct octo_world *world, uint32_t comp
     return linux_deadlock(run->model, computer, text + 2, OCTO_WHY_BYTES / 2) ? text : "";
 }
 
-/* The same, for the first node that has a deadlock, or else for a `ready` that still runs. */
+/* This is deadlock_clause for the first node that has a deadlock, or else for a `ready` that still
+ * runs. */
 static const char *stall_clause(const struct octo_world *world, char text[OCTO_WHY_BYTES])
 {
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
@@ -135,7 +137,7 @@ static void node_checks_look(struct octo_world *world)
         const octo_time_ns lasted =
             world->now - octo_max_u64(computer_state->started, world->quiet_since);
         if (computer_state->command == PROGRAMS_CHECK_NODE && !world->hosts[id].held &&
-            lasted > recovery_ns(world))
+            lasted > recovery_time(world))
             world_break(world, OCTO_PROPERTY_LIVENESS,
                         "the command 'check-node' does not end; it has run on %s for %" PRIu64
                         " ms%s%s",
@@ -144,7 +146,7 @@ static void node_checks_look(struct octo_world *world)
     }
 }
 
-static void clients_stop(struct octo_world *world)
+void clients_stop(struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
 
@@ -195,6 +197,8 @@ static void workload_look(struct octo_world *world)
     const struct programs_run *const run = run_of(world);
     char why[OCTO_WHY_BYTES];
 
+    if (run->phases.current == PHASE_WORK && !recovery_test_look(world, nodes_are_back(world)))
+        return;
     if (!driver_finished(world) || (run->phases.current == PHASE_WORK && !nodes_are_back(world)))
         return;
     if (run->phases.current == PHASE_WORK) {
@@ -206,18 +210,18 @@ static void workload_look(struct octo_world *world)
         return;
     if (why[0] != '\0')
         commands_stalled(world, why);
-    else
+    else if (recovery_test_judge(world))
         clients_stop(world);
 }
 
 static void clients_look(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
-    const octo_time_ns healed = octo_max_u64(octo_max_u64(world->quiet_since, run->phases.since),
-                                             octo_max_u64(host_late(world), run->cluster.busy_at));
-    const bool overdue = run->phases.recovered_at == 0 && world->now >= healed + recovery_ns(world);
+    const octo_time_ns healed = octo_max_u64(healed_at(world), run->phases.since);
+    const bool overdue =
+        run->phases.recovered_at == 0 && world->now >= healed + recovery_time(world);
 
-    if (!nodes_are_back(world) || !nodes_checked(world) ||
+    if (!nodes_are_back(world) || hangs_look(world) || !nodes_checked(world) ||
         (clients_run(run) && !overdue &&
          (run->phases.recovered_at == 0 || world->now < run->phases.recovered_at + OBSERVED_NS)))
         return;
@@ -225,7 +229,8 @@ static void clients_look(struct octo_world *world)
     const bool only_asserts = run->phases.census.asserted && world->clients->begun == 0;
     if (overdue && clients_run(run) && !only_asserts && liveness_is_on(world) &&
         !census_excuses_stall(world, false)) {
-        progress_fail(world, healed);
+        if (!timers_await(world, 0))
+            progress_fail(world, healed);
         return;
     }
     check_judged(world, PROGRAMS_CHECKED_PROGRESS, run->phases.recovered_at != 0);
@@ -273,7 +278,7 @@ static void check_overdue(struct octo_world *world, octo_time_ns lasted)
     const char *const stall = run_of(world)->judgement.stall;
     char line[OCTO_WHY_BYTES], deadlock[OCTO_WHY_BYTES];
 
-    if (operations_judge(world))
+    if (operations_judge(world) && !timers_excuse(world, "the command 'check' does not end"))
         world_break(world, OCTO_PROPERTY_LIVENESS,
                     "%s%sthe command 'check' does not end; it has run for %" PRIu64 " ms%s%s",
                     stall, *stall != '\0' ? "; " : "", lasted / (uint64_t)OCTO_MS,
@@ -310,6 +315,8 @@ void phase_look(struct octo_world *world)
         work_begin_maybe(world);
     else if (run->phases.current == PHASE_STARTING)
         serving_look(world);
+    else if (run->phases.current <= PHASE_FINAL && drives_store(world))
+        store_look(world);
     else if (run->phases.current <= PHASE_FINAL && world->quiet && generates(world))
         workload_look(world);
     else if (run->phases.current == PHASE_WORK && world->quiet)
@@ -319,6 +326,6 @@ void phase_look(struct octo_world *world)
         clients_end(world);
     else if (run->phases.current == PHASE_HEALTH)
         services_look(world);
-    else if (run->phases.current == PHASE_CHECK && lasted > recovery_ns(world))
+    else if (run->phases.current == PHASE_CHECK && lasted > recovery_time(world))
         check_overdue(world, lasted);
 }

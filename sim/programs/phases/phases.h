@@ -30,14 +30,20 @@ struct phases {
     bool cluster_set_up; /* The command `setup-cluster` has passed. */
     bool ready;          /* The command `ready` has passed. */
     octo_time_ns recovered_at; /* An operation that began after healing succeeded then. 0: none. */
-    bool last_check;           /* The nodes have been stopped for their last `check-node`. */
+    octo_time_ns
+        outage_ns; /* of the longest fault, if `long-outage` is on and that lasted a minute */
+    octo_time_ns rescued_at; /* A keep-alive that the run has waited for fires then, or 0. */
+    bool last_check;         /* The nodes have been stopped for their last `check-node`. */
     struct census census;
     struct recovery recovery; /* with `workload` */
 };
 
 /* ---- commands.c: the commands of a scenario, from their start to their end ------------------- */
 
+/* The command PROGRAMS_HANGS is `setup` and then `node`, for the control of verdict/hangs.c.
+ * command_answers says whether a command gets operations on its input. */
 void commands_begin(struct octo_world *world);
+bool command_answers(const struct octo_world *world, enum programs_text command);
 void command_start(struct octo_world *world, uint32_t computer, enum programs_text command);
 /* command_reset prepares a computer for its next command. command_variables writes shell code that
  * exports the variables of a node, or with 0 those of other computers. command_members does so for
@@ -53,8 +59,20 @@ void command_exited(struct octo_world *world, const struct linux_exit *exit);
 /* work_begin_maybe ends PHASE_SETUP if the nodes are ready. phase_look is called periodically. */
 void work_begin_maybe(struct octo_world *world);
 void clients_start(struct octo_world *world);
+void clients_stop(struct octo_world *world);
 void check_passed(struct octo_world *world, enum programs_check check);
 void phase_look(struct octo_world *world);
+/* healed_at returns when the last fault has ended, in the healing phase. The time to recover counts
+ * from then. */
+octo_time_ns healed_at(const struct octo_world *world);
+
+/* deadlock_clause keeps the stacks of a computer's threads as evidence, and writes a clause about
+ * its deadlock, or "". last_line_clause writes one about its last line, or "". */
+const char *deadlock_clause(const struct octo_world *world, uint32_t computer,
+                            char text[OCTO_WHY_BYTES]);
+const char *last_line_clause(const struct octo_world *world, uint32_t computer,
+                             char text[OCTO_WHY_BYTES]);
+
 /* commands_stalled reports a violation of liveness, with the clients' last error. The run goes on
  * until `check` has ended, because that may say what is lost. */
 void commands_stalled(struct octo_world *world, const char *why);

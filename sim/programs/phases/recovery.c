@@ -4,6 +4,8 @@
 #include <inttypes.h>
 
 #define PAUSE_MAX_NS    (8 * OCTO_SECOND)
+#define BACKLOG_NS      (600 * OCTO_SECOND) /* Reads that gain extend a stage by this much at most. */
+#define GAINS_LEAST     2u                  /* Fewer are no sign of a backlog. */
 #define STANDBY_WAIT_NS OCTO_SECOND /* The other nodes have mostly read a write back by then. */
 /* Compaction, or a dequeue without an answer, may take a new value before it is read. */
 #define ROUNDS_MAX      3u
@@ -20,7 +22,35 @@ static struct generator *generator_of(const struct octo_world *world)
 
 static octo_time_ns stage_end(const struct octo_world *world)
 {
-    return recovery_of(world)->since + programs_value(world, PROGRAMS_RECOVERY);
+    const struct recovery *const recovery = recovery_of(world);
+    const bool extends = !run_of(world)->programs->recovery_is_stated && !recovery->dropped;
+    const octo_time_ns gained =
+        octo_min_u64(extends ? recovery->gained_at : 0, recovery->since + BACKLOG_NS);
+
+    return octo_max_u64(octo_max_u64(recovery->since, gained), run_of(world)->phases.rescued_at) +
+           recovery_time(world);
+}
+
+static bool backlog_shrinks(const struct octo_world *world)
+{
+    const struct recovery *const recovery = recovery_of(world);
+
+    return recovery->gains >= GAINS_LEAST && !recovery->dropped &&
+           world->now <=
+               recovery->gained_at + octo_min_u64(recovery_time(world) / 2, 2 * PAUSE_MAX_NS);
+}
+
+void recovery_taken(struct octo_world *world)
+{
+    if (!recovery_of(world)->is_excused)
+        return;
+    recovery_of(world)->is_excused = false;
+    if (!timers_await(world, 0) && world->now >= stage_end(world) && operations_judge(world))
+        (void)operations_refuse(
+            world,
+            "a backlog is still shrinking when the time to recover ends, after %" PRIu64
+            " s; lower the rate with 'load', or give more 'recovery'",
+            (world->now - recovery_of(world)->since) / (uint64_t)OCTO_SECOND);
 }
 
 /* Nodes are counted in the stages whose operations are the workload's probe. */
@@ -146,12 +176,21 @@ bool recovery_take(struct octo_world *world, const struct generated_op *op, octo
     struct recovery *const recovery = recovery_of(world);
     struct recovery_node *const node = &recovery->nodes[op->node];
     const bool last = began >= stage_end(world);
+    const bool defers = last && (timers_are_pending(world) || backlog_shrinks(world));
 
     recovery->reads.excused = deliveries_excuses(world);
     const struct final_step step =
         recovery->stage == STAGE_WRITE
             ? write_take(recovery, op, answer)
-            : final_reads_take(&recovery->reads, &node->position, op, answer, last);
+            : final_reads_take(&recovery->reads, &node->position, op, answer, last && !defers);
+    recovery->dropped |= step.drops;
+    if (step.gains && node->has_lacked) {
+        recovery->gains++;
+        recovery->gained_at = world->now;
+    }
+    node->has_lacked |= step.progress == FINAL_LACKS;
+    if (defers && step.progress == FINAL_LACKS)
+        recovery->is_excused = true;
     if (step.reveals)
         others_repeat(world, op->node);
     node->busy = false;
@@ -188,7 +227,7 @@ static void stage_begin(struct octo_world *world, enum recovery_stage stage)
     text_request(world, 0, stage == STAGE_READ ? "final" : "recover", "%s", texts[stage]);
     recovery->stage = stage;
     recovery->since = world->now;
-    recovery->answered = 0;
+    recovery->answered = recovery->gains = 0;
     /* The final reads of a lock have acquired it already. */
     recovery->complete = recovery->reads.kind == GENERATED_LOCK ? recovery->read : 0;
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
@@ -220,7 +259,7 @@ static void last_answers_bind(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
     struct recovery *const recovery = &run->phases.recovery;
-    const octo_time_ns middle = recovery->since + programs_value(world, PROGRAMS_RECOVERY) / 2;
+    const octo_time_ns middle = recovery->since + recovery_time(world) / 2;
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const uint32_t lacking = recovery->nodes[id].lacking;
@@ -305,12 +344,25 @@ static bool read_back_judge(struct octo_world *world, char why[OCTO_WHY_BYTES])
     return false;
 }
 
+static bool some_lack(const struct octo_world *world)
+{
+    bool lack = false;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        lack |= recovery_of(world)->nodes[id].lacking != 0 && recovery_of(world)->nodes[id].ended;
+    return lack;
+}
+
 bool recovery_advance(struct octo_world *world, char why[OCTO_WHY_BYTES])
 {
     struct recovery *const recovery = recovery_of(world);
     bool continues = false;
 
     why[0] = '\0';
+    if (some_lack(world) && timers_await(world, 0)) {
+        stage_begin(world, recovery->stage);
+        return true;
+    }
     last_answers_bind(world);
     switch (recovery->stage) {
     case STAGE_READ:
@@ -322,6 +374,11 @@ bool recovery_advance(struct octo_world *world, char why[OCTO_WHY_BYTES])
     case STAGE_READ_BACK:
         continues = read_back_judge(world, why);
         break;
+    }
+    if (why[0] != '\0' && timers_await(world, 0)) {
+        recovery->gap = HISTORY_WHOLE;
+        stage_begin(world, recovery->stage);
+        return true;
     }
     if (continues)
         stage_begin(world, recovery->stage == STAGE_WRITE ? STAGE_READ_BACK : STAGE_WRITE);

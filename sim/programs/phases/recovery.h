@@ -26,17 +26,23 @@ struct recovery_node {
     bool retried;  /* Its last attempt had no outcome, and it has got one more. */
     bool has_read; /* It has read `expected`, for a compare-and-set. */
     int64_t expected;
+    bool has_lacked;  /* An answer has lacked something, so what it gains later was a backlog. */
     uint32_t lacking; /* 1 + the history's event of its latest `ok`, if that lacked something */
 };
 
 /* A set of nodes has bit n for node n. */
 struct recovery {
     enum recovery_stage stage;
-    octo_time_ns since; /* The stage began then. */
-    uint32_t rounds;    /* of STAGE_WRITE */
-    uint32_t answered;  /* These nodes have answered `ok` in this stage, */
-    uint32_t complete;  /* and these have done all that it asks for. */
-    uint32_t read;      /* These have completed STAGE_READ. */
+    octo_time_ns since;     /* The stage began then. */
+    uint32_t rounds;        /* of STAGE_WRITE */
+    uint32_t answered;      /* These nodes have answered `ok` in this stage, */
+    uint32_t complete;      /* and these have done all that it asks for. */
+    uint32_t read;          /* These have completed STAGE_READ. */
+    uint32_t gains;         /* So many answers have shown a backlog shrink in this stage, */
+    octo_time_ns gained_at; /* and the last of them then. */
+    bool dropped;           /* An answer has lacked what its node had returned before. */
+    bool is_excused; /* The latest has come at the end of the stage, but what it lacks may still
+                        come. */
     enum history_gap gap;
     struct final_reads reads;
     struct recovery_node nodes[OCTO_SIM_NODES_MAX + 1];
@@ -55,9 +61,11 @@ octo_node_id recovery_target(const struct octo_world *world, octo_node_id own, u
 bool recovery_goes_on(const struct octo_world *world);
 
 /* recovery_next returns the operation that begins now. recovery_take takes its answer, which has to
- * be the next event of the history, and returns whether it is final. It may reorder the numbers. */
+ * be the next event of the history, and returns whether it is final. It may reorder the numbers.
+ * recovery_taken follows that event. */
 struct generated_op recovery_next(struct octo_world *world, octo_node_id id);
 bool recovery_take(struct octo_world *world, const struct generated_op *op, octo_time_ns began,
                    struct answer *answer);
+void recovery_taken(struct octo_world *world);
 
 #endif

@@ -42,6 +42,16 @@ static bool early_faults_drawn(struct octo_world *world)
                                        : start == PROGRAMS_START_FAULTY;
 }
 
+/* With `disk-errors`, most seeds have none. */
+static bool disks_may_fail(const struct octo_world *world)
+{
+    bool fail = !run_of(world)->programs->disk_errors || world->options.tuning.step_count > 0;
+
+    for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
+        fail |= programs_kind_is_error(kind) && world->swarm.on[kind];
+    return fail && programs_disks_fail(&world->options);
+}
+
 /* A program need not start on a disk that has errors, so those runs have no early faults. */
 void serving_configure(struct octo_world *world)
 {
@@ -52,7 +62,7 @@ void serving_configure(struct octo_world *world)
     run->phases.faults_to_ns = swarm->faults_to_ns;
     if (!serving_awaited(world))
         return;
-    if (world->options.faults != OCTO_SIM_FAULTS_NONE && !programs_disks_fail(&world->options) &&
+    if (world->options.faults != OCTO_SIM_FAULTS_NONE && !disks_may_fail(world) &&
         !tuning_has(&world->options.tuning, OCTO_TUNE_FAULTS_FROM) && !awaits_setup(run) &&
         !programs_start_is_calm(run->programs) && early_faults_drawn(world))
         run->phases.early_ns = octo_min_u64(EARLY_NS, swarm->faults_to_ns);

@@ -64,7 +64,7 @@ static void own_draw(struct octo_world *world)
         world->swarm.faults_from_ns = shared.faults_from_ns;
         world->swarm.faults_to_ns = shared.faults_to_ns + overtime;
         world->swarm.faults_end_ns = shared.faults_end_ns + overtime;
-        run->clients.driver.generator.settings.time_ns += overtime;
+        run->clients.driver.generator.settings.time_ns += overtime - run->policies.long_ns;
     }
     if (generates(world))
         generator_redraw(&run->clients.driver.generator, world);

@@ -453,8 +453,7 @@ static bool health_is_overdue(const struct octo_world *world)
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         slowest = octo_max_u64(
             slowest, octo_max_u64(node_of(world, id)->health_took, start_period(world, id)));
-    return world->now >= run_of(world)->phases.since + programs_value(world, PROGRAMS_RECOVERY) +
-                             slowest + RECHECK_NS;
+    return world->now >= run_of(world)->phases.since + recovery_time(world) + slowest + RECHECK_NS;
 }
 
 /* Without clients, the checks are the only requests that meet the faults. */

@@ -293,7 +293,8 @@ static struct octo_ops_options checks_of(const struct programs *programs)
         .isolation = (enum octo_isolation)name_number(history_isolation_names,
                                                       programs->texts[PROGRAMS_ISOLATION]),
         .linearizable = programs->linearizable,
-        .duplicates = programs->duplicates};
+        .duplicates = programs->duplicates,
+        .needs_sync = (programs->functions >> FUNCTION_SYNC & 1) != 0};
 }
 
 /* Until a run has made its final reads, it is no surprise that they are missing. */
@@ -334,8 +335,8 @@ const char *operations_model(const struct octo_world *world)
 
     if (programs->workload == GENERATED_REGISTER)
         return "cas-register";
-    return generates(world) ? generated_kind_names[programs->workload]
-                            : programs->texts[PROGRAMS_MODEL];
+    return has_workload(world) ? generated_kind_names[programs->workload]
+                               : programs->texts[PROGRAMS_MODEL];
 }
 
 const char *operations_initial(const struct octo_world *world)
@@ -352,7 +353,7 @@ static bool history_read(struct octo_world *world, struct history *history)
     const struct history_options options = {
         .format = HISTORY_FORMAT_LOG,
         .model = (enum history_model)name_number(history_model_names, operations_model(world)),
-        .refusal = generates(world) ? HISTORY_REFUSAL_NOTHING : HISTORY_REFUSAL_SEEN,
+        .refusal = has_workload(world) ? HISTORY_REFUSAL_NOTHING : HISTORY_REFUSAL_SEEN,
         .initial = operations_initial(world)};
     char *const copy = malloc(run->judgement.history.size + 1);
 

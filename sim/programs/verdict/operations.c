@@ -164,8 +164,8 @@ static bool is_write(const struct printed_history *history, const struct printed
                      const struct history_event *invocation)
 {
     static const char *const writes[] = {
-        ":write",           ":cas", ":put",  ":append",  ":delete",  ":set",
-        ":compare-and-set", ":add", ":send", ":enqueue", ":acquire", ":transfer"};
+        ":write", ":cas",  ":put",     ":append",  ":delete",   ":set",  ":compare-and-set",
+        ":add",   ":send", ":enqueue", ":acquire", ":transfer", ":batch"};
     const char *const line = history->text + invocation->at;
 
     for (size_t i = 0; i < sizeof writes / sizeof writes[0]; i++) {
@@ -204,7 +204,7 @@ static void event_credit(struct octo_world *world, const struct printed *printed
     else
         service_failed(world, invocation->computer, tail.error);
     run->judgement.history.failed_cas |=
-        printed->type == TYPE_FAIL && !generates(world) &&
+        printed->type == TYPE_FAIL && !has_workload(world) &&
         (function_is(printed, ":cas") || function_is(printed, ":compare-and-set"));
 }
 
@@ -229,7 +229,7 @@ static void event_count(struct octo_world *world, const struct printed *printed,
         run->judgement.history.invoked_event = world->events;
     else
         run->judgement.history.prompt +=
-            run->judgement.history.invoked_event == world->events && !generates(world);
+            run->judgement.history.invoked_event == world->events && !has_workload(world);
     (void)snprintf(name, sizeof name, "%.*s", printed->function_size - 1, printed->function + 1);
     verdict_text_clean(name);
     kinds_note(name, printed->type == TYPE_OK);
@@ -348,7 +348,8 @@ void operations_seal(struct octo_world *world)
     static const char *const reads[] = {[GENERATED_SET] = ":read nil :final",
                                         [GENERATED_LOG] = ":poll 0 :final",
                                         [GENERATED_QUEUE] = ":dequeue nil :final",
-                                        [GENERATED_BANK] = ":read nil :final"};
+                                        [GENERATED_BANK] = ":read nil :final",
+                                        [GENERATED_STORE] = NULL};
     struct programs_run *const run = run_of(world);
     const char *const read = reads[run->programs->workload];
 
@@ -401,6 +402,7 @@ static void settings_write(const struct octo_world *world, FILE *file)
         {":isolation :", programs->texts[PROGRAMS_ISOLATION]},
         {":consistency :", programs->linearizable ? "linearizable" : NULL},
         {":duplicates ", programs->duplicates ? "true" : NULL},
+        {":durable :", (programs->functions >> FUNCTION_SYNC & 1) != 0 ? "at-sync" : NULL},
         {":initial ", operations_initial(world)},
         {":failed-cas :", run->judgement.history.failed_cas ? "different" : NULL},
         {":lacks :", gaps[run->phases.recovery.gap]},

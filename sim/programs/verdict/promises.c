@@ -24,6 +24,8 @@ static void warn(struct octo_world *world, const char *missing)
 
 void promises_line(struct octo_world *world, uint32_t computer)
 {
+    if (world->quiet && is_working(world, computer))
+        run_of(world)->judgement.promises.healed_lines[computer]++;
     if (works_in_time(world, computer))
         run_of(world)->judgement.promises.printed |= 1u << computer;
 }

@@ -8,6 +8,7 @@
 /* Each set has bit n if the command `node` has done that on node n within `time`. */
 struct promises {
     uint32_t printed, ended;
+    uint32_t healed_lines[OCTO_SIM_NODES_MAX + 1]; /* It has printed so many after the faults. */
 };
 
 /* These follow a line, a line that lacks its newline, and the end of the last process. They accept

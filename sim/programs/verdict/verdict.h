@@ -55,12 +55,23 @@ struct sdk_state {
     } pieces[LINUX_COMPUTERS];
 };
 
+/* A crash test whose command `node` may hang after a disk error. */
+struct hang {
+    enum { HANG_UNSEEN = 0, HANG_AWAITED, HANG_IN_CONTROL, HANG_JUDGED } stage;
+    octo_node_id node;
+    octo_time_ns since; /* The stage began then, */
+    uint64_t changes;   /* when the node's disk had had so many. */
+    bool control_passed;
+    char why[OCTO_WHY_BYTES];
+};
+
 struct judgement {
     struct octo_verdict verdict;
     uint32_t checks;            /* bits of enum programs_check */
     char stall[OCTO_WHY_BYTES]; /* Liveness is violated for this reason, once `check` has run. */
     struct printed_history history;
     struct promises promises;
+    struct hang hang;
     struct sdk_state sdk;
     uint64_t missing;                       /* as in struct programs_failure */
     char evidence[PROGRAMS_EVIDENCE_BYTES]; /* lines about the operations that show an anomaly */
@@ -73,6 +84,23 @@ octo_time_ns programs_answer_bound(const struct octo_world *world);
 bool programs_check_waited(struct octo_world *world, octo_time_ns waited);
 /* programs_client_printed follows each line about an operation, once the history has it. */
 void programs_client_printed(struct octo_world *world, uint32_t computer, bool answered);
+
+/* ---- hangs.c ---- */
+
+/* hangs_look is called periodically in the healing phase, and returns true while the last check of
+ * the nodes has to wait. hangs_control_exited follows each exit of the command PROGRAMS_HANGS. */
+bool hangs_look(struct octo_world *world);
+void hangs_control_exited(struct octo_world *world, const struct linux_exit *exit);
+
+/* ---- timers.c: a keep-alive of Linux ends a connection that a middlebox has forgotten ---- */
+
+/* These are asked before a lack of progress is blamed on the programs. They return false unless
+ * such a timer is pending on a computer, or with 0 on any. timers_await then moves healed_at to the
+ * time at which it fires, or makes the run undecided if that is too late. timers_excuse always
+ * makes it undecided, and `failure` says what has happened. */
+bool timers_are_pending(const struct octo_world *world);
+bool timers_await(struct octo_world *world, uint32_t computer);
+bool timers_excuse(struct octo_world *world, const char *failure);
 
 /* ---- exit_report.c --------------------------------------------------------------------------- */
 

@@ -1,7 +1,9 @@
 /* A line is first checked against the grammar of JSON (RFC 8259). The value of an answer is then
  * read in the one shape that its operation allows. */
 #include "sim/workload/generated/answer.h"
+#include "sim/workload/generated/store_text.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -261,6 +263,33 @@ static bool balances_add(struct json *json, struct answer *answer)
     return true;
 }
 
+/* Reads a string of a store with `number_of`. No character of Octo's strings needs an escape. */
+static bool string_add(struct json *json, int64_t (*number_of)(const char *text, size_t size),
+                       struct answer *answer)
+{
+    if (json_peek(json) != '"')
+        return false;
+    const char *const text = json->at + 1;
+    (void)string_skip(json);
+    const size_t size = (size_t)(json->at - 1 - text);
+    if ((*number_append(answer) = number_of(text, size)) >= 0 || answer->foreign[0] != '\0')
+        return true;
+    size_t shown = 0;
+    for (; shown < size && shown < ANSWER_FOREIGN_BYTES / 3; shown++)
+        answer->foreign[shown] =
+            isalnum((unsigned char)text[shown]) || text[shown] == '-' ? text[shown] : '?';
+    (void)snprintf(answer->foreign + shown, ANSWER_FOREIGN_BYTES - shown, "%s (%zu bytes)",
+                   shown < size ? "..." : "", size);
+    return true;
+}
+
+static bool pair_add(struct json *json, struct answer *answer)
+{
+    return json_take(json, "[") && string_add(json, store_key_number, answer) &&
+           json_take(json, ",") && string_add(json, store_value_number, answer) &&
+           json_take(json, "]");
+}
+
 static bool integer_is(struct json *json, int64_t expected)
 {
     int64_t number;
@@ -322,6 +351,19 @@ static const char *value_read(const struct generated_op *op, struct json json,
         return given && balances_add(&json, answer)
                    ? NULL
                    : "the balances as integers, such as {\"0\":95,\"1\":105} or [95,105]";
+    case FUNCTION_GET:
+        return given && (null || string_add(&json, store_value_number, answer))
+                   ? NULL
+                   : "a string or null";
+    case FUNCTION_SCAN:
+        return given && list_add(&json, pair_add, answer) ? NULL
+                                                          : "a list of [key, value] with strings";
+    case FUNCTION_PUT:
+    case FUNCTION_DELETE:
+    case FUNCTION_BATCH:
+    case FUNCTION_COMPACT:
+    case FUNCTION_SYNC:
+    case FUNCTION_REOPEN:
     case FUNCTION_TRANSFER:
     case FUNCTION_WRITE:
     case FUNCTION_CAS:
@@ -356,6 +398,7 @@ enum answer_result answer_read(const struct generated_op *op, const char *text, 
         return ANSWER_OTHER_LINE;
     answer->type = type.at[1] == 'o' ? ANSWER_OK : type.at[1] == 'f' ? ANSWER_FAIL : ANSWER_INFO;
     answer->count = 0;
+    answer->foreign[0] = '\0';
     memset(answer->ends, 0, sizeof answer->ends);
     if (op == NULL)
         return malformed(answer, "it has no operation to answer; ",
@@ -413,6 +456,32 @@ static void balances_edn(const struct answer *answer, FILE *out)
     fputc('}', out);
 }
 
+static void string_edn(const struct answer *answer, int64_t number, bool *quoted, FILE *out)
+{
+    if (number >= 0)
+        fprintf(out, "%" PRId64, number);
+    else
+        fprintf(out, "\"%s\"", *quoted ? "..." : answer->foreign);
+    *quoted |= number < 0;
+}
+
+static void store_edn(const struct generated_op *op, const struct answer *answer, FILE *out)
+{
+    bool quoted = false;
+
+    fputc('[', out);
+    if (op->function == FUNCTION_GET) {
+        fprintf(out, "%" PRId64 " ", op->parts[0].key);
+        string_edn(answer, answer->numbers[0], &quoted, out);
+    }
+    for (size_t i = 0; op->function == FUNCTION_SCAN && i < answer->count; i++) {
+        fputs(i == 0 ? "[" : i % 2 == 0 ? " [" : " ", out);
+        string_edn(answer, answer->numbers[i], &quoted, out);
+        fputs(i % 2 == 0 ? "" : "]", out);
+    }
+    fputc(']', out);
+}
+
 void answer_edn(const struct generated_op *op, const struct answer *answer, FILE *out)
 {
     const bool ok = answer->type == ANSWER_OK;
@@ -420,6 +489,9 @@ void answer_edn(const struct generated_op *op, const struct answer *answer, FILE
 
     if (!ok && answer->count > 0) {
         fprintf(out, "{:first %" PRId64 "}", first);
+    } else if (ok && (op->function == FUNCTION_SCAN ||
+                      (op->function == FUNCTION_GET && answer->count > 0))) {
+        store_edn(op, answer, out);
     } else if (ok && op->function == FUNCTION_TXN) {
         parts_edn(op, answer, out);
     } else if (ok && op->function == FUNCTION_READ_SET) {

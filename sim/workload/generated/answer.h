@@ -4,9 +4,10 @@
 
 #include "sim/plan/operation.h"
 
-#define ANSWER_TEXT_BYTES 200u
-#define ANSWER_DEPTH_MAX  64u       /* A line that nests deeper does not count as JSON. */
-#define ANSWER_NULL       INT64_MIN /* in place of a balance */
+#define ANSWER_TEXT_BYTES    200u
+#define ANSWER_FOREIGN_BYTES 64u
+#define ANSWER_DEPTH_MAX     64u       /* A line that nests deeper does not count as JSON. */
+#define ANSWER_NULL          INT64_MIN /* in place of a balance */
 
 enum answer_type { ANSWER_OK = 1, ANSWER_FAIL, ANSWER_INFO };
 
@@ -16,11 +17,13 @@ struct answer {
     /* These are what an `ok` returns: one number, or none for null; the elements of a set; the
      * offsets and values of a poll, or the accounts and balances of a bank, alternating; or the
      * lists of a transaction's reads, of which that of part i ends at ends[i]. A poll that fails
-     * has its `first`, if it gives one. */
+     * has its `first`, if it gives one. A store has the numbers of its keys and values, alternating
+     * in a scan. Those are -1 for a text that Octo has not written. */
     int64_t *numbers;
     size_t count, capacity;
     size_t ends[GENERATED_PARTS_MAX];
-    char error[ANSWER_TEXT_BYTES]; /* the client's, on one line, or "" */
+    char foreign[ANSWER_FOREIGN_BYTES]; /* the beginning and the size of the first such text */
+    char error[ANSWER_TEXT_BYTES];      /* the client's, on one line, or "" */
 };
 
 enum answer_result {

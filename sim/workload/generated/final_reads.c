@@ -187,6 +187,7 @@ struct generated_op final_reads_next(const struct final_reads *reads, int64_t po
     case GENERATED_BANK:
         return generated_op_of(FUNCTION_BALANCES, 0, 0);
     case GENERATED_LIST_APPEND:
+    case GENERATED_STORE:
     case GENERATED_NONE:
         break;
     }
@@ -197,9 +198,11 @@ struct generated_op final_reads_next(const struct final_reads *reads, int64_t po
 }
 
 /* Says whether a part of an answer has all elements of its key that were acknowledged or read. */
-static bool key_is_whole(const struct final_reads *reads, int64_t key, struct answer *answer,
-                         uint32_t part)
+static bool key_is_whole(const struct final_reads *reads, const struct generated_op *op,
+                         struct answer *answer, uint32_t part, struct final_step *step)
 {
+    const int64_t key = op->parts[part].key;
+    bool whole = true;
     const size_t to = part_end(reads, answer, part);
     size_t from = part > 0 ? part_end(reads, answer, part - 1) : 0;
 
@@ -207,14 +210,17 @@ static bool key_is_whole(const struct final_reads *reads, int64_t key, struct an
         qsort(answer->numbers + from, to - from, sizeof *answer->numbers, by_number);
     for (size_t at = element_place(reads, key, INT64_MIN);
          at < reads->count && reads->elements[at].key == key; at++) {
-        const struct final_element *const element = &reads->elements[at];
+        struct final_element *const element = &reads->elements[at];
+        const bool had = (element->nodes >> op->node & 1) != 0;
         while (from < to && answer->numbers[from] < element->value)
             from++;
-        if ((element->acknowledged || element->returned) &&
-            (from == to || answer->numbers[from] != element->value))
-            return false;
+        const bool has = from < to && answer->numbers[from] == element->value;
+        whole &= has || !(element->acknowledged || element->returned);
+        step->gains |= has && !had;
+        step->drops |= had && !has;
+        element->nodes |= (uint16_t)(has << op->node);
     }
-    return true;
+    return whole;
 }
 
 static struct final_step keys_take(struct final_reads *reads, int64_t *position,
@@ -222,11 +228,13 @@ static struct final_step keys_take(struct final_reads *reads, int64_t *position,
 {
     const bool registers = reads->kind == GENERATED_REGISTER;
     const bool reveals = returns_note(reads, op, answer);
+    struct final_step lack = {.progress = FINAL_LACKS, .reveals = reveals};
+    bool whole = true;
 
-    for (uint32_t i = 0; i < op->count && !last; i++) {
-        if (registers ? awaits_fresh(reads) : !key_is_whole(reads, op->parts[i].key, answer, i))
-            return (struct final_step){.progress = FINAL_LACKS, .reveals = reveals};
-    }
+    for (uint32_t i = 0; i < op->count && !last; i++)
+        whole &= registers ? !awaits_fresh(reads) : key_is_whole(reads, op, answer, i, &lack);
+    if (!whole)
+        return lack;
     *position = op->parts[op->count - 1].key + 1;
     return (struct final_step){.progress = key_from(reads, *position) == NO_KEY ? FINAL_COMPLETE
                                                                                 : FINAL_CONTINUES,
@@ -245,7 +253,8 @@ static struct final_step poll_take(const struct final_reads *reads, int64_t *pos
     }
     if (*position >= reads->log_end || (last && *position == before))
         return (struct final_step){.progress = FINAL_COMPLETE, .binds = true};
-    return (struct final_step){.progress = *position > before ? FINAL_CONTINUES : FINAL_LACKS};
+    return (struct final_step){.progress = *position > before ? FINAL_CONTINUES : FINAL_LACKS,
+                               .gains = *position > before};
 }
 
 static struct final_step dequeue_take(struct final_reads *reads, const struct generated_op *op,
@@ -255,7 +264,7 @@ static struct final_step dequeue_take(struct final_reads *reads, const struct ge
     const bool news = returns_note(reads, op, answer) || reads->missing < missing;
 
     if (answer->count > 0 && (++reads->drained <= DRAIN_FACTOR * reads->count || news))
-        return (struct final_step){.progress = FINAL_CONTINUES};
+        return (struct final_step){.progress = FINAL_CONTINUES, .gains = reads->missing < missing};
     const bool done = last || (reads->missing <= reads->excused && !awaits_fresh(reads));
     return (struct final_step){.progress = done ? FINAL_COMPLETE : FINAL_LACKS, .binds = done};
 }

@@ -11,6 +11,7 @@ struct final_element {
     int64_t key, value;
     bool acknowledged; /* or abandoned. Otherwise it may or may not have been written. */
     bool returned;     /* by a read of a set or a list, or by a dequeue */
+    uint16_t nodes;    /* These have returned it in their final reads. */
 };
 
 struct final_bank {
@@ -57,6 +58,8 @@ enum final_progress {
 struct final_step {
     enum final_progress progress;
     bool binds;   /* What the answer lacks is lost. */
+    bool gains;   /* It has an element that this node had not returned in its final reads. */
+    bool drops;   /* It lacks one that this node had. */
     bool reveals; /* It has an element that was not known, so other nodes have to be read again. */
 };
 

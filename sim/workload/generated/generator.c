@@ -96,6 +96,8 @@ void generator_redraw(struct generator *generator, struct octo_world *world)
     generator->period_ns = settings->time_ns * settings->clients * generator->burst / operations;
     generator->period_ns = octo_max_u64(generator->period_ns, generator->burst * GAP_MIN_NS);
     generator->period_ns = octo_min_u64(generator->period_ns, OCTO_SECOND);
+    generator->period_ns =
+        octo_max_u64(generator->period_ns, settings->gap_ns * settings->clients * generator->burst);
     generator->spread_ns = swarm_chance(world, ITEM_TOGETHER, 800000)
                                ? swarm_scaled(world, ITEM_SPREAD, 20 * US, 2 * OCTO_MS)
                                : 0;
@@ -223,7 +225,7 @@ static struct generated_part part_choose(struct generator *generator, bool write
 
     *latest = key->value;
     key->writes += writes;
-    return (struct generated_part){writes, key->key, writes ? ++generator->last_value : 0};
+    return (struct generated_part){writes, key->key, writes ? ++generator->last_value : 0, 0};
 }
 
 static struct generated_op transaction_choose(struct generator *generator, bool may_write,

@@ -19,6 +19,7 @@ struct generator_settings {
     uint32_t clients;
     uint32_t nodes;       /* The operations go to those of this set that are in service. */
     octo_time_ns time_ns; /* The clients work for about this long. */
+    octo_time_ns gap_ns;  /* Their operations are at least this far apart, on average. */
     bool impatient;       /* Their waits are judged, so they soon try another node. */
 };
 

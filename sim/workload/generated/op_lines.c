@@ -101,7 +101,8 @@ static bool lines_fit(const struct octo_plan *plan, int64_t *values,
             return false;
         }
         for (uint32_t k = 0; k < op.count; k++) {
-            if (op.parts[k].writes && op.function != FUNCTION_TRANSFER)
+            if (op.parts[k].writes && op.function != FUNCTION_TRANSFER &&
+                (op.parts[k].value != 0 || programs_workload(&plan->options) != GENERATED_STORE))
                 values[count++] = op.parts[k].value;
         }
     }

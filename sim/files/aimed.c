@@ -1,0 +1,127 @@
+/* Errors and kills at single file operations. Unlike the errors of errors.c, which have a uniform
+ * rate, each is one decision at an operation of any kind. So seeds can aim them, and a sweep can
+ * list them. errors.c gives those of changes and syncs their effect. */
+#include "sim/files/volume.h"
+
+#include "sim/world/survey.h"
+#include "sim/world/vacuous.h"
+#include "sim/faults/faults.h"
+#include "sim/world/trace.h"
+
+#define BIT(fault) (1u << IO_##fault)
+#define CHANGES    (BIT(WRITE_FAILED) | BIT(PARTLY_WRITTEN))
+#define SYNCS      (BIT(PAGES_DROPPED) | BIT(PAGES_NEVER_DURABLE))
+/* These have no rate in errors.c. */
+#define OWN_RATES  (BIT(READ_FAILED) | BIT(OPEN_FAILED) | BIT(MAP_FAILED))
+
+struct fs_site simfs_site_of(struct fs_volume *volume, const struct fs_operation *operation)
+{
+    const struct octo_fs_request *const request = &operation->request;
+    const uint8_t op = simfs_disk_op(request);
+    struct fs_site site = {FS_DETAIL + request->op, simfs_path(operation), 0, BIT(KILL)};
+    uint64_t fits;
+
+    if (op == OCTO_DISK_SYNC || op == OCTO_DISK_DIR_SYNC) {
+        site.faults |= op == OCTO_DISK_SYNC ? SYNCS : BIT(PAGES_DROPPED);
+        return site;
+    }
+    site.size = request->op == OCTO_FS_WRITE ? request->size : 0;
+    site.faults |= site.size > 1 ? CHANGES | BIT(SHORT_WRITE) : BIT(WRITE_FAILED);
+    site.faults |= simfs_needs_space(&volume->fs, operation, &fits) ? BIT(NO_SPACE) : 0;
+    site.faults |= request->op == OCTO_FS_OPEN ? BIT(OPEN_FAILED) : 0;
+    return site;
+}
+
+/* A disk that keeps failing takes neither changes nor syncs. */
+static enum io_fault lasting_at(struct fs_volume *volume, const struct fs_site *site)
+{
+    const uint32_t own = 1u << volume->lasting;
+    const uint32_t alike = (own & (CHANGES | SYNCS)) != 0 ? CHANGES | SYNCS : own;
+
+    if (volume->lasting_count == 0 || world_healed(volume->world) || (site->faults & alike) == 0)
+        return IO_FAULTS;
+    volume->lasting_count--;
+    return (site->faults & own) != 0 ? volume->lasting
+                                     : (enum io_fault)__builtin_ctz(site->faults & alike);
+}
+
+/* Narrows a site to what the seed may draw, and returns its chance. A rate that the scenario states
+ * is used as it is. */
+static uint32_t site_chance(struct fs_volume *volume, struct fs_site *site, bool *due)
+{
+    struct octo_world *const world = volume->world;
+    uint32_t faults = 0;
+
+    for (uint32_t rest = site->faults; rest != 0; rest &= rest - 1) {
+        const uint32_t bit = rest & -rest;
+        const enum octo_fault kind = io_fault_kind((enum io_fault)__builtin_ctz(rest));
+        const uint32_t rate = world->options.tuning.rates_ppm[kind];
+        if (!world->swarm.on[kind])
+            continue;
+        *due = (bit & OWN_RATES) != 0 && vacuous_fault_due(world, kind, volume->host->id);
+        if (*due || ((bit & OWN_RATES) != 0 && rate != 0)) {
+            site->faults = bit;
+            return rate;
+        }
+        faults |= rate == 0 ? bit : 0;
+    }
+    site->faults = faults;
+    return faults != 0 ? volume->error_guide(volume, site) : 0;
+}
+
+static enum io_fault fault_pick(uint32_t faults, uint64_t bits)
+{
+    if (faults == 0) /* The decision comes from a plan. */
+        return IO_KILL;
+    for (uint64_t skipped = octo_range(bits, (uint64_t)__builtin_popcount(faults)); skipped > 0;
+         skipped--)
+        faults &= faults - 1;
+    return (enum io_fault)__builtin_ctz(faults);
+}
+
+static enum io_fault fault_decide(struct fs_volume *volume, const struct fs_site *site)
+{
+    static const uint32_t counts[] = {1, 1, 1, 1, 1, 3, 8, IO_FAULT_LASTS};
+    struct octo_world *const world = volume->world;
+    const struct octo_key key = simfs_key(volume, OCTO_DECIDE_IO_FAULT, site->detail, site->path);
+    struct fs_site drawn = *site;
+    bool due = false;
+    uint64_t bits;
+
+    if (run_survey != NULL && run_survey->may_fail != NULL)
+        run_survey->may_fail(run_survey->context, world->now, &key, site->faults);
+    const uint32_t ppm = site_chance(volume, &drawn, &due);
+    if (!world_chance(world, &key, ppm, due, &bits))
+        return IO_FAULTS;
+    const enum io_fault fault =
+        (enum io_fault)world_value(world, VALUE_HOW, fault_pick(drawn.faults, octo_mix(bits)));
+    if ((site->faults >> fault & 1) == 0) {
+        (void)plan_value_refused(world, VALUE_HOW, fault);
+        return IO_FAULTS;
+    }
+    if (fault == IO_KILL)
+        return fault;
+    const bool repeats = world->plan == NULL || !plan_calm(world) || plan_branched(world);
+    volume->lasting = fault;
+    volume->lasting_count =
+        (uint32_t)world_value(world, VALUE_OPERATIONS, repeats ? counts[octo_mix(~bits) % 8] : 1) -
+        1;
+    world->faults[OCTO_FAULT_DISK_FULL] += fault == IO_NO_SPACE;
+    return fault;
+}
+
+enum io_fault simfs_fault_at(struct fs_volume *volume, const struct fs_site *site)
+{
+    struct octo_world *const world = volume->world;
+
+    if (volume->error_guide == NULL)
+        return IO_FAULTS;
+    enum io_fault fault = lasting_at(volume, site);
+    if (fault == IO_FAULTS && !world_faults_off(world) &&
+        !schedule_disk_spared(world, volume->host->id))
+        fault = fault_decide(volume, site);
+    if (fault < IO_KILL)
+        record_fault(world, fault == IO_NO_SPACE ? OCTO_FAULT_DISK_NO_SPACE : io_fault_kind(fault),
+                     volume->host->id, 0, 0);
+    return fault;
+}

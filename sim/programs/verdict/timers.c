@@ -1,0 +1,60 @@
+/* A program that Linux's own timers would rescue is not stuck for ever. */
+#include "sim/programs/state.h"
+#include "sim/world/socket.h"
+
+#include <inttypes.h>
+
+#define WAIT_MOST_NS (600 * OCTO_SECOND) /* after the faults */
+
+static const struct socket *rescue_of(const struct octo_world *world, uint32_t computer)
+{
+    return sockets_rescue(world, computer != 0 ? network_actor(computer) : 0);
+}
+
+static const char *owner_name(const struct octo_world *world, const struct socket *socket)
+{
+    return linux_name(run_of(world)->model, network_computer(socket->actor));
+}
+
+static void undecided(struct octo_world *world, const struct socket *socket, const char *failure)
+{
+    (void)operations_refuse(
+        world,
+        "%s while %s has a connection that was lost; its TCP keep-alive fires %" PRIu64
+        " s after the faults, and may rescue it; set TCP_KEEPIDLE or a timeout",
+        failure, owner_name(world, socket),
+        (socket->tcp.timer.due - world->quiet_since) / (uint64_t)OCTO_SECOND);
+}
+
+bool timers_are_pending(const struct octo_world *world)
+{
+    return rescue_of(world, 0) != NULL;
+}
+
+bool timers_await(struct octo_world *world, uint32_t computer)
+{
+    const struct socket *const socket = rescue_of(world, computer);
+    struct phases *const phases = &run_of(world)->phases;
+
+    if (socket == NULL)
+        return false;
+    if (socket->tcp.timer.due > world->quiet_since + WAIT_MOST_NS) {
+        if (operations_judge(world))
+            undecided(world, socket, "the programs have not recovered");
+        return true;
+    }
+    phases->rescued_at = octo_max_u64(phases->rescued_at, socket->tcp.timer.due);
+    text_request(world, 0, "recover",
+                 "waits for a TCP keep-alive of %s, which fires at %" PRIu64 " ms",
+                 owner_name(world, socket), socket->tcp.timer.due / (uint64_t)OCTO_MS);
+    return true;
+}
+
+bool timers_excuse(struct octo_world *world, const char *failure)
+{
+    if (!timers_are_pending(world))
+        return false;
+    if (operations_judge(world))
+        undecided(world, rescue_of(world, 0), failure);
+    return true;
+}

@@ -1,0 +1,31 @@
+/* This chooses the operations of the workload `store`. They follow from the seed alone, so the runs
+ * of a sweep have the same. Private to sim/. */
+#ifndef OCTO_SIM_WORKLOAD_GENERATED_STORE_LOAD_H
+#define OCTO_SIM_WORKLOAD_GENERATED_STORE_LOAD_H
+
+#include "sim/plan/operation.h"
+
+struct octo_world;
+
+struct store_load {
+    uint32_t functions; /* bits of enum generated_function */
+    uint32_t length;    /* A run has this many operations, */
+    uint32_t sequence;  /* and has had this many. */
+    uint32_t key_count, parts_most;
+    uint64_t size_least, size_most;
+    uint32_t read_ppm, delete_ppm, compact_ppm, sync_ppm, reopen_ppm;
+    uint32_t patience; /* A store that has refused so many operations in a row is reopened. */
+    int64_t last_value;
+};
+
+/* store_load_length returns the `length` of a seed. That of the first of each group is short. */
+uint32_t store_load_length(uint64_t seed);
+
+void store_load_draw(struct store_load *load, struct octo_world *world, uint32_t functions);
+
+/* store_load_next returns the next operation, and in *gap_ns the pause after it. It is `reopen`
+ * only if that is allowed. `refusals` counts the operations in a row that have not succeeded. */
+struct generated_op store_load_next(struct store_load *load, struct octo_world *world,
+                                    uint32_t refusals, bool may_reopen, octo_time_ns *gap_ns);
+
+#endif

@@ -1,0 +1,100 @@
+#include "sim/workload/generated/store_text.h"
+
+#include "sim/world/world.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define HEAD_BYTES  48u
+#define BLOCK_BYTES 12u /* of filling, from 60 random bits */
+
+static size_t head_write(int64_t value, int64_t size, char head[HEAD_BYTES])
+{
+    return (size_t)snprintf(head, HEAD_BYTES, "v%" PRId64 "-%" PRId64 "-", value, size);
+}
+
+/* Returns how many bytes of the block at `at` belong to the filling. */
+static size_t block_fill(int64_t value, int64_t size, int64_t at, char block[BLOCK_BYTES])
+{
+    uint64_t bits = octo_mix(octo_mix((uint64_t)value << 20 ^ (uint64_t)size) + (uint64_t)at);
+
+    for (size_t i = 0; i < BLOCK_BYTES; i++, bits >>= 5)
+        block[i] = "abcdefghijklmnopqrstuvwxyz234567"[bits % 32];
+    return octo_min_u64(BLOCK_BYTES, (uint64_t)(size - at));
+}
+
+static void value_json(const struct generated_part *part, FILE *out)
+{
+    char head[HEAD_BYTES], block[BLOCK_BYTES];
+
+    if (part->value == 0) {
+        fputs("null", out);
+        return;
+    }
+    (void)head_write(part->value, part->size, head);
+    fprintf(out, "\"%s", head);
+    for (int64_t at = 0; at < part->size; at += BLOCK_BYTES)
+        (void)fwrite(block, 1, block_fill(part->value, part->size, at, block), out);
+    fputc('"', out);
+}
+
+void store_op_json(const struct generated_op *op, FILE *out)
+{
+    fprintf(out, "{\"f\":\"%s\"", generated_function_name(op->function));
+    if (op->function == FUNCTION_PUT || op->function == FUNCTION_GET ||
+        op->function == FUNCTION_DELETE)
+        fprintf(out, ",\"key\":\"k%" PRId64 "\"", op->parts[0].key);
+    if (op->function == FUNCTION_PUT) {
+        fputs(",\"value\":", out);
+        value_json(&op->parts[0], out);
+    }
+    for (uint32_t i = 0; op->function == FUNCTION_BATCH && i < op->count; i++) {
+        fprintf(out, "%s[\"k%" PRId64 "\",", i == 0 ? ",\"value\":[" : ",", op->parts[i].key);
+        value_json(&op->parts[i], out);
+        fputs(i + 1 == op->count ? "]]" : "]", out);
+    }
+    fputs("}\n", out);
+}
+
+/* Reads a number without leading zeros, or returns -1. */
+static int64_t number_take(const char **at, const char *end)
+{
+    const char *const first = *at;
+    int64_t number = 0;
+
+    for (; *at < end && *at - first < 11 && **at >= '0' && **at <= '9'; ++*at)
+        number = 10 * number + (**at - '0');
+    return *at == first || (*first == '0' && *at - first > 1) ? -1 : number;
+}
+
+int64_t store_key_number(const char *text, size_t size)
+{
+    const char *at = text + 1;
+
+    if (size < 2 || *text != 'k')
+        return -1;
+    const int64_t number = number_take(&at, text + size);
+    return at == text + size ? number : -1;
+}
+
+int64_t store_value_number(const char *text, size_t size)
+{
+    const char *at = text + 1, *const end = text + size;
+    char head[HEAD_BYTES], block[BLOCK_BYTES];
+
+    if (size < 2)
+        return -1;
+    const int64_t value = number_take(&at, end);
+    at += at < end;
+    const int64_t filling = number_take(&at, end);
+    const size_t head_size = head_write(value, filling, head);
+    if (value <= 0 || filling < 0 || head_size + (size_t)filling != size ||
+        memcmp(text, head, head_size) != 0)
+        return -1;
+    for (int64_t from = 0; from < filling; from += BLOCK_BYTES) {
+        const size_t count = block_fill(value, filling, from, block);
+        if (memcmp(text + head_size + from, block, count) != 0)
+            return -1;
+    }
+    return value;
+}

@@ -1,0 +1,17 @@
+/* The keys and values of the workload `store`, as its adapter sees them. Private to sim/.
+ *
+ * The key 7 is "k7". The value 12 with 5 bytes of filling is "v12-5-" and five letters or digits,
+ * which follow from both numbers. So a value says by itself whether it is intact. */
+#ifndef OCTO_SIM_WORKLOAD_GENERATED_STORE_TEXT_H
+#define OCTO_SIM_WORKLOAD_GENERATED_STORE_TEXT_H
+
+#include "sim/plan/operation.h"
+
+/* store_op_json writes the line that an adapter gets, with its end. */
+void store_op_json(const struct generated_op *op, FILE *out);
+
+/* These return the number of a key or an intact value, or -1 for any other text. */
+int64_t store_key_number(const char *text, size_t size);
+int64_t store_value_number(const char *text, size_t size);
+
+#endif

@@ -1,0 +1,131 @@
+#!/usr/bin/env python3
+"""`client-recovery`, the faults of deployed networks, long outages and backlogs.
+
+usage: test_recovery.py BUILD [Clients | Backlogs | Long]
+"""
+import json
+import re
+import shutil
+import unittest
+
+from scenario import BUILD, Case
+
+HANGS = "liveness: a client hangs"
+FAILS = "liveness: a client does not recover, although a new process succeeds"
+MISTAKES = {
+    "waits-after-the-end": HANGS,
+    "waits-for-the-rest": HANGS,
+    "has-no-timeout": HANGS,
+    "never-connects-again": FAILS,
+    "leaks-its-pool": FAILS,
+    "loses-its-writer": FAILS,
+    "keeps-the-address": FAILS,
+    "gives-up-after-100-s": FAILS,
+    "exits": "crash: the command 'invoke' on # exits with status #.*",
+    "crashes-on-a-part": "crash: client on # dies of SIGSEGV.*",
+    "keeps-a-late-reply": "linearizable: .*",
+}
+# The request has arrived when the connection is lost, so only a keep-alive ends the wait for its reply.
+LOST_REPLY = "steps:\n  - at 1s pause n1 for 2s\n  - at 2500ms lose connections c1\n"
+
+
+class ClientCase(Case):
+    def client(self, variables="", more="edition: 2\n", mix="swarm", **keys):
+        shutil.copy(BUILD / "tests/client", self.folder)
+        self.scenario(mix=mix, more=more, **{
+            "node": "exec $OCTO_FILES/client serve", "invoke": f"{variables} exec $OCTO_FILES/client",
+            "workload": "register", "functions": "read, write", "client-recovery": "on", "time": "10s", "load": "20/s",
+            "power-losses": "off", "disk-errors": "off", "survives": "address-change", **keys})
+
+    def search(self, seeds, *words, status):
+        done = self.tool("octo-sim", "--scenario", "test.yaml", "--json", "--seeds", f"1..{seeds}", *words)
+        runs = [json.loads(line) for line in done.stdout.splitlines()[:-1]]
+        self.assertEqual(done.returncode, status, [done.stderr, *(run["why"] for run in runs if run["why"])])
+        return runs
+
+
+class Clients(ClientCase):
+    def test_each_way_not_to_recover_is_found(self):
+        for mistake, signature in MISTAKES.items():
+            with self.subTest(mistake):
+                self.client(f"MISTAKE={mistake}")
+                run = self.search(32, status=1)[-1]
+                self.assertRegex(run["signature"], f"^{signature}$", run["why"])
+
+    def test_the_correct_client_passes_and_its_plans_replay(self):
+        self.client()
+        runs = self.search(16, status=0)
+        self.assertGreater(max(run["virtual_ns"] for run in runs), 120e9, "no outage lasts for minutes")
+        for kind in "connection-lost", "connection-cut", "link-slow", "address-change":
+            run = next(run for run in runs if run["probes"].get(kind))
+            self.run_seed("--record", "plan", seed=run["seed"])
+            self.assertRegex((self.folder / "plan").read_text(), f"(?m)^network .*how={kind}")
+            replay = self.tool("octo-sim", "--replay", "plan", "--strict", "--json", status=0)
+            self.assertEqual(json.loads(replay.stdout)["hash"], run["hash"], kind)
+
+    def test_a_stated_length_limits_the_outages(self):
+        self.client("MISTAKE=gives-up-after-100-s", more="edition: 2\nschedule: {down: 5s, cut: 5s, pause: 5s}\n")
+        self.search(13, status=0)
+
+    def test_without_the_key_a_client_is_replaced_and_counted(self):
+        restart = {"mix": "none", "more": "steps:\n  - at 1s restart n1\n", "time": "3s"}
+        for mistake, key, counts in ("waits-after-the-end", "off", {"after a timeout": 3}), ("exits", "supervised", {}):
+            self.client(f"MISTAKE={mistake}", **restart, **{"client-recovery": key})
+            run, = self.search(1, "--fail-on-warning", status=0)
+            self.assertEqual(run["replaced_clients"], counts)
+
+    def test_a_hang_shows_what_the_client_waits_for(self):
+        self.client("MISTAKE=has-no-timeout", mix="none", more=LOST_REPLY, time="4s", clients=1)
+        self.assertRegex(self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, status=1).stdout, r"(?s)hangs.*read")
+
+    def test_a_keep_alive_is_awaited_or_makes_the_run_undecided(self):
+        for seconds, verdict in (300, "ok"), (7200, "undecided"):
+            self.client(f"MISTAKE=has-no-timeout KEEP_ALIVE={seconds}", mix="none", more=LOST_REPLY, time="4s", clients=1)
+            run = self.run_seed()
+            self.assertEqual(run["verdict"], verdict, run["why"])
+        self.assertRegex(run["why"], r"keep-alive fires 7[12]\d\d s after the faults")
+
+    def test_load_limits_the_rate(self):
+        self.client(mix="none", more="", load="2/s", **{"client-recovery": "off"})
+        self.run_seed("--record", "plan")
+        self.assertIn(len(re.findall(r"(?m)^op ", (self.folder / "plan").read_text())), range(5, 2 * 12 + 4))
+
+
+WORKER = """
+import json, os, sys, time
+cost, dropped, vanishes, done, free = float(sys.argv[1]), int(sys.argv[2]), int(sys.argv[3]), {}, 0
+for op in map(json.loads, sys.stdin):
+    now = time.monotonic()
+    if op["f"] == "add" and op["value"] != dropped:
+        done[op["value"]] = free = max(free, now) + cost
+    value = [job for job in done if done[job] <= now and not (job == vanishes and now > done[job] + 20)]
+    print(json.dumps({"type": "ok", "value": value if op["f"] == "read" else None}), flush=True)
+"""
+
+
+class Backlogs(Case):
+    def worker(self, words, **keys):
+        (self.folder / "worker.py").write_text(WORKER)
+        self.scenario(workload="set", invoke=f"python3 $OCTO_FILES/worker.py {words}", clients=1, time="4s", load="20/s",
+                      functions="add", **keys)
+        return self.run_seed()
+
+    def test_a_backlog_that_shrinks_is_no_loss(self):
+        self.assertEqual(self.worker("3 0 0")["verdict"], "ok")
+        run = self.worker("3 0 0", recovery="20s")
+        self.assertEqual(run["verdict"], "undecided")
+        self.assertIn("backlog", run["why"])
+
+    def test_what_is_dropped_or_vanishes_is_lost(self):
+        self.assertEqual(self.worker("3 2 0")["signature"], "consistency: lost")
+        self.assertEqual(self.worker("3 0 2", recovery="40s")["signature"], "consistency: lost")
+
+
+class Long(ClientCase):
+    def test_the_correct_client_passes_many_seeds(self):
+        self.client()
+        self.search(500, status=0)
+
+
+if __name__ == "__main__":
+    unittest.main()

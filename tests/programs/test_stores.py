@@ -1,0 +1,157 @@
+#!/usr/bin/env python3
+"""`workload: store`, aimed disk errors, and the checks of crash tests.
+
+usage: test_stores.py BUILD [Stores | CrashTests | Long]
+"""
+import json
+import re
+import shutil
+import unittest
+
+from scenario import BUILD, Case
+
+LOSS = "consistency: (lost|stale|resurrected|corrupt|half-batch).*"
+FUNCTIONS = "put, get, delete, batch, scan, compact"
+# A mistake of store.c, the keys that keep other defects of it out of the way, and its signature.
+NO_ERRORS = {"disk-errors": "off"}
+NO_POWER = {"power-losses": "off"}
+POSIX = {**NO_ERRORS, "more": "disk: {file-system: posix}\n"}  # The named file systems hide or seldom show these.
+MISTAKES = {
+    "syncs-nothing": (NO_ERRORS, LOSS),
+    "syncs-no-folder": (POSIX, LOSS),
+    "renames-before-sync": (NO_ERRORS, LOSS),
+    "has-no-checksums": (POSIX, LOSS),
+    "appends-behind-torn-records": (NO_ERRORS, LOSS),
+    "compacts-in-place": ({**NO_ERRORS, **NO_POWER}, LOSS),
+    "splits-batches": ({}, "consistency: half-batch"),
+    "logs-no-deletes": ({}, "consistency: resurrected"),
+    "compacts-deleted-keys": ({}, "consistency: resurrected"),
+    "reads-old-values": ({}, "consistency: stale"),
+    "cuts-long-values": ({}, "consistency: corrupt"),
+    "ignores-write-errors": ({}, LOSS),
+    "ignores-short-writes": ({}, LOSS),
+    "ignores-sync-errors": ({}, LOSS),
+    "ignores-errors-of-compaction": ({}, LOSS),
+    "goes-on-after-errors": ({}, LOSS),
+    "takes-open-errors-for-no-log": ({}, LOSS),
+    "takes-read-errors-for-the-end": ({}, LOSS),
+    "takes-map-errors-for-no-log": ({}, LOSS),
+    "answers-errors-with-fail": ({}, "consistency: failed-but-present"),
+    "refuses-torn-records": ({}, "crash: the store does not open.*damaged"),
+    "leaves-a-lock-file": ({}, "crash: the store does not open.*"),
+    "keeps-its-lock-after-errors": ({}, "liveness: the store hangs after an error"),
+    "never-closes": (NO_ERRORS, "liveness: the store hangs"),
+}
+
+
+class StoreCase(Case):
+    def store(self, variables="", more="", functions=FUNCTIONS, **keys):
+        shutil.copy(BUILD / "tests/store", self.folder)
+        self.scenario(mix="swarm", node=f"{variables} exec $OCTO_FILES/store", workload="store", functions=functions,
+                      time="20s", more="edition: 2\n" + more, **keys)
+
+    def search(self, *words, status=None):
+        """Returns the runs and the summary."""
+        done = self.tool("octo-sim", "--scenario", "test.yaml", "--json", *words)
+        *runs, summary = map(json.loads, done.stdout.splitlines() or ["{}"])
+        self.assertEqual(done.returncode, status, [done.stderr, *(run["why"] for run in runs if run["why"])])
+        return runs, summary
+
+    def finds(self, signature, seeds=64):
+        run = self.search("--seeds", f"1..{seeds}", status=1)[0][-1]
+        self.assertRegex(run["signature"], f"^{signature}$", run["why"])
+        return run
+
+
+class Stores(StoreCase):
+    def test_each_mistake_is_found(self):
+        for mistake, (keys, signature) in MISTAKES.items():
+            with self.subTest(mistake):
+                self.store(f"MISTAKE={mistake}", **keys)
+                self.finds(signature)
+
+    def test_the_correct_store_passes_with_every_kind_of_fault(self):
+        self.store()
+        runs, _ = self.search("--seeds", "1..16", "--fail-on-warning", status=0)
+        kinds = {kind for run in runs for kind, count in run["faults"].items() if count}
+        self.assertLessEqual({"kill", "power-loss", "crash-at-io", "disk-write-error", "disk-sync-error", "disk-full",
+                              "open-failed"}, kinds)
+
+    def test_a_write_is_durable_only_at_a_sync_if_the_store_has_that_function(self):
+        self.store("SYNCS_ON_REQUEST=1", functions=FUNCTIONS + ", sync")
+        self.search("--seeds", "1..6", status=0)
+        self.store("SYNCS_ON_REQUEST=1")
+        self.finds(LOSS)
+
+    def test_a_store_has_to_go_on_after_an_error_only_on_request(self):
+        self.store("REPAIRS=1", **{"after-error": "continues"})
+        self.search("--seeds", "1..6", status=0)
+        self.store(**{"after-error": "continues"})
+        self.finds("liveness: the store does not go on after an error")
+
+    def test_a_sweep_tries_errors_but_only_the_kinds_that_are_enabled(self):
+        self.store("MISTAKE=ignores-errors-of-compaction", **NO_POWER)
+        runs, summary = self.search("--sweep", "plans", status=1)
+        self.assertEqual(summary["points"], 0)
+        self.assertRegex(runs[0]["signature"], LOSS)
+        self.assertRegex(next((self.folder / "plans").iterdir()).read_text(), r"(?m)^io-fault .*path=/?new")
+        self.store("MISTAKE=ignores-errors-of-compaction", **NO_POWER, **NO_ERRORS)
+        self.assertGreater(self.search("--sweep", "plans", status=0)[1]["error_points"], 30, "those are kills")
+
+    def test_a_failure_is_replayed_checked_minimized_and_verified(self):
+        self.store("MISTAKE=$(cat $OCTO_FILES/mistake)")
+        (self.folder / "mistake").write_text("ignores-write-errors")
+        seed = self.finds(LOSS)["seed"]
+        run = self.run_seed("--record", "all.plan", "--history", "history.edn", seed=seed)
+        replay = json.loads(self.tool("octo-sim", "--replay", "all.plan", "--strict", "--json", status=1).stdout)
+        self.assertEqual(replay["hash"], run["hash"])
+        self.assertIn(run["signature"].split()[1], self.tool("octo-check", "history.edn", status=1).stdout)
+        self.tool("octo-min", "all.plan", "--out", "small.plan", status=0)
+        lines = re.findall(r"(?m)^(op|io-fault|crash\S*) ", (self.folder / "small.plan").read_text())
+        self.assertLessEqual(len(lines), 6, lines)
+        self.tool("octo-sim", "--verify", "small.plan", status=1)
+        (self.folder / "mistake").write_text("none")
+        self.tool("octo-sim", "--verify", "small.plan", status=0)
+
+    def test_a_search_names_the_claimed_kinds_that_it_never_injected(self):
+        self.store(survives="allocation-failed, disk-write-error")
+        report = self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..6", status=0).stdout
+        self.assertRegex(report, r"(?m)claimed, but were not injected: allocation-failed$")
+
+
+class CrashTests(StoreCase):
+    def test_a_check_on_a_copy_leaves_the_disk_to_the_node(self):
+        for copies, status in ("on", 0), ("off", 1):
+            self.scenario(setup="echo data >data", node="test ! -e repaired || exit 3; echo ok", time="300ms",
+                          more="steps:\n  - at 100ms restart n1\n",
+                          **{"check-node": "grep -q data data && touch repaired", "check-on-copy": copies})
+            self.search("--seeds", "1..1", status=status)
+
+    def test_a_hang_after_an_error_counts_only_if_the_node_ends_without_faults(self):
+        def run(end, more=""):
+            self.scenario(node=f"sleep 0.2; echo x >file || exec sleep 9999; echo saved; {end}", recovery="5s",
+                          more=more + "steps:\n  - at 100ms fail disk of n1 for 300ms\n", **{"check-node": "true"})
+            return self.run_seed()
+
+        self.assertEqual([(found := run("true"))["verdict"], found["hung_nodes"]], ["ok", {"n1": 1}])
+        self.assertEqual(run("true", "edition: 2\n")["signature"], "liveness: the command 'node' hangs after a disk error")
+        self.assertEqual([(found := run("exec sleep 9999", "edition: 2\n"))["verdict"], found["hung_nodes"]], ["ok", {}])
+
+    def test_processes_that_share_files_are_stalled(self):
+        self.scenario(setup="echo 0 >count", check="true", time="200ms", node="""
+            add() { for i in 1 2 3 4 5 6; do read -r n <count; echo $((n + 1)) 1<>count; done; }
+            add & add; wait; exec sleep 1000""")
+        for seed in self.seeds_until("a stall", 8):
+            if re.search(r"preempt .* is preempted for", self.tool("octo-sim", "--scenario", "test.yaml", "--seed", seed, "--trace", "-").stdout):
+                break
+
+
+class Long(StoreCase):
+    def test_the_correct_store_passes_many_seeds_and_a_sweep(self):
+        self.store()
+        self.search("--seeds", "1..2000", status=0)
+        self.search("--sweep", "plans", status=0)
+
+
+if __name__ == "__main__":
+    unittest.main()
