@@ -263,8 +263,8 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	With *--dump*, also save a core file of each process of that node.
 
 *--sweep* _FOLDER_
-	For programs: cut the power at each file operation in turn, and write a plan for
-	each signature that fails into this folder. The scenario needs *crash-at-io: on*.
+	For programs: try a power loss, a kill and each disk error at each file operation in turn, as far as
+	the scenario enables them, and write a plan for each signature that fails into this folder.
 	It takes *--seed* or *--seeds*, *--keep-going*, *--known* and *--fail-on-warning*.
 
 *--calls*
