@@ -15,6 +15,7 @@ static const struct {
     {"power-losses", "on"},
     {"disk-errors", "on"},
     {"hangs", "fail"},
+    {"health-recovery", "on"},
     {"long-outage", "5m"},
     {"survives", "connection-lost, connection-cut, link-slow"}, /* A stated list adds to it. */
 };

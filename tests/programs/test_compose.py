@@ -114,6 +114,16 @@ class Translation(Compose):
             "10.0.0.4", "10.0.0.3 10.0.0.4", "10.0.0.3", "10.0.0.2", "10.0.0.3 10.0.0.4", "", "", "10.0.1.1", "fd00::1",
             "nameserver 127.0.0.11", "/.dockerenv"])
 
+    def test_stopped_container_has_no_name(self):
+        services = {"app": shell("for i in 1 2 3; do echo $(getent hosts db | cut -d' ' -f1); sleep 0.4; done"),
+                    "db": {"command": SLEEPS, "init": True}}
+        outage = ["at 200ms kill db", "at 600ms start db"]
+        for programs, steps, wanted in [({}, outage, ["10.0.0.2"] * 3),
+                                        ({"survives": "address-change"}, outage, ["10.0.0.2", "", "10.0.0.2"]),
+                                        ({}, ["at 200ms change address db for 400ms"], ["10.0.0.2", "", "10.0.4.2"])]:
+            self.compose(services, programs, steps=steps)
+            self.assertEqual(self.output("app").splitlines(), wanted)
+
     def test_dockers_name_server(self):
         (self.folder / "ask.py").write_text(r"""if 1:
             import _socket

@@ -141,11 +141,11 @@ class Start(Services):
 class Recovery(Services):
     RESTART = ["at 100ms kill db", "at 900ms start db"]
 
-    def verdict(self, again, programs={}, first=":", steps=RESTART, **keys):
+    def verdict(self, again, programs={}, first=":", steps=RESTART, top={}, **keys):
         """db runs `first` at its first start, and `again` later. It is healthy while it has the file up."""
         node = f"rm -f up; if [ -e old ]; then {again}; else {first}; touch old up; fi; {IDLES}"
         self.roles({"db": {"node": node, "health": "test -e up || { echo stuck; false; }", **keys}},
-                   {"health-recovery": "on", "recovery": "6s", **programs}, steps=steps)
+                   {"health-recovery": "on", "recovery": "6s", **programs}, steps=steps, **top)
         self.latest = self.run_seed()
         return self.latest["verdict"]
 
@@ -154,9 +154,13 @@ class Recovery(Services):
         self.assertIn("db1 is not healthy after healing", self.latest["why"])
         self.assertIn("its last line: stuck", self.latest["why"])
         self.assertEqual(self.verdict(":", {"health-recovery": None}), "ok")
+        for again, verdict in (":", "broken"), ("touch up", "ok"):
+            self.assertEqual(self.verdict(again, {"check-node": "true", "check": None}), verdict)
         client = {"client": TICKS, "clients": 1, "check": None}
         self.assertEqual(self.verdict(":", client), "broken")
         self.assertEqual(self.verdict("touch up", client), "ok")
+        for stated, verdict in (None, "broken"), ("off", "ok"):
+            self.assertEqual(self.verdict(":", client | {"health-recovery": stated}, top={"edition": 2}), verdict)
 
     def test_brief_health_is_not_enough(self):
         self.assertEqual(self.verdict("touch up; sleep 2; rm up"), "broken")

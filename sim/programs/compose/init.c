@@ -24,16 +24,11 @@ static void scenario_write(const json_t *project, FILE *out)
           "  compose: .  # Compose finds its files here, and merges the override.\n"
           "  images: " IMAGES "\n"
           "  survives: address-change  # A container may return at another address.\n"
+          "  power-losses: off  # Turn these two on to test durability.\n"
+          "  disk-errors: off\n"
           "  # Health checks do not look at data. For that, add a workload and its client:\n"
           "  # workload: set\n"
-          "  # invoke: python3 $OCTO_FILES/client.py\n"
-          "\n"
-          "# Few containers are set up to survive these. Remove the lines to test durability.\n"
-          "faults:\n"
-          "  power-loss: off\n"
-          "  disk-write-error: off\n"
-          "  disk-sync-error: off\n"
-          "  disk-full: off\n",
+          "  # invoke: python3 $OCTO_FILES/client.py\n",
           out);
 }
 

@@ -321,7 +321,8 @@ static void check_ended(struct octo_world *world, octo_node_id id)
     check_passed(world, PROGRAMS_CHECKED_NODE);
     run_of(world)->computers[id].command = PROGRAMS_NODE;
     node_of(world, id)->state = NODE_FINISHED;
-    if (!run_of(world)->phases.last_check || has(world, PROGRAMS_CHECK))
+    if (!run_of(world)->phases.last_check || has(world, PROGRAMS_CHECK) ||
+        health_is_demanded(world))
         command_begin(world, id, NODE_RUNNING);
 }
 

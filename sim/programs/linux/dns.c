@@ -58,6 +58,21 @@ static void name_add(struct host_list *list, const struct computer *computer, co
         (struct dns_host){name, computer->address, computer_service(computer)->networks};
 }
 
+static bool addresses_change(const struct linux_model *model)
+{
+    const struct programs_cluster *const cluster = &model->settings.inputs->cluster;
+    const struct programs_request *const request = &cluster->faults[PROGRAMS_ADDRESS_CHANGE];
+    const struct octo_sim_tuning *const tuning = &model->world->options.tuning;
+    bool changes = request->kind == OCTO_SIM_KIND_ON ||
+                   (request->survived && request->kind != OCTO_SIM_KIND_OFF);
+
+    for (uint32_t i = 0; i < tuning->step_count; i++)
+        changes |= tuning->steps[i].action == OCTO_SIM_NETWORK &&
+                   cluster->steps[i].action == PROGRAMS_ADDRESS_CHANGE;
+    return changes;
+}
+
+/* Where addresses change, a stopped container has none, as in Docker. */
 static void hosts_list(const struct linux_model *model, struct host_list *list)
 {
     const struct programs *const programs = model->settings.inputs;
@@ -66,7 +81,8 @@ static void hosts_list(const struct linux_model *model, struct host_list *list)
     list->count = 1;
     for (uint32_t i = 1; i < LINUX_COMPUTERS; i++) {
         const struct computer *const computer = model->computers[i];
-        if (computer == NULL)
+        if (computer == NULL ||
+            (computer->container != NULL && computer->processes == NULL && addresses_change(model)))
             continue;
         const struct service *const service = computer_service(computer);
         if (computer->node != 0)

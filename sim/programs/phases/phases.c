@@ -264,7 +264,8 @@ static void services_look(struct octo_world *world)
 {
     char why[OCTO_WHY_BYTES];
 
-    if (health_awaited(world, why) || (why[0] == '\0' && !nodes_are_back(world)))
+    if (health_awaited(world, why) ||
+        (why[0] != '\0' ? timers_await(world, 0) : !nodes_are_back(world)))
         return;
     health_judge(world);
     if (why[0] != '\0')

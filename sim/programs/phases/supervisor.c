@@ -448,12 +448,14 @@ static uint32_t nodes_unhealthy(const struct octo_world *world)
 /* Any service may have to wait for the one that starts most slowly. */
 static bool health_is_overdue(const struct octo_world *world)
 {
+    const struct phases *const phases = &run_of(world)->phases;
     octo_time_ns slowest = 0;
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         slowest = octo_max_u64(
             slowest, octo_max_u64(node_of(world, id)->health_took, start_period(world, id)));
-    return world->now >= run_of(world)->phases.since + recovery_time(world) + slowest + RECHECK_NS;
+    return world->now >= octo_max_u64(phases->since, phases->rescued_at) + recovery_time(world) +
+                             slowest + RECHECK_NS;
 }
 
 /* Without clients, the checks are the only requests that meet the faults. */
@@ -479,7 +481,8 @@ static bool health_is_excused(const struct octo_world *world)
     bool excused = harmed(world, roles_in_service(world), HARM_DAMAGE | HARM_DISK_LOST, 0);
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        excused |= harmed(world, 1u << id, HARM_DISK_ERROR, run_of(world)->computers[id].started);
+        excused |= harmed(world, 1u << id, HARM_DISK_ERROR | HARM_MEMORY,
+                          run_of(world)->computers[id].started);
     return excused;
 }
 
