@@ -4,6 +4,10 @@ _octo_sim()
     local word=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]}
     COMPREPLY=()
     case $previous in
+    --init)
+        mapfile -t COMPREPLY < <(compgen -W 'server store client compose' -- "$word")
+        return
+        ;;
     --host)
         mapfile -t COMPREPLY < <(compgen -W 'kernel server any' -- "$word")
         return
@@ -34,6 +38,6 @@ _octo_sim()
         ;;
     esac
     mapfile -t COMPREPLY < <(compgen -W '--seed --seeds --keep-going --known --coverage --coverage-only --host --scenario --list-scenarios --env --nodes --ops --faults --io-errors
-        --crash-cycles --machine-memory --file-system --unbounded --trace --html --record --replay --pack --verify --tries --near --strict --branch --until --exec --stacks --gdb --dump --history --keep --sweep --calls --memory-hash --cost --fail-on-warning --no-checkpoints --check-determinism --counters --json -q --quiet -h --help --version' -- "$word")
+        --init --crash-cycles --machine-memory --file-system --unbounded --trace --html --record --replay --pack --verify --tries --near --strict --branch --until --exec --stacks --gdb --dump --history --keep --sweep --calls --memory-hash --cost --fail-on-warning --no-checkpoints --check-determinism --counters --json -q --quiet -h --help --version' -- "$word")
 }
 complete -F _octo_sim octo-sim

@@ -49,6 +49,10 @@ The first line of the report is the verdict:
 
 Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 
+*--init* _KIND_
+	Write _octo.yaml_ and its programs into the current folder, to test a *server*, *store*, *client*
+	or *compose* file. Nothing is overwritten.
+
 *--seed* _N_
 	Run this seed: 0 to 18446744073709551615. The default is 1.
 

@@ -75,6 +75,7 @@ sim_sources = elf_sources + files(
   'main/run/plan_folder.c',
   'main/report/groups.c',
   'main/report/json.c',
+  'main/init.c',
   'main/main.c',
   'main/run/seed_range.c',
   'main/run/inspection.c',
@@ -350,14 +351,18 @@ min_sources = files(
 scenario_files = files(run_command('sh', '-c', 'ls "$1"/*.yaml', 'sh',
   meson.project_source_root() / 'scenarios', check: true).stdout().strip().split('\n'))
 scenario_builtin = custom_target('scenario-builtin', input: scenario_files, output: 'scenario_builtin.c',
-  command: [python, files('scenario/embed.py'), '@OUTPUT@', '@INPUT@'])
+  command: [python, files('scenario/embed.py'), 'scenario_builtin', '@OUTPUT@', '@INPUT@'])
+template_files = files(run_command('sh', '-c', 'ls "$1"/*/*.yaml "$1"/*/*.py', 'sh',
+  meson.project_source_root() / 'examples/programs/first', check: true).stdout().strip().split('\n'))
+scenario_templates = custom_target('scenario-templates', input: template_files, output: 'scenario_templates.c',
+  command: [python, files('scenario/embed.py'), 'scenario_template', '@OUTPUT@', '@INPUT@'])
 log_line_sources = files('base/log_lines.c')
 subdir('view')
 subdir('history')
 subdir('release')
 # One archive that a user's program links to become a simulator (octo_sim_main).
 sim_lib = static_library('octo-sim', sim_sources, min_sources, common_sources, view_sources, scenario_builtin,
-  objects: first_objects, dependencies: [yaml, lz4], include_directories: root,
+  scenario_templates, objects: first_objects, dependencies: [yaml, lz4], include_directories: root,
   c_args: simulation_args + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version()),
     '-DOCTO_MANUAL="@0@"'.format(manual)])
 sim = declare_dependency(link_with: sim_lib, dependencies: [oracle, vfs, server, kernel, yaml, lz4])

@@ -374,6 +374,8 @@ programs_tests = {
   'entries': {'cases': ['Redis'], 'suites': ['slow']},
   'evidence': {'suites': ['slow']},
   'faults': {},
+  'first': {'cases': ['Init']},
+  'first-seeds': {'script': 'first', 'cases': ['Seeds'], 'suites': ['slow']},
   'gdb': {'script': 'debugging', 'cases': ['Gdb'], 'suites': ['slow']},
   'hosts': {'suites': ['slow']},
   'images': {},

@@ -2,6 +2,7 @@
 
 #include "sim/engine/registry.h"
 #include "sim/run/known/known.h"
+#include "sim/main/init.h"
 #include "sim/main/run/plan_folder.h"
 #include "sim/main/run_flags.h"
 #include "sim/plan/values.h"
@@ -85,6 +86,11 @@ static bool command_take(void *values, const char *value)
 #define OUTPUT      "the name of a file, or - for standard output"
 
 static const struct command_flag flags[] = {
+    COMMAND_HEADING("Begin"),
+    {"init", 0, "KIND",
+     "programs: write a first test into this folder, of a server, store, client or compose file",
+     COMMAND_TEXT, INTO(init), .wants = SIM_INIT_KINDS},
+
     COMMAND_HEADING("Search"),
     {"scenario", 0, "NAME|FILE",
      "the system, workload and faults to test; without --seed or --seeds, run as many seeds as the "
@@ -577,7 +583,7 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
     arguments->options.host = OCTO_SIM_HOST_USUAL;
     if (!take_all(program, argc, argv, &given))
         return false;
-    if (arguments->shown || arguments->list_scenarios)
+    if (arguments->shown || arguments->list_scenarios || arguments->init != NULL)
         return true;
     programs_inspection = (struct programs_inspection){.output_count = 0};
     if (arguments->scenario_name != NULL && !take_scenario(program, argc, argv, &given))

@@ -33,6 +33,8 @@ struct sim_arguments {
     char *const *gdb_words;                 /* those after "--", up to NULL; or NULL */
     const char *commands[SIM_COMMANDS_MAX]; /* of --exec */
     uint32_t command_count;
+    const char *init; /* the kind of test; NULL: none */
+    bool trial;       /* --try */
     bool stacks;
     bool branches; /* --branch branch_ns:branch_seed */
     octo_time_ns branch_ns;

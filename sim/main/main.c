@@ -2,6 +2,7 @@
 #include "common/output/output.h"
 #include "sim/machine/previous.h"
 #include "sim/main/arguments.h"
+#include "sim/main/init.h"
 #include "sim/run/isolation/supervisor.h"
 #include "sim/main/run/coverage.h"
 #include "sim/main/run/determinism.h"
@@ -43,6 +44,8 @@ static enum sim_exit dispatch(struct sim_program *program)
     int status;
     if (arguments->shown)
         return SIM_EXIT_OK;
+    if (arguments->init != NULL)
+        return sim_init(program);
     if (arguments->list_scenarios) {
         sim_scenarios_print(program);
         return SIM_EXIT_OK;

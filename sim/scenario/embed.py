@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""Writes scenarios/*.yaml into a C file, sorted by name.
+"""Writes files of the source tree into a C file, as the table TABLEs of builtin.h, sorted by name.
 
-usage: embed.py OUT.c SCENARIO.yaml...
+usage: embed.py TABLE OUT.c FILE...
 """
 import pathlib
 import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
 def rows(text):
@@ -13,16 +15,17 @@ def rows(text):
 
 
 def main():
-    out, *paths = map(pathlib.Path, sys.argv[1:])
+    table = sys.argv[1]
+    out, *paths = map(pathlib.Path, sys.argv[2:])
     paths.sort(key=lambda path: path.stem)
     lines = ["/* Made by sim/scenario/embed.py. */", '#include "sim/scenario/builtin.h"', ""]
     for number, path in enumerate(paths):
         lines += [f"/* {path.name} */", f"static const uint8_t text_{number}[] = {{",
                   *rows(path.read_bytes()), "};"]
-    lines += ["", "const struct scenario_builtin scenario_builtins[] = {"]
-    lines += [f'    {{"{path.stem}", "scenarios/{path.name}", text_{number}, sizeof text_{number}}},'
+    lines += ["", f"const struct scenario_builtin {table}s[] = {{"]
+    lines += [f'    {{"{path.stem}", "{path.resolve().relative_to(ROOT)}", text_{number}, sizeof text_{number}}},'
               for number, path in enumerate(paths)]
-    lines += ["};", f"const uint32_t scenario_builtin_count = {len(paths)};", ""]
+    lines += ["};", f"const uint32_t {table}_count = {len(paths)};", ""]
     out.write_text("\n".join(lines))
 
 
