@@ -1,9 +1,10 @@
 # fish completion for octo-sim
-complete -c octo-sim -f
 complete -c octo-sim -l init -x -a 'server store client compose' -d 'write a first test into this folder'
 complete -c octo-sim -l seed -x -d 'the seed of the run'
 complete -c octo-sim -l seeds -x -d 'run the seeds from A to B, inclusive'
 complete -c octo-sim -l keep-going -d 'with --seeds, continue after a failure'
+complete -c octo-sim -l jobs -x -d 'run the seeds in N processes'
+complete -c octo-sim -l schema -d 'print the JSON Schema of scenarios'
 complete -c octo-sim -l coverage -r -F -d 'write the code that the nodes reach, as LCOV'
 complete -c octo-sim -l coverage-only -x -d 'report the coverage of only the files that match'
 complete -c octo-sim -l known -r -F -d 'tolerate the failures that a file lists'

@@ -6,6 +6,8 @@ octo-sim - simulate a replicated cluster under injected faults, reproducibly fro
 
 # SYNOPSIS
 
+*octo-sim* _SCENARIO|PLAN|BUNDLE_ [_FLAG_]...
+
 *octo-sim* [*--seed* _N_] [*--nodes* _N_] [*--ops* _N_] [*--faults* _MIX_] [_FLAG_]...
 
 *octo-sim* *--seeds* _A..B_ [*--keep-going*] [_FLAG_]...
@@ -47,7 +49,8 @@ The first line of the report is the verdict:
 
 # FLAGS
 
-Flags cannot be abbreviated. Give a value as the next argument or after *=*.
+Flags cannot be abbreviated. Give a value as the next argument or after *=*. A file without a
+flag is the value of *--scenario* or *--replay*, according to its content.
 
 *--init* _KIND_
 	Write _octo.yaml_ and its programs into the current folder, to test a *server*, *store*, *client*
@@ -57,7 +60,7 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	Run this seed: 0 to 18446744073709551615. The default is 1.
 
 *--seeds* _A..B_
-	Run every seed from _A_ to _B_ inclusive in one process, and stop at the first
+	Run every seed from _A_ to _B_ inclusive, and stop at the first
 	failure. Only runs that are not *ok* are reported individually. A summary at
 	the end gives the totals of:
 
@@ -73,6 +76,10 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 
 *--keep-going*
 	With *--seeds* or *--sweep*, continue after a failure.
+
+*--jobs* _N_
+	Run the seeds in _N_ processes: 1 to 256. The report and the status are those of one job,
+	but what linked code prints is discarded.
 
 *--coverage* _FILE_
 	For programs: write the functions and lines that the nodes reach, as LCOV. Java and Python
@@ -104,6 +111,9 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 *--list-scenarios*
 	List the built-in scenarios with a one-line summary of each. With *--json*,
 	print one object per line.
+
+*--schema*
+	Print the JSON Schema of scenarios.
 
 *--host* _ENGINE_
 	Select the engine, which is what runs on each node. _ENGINE_ is one of:

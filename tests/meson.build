@@ -229,6 +229,7 @@ test('log-time', lease, args: ['--seeds', '1..60', '--ops', '300', '-q'], suite:
 # Machines of users, each wrong in one way.
 own_machine = executable('octo-own-machine', 'cli/own_machine.c', dependencies: farm, kwargs: plain,
   c_args: strict + ['-D_GNU_SOURCE'])
+test('jobs', python, args: [runner, files('cli/test_jobs.py'), octo_sim, own_machine], suite: 'cli', kwargs: usual)
 test('own-machine', python, args: [runner, files('cli/test_own_machine.py'), own_machine,
   shim_sources.length() > 0 ? lease_example : 'none', octo_sim], suite: ['cli', 'slow'], priority: 1, kwargs: usual)
 
@@ -356,6 +357,7 @@ programs_tests = {
   'assertions': {'cases': ['Lines', 'Searches', 'Setup']},
   'availability': {},
   'avoid': {},
+  'brevity': {'suites': ['short']},
   'bundles': {},
   'calls': {'suites': ['short']},
   'checkpoints': {},
@@ -468,6 +470,7 @@ test('octo-farm-reports', python, args: [runner, files('cli/test_octo_farm_repor
   octo_sim], suite: ['cli', 'timed', 'sanitized'], kwargs: usual)
 # Debian's own Python is the one that has Debian's packages.
 debian_python = find_program('/usr/bin/python3', 'python3')
+test('schema', debian_python, args: [runner, files('cli/test_schema.py'), octo_sim], suite: 'cli', kwargs: usual)
 kv_machine = executable('octo-kv-machine', 'cli/kv_machine.c', dependencies: kernel, kwargs: plain,
   c_args: ['-D_GNU_SOURCE'])
 test('kv-redis', python, args: [runner, files('cli/test_kv_redis.py'), kv_machine], suite: ['cli', 'timed'],

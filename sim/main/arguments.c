@@ -2,19 +2,22 @@
 
 #include "sim/engine/registry.h"
 #include "sim/run/known/known.h"
+#include "sim/main/flag_checks.h"
 #include "sim/main/init.h"
 #include "sim/main/run/plan_folder.h"
 #include "sim/main/run_flags.h"
 #include "sim/plan/values.h"
 #include "sim/scenario/programs.h"
-#include "sim/main/run/sweep.h"
+#include "sim/scenario/schema.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
-#define QUOTED_BYTES 72u
-#define ABOUT_BYTES  1024u
+#define ABOUT_BYTES 1024u
+#define UNEXPECTED  "unexpected argument '%s': give one scenario, plan or bundle; see --help"
 
 #if defined(__clang__)
 #define COMPILER "clang " __clang_version__
@@ -23,18 +26,6 @@
 #else
 #define COMPILER "unknown compiler"
 #endif
-
-/* A user's argument, quoted so that it fits on one line of a message. */
-struct quoted {
-    char text[QUOTED_BYTES];
-};
-
-static struct quoted quote(const char *word)
-{
-    struct quoted quoted;
-    (void)command_quote(word, quoted.text, sizeof quoted.text);
-    return quoted;
-}
 
 /* Accepts any name. Loading the scenario reports a bad one, including an empty one. */
 static bool scenario_take(void *name, const char *value)
@@ -97,11 +88,15 @@ static const struct command_flag flags[] = {
      "scenario asks for",
      COMMAND_CUSTOM, INTO(scenario_name), .take = scenario_take},
     {"list-scenarios", 0, "", "list the built-in scenarios", COMMAND_SWITCH, INTO(list_scenarios)},
+    {"schema", 0, "", "print the JSON Schema of scenarios, for an editor", COMMAND_SWITCH,
+     INTO(schema)},
     SIM_SEED_FLAG,
     {"seeds", 0, "A..B", "run the seeds from A to B, inclusive", COMMAND_CUSTOM, .take = seeds_take,
      .wants = "A..B with whole numbers A <= B up to 18446744073709551615, as in 1..1000"},
     {"keep-going", 0, "", "with --seeds, continue after a failure", COMMAND_SWITCH,
      INTO(keep_going)},
+    {"jobs", 0, "N", "run the seeds in N processes, with the same results: 1 to 256 (default 1)",
+     COMMAND_NUMBER, INTO(jobs), 1, SIM_JOBS_MAX},
     {"coverage", 0, "FILE",
      "programs: write the functions and lines that the nodes reach, as LCOV; not of Java or Python",
      COMMAND_TEXT, INTO(coverage)},
@@ -198,9 +193,10 @@ static const struct command_flag flags[] = {
 
 /* ---- Help and version ------------------------------------------------------------------------ */
 
-#define USAGE                                                          \
-    "%1$s [--seed N] [--nodes N] [--ops N] [--faults MIX] [FLAG]...\n" \
-    "       %1$s --seeds A..B [--keep-going] [FLAG]...\n"              \
+#define USAGE                                                                 \
+    "%1$s SCENARIO|PLAN|BUNDLE [FLAG]...\n"                                   \
+    "       %1$s [--seed N] [--nodes N] [--ops N] [--faults MIX] [FLAG]...\n" \
+    "       %1$s --seeds A..B [--keep-going] [FLAG]...\n"                     \
     "       %1$s --scenario NAME|FILE [--seed N|--seeds A..B] [FLAG]..."
 
 static const char usage_with_tools[] =
@@ -263,17 +259,18 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
         .usage = strcmp(program->name, "octo-sim") == 0 ? USAGE : usage_with_tools,
         .about = about,
         .examples = "  %1$s --seed 42\n"
-                    "  %1$s --scenario ./test.yaml --seeds 1..100\n"
-                    "  %1$s --replay bug.plan --html bug.html\n",
+                    "  %1$s test.yaml --seeds 1..100 --jobs 4\n"
+                    "  %1$s bug.plan --html bug.html\n",
         .notes = ending,
         .flags = flags,
         .flag_count = sizeof flags / sizeof flags[0],
         .refusals.unknown_letter = COMMAND_UNKNOWN_FLAG,
         .refusals.valued_flag = "%s takes no value; see --help",
-        .refusals.unexpected = "unexpected argument '%s': everything is given by flags; see --help",
+        .refusals.unexpected = UNEXPECTED,
+        .words_max = 1,
         .version_print = version_print,
     };
-    struct command_given given = {.words = NULL};
+    struct command_given given = {.words = &program->arguments.file};
 
     const size_t size = (size_t)snprintf(about, sizeof about, "%s", intro);
     if (user_engine() == NULL)
@@ -295,187 +292,57 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
     return verdict != COMMAND_REFUSED;
 }
 
-/* ---- Flags that go together ------------------------------------------------------------------ */
+/* ---- The file -------------------------------------------------------------------------------- */
 
-/* An output file must not overwrite an input or another output. */
-static bool files_differ(const struct sim_program *program)
+/* Only a regular file can be read twice, so the name has to tell what any other holds. */
+static bool is_replayed(const char *path)
 {
-    const struct sim_arguments *arguments = &program->arguments;
-    const char *const files[] = {arguments->replay,  arguments->record,  arguments->trace,
-                                 arguments->html,    arguments->history, arguments->pack,
-                                 arguments->coverage};
+    const char *const dot = strrchr(path, '.');
+    struct stat status;
+    char start[32], letters[sizeof start] = "";
 
-    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-        for (size_t j = 0; j < i; j++) {
-            if (files[i] == NULL || files[j] == NULL || strcmp(files[i], "-") == 0 ||
-                !command_same_file(files[i], files[j]))
-                continue;
-            sim_complain(program,
-                         "'%s' is named twice: --replay, --record, --trace and --html need a "
-                         "file each",
-                         quote(files[i]).text);
-            return false;
-        }
-    }
-    return true;
-}
-
-/* Returns why there can be no sweep, or NULL. */
-static const char *sweep_flaw(const struct sim_arguments *arguments)
-{
-    if (arguments->options.host != OCTO_SIM_HOST_PROGRAMS ||
-        (!programs_enable(&arguments->options, OCTO_FAULT_CRASH_AT_IO) &&
-         sim_sweep_faults(&arguments->options) == 0))
-        return "--sweep needs a scenario with 'host: programs', and with 'crash-at-io: on' in its "
-               "section 'faults', or with disk errors";
-    if (arguments->record != NULL || arguments->trace != NULL || arguments->html != NULL ||
-        sim_stops(arguments) || arguments->dump != 0 || arguments->branches ||
-        arguments->check_determinism || arguments->history != NULL || arguments->keep != NULL)
-        return "--sweep makes many runs: to record or inspect one, replay the plan that it writes";
-    return NULL;
-}
-
-/* Returns why --pack or --near does not go with the other flags, or NULL. */
-static const char *bundle_flaw(const struct sim_arguments *arguments)
-{
-    const bool folder = sim_is_folder(arguments->replay);
-
-    if (arguments->pack != NULL && (arguments->many || arguments->sweep != NULL || folder))
-        return "--pack is for one run: give --seed or --replay PLAN";
-    if (arguments->pack != NULL && (sim_stops(arguments) || arguments->check_determinism))
-        return "--pack stores one whole run, so it cannot be combined with --until and "
-               "--check-determinism";
-    if (arguments->near != 0 && (arguments->replay == NULL || folder))
-        return "--near is for one plan or bundle: give --replay PLAN";
-    if (arguments->near != 0 &&
-        (arguments->trace != NULL || arguments->html != NULL || sim_stops(arguments) ||
-         arguments->dump != 0 || arguments->branches || arguments->history != NULL ||
-         arguments->keep != NULL))
-        return "--near makes many runs: to inspect one, save it with --record or --pack";
-    return NULL;
-}
-
-/* Returns why --verify or --tries does not go with the other flags, or NULL. */
-static const char *verify_flaw(const struct sim_arguments *arguments, uint32_t given)
-{
-    const char *const record = arguments->record;
-
-    if (arguments->verify == NULL)
-        return arguments->tries != 0 ? "--tries is for --verify PLAN" : NULL;
-    if (given != 0 || arguments->many || arguments->scenario_name != NULL ||
-        arguments->replay != NULL || arguments->near != 0 || arguments->sweep != NULL ||
-        arguments->branches || arguments->check_determinism || arguments->strict ||
-        arguments->fail_on_warning)
-        return "--verify takes its runs from the plan, so it cannot be combined with --seed, "
-               "--scenario, --replay, --strict and the like";
-    if (arguments->trace != NULL || arguments->html != NULL || sim_stops(arguments) ||
-        arguments->dump != 0 || arguments->history != NULL || arguments->keep != NULL ||
-        arguments->pack != NULL)
-        return "--verify makes many runs: to inspect or pack one, replay the plan that it saves";
-    if (strcmp(arguments->verify, "-") == 0)
-        return "--verify needs a file or a folder, not standard input";
-    if (record != NULL && (sim_is_folder(arguments->verify) || strcmp(record, "-") == 0 ||
-                           command_same_file(record, arguments->verify)))
-        return "with --verify, --record is for one plan, and needs another file";
-    return NULL;
-}
-
-/* Returns why --coverage does not go with the other flags, or NULL. */
-static const char *coverage_flaw(const struct sim_arguments *arguments)
-{
-    const char *const file = arguments->coverage;
-
+    if (strcmp(path, "-") == 0 || sim_is_folder(path) || (dot != NULL && strcmp(dot, ".plan") == 0))
+        return true;
+    FILE *const file =
+        stat(path, &status) == 0 && S_ISREG(status.st_mode) ? fopen(path, "re") : NULL;
     if (file == NULL)
-        return arguments->coverage_only != NULL ? "--coverage-only is for --coverage FILE" : NULL;
-    if (arguments->verify != NULL || arguments->sweep != NULL || arguments->near != 0 ||
-        sim_is_folder(arguments->replay))
-        return "--coverage is for seeds or one plan, and cannot be combined with --verify, --sweep "
-               "and --near";
-    if (strcmp(file, "-") == 0 ||
-        (arguments->known != NULL && command_same_file(file, arguments->known)) ||
-        (arguments->scenario_name != NULL && command_same_file(file, arguments->scenario_name)))
-        return "--coverage needs a file of its own";
-    return NULL;
+        return false;
+    const size_t size = fread(start, 1, sizeof start - 1, file);
+    (void)fclose(file);
+    for (size_t i = 0, used = 0; i < size; i++) { /* This also decodes the start of UTF-16. */
+        if (start[i] >= ' ' && start[i] <= '~')
+            letters[used++] = start[i];
+    }
+    return strncmp(letters, "octo-plan ", strlen("octo-plan ")) == 0 ||
+           strncmp(letters, &BUNDLE_MAGIC[1], strlen(BUNDLE_MAGIC) - 1) == 0;
 }
 
-static bool is_consistent(const struct sim_program *program, uint32_t given)
+/* Takes the argument without a flag as that of --scenario or --replay. */
+static bool file_take(struct sim_program *program)
 {
-    const struct sim_arguments *arguments = &program->arguments;
-    const bool looks = sim_stops(arguments) || arguments->dump != 0;
-    const bool several = arguments->many || arguments->sweep != NULL;
-    const char *text = NULL;
+    static char here[NAME_MAX + sizeof "./"];
+    struct sim_arguments *const arguments = &program->arguments;
+    const char *const path = arguments->file;
+    const bool is_word = strpbrk(path, "/.") == NULL; /* To --scenario, that is a built-in name. */
 
-    if (verify_flaw(arguments, given) != NULL)
-        text = verify_flaw(arguments, given);
-    else if (arguments->sweep != NULL && sweep_flaw(arguments) != NULL)
-        text = sweep_flaw(arguments);
-    else if (sim_inspects(arguments) && (arguments->many || sim_is_folder(arguments->replay) ||
-                                         arguments->pack != NULL || arguments->check_determinism))
-        text = "--exec, --stacks and --gdb are for one run: give --seed or --replay PLAN, without "
-               "--pack and --check-determinism";
-    else if (coverage_flaw(arguments) != NULL)
-        text = coverage_flaw(arguments);
-    else if (bundle_flaw(arguments) != NULL)
-        text = bundle_flaw(arguments);
-    else if (arguments->many && (given & SIM_GIVEN_SEED) != 0)
-        text = "--seed and --seeds exclude each other: give one run or a range";
-    else if (arguments->replay != NULL &&
-             (arguments->many || given != 0 || arguments->scenario_name != NULL))
-        text = "--replay takes the run from the plan, so it cannot be combined with --seed, "
-               "--seeds, --scenario, --host, --nodes, --ops, --faults and the like";
-    else if (arguments->strict && arguments->replay == NULL)
-        text = "--strict is for a replay: give --replay PLAN";
-    else if (arguments->many && arguments->record != NULL)
-        text = "--record is for one run: give --seed, not --seeds";
-    else if (arguments->check_determinism &&
-             (arguments->record != NULL || arguments->replay != NULL))
-        text = "--check-determinism cannot be combined with --record and --replay";
-    else if (arguments->many && arguments->trace != NULL)
-        text = "--trace is for one run: give --seed, not --seeds";
-    else if (arguments->many && arguments->html != NULL)
-        text = "--html is for one run: give --seed, not --seeds";
-    else if (arguments->branches &&
-             (arguments->many || arguments->check_determinism || sim_is_folder(arguments->replay)))
-        text = "--branch is for one run: give --seed or --replay PLAN, without --check-determinism";
-    else if (arguments->many && looks)
-        text = "--until and --dump are for one run: give --seed, not --seeds";
-    else if (arguments->known != NULL && !several && arguments->verify == NULL &&
-             arguments->replay == NULL && programs_of(&arguments->options) == NULL)
-        text = "--known is for many runs: give --seeds A..B, or --replay FOLDER";
-    else if (arguments->keep_going && !several)
-        text = "--keep-going is for many runs: give --seeds A..B";
-    else if (arguments->check_determinism &&
-             (arguments->trace != NULL || arguments->html != NULL || looks))
-        text = "--check-determinism cannot be combined with --trace, --html, --until and --dump";
-    else if ((arguments->history != NULL || arguments->keep != NULL) &&
-             arguments->check_determinism)
-        text = "--check-determinism cannot be combined with --history and --keep";
-    else if ((arguments->history != NULL || arguments->keep != NULL) &&
-             (arguments->many || sim_is_folder(arguments->replay)))
-        text = "--history and --keep are for one run: give --seed or --replay PLAN";
-    else if (arguments->cost && (arguments->check_determinism || sim_inspects(arguments)))
-        text = "--cost cannot be combined with --check-determinism, --exec, --stacks and --gdb";
-    else if (arguments->json && arguments->dump != 0)
-        text = "--dump prints text, and cannot be combined with --json";
-    if (text != NULL) {
-        sim_complain(program, "%s", text);
+    if (arguments->scenario_name != NULL || arguments->replay != NULL ||
+        arguments->verify != NULL) {
+        sim_complain(program, UNEXPECTED, sim_quote(path).text);
         return false;
     }
-    if (!files_differ(program))
-        return false;
-    struct octo_plan plan;
-    if ((arguments->record != NULL || arguments->pack != NULL || arguments->check_determinism ||
-         arguments->sweep != NULL) &&
-        arguments->scenario_name != NULL && !octo_plan_named(&plan, arguments->scenario_name)) {
-        sim_complain(program, OCTO_PLAN_NAMED_WANTS ", not '%s'",
-                     quote(arguments->scenario_name).text);
+    if (is_replayed(path)) {
+        arguments->replay = path;
+        return true;
+    }
+    if (is_word && access(path, F_OK) != 0) {
+        sim_complain(
+            program,
+            "unexpected argument '%s': no scenario, plan or bundle has that file name; see --help",
+            sim_quote(path).text);
         return false;
     }
-    if (arguments->dump > arguments->options.node_count) {
-        sim_complain(program, "--dump needs a node of the cluster, 1 to %u, not '%u'",
-                     arguments->options.node_count, arguments->dump);
-        return false;
-    }
+    (void)snprintf(here, sizeof here, "./%s", is_word ? path : "");
+    arguments->scenario_name = is_word ? here : path;
     return true;
 }
 
@@ -538,7 +405,7 @@ bool sim_inspection_fits(const struct sim_program *program)
     }
     if (wanted->keep != NULL && mkdir(wanted->keep, 0777) != 0) {
         sim_complain(program, "cannot make the folder '%s': %s; --keep needs a new one",
-                     quote(wanted->keep).text, strerror(errno));
+                     sim_quote(wanted->keep).text, strerror(errno));
         return false;
     }
     programs_output_add(wanted->keep);
@@ -579,12 +446,18 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
     char error[OCTO_SCENARIO_ERROR_BYTES];
     uint32_t given = 0;
 
-    *arguments = (struct sim_arguments){.options = octo_sim_options_default()};
+    *arguments = (struct sim_arguments){.options = octo_sim_options_default(), .jobs = 1};
     arguments->options.host = OCTO_SIM_HOST_USUAL;
     if (!take_all(program, argc, argv, &given))
         return false;
+    if (arguments->schema && !arguments->shown) {
+        scenario_schema_write(stdout);
+        arguments->shown = true;
+    }
     if (arguments->shown || arguments->list_scenarios || arguments->init != NULL)
         return true;
+    if (arguments->file != NULL && !file_take(program))
+        return false;
     programs_inspection = (struct programs_inspection){.output_count = 0};
     if (arguments->scenario_name != NULL && !take_scenario(program, argc, argv, &given))
         return false;
@@ -592,7 +465,7 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
         sim_complain(program, "%s", error);
         return false;
     }
-    if (!is_consistent(program, given) || !single_avoids(program))
+    if (!sim_flags_fit(program, given) || !single_avoids(program))
         return false;
     sim_avoidances_take(arguments);
     char note[SIM_FAULTS_NOTE_BYTES];

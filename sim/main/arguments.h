@@ -10,16 +10,19 @@
 #include <stdio.h>
 
 #define SIM_COMMANDS_MAX 16u
+#define SIM_JOBS_MAX     256u
 
 struct sim_arguments {
     struct octo_sim_options options;
+    const char *file;          /* the argument without a flag; NULL: none */
     const char *scenario_name; /* as given; NULL: none */
     struct octo_scenario scenario;
     struct environment environment; /* of --env */
-    bool list_scenarios;
+    bool list_scenarios, schema;
     bool many; /* --seeds first .. last, both included */
     uint64_t first, last;
     bool keep_going;
+    uint32_t jobs;
     const char *known;                      /* NULL: none */
     const char *trace, *html;               /* NULL: none; "-": standard output */
     const char *record, *replay;            /* NULL: none */
@@ -43,7 +46,7 @@ struct sim_arguments {
     bool strict, fail_on_warning, no_checkpoints, check_determinism, counters, json, quiet;
     const char *history, *keep;
     bool calls, memory_hash, cost;
-    bool shown; /* --help or --version has been answered: nothing is left to do. */
+    bool shown; /* --help, --version or --schema is answered: nothing is left to do. */
 };
 
 static inline bool sim_inspects(const struct sim_arguments *arguments)

@@ -160,9 +160,10 @@ static bool target_read(const struct apply *apply, struct programs_action *actio
     return true;
 }
 
+const char *const action_keys[] = {"run", "target", "on", "before", "after", "timeout", NULL};
+
 static bool action_key_read(const struct apply *apply, struct programs_action *action)
 {
-    static const char *const keys[] = {"run", "target", "on", "before", "after", "timeout", NULL};
     static const char *const before[] = {"start", NULL}, *const after[] = {"start", "stop", NULL};
     const char *const key = apply->entry->key;
     uint32_t word = 0;
@@ -181,7 +182,7 @@ static bool action_key_read(const struct apply *apply, struct programs_action *a
                effect_set(apply, action, word == 0 ? ACTION_STARTS_AFTER : ACTION_STOPS_AFTER);
     if (strcmp(key, "timeout") == 0)
         return value_number(apply, UNIT_NS, 100 * OCTO_MS, 600 * OCTO_SECOND, &action->timeout_ns);
-    return key_refuse(apply, keys);
+    return key_refuse(apply, action_keys);
 }
 
 /* `named` is the entry with the action's name. */

@@ -23,10 +23,6 @@ static bool whole_ok(const struct entries *entries, const struct octo_scenario *
 {
     const struct octo_sim_tuning *tuning = &scenario->options.tuning;
 
-    if (scenario->name[0] == '\0')
-        return entries_refuse(entries, 0, "the scenario needs a 'name'");
-    if (scenario->summary[0] == '\0')
-        return entries_refuse(entries, 0, "the scenario needs a 'summary' of one line");
     if (scenario->options.crash_cycles > 0 && tuning->crash_target != OCTO_SIM_TARGET_DRAWN)
         return entries_refuse(entries, 0,
                               "'crash-cycles' chooses the nodes to crash, so it cannot be combined "
@@ -105,8 +101,9 @@ bool entries_apply(const struct entries *entries, struct scenario_origin *origin
         if (!scenario_key_apply(&apply))
             return false;
     }
-    if (!roles_fit(entries, scenario) || !actions_read(entries, scenario) ||
-        !targets_read(entries, scenario) || !requests_fit(entries, scenario))
+    if (!partitions_imply(entries, scenario) || !roles_fit(entries, scenario) ||
+        !actions_read(entries, scenario) || !targets_read(entries, scenario) ||
+        !requests_fit(entries, scenario))
         return false;
     if (!apply_steps(entries, scenario) || !whole_ok(entries, scenario) ||
         !workload_keys_fit(entries, scenario) || !damage_keys_fit(entries, scenario) ||

@@ -236,22 +236,12 @@ static bool set_undecided(const struct apply *apply)
     return value_small_number(apply, UNIT_PPM, 0, 1000000, &apply->scenario->undecided_max_ppm);
 }
 
-bool key_set_tune(const struct apply *apply, enum octo_tune tune)
+bool key_set_tune(const struct apply *apply, enum octo_tune tune, struct value_range range)
 {
-    static const struct {
-        enum value_unit unit;
-        uint64_t least, most;
-    } tunes[OCTO_TUNE_COUNT] = {
-#define TUNE_ROW(name, section, key, unit, least, most) \
-    [OCTO_TUNE_##name] = {UNIT_##unit, (least), (most)},
-        OCTO_TUNES(TUNE_ROW)
-#undef TUNE_ROW
-    };
     struct octo_sim_tuning *tuning = &apply->scenario->options.tuning;
 
     tuning->set |= 1ull << tune;
-    return value_number(apply, tunes[tune].unit, tunes[tune].least, tunes[tune].most,
-                        &tuning->values[tune]);
+    return value_number(apply, range.unit, range.least, range.most, &tuning->values[tune]);
 }
 
 /* `kind: on`, `kind: off`, or, for a kind with a rate, `kind: 5%`. */

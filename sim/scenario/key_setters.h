@@ -17,7 +17,7 @@ bool key_add_nodes(const struct apply *apply);
 bool key_add_operations(const struct apply *apply);
 
 /* Each of these serves a family of keys. */
-bool key_set_tune(const struct apply *apply, enum octo_tune tune);
+bool key_set_tune(const struct apply *apply, enum octo_tune tune, struct value_range range);
 bool key_set_fault(const struct apply *apply, enum octo_fault fault);
 bool key_set_link(const struct apply *apply, bool lossy);
 bool key_set_judged(const struct apply *apply, enum octo_property property);

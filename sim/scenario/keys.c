@@ -13,23 +13,21 @@
 
 static const struct {
     const char *section, *key;
+    struct value_range range;
 } tune_keys[OCTO_TUNE_COUNT] = {
-#define TUNE_KEY(name, section, key, unit, least, most) [OCTO_TUNE_##name] = {(section), (key)},
+#define TUNE_KEY(name, section, key, unit, least, most) \
+    [OCTO_TUNE_##name] = {(section), (key), {UNIT_##unit, (least), (most)}},
     OCTO_TUNES(TUNE_KEY)
 #undef TUNE_KEY
 };
 
-static const char *const sections[] = {
+const char *const scenario_sections[] = {
     "faults",  "schedule", "network",  "disk",     "clock",     "clients",    "workload",
     "storage", "oracles",  "require",  "ceilings", "consensus", "slow-links", "lossy-links",
-    "steps",   "engine",   "programs", "vary",     "roles",     "actions"};
+    "steps",   "engine",   "programs", "vary",     "roles",     "actions",    NULL};
 
-#define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
-
-/* Returns the valid names of the section by number, or NULL after the last. */
-static const char *candidate(const struct apply *apply, size_t number)
+const char *scenario_key(const char *section, const struct programs *programs, size_t number)
 {
-    const char *const section = apply->entry->section;
     size_t left = number;
 
     for (size_t i = 0; plain_keys[i].key != NULL; i++) {
@@ -47,16 +45,31 @@ static const char *candidate(const struct apply *apply, size_t number)
     if (strcmp(section, "programs") == 0)
         return programs_key(left);
     if (section[0] == '\0')
-        return left < COUNT_OF(sections) ? sections[left] : NULL;
+        return scenario_sections[left];
     if (strcmp(section, "oracles") == 0) /* skips OCTO_PROPERTY_NONE */
         return left + 1 < OCTO_PROPERTY_COUNT ? octo_property_text((enum octo_property)(left + 1))
                                               : NULL;
     const bool require = strcmp(section, "require") == 0;
     if (!require && strcmp(section, "faults") != 0)
         return NULL;
-    return require || left < OCTO_FAULT_COUNT
-               ? require_name((uint32_t)left)
-               : request_name(programs_of(&apply->scenario->options), left - OCTO_FAULT_COUNT);
+    if (require || left < OCTO_FAULT_COUNT)
+        return require_name((uint32_t)left);
+    left -= OCTO_FAULT_COUNT;
+    if (left-- == 0)
+        return PARTITIONS_KEY;
+    return left < PROGRAMS_FAULT_COUNT ? programs_fault_text((enum programs_fault)left)
+                                       : request_name(programs, left);
+}
+
+bool scenario_key_range(const char *section, const char *key, struct value_range *range)
+{
+    for (size_t i = 0; i < OCTO_TUNE_COUNT; i++) {
+        if (strcmp(tune_keys[i].section, section) == 0 && strcmp(tune_keys[i].key, key) == 0) {
+            *range = tune_keys[i].range;
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Returns the path of the manual page: that beside the program, which may have been moved, or the
@@ -83,9 +96,10 @@ static bool refuse_unknown(const struct apply *apply)
     const struct entry *entry = apply->entry;
     const char *best = NULL;
     uint32_t least = 0;
-    const char *name = candidate(apply, 0);
+    const struct programs *const programs = programs_of(&apply->scenario->options);
+    const char *name;
 
-    for (size_t i = 0; name != NULL; name = candidate(apply, ++i)) {
+    for (size_t i = 0; (name = scenario_key(entry->section, programs, i)) != NULL; i++) {
         const uint32_t distance = octo_scenario_distance(entry->key, name);
         if (best == NULL || distance < least) {
             best = name;
@@ -93,6 +107,9 @@ static bool refuse_unknown(const struct apply *apply)
         }
     }
     const bool near = best != NULL && least <= 1 + strlen(entry->key) / 3;
+    if (least == 0 && strcmp(entry->section, "faults") == 0)
+        return entries_refuse(apply->entries, entry->line, "the fault '%s' needs 'host: programs'",
+                              best);
     return entries_refuse(apply->entries, entry->line, "unknown key '%s'%s%s%s%s%s%s", entry->key,
                           entry->section[0] != '\0' ? " in '" : "", entry->section,
                           entry->section[0] != '\0' ? "'" : "", near ? "; did you mean '" : "; ",
@@ -130,7 +147,7 @@ static bool apply_setting(const struct apply *apply)
     for (uint32_t i = 0; i < OCTO_TUNE_COUNT; i++) {
         if (strcmp(tune_keys[i].section, entry->section) == 0 &&
             strcmp(tune_keys[i].key, entry->key) == 0)
-            return key_set_tune(apply, (enum octo_tune)i);
+            return key_set_tune(apply, (enum octo_tune)i, tune_keys[i].range);
     }
     for (uint32_t i = 0; i < OCTO_FAULT_COUNT && faults; i++) {
         if (strcmp(entry->key, octo_fault_text((enum octo_fault)i)) == 0)
@@ -140,6 +157,8 @@ static bool apply_setting(const struct apply *apply)
         request_of(programs_draft(&apply->scenario->options), entry->key, strlen(entry->key));
     if (faults && request != NULL)
         return request_read(apply, request);
+    if (faults && strcmp(entry->key, PARTITIONS_KEY) == 0) /* See partitions_imply. */
+        return true;
     for (uint32_t i = 1; i < OCTO_PROPERTY_COUNT && oracles; i++) {
         if (strcmp(entry->key, octo_property_text((enum octo_property)i)) == 0)
             return key_set_judged(apply, (enum octo_property)i);
@@ -179,8 +198,8 @@ bool scenario_key_apply(const struct apply *apply)
                               "lists are not used here: '%s' needs lines of 'key: value'",
                               entry->section);
 
-    for (size_t i = 0; i < COUNT_OF(sections); i++) {
-        if (entry->section[0] != '\0' || strcmp(entry->key, sections[i]) != 0)
+    for (size_t i = 0; scenario_sections[i] != NULL; i++) {
+        if (entry->section[0] != '\0' || strcmp(entry->key, scenario_sections[i]) != 0)
             continue;
         if (!entry->is_section)
             return value_refuse(apply, "a section: lines of 'key: value', indented");

@@ -219,17 +219,24 @@ static bool nodes_add(const struct apply *apply, uint32_t line, uint32_t count)
                           OCTO_SIM_NODES_MAX, total);
 }
 
+const char *role_key(size_t number)
+{
+    static const char *const own[] = {"count", "serves", "faults"};
+
+    if (number < 6)
+        return number < 3 ? own[number] : count_keys[number - 3];
+    return number < 6 + ROLE_TEXTS ? programs_key(role_texts[number - 6])
+                                   : service_keys[number - 6 - ROLE_TEXTS];
+}
+
 static bool role_key_read(const struct apply *apply, struct programs_role *role)
 {
-    const char *keys[ROLE_KEYS_MAX] = {"count",       "serves",      "faults",
-                                       count_keys[0], count_keys[1], count_keys[2]};
+    const char *keys[ROLE_KEYS_MAX] = {NULL};
     size_t number = 0;
     bool faults = true;
 
-    for (size_t i = 0; i < ROLE_TEXTS; i++)
-        keys[6 + i] = programs_key(role_texts[i]);
-    for (size_t i = 0; service_keys[i] != NULL; i++)
-        keys[6 + ROLE_TEXTS + i] = service_keys[i];
+    for (size_t i = 0; role_key(i) != NULL; i++)
+        keys[i] = role_key(i);
     while (keys[number] != NULL && strcmp(keys[number], apply->entry->key) != 0)
         number++;
     if (keys[number] == NULL)

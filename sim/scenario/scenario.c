@@ -36,20 +36,19 @@ uint32_t octo_scenario_distance(const char *a, const char *b)
     return row[width];
 }
 
-/* The values of these keys have commas between their parts. */
-static const char *const list_keys[] = {"survives",
-                                        "functions",
-                                        "excused-exits",
-                                        "excused-signals",
-                                        "rot-files",
-                                        "rot-kinds",
-                                        "target",
-                                        "crash-target",
-                                        "partition-target",
-                                        "pause-target",
-                                        "disk-target",
-                                        "fault-target",
-                                        NULL};
+const char *const scenario_list_keys[] = {"survives",
+                                          "functions",
+                                          "excused-exits",
+                                          "excused-signals",
+                                          "rot-files",
+                                          "rot-kinds",
+                                          "target",
+                                          "crash-target",
+                                          "partition-target",
+                                          "pause-target",
+                                          "disk-target",
+                                          "fault-target",
+                                          NULL};
 
 static compose_translator *compose_reader;
 
@@ -127,7 +126,7 @@ static bool text_load(const char *file, const char *text, size_t size,
     entries->group_sections[0] = "roles";
     entries->group_sections[1] = "actions";
     entries->list_section = "vary";
-    entries->list_keys = list_keys;
+    entries->list_keys = scenario_list_keys;
     entries->item_keys = service_list_keys;
     entries->pair_keys = service_pair_keys;
     entries->name_section = "require";
@@ -136,8 +135,9 @@ static bool text_load(const char *file, const char *text, size_t size,
     bool good = untranslated != NULL && folder != NULL && folder[0] != '\0'
                     ? entries_read(entries, untranslated, strlen(untranslated))
                     : entries_read(entries, text, size);
-    good = good && (origin != NULL ? entries_take(entries, untranslated, origin, scenario)
-                                   : entries_apply(entries, NULL, NULL, scenario));
+    good = good && entries_imply(entries) &&
+           (origin != NULL ? entries_take(entries, untranslated, origin, scenario)
+                           : entries_apply(entries, NULL, NULL, scenario));
     free(untranslated);
     free(entries);
     return good;

@@ -43,24 +43,30 @@ static void number_text(enum value_unit unit, uint64_t value, char *out, size_t 
         command_measure_text((enum command_unit)unit, value, out, bytes);
 }
 
+const char *value_wants(struct value_range range, char wants[VALUE_WANTS_BYTES])
+{
+    char low[24];
+    char high[24];
+
+    number_text(range.unit, range.least, low, sizeof low);
+    number_text(range.unit, range.most, high, sizeof high);
+    (void)snprintf(wants, VALUE_WANTS_BYTES, "%s from %s to %s",
+                   range.unit == UNIT_PPM ? "a percentage"
+                                          : command_unit_text((enum command_unit)range.unit),
+                   low, high);
+    return wants;
+}
+
 bool value_number(const struct apply *apply, enum value_unit unit, uint64_t least, uint64_t most,
                   uint64_t *value)
 {
     const char *text = apply->entry->value;
     const bool good = unit == UNIT_PPM ? value_percent(text, value)
                                        : command_measure(text, (enum command_unit)unit, value);
-    char wants[96];
-    char low[24];
-    char high[24];
+    char wants[VALUE_WANTS_BYTES];
 
-    if (good && least <= *value && *value <= most)
-        return true;
-    number_text(unit, least, low, sizeof low);
-    number_text(unit, most, high, sizeof high);
-    (void)snprintf(wants, sizeof wants, "%s from %s to %s",
-                   unit == UNIT_PPM ? "a percentage" : command_unit_text((enum command_unit)unit),
-                   low, high);
-    return value_refuse(apply, wants);
+    return (good && least <= *value && *value <= most) ||
+           value_refuse(apply, value_wants((struct value_range){unit, least, most}, wants));
 }
 
 bool value_small_number(const struct apply *apply, enum value_unit unit, uint32_t least,

@@ -24,6 +24,15 @@ enum value_unit {
     UNIT_BYTES = COMMAND_BYTES,
 };
 
+struct value_range {
+    enum value_unit unit;
+    uint64_t least, most;
+};
+
+/* value_wants writes and returns a text such as "a whole number from 1 to 15". */
+#define VALUE_WANTS_BYTES 96u
+const char *value_wants(struct value_range range, char wants[VALUE_WANTS_BYTES]);
+
 /* value_refuse reports which values the entry accepts, and returns false. */
 bool value_refuse(const struct apply *apply, const char *wants);
 
@@ -43,6 +52,22 @@ bool value_switch(const struct apply *apply, bool *on);
 /* value_word finds the value in `words`, which ends with NULL, and stores its index. */
 bool value_word(const struct apply *apply, const char *const *words, const char *wants,
                 uint32_t *number);
+
+/* keys.c. scenario_key returns a key of a section by number, or NULL after the last. The section ""
+ * has the other sections as keys. `programs` may be NULL, and adds its actions to `faults`.
+ * scenario_key_range returns false unless a table has the range of the key's value. The lists end
+ * with NULL, and the values of `scenario_list_keys` (scenario.c) have commas between their parts.
+ */
+const char *scenario_key(const char *section, const struct programs *programs, size_t number);
+bool scenario_key_range(const char *section, const char *key, struct value_range *range);
+extern const char *const scenario_sections[], *const scenario_list_keys[];
+
+/* implied.c. entries_imply adds `name`, `summary` and `host` as entries if they are missing, so
+ * that a plan embeds them. partitions_imply takes this key of `faults`, once the nodes are known.
+ */
+#define PARTITIONS_KEY "partition"
+bool entries_imply(struct entries *entries);
+bool partitions_imply(const struct entries *entries, struct octo_scenario *scenario);
 
 /* programs.c. programs_begin prepares a scenario that has `host: programs`. programs_key returns a
  * key of its section by number, or NULL after the last, and programs_read takes its value. */
@@ -67,6 +92,8 @@ bool roles_read(const struct entries *entries, struct octo_scenario *scenario);
 extern const char *const count_keys[3];
 bool counts_read(const struct apply *apply, size_t number, struct programs_counts *counts);
 bool roles_fit(const struct entries *entries, const struct octo_scenario *scenario);
+/* role_key returns a key of a role by number, or NULL after the last. */
+const char *role_key(size_t number);
 /* name_fits says whether a name has a small letter, and then those, digits, '-' and '_'. */
 bool name_fits(const char *name, size_t most);
 /* role_name_is_reserved says whether steps and targets give a name a meaning of their own. */
@@ -84,6 +111,7 @@ char **value_list(const struct entry *entry, const char *separators);
 /* actions.c. actions_name takes the names of the section `actions`, before the entries that use
  * them, and actions_read the rest, once the nodes are known. request_of returns the request that a
  * key of `faults` sets, or NULL if it is none of programs. request_name lists those keys. */
+extern const char *const action_keys[]; /* This ends with NULL. */
 bool actions_name(const struct entries *entries, struct octo_scenario *scenario);
 bool actions_read(const struct entries *entries, struct octo_scenario *scenario);
 struct programs_request *request_of(struct programs *programs, const char *name, size_t size);
@@ -131,5 +159,7 @@ bool vary_read(const struct apply *apply);
  * end. */
 bool workload_key_read(const struct apply *apply, enum programs_text key, const char **text);
 bool workload_keys_fit(const struct entries *entries, struct octo_scenario *scenario);
+/* workload_key_words returns the values of such a key, and then NULL; or NULL if it has no list. */
+const char *const *workload_key_words(enum programs_text key);
 
 #endif

@@ -29,10 +29,27 @@ static bool is_unsupported(const struct apply *apply)
     return false;
 }
 
+static const struct choice {
+    const char *const *words, *wants;
+} choices[PROGRAMS_TEXT_COUNT] = {
+    [PROGRAMS_WORKLOAD] = {generated_kind_names + 1, WORKLOADS},
+    [PROGRAMS_MODEL] =
+        {models, "register, cas-register or kv, or set, list-append, log, queue, lock or bank"},
+    [PROGRAMS_ISOLATION] =
+        {isolations, "read-committed, snapshot-isolation, serializable or strict-serializable"},
+    [PROGRAMS_CONSISTENCY] = {consistencies, "eventual or linearizable"},
+    [PROGRAMS_CLIENT_NODES] = {client_nodes, "one or any"},
+};
+
+const char *const *workload_key_words(enum programs_text key)
+{
+    return choices[key].words;
+}
+
 bool workload_key_read(const struct apply *apply, enum programs_text key, const char **text)
 {
     struct programs *const programs = programs_draft(&apply->scenario->options);
-    const char *const *words = NULL, *wants = NULL;
+    const char *const *const words = choices[key].words;
     uint32_t number = 0;
 
     if (key == PROGRAMS_CLIENT_COPIES) { /* This key of release 0.5.0 has no effect. */
@@ -45,23 +62,7 @@ bool workload_key_read(const struct apply *apply, enum programs_text key, const 
         return value_number(apply, UNIT_COUNT, 1, OCTO_SIM_NODES_MAX, &programs->min_serving);
     if ((key == PROGRAMS_WORKLOAD || key == PROGRAMS_MODEL) && is_unsupported(apply))
         return false;
-    if (key == PROGRAMS_WORKLOAD) {
-        words = generated_kind_names + 1;
-        wants = WORKLOADS;
-    } else if (key == PROGRAMS_MODEL) {
-        words = models;
-        wants = "register, cas-register or kv, or set, list-append, log, queue, lock or bank";
-    } else if (key == PROGRAMS_ISOLATION) {
-        words = isolations;
-        wants = "read-committed, snapshot-isolation, serializable or strict-serializable";
-    } else if (key == PROGRAMS_CONSISTENCY) {
-        words = consistencies;
-        wants = "eventual or linearizable";
-    } else if (key == PROGRAMS_CLIENT_NODES) {
-        words = client_nodes;
-        wants = "one or any";
-    }
-    if (words == NULL || !value_word(apply, words, wants, &number))
+    if (words == NULL || !value_word(apply, words, choices[key].wants, &number))
         return words == NULL;
     *text = words[number];
     if (key == PROGRAMS_WORKLOAD)

@@ -146,3 +146,21 @@ void kinds_answered(const uint8_t *command, uint32_t size, const struct octo_buf
     kind->succeeded = kind->succeeded || (kind->answer != 0 && kind->answer != answer);
     kind->answer = answer;
 }
+
+void kinds_merge(struct command_kinds *kinds, const struct command_kinds *more)
+{
+    struct command_kinds *const before = watched;
+
+    watched = kinds;
+    kinds->abandoned |= more->abandoned;
+    for (uint32_t i = 0; i < more->count && i < KINDS_MAX && !kinds->abandoned; i++) {
+        const struct command_kind *const other = &more->kinds[i];
+        kinds_note(other->name, other->succeeded);
+        struct command_kind *const kind = kind_named(other->name);
+        if (kind == NULL || other->answer == 0)
+            continue;
+        kind->succeeded |= kind->answer != 0 && kind->answer != other->answer;
+        kind->answer = other->answer;
+    }
+    watched = before;
+}

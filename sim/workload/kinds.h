@@ -43,4 +43,7 @@ void kinds_answered(const uint8_t *command, uint32_t size, const struct octo_buf
 /* kinds_note is for an engine that knows the names of its operations. */
 void kinds_note(const char *name, bool succeeded);
 
+/* kinds_merge adds what later runs have found. They may have begun with a copy of *kinds. */
+void kinds_merge(struct command_kinds *kinds, const struct command_kinds *more);
+
 #endif

@@ -107,7 +107,7 @@ BAD_USAGE = [
     (["--dump", "4", "--nodes", "3"], "1 to 3"),
     (["42"], "42"),
     (["--seed", "1", "extra"], "extra"),
-    (["--", "--seed", "1"], "--seed"),
+    (["--", "--seed"], "--seed"),
     (["--trace", ""], "--trace"),
     (["--trace", "/nonexistent/folder/file"], "/nonexistent/folder/file"),
     (["--html", "/nonexistent/folder/file"], "/nonexistent/folder/file"),
@@ -164,7 +164,7 @@ class Usage(unittest.TestCase):
             self.assertRegex(done.stdout, rf"(?s)Exit status.*\b{word} ")
         self.assertEqual(help_flags(), {
             "--env", "--history", "--keep", "--sweep", "--calls", "--memory-hash", "--cost", "--coverage", "--coverage-only",
-            "--no-checkpoints", "--counters",
+            "--no-checkpoints", "--counters", "--jobs", "--schema", "--init",
             "--seed", "--seeds", "--keep-going", "--known", "--fail-on-warning", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
             "--io-errors", "--crash-cycles", "--machine-memory", "--file-system", "--unbounded", "--trace", "--html", "--record", "--replay", "--strict",
             "--pack", "--near", "--verify", "--tries", "--exec", "--stacks", "--gdb",

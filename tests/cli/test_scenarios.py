@@ -20,8 +20,11 @@ KINDS = {2: "vote", 3: "main", 4: "recovery", 5: "snapshot"}  # of files, as tra
 
 # A file, and what the one line on standard error must say of it.
 REFUSED = [
-    ("", "needs a 'name'"),
-    ("name: mine\n", "needs a 'summary'"),
+    ("", "the scenario is empty"),
+    ("faults:\n  partition: 5%\n", f":2: 'partition' needs {SWITCH}"),
+    ("faults:\n  partitions: on\n", "did you mean 'partition'?"),
+    ("faults:\n  upgrade: on\n", ":2: the fault 'upgrade' needs 'host: programs'"),
+    ("host: kernel\nprograms:\n  node: x\n", ":3: the section 'programs' needs 'host: programs'"),
     ("name: Mine\nsummary: A test\n", ":1: 'name' needs a name"),
     (HEAD + "name: yours\n", ":3: 'name' is given twice, first in line 1"),
     (HEAD + "faults:\n  kill: on\nfaults:\n  kill: on\n", ":5: 'faults' is given twice"),
@@ -239,30 +242,14 @@ class BuiltIn(unittest.TestCase):
                 self.assertTrue(requests("ended", "no answer came in time"))
 
 
-def table(path, name):
-    """The text of an initializer or a macro in the simulator's source."""
-    found = re.search(rf"#define {name}\((?:.*\\\n)*.*|\b{name}\[\w*\] = [^;]*", (ROOT / "sim" / path).read_text())
-    return found[0]
-
-
-def names(path, name):
-    return set(re.findall(r'"([a-z-]+)"', table(path, name)))
-
-
 def fixed_keys():
-    """The keys that the reader of scenarios knows, for each section whose keys the user does not choose."""
-    counts = names("scenario/roles.c", "count_keys")
-    shared = re.findall(r"PROGRAMS_(\w+)", table("scenario/roles.c", "role_texts"))
-    keys = {
-        "programs": names("scenario/programs.h", "PROGRAMS_TEXTS") | names("scenario/programs.c", "number_keys") |
-        counts | {"compose-ignore"},
-        "roles": names("scenario/roles.c", "keys") | names("scenario/service.c", "SERVICE_KEYS") | counts |
-        {name.lower().replace("_", "-") for name in shared},
-        "actions": names("scenario/actions.c", "keys"),
-    }
-    pairs = table("sim.h", "OCTO_TUNES") + table("scenario/key_setters.c", "plain_keys")
-    for section, key in re.findall(r'"([a-z]*)", "([a-z-]+)"', pairs):
-        keys.setdefault(section, set()).add(key)
+    """The keys that the reader of scenarios knows, for each section. Those at the top are in the section ""."""
+    keys = {"": set()}
+    for name, value in json.loads(sim("--schema").stdout)["properties"].items():
+        if value.get("type") not in ("object", "array"):
+            keys[""].add(name)
+        else:
+            keys[name] = set((value["additionalProperties"] if name in ("roles", "actions") else value).get("properties", ()))
     return keys
 
 
@@ -273,12 +260,12 @@ class Documentation(unittest.TestCase):
                          for name in re.findall(r"`([a-z-]*)`", part.splitlines()[0])}
 
     def test_every_section_has_a_heading(self):
-        self.assertEqual(set(self.sections), names("scenario/keys.c", "sections") | {""})
+        self.assertEqual(set(self.sections), set(fixed_keys()))
 
     def test_each_section_lists_exactly_its_keys(self):
-        known = fixed_keys()
-        for key in known.pop("require"):  # Its other keys are the names of faults and coverage probes.
-            self.assertIn(f"| `{key}: ", self.sections["require"])
+        # The other keys of these sections name faults, properties and coverage probes.
+        known = {name: keys for name, keys in fixed_keys().items() if keys and name not in ("faults", "oracles", "require")}
+        self.assertIn("| `answered-within: ", self.sections["require"])
         self.assertGreater(len(known), 10)
         for section, keys in known.items():
             with self.subTest(section):
@@ -287,8 +274,7 @@ class Documentation(unittest.TestCase):
                 self.assertCountEqual(listed, keys)
 
     def test_every_kind_of_fault_is_listed(self):
-        kinds = set(json.loads(sim("--nodes", "1", "--ops", "1", "--faults", "none", "--json").stdout)["faults"])
-        kinds |= names("scenario/programs.h", "PROGRAMS_FAULTS")
+        kinds = fixed_keys()["faults"]
         self.assertGreater(len(kinds), 70)
         self.assertEqual(kinds - set(re.findall(r"`(.*?)`", self.sections["faults"])), set())
 

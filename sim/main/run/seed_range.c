@@ -4,6 +4,7 @@
 #include "sim/run/checkpoints.h"
 #include "sim/main/run/determinism.h"
 #include "sim/main/run/interruption.h"
+#include "sim/main/run/jobs.h"
 #include "sim/main/report/cases.h"
 #include "sim/main/report/groups.h"
 #include "sim/main/report/json.h"
@@ -23,6 +24,7 @@ struct many {
     int signal; /* the signal that killed the last run; 0: none */
     struct sim_block block;
     struct checkpoints *cache;
+    struct sim_jobs *jobs; /* NULL: this process makes every run */
     struct sim_sums sums;
     struct sim_groups groups;
     struct run_result outcome;
@@ -101,12 +103,14 @@ static bool run(struct many *many, const struct octo_sim_options *options)
                                      &many->difference);
     request.options = options;
     request.block = &many->block;
-    if (!checkpoints_run(many->cache, &request, &order, &many->outcome)) {
+    const bool taken = many->jobs != NULL &&
+                       sim_jobs_take(many->jobs, options->seed, &many->outcome, &many->sums.kinds);
+    if (!taken && !checkpoints_run(many->cache, &request, &order, &many->outcome)) {
         sim_complain(program, "cannot create a world for seed %llu",
                      (unsigned long long)options->seed);
         return false;
     }
-    const char *const note = checkpoints_note(many->cache);
+    const char *const note = taken ? sim_jobs_note(many->jobs) : checkpoints_note(many->cache);
     if (note != NULL) {
         sim_progress_clear(&many->progress);
         sim_complain(program, "note: %s", note);
@@ -244,11 +248,13 @@ static enum sim_exit run_and_sum(void *context)
 {
     struct many *const many = context;
     const struct sim_program *const program = many->program;
+    const bool parallel = program->arguments.jobs > 1;
     const struct checkpoint_settings settings = {
-        .memory_bytes = program->arguments.no_checkpoints ? 0 : checkpoints_memory(1)};
+        .memory_bytes = program->arguments.no_checkpoints || parallel ? 0 : checkpoints_memory(1)};
 
     if (!sim_block_map(&many->block, &program->arguments.options, 0, NULL) ||
-        (many->cache = checkpoints_create(&settings)) == NULL) {
+        (many->cache = checkpoints_create(&settings)) == NULL ||
+        (parallel && (many->jobs = sim_jobs_create(program, &many->block)) == NULL)) {
         sim_complain(program, "no address space for a world: %s", sim_limit_of_memory());
         return SIM_EXIT_HARNESS;
     }
@@ -258,6 +264,7 @@ static enum sim_exit run_and_sum(void *context)
     const bool good = run_all(many);
     kinds_watch(NULL);
     sim_progress_clear(&many->progress);
+    sim_jobs_destroy(many->jobs);
     checkpoints_destroy(many->cache);
     sim_block_unmap(&many->block);
     const bool saved = sim_coverage_save(program, many->sums.runs);

@@ -1,4 +1,4 @@
-/* --seeds A..B: many runs, one after the other, in one block. Private to sim/main/. */
+/* --seeds A..B: many runs, which are judged in the order of their seeds. Private to sim/main/. */
 #ifndef OCTO_SIM_MAIN_RUN_SEED_RANGE_H
 #define OCTO_SIM_MAIN_RUN_SEED_RANGE_H
 

@@ -1,0 +1,103 @@
+/* What a scenario says without writing it: its name, summary and host, and the kinds of fault that
+ * `partition` stands for. */
+#include "sim/scenario/values.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* ---- Keys at the top ------------------------------------------------------------------------- */
+
+static bool entry_imply(struct entries *entries, const char *key, const char *value)
+{
+    if (entry_find(entries, "", key) != NULL)
+        return true;
+    if (entries->count == ENTRIES_MAX)
+        return entries_refuse(entries, 0, "more than %u lines of settings, with its '%s'",
+                              ENTRIES_MAX, key);
+    memmove(entries->items + 1, entries->items, entries->count++ * sizeof *entries->items);
+    entries->items[0] = (struct entry){.line = 0};
+    (void)snprintf(entries->items[0].key, ENTRY_KEY_BYTES, "%s", key);
+    (void)snprintf(entries->items[0].value, ENTRY_VALUE_BYTES, "%s", value);
+    return true;
+}
+
+static bool has_programs(const struct entries *entries)
+{
+    bool has = false;
+
+    for (uint32_t i = 0; i < entries->count; i++)
+        has |= strcmp(entries->items[i].section, "programs") == 0 ||
+               strcmp(entries->items[i].section, "roles") == 0;
+    return has;
+}
+
+/* "My_Test.v2.yaml" gives "my-test-v2". */
+static void name_derive(const char *file, char name[OCTO_SCENARIO_NAME_BYTES])
+{
+    const char *const dot = strrchr(file, '.');
+    size_t used = 0;
+
+    for (; *file != '\0' && file != dot && used < OCTO_SCENARIO_NAME_BYTES - 1; file++) {
+        if (*file >= 'A' && *file <= 'Z')
+            name[used++] = (char)(*file - 'A' + 'a');
+        else if ((*file >= 'a' && *file <= 'z') || (*file >= '0' && *file <= '9'))
+            name[used++] = *file;
+        else if (used > 0 && name[used - 1] != '-')
+            name[used++] = '-';
+    }
+    name[used - (used > 0 && name[used - 1] == '-')] = '\0';
+}
+
+bool entries_imply(struct entries *entries)
+{
+    const char *const slash = strrchr(entries->file, '/');
+    const char *const file = slash != NULL ? slash + 1 : entries->file;
+    char name[OCTO_SCENARIO_NAME_BYTES], summary[OCTO_SCENARIO_SUMMARY_BYTES];
+
+    if (entries->count == 0)
+        return entries_refuse(entries, 0, "the scenario is empty");
+    name_derive(file, name);
+    (void)snprintf(summary, sizeof summary, "%s", file[0] != '\0' ? file : "scenario");
+    for (char *at = summary; *at != '\0'; at++) /* The name of a file need not be UTF-8. */
+        *at = *at >= ' ' && *at <= '~' ? *at : '?';
+    return (!has_programs(entries) || entry_imply(entries, "host", "programs")) &&
+           entry_imply(entries, "summary", summary) &&
+           entry_imply(entries, "name", name[0] != '\0' ? name : "scenario");
+}
+
+/* ---- Partitions ------------------------------------------------------------------------------ */
+
+static bool partition_is_possible(const struct octo_sim_options *options, enum octo_fault kind)
+{
+    const struct programs *const programs = programs_of(options);
+    const uint32_t counts = options->tuning.node_counts;
+    const uint32_t nodes = counts != 0 ? (uint32_t)__builtin_ctz(counts) : options->node_count;
+
+    if (kind == OCTO_FAULT_PARTITION_CLIENTS)
+        return programs == NULL || programs_have_clients(programs);
+    const bool needs_three =
+        kind == OCTO_FAULT_PARTITION_MINORITY || kind == OCTO_FAULT_PARTITION_BRIDGE;
+    return nodes >= (needs_three ? 3u : 2u);
+}
+
+bool partitions_imply(const struct entries *entries, struct octo_scenario *scenario)
+{
+    const struct apply apply = {entries, entry_find(entries, "faults", PARTITIONS_KEY), scenario};
+    struct octo_sim_options *const options = &scenario->options;
+    bool on = false, possible = false;
+
+    if (apply.entry == NULL || entry_find(entries, "actions", PARTITIONS_KEY) != NULL)
+        return true;
+    if (!value_switch(&apply, &on))
+        return false;
+    for (enum octo_fault kind = OCTO_FAULT_PARTITION_SYMMETRIC;
+         kind <= OCTO_FAULT_PARTITION_CLIENTS; kind++) {
+        if (on && !partition_is_possible(options, kind))
+            continue;
+        possible = true;
+        if (entry_find(entries, "faults", octo_fault_text(kind)) == NULL)
+            options->tuning.kinds[kind] = on ? OCTO_SIM_KIND_ON : OCTO_SIM_KIND_OFF;
+    }
+    return possible || entries_refuse(entries, apply.entry->line,
+                                      "'" PARTITIONS_KEY ": on' needs two nodes, or clients");
+}
