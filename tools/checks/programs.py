@@ -204,11 +204,15 @@ def coverage(scope: Scope) -> None:
 
 
 def compose(scope: Scope) -> None:
-    """an application runs from its compose file and images; its worker gets stuck with Celery 5.2.7, and not with 5.5.3"""
+    """from their compose files, a worker gets stuck with Celery 5.2.7 and nginx keeps a stale address; their fixes pass"""
     scope.sim()
     if scope.report.check(Check("compose: building the images", [EXAMPLES / "install", "shop"], installs=True)):
         scope.report.check(Check("compose: the shop", [
-            sys.executable, "tests/run.py", "tests/programs/test_shop.py", RELEASE.folder]))
+            sys.executable, "tests/run.py", "tests/programs/test_shop.py", RELEASE.folder, "Shop"]))
+    if scope.report.check(Check("compose: installing nginx", installs=True, command=from_conda_forge(
+            RELEASE.folder / "compose-tools", "docker-compose", "nginx"))):
+        scope.report.check(Check("compose: nginx and PostgreSQL", [
+            sys.executable, "tests/run.py", "tests/programs/test_shop.py", RELEASE.folder, "Servers"]))
 
 
 def installed_examples(scope: Scope) -> dict[str, pathlib.Path]:
