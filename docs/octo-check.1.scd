@@ -45,7 +45,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	Use the model _register_ (read, write), _cas-register_ (read, write, cas), _kv_
 	(get, put, append, delete, cas; keys are initially empty), _set_ (add, read),
 	_list-append_ (txn), _log_ (send, poll), _queue_ (enqueue, dequeue, drain,
-	abandon), _bank_ (transfer, read) or _lock_ (acquire, release; also called _mutex_).
+	abandon), _bank_ (transfer, read), _store_ (put, get, delete, batch, scan, sync,
+	compact, open) or _lock_ (acquire, release; also called _mutex_).
 
 *--isolation* _LEVEL_
 	Check list-append transactions for _read-committed_, _snapshot-isolation_,

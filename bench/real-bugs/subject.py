@@ -40,7 +40,8 @@ def failure_text(command: meter.Command) -> str:
 
 def is_crash_test(scenario: str) -> bool:
     text = re.sub(r"(?m)(^|\s)#.*", "", scenario)
-    return bool(re.search(r"\bcrash-at-io: *on\b", text) and re.search(r"\bcheck-node:", text))
+    return bool(re.search(r"\bworkload: *store\b", text) or
+                re.search(r"\bcrash-at-io: *on\b", text) and re.search(r"\bcheck-node:", text))
 
 
 def sweep_position(run: Table) -> int:

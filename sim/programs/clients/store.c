@@ -13,6 +13,7 @@
 #define OVERTIME_NS  (500 * OCTO_MS)   /* for the kinds that a scenario turns on */
 #define PAUSE_MAX_NS (8 * OCTO_SECOND)
 #define REFUSALS_MAX 8u /* in a row, on a sound disk; that takes some seconds */
+#define OPERATIONS_PER_FAULT 100u
 #define FINAL_VALUE  (GENERATED_VALUE_LIMIT - 1000000) /* The last writes count from here. */
 
 static struct store_run *store_of(const struct octo_world *world)
@@ -57,6 +58,13 @@ bool store_has_to_go_on(const struct octo_world *world)
 {
     return run_of(world)->programs->store_continues && store_of(world)->has_answered &&
            !store_of(world)->closes;
+}
+
+bool store_has_had_enough(const struct octo_world *world, uint64_t faults)
+{
+    const struct store_load *const load = &store_of(world)->load;
+
+    return drives_store(world) && faults > 2 * load->sequence / load->length + load->sequence / OPERATIONS_PER_FAULT;
 }
 
 const char *store_name(const struct octo_world *world)

@@ -21,7 +21,7 @@
 #define STAKES_MAX      2u
 #define ERRORS_PER_NAME 3u
 #define ERRORS_PER_RUN  12u
-#define OPENING_ERRORS  3u  /* of those; each brings the operations of another opening */
+#define OPENING_ERRORS  2u  /* of those; each brings the operations of another opening */
 #define RESIZING_BIT    48u /* This is above those of enum octo_fs_op. */
 
 #define US         1000ull

@@ -211,7 +211,8 @@ void search_action_ended(struct octo_world *world, octo_node_id id)
 
 uint32_t search_guide(struct fs_volume *volume, uint32_t detail, const char *path, uint32_t ppm)
 {
-    if (fault_is_used_up(volume->world, OCTO_FAULT_CRASH_AT_IO))
+    if (fault_is_used_up(volume->world, OCTO_FAULT_CRASH_AT_IO) ||
+        store_has_had_enough(volume->world, volume->world->faults[OCTO_FAULT_CRASH_AT_IO]))
         return 0;
     volume->tears = run_of(volume->world)->policies.tears;
     return moment_on_disk(&run_of(volume->world)->policies, volume, detail, path, ppm);
@@ -230,7 +231,7 @@ uint32_t search_error_guide(struct fs_volume *volume, struct fs_site *site)
               run_of(world)->avoid != NULL)))
             site->faults &= ~(1u << fault);
     }
-    return site->faults != 0 && policies->error_ppm != 0
+    return site->faults != 0 && policies->error_ppm != 0 && !store_has_had_enough(world, policies->error_count - policies->opening_errors)
                ? moment_of_error(policies, world, site, store_opens(world))
                : 0;
 }

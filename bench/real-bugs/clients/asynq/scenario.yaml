@@ -1,7 +1,10 @@
 name: asynq
 summary: Asynq processes every task that it has accepted
 host: programs
+edition: 2
 programs:
+  power-losses: off
+  disk-errors: off
   workload: set
   invoke: $OCTO_FILES/bin/adapter
   clients: 2

@@ -1,7 +1,10 @@
 name: dramatiq
 summary: Dramatiq processes every message that it has accepted
 host: programs
+edition: 2
 programs:
+  power-losses: off
+  disk-errors: off
   workload: set
   invoke: PYTHONPATH=$OCTO_FILES/python python3 $OCTO_FILES/adapter.py
   clients: 2

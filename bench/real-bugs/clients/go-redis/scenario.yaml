@@ -1,8 +1,12 @@
 name: go-redis
 summary: goroutines that share a Client of go-redis get the results of their own commands
 host: programs
+edition: 2
 nodes: 1
 programs:
+  client-recovery: on
+  power-losses: off
+  disk-errors: off
   node: exec sh $OCTO_FILES/redis.sh
   workload: register
   invoke: $OCTO_FILES/bin/adapter

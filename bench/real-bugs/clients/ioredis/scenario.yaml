@@ -1,10 +1,14 @@
 name: ioredis
-summary: a list that ioredis fills and empties delivers each element once
+summary: ioredis answers every command, and a set keeps its elements
 host: programs
+edition: 2
 nodes: 1
 programs:
+  client-recovery: on
+  power-losses: off
+  disk-errors: off
   node: exec sh $OCTO_FILES/redis.sh
-  workload: queue
+  workload: set
   invoke: node $OCTO_FILES/adapter.js
   clients: 2
   time: 3s

@@ -1,8 +1,12 @@
 name: jedis
 summary: threads that share a JedisPool get the results of their own commands
 host: programs
+edition: 2
 nodes: 1
 programs:
+  client-recovery: on
+  power-losses: off
+  disk-errors: off
   node: exec sh $OCTO_FILES/redis.sh
   workload: register
   invoke: java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp "$OCTO_FILES/classes:$OCTO_FILES/lib/*" Adapter

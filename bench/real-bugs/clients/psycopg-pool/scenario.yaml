@@ -1,8 +1,12 @@
 name: psycopg-pool
 summary: threads that share a ConnectionPool of Psycopg get the results of their own queries
 host: programs
+edition: 2
 nodes: 1
 programs:
+  client-recovery: on
+  power-losses: off
+  disk-errors: off
   setup-once: sh $OCTO_FILES/postgres-setup.sh
   node: exec bin/postgres -D data
   workload: register

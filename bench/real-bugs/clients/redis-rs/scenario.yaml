@@ -1,8 +1,12 @@
 name: redis-rs
 summary: a long-lived Connection of redis-rs returns the result of each command
 host: programs
+edition: 2
 nodes: 1
 programs:
+  client-recovery: on
+  power-losses: off
+  disk-errors: off
   node: exec sh $OCTO_FILES/redis.sh
   workload: register
   invoke: $OCTO_FILES/bin/adapter

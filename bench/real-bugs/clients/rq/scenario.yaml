@@ -1,7 +1,10 @@
 name: rq
 summary: every job that RQ has accepted ends, with a status and a result that agree
 host: programs
+edition: 2
 programs:
+  power-losses: off
+  disk-errors: off
   workload: set
   invoke: PYTHONPATH=$OCTO_FILES/python python3 $OCTO_FILES/adapter.py
   clients: 2

@@ -28,44 +28,43 @@ func collectGarbage() {
 	}
 }
 
-func handle(verb string, words []string) (answer string, err error) {
-	answer = "ok"
-	switch verb {
-	case "open":
-		if db, err = badger.Open(options); err == nil {
-			go collectGarbage()
+func write(changes []change) error {
+	return db.Update(func(txn *badger.Txn) (err error) {
+		for ; len(changes) > 0 && err == nil; changes = changes[1:] {
+			if key, value := []byte(*changes[0][0]), changes[0][1]; value == nil {
+				err = txn.Delete(key)
+			} else {
+				err = txn.Set(key, []byte(*value))
+			}
 		}
-	case "write":
-		return "saved", db.Update(func(txn *badger.Txn) (err error) {
-			for ; len(words) > 0 && err == nil; words = words[2:] {
-				if words[1] == "-" {
-					err = txn.Delete([]byte(words[0]))
-				} else {
-					err = txn.Set([]byte(words[0]), []byte(words[1]))
-				}
-			}
-			return err
-		})
-	case "read":
-		err = db.View(func(txn *badger.Txn) error {
-			items := txn.NewIterator(badger.IteratorOptions{})
-			defer items.Close()
-			for items.Rewind(); items.Valid(); items.Next() {
-				value, err := items.Item().ValueCopy(nil)
-				if err != nil {
-					return err
-				}
-				answer += " " + string(items.Item().Key()) + " " + string(value)
-			}
-			return nil
-		})
-	case "compact":
-		err = db.Flatten(1)
-	case "close":
-		stop <- true
-		err = db.Close()
-	}
-	return answer, err
+		return err
+	})
 }
 
-func main() { serve(handle) }
+func scan() (pairs [][2]string, err error) {
+	err = db.View(func(txn *badger.Txn) error {
+		items := txn.NewIterator(badger.IteratorOptions{})
+		defer items.Close()
+		for items.Rewind(); items.Valid(); items.Next() {
+			value, err := items.Item().ValueCopy(nil)
+			if err != nil {
+				return err
+			}
+			pairs = append(pairs, [2]string{string(items.Item().Key()), string(value)})
+		}
+		return nil
+	})
+	return pairs, err
+}
+
+func main() {
+	var err error
+	if db, err = badger.Open(options); err != nil {
+		log.Fatal("open: ", err)
+	}
+	go collectGarbage()
+	store{write: write, scan: scan, compact: func() error { return db.Flatten(1) }, close: func() error {
+		stop <- true
+		return db.Close()
+	}}.serve()
+}

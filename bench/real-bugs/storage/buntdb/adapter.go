@@ -1,40 +1,45 @@
 package main
 
-import "github.com/tidwall/buntdb"
+import (
+	"log"
 
-var db *buntdb.DB
+	"github.com/tidwall/buntdb"
+)
 
-func handle(verb string, words []string) (answer string, err error) {
-	answer = "ok"
-	switch verb {
-	case "open":
-		if db, err = buntdb.Open("store.db"); err == nil {
-			err = db.SetConfig(buntdb.Config{SyncPolicy: buntdb.Always, AutoShrinkDisabled: true})
-		}
-	case "write":
-		return "saved", db.Update(func(tx *buntdb.Tx) (err error) {
-			for ; len(words) > 0 && err == nil; words = words[2:] {
-				if words[1] == "-" {
-					_, err = tx.Delete(words[0])
-				} else {
-					_, _, err = tx.Set(words[0], words[1], nil)
-				}
-			}
-			return err
-		})
-	case "read":
-		err = db.View(func(tx *buntdb.Tx) error {
-			return tx.Ascend("", func(key, value string) bool {
-				answer += " " + key + " " + value
-				return true
-			})
-		})
-	case "compact":
-		err = db.Shrink()
-	case "close":
-		err = db.Close()
+func main() {
+	db, err := buntdb.Open("store.db")
+	if err == nil {
+		err = db.SetConfig(buntdb.Config{SyncPolicy: buntdb.Always, AutoShrinkDisabled: true})
 	}
-	return answer, err
+	if err != nil {
+		log.Fatal("open: ", err)
+	}
+	store{
+		write: func(changes []change) error {
+			return db.Update(func(tx *buntdb.Tx) (err error) {
+				for _, change := range changes {
+					if change[1] != nil {
+						_, _, err = tx.Set(*change[0], *change[1], nil)
+					} else {
+						_, err = tx.Delete(*change[0])
+					}
+					if err != nil && err != buntdb.ErrNotFound {
+						return err
+					}
+				}
+				return nil
+			})
+		},
+		scan: func() (pairs [][2]string, err error) {
+			err = db.View(func(tx *buntdb.Tx) error {
+				return tx.Ascend("", func(key, value string) bool {
+					pairs = append(pairs, [2]string{key, value})
+					return true
+				})
+			})
+			return pairs, err
+		},
+		compact: db.Shrink,
+		close:   db.Close,
+	}.serve()
 }
-
-func main() { serve(handle) }

@@ -1,44 +1,37 @@
 use fjall::{Database, Keyspace, KeyspaceCreateOptions, PersistMode};
 
-fn handle(store: &mut Option<(Keyspace, Database)>, words: &[&str]) -> fjall::Result<String> {
-    let mut answer = String::from("ok");
-    match (words[0], &store) {
-        ("open", _) => {
-            // One of several workers would spin, which takes most of the CPU time of a run.
-            let db = Database::builder("store").worker_threads(1).open()?;
-            let options = || KeyspaceCreateOptions::default().max_memtable_size(8 << 10);
-            *store = Some((db.keyspace("items", options)?, db));
+/// Returns the value of the answer. `words` are the key and the value of each change.
+fn perform(db: &Database, items: &Keyspace, function: &str, words: &[&str]) -> fjall::Result<String> {
+    if function == "scan" {
+        let mut pairs = Vec::new();
+        for item in items.iter() {
+            let (key, value) = item.into_inner()?;
+            pairs.push([key, value].map(|word| word.escape_ascii().to_string()));
         }
-        ("write", Some((items, db))) => {
-            let mut batch = db.batch().durability(Some(PersistMode::SyncAll));
-            for pair in words[1..].chunks(2) {
-                match pair[1] {
-                    "-" => batch.remove(items, pair[0]),
-                    value => batch.insert(items, pair[0], value),
-                }
-            }
-            batch.commit()?;
-            answer = "saved".into();
-        }
-        ("read", Some((items, _))) => {
-            for item in items.iter() {
-                let (key, value) = item.into_inner()?;
-                for word in [key, value] {
-                    answer = answer + " " + &String::from_utf8_lossy(&word);
-                }
-            }
-        }
-        ("close", _) => *store = None,
-        _ => {} // It compacts in the background.
+        return Ok(format!("{pairs:?}"));
     }
-    Ok(answer)
+    let mut batch = db.batch().durability(Some(PersistMode::SyncAll));
+    for change in words.chunks(2) {
+        match change {
+            [key] | [key, "null"] => batch.remove(items, *key),
+            _ => batch.insert(items, change[0], change[1]),
+        }
+    }
+    batch.commit().map(|()| "null".into())
 }
 
-fn main() {
-    let mut store = None;
+fn main() -> fjall::Result<()> {
+    // One of several workers would spin, which takes most of the CPU time of a run.
+    let db = Database::builder("store").worker_threads(1).open()?;
+    let items = db.keyspace("items", || KeyspaceCreateOptions::default().max_memtable_size(8 << 10))?;
     for line in std::io::stdin().lines().map_while(Result::ok) {
-        let words: Vec<&str> = line.split(' ').collect();
-        let answer = handle(&mut store, &words).unwrap_or_else(|error| format!("error {error:?}"));
-        println!("{}", answer.replace('\n', " "));
+        // Keys and values have none of JSON's punctuation.
+        let words: Vec<&str> =
+            line.split(|c| "{}[]:,\"".contains(c)).filter(|word| !["", "f", "key", "value"].contains(word)).collect();
+        match perform(&db, &items, words[0], &words[1..]) {
+            Ok(value) => println!("{{\"type\":\"ok\",\"value\":{value}}}"),
+            Err(error) => println!("{{\"type\":\"info\",\"error\":{:?}}}", format!("{error:?}")),
+        }
     }
+    Ok(())
 }

@@ -1,11 +1,8 @@
 name: fjall
 summary: Fjall keeps the batches that it commits with SyncAll
 host: programs
-nodes: 1
-faults:
-  crash-at-io: on
+edition: 2
 programs:
-  survives: disk-full, disk-write-error, disk-sync-error
-  node: exec $OCTO_FILES/driver work transactions 1 $OCTO_FILES/bin/adapter
-  check-node: exec $OCTO_FILES/driver check transactions 1 $OCTO_FILES/bin/adapter
-  time: 1s
+  node: exec $OCTO_FILES/bin/adapter
+  workload: store
+  functions: put, delete, batch, scan
