@@ -399,6 +399,7 @@ programs_tests = {
   'services': {'suites': ['short']},
   'signatures': {},
   'sizes': {'script': 'disks', 'cases': ['Sizes'], 'suites': ['slow']},
+  'store-mistakes': {'script': 'stores', 'cases': ['Mistakes'], 'suites': ['slow']},
   'stores': {'cases': ['Stores', 'CrashTests']},
   'stories': {'suites': ['short']},
   'suite': {},

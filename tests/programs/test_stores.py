@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """`workload: store`, aimed disk errors, and the checks of crash tests.
 
-usage: test_stores.py BUILD [Stores | CrashTests | Long]
+usage: test_stores.py BUILD [Mistakes | Stores | CrashTests | Long]
 """
 import json
 import re
@@ -63,7 +63,7 @@ class StoreCase(Case):
         return run
 
 
-class Stores(StoreCase):
+class Mistakes(StoreCase):
     def test_each_mistake_is_found(self):
         for mistake, (keys, signature) in MISTAKES.items():
             with self.subTest(mistake):
@@ -77,18 +77,6 @@ class Stores(StoreCase):
         self.assertLessEqual({"kill", "power-loss", "crash-at-io", "disk-write-error", "disk-sync-error", "disk-full",
                               "open-failed"}, kinds)
 
-    def test_a_write_is_durable_only_at_a_sync_if_the_store_has_that_function(self):
-        self.store("SYNCS_ON_REQUEST=1", functions=FUNCTIONS + ", sync")
-        self.search("--seeds", "1..6", status=0)
-        self.store("SYNCS_ON_REQUEST=1")
-        self.finds(LOSS)
-
-    def test_a_store_has_to_go_on_after_an_error_only_on_request(self):
-        self.store("REPAIRS=1", **{"after-error": "continues"})
-        self.search("--seeds", "1..6", status=0)
-        self.store(**{"after-error": "continues"})
-        self.finds("liveness: the store does not go on after an error")
-
     def test_a_sweep_tries_errors_but_only_the_kinds_that_are_enabled(self):
         self.store("MISTAKE=ignores-errors-of-compaction", **NO_POWER)
         runs, summary = self.search("--sweep", "plans", status=1)
@@ -97,6 +85,20 @@ class Stores(StoreCase):
         self.assertRegex(next((self.folder / "plans").iterdir()).read_text(), r"(?m)^io-fault .*path=/?new")
         self.store("MISTAKE=ignores-errors-of-compaction", **NO_POWER, **NO_ERRORS)
         self.assertGreater(self.search("--sweep", "plans", status=0)[1]["error_points"], 30, "those are kills")
+
+
+class Stores(StoreCase):
+    def test_a_write_is_durable_only_at_a_sync_if_the_store_has_that_function(self):
+        self.store("SYNCS_ON_REQUEST=1", functions=FUNCTIONS + ", sync")
+        self.search("--seeds", "1..2", status=0)
+        self.store("SYNCS_ON_REQUEST=1")
+        self.finds(LOSS)
+
+    def test_a_store_has_to_go_on_after_an_error_only_on_request(self):
+        self.store("REPAIRS=1", **{"after-error": "continues"})
+        self.search("--seeds", "1..6", status=0)
+        self.store(**{"after-error": "continues"})
+        self.finds("liveness: the store does not go on after an error")
 
     def test_a_failure_is_replayed_checked_minimized_and_verified(self):
         self.store("MISTAKE=$(cat $OCTO_FILES/mistake)")

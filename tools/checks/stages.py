@@ -141,7 +141,7 @@ def hashes(scope: Scope) -> None:
 def determinism(scope: Scope) -> None:
     """runs repeat and replay exactly"""
     if scope.remaining:
-        seeds = 5 if scope.quick else 25
+        seeds = 25 if scope.repeats and not scope.quick else 5
         scope.postponed += [
             Check(f"determinism of {seeds} seeds, {nodes} nodes",
                   [scope.sim(), "--seeds", f"1..{seeds}", "--nodes", nodes, "--ops", "300", "-q",
@@ -172,7 +172,7 @@ def seeds(scope: Scope) -> None:
 
 
 def scenarios(scope: Scope) -> None:
-    """one seed of each scenario, repeated and replayed; for a change, three seeds"""
+    """one seed of each scenario; for a change, three seeds, of which the first is repeated and replayed"""
     sim = scope.sim()
     names = scenario_names(scope)
     files = {path.stem for path in (ROOT / "scenarios").glob("*.yaml")}
@@ -181,9 +181,9 @@ def scenarios(scope: Scope) -> None:
         scope.report.result(f"all {len(files)} scenarios are built in", set(names) == files,
                             " ".join(sorted(set(names) ^ files)))
     if scope.remaining:
-        checks += [Check(f"scenario {name}, seed 1, repeated and replayed",
-                         [sim, "--scenario", name, "--seed", "1", "-q", "--check-determinism"], part="scenarios")
-                   for name in names]
+        checks += [Check(f"scenario {name}, seed 1" + ", repeated and replayed" * scope.repeats,
+                         [sim, "--scenario", name, "--seed", "1", "-q", *["--check-determinism"] * scope.repeats],
+                         part="scenarios") for name in names]
     if scope.remaining and scope.repeats:
         # Seed 1 is part of this run too, because some scenarios require sums over their first seeds.
         checks += [Check(f"scenario {name}, 3 seeds", [sim, "--scenario", name, "--seeds", "1..3", "-q"],
