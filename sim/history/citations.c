@@ -14,18 +14,19 @@
 static const char *operation_text(const struct history *history, uint32_t number,
                                   char out[OPERATION_BYTES])
 {
-    static const char *const names[] = {"",        "txn",     "add",      "read",
-                                        "send",    "poll",    "enqueue",  "dequeue",
-                                        "acquire", "release", "transfer", "abandon",
- "change", "get", "scan", "sync", "compact", "open"};
+    static const char *const names[] = {
+        "",        "txn",      "add",     "read",   "send", "poll", "enqueue", "dequeue", "acquire",
+        "release", "transfer", "abandon", "change", "get",  "scan", "sync",    "compact", "open"};
     static const char *const outcomes[] = {"", "", " (failed)", " (indeterminate)"};
     _Static_assert(sizeof names / sizeof names[0] == OCTO_OP_OPEN + 1, "every function has a name");
     const struct octo_op *const op = &history->ops[number];
     const struct history_source *const source = &history->sources[number];
-    const bool transaction = op->function == OCTO_OP_TXN || op->function == OCTO_OP_CHANGE || op->function == OCTO_OP_GET;
+    const bool transaction = op->function == OCTO_OP_TXN || op->function == OCTO_OP_CHANGE ||
+                             op->function == OCTO_OP_GET;
     const bool returns = op->outcome == OCTO_OP_OK &&
                          (op->result != OCTO_OP_NIL || op->function == OCTO_OP_READ ||
-                          op->function == OCTO_OP_POLL || op->function == OCTO_OP_SCAN || op->function == OCTO_OP_DEQUEUE);
+                          op->function == OCTO_OP_POLL || op->function == OCTO_OP_SCAN ||
+                          op->function == OCTO_OP_DEQUEUE);
     const struct history_slice nothing = {0, 0};
     char key[HISTORY_SHOWN_BYTES], argument[HISTORY_SHOWN_BYTES], value[VALUE_BYTES];
 

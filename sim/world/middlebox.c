@@ -118,16 +118,21 @@ bool middlebox_refuses(struct octo_world *world, struct socket *from)
     return true;
 }
 
+static bool is_half_open(const struct socket *end)
+{
+    return !is_open(end->other) && socket_tcp_phase(end) == TCP_PHASE_ESTABLISHED;
+}
+
 const struct socket *sockets_rescue(const struct octo_world *world, uint8_t actor)
 {
     const struct socket *first = NULL;
 
     for (const struct stream *stream = world->sockets->streams; stream != NULL;
          stream = stream->next) {
-        for (const struct socket *end = stream->ends; stream->forgotten && end < stream->ends + 2;
-             end++) {
-            if (is_open(end) && (actor == 0 || end->actor == actor) &&
-                end->tcp.timer.due != OCTO_NEVER &&
+        for (const struct socket *end = stream->ends; end < stream->ends + 2; end++) {
+            if (is_open(end) && end->tcp.timer.due != OCTO_NEVER &&
+                (actor == 0 ? stream->forgotten
+                            : end->actor == actor && (stream->forgotten || is_half_open(end))) &&
                 (first == NULL || end->tcp.timer.due < first->tcp.timer.due))
                 first = end;
         }

@@ -223,7 +223,8 @@ void sockets_hold(struct octo_world *world, struct socket_link link, uint32_t mo
 octo_time_ns sockets_held_until(const struct octo_world *world, struct socket_link link);
 
 /* sockets_rescue returns the open socket of a forgotten connection whose keep-alive is due next, or
- * NULL. Unless `actor` is 0, only its own count. sockets_await_answer says whether an actor has
+ * NULL. Unless `actor` is 0, only its own count, but also those whose peer has vanished.
+ * sockets_await_answer says whether an actor has
  * written last on a sound connection. */
 const struct socket *sockets_rescue(const struct octo_world *world, uint8_t actor);
 bool sockets_await_answer(const struct octo_world *world, uint8_t actor);

@@ -1,6 +1,7 @@
 /* A key-value store with an adapter for `workload: store`: a log of records with checksums, which
  * is written anew when it is opened or compacted. MISTAKE in the environment names one of its
  * mistakes. */
+#include <ctype.h>
 #include <fcntl.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -130,7 +131,12 @@ static void records_apply(const char *bytes, size_t size)
             (head.sum != sum_of(bytes + sizeof head, head.size) && !makes("has-no-checksums")))
             break;
         char *const text = calloc(1, head.size + 16);
-        changes_apply(memcpy(text, bytes + sizeof head, head.size));
+        for (size_t i = 0; i < head.size; i++) /* An answer has to stay JSON. */
+            text[i] =
+                (char)(isprint((uint8_t)bytes[sizeof head + i]) && bytes[sizeof head + i] != '\\'
+                           ? bytes[sizeof head + i]
+                           : '?');
+        changes_apply(text);
         free(text);
     }
     if (size > 0 && makes("refuses-torn-records")) {

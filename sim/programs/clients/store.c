@@ -7,14 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NODE         1u
-#define SILENT_NS    (100 * OCTO_MS)
-#define HUNG_NS      (2 * OCTO_SECOND) /* The faults end after so much silence. */
-#define OVERTIME_NS  (500 * OCTO_MS)   /* for the kinds that a scenario turns on */
-#define PAUSE_MAX_NS (8 * OCTO_SECOND)
-#define REFUSALS_MAX 8u /* in a row, on a sound disk; that takes some seconds */
+#define NODE                 1u
+#define SILENT_NS            (100 * OCTO_MS)
+#define HUNG_NS              (2 * OCTO_SECOND) /* The faults end after so much silence. */
+#define OVERTIME_NS          (500 * OCTO_MS)   /* for the kinds that a scenario turns on */
+#define PAUSE_MAX_NS         (8 * OCTO_SECOND)
+#define REFUSALS_MAX         8u /* in a row, on a sound disk; that takes some seconds */
 #define OPERATIONS_PER_FAULT 100u
-#define FINAL_VALUE  (GENERATED_VALUE_LIMIT - 1000000) /* The last writes count from here. */
+#define FINAL_VALUE          (GENERATED_VALUE_LIMIT - 1000000) /* The last writes count from here. */
 
 static struct store_run *store_of(const struct octo_world *world)
 {
@@ -64,7 +64,8 @@ bool store_has_had_enough(const struct octo_world *world, uint64_t faults)
 {
     const struct store_load *const load = &store_of(world)->load;
 
-    return drives_store(world) && faults > 2 * load->sequence / load->length + load->sequence / OPERATIONS_PER_FAULT;
+    return drives_store(world) &&
+           faults > 2 * load->sequence / load->length + load->sequence / OPERATIONS_PER_FAULT;
 }
 
 const char *store_name(const struct octo_world *world)
@@ -322,7 +323,9 @@ static void operation_end(struct octo_world *world, struct answer *answer)
         answer_error_set(answer, answer->foreign);
     driver_history_add(world, 0, &store->op, answer, NULL);
     if (store->purpose == STORE_WORKS && driver->planned) {
-        op_lines_answered(&driver->lines, world, 0, true, answer->type == ANSWER_OK);
+        /* A fix may refuse what the failure has acknowledged in spite of an error. */
+        op_lines_answered(&driver->lines, world, 0, true,
+                          answer->type == ANSWER_OK || may_refuse(world));
         op_lines_ended(&driver->lines, world, 0);
     }
     store->due += store->purpose == STORE_WORKS ? world->now - store->began : 0;

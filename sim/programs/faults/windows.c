@@ -77,8 +77,8 @@ void windows_tick(struct policies *policies, const struct octo_world *world, uin
         .purpose = OCTO_DECIDE_CRASH, .detail = OCTO_CRASH_TERMINATED, .identity = {tick}};
     uint64_t bits;
 
-    if (world->swarm.terminate_ppm != 0 && policies_decide(policies, key, &bits) &&
-        octo_strikes(bits, world->swarm.terminate_ppm))
+    if (world->swarm.terminate_ppm != 0 && !long_outage_lasts(policies, world->now) &&
+        policies_decide(policies, key, &bits) && octo_strikes(bits, world->swarm.terminate_ppm))
         policies->intents[SLOT_TERMINATE] = (struct intent){
             .at_ns = world->now + 1 + octo_range(schedule_part(bits, PART_OFFSET), TICK_NS - 1),
             .bits = bits,
