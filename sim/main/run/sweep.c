@@ -64,6 +64,7 @@ struct sweep {
     struct octo_plan points; /* a line for each point; `bits` of an io-fault are its faults */
     uint32_t faults;         /* that the scenario enables, as bits of enum io_fault */
     bool cuts_power;
+    octo_time_ns opened_ns; /* A store has answered its first operation by then. */
     struct trial trial;
     struct run_result outcome;   /* of the latest run */
     struct observations missing; /* the evidence that the runs without faults have lacked */
@@ -259,14 +260,20 @@ static bool plan_try(struct sweep *sweep)
 
 /* A store that had all of `time` would be idle for most of it, and have all its files written back.
  * It needs as long to start again as it has to start. */
-static void quiet_advance(struct octo_plan *plan, const struct octo_plan *recording)
+static void store_times_take(struct sweep *sweep, const struct octo_plan *recording)
 {
+    struct octo_plan *const plan = &sweep->plan;
     octo_time_ns last = 0;
 
-    for (uint32_t i = 0; i < recording->count; i++)
-        last = recording->lines[i].key.purpose == OCTO_PLAN_OP ? recording->lines[i].at_ns : last;
-    if (programs_workload(&plan->options) == GENERATED_STORE && plan->count == 0)
-        plan->quiet_ns = plan->stage_ns = octo_min_u64(plan->quiet_ns, 2 * last + STORE_TAIL_NS);
+    if (programs_workload(&plan->options) != GENERATED_STORE || plan->count != 0)
+        return;
+    for (uint32_t i = 0, count = 0; i < recording->count; i++) {
+        if (recording->lines[i].key.purpose != OCTO_PLAN_OP)
+            continue;
+        last = recording->lines[i].at_ns;
+        sweep->opened_ns = ++count == 2 ? last : sweep->opened_ns;
+    }
+    plan->quiet_ns = plan->stage_ns = octo_min_u64(plan->quiet_ns, 2 * last + STORE_TAIL_NS);
 }
 
 /* Runs sweep->plan, unless the sweep is over. A plan without a point lists the points. Any other is
@@ -296,7 +303,7 @@ static enum sim_exit trial_run(struct sweep *sweep)
         if (ran)
             failure_report(sweep, outcome, &recording);
     }
-    quiet_advance(&sweep->plan, &recording);
+    store_times_take(sweep, &recording);
     octo_plan_free(&recording);
     if (ran)
         return status;
@@ -385,16 +392,22 @@ static void fault_try(struct sweep *sweep, const struct octo_plan_line *point, e
         (void)trial_run(sweep);
 }
 
-/* The first operations of each kind on each file of a store come first: they take the most paths.
- */
+/* The first operations of each kind on each file of a store take the most paths, and those of its
+ * creation matter least. */
+static uint32_t pass_of(const struct sweep *sweep, const struct octo_plan_line *point)
+{
+    if (programs_workload(&sweep->plan.options) != GENERATED_STORE)
+        return 0;
+    return point->at_ns < sweep->opened_ns ? 2 : point->key.attempt >= RARE_ATTEMPTS;
+}
+
 static void points_try(struct sweep *sweep)
 {
-    const bool sorts = programs_workload(&sweep->plan.options) == GENERATED_STORE;
     uint32_t done = 0;
 
-    for (uint32_t i = 0; i < 2 * sweep->points.count && !is_over(sweep); i++) {
+    for (uint32_t i = 0; i < 3 * sweep->points.count && !is_over(sweep); i++) {
         const struct octo_plan_line *const point = &sweep->points.lines[i % sweep->points.count];
-        if ((i < sweep->points.count) != (!sorts || point->key.attempt < RARE_ATTEMPTS) ||
+        if (pass_of(sweep, point) != i / sweep->points.count ||
             point->at_ns >= sweep->plan.quiet_ns)
             continue;
         (void)sim_progress_show(&sweep->progress, "seed %" PRIu64 ", %spoint %u of %u",

@@ -57,6 +57,10 @@ bool store_opens(const struct octo_world *world);
 bool store_is_silent(const struct octo_world *world);
 bool store_has_to_go_on(const struct octo_world *world);
 
+/* store_is_spared says that a store is spared until its first answer, as in three seeds of four.
+ * Otherwise one defect in its creation would end most runs. */
+bool store_is_spared(const struct octo_world *world);
+
 /* store_has_had_enough says whether a store, having had so many faults of a sort, should work for a
  * while. Each restart costs as much as many operations, and only work leads to new states. */
 bool store_has_had_enough(const struct octo_world *world, uint64_t faults);

@@ -75,6 +75,8 @@ const char *fault_obstacle(const struct octo_world *world, const struct fault *f
         return "'require' allows no more";
     if (fault->origin == FROM_POLICY && store_is_silent(world)) /* A restart would hide a hang. */
         return "the store has not answered lately";
+    if (fault->origin == FROM_POLICY && store_is_spared(world))
+        return "the store is being created";
     if (fault->action == OCTO_SIM_NETWORK)
         return network_obstacle(world, fault);
     if (fault->client != 0)

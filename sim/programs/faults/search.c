@@ -108,7 +108,7 @@ static void window_begin(struct octo_world *world, uint32_t number)
 /* The world has decided this at time 0, for the first directory entries (crash_format_begin). */
 static void early_loss_inject(struct octo_world *world, octo_node_id id)
 {
-    if (world->hosts[id].up && !world_faults_off(world))
+    if (world->hosts[id].up && !world_faults_off(world) && !store_is_spared(world))
         (void)fault_inject(world, &(struct fault){.origin = FROM_DECISION,
                                                   .action = OCTO_SIM_POWER_LOSS,
                                                   .kind = OCTO_FAULT_POWER_LOSS,

@@ -1,6 +1,7 @@
 /* The calls about memory that stays mapped: msync, madvise, mincore and mlock. */
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/linux/maps.h"
+#include "sim/programs/linux/disk_calls.h"
 
 #include <sys/syscall.h>
 

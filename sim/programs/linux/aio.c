@@ -2,6 +2,7 @@
  * files without O_DIRECT. */
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/linux/maps.h"
+#include "sim/programs/linux/disk_calls.h"
 
 #include <linux/aio_abi.h>
 

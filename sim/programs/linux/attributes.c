@@ -1,5 +1,6 @@
 /* The attributes of files and of file systems. */
 #include "sim/programs/linux/calls.h"
+#include "sim/programs/linux/disk_calls.h"
 
 #include <linux/magic.h>
 #include <sys/statfs.h>

@@ -3,6 +3,7 @@
 #include "sim/programs/linux/container.h"
 
 #include "sim/scenario/quirks.h"
+#include "sim/programs/linux/disk_calls.h"
 
 #include <stdlib.h>
 

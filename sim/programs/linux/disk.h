@@ -2,7 +2,7 @@
 #ifndef OCTO_SIM_PROGRAMS_LINUX_DISK_H
 #define OCTO_SIM_PROGRAMS_LINUX_DISK_H
 
-#include "sim/programs/linux/files.h"
+#include "sim/programs/linux/disk_calls.h"
 #include "sim/scenario/service.h"
 
 struct disk {

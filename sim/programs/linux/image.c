@@ -6,6 +6,7 @@
  * image. */
 #include "sim/programs/linux/files.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/programs/linux/disk_calls.h"
 
 #include <stdlib.h>
 

@@ -2,6 +2,7 @@
 #include "sim/programs/linux/launch.h"
 #include "sim/programs/linux/starts.h"
 #include "sim/programs/linux/files.h"
+#include "sim/programs/linux/disk_calls.h"
 
 #include <stdarg.h>
 #include <stdlib.h>

@@ -5,6 +5,7 @@
 #include "sim/programs/tracer/storage.h"
 #include "sim/base/host_limits.h"
 #include "sim/programs/tracer/traps.h"
+#include "sim/programs/linux/disk_calls.h"
 
 #include <sys/syscall.h>
 

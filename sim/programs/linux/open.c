@@ -1,6 +1,7 @@
 /* Opening files. */
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/linux/stand_ins.h"
+#include "sim/programs/linux/disk_calls.h"
 
 #include <sys/mman.h>
 #include <unistd.h>

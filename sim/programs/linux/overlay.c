@@ -1,6 +1,7 @@
 /* Writable trees that begin as inputs; see container.h. */
 #include "sim/programs/linux/container.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/programs/linux/disk_calls.h"
 
 /* ---- Names ----------------------------------------------------------------------------------- */
 

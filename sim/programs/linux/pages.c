@@ -4,6 +4,7 @@
  * On Linux, a store to a page that has no space on a full disk gets SIGBUS. While a disk is full,
  * the maps of its files are `guarded`: those pages are read-only, whatever the table says. */
 #include "sim/programs/linux/maps.h"
+#include "sim/programs/linux/disk_calls.h"
 
 #include <sys/syscall.h>
 

@@ -1,6 +1,7 @@
 /* The contents of regular files, and their syncs. disk.c knows what is durable. */
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/programs/linux/disk_calls.h"
 
 #include <unistd.h>
 

@@ -3,6 +3,7 @@
 #include "sim/programs/linux/launch.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/scenario/programs.h"
+#include "sim/programs/linux/disk_calls.h"
 
 _Static_assert(DNS_HOST == (10 << 24 | 2 << 8 | 53), "resolv.conf has this address");
 

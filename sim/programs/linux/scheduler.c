@@ -9,6 +9,7 @@
 #include "sim/programs/linux/threads.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/quirks.h"
+#include "sim/programs/linux/disk_calls.h"
 
 #include <inttypes.h>
 #include <sys/syscall.h>

@@ -3,6 +3,7 @@
 #include "sim/programs/linux/calls.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/quirks.h"
+#include "sim/programs/linux/disk_calls.h"
 
 #include <sys/uio.h>
 

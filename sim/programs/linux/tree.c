@@ -6,6 +6,7 @@
  * times of directories never come from the host. */
 #include "sim/programs/linux/container.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/programs/linux/disk_calls.h"
 
 #include <stdlib.h>
 #include <unistd.h>
