@@ -295,6 +295,13 @@ class Languages(Debugging):
         self.assert_forwards()
         self.assert_finds_guilty_line("'main.limit'", first=["set language c"])
 
+    def test_stacks_show_parked_goroutines(self):
+        self.build("ledger.go", "go", "build")
+        stacks = self.sim("--until", "50ms", "--stacks")
+        self.assert_in_order(stacks, "goroutine 1 waits\n", "runtime.chanrecv", r"main.main .*ledger.go:\d+",
+                             r"goroutine \d+ waits\n", "time.Sleep", "main.clerk", r"goroutine \d+ waits")
+        self.assertNotIn("bgsweep", stacks)
+
     def test_rust(self):
         self.build("ledger.rs", "rustc", "--edition=2021", "-g")
         self.assert_forwards()

@@ -61,20 +61,52 @@ static const struct module *module_of(const struct linux_thread *thread, int han
     return modules = module;
 }
 
+/* Sets the address for which some code was linked. False: it is in no segment of the file. */
+static bool linked_find(Elf *elf, const struct linux_code *code, Dwarf_Addr *linked)
+{
+    GElf_Phdr segment;
+
+    for (int i = 0; elf != NULL && gelf_getphdr(elf, i, &segment) != NULL; i++) {
+        if (segment.p_type == PT_LOAD && code->offset - segment.p_offset < segment.p_filesz) {
+            *linked = segment.p_vaddr + (code->offset - segment.p_offset);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns the debug information of some code, or NULL, and sets its address there. */
 static Dwarf *dwarf_of(const struct linux_thread *thread, const struct linux_code *code,
                        Dwarf_Addr *linked)
 {
     const struct module *const module = module_of(thread, code->handle);
-    GElf_Phdr segment;
 
-    for (int i = 0; module->dwarf != NULL && gelf_getphdr(module->elf, i, &segment) != NULL; i++) {
-        if (segment.p_type == PT_LOAD && code->offset - segment.p_offset < segment.p_filesz) {
-            *linked = segment.p_vaddr + (code->offset - segment.p_offset);
-            return module->dwarf;
+    return linked_find(module->elf, code, linked) ? module->dwarf : NULL;
+}
+
+uint64_t source_variable_find(const struct linux_thread *thread, uint64_t address, const char *name)
+{
+    struct linux_code code;
+    Dwarf_Addr linked;
+    GElf_Shdr header;
+    GElf_Sym symbol;
+
+    linux_thread_code(thread, address, &code);
+    Elf *const elf = module_of(thread, code.handle)->elf;
+    if (!linked_find(elf, &code, &linked))
+        return 0;
+    for (Elf_Scn *section = NULL; (section = elf_nextscn(elf, section)) != NULL;) {
+        Elf_Data *const table =
+            gelf_getshdr(section, &header) != NULL && header.sh_type == SHT_SYMTAB
+                ? elf_getdata(section, NULL)
+                : NULL;
+        for (int i = 0; table != NULL && gelf_getsym(table, i, &symbol) != NULL; i++) {
+            const char *const own = elf_strptr(elf, header.sh_link, symbol.st_name);
+            if (own != NULL && strcmp(own, name) == 0)
+                return symbol.st_value + (address - linked);
         }
     }
-    return NULL;
+    return 0;
 }
 
 /* Go and clang write no table of the units' addresses. */
