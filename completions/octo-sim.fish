@@ -35,6 +35,7 @@ complete -c octo-sim -l replay -r -F -d 'replay a plan, a bundle, or every plan 
 complete -c octo-sim -l pack -r -F -d 'save a bundle, which holds the plan and every file that the run has read'
 complete -c octo-sim -l verify -r -F -d 'say whether the failure of a plan is fixed'
 complete -c octo-sim -l tries -x -d 'with --verify, make exactly N tries'
+complete -c octo-sim -l no-search -d 'with --verify, run only the plan and its variants'
 complete -c octo-sim -l near -x -d 'run the plan under other schedules'
 complete -c octo-sim -l strict -d 'with --replay, exit with status 5 if the plan no longer fits the code'
 complete -c octo-sim -l branch -x -d 'draw the decisions after this time from another seed'

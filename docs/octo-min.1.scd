@@ -82,14 +82,14 @@ Flags cannot be abbreviated. A value follows as the next word or after *=*.
 	loss of that record.
 
 *--jobs* _N_
-	Replay candidates in _N_ processes, 1 to 64. The default is one per core, and one
-	for programs. The result does not depend on _N_.
+	Replay candidates in _N_ processes, 1 to 64. The default is one per core. For
+	programs it is one, except for the rate. The result does not depend on _N_.
 
 *--for* _TIME_
 	Stop after this time, such as _90s_, _10m_ or _2h_, with the best plan so far, and
 	say so. A number from 1 to 86400 means seconds. With 0, stop only when nothing
-	improves. The default is 60s. For programs it is the time of 100 runs, if that
-	is longer.
+	improves. The default is 60s. For programs it is the work of 100 runs, whatever
+	time that takes.
 
 *--no-checkpoints*
 	Programs: begin every replay at the start. The result is the same.
@@ -99,8 +99,9 @@ Flags cannot be abbreviated. A value follows as the next word or after *=*.
 	written only if *--output* is given. _seed_ is the seed of the plan, _moved_
 	says whether it comes from another run, and _no_return_ns_ is the point of no
 	return, or null if the search stopped before it. If only an interval is known,
-	that is its end, and _no_return_after_ns_ its start. _finished_ is false if time ran
-	out, or the search was interrupted.
+	that is its end, and _no_return_after_ns_ its start. _finished_ is false if the search
+	reached its limit or was interrupted. _cannot_verify_ says why a plan of programs
+	cannot show a fix, or is null.
 
 *-q*, *--quiet*
 	Print only the plan.

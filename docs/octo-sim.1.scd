@@ -219,15 +219,17 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 
 *--verify* _PLAN_
 	Programs: try a plan, the plan of a bundle, or all of a folder against today's
-	programs, with other schedules and small shifts. The exit status is 1 if any try
-	fails; its plan is saved as _PLAN_.failed, or where *--record* says. It is 0,
-	_fixed_, if enough tries reach the failure's conditions and pass. Otherwise it
-	is 4, _cannot tell_, as it is without the rate that *octo-min*(1) records.
-	*--known*, *--json* and *--quiet* apply.
+	programs, with other schedules and variants, and search its scenario. The exit
+	status is 1 if a run fails; its plan is saved as _PLAN_.failed, or where *--record*
+	says. It is 0, _fixed_, if enough tries and seeds pass. Otherwise it is 4, _cannot
+	tell_, as it is without the rate that *octo-min*(1) records. *--known*, *--json*,
+	*--quiet*, *--jobs* and *--no-checkpoints* apply.
+
+*--no-search*
+	With *--verify*: run only the plan and its variants.
 
 *--tries* _N_
-	With *--verify*: make _N_ tries, 1 to 100000, and not as many as the plan's rate
-	needs.
+	Likewise, but make _N_ tries, 1 to 100000, and not as many as the plan's rate needs.
 
 *--near* _N_
 	Programs, with *--replay*: run the plan's faults under _N_ other schedules, 1 to

@@ -94,6 +94,7 @@ unit_tests = {
   'plan': sim,
   'plan_programs': sim,
   'verdict': [hook, oracle],
+  'verify': sim,
   'queue': sim,
   'raft': [hook, vfs],
   'raft_leader': [hook, vfs],
@@ -177,7 +178,7 @@ optimized_units = ['history', 'image', 'limits', 'oracles_end', 'pile_model', 's
 # These test code that the simulator of programs uses. The others run with sanitizers in tools/check --changed.
 sanitized_units = ['command', 'fatal_line', 'files', 'generated', 'history', 'history_bank', 'history_ops',
   'history_redelivery', 'judge', 'linearizable', 'list_append', 'plan', 'plan_programs', 'policies', 'scenario',
-  'sites', 'text', 'verdict', 'view']
+  'sites', 'text', 'verdict', 'verify', 'view']
 foreach name, needs : unit_tests
   suites = ['unit'] + (name in timed_units ? ['timed'] : []) + (name in timed_units + optimized_units ? [] : ['short'])
   test(name,
@@ -406,6 +407,7 @@ programs_tests = {
   'threads': {'cases': ['Short']},
   'vary': {'suites': ['short']},
   'verify': {'cases': ['Verify']},
+  'verify-search': {'script': 'verify', 'cases': ['Search', 'Minimizing']},
   'waits': {'suites': ['short']},
   'workloads': {},
   'wrong-fixes': {'script': 'verify', 'cases': ['WrongFixes'], 'suites': ['slow']},

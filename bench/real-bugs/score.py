@@ -16,6 +16,7 @@ METHOD = 1  # Raise this when stored results no longer mean the same.
 CHECK_FACTOR = 10     # The fixed release gets so many times the CPU time of the find,
 CHECK_FLOOR = 1 / 6   # but at least this share of the budget, and at most all of it.
 LOOP_FACTOR = 10      # The minimizer and each --verify get so many budgets.
+KNOWN_ROUNDS = 4      # of --verify, each of which may show another defect
 
 
 @dataclasses.dataclass(frozen=True)
@@ -118,12 +119,18 @@ class Measurement:
             score.defects.append(step["failure"])
         return dict(step["result"])
 
-    def answers(self, score: Score, subject: Subject, answer: str, *words: object) -> bool:
-        name = f"verify-{subject.folder.name}"
-        result = self.tool(score, name, subject, "octo-sim", "--verify", "../minimized.plan", "--record",
-                           "verify.plan", *words)
-        if result and result["answer"] != answer:
-            score.notes.append(f"{name}: {result['answer'].replace('_', ' ')}: {result['why']}")
+    def answers(self, score: Score, subject: Subject, answer: str, known: list[str]) -> bool:
+        """Lists each other failure that ends --verify as known, and tries again, as a user would."""
+        for attempt in range(KNOWN_ROUNDS):
+            name = f"verify-{subject.folder.name}" + f"-{attempt}" * (attempt > 0)
+            (subject.folder / "others.known").write_text("".join(f"{entry}\n" for entry in known))
+            result = self.tool(score, name, subject, "octo-sim", "--verify", "../minimized.plan", "--record",
+                               "verify.plan", "--known", "others.known")
+            if result and result["answer"] != answer:
+                score.notes.append(f"{name}: {result['answer'].replace('_', ' ')}: {result['why']}")
+            if result.get("answer") != "fails_differently":
+                break
+            known = [*known, result["signature"]]
         return result.get("answer") == answer
 
     def loop(self, score: Score, find: Table, buggy: Subject, fixed: Subject) -> None:
@@ -132,14 +139,12 @@ class Measurement:
         if not self.step("minimized", lambda: judged(buggy, self.symptom, "--replay", "../minimized.plan"))["shown"]:
             score.notes.append("the minimized plan has lost the symptom")
             return
-        fails = self.answers(score, buggy, "still_fails")
+        fails = self.answers(score, buggy, "still_fails", [])
         search = self.search(fixed, self.settings.budget)
         score.loop_seconds += search.seconds
         lacks = self.is_lacking(score, find, search)
-        # A user would list the fixed release's other defects, which otherwise end --verify.
-        (fixed.folder / "others.known").write_text(
-            "".join(f"{signature}\n" for signature in search.others if signature != find["signature"]))
-        score.verified = self.answers(score, fixed, "fixed", "--known", "others.known") and fails and lacks
+        # Another defect may have the find's signature. A try of the plan that fails so is then `known`, and not `fixed`.
+        score.verified = self.answers(score, fixed, "fixed", list(search.others)) and fails and lacks
 
 
 def judged(subject: Subject, symptom: Symptom, *words: object) -> Table:

@@ -102,7 +102,8 @@ static octo_time_ns horizon_of(const struct run_past *past, const struct octo_pl
                                             : OCTO_NEVER;
 }
 
-/* The next timed line may be a wait that listens already. */
+/* The next timed line may be a wait that listens already. Its time is still to come, and so has had
+ * no effect. */
 static uint64_t listener_digest(const struct run_past *past, const struct octo_plan *plan)
 {
     const struct octo_plan_line *next = NULL;
@@ -113,9 +114,11 @@ static uint64_t listener_digest(const struct run_past *past, const struct octo_p
             (next == NULL || line->at_ns < next->at_ns))
             next = line;
     }
-    return next != NULL && plan_line_is_wait(next) && plan_line_from(next) <= past->clock
-               ? line_hash(plan, next, 0)
-               : 0;
+    if (next == NULL || !plan_line_is_wait(next) || plan_line_from(next) > past->clock)
+        return 0;
+    struct octo_plan_line listener = *next;
+    listener.at_ns = 0;
+    return line_hash(plan, &listener, 0);
 }
 
 static uint64_t plan_digest(const struct run_past *past, const struct octo_plan *plan)
@@ -177,6 +180,10 @@ static void progress_move(struct octo_world *world, const struct octo_world_plan
 
     table->faults_done = plan_branched(world) ? table->fault_count : former->faults_done;
     table->course = former->course;
+    if (former->stale_line < plan->count) {
+        table->stale_line = former->stale_line;
+        memcpy(table->stale_why, former->stale_why, sizeof table->stale_why);
+    }
     octo_assert(table->faults_done <= table->fault_count);
     plan_wait_find(world);
     for (uint32_t old = 0, i = 0; old < former->floating_count; old++) {
@@ -194,6 +201,7 @@ static void progress_move(struct octo_world *world, const struct octo_world_plan
         if (slot->name == 0)
             continue;
         slot->matched = old->matched;
+        slot->matched_ns = old->matched_ns;
         slot->hits = old->hits;
     }
 }

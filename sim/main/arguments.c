@@ -95,7 +95,9 @@ static const struct command_flag flags[] = {
      .wants = "A..B with whole numbers A <= B up to 18446744073709551615, as in 1..1000"},
     {"keep-going", 0, "", "with --seeds, continue after a failure", COMMAND_SWITCH,
      INTO(keep_going)},
-    {"jobs", 0, "N", "run the seeds in N processes, with the same results: 1 to 256 (default 1)",
+    {"jobs", 0, "N",
+     "run the seeds in N processes, with the same results: 1 to 256 (default 1; with --verify, one "
+     "for each core)",
      COMMAND_NUMBER, INTO(jobs), 1, SIM_JOBS_MAX},
     {"coverage", 0, "FILE",
      "programs: write the functions and lines that the nodes reach, as LCOV; not of Java or Python",
@@ -128,12 +130,15 @@ static const struct command_flag flags[] = {
     {"strict", 0, "", "with --replay, exit with status 5 if the plan no longer fits the code",
      COMMAND_SWITCH, INTO(strict)},
     {"verify", 0, "PLAN",
-     "programs: run a plan, or each one in a folder, under other schedules, and say whether its "
-     "failure is fixed",
+     "programs: run a plan, or each one in a folder, under other schedules, search its scenario, "
+     "and say whether its failure is fixed",
      COMMAND_TEXT, INTO(verify)},
     {"tries", 0, "N",
-     "with --verify, make exactly N tries: 1 to 100000 (default: as many as the plan needs)",
+     "with --verify, make exactly N tries, and no search: 1 to 100000 (default: as many as the "
+     "plan needs)",
      COMMAND_NUMBER, INTO(tries), 1, 100000},
+    {"no-search", 0, "", "with --verify, run only the plan and its variants, as for bisecting",
+     COMMAND_SWITCH, INTO(no_search)},
     {"near", 0, "N",
      "programs: with --replay, run the plan under N other schedules and count the failures: 1 to "
      "100000",
@@ -446,7 +451,7 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
     char error[OCTO_SCENARIO_ERROR_BYTES];
     uint32_t given = 0;
 
-    *arguments = (struct sim_arguments){.options = octo_sim_options_default(), .jobs = 1};
+    *arguments = (struct sim_arguments){.options = octo_sim_options_default()};
     arguments->options.host = OCTO_SIM_HOST_USUAL;
     if (!take_all(program, argc, argv, &given))
         return false;

@@ -22,15 +22,16 @@ struct sim_arguments {
     bool many; /* --seeds first .. last, both included */
     uint64_t first, last;
     bool keep_going;
-    uint32_t jobs;
-    const char *known;                      /* NULL: none */
-    const char *trace, *html;               /* NULL: none; "-": standard output */
-    const char *record, *replay;            /* NULL: none */
-    const char *pack;                       /* NULL: none */
-    const char *coverage, *coverage_only;   /* NULL: none */
-    uint32_t near;                          /* the number of tries; 0: one replay */
-    const char *verify;                     /* a plan or a folder; NULL: none */
-    uint32_t tries;                         /* of each of its plans; 0: as many as needed */
+    uint32_t jobs;                        /* 0: not given */
+    const char *known;                    /* NULL: none */
+    const char *trace, *html;             /* NULL: none; "-": standard output */
+    const char *record, *replay;          /* NULL: none */
+    const char *pack;                     /* NULL: none */
+    const char *coverage, *coverage_only; /* NULL: none */
+    uint32_t near;                        /* the number of tries; 0: one replay */
+    const char *verify;                   /* a plan or a folder; NULL: none */
+    uint32_t tries;                       /* of each of its plans; 0: as many as needed */
+    bool no_search;
     const char *sweep;                      /* the folder for its plans; NULL: no sweep */
     const char *until, *gdb;                /* NULL: none */
     char *const *gdb_words;                 /* those after "--", up to NULL; or NULL */

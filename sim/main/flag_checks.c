@@ -78,7 +78,9 @@ static const char *verify_flaw(const struct sim_arguments *arguments, uint32_t g
     const char *const record = arguments->record;
 
     if (arguments->verify == NULL)
-        return arguments->tries != 0 ? "--tries is for --verify PLAN" : NULL;
+        return arguments->tries != 0  ? "--tries is for --verify PLAN"
+               : arguments->no_search ? "--no-search is for --verify PLAN"
+                                      : NULL;
     if (given != 0 || arguments->many || arguments->scenario_name != NULL ||
         arguments->replay != NULL || arguments->near != 0 || arguments->sweep != NULL ||
         arguments->branches || arguments->check_determinism || arguments->strict ||
@@ -118,7 +120,7 @@ static const char *coverage_flaw(const struct sim_arguments *arguments)
 /* Returns why --jobs does not go with the other flags, or NULL. */
 static const char *jobs_flaw(const struct sim_arguments *arguments)
 {
-    if (arguments->jobs == 1)
+    if (arguments->jobs <= 1 || arguments->verify != NULL)
         return NULL;
     if (!arguments->many || arguments->sweep != NULL)
         return "--jobs is for a range of seeds: give --seeds A..B, without --sweep";

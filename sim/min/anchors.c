@@ -158,6 +158,27 @@ static const struct min_event *resizing_before(const struct anchors *anchors,
     return NULL;
 }
 
+/* Returns the event at which the seed has aimed a fault, or NULL. */
+static const struct min_event *aim_before(const struct anchors *anchors,
+                                          const struct octo_plan_line *fault)
+{
+    char aim[PLAN_PATTERN_BYTES], text[TRIGGER_TEXT_BYTES];
+    struct trigger trigger;
+
+    (void)plan_line_text(anchors->plan->data, fault, VALUE_AIM, aim);
+    for (size_t i = anchors->events->count; aim[0] != '\0' && i-- > 0;) {
+        const struct min_event *const one = &anchors->events->items[i];
+        if (one->at + REACH_NS < fault->at_ns)
+            break;
+        if (one->at > fault->at_ns || !min_trigger_of(&one->event, &trigger))
+            continue;
+        event_describe(&one->event, text);
+        if (strcmp(text, aim) == 0)
+            return one;
+    }
+    return NULL;
+}
+
 static void choose(struct anchors *anchors, const struct min_event *one)
 {
     uint32_t at = 0;
@@ -182,9 +203,11 @@ static void fault_anchor(struct anchors *anchors, struct octo_plan_line *fault, 
     const struct min_event *const near = last_before(anchors->events, fault, false);
     const bool exact = near != NULL && near->at == fault->at_ns;
     const struct min_event *const resizing = last ? resizing_before(anchors, fault) : NULL;
+    const struct min_event *const aim =
+        (wanted & (last ? ANCHOR_RARE : ANCHOR_EARLIER)) != 0 ? aim_before(anchors, fault) : NULL;
 
-    if (resizing != NULL)
-        choose(anchors, resizing);
+    if (resizing != NULL || aim != NULL)
+        choose(anchors, resizing != NULL ? resizing : aim);
     else if (last ? (wanted & ANCHOR_RARE) != 0 : (wanted & ANCHOR_EARLIER) != 0)
         choose(anchors, rarest_before(anchors, fault, last ? LAST_SHARE : EARLIER_SHARE));
     if (last && (wanted & ANCHOR_ANSWER) != 0)
@@ -216,6 +239,23 @@ static void elections_choose(struct anchors *anchors)
         const struct min_event *const one = &anchors->events->items[i];
         if (one->event.kind == EVENT_LEADER && one->at > first && one->at <= last)
             choose(anchors, one);
+    }
+}
+
+/* A seed aims an operation at the instant in which another node has answered. */
+static void answers_choose(struct anchors *anchors)
+{
+    const struct octo_plan *const plan = anchors->plan;
+    const struct min_events *const events = anchors->events;
+
+    for (const struct octo_plan_line *line = plan->lines; line < plan->lines + plan->count;
+         line++) {
+        if (!min_is_operation(line) || min_citations_of(&events->cited, line) == 0)
+            continue;
+        const struct min_event *const answer = last_before(events, line, true);
+        if (answer != NULL && line->at_ns - answer->at <= 1 && plan_line_has(line, VALUE_NODE) &&
+            plan_line_value(line, VALUE_NODE) != answer->event.node)
+            choose(anchors, answer);
     }
 }
 
@@ -364,10 +404,11 @@ void min_anchors_set(struct octo_plan *plan, const struct min_events *events, ui
         if (min_is_fault(line) && (line->timed || line->key.purpose == OCTO_DECIDE_CRASH_AT_IO))
             fault_anchor(&anchors, line, later);
         later += min_is_fault(line);
-        plan_line_unset(line, VALUE_AIM);
     }
-    if ((wanted & ANCHOR_ELECTIONS) != 0)
+    if ((wanted & ANCHOR_ELECTIONS) != 0) {
         elections_choose(&anchors);
+        answers_choose(&anchors);
+    }
     for (uint32_t i = anchors.count; i-- > 0;)
         anchor_write(&anchors, i);
 }

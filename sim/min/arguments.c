@@ -33,8 +33,8 @@ static const struct command_flag flags[] = {
 
     COMMAND_HEADING("Search"),
     {"for", 0, "TIME",
-     "stop after this time (90s, 10m, 2h); 0 means no limit (default 60s; for programs, at least "
-     "the time of 100 runs)",
+     "stop after this time (90s, 10m, 2h); 0 means no limit (default 60s; for programs, the work "
+     "of 100 runs)",
      COMMAND_CUSTOM, INTO(for_ns), .take = limit_take,
      .wants = "a time as 90s, 10m or 2h, or seconds from 0 to 86400"},
     {"jobs", 0, "N",

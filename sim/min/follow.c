@@ -93,12 +93,30 @@ static bool awaits_election(const struct octo_plan *plan, const struct octo_plan
            trigger.kind == EVENT_LEADER;
 }
 
+static bool crashes_node(const struct octo_plan_line *line, uint8_t node)
+{
+    return (line->key.purpose == OCTO_DECIDE_CRASH ||
+            line->key.purpose == OCTO_DECIDE_CRASH_AT_IO) &&
+           !line->none && line->key.actor == node;
+}
+
+/* Without its crash, a line that counts from the start of the next life would hit the life before,
+ * and change the past. An error of a file may be needed at any time, unless no fault follows. */
+static bool is_orphan(const struct octo_plan_line *line, bool fault_follows)
+{
+    const uint8_t purpose = line->key.purpose;
+
+    return line->key.incarnation > 1 && min_is_small(line) && !min_is_outcome(line) &&
+           (!fault_follows || purpose == OCTO_DECIDE_PREEMPTION || purpose == OCTO_DECIDE_CLOCK ||
+            plan_line_may_float(line));
+}
+
 /* An election belongs to the fault before it, and any other wait to the one after it. */
 void min_fault_remove(struct octo_plan *plan, uint32_t index)
 {
     const struct octo_plan_line fault = plan->lines[index];
-    const bool crashes =
-        fault.key.purpose == OCTO_DECIDE_CRASH || fault.key.purpose == OCTO_DECIDE_CRASH_AT_IO;
+    const bool crashes = crashes_node(&fault, fault.key.actor);
+    bool in_next_life = true;
     const uint32_t count = plan->count;
     uint32_t first = index, next = index + 1;
 
@@ -111,6 +129,9 @@ void min_fault_remove(struct octo_plan *plan, uint32_t index)
     for (uint32_t i = first; i < count; i++) {
         struct octo_plan_line line = plan->lines[i];
         const bool own = crashes && i > index && line.key.actor == fault.key.actor;
+        in_next_life &= !own || !crashes_node(&line, fault.key.actor);
+        if (own && in_next_life && is_orphan(&line, next < count))
+            continue;
         line.key.incarnation -= own && line.key.incarnation > 1;
         const bool goes = min_is_anchor(&line)
                               ? i < next && awaits_election(plan, &line) == (i > index)

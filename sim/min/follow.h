@@ -59,7 +59,7 @@ enum min_anchor {
     ANCHOR_NEAR = 1u << 1,      /* and the last event of its node, */
     ANCHOR_ANSWER = 1u << 2,    /* and the last answer to a client. */
     ANCHOR_EARLIER = 1u << 3,   /* Other faults follow events that are hardly near by chance. */
-    ANCHOR_ELECTIONS = 1u << 4, /* What comes after a change of the leader waits for it. */
+    ANCHOR_ELECTIONS = 1u << 4, /* Elections are awaited, and answers that operations follow. */
     ANCHOR_FOR_CUTS = 1u << 5,  /* No trigger relies on an earlier fault. */
     ANCHOR_COUNTED = 1u << 6,   /* No wait has `from=`. A frequent event follows a counted sync, */
     ANCHOR_LINES = 1u << 7,     /* or rather a line of output. */
@@ -97,8 +97,8 @@ void min_text_set(struct octo_plan *plan, struct octo_plan_line *line, enum plan
 bool min_fails(const struct min_search *search, struct octo_plan *plan);
 /* min_lines_drop returns whether it has removed any. */
 bool min_lines_drop(struct octo_plan *plan, bool (*drops)(const struct octo_plan_line *line));
-/* min_fault_remove removes a line with the waits that depend on it, and lowers later incarnations.
- */
+/* min_fault_remove removes a line with the waits that depend on it. After a crash, it also removes
+ * what is counted within the life that this began, and lowers later incarnations. */
 void min_fault_remove(struct octo_plan *plan, uint32_t index);
 /* min_crash_time turns a `crash-at-io` line into a power loss just after its instant. */
 void min_crash_time(struct octo_plan_line *line);
@@ -119,6 +119,10 @@ void min_losses_name(struct octo_plan *plan, uint32_t index, const struct min_ev
 
 /* ---- preemptions.c --------------------------------------------------------------------------- */
 
+/* min_preemptions_drop removes all of them at once, or else all but the long stalls, which become
+ * pauses. */
+void min_preemptions_drop(struct min_search *search);
+
 /* min_preemptions_name lets the last few preemptions name functions, if the failure survives.
  * min_preemptions_guess tries that briefly for a test of threads, which can save all cuts. */
 void min_preemptions_guess(struct min_search *search);
@@ -129,6 +133,13 @@ void min_preemptions_name(struct min_search *search);
 /* min_victim_guess tries only the last crashes of one node, if many faults end in a `crash`. The
  * events must be those of the best plan up to its last fault. */
 void min_victim_guess(struct min_search *search);
+
+/* ---- handover.c ------------------------------------------------------------------------------ */
+
+/* If the verdict cites a write before an election and an operation after it, min_handover_guess
+ * writes a plan with only those, which the caller frees. The events must be those of the best plan.
+ */
+bool min_handover_guess(const struct min_search *search, struct octo_plan *plan) OCTO_MUST_USE;
 
 /* ---- rates.c --------------------------------------------------------------------------------- */
 

@@ -257,3 +257,65 @@ void min_programs_losses(struct min_search *search)
     if (counted)
         counted_cut(search);
 }
+
+/* ---- Programs: whether the losses are needed ------------------------------------------------- */
+
+static void item_remove(struct octo_plan *plan, struct octo_plan_line *line, uint32_t number)
+{
+    char given[PLAN_PATTERN_BYTES], list[PLAN_PATTERN_BYTES] = "";
+    struct plan_text text = {list, sizeof list, 0};
+    uint32_t count = 0;
+
+    for (const char *at = plan_line_text(plan->data, line, VALUE_LOSES, given);
+         *(at += strspn(at, ", ")) != '\0'; at += strcspn(at, ",")) {
+        if (count++ != number)
+            plan_put(&text, "%s%.*s", text.used > 0 ? ", " : "", (int)strcspn(at, ","), at);
+    }
+    min_text_set(plan, line, VALUE_LOSES, list);
+}
+
+/* Returns false if the plan names no more than `number` losses. */
+static bool loss_remove(struct octo_plan *plan, uint32_t number)
+{
+    for (struct octo_plan_line *line = plan->lines; line < plan->lines + plan->count; line++) {
+        char list[PLAN_PATTERN_BYTES];
+        struct plan_loss item;
+        uint32_t items = 0;
+        for (const char *rest = plan_line_text(plan->data, line, VALUE_LOSES, list);
+             plan_loss_take(&rest, &item);)
+            items++;
+        if (number < items) {
+            item_remove(plan, line, number);
+            return true;
+        }
+        number -= items;
+        if (line->key.purpose == OCTO_DECIDE_FILE_LOST && number-- == 0) {
+            memmove(line, line + 1, (size_t)(plan->lines + --plan->count - line) * sizeof *line);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool min_losses_are_needed(const struct min_search *search)
+{
+    const struct octo_plan *const best = &search->best;
+    uint32_t unnamed = 0, listed = 0, number = 0;
+
+    for (const struct octo_plan_line *line = best->lines; line < best->lines + best->count;
+         line++) {
+        unnamed += loses_power(line) && !plan_line_has(line, VALUE_LOSES);
+        listed +=
+            line->key.purpose == OCTO_DECIDE_FILE_KEPT && line->key.detail == FS_DETAIL_OTHERS;
+    }
+    for (bool more = unnamed <= listed; more; number++) {
+        struct octo_plan plan = min_plan_copy(best);
+        more = loss_remove(&plan, number);
+        if (!more || number == LISTED_MAX) {
+            octo_plan_free(&plan);
+            return !more && number > 0 && !min_stop; /* A stopped run looks like one that passed. */
+        }
+        more = !min_fails(search, &plan);
+    }
+    return false;
+}

@@ -1,6 +1,7 @@
 /* octo_min_main finds the shortest plan that still violates the same property in the same way, for
  * any state machine. */
 #include "common/output/output.h"
+#include "sim/base/host_memory.h"
 #include "sim/engine/registry.h"
 #include "sim/run/checkpoints.h"
 #include "sim/main/run/confirm.h"
@@ -18,7 +19,7 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Each phase ends, at the latest, after this percentage of --for. */
+/* Each phase ends, at the latest, after this percentage of the limit. */
 enum {
     GIVEN_RUN_PERCENT = 25, /* if the search may move to another run */
     RESEED_PERCENT = 65,
@@ -35,13 +36,14 @@ enum {
 #define GIVEN_RUN_EVENTS 2000000u
 #define PROMISING_LINES  100u
 
-/* Without --for, the search has this long. For programs it has at least the time of so many runs.
- */
-#define DEFAULT_MS    60000u
-#define PROGRAMS_RUNS 100u
-#define JOBS_MAX      64u
+/* Without --for, the search has this long. For programs it has the work of so many runs instead,
+ * and of at least so many events. */
+#define DEFAULT_MS      60000u
+#define PROGRAMS_RUNS   100u
+#define PROGRAMS_EVENTS 600000u
+#define JOBS_MAX        64u
 
-#define RATE_TRIES 20u /* Half of them do for a plan that is known to fail often. */
+#define RATE_TRIES 20u
 
 static uint64_t cpu_ns(void)
 {
@@ -66,9 +68,11 @@ static void stop(int signal)
     min_stop = 1;
 }
 
-/* Stops the search `percent` of --for after its beginning. */
+/* Stops the search once it has used `percent` of its limit. */
 static void stop_after(const struct program *program, uint32_t percent)
 {
+    const uint64_t limit_events = program->limit_events * percent / 100;
+    const uint64_t work = min_pool_work(program->pool);
     const uint64_t limit_ms = program->limit_ms * percent / 100;
     const uint64_t spent_ms = min_elapsed_ms(program);
     const uint64_t left_ms = spent_ms < limit_ms ? limit_ms - spent_ms : 1;
@@ -79,6 +83,8 @@ static void stop_after(const struct program *program, uint32_t percent)
     min_stop = 0;
     if (limit_ms > 0)
         (void)setitimer(ITIMER_REAL, &timer, NULL);
+    if (limit_events > 0)
+        min_pool_budget(program->pool, limit_events - octo_min_u64(limit_events, work));
     if (interrupted)
         min_stop = 1;
 }
@@ -257,15 +263,16 @@ static bool pool_start(struct program *program, struct min_search *search)
                           : cores < 1          ? 1
                                                : (uint32_t)octo_min_u64(JOBS_MAX, (uint64_t)cores);
 
-    if (program->limit_ms == 0)
-        program->limit_ms =
-            arguments->for_ns != OCTO_NEVER
-                ? arguments->for_ns / OCTO_MS
-                : octo_max_u64(DEFAULT_MS, programs ? PROGRAMS_RUNS * min_elapsed_ms(program) : 0);
+    if (arguments->for_ns != OCTO_NEVER)
+        program->limit_ms = arguments->for_ns / OCTO_MS;
+    else if (programs)
+        program->limit_events = octo_max_u64(PROGRAMS_EVENTS, PROGRAMS_RUNS * search->given_events);
+    else
+        program->limit_ms = DEFAULT_MS;
     if (arguments->no_checkpoints)
         checkpoints_memory_limit(0);
-    search->pool = min_pool_create(jobs, &search->best.options, search->machine,
-                                   cpu_ns() - program->began_cpu_ns);
+    search->pool = program->pool = min_pool_create(jobs, &search->best.options, search->machine,
+                                                   cpu_ns() - program->began_cpu_ns);
     if (search->pool != NULL && programs)
         min_pool_follow(search->pool, &search->best, &search->cost, &search->cited);
     return search->pool != NULL;
@@ -281,7 +288,7 @@ static void programs_shrink(const struct program *program, struct min_search *se
     if (!program->arguments->same_seed)
         min_pool_admit(search->pool, summary->replay.missing);
     min_progress(search, "recorded");
-    search->thorough = program->limit_ms == 0;
+    search->thorough = program->limit_ms == 0 && program->limit_events == 0;
     stop_after(program, PROGRAMS_PERCENT);
     min_preemptions_guess(search);
     min_programs(search);
@@ -309,9 +316,10 @@ static int search_run(struct program *program, struct min_search *search, struct
     } else {
         runs_shrink(program, search, &other);
     }
-    summary->ending = !min_stop     ? SEARCH_FINISHED
-                      : interrupted ? SEARCH_INTERRUPTED
-                                    : SEARCH_TIMED_OUT;
+    summary->ending = !min_stop                    ? SEARCH_FINISHED
+                      : interrupted                ? SEARCH_INTERRUPTED
+                      : program->limit_events != 0 ? SEARCH_EXHAUSTED
+                                                   : SEARCH_TIMED_OUT;
     octo_plan_free(&other.best);
     stop_after(program, VARIABLES_PERCENT);
     min_variables(search);
@@ -344,6 +352,22 @@ static bool engine_confirm(struct min_search *search)
     return true;
 }
 
+/* A limit of work does not apply to these tries, so the plan always gets its rate. */
+static void rate_measure(const struct program *program, struct min_search *search)
+{
+    const struct batch_settings settings = {{.machine = search->machine},
+                                            .jobs = program->arguments->jobs,
+                                            .no_checkpoints = program->arguments->no_checkpoints,
+                                            .stop = &min_stop};
+
+    min_progress(search, "rate");
+    if (!sim_rate_measure(&search->best, &settings, RATE_TRIES) || !min_losses_are_needed(search))
+        return;
+    struct plan_rate rate = *plan_rate_of(&search->best);
+    rate.needs_losses = true;
+    host_memory_require(plan_rate_set(&search->best, &rate));
+}
+
 /* Gives the plan its final form, and records its point of no return. */
 static int plan_finish(const struct program *program, struct min_search *search,
                        struct summary *summary)
@@ -356,8 +380,7 @@ static int plan_finish(const struct program *program, struct min_search *search,
     if (confirmed) {
         stop_after(program, 100);
         if (of_programs(&search->best))
-            (void)sim_rate_measure(&search->best, search->machine,
-                                   search->fails_often ? RATE_TRIES / 2 : RATE_TRIES, &min_stop);
+            rate_measure(program, search);
         summary->no_return = min_no_return_find(search, &times);
         min_window_find(search);
         (void)alarm(0);

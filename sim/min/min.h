@@ -111,8 +111,10 @@ void min_pool_require(struct min_pool *pool, uint64_t symptom, uint64_t culprit)
 void min_pool_admit(struct min_pool *pool, uint64_t missing);
 
 /* min_pool_budget sets min_stop once the following candidates have taken this many events. Unlike a
- * time limit, that gives the same result on every host. */
+ * time limit, that gives the same result on every host. min_pool_work returns those so far. For
+ * programs, both count as min_pool_effort does. */
 void min_pool_budget(struct min_pool *pool, uint64_t events);
+uint64_t min_pool_work(const struct min_pool *pool);
 
 uint64_t min_pool_replays(const struct min_pool *pool); /* excludes cached verdicts */
 uint64_t min_pool_cached(const struct min_pool *pool);
@@ -166,9 +168,8 @@ struct min_search {
     struct min_citations cited;
     struct min_events *events; /* for programs: see follow.h */
     uint64_t given_events;     /* of their given run */
-    uint32_t tries;   /* A change to a plan of programs gets this many orders of threads. */
-    bool fails_often; /* Best does so under most schedules. */
-    bool thorough;    /* No step has a limit of effort. */
+    uint32_t tries; /* A change to a plan of programs gets this many orders of threads. */
+    bool thorough;  /* No step has a limit of effort. */
     uint64_t
         effort_ends; /* Unless this is 0, nothing is tried once min_pool_effort has reached it, */
     bool sufficed;   /* and then this is set. */
@@ -268,6 +269,10 @@ void min_fewer_losses(struct min_search *search);
 /* min_programs_losses names the lost changes that a plan of programs needs, and keeps all others.
  */
 void min_programs_losses(struct min_search *search);
+
+/* min_losses_are_needed says whether the power losses of such a plan name all that they lose, and
+ * its failure is gone if any one of those changes survives. */
+bool min_losses_are_needed(const struct min_search *search);
 
 /* min_programs_confirm runs the plan of programs from the start, and replaces it by its recording.
  * It returns false if the failure is gone. `watch` may be NULL. */

@@ -6,6 +6,7 @@
  * not affect the result. */
 #include "sim/min/replay.h"
 
+#include "sim/plan/tries.h"
 #include "sim/run/isolation/isolate.h"
 #include "sim/run/checkpoints.h"
 
@@ -57,7 +58,7 @@ struct min_pool {
     uint64_t symptom, culprit, missing;
     struct cached *cache;
     uint64_t replays, hits;
-    uint64_t budget;              /* events */
+    uint64_t work, work_ends;     /* events */
     const struct octo_plan *best; /* NULL: the plans are not for programs */
     const struct min_cost *cost;
     const struct min_citations *cited;
@@ -138,7 +139,7 @@ struct min_pool *min_pool_create(uint32_t jobs, const struct octo_sim_options *l
     pool->workers.work = work;
     pool->workers.context = pool;
     pool->machine = machine;
-    pool->budget = UINT64_MAX;
+    pool->work_ends = UINT64_MAX;
     pool->trial_s = TRIAL_S + (uint32_t)(TRIAL_TIMES * usual_ns / OCTO_SECOND);
     pool->block_bytes = octo_world_bytes(largest) + octo_plan_room(MIN_LINES_MAX);
     pool->cache = calloc(CACHE_SLOTS, sizeof *pool->cache);
@@ -206,7 +207,12 @@ void min_pool_admit(struct min_pool *pool, uint64_t missing)
 
 void min_pool_budget(struct min_pool *pool, uint64_t events)
 {
-    pool->budget = events;
+    pool->work_ends = pool->work + octo_min_u64(events, UINT64_MAX - pool->work);
+}
+
+uint64_t min_pool_work(const struct min_pool *pool)
+{
+    return pool->work;
 }
 
 uint64_t min_pool_replays(const struct min_pool *pool)
@@ -319,8 +325,10 @@ static void trial_begin(struct min_pool *pool, struct trial *trial, uint32_t job
         return;
     }
     trial->worker = job;
-    pool->orders[job]->keeps_until = trial->change;
-    pool->orders[job]->keeps_every = pool->best != NULL ? pool->cost->events / CHECKPOINTS : 0;
+    /* A candidate with another start leaves that for those that share it. */
+    const bool follows = pool->best != NULL && trial->change > 0;
+    pool->orders[job]->keeps_until = follows ? trial->change : plan_start_end(&trial->plan);
+    pool->orders[job]->keeps_every = follows ? pool->cost->events / CHECKPOINTS : 0;
     order_send(pool, job, &trial->plan, events);
 }
 
@@ -380,9 +388,10 @@ uint32_t min_pool_first(struct min_pool *pool, const char *signature, struct min
         if (!trial->exists)
             break;
         trial_end(pool, trial, bound.events);
-        pool->budget -= octo_min_u64(pool->budget, trial->replay.cost.events + CREATE_EVENTS);
-        pool->effort += trial_effort(pool, trial, bound.events);
-        if (pool->budget == 0)
+        const uint64_t effort = trial_effort(pool, trial, bound.events);
+        pool->effort += effort;
+        pool->work += (pool->best != NULL ? effort : trial->replay.cost.events) + CREATE_EVENTS;
+        if (pool->work >= pool->work_ends)
             min_stop = 1;
         if (has_failure(pool, signature, &trial->replay) &&
             trial->replay.cost.deliveries <= bound.deliveries) {

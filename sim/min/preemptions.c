@@ -97,7 +97,8 @@ static bool try_make(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct naming *const naming = context;
 
-    return number == 0 && plan_try_make(plan, &naming->candidate, naming->number);
+    return number == 0 &&
+           plan_try_make(plan, &naming->candidate, (struct plan_try){.number = naming->number});
 }
 
 static bool try_fails(struct naming *naming, uint32_t number)
@@ -214,6 +215,45 @@ static void pass_make(struct min_search *search, enum pass pass)
             line_name(search, &lines[i], pass);
     }
     search->effort_ends = 0;
+}
+
+static bool is_preemption(const struct octo_plan_line *line)
+{
+    return line->key.purpose == OCTO_DECIDE_PREEMPTION;
+}
+
+/* A long stall of a node's thread mostly harms as a pause of that node would. Returns whether there
+ * was one. */
+static bool stalls_replace(struct octo_plan *plan)
+{
+    bool any = false;
+
+    for (struct octo_plan_line *line = plan->lines; line < plan->lines + plan->count; line++) {
+        const struct octo_plan_line stall = *line;
+        if (!plan_line_preempts_by_number(line) || line->key.actor > plan->options.node_count ||
+            !plan_line_has(line, VALUE_DELAY) || plan_line_value(line, VALUE_DELAY) <= DELAY_NS)
+            continue;
+        *line = plan_timed_line(OCTO_DECIDE_PAUSE, OCTO_FAULT_PAUSE, stall.key.actor);
+        line->at_ns = stall.at_ns + 1;
+        plan_line_set(line, VALUE_FOR, plan_line_value(&stall, VALUE_DELAY));
+        any = true;
+    }
+    return any;
+}
+
+void min_preemptions_drop(struct min_search *search)
+{
+    const uint32_t tries = search->tries;
+    bool taken = false;
+
+    search->tries = MIN_ORDERS;
+    for (uint32_t pauses = 0; pauses < 2 && !taken; pauses++) {
+        struct octo_plan plan = min_plan_copy(&search->best);
+        const bool changed = pauses ? stalls_replace(&plan) : min_lines_drop(&plan, is_preemption);
+        (void)min_lines_drop(&plan, is_preemption);
+        taken = min_try(search, &plan, changed ? MIN_ORDERS : 0, "deleting");
+    }
+    search->tries = tries;
 }
 
 void min_preemptions_guess(struct min_search *search)

@@ -32,7 +32,8 @@ extern const char *min_called; /* how the program was started: "octo-min", or "P
 struct program {
     const struct arguments *arguments;
     uint64_t began_ns, began_cpu_ns;
-    uint64_t limit_ms; /* for the search; 0: none */
+    uint64_t limit_ms, limit_events; /* for the search; 0: none */
+    struct min_pool *pool;
     bool terminal;     /* Standard error is a terminal. */
     uint64_t shown_ms; /* The last line of progress was written then. */
     /* Unless this is NULL, it is closed, and gets each better plan. `saved` identifies the last. */
@@ -52,7 +53,7 @@ struct summary {
     uint32_t lines, operations;
     double seconds;
     struct min_no_return no_return;
-    enum { SEARCH_FINISHED, SEARCH_TIMED_OUT, SEARCH_INTERRUPTED } ending;
+    enum { SEARCH_FINISHED, SEARCH_TIMED_OUT, SEARCH_EXHAUSTED, SEARCH_INTERRUPTED } ending;
     struct view *view; /* of the best plan, or NULL */
 };
 

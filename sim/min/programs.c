@@ -191,6 +191,23 @@ static void time_shorten(struct min_search *search, uint32_t part)
     }
 }
 
+/* Nothing after the last cited operation can have caused its answer. It has mostly ended soon, and
+ * otherwise by its timeout. */
+static void aftermath_cut(struct min_search *search)
+{
+    const octo_time_ns margins[] = {
+        MARGIN_NS, MARGIN_NS + search->best.options.tuning.engine_values[PROGRAMS_TIMEOUT]};
+    octo_time_ns last = 0;
+
+    for (uint32_t i = 0; i < search->cited.count; i++)
+        last = octo_max_u64(last, search->cited.items[i].began);
+    for (size_t i = 0; last != 0 && i < sizeof margins / sizeof margins[0]; i++) {
+        if (try(search, (struct change){.apply = healing_at, .value = last + margins[i]},
+                "shortening"))
+            return;
+    }
+}
+
 /* The permanent-fault phase keeps its length. */
 static bool permanent_at(const struct change *change, struct octo_plan *plan)
 {
@@ -314,12 +331,14 @@ void min_programs(struct min_search *search)
 
     search->tries = 1;
     min_start_anchor(&search->best, search->events);
+    aftermath_cut(search);
     min_tail_cut(search);
     min_victim_guess(search);
     permanent_sooner(search);
     if (!min_is_short(search))
         time_shorten(search, 3);
     min_loosen(search);
+    min_preemptions_drop(search);
     if (plan_operations(best) > 0)
         min_workload_guess(search);
     faults_cut(search);

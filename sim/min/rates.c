@@ -105,6 +105,8 @@ static struct octo_plan form_make(const struct contest *contest, uint32_t form)
     min_start_anchor(&plan, contest->search->events);
     if ((form & FORM_OWN_WAITS) == 0)
         min_anchors_set(&plan, contest->search->events, form);
+    for (uint32_t i = 0; i < plan.count; i++)
+        plan_line_unset(&plan.lines[i], VALUE_AIM);
     if (min_faults(&plan) == 0)
         return plan;
     if ((form & FORM_NO_SMALL) != 0)
@@ -127,18 +129,29 @@ struct attempt {
     uint32_t number;
 };
 
+/* The tries of all forms share two starts, of which one is that of the best plan. The other may
+ * take a little longer. */
+static struct plan_try try_of(const struct attempt *attempt)
+{
+    const octo_time_ns serves = plan_start_end(attempt->plan);
+    const bool other = attempt->number % 2 != 0;
+
+    return (struct plan_try){attempt->number, other ? PLAN_TRY_CHOOSING : 0,
+                             serves + (other ? serves / 8 : 0)};
+}
+
 static bool attempt_make(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct attempt *const attempt = context;
 
-    return number == 0 && plan_try_make(plan, attempt->plan, attempt->number);
+    return number == 0 && plan_try_make(plan, attempt->plan, try_of(attempt));
 }
 
 static bool fails(const struct contest *contest, struct attempt attempt)
 {
     struct octo_plan plan;
     const bool failed =
-        plan_try_make(&plan, attempt.plan, attempt.number) && min_fails(contest->search, &plan);
+        plan_try_make(&plan, attempt.plan, try_of(&attempt)) && min_fails(contest->search, &plan);
 
     min_progress(contest->search, "other schedules");
     return failed;
@@ -202,6 +215,9 @@ static void forms_try(struct contest *contest)
         form_enter(contest, timed | ANCHOR_COUNTED, best->failures + 1);
     if (alone && best->failures < ENOUGH)
         form_enter(contest, timed, best->failures + 1);
+    struct entrant guess = {.form = best->form};
+    if (best->failures < ENOUGH && min_handover_guess(contest->search, &guess.plan))
+        (void)enter(contest, guess, best->failures + 1);
     for (size_t i = 0; i < sizeof changes / sizeof changes[0] && best->failures < ENOUGH; i++)
         form_enter(contest, best->form ^ changes[i], best->failures + 1);
 }
@@ -236,7 +252,6 @@ void min_most_failing(struct min_search *search, uint64_t clients)
                      min_faults(&contest.best.plan) > MIN_FEW_FAULTS ? FORMS_RUNS : FAULTS_RUNS);
     faults_try(&contest);
     search->effort_ends = 0;
-    search->fails_often = contest.best.failures >= ENOUGH;
     /* The plan must fail as it stands. If its own schedule does not, it gets one that does. */
     struct attempt attempt = {&contest.best.plan, 0};
     if (min_take_first(search, attempt_make, &attempt, min_bound(search)) != 0) {

@@ -2,6 +2,7 @@
 #include "sim/engine/registry.h"
 #include "common/json/json.h"
 #include "sim/min/program.h"
+#include "sim/plan/preemptions.h"
 #include "sim/plan/tries.h"
 
 #include <errno.h>
@@ -41,10 +42,40 @@ static const char *ending_text(const struct min_search *search, const struct sum
     if (summary->ending == SEARCH_TIMED_OUT)
         return "Time ran out before the search had finished. To go on, give it this plan and "
                "--for.";
+    if (summary->ending == SEARCH_EXHAUSTED)
+        return "The search reached its limit of work. To go on, give it this plan, or a time with "
+               "--for.";
     if (summary->ending == SEARCH_INTERRUPTED)
         return "The search was interrupted before it had finished. To go on, give it this plan.";
     return search->sufficed ? "The search left out some small changes. With --for 0 it tries all."
                             : NULL;
+}
+
+/* Returns why --verify cannot call a plan fixed, and what to do about that; or NULL. */
+static const char *obstacle_text(const struct octo_plan *plan)
+{
+    const struct plan_rate *const rate = plan_rate_of(plan);
+    bool by_count = false, by_address = false;
+
+    if (plan->options.host != OCTO_SIM_HOST_PROGRAMS)
+        return NULL;
+    for (uint32_t i = 0; i < plan->count; i++) {
+        if (plan_line_preempts_by_number(&plan->lines[i]))
+            *(plan->lines[i].key.detail == PLAN_PREEMPTION_AT_SITE ? &by_address : &by_count) =
+                true;
+    }
+    if (rate == NULL)
+        return "This plan cannot show a fix, because it has no rate. Minimize it again, without "
+               "--for.";
+    if (rate->failed == 0)
+        return "This plan cannot show a fix, because it fails under no other schedule. Minimize it "
+               "again with --for 0, or minimize another seed.";
+    if (by_count || (by_address && rate->code_count == 0))
+        return "This plan cannot show a fix, because a preemption names no function. Build with "
+               "symbols and minimize it again with --for 0, or minimize another seed.";
+    return by_address ? "This plan cannot show a fix in a file in which it preempts by address. "
+                        "For that, build with symbols and minimize it again with --for 0."
+                      : NULL;
 }
 
 static void no_return_write(FILE *out, const struct min_no_return *point)
@@ -63,8 +94,6 @@ static void rate_write(FILE *out, const struct plan_rate *rate)
 {
     if (rate != NULL)
         fprintf(out, "  fails under %u of %u other schedules\n", rate->failed, rate->tries);
-    else
-        fputs("  the search stopped before it measured the rate that --verify needs\n", out);
     if (rate != NULL && rate->failed > 0 && 2 * rate->failed < rate->tries)
         fprintf(out, "  --verify will need %u tries; a wait for a rarer event may raise the rate\n",
                 plan_rate_needs(rate));
@@ -91,6 +120,8 @@ static void report_json(FILE *out, const struct min_search *search, const struct
     octo_json_number(&object, "seed", options->seed);
     octo_json_bool(&object, "finished", summary->ending == SEARCH_FINISHED);
     octo_json_bool(&object, "moved", search->moved);
+    if (options->host == OCTO_SIM_HOST_PROGRAMS)
+        octo_json_text(&object, "cannot_verify", obstacle_text(&search->best));
     if (summary->no_return.at_ns == OCTO_NEVER)
         octo_json_text(&object, "no_return_ns", NULL);
     else
@@ -138,6 +169,8 @@ static void report(FILE *out, const struct arguments *arguments, const struct mi
         fprintf(out, "%s\n", note);
     if (ending_text(search, summary) != NULL)
         fprintf(out, "%s\n", ending_text(search, summary));
+    if (obstacle_text(&search->best) != NULL)
+        fprintf(out, "%s\n", obstacle_text(&search->best));
     fputc('\n', out);
 }
 
@@ -206,16 +239,18 @@ int min_result_write(const struct arguments *arguments, struct min_output *outpu
     const bool words = min_tells_story(arguments);
     const bool programs = search->best.options.host == OCTO_SIM_HOST_PROGRAMS;
     char *story = words ? min_story(summary->view) : NULL;
-    char note[NOTE_BYTES], build[2 * NOTE_BYTES];
+    char note[NOTE_BYTES], build[3 * NOTE_BYTES];
     const bool moved = move_describe(search, summary, note);
     const bool brief = programs && output->path == NULL && words;
     const bool unfinished = programs && summary->ending != SEARCH_FINISHED && !brief;
+    const char *const obstacle = brief ? NULL : obstacle_text(&search->best);
     bool wrote = true;
 
     /* The plan's first comment has the notes, so that they are also seen with --quiet. */
-    (void)snprintf(build, sizeof build, "octo-min %s%s%s%s%s", OCTO_VERSION, moved ? "\n# " : "",
-                   moved ? note : "", unfinished ? "\n# " : "",
-                   unfinished ? ending_text(search, summary) : "");
+    (void)snprintf(build, sizeof build, "octo-min %s%s%s%s%s%s%s", OCTO_VERSION,
+                   moved ? "\n# " : "", moved ? note : "", unfinished ? "\n# " : "",
+                   unfinished ? ending_text(search, summary) : "", obstacle != NULL ? "\n# " : "",
+                   obstacle != NULL ? obstacle : "");
     if (!arguments->quiet)
         report(stdout, arguments, search, summary);
     if (brief)

@@ -3,6 +3,7 @@
 #include "sim/min/min.h"
 
 #include "sim/plan/routine.h"
+#include "sim/plan/tries.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -34,6 +35,8 @@ static bool replay_read(const struct octo_plan *plan, const struct octo_machine 
     reader->view = view_create();
     if (reader->view == NULL || !min_run(plan, machine, UINT64_MAX, &watch, result))
         return false;
+    if (plan_rate_of(plan) != NULL && plan_rate_of(plan)->needs_losses)
+        view_losses_are_needed(reader->view);
     octo_sim_last_lines(result, reader->command, &watch);
     return true;
 }

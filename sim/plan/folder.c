@@ -276,13 +276,14 @@ static char *source_of(const struct scenario_entry *source)
     return composed != NULL || source->text == NULL ? composed : strdup(source->text);
 }
 
-char *plan_scenario_changed(const struct octo_plan *plan)
+char *plan_scenario_changed(const struct octo_plan *plan, bool *is_current)
 {
     const struct programs *const programs = programs_of(&plan->options);
     const char *const slash = strrchr(plan->scenario, '/');
     char path[PATH_MAX + OCTO_PLAN_SCENARIO_BYTES], error[OCTO_SCENARIO_ERROR_BYTES];
     struct octo_scenario scenario;
 
+    *is_current = !programs->place.embedded;
     if (!programs->place.embedded || programs->folder == NULL)
         return NULL;
     (void)snprintf(path, sizeof path, "%s/%s", programs->folder,
@@ -292,6 +293,7 @@ char *plan_scenario_changed(const struct octo_plan *plan)
                               ? source_of(scenario_entry_of(&scenario.options))
                               : NULL;
     const bool differs = copy != NULL && current != NULL && strcmp(copy, current) != 0;
+    *is_current = copy != NULL && current != NULL && !differs;
     free(copy);
     free(current);
     return differs ? strdup(path) : NULL;

@@ -11,8 +11,8 @@ const char *plan_folder_note(const struct octo_plan *plan);
 
 /* plan_scenario_changed returns the path of the scenario's file if that is valid, and differs from
  * the copy in a plan of programs by more than comments and layout. The caller frees it. Otherwise
- * it returns NULL. */
-char *plan_scenario_changed(const struct octo_plan *plan) OCTO_MUST_USE;
+ * it returns NULL. *is_current says whether the plan has what that file has. */
+char *plan_scenario_changed(const struct octo_plan *plan, bool *is_current) OCTO_MUST_USE;
 
 /* plan_scenario_name returns the `name` in a plan's scenario, or "". The released struct octo_plan
  * has only its path. */
@@ -37,6 +37,14 @@ bool plan_skim(struct octo_plan *plan, const char *path,
  * if it has those of a bundle. False: `error` says why it cannot. */
 bool plan_unbundle(struct octo_plan *plan, const char *path,
                    char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
+
+/* plan_reread (read.c) overwrites *out with a plan of programs as it would be read with the file
+ * `scenario` in place of its copy, or with that copy if this is NULL. With PLAN_SCENARIO, *out has
+ * no lines, and the options from which seeds start. False: `error` says why it cannot. Call
+ * octo_plan_free in either case. */
+enum plan_part { PLAN_WHOLE = 1, PLAN_SCENARIO };
+bool plan_reread(struct octo_plan *out, const struct octo_plan *plan, const char *scenario,
+                 enum plan_part part, char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
 
 /* plan_folder_find returns the folder of the embedded scenario `name`, or "", before that has been
  * read. The caller frees it. `folder` is the plan's, and `recorded` its header `folder` or NULL.

@@ -30,6 +30,7 @@ struct code_place {
     char caller[PLAN_FUNCTION_BYTES]; /* of a library's function: the nearest that is not one */
     uint32_t site;                    /* 0: the instruction is no site */
     bool is_entry;
+    int file; /* a descriptor of the code's file, which the run owns; -1: it has none */
 };
 
 /* While this is not NULL, it is told where each preemption by number begins, and then where the

@@ -1,6 +1,6 @@
 /* The headers that record how often a plan fails:
  *
- *     rate 19/20 succeeded=2 plan=5d41402abc4b2a76
+ *     rate 19/20 succeeded=2 search=1 losses=needed plan=5d41402abc4b2a76
  *     cites 1 begun on-time delivered written
  *     window 12ms after n3 prints 'copying the state'
  *
@@ -12,7 +12,7 @@
 #include "sim/plan/tries.h"
 #include "sim/scenario/programs.h"
 
-#define HEADER_BYTES 160u
+#define HEADER_BYTES 384u
 #define MISSES       1000u
 
 static const char *const course_words[] = {"begun", "on-time", "delivered", "written"};
@@ -125,6 +125,21 @@ uint32_t plan_rate_needs(const struct plan_rate *rate)
     return count;
 }
 
+bool plan_rate_has_code(const struct plan_rate *rate, uint64_t digest)
+{
+    for (uint32_t i = 0; i < rate->code_count; i++) {
+        if (rate->code[i] == digest)
+            return true;
+    }
+    return false;
+}
+
+void plan_rate_add_code(struct plan_rate *rate, uint64_t digest)
+{
+    if (rate->code_count < PLAN_CODE_MAX && !plan_rate_has_code(rate, digest))
+        rate->code[rate->code_count++] = digest;
+}
+
 /* ---- Text ------------------------------------------------------------------------------------ */
 
 /* trigger_write would give the delay in nanoseconds. */
@@ -151,6 +166,10 @@ void plan_rate_write(const struct octo_plan *plan, FILE *file)
         fprintf(file, " succeeded=%u", rate->succeeded);
     if (rate->assertion != 0)
         fprintf(file, " assertion=%016" PRIx64, rate->assertion);
+    fprintf(file, "%s%s%s", rate->searches ? " search=1" : "",
+            rate->own_starts ? " starts=own" : "", rate->needs_losses ? " losses=needed" : "");
+    for (uint32_t i = 0; i < rate->code_count; i++)
+        fprintf(file, " code=%016" PRIx64, rate->code[i]);
     fprintf(file, " plan=%016" PRIx64 "\n", rate->digest);
     for (uint32_t i = 0; i < rate->cited_count; i++) {
         fprintf(file, "cites %u", rate->cited[i].operation + 1);
@@ -179,6 +198,11 @@ static bool hash_read(char **rest, uint64_t *hash)
     return *rest != NULL && plan_number(strsep(rest, " "), 16, UINT64_MAX, hash);
 }
 
+static bool word_read(char **rest, const char *word)
+{
+    return *rest != NULL && strcmp(strsep(rest, " "), word) == 0;
+}
+
 static bool rate_read(char *rest, struct octo_plan *plan)
 {
     struct plan_rate rate = {.failed = 0};
@@ -191,6 +215,15 @@ static bool rate_read(char *rest, struct octo_plan *plan)
             read = count_read(&rest, " ", UINT32_MAX, &rate.succeeded);
         else if (strcmp(name, "assertion") == 0)
             read = hash_read(&rest, &rate.assertion);
+        else if (strcmp(name, "search") == 0)
+            read = rate.searches = word_read(&rest, "1");
+        else if (strcmp(name, "starts") == 0)
+            read = rate.own_starts = word_read(&rest, "own");
+        else if (strcmp(name, "losses") == 0)
+            read = rate.needs_losses = word_read(&rest, "needed");
+        else if (strcmp(name, "code") == 0)
+            read =
+                rate.code_count < PLAN_CODE_MAX && hash_read(&rest, &rate.code[rate.code_count++]);
         else
             read = strcmp(name, "plan") == 0 && hash_read(&rest, &rate.digest);
     }
@@ -246,7 +279,7 @@ int plan_rate_header(const char *text, struct octo_plan *plan, char error[OCTO_P
         return 1;
     (void)plan_refuse(error, value,
                       is_rate ? "rate needs FAILED/TRIES, with 1 to 1000 tries, and then "
-                                "succeeded=, assertion= or plan="
+                                "the values that octo-min writes"
                               : "cites follows 'rate' at most 32 times, and needs the number of an "
                                 "operation and then begun, on-time, delivered or written");
     return -1;

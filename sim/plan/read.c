@@ -18,6 +18,7 @@ struct named {
     bool waits;         /* more embedded lines may follow */
     uint32_t line;      /* the line of the `scenario` header */
     const char *folder; /* the plan's folder, with its '/'; "": unknown or current */
+    const char *file;   /* The text of this file replaces the embedded lines; or NULL. */
     const char *here;   /* A relative path counts from this folder; NULL: from the current one. */
     struct scenario_origin *origin;
     char *text;
@@ -40,6 +41,18 @@ static bool named_add(struct named *named, const char *line, char error[OCTO_PLA
     named->text = text;
     named->size += length + 1;
     return true;
+}
+
+/* An empty or unreadable file leaves an empty scenario, which is refused. */
+static void named_replace(struct named *named)
+{
+    FILE *const file = fopen(named->file, "re");
+    size_t capacity = named->size;
+    const ssize_t size = file != NULL ? getdelim(&named->text, &capacity, '\0', file) : 0;
+
+    named->size = size > 0 ? (size_t)size : 0;
+    if (file != NULL)
+        (void)fclose(file);
 }
 
 /* Loads the scenario from its embedded lines, or else from the named file, or else from a file of
@@ -81,6 +94,8 @@ static bool named_take(struct named *named, const char *next, struct octo_plan *
     if (!named->waits)
         return true;
     named->waits = false;
+    if (named->file != NULL && named->text != NULL)
+        named_replace(named);
     char *const folder =
         named->text != NULL && named->origin->bundle == NULL
             ? plan_folder_find(named->here != NULL ? named->here : ".", plan->scenario,
@@ -496,5 +511,51 @@ bool plan_unbundle(struct octo_plan *plan, const char *path, char error[OCTO_PLA
     if (file != NULL)
         (void)fclose(file);
     free(folder);
+    return read;
+}
+
+/* Removes the lines that say more than which scenario runs where. */
+static void scenario_lines_keep(char *text, bool with_flags)
+{
+    static const char *const kept[] = {"octo-plan", "scenario", "|",     "folder",
+                                       "env",       "nodes",    "faults"};
+    const size_t count = sizeof kept / sizeof kept[0] - (with_flags ? 0 : 2);
+    char *out = text;
+
+    for (const char *line = text; *line != '\0';) {
+        const size_t size = strcspn(line, "\n") + 1;
+        bool keeps = false;
+        for (size_t i = 0; i < count; i++)
+            keeps |= plan_is_header(line, kept[i]);
+        if (keeps)
+            out = (char *)memmove(out, line, size) + size;
+        line += size;
+    }
+    *out = '\0';
+}
+
+bool plan_reread(struct octo_plan *out, const struct octo_plan *plan, const char *scenario,
+                 enum plan_part part, char error[OCTO_PLAN_ERROR_BYTES])
+{
+    const char *const place = programs_of(&plan->options)->place.plan;
+    struct scenario_origin origin = {.use = USE_IN_PLAN};
+    char folder[PATH_MAX + 1], *text = NULL;
+    size_t size = 0;
+    FILE *file = open_memstream(&text, &size);
+    bool read = file != NULL && octo_plan_write(plan, file, "");
+
+    *out = (struct octo_plan){.count = 0};
+    read = file != NULL && fclose(file) == 0 && read;
+    (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "out of memory");
+    (void)snprintf(folder, sizeof folder, "%s/", place != NULL ? place : ".");
+    if (read && part == PLAN_SCENARIO)
+        scenario_lines_keep(text, scenario == NULL);
+    file = read ? fmemopen(text, strlen(text), "r") : NULL;
+    read = file != NULL &&
+           plan_read(out, file, NULL,
+                     (struct named){.folder = folder, .file = scenario, .origin = &origin}, error);
+    if (file != NULL)
+        (void)fclose(file);
+    free(text);
     return read;
 }

@@ -10,31 +10,27 @@
 /* ---- tries.c ---- */
 
 /* Try 0 is the plan itself. Tries 1, 2 ... measure and verify. The minimizer chooses among plans
- * with those from PLAN_TRY_CHOOSING on, so that its choice does not flatter the rate. The
- * PLAN_WIDE_TRIES from PLAN_TRY_WIDE on shift the times by much more. */
+ * with those from PLAN_TRY_CHOOSING on, so that its choice does not flatter the rate. */
 #define PLAN_TRY_CHOOSING (1u << 20)
-#define PLAN_TRY_WIDE     (1u << 30)
-#define PLAN_WIDE_TRIES   6u
-/* These two are for a file that has got another name. In the first, each pattern of `loses=`
- * matches all files, and a file system that the seed would draw is btrfs, which allows the most. In
- * the second, each power loss loses all that is not synced. */
-#define PLAN_TRY_ANY_FILE (PLAN_TRY_WIDE + PLAN_WIDE_TRIES)
-#define PLAN_TRY_ALL_LOST (PLAN_TRY_ANY_FILE + 1)
-/* In these, `file-kept` and `file-lost` take older or newer changes, because a build may write a
- * file in more or fewer pieces. */
-#define PLAN_TRY_RENUMBER (PLAN_TRY_ALL_LOST + 1)
-/* In the rest, a wait takes an earlier or a later match, because a build may print a text or touch
- * a file more or less often. */
-#define PLAN_TRY_RECOUNT  (PLAN_TRY_RENUMBER + 5)
-#define PLAN_TRY_END      (PLAN_TRY_RECOUNT + 5)
+
+struct plan_try {
+    uint32_t number;
+    /* Unless `shared_ns` is 0, the try has the schedule of the try `start` up to that time of its
+     * run, so that both can begin at one checkpoint. */
+    uint32_t start;
+    octo_time_ns shared_ns;
+};
 
 /* plan_try_make overwrites *try with a plan that the caller frees. Its lines keep their order in
- * time. It returns false if memory is exhausted. */
+ * time. plan_try_copy only leaves out what describes the recorded run. Both return false if memory
+ * is exhausted. */
 bool plan_try_make(struct octo_plan *try, const struct octo_plan *plan,
-                   uint32_t number) OCTO_MUST_USE;
+                   struct plan_try which) OCTO_MUST_USE;
+bool plan_try_copy(struct octo_plan *try, const struct octo_plan *plan) OCTO_MUST_USE;
 
-/* plan_try_applies says whether a try from PLAN_TRY_WIDE on would change any line. */
-bool plan_try_applies(const struct octo_plan *plan, uint32_t number);
+/* plan_start_end returns the time on the plan's clock just after the cluster serves, if the plan
+ * waits for that before all its timed lines and operations. Otherwise it returns 0. */
+octo_time_ns plan_start_end(const struct octo_plan *plan);
 
 /* A correct program may rely on the scenario's `down`, `pause` and `cut`. plan_outage_limit
  * shortens a line to those, but not below its length in `given`, which may be NULL. */
@@ -45,6 +41,7 @@ void plan_outage_limit(const struct octo_plan *plan, struct octo_plan_line *line
 
 #define PLAN_RATE_TRIES_MAX 1000u
 #define PLAN_CITED_MAX      32u
+#define PLAN_CODE_MAX       8u
 
 /* These say what has become of an `op` line in a run. */
 #define OP_BEGUN     (1u << 0)
@@ -64,6 +61,12 @@ struct plan_rate {
     /* The last timed fault is harmless before this event, and still harms after its delay. It may
      * have no kind. */
     struct trigger window;
+    bool searches;     /* It is not from a release whose --verify made no search. */
+    bool own_starts;   /* The start decides whether it fails, so its tries share none. */
+    bool needs_losses; /* The failure needs each change that a power loss loses. */
+    /* These are the digests of the files in which the failing tries were preempted by address. */
+    uint32_t code_count;
+    uint64_t code[PLAN_CODE_MAX];
     uint32_t cited_count;
     struct plan_cited {
         uint32_t operation; /* an index among the `op` lines */
@@ -83,6 +86,11 @@ bool plan_rate_set(struct octo_plan *plan, const struct plan_rate *rate) OCTO_MU
 /* plan_rate_needs returns how many tries have to pass until, at half the rate, that is less likely
  * than 1 in 1,000. At least one try must have failed. */
 uint32_t plan_rate_needs(const struct plan_rate *rate);
+
+/* plan_rate_has_code says whether a digest is among `code`. plan_rate_add_code puts it there, if
+ * there is space. */
+bool plan_rate_has_code(const struct plan_rate *rate, uint64_t digest);
+void plan_rate_add_code(struct plan_rate *rate, uint64_t digest);
 
 /* These are for the headers `rate`, `cites` and `window`. plan_rate_header takes a plan of
  * programs. It returns 1 if it has consumed the line, 0 if that is no such header, and -1 for an

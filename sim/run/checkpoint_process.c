@@ -1,4 +1,5 @@
 /* The runners of a cache of checkpoints. */
+#include "sim/decisions/table.h"
 #include "sim/run/checkpoint_board.h"
 #include "sim/world/world.h"
 
@@ -65,6 +66,11 @@ static bool checkpoint_leave(void)
     return true;
 }
 
+static bool is_ahead(octo_time_ns time)
+{
+    return (own.world->plan != NULL ? plan_clock(own.world) : own.world->now) < time;
+}
+
 static bool checkpoint_is_due(const struct checkpoint_order *order, octo_time_ns next)
 {
     const struct octo_world *const world = own.world;
@@ -74,8 +80,10 @@ static bool checkpoint_is_due(const struct checkpoint_order *order, octo_time_ns
         return false;
     if (order->keeps_start && world->start.shared && next >= world->start.ends_ns)
         return true;
-    return world->now < order->keeps_until &&
-           (next >= order->keeps_until ||
+    const octo_time_ns until =
+        world->plan != NULL ? plan_shifted(world->plan, order->keeps_until) : order->keeps_until;
+    return is_ahead(order->keeps_until) &&
+           ((world->now < until && next >= until) ||
             (order->keeps_every != 0 && events >= order->keeps_every));
 }
 
@@ -93,7 +101,7 @@ _Noreturn void checkpoint_runner(const struct checkpoint_settings *settings,
     struct octo_world *const world = own.world = run.world;
     own.may_keep = world->engine->copier != NULL;
     while (own.may_keep && !world->over &&
-           ((order->keeps_start && world->start.shared) || world->now < order->keeps_until)) {
+           ((order->keeps_start && world->start.shared) || is_ahead(order->keeps_until))) {
         if (!checkpoint_is_due(order, queue_next_time(world->queue)) || !checkpoint_leave())
             (void)octo_world_step(world);
     }

@@ -25,8 +25,8 @@ struct checkpoint_settings {
 /* The checkpoints that a run should leave for later ones. */
 struct checkpoint_order {
     bool keeps_start; /* at the end of a shared start */
-    /* It leaves one just before `keeps_until`, unless that is 0. It leaves one after every
-     * `keeps_every` events on its way there, unless that is 0. */
+    /* It leaves one just before `keeps_until`, on the clock of its plan, unless that is 0. It
+     * leaves one after every `keeps_every` events on its way there, unless that is 0. */
     octo_time_ns keeps_until;
     uint64_t keeps_every;
 };

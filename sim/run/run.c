@@ -121,6 +121,8 @@ void run_finish(struct run *run, struct run_result *result)
     run_survey = NULL;
     run_end(run, result);
     result->missed_stop = !reached;
+    if (request->survey != NULL && request->survey->ends != NULL)
+        request->survey->ends(request->survey->context, run->world, result);
 }
 
 void run_close(struct run *run)

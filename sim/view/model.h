@@ -303,6 +303,7 @@ struct view {
     bool of_programs;                   /* The nodes run unmodified programs. */
     const struct view_routine *routine; /* only during view_routine_learn */
     char routine_kinds[VIEW_KINDS_BYTES];
+    bool needs_losses; /* See view_losses_are_needed. */
     bool untimed;
     bool failed, ended;
 };

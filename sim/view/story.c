@@ -134,6 +134,11 @@ static void restore_print(const struct story *story, FILE *out)
             story_time(story, line) / 1000);
 }
 
+void view_losses_are_needed(struct view *view)
+{
+    view->needs_losses = true;
+}
+
 bool view_story(struct view *view, FILE *out)
 {
     struct story *const story = view_end(view) ? story_create(view) : NULL;

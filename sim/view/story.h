@@ -176,7 +176,7 @@ struct subject {
 /* ---- The story ------------------------------------------------------------------------------- */
 
 #define DISTANCE_MAX   5u /* causes that are further from the violation are not followed */
-#define LEAD_MAX       4u
+#define LEAD_MAX       5u
 #define CAUSES_MAX     1024u
 #define SENTENCE_BYTES 400u
 #define STALL_US       1000000.0 /* minimum length of the final part of a stall that is examined */
@@ -222,7 +222,7 @@ struct story {
     uint32_t waits_since; /* the first request of the client that waits in a stall, or 0 */
 
     /* The result */
-    struct sentence lead[LEAD_MAX]; /* These repeat what matters most in a long story. */
+    struct sentence lead[LEAD_MAX]; /* These give the cause, unless the story is as short. */
     uint32_t lead_count;
     struct sentence sentences[VIEW_STORY_LINES];
     uint32_t count;

@@ -207,6 +207,7 @@ void last_words_tell(struct choice *choice)
     if (end == 0)
         return;
     const uint32_t head = panic_find_head(choice, end);
+    choice->last_words = outputs[end - 1].line;
     for (uint32_t row = head, count = 0; row < end && count < PANIC_MAX; row++) {
         if (cited_read(choice, row, text) && (row == head || !is_machinery(text))) {
             choice_tell(choice, outputs[row].line);
@@ -433,7 +434,7 @@ bool clues_tell(struct choice *choice)
             continue;
         }
         if ((kind->topic == POINTS_DATA || (best->warns && kind->topic >= 0)) && !kind->routine &&
-            kind != led && choice->warnings[1] == VIEW_NONE) {
+            kind != led && best->line > choice->serves && choice->warnings[1] == VIEW_NONE) {
             choice->warnings[led != NULL] = best->line;
             led = kind;
         }

@@ -156,6 +156,8 @@ static void parts_find(struct choice *choice)
                                         : in_loss ? PART_NONE
                                                   : PART_EVENT);
         in_loss = outcome;
+        if (text_is(parts.word, "serves"))
+            choice->serves = line;
     }
 }
 
@@ -494,7 +496,8 @@ bool story_of_programs(struct story *story)
                             .fault = VIEW_NONE,
                             .hit = VIEW_NONE,
                             .warnings = {VIEW_NONE, VIEW_NONE},
-                            .panic = VIEW_NONE};
+                            .panic = VIEW_NONE,
+                            .last_words = VIEW_NONE};
     const bool chosen = choice.parts != NULL && choice.told != NULL && lines_choose(&choice);
 
     if (chosen) {

@@ -28,11 +28,12 @@ enum part {
 
 struct choice {
     struct story *story;
-    uint8_t *parts; /* enum part of each line */
-    bool *told;     /* for each line */
-    uint32_t left;  /* sentences */
-    uint32_t focus; /* the line that shows the failure */
-    uint32_t cited; /* the author whose output the verdict cites, or 0 */
+    uint8_t *parts;  /* enum part of each line */
+    bool *told;      /* for each line */
+    uint32_t left;   /* sentences */
+    uint32_t focus;  /* the line that shows the failure */
+    uint32_t serves; /* the line at which the cluster begins to serve, or 0 */
+    uint32_t cited;  /* the author whose output the verdict cites, or 0 */
     /* the first and last lines of the operations that it cites, and the nodes that answered */
     struct span {
         uint32_t first, last;
@@ -45,7 +46,7 @@ struct choice {
     /* A node sends nothing between these lines. The first may be VIEW_NONE, the second the end. */
     uint32_t silent_from, silent_to;
     /* The lead tells these lines. Each may be VIEW_NONE. */
-    uint32_t fault, hit, warnings[2], panic;
+    uint32_t fault, hit, warnings[2], panic, last_words;
 };
 
 /* choice_tell adds a line to the story, unless it is VIEW_NONE or the story is full. */

@@ -8,7 +8,6 @@
 #define AROUND_US    5000.0 /* A call on a file is told with what its node does so near to it, */
 #define AROUND_MAX   4u     /* in at most so many steps on each side, */
 #define AROUND_LINES 2000u  /* among so many lines. */
-#define SHORT_STORY  12u    /* So many sentences need no lead. */
 
 /* Returns what follows the bar in a line about an operation. */
 static struct text after_bar(struct text detail)
@@ -149,7 +148,7 @@ static void sentence_write(const struct choice *choice, uint32_t line, char *tex
     }
     if (story_is_file_outcome(parts)) {
         story_add(text, "n%u", parts.node);
-        story_file_outcomes(story, line, true, text);
+        story_file_outcomes(story, line, story->view->needs_losses, text);
         return;
     }
     char damage[SENTENCE_BYTES] = "";
@@ -258,7 +257,7 @@ static void activity_write(const struct choice *choice, uint32_t line, char *tex
     }
 }
 
-/* ---- The whole ------------------------------------------------------------------------------- */
+/* ---- Any line -------------------------------------------------------------------------------- */
 
 static void server_write(const struct choice *choice, uint32_t line, char *text)
 {
@@ -307,6 +306,8 @@ static void line_write(const struct choice *choice, uint32_t line, char *text)
     roles_rename(choice->story->view, text, SENTENCE_BYTES);
 }
 
+/* ---- The lead -------------------------------------------------------------------------------- */
+
 static void lead_add(const struct choice *choice, uint32_t line, const char *label)
 {
     struct story *const story = choice->story;
@@ -320,10 +321,76 @@ static void lead_add(const struct choice *choice, uint32_t line, const char *lab
     story_add(sentence->text, "%s: %s", label, text);
 }
 
+/* Returns the last told outcome of a power loss that has harmed a change, or VIEW_NONE. */
+static uint32_t loss_find(const struct choice *choice)
+{
+    struct story *const story = choice->story;
+
+    for (uint32_t line = choice->focus + 1; line-- > 0;) {
+        for (uint32_t at = line;
+             choice->told[line] && at < story->end && story_is_file_outcome(story_read(story, at));
+             at++) {
+            if (view_line_at(story->view, at)->what == WHAT_FAULT)
+                return line;
+        }
+    }
+    return VIEW_NONE;
+}
+
+/* Returns the last told line up to `end` that is a fault, or else one of the lesser kinds. */
+static uint32_t fault_find(const struct choice *choice, uint32_t end)
+{
+    static const enum part parts[] = {PART_FAULT, PART_STALL, PART_PREEMPTION};
+
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        for (uint32_t line = end + 1; line-- > 0;) {
+            if (choice->told[line] && choice->parts[line] == parts[i] &&
+                (parts[i] != PART_FAULT ||
+                 view_line_at(choice->story->view, line)->what == WHAT_FAULT))
+                return line;
+        }
+    }
+    return VIEW_NONE;
+}
+
+static void lead_fault_add(const struct choice *choice, uint32_t fault)
+{
+    struct story *const story = choice->story;
+    char label[SENTENCE_BYTES] = "", hit[SENTENCE_BYTES] = "";
+
+    if (fault == VIEW_NONE)
+        return;
+    story_add(label, "Fault at %.3f ms", story_time(story, fault) / 1000);
+    lead_add(choice, fault, label);
+    if (fault != choice->fault)
+        return;
+    line_write(choice, choice->hit, hit);
+    story_add(story->lead[story->lead_count - 1].text, "; %s%s",
+              choice->parts[choice->hit] == PART_TRIGGER ? "" : "just before, ", hit);
+}
+
+/* The lead has the fault, what that has lost, what the programs have noticed, and the result. */
+static void lead_write(const struct choice *choice)
+{
+    const uint32_t loss = loss_find(choice);
+
+    lead_fault_add(choice, loss != VIEW_NONE          ? fault_find(choice, loss)
+                           : choice->hit != VIEW_NONE ? choice->fault
+                                                      : fault_find(choice, choice->focus));
+    lead_add(choice, loss, "Lost");
+    lead_add(choice, choice->warnings[0], "Unusual");
+    lead_add(choice, choice->warnings[1], "Unusual");
+    if (choice->panic != VIEW_NONE)
+        lead_add(choice, choice->panic, "Fatal");
+    else if (choice->span_count > 0)
+        lead_add(choice, choice->focus, "Result");
+    else
+        lead_add(choice, choice->last_words, "Result");
+}
+
 void choice_write(const struct choice *choice)
 {
     struct story *const story = choice->story;
-    char label[SENTENCE_BYTES] = "";
 
     for (uint32_t line = 0; line < story->end; line++) {
         if (!choice->told[line])
@@ -331,12 +398,6 @@ void choice_write(const struct choice *choice)
         story->sentences[story->count].line = line;
         line_write(choice, line, story->sentences[story->count++].text);
     }
-    if (story->count <= SHORT_STORY)
-        return;
-    if (choice->hit != VIEW_NONE)
-        story_add(label, "The fault at %.3f ms follows", story_time(story, choice->fault) / 1000);
-    lead_add(choice, choice->hit, label);
-    lead_add(choice, choice->warnings[0], "Unusual");
-    lead_add(choice, choice->warnings[1], "Unusual");
-    lead_add(choice, choice->panic, "Fatal");
+    if (story->count > LEAD_MAX)
+        lead_write(choice);
 }

@@ -76,6 +76,10 @@ struct view_routine {
 void view_routine_add(struct view_routine *routine, const char *line);
 const char *view_routine_learn(struct view *view, const struct view_routine *routine);
 
+/* After view_losses_are_needed, or a line `needed` in the trace, the story of programs takes it
+ * that the failure needs what the power losses have lost. Only then does it call a sync missing. */
+void view_losses_are_needed(struct view *view);
+
 #define VIEW_STORY_LINES 40u
 
 /* view_story writes why the run violated a property: the events that led to the violation, one

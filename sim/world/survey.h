@@ -6,6 +6,7 @@
 
 struct fs_volume;
 struct octo_key;
+struct run_result;
 
 /* Any function may be NULL. The texts are valid only during the call. */
 struct run_survey {
@@ -28,6 +29,8 @@ struct run_survey {
     /* It makes an IO_FAULT decision, with the bits of the possible enum io_fault. */
     void (*may_fail)(void *context, octo_time_ns now, const struct octo_key *key, uint32_t faults);
     void (*begins)(void *context, struct octo_world *world); /* before the first of the others */
+    /* The world has been destroyed, but its tables can still be read. */
+    void (*ends)(void *context, struct octo_world *world, const struct run_result *result);
 };
 
 /* While this is not NULL, it is told of the runs on this thread. It does not affect them. */

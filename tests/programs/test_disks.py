@@ -319,9 +319,9 @@ class Sizes(Case):
                 self.tool("octo-min", "recorded", "-q", "-o", "plan", "--for", "10m", status=0)
                 self.assertIn(f"when any node {event} 'pages'", (self.folder / "plan").read_text())
                 words.write_text(f"{change} unsynced 3")
-                self.assertIn("still fails", self.tool("octo-sim", "--verify", "plan", status=1).stdout)
+                self.assertIn("still fails", self.tool("octo-sim", "--verify", "plan", "--no-search", status=1).stdout)
                 words.write_text(f"{change} synced 3")
-                self.tool("octo-sim", "--verify", "plan", status=0)
+                self.tool("octo-sim", "--verify", "plan", "--no-search", status=0)
 
 
 if __name__ == "__main__":

@@ -79,7 +79,7 @@ class Short(Threads):
             (self.folder / "races").unlink(missing_ok=True)
             shutil.copy(program, self.folder / "races")
             (self.folder / "words").write_text(words)
-            return self.tool("octo-sim", "--verify", plan).stdout if plan else None
+            return self.tool("octo-sim", "--verify", plan, "--no-search").stdout if plan else None
 
         self.scenario(check="read w <$OCTO_FILES/words; exec $OCTO_FILES/races $w", time="100ms", recovery="5s")
         verify(RACES, "check-then-act", plan=None)

@@ -57,8 +57,8 @@ class Plans(Case):
         self.scenario(node=". $OCTO_FILES/server", check=":", time="500ms", more=STEP)
         self.build(BUGGY)
 
-    def verify(self, status, pattern, *words, plan="a.plan"):
-        output = self.tool("octo-sim", "--verify", plan, *words, status=status).stdout
+    def verify(self, status, pattern, *words, plan="a.plan", search=False):
+        output = self.tool("octo-sim", "--verify", plan, *words, *["--no-search"] * (not search), status=status).stdout
         self.assertRegex(output, pattern)
         return output
 
@@ -76,7 +76,7 @@ class Verify(Plans):
         self.verify(1, r"^a.plan: still fails: .*\n  failure +crash.*\n.*\n  replay .* --replay a.plan.failed\n$")
         self.assertNotIn("expects", self.tool("octo-sim", "--replay", "a.plan.failed", status=1).stderr)
         self.build(FIXED)
-        self.verify(0, r"^a.plan: fixed: failed (\d+) of \1 before, and survived 10 of 10 now\n$")
+        self.verify(0, r"^a.plan: fixed: failed (\d+) of \1 before, and survived 10 of 10 now; .*no seed was searched\n$")
         self.verify(4, "cannot tell: 2 of 2 tries counted, and 10 have to", "--tries", 2)
         self.build(BUGGY.replace("compacting", "merging"))
         self.verify(4, "cannot tell: no node reached .*compacting.*none of 10 tries counted")
@@ -192,7 +192,7 @@ class Verify(Plans):
     def test_no_outage_grows_beyond_the_limit_of_the_scenario(self):
         self.build("start=$(date +%s%3N); sleep 0.1; [ $(($(date +%s%3N) - start)) -lt 300 ] && exec sleep 1000; exit 1\n")
         self.plan("pause by=n1 time=50ms for=150ms\n")
-        for limit, status, answer in ("200ms", 4, "survived 1 of 1"), ("1s", 1, "in a try with a wide shift"):
+        for limit, status, answer in ("200ms", 4, "survived 1 of 1"), ("1s", 1, "in a try with a longer or shorter interval"):
             self.scenario(node=". $OCTO_FILES/server", check=":", more=f"faults:\n  pause: on\nschedule:\n  from: 1ms\n  pause: {limit}\n")
             self.verify(status, answer, "--tries", 1)
 
@@ -211,7 +211,7 @@ class Verify(Plans):
         self.plan("crash by=n1 time=330ms fault=kill down=10ms\n", "given")
         self.tool("octo-sim", "--replay", "given", "--record", "a.plan", status=1)
         self.build(BUGGY.replace("0.1", "0.8"))
-        self.verify(1, "still fails: in a try with a wide shift", "--tries", 1)
+        self.verify(1, "still fails: in a try that moves the last crash", "--tries", 1)
         self.tool("octo-sim", "--replay", "a.plan.failed", status=1)
 
     def test_the_cited_operations_have_to_run(self):
@@ -260,7 +260,7 @@ class Verify(Plans):
         self.tool("octo-sim", "--seed", 1, "--ops", 10, "--record", "plans/0.plan", status=0)
         self.verify(2, "0.plan: invalid: --verify is for plans of programs", "--tries", 1, plan="plans")
 
-    def test_a_fix_in_the_scenario_gets_a_hint(self):
+    def test_a_changed_scenario_gets_a_hint_and_is_searched(self):
         self.scenario(node=BUGGY, check=":", time="500ms", more=STEP)
         self.minimize("step of=1\n")
         self.scenario(node=BUGGY, check=":", time="500ms", more=STEP + "# a comment\n")
@@ -270,6 +270,10 @@ class Verify(Plans):
         self.verify(1, '"hint":"the plan ran its own copy', "--json")
         self.edit("exit 1", ": >busy")
         self.verify(0, "^a.plan: fixed: .*\n$")
+        self.scenario(node=BUGGY, check=":", time="500ms", more=STEP)
+        self.verify(0, "fixed: .*\n  hint .* differs from")
+        self.verify(1, "still fails: in a try of the plan with today's scenario", search=True)
+        self.tool("octo-sim", "--replay", "a.plan.failed", status=1)
 
     def test_an_empty_folder_gets_a_warning(self):
         (self.folder / "plans").mkdir()
@@ -291,13 +295,15 @@ class Verify(Plans):
     def test_bad_input(self):
         self.compaction()
         for header in ("rate 3/2", "rate 0/0", "rate 1/1001", "rate 1", "rate 1/2 plan", "rate 1/2 x=1", "cites 1",
+                       "rate 1/2 search=2", "rate 1/2 losses", "rate 1/2 starts=", "rate 1/2" + " code=1" * 9,
                        "rate 1/2\ncites 0", "rate 1/2\ncites 1 soon", "rate 1/2" + "\ncites 1" * 33):
             self.plan(header + "\n")
             self.verify(2, r"invalid: a.plan:\d+: (rate needs|cites follows)")
         self.verify(2, "invalid: cannot read", plan="missing")
         for words in ["--seed", 1], ["--trace", "t"], ["--record", "a.plan"], ["--replay", "a.plan"]:
             self.assertIn("--verify", self.tool("octo-sim", "--verify", "a.plan", *words, status=2).stderr)
-        self.assertIn("--verify", self.tool("octo-sim", "--tries", 3, status=2).stderr)
+        for words in ["--tries", 3], ["--no-search"]:
+            self.assertIn("--verify", self.tool("octo-sim", *words, status=2).stderr)
 
     def test_mutated_headers_are_read_or_refused(self):
         self.compaction()
@@ -343,6 +349,88 @@ class Verify(Plans):
         other.write_text(other.read_text().replace("name: test", "name: other"))
         self.assertIn("[unconfirmed]", self.farm(0, "--baseline", "old.db", "--plans", "others"))
         self.assertIn("[fixed]", self.farm(0, "--db", "old.db", "--mended", "--plans", "plans"))
+
+
+class Search(Plans):
+    """The plan has only the first of two values, so only seeds meet the second."""
+
+    def prepare(self):
+        self.scenario(check=". $OCTO_FILES/server", time="100ms", more="vary:\n  WAY: [a, b]\n")
+        self.build("echo octo: violated tidy")
+        own = next(seed for seed in self.seeds_until("the first value") if self.run_seed(seed=seed)["vary"]["WAY"] == "a")
+        self.minimize(f"seed {own}\nvary WAY=a\n")
+
+    def test_the_same_failure_in_another_seed_may_be_a_second_bug(self):
+        self.prepare()
+        self.build("[ $WAY = a ] || echo octo: violated tidy")
+        self.verify(0, "fixed: .*no seed was searched")
+        self.verify(1, r"still fails: in seed \d+ of today's scenario, .* may be a second bug", search=True)
+        self.assertIn("tidy", self.tool("octo-sim", "--replay", "a.plan.failed", "--strict", status=1).stdout)
+        (self.folder / "test.yaml").unlink()
+        self.verify(1, "of the plan's copy of the scenario", search=True)
+
+    def test_another_failure_has_its_entry_and_is_a_note_for_a_released_plan(self):
+        self.prepare()
+        self.build("[ $WAY = a ] || echo octo: violated neat")
+        entry = re.search(r"  --known +(.*)", self.verify(1, "fails differently: in seed", search=True))[1]
+        (self.folder / "known").write_text(entry + "\n")
+        shutil.copy(self.folder / "a.plan", self.folder / "b.plan")
+        self.verify(0, r"(fixed: .* its own seed and \d+ of 64 other seeds passed; \d+ ended in known failures\n.*){2}2 fixed",
+                    "--known", "known", plan=".", search=True)
+        self.edit(" search=1", "")
+        self.assertIn("another failure: always: neat", self.tool("octo-sim", "--verify", "a.plan", status=0).stderr)
+
+    def test_a_cited_operation_moves_to_an_event(self):
+        """An add is lost for a while after the node has printed a line. The wrong fix shortens that time."""
+        (self.folder / "client").write_text(CLIENT)
+        self.scenario(node="sleep 0.205; echo loading; exec sleep 1000", workload="set", invoke=". $OCTO_FILES/client",
+                      clients=1, time="500ms")
+        server = "read up rest </proc/uptime; case $up in *.%s) keeps=no; esac\n"
+        self.build(server % "[23]?")
+        self.minimize('op by=c1 time=300ms command="add 6"\n')
+        self.build(server % "20")
+        self.verify(1, "still fails: in a try that moves a cited operation")
+
+    def test_the_answer_depends_on_neither_cores_nor_checkpoints(self):
+        (self.folder / "client").write_text(CLIENT)
+        self.scenario(node="for n in $(seq 300); do : </dev/null; done; exec sleep 1000", ready="sleep 0.1", workload="set",
+                      invoke=". $OCTO_FILES/client", clients=1, time="100ms")
+        self.build("keeps=no")
+        self.minimize('op by=c1 time=150ms command="add 6"\n')
+        self.build("read id </proc/sys/kernel/random/uuid; case $id in [0-7]*) sleep 0.2; type=fail keeps=no; esac\n")
+        answer = self.verify(4, r"cannot tell: .*[1-9] of 12 tries counted", "--tries", 12, "--jobs", 3)
+        for words in ["--jobs", 1], ["--no-checkpoints"]:
+            self.assertEqual(self.verify(4, "cannot tell", "--tries", 12, *words), answer)
+
+
+class Minimizing(Plans):
+    def test_a_sync_is_missing_only_if_its_loss_is_needed(self):
+        self.scenario(node="[ -e ran ] && { . $OCTO_FILES/server; exit; }; : >ran; : >data; sync; " + SAVE + DONE, time="100ms",
+                      more="faults:\n  crash-at-io: on\n", **{"check-node": ":"})
+        for server, needed in ("[ -s data ]", True), ("false", False):
+            self.build(server)
+            self.assertEqual("missing: fsync of data" in self.minimize(LOSS + "\n"), needed)
+            for plan, hinted in ("a.plan", needed), ("given", False):
+                self.tool("octo-sim", "--replay", plan, "--trace", "trace", status=1)
+                story = self.tool("octo-view", "--story", "-", "trace", status=0).stdout
+                self.assertEqual("missing: fsync" in story, hinted, story)
+            self.assertRegex(story, r"\A  Fault at .* n1 loses power.*\n  Lost: n1 loses the write")
+
+    def test_a_fault_keeps_the_event_at_which_it_was_aimed(self):
+        self.scenario(node=". $OCTO_FILES/server", check=":", time="500ms")
+        self.build(BUGGY.replace("echo compacting", "echo compacting; sleep 0.01; echo polling; sleep 0.01; echo idle"))
+        plan = self.minimize("""crash by=n1 time=140ms fault=kill down=10ms aim="n1 prints 'polling'"\n""")
+        self.assertIn("prints 'polling'", re.search(r"(?m)^wait .*", plan)[0])
+
+    def test_a_plan_that_cannot_show_a_fix_says_what_to_do(self):
+        """Only one schedule gives the command this random number."""
+        self.scenario(check=". $OCTO_FILES/server", time="100ms")
+        self.build("read id </proc/sys/kernel/random/uuid; echo octo: violated tidy $id")
+        self.plan()
+        self.assertIsNone(json.loads(self.tool("octo-min", "a.plan", "--json", status=0).stdout)["cannot_verify"])
+        own = json.loads(self.tool("octo-sim", "--replay", "a.plan", "--json", status=1).stdout)["why"].split()[-1]
+        self.build(f"read id </proc/sys/kernel/random/uuid; [ $id != {own} ] || echo octo: violated tidy")
+        self.assertRegex(self.tool("octo-min", "a.plan", status=0).stdout, "cannot show a fix.*no other schedule. Minimize")
 
 
 class WrongFixes(Plans):
@@ -418,7 +506,7 @@ class WrongFixes(Plans):
 
     def test_a_failure_without_the_power_loss_is_reported(self):
         self.store(SAVE + DONE, LOSS + ' loses="write data"\n')
-        self.build(f"echo 1 >data; sync data .; {DONE * 3} sleep 0.05; exit 1")
+        self.build(f"echo 1 >data; sync data .; {DONE * 4} sleep 0.05; exit 1")
         self.verify(1, "fails differently: in a try without the last crash", "--tries", 1)
 
     def test_a_fix_has_to_hold_on_the_other_file_systems(self):
@@ -450,7 +538,7 @@ class WrongFixes(Plans):
         self.verify(4, "cannot tell: the failure returns if step 1 (?s:.*) --replay a.plan.failed")
         self.tool("octo-sim", "--replay", "a.plan.failed", "--strict", status=1)
         self.build("sleep 0.07; echo octo: violated restarted")
-        self.verify(0, "fixed: .* now\n")
+        self.verify(0, "fixed: .* now; ")
 
     def test_an_undecided_replay_confirms_nothing(self):
         self.scenario(client="echo 0 :ok :read nil", clients=1)

@@ -184,7 +184,7 @@ class Stories(unittest.TestCase):
 
     def test_lost_writes_of_real_servers_have_the_lines_that_explain_them(self):
         self.tell(saved("zookeeper-truncation"),
-                  r"\A  The fault at 4230.000 ms follows: n2 [^\n]*renames it to currentEpoch\n"
+                  r"\A  Fault at 4230.000 ms: [^\n]*; just before, n2 [^\n]*renames it to currentEpoch\n"
                   r"  Unusual: n3 \| WARN Learner - Truncating log", "c1 succeeds: add 1", "n1 is killed", "n2 is the leader",
                   r"ms  n3 \| WARN Learner - Truncating log", at_fault="read")
         self.tell(saved("valkey-waitaof"), "c1 begins on n1: add 1", r"n1 \| [^\n]*Reconfiguring myself as a replica",

@@ -5,14 +5,17 @@
 #include "sim/main/run/plan_folder.h"
 #include "sim/main/run/verify.h"
 
-static const char *status_of(enum verify_answer answer)
+/* Another failure among the scenario's seeds has a group of its own, and says nothing of this one.
+ */
+static const char *status_of(const struct verification *result)
 {
-    switch (answer) {
+    switch (result->answer) {
     case VERIFY_FIXED:
         return "fixed";
     case VERIFY_KNOWN:
         return "known";
     case VERIFY_FAILS_DIFFERENTLY:
+        return result->evidence.finding.stage >= STAGE_LOAD ? "unconfirmed" : "open";
     case VERIFY_STILL_FAILS:
         return "open";
     case VERIFY_SKIPPED:
@@ -29,7 +32,7 @@ static void answer_put(struct farm_store *store, const char *signature, const ch
 {
     sqlite3_stmt *const put = farm_store_prepare(
         store, "INSERT INTO temp.verified VALUES(?, ?, ? || ': ' || ? || ': ' || ?)");
-    const char *const texts[] = {signature, status_of(result->answer), path,
+    const char *const texts[] = {signature, status_of(result), path,
                                  verify_answer_text(result->answer), result->summary};
 
     for (int i = 0; i < 5 && put != NULL; i++)
@@ -79,7 +82,8 @@ void farm_fixes_verify(struct farm_store *store, const struct farm_arguments *ar
 {
     static char signatures[FARM_GROUPS_SHOWN][OCTO_SIGNATURE_BYTES];
     struct verify_request request = {
-        .run = {.machine = arguments->machine, .known = &arguments->known}};
+        .batch = {{.machine = arguments->machine, .known = &arguments->known},
+                  .jobs = arguments->jobs}};
     struct farm_former_group group;
     struct farm_rows rows;
     struct sim_plans plans;
@@ -93,10 +97,12 @@ void farm_fixes_verify(struct farm_store *store, const struct farm_arguments *ar
             (void)snprintf(signatures[count++], OCTO_SIGNATURE_BYTES, "%s", group.signature);
     }
     farm_rows_close(&rows);
+    request.seeds = verify_seeds_create();
     const bool found = sim_plans_find(&plans, arguments->plans);
     for (uint32_t i = 0; found && i < count; i++) {
         request.signature = signatures[i];
         group_verify(store, request, &plans, stop);
     }
+    verify_seeds_destroy(request.seeds);
     sim_plans_free(&plans);
 }

@@ -3,6 +3,7 @@
 #include "common/output/output.h"
 #include "sim/run/isolation/supervisor.h"
 #include "sim/plan/routine.h"
+#include "sim/plan/tries.h"
 #include "sim/world/trap.h"
 #include "sim/view/view.h"
 
@@ -96,20 +97,31 @@ const struct octo_watch *sim_watching_begin(struct sim_watching *watching,
                                                                            : NULL;
 }
 
+/* Such a line passes on to the story what the minimizer has found out. */
+static void header_line(struct sim_watching *watching, const struct octo_sim_result *result,
+                        const char *word, const char *text)
+{
+    char line[2 * VIEW_KINDS_BYTES];
+
+    (void)snprintf(line, sizeof line, "%8" PRIu64 " %13" PRIu64 ".%03u -- -     - %-8s %s",
+                   result->events, result->virtual_ns / 1000, (unsigned)(result->virtual_ns % 1000),
+                   word, text);
+    take_line(watching, result->events, line);
+}
+
 static void last_lines(const struct sim_program *program, struct sim_watching *watching,
                        const struct run_result *outcome)
 {
     const struct octo_watch watch = {.context = watching, .line = take_line};
     struct sim_program anywhere = *program; /* traces do not depend on where the program is */
-    char command[SIM_REPLAY_BYTES], kinds[VIEW_KINDS_BYTES], line[2 * VIEW_KINDS_BYTES];
+    char command[SIM_REPLAY_BYTES], kinds[VIEW_KINDS_BYTES];
+    const struct plan_rate *const rate =
+        watching->plan != NULL ? plan_rate_of(watching->plan) : NULL;
 
-    if (watching->plan != NULL && plan_routine(watching->plan, kinds)) {
-        const struct octo_sim_result *const result = &outcome->sim;
-        (void)snprintf(line, sizeof line, "%8" PRIu64 " %13" PRIu64 ".%03u -- -     - routine  %s",
-                       result->events, result->virtual_ns / 1000,
-                       (unsigned)(result->virtual_ns % 1000), kinds);
-        take_line(watching, result->events, line);
-    }
+    if (watching->plan != NULL && plan_routine(watching->plan, kinds))
+        header_line(watching, &outcome->sim, "routine", kinds);
+    if (rate != NULL && rate->needs_losses)
+        header_line(watching, &outcome->sim, "needed", "losses");
     anywhere.path = program->name;
     sim_replay_text(&anywhere, &outcome->options, command);
     octo_sim_last_lines(&outcome->sim, command, &watch);

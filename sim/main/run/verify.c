@@ -1,37 +1,17 @@
-/* The plan's own run comes first, then its tries, the wide ones, and last those that move a
- * crash. Any of them can show a failure. Only the ordinary tries can show a fix, because the rate
- * was measured with those. */
-#include "sim/main/run/verify.h"
+/* Makes the runs that verify one plan, stage by stage (enum verify_stage), and saves one that
+ * fails. verify_answer.c decides what they show. */
+#include "sim/main/run/verify_stages.h"
 
-#include "sim/run/tries/moved_loss.h"
+#include "sim/base/host_memory.h"
 #include "sim/plan/folder.h"
+#include "sim/run/tries/moved_operation.h"
 
 #include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
 
-#define UNRATED_TRIES 10u
-#define PATIENCE      4u /* It makes at most so many times the tries that have to count. */
-
-/* A crash moves to so many moments as it is, and with each kind of wider loss. Short runs are
- * cheap, and get a multiple of both. */
-#define MOMENTS          8u
-#define WIDER_MOMENTS    2u
-#define SHORT_RUN_EVENTS 4000u
-#define SHORT_RUN_FACTOR 4u /* at most */
-
-struct verifier {
-    const struct verify_request *request;
-    struct verification *result;
-    struct octo_plan plan;
-    const struct octo_plan *tried;  /* that plan, or one whose crash has been moved */
-    const struct run_survey *scout; /* not NULL during a scouting run */
-    uint32_t step;                  /* `tried` moves this step of the scenario, from 1, or 0 */
-    uint8_t waived;                 /* The plan's own run exceeds these limits of the scenario. */
-    bool crashes, moved;            /* The plan has a crash, and a try has moved it. */
-    struct run_result latest;       /* of the latest try */
-    char missed[TRY_WHY_BYTES];     /* the reason of the first try that did not count */
-};
+#define SHORT_RUN_EVENTS 8000u
+#define FACTOR_MOST      4u
 
 __attribute__((format(printf, 3, 4))) static void answer(struct verification *result,
                                                          enum verify_answer given,
@@ -45,148 +25,81 @@ __attribute__((format(printf, 3, 4))) static void answer(struct verification *re
     va_end(values);
 }
 
-static void failure_save(const struct verifier *verifier, uint32_t number)
-{
-    struct verification *const result = verifier->result;
-    const char *const path = verifier->request->saves;
-    struct octo_plan plan;
+/* ---- Runs ------------------------------------------------------------------------------------ */
 
-    if (path == NULL || !plan_try_make(&plan, verifier->tried, number))
-        return;
-    memcpy(plan.expect, result->signature, sizeof plan.expect);
-    FILE *const file = fopen(path, "we");
-    const bool wrote = file != NULL && octo_plan_write(&plan, file, sim_build_text());
-    result->saved = file != NULL && fclose(file) == 0 && wrote;
-    if (!result->saved)
-        (void)snprintf(result->note, sizeof result->note, "cannot write '%.400s': %s", path,
-                       strerror(errno));
-    octo_plan_free(&plan);
+static void entry_write(struct verification *result, const struct try_report *report)
+{
+    FILE *const out = fmemopen(result->entry, sizeof result->entry - 1, "w");
+
+    host_memory_require(out != NULL);
+    sim_offer_print(out, &report->offer, result->signature, result->scenario);
+    (void)fclose(out);
 }
 
-static void failure_take(const struct verifier *verifier, enum try_ending ending, uint32_t number,
-                         bool known)
-{
-    struct verification *const result = verifier->result;
-    const enum verify_answer given = known                 ? VERIFY_KNOWN
-                                     : ending == TRY_FAILS ? VERIFY_STILL_FAILS
-                                                           : VERIFY_FAILS_DIFFERENTLY;
-
-    if (verifier->step != 0)
-        answer(result, known ? VERIFY_KNOWN : VERIFY_CANNOT_TELL,
-               "the failure returns if step %u comes at another moment than the scenario says",
-               verifier->step);
-    else if (verifier->scout != NULL)
-        answer(result, given, "in a try without the last crash");
-    else if (verifier->tried != &verifier->plan)
-        answer(result, given, "in a try that moves the last crash");
-    else if (number == 0)
-        answer(result, given, "in the plan's own run");
-    else if (number < PLAN_TRY_WIDE)
-        answer(result, given, "in try %u", number);
-    else
-        answer(result, given, "in a try %s",
-               number < PLAN_TRY_ANY_FILE   ? "with a wide shift"
-               : number < PLAN_TRY_RENUMBER ? "that loses more changes"
-               : number < PLAN_TRY_RECOUNT  ? "that loses other changes"
-                                            : "that waits for another match");
-    if (!known)
-        failure_save(verifier, number);
-}
-
-/* A correct program may rely on the scenario's limits. It may rely on its steps too, so with a
- * moved one only the plan's own failure is worth a report. */
-static bool is_excused(const struct verifier *verifier, enum try_ending ending, uint32_t number)
-{
-    if (verifier->step != 0)
-        return ending != TRY_FAILS || verifier->scout != NULL;
-    return (number >= PLAN_TRY_WIDE || verifier->tried != &verifier->plan) &&
-           (verifier->latest.replay.exceeded & ~verifier->waived) != 0;
-}
-
-/* Returns false if the try has given the answer. */
-static bool try_make(struct verifier *verifier, uint32_t number)
+bool verifier_take(struct verifier *verifier, struct verify_run run,
+                   const struct try_report *report, const struct octo_plan *plan)
 {
     const struct verify_request *const request = verifier->request;
     struct verification *const result = verifier->result;
-    const bool ordinary = number > 0 && number < PLAN_TRY_WIDE;
-    struct run_request run = request->run;
-    char why[TRY_WHY_BYTES], signature[OCTO_SIGNATURE_BYTES];
+    char signature[OCTO_SIGNATURE_BYTES] = "";
 
-    if (request->trying != NULL)
-        request->trying(request->context, result);
-    run.plan = verifier->tried;
-    run.survey = verifier->scout;
-    const enum try_ending ending = sim_try_run(&run, number, &verifier->latest, why);
-    if (ending == TRY_NOT_MADE) {
-        answer(result, VERIFY_NO_VERDICT, "cannot create its world");
-        return false;
-    }
-    const bool known = verifier->latest.known && ending != TRY_MISSES;
-    if (number == 0 && verifier->tried == &verifier->plan)
-        verifier->waived = verifier->latest.replay.exceeded;
-    if (is_excused(verifier, ending, number))
-        return true;
-    result->tries += ordinary;
-    result->survived += ordinary && ending == TRY_SURVIVES;
-    octo_sim_signature(&verifier->latest.sim.verdict, signature);
-    if (ending == TRY_FAILS || (ending == TRY_FAILS_DIFFERENTLY && !known)) {
+    if (report->ending == TRY_FAILS)
+        octo_sim_signature(&report->verdict, signature);
+    run.ending = report->ending;
+    run.same = try_fails_with(report, verifier->plan.expect);
+    run.known = report->known && report->ending == TRY_FAILS;
+    run.exceeded = report->exceeded;
+    run.events = report->events;
+    run.why = run.known ? signature : report->why;
+    if (verify_evidence_add(verifier->evidence, &run)) {
         memcpy(result->signature, signature, sizeof signature);
-        memcpy(result->why, why, sizeof why);
-        failure_take(verifier, ending, number, known);
-        return false;
+        memcpy(result->why, report->why, sizeof result->why);
+        result->entry[0] = '\0';
+        if (run.ending == TRY_FAILS && !run.same)
+            entry_write(result, report);
+        octo_plan_free(&verifier->failing);
+        host_memory_require(plan_try_make(&verifier->failing, plan, report->try));
     }
-    if (known)
-        (void)snprintf(why, sizeof why, "a known failure ended the run: %s", signature);
-    if (ordinary && verifier->missed[0] == '\0')
-        memcpy(verifier->missed, why, sizeof why);
-    return true;
+    if (request->progress != NULL)
+        request->progress(request->context, verifier->evidence);
+    return !verifier->evidence->closed;
 }
 
-/* Moves the crash of a try. Returns false if that has given the answer. */
-static bool loss_move(struct verifier *verifier, uint32_t number, uint64_t moments)
+void verifier_scout(const struct verifier *verifier, const struct octo_plan *plan,
+                    const struct run_survey *survey, struct try_report *report)
 {
-    if (number >= PLAN_TRY_WIDE && !plan_try_applies(&verifier->plan, number))
-        return true;
-    struct moved_loss *const moved = moved_loss_create(&verifier->plan, number, verifier->waived);
-    const struct verification *const result = verifier->result;
-    struct run_survey survey;
+    struct run_request request = verifier->request->batch.run;
+    static struct run_result result;
 
-    if (moved == NULL)
-        return true;
-    /* A moved step can only turn `fixed` into `cannot tell`. */
-    if (moved_loss_step(moved) != 0 && (result->needed == 0 || result->survived < result->needed)) {
-        moved_loss_free(moved);
-        return true;
-    }
-    verifier->tried = moved_loss_scout(moved, &survey);
-    verifier->scout = &survey;
-    verifier->step = moved_loss_step(moved);
-    verifier->crashes = true;
-    bool open = try_make(verifier, 0);
-    verifier->scout = NULL;
-    moments *=
-        octo_min_u64(1 + SHORT_RUN_EVENTS / (verifier->latest.sim.events + 1), SHORT_RUN_FACTOR);
-    for (; open && moments > 0 && (verifier->tried = moved_loss_next(moved)) != NULL; moments--) {
-        verifier->moved = true;
-        open = try_make(verifier, 0);
-    }
-    verifier->step = 0;
-    verifier->tried = &verifier->plan;
-    moved_loss_free(moved);
-    return open;
+    request.plan = plan;
+    request.survey = survey;
+    if (!run_make(&request, &result))
+        *report = (struct try_report){.ending = TRY_NOT_MADE};
 }
 
-static bool wants_try(const struct verifier *verifier)
+static bool try_take(void *context, uint32_t index, const struct try_report *report)
 {
-    const struct verification *const result = verifier->result;
+    struct verifier *const verifier = context;
 
-    if (verifier->request->tries != 0)
-        return result->tries < verifier->request->tries;
-    if (result->needed == 0)
-        return result->tries < UNRATED_TRIES;
-    return result->survived < result->needed &&
-           result->tries < result->needed * (result->survived > 0 ? PATIENCE : 1);
+    (void)index;
+    return verifier_take(verifier, (struct verify_run){STAGE_TRY, .number = report->try.number},
+                         report, &verifier->plan);
 }
+
+static void tries_make(struct verifier *verifier)
+{
+    const struct plan_rate *const rate = plan_rate_of(&verifier->plan);
+    struct batch batch = {BATCH_TRIES, &verifier->plan,
+                          .own_starts = rate != NULL && rate->own_starts, .take = try_take,
+                          .context = verifier};
+
+    while ((batch.count = verify_tries_wanted(verifier->evidence)) > 0) {
+        batch.first = verifier->evidence->tries + 1;
+        batch_run(&verifier->request->batch, &batch);
+    }
+}
+
+/* ---- The stages ------------------------------------------------------------------------------ */
 
 static const char *unrated_text(const struct octo_plan *plan)
 {
@@ -200,49 +113,97 @@ static const char *unrated_text(const struct octo_plan *plan)
                : "the plan has no rate; 'octo-min PLAN' adds one, with the programs that fail";
 }
 
-static void conclude(const struct verifier *verifier)
+static void evidence_begin(const struct verifier *verifier)
 {
-    struct verification *const result = verifier->result;
+    const struct verify_request *const request = verifier->request;
+    const struct plan_rate *const rate = plan_rate_of(&verifier->plan);
+    struct verify_evidence *const evidence = verifier->evidence;
 
-    if (result->survived == 0)
-        answer(result, VERIFY_CANNOT_TELL, "%s; none of %u tries counted", verifier->missed,
-               result->tries);
-    else if (result->needed == 0)
-        answer(result, VERIFY_CANNOT_TELL, "survived %u of %u tries, but %s", result->survived,
-               result->tries, unrated_text(&verifier->plan));
-    else if (result->survived < result->needed)
-        answer(result, VERIFY_CANNOT_TELL, "%s%s%u of %u tries counted, and %u have to",
-               verifier->missed, verifier->missed[0] != '\0' ? "; " : "", result->survived,
-               result->tries, result->needed);
-    else
-        answer(result, VERIFY_FIXED, "failed %u of %u before, and survived %u of %u now%s%s",
-               result->failed_before, result->tries_before, result->survived, result->tries,
-               result->survived < result->tries ? "; the others did not count" : "",
-               verifier->crashes && !verifier->moved
-                   ? "; the last crash was tried at no other event"
-                   : "");
+    evidence->unrated = unrated_text(&verifier->plan);
+    evidence->fixed_tries = request->tries;
+    evidence->searches = request->tries == 0 && !request->no_search;
+    if (rate == NULL)
+        return;
+    evidence->failed_before = rate->failed;
+    evidence->tries_before = rate->tries;
+    evidence->needed = rate->failed > 0 ? plan_rate_needs(rate) : 0;
+    evidence->binding = rate->searches;
 }
 
-static void tries_make(struct verifier *verifier)
+static void stages_run(struct verifier *verifier)
 {
     struct verification *const result = verifier->result;
-    const struct plan_rate *const rate = plan_rate_of(&verifier->plan);
+    struct try_report report, *own = &report;
+    struct run_survey survey = try_watch(NULL, &own);
+    struct moved_operation *const moved = moved_operation_create(&verifier->plan, &survey);
+    char *const changed = plan_scenario_changed(&verifier->plan, &verifier->evidence->is_today);
 
-    if (rate != NULL) {
-        result->failed_before = rate->failed;
-        result->tries_before = rate->tries;
-        result->needed = rate->failed > 0 ? plan_rate_needs(rate) : 0;
+    evidence_begin(verifier);
+    verifier->evidence->is_today |= changed != NULL;
+    if (changed != NULL)
+        (void)snprintf(
+            result->hint, sizeof result->hint,
+            "the plan ran its own copy of the scenario, which differs from %.300s; if your "
+            "fix is in that file, make it in the plan's lines that begin with '|' too",
+            changed);
+    verifier_scout(verifier, &verifier->plan, &survey, &report);
+    verifier->factor =
+        (uint32_t)octo_min_u64(1 + SHORT_RUN_EVENTS / (report.events + 1), FACTOR_MOST);
+    (void)verifier_take(verifier, (struct verify_run){.stage = STAGE_OWN_RUN}, &report,
+                        &verifier->plan);
+    tries_make(verifier);
+    if (!verifier->evidence->closed)
+        verifier_vary(verifier, moved);
+    if (!verifier->evidence->closed && verifier->evidence->searches)
+        verifier_search(verifier, changed);
+    moved_operation_free(moved);
+    free(changed);
+}
+
+/* ---- The result ------------------------------------------------------------------------------ */
+
+/* A seed means the same only with its scenario's file and the same --known, so it is recorded. */
+static bool seed_record(struct verifier *verifier)
+{
+    struct octo_sim_options options = verifier->failing.options;
+    struct run_request request = verifier->request->batch.run;
+    static struct run_result result;
+
+    octo_sim_options_seed(&options, verifier->evidence->finding.number);
+    request.options = &options;
+    request.recording = &verifier->failing;
+    return run_make(&request, &result);
+}
+
+static void failure_save(struct verifier *verifier)
+{
+    struct verification *const result = verifier->result;
+    const char *const path = verifier->request->saves;
+
+    if (path == NULL ||
+        (verifier->evidence->finding.stage >= STAGE_OWN_SEED && !seed_record(verifier)))
+        return;
+    memcpy(verifier->failing.expect, result->signature, sizeof verifier->failing.expect);
+    FILE *const file = fopen(path, "we");
+    const bool wrote = file != NULL && octo_plan_write(&verifier->failing, file, sim_build_text());
+    result->saved = file != NULL && fclose(file) == 0 && wrote;
+    if (!result->saved)
+        (void)snprintf(result->note, sizeof result->note, "cannot write '%.400s': %s", path,
+                       strerror(errno));
+}
+
+static void conclude(struct verifier *verifier)
+{
+    struct verification *const result = verifier->result;
+
+    result->answer = verify_conclude(verifier->evidence, result->summary);
+    if (verify_finding_is_note(verifier->evidence)) {
+        (void)snprintf(result->note, sizeof result->note,
+                       "the search also found another failure: %s", result->signature);
+        result->signature[0] = result->entry[0] = '\0';
+    } else if (result->signature[0] != '\0' && result->answer != VERIFY_KNOWN) {
+        failure_save(verifier);
     }
-    verifier->tried = &verifier->plan;
-    bool open = try_make(verifier, 0);
-    while (open && wants_try(verifier))
-        open = try_make(verifier, result->tries + 1);
-    for (uint32_t number = PLAN_TRY_WIDE; open && number < PLAN_TRY_END; number++)
-        open = !plan_try_applies(&verifier->plan, number) || try_make(verifier, number);
-    if (open && loss_move(verifier, 1, MOMENTS) &&
-        loss_move(verifier, PLAN_TRY_ANY_FILE, WIDER_MOMENTS) &&
-        loss_move(verifier, PLAN_TRY_ALL_LOST, WIDER_MOMENTS))
-        conclude(verifier);
 }
 
 /* The databases of earlier releases name an exit without its message. */
@@ -256,46 +217,33 @@ static bool expects(const struct octo_plan *plan, const char *signature)
              strcmp(plan->expect + size, " without a message") == 0));
 }
 
-static void scenario_compare(const struct octo_plan *plan, struct verification *result)
-{
-    char *const changed = plan_scenario_changed(plan);
-
-    if (changed != NULL)
-        (void)snprintf(
-            result->hint, sizeof result->hint,
-            "the plan ran its own copy of the scenario, which differs from %.300s; if your "
-            "fix is in that file, make it in the plan's lines that begin with '|' too",
-            changed);
-    free(changed);
-}
-
 static void child_verify(const void *context, void *data)
 {
     const struct verify_request *const request = context;
     struct verification *const result = data;
-    struct verifier verifier = {.request = request, .result = result};
+    struct verifier verifier = {request, result, .evidence = &result->evidence};
     struct octo_plan *const plan = &verifier.plan;
     char error[OCTO_PLAN_ERROR_BYTES];
 
     (void)signal(SIGINT, SIG_DFL);
     (void)signal(SIGTERM, SIG_DFL);
-    const bool loaded = plan_load_with(plan, request->path, request->run.environment, error);
+    const bool loaded = plan_load_with(plan, request->path, request->batch.run.environment, error);
     if (request->signature != NULL && !expects(plan, request->signature)) {
         result->answer = VERIFY_SKIPPED;
     } else if (loaded && programs_of(&plan->options) == NULL) {
         answer(result, VERIFY_INVALID,
                "--verify is for plans of programs; test others with --replay and --strict");
     } else if (!loaded || !plan_unbundle(plan, request->path, error) ||
-               !octo_plan_fits(plan, request->run.machine, error)) {
+               !octo_plan_fits(plan, request->batch.run.machine, error)) {
         answer(result, VERIFY_INVALID, "%s", error);
     } else {
         const char *const note = plan_folder_note(plan);
         (void)snprintf(result->note, sizeof result->note, "%s", note != NULL ? note : "");
         (void)snprintf(result->scenario, sizeof result->scenario, "%s", plan_scenario_name(plan));
-        tries_make(&verifier);
-        if (result->answer != VERIFY_FIXED)
-            scenario_compare(plan, result);
+        stages_run(&verifier);
+        conclude(&verifier);
     }
+    octo_plan_free(&verifier.failing);
     octo_plan_free(plan);
 }
 

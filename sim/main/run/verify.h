@@ -3,45 +3,39 @@
 #ifndef OCTO_SIM_MAIN_RUN_VERIFY_H
 #define OCTO_SIM_MAIN_RUN_VERIFY_H
 
-#include "sim/run/known/known.h"
 #include "sim/main/run/outcome.h"
-#include "sim/run/tries/tries.h"
+#include "sim/main/run/verify_answer.h"
 
-/* Among several plans, the last of these that any has is the worst. */
-enum verify_answer {
-    VERIFY_SKIPPED, /* The plan is not for the signature that was asked for. */
-    VERIFY_FIXED,
-    VERIFY_KNOWN,
-    VERIFY_CANNOT_TELL,
-    VERIFY_INVALID,
-    VERIFY_NO_VERDICT, /* The simulator has failed. */
-    VERIFY_FAILS_DIFFERENTLY,
-    VERIFY_STILL_FAILS,
-};
-#define VERIFY_ANSWERS (VERIFY_STILL_FAILS + 1)
+/* The seeds that have been run for earlier plans, so that plans of one scenario share a search. */
+struct verify_seeds;
 
-struct verification;
+/* verify_seeds_create (verify_search.c) returns NULL if memory is exhausted. verify_seeds_destroy
+ * accepts that. All requests with one such record must have the same known failures. */
+struct verify_seeds *verify_seeds_create(void) OCTO_MUST_USE;
+void verify_seeds_destroy(struct verify_seeds *seeds);
 
 struct verify_request {
-    struct run_request run; /* what its tries have in common */
-    const char *path;       /* of a plan or a bundle */
-    const char *signature;  /* that the plan has to expect; NULL: any */
-    const char *saves;      /* the file for the plan of a try that fails, or NULL */
-    uint32_t tries;         /* 0: as many as the plan's rate needs */
-    /* Unless this is NULL, the child process calls it before each try. */
-    void (*trying)(void *context, const struct verification *so_far);
+    struct batch_settings batch;
+    const char *path;      /* of a plan or a bundle */
+    const char *signature; /* that the plan has to expect; NULL: any */
+    const char *saves;     /* the file for the plan of a run that fails, or NULL */
+    uint32_t tries;        /* 0: as many as the plan's rate needs, and the search */
+    bool no_search;
+    struct verify_seeds *seeds; /* may be NULL */
+    /* Unless this is NULL, the child process calls it after each run. */
+    void (*progress)(void *context, const struct verify_evidence *so_far);
     void *context;
 };
 
 struct verification {
     enum verify_answer answer;
-    char summary[TRY_WHY_BYTES + 160]; /* the grounds of the answer, as a clause */
-    char signature[OCTO_SIGNATURE_BYTES], why[TRY_WHY_BYTES]; /* of a try that has failed, or "" */
+    char summary[VERIFY_SUMMARY_BYTES]; /* the grounds of the answer, as a clause */
+    struct verify_evidence evidence;
+    char signature[OCTO_SIGNATURE_BYTES], why[TRY_WHY_BYTES]; /* of a run that has failed, or "" */
+    char entry[2 * OCTO_WHY_BYTES]; /* for --known, if that failure is not the plan's; or "" */
     bool saved;
-    uint32_t failed_before, tries_before;    /* the plan's rate; 0 of 0: it has none */
-    uint32_t tries, survived, needed;        /* without the plan's own run and the wide tries */
     char note[2 * OCTO_WHY_BYTES];           /* for standard error, or "" */
-    char hint[2 * OCTO_WHY_BYTES];           /* why a fix may have had no effect, or "" */
+    char hint[2 * OCTO_WHY_BYTES];           /* how the scenario has changed, or "" */
     char scenario[OCTO_SCENARIO_NAME_BYTES]; /* its name, or "" if no try was made */
 };
 

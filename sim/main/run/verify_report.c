@@ -36,6 +36,7 @@ static void json_print(FILE *out, const struct verify_request *request,
                        const struct verification *result)
 {
     struct octo_json object = octo_json_to(out);
+    const struct verify_evidence *const evidence = &result->evidence;
     const bool failed = result->signature[0] != '\0';
 
     octo_json_text(&object, "plan", request->path);
@@ -44,11 +45,20 @@ static void json_print(FILE *out, const struct verify_request *request,
     octo_json_text(&object, "signature", failed ? result->signature : NULL);
     octo_json_text(&object, "saved", result->saved ? request->saves : NULL);
     octo_json_text(&object, "hint", result->hint[0] != '\0' ? result->hint : NULL);
-    octo_json_number(&object, "failed_before", result->failed_before);
-    octo_json_number(&object, "tries_before", result->tries_before);
-    octo_json_number(&object, "tries", result->tries);
-    octo_json_number(&object, "survived", result->survived);
-    octo_json_number(&object, "needed", result->needed);
+    octo_json_number(&object, "failed_before", evidence->failed_before);
+    octo_json_number(&object, "tries_before", evidence->tries_before);
+    octo_json_number(&object, "tries", evidence->tries);
+    octo_json_number(&object, "survived", evidence->survived);
+    octo_json_number(&object, "needed", evidence->needed);
+    octo_json_number(&object, "variants_passed", evidence->variants);
+    octo_json_number(&object, "loads_passed", evidence->loads);
+    octo_json_number(&object, "seeds", evidence->seeds);
+    octo_json_number(&object, "seeds_passed", evidence->seeds_passed);
+    if (failed && evidence->finding.stage >= STAGE_OWN_SEED)
+        octo_json_number(&object, "seed", evidence->finding.number);
+    else
+        octo_json_text(&object, "seed", NULL);
+    octo_json_text(&object, "known_entry", result->entry[0] != '\0' ? result->entry : NULL);
     octo_json_line(&object);
 }
 
@@ -67,6 +77,8 @@ static void text_print(const struct sim_program *program, const struct verify_re
         return;
     sim_line_print(program->out, "  failure", result->signature);
     sim_line_print(program->out, "  why", result->why);
+    if (result->entry[0] != '\0')
+        sim_line_print(program->out, "  --known", result->entry);
     if (!result->saved)
         return;
     single.arguments.replay = request->saves;
@@ -81,6 +93,7 @@ struct course {
     size_t counts[VERIFY_ANSWERS], done, plans;
     const char *path;
     uint32_t tries, survived; /* of that plan, so far */
+    struct verify_seeds *seeds;
 };
 
 static void counts_print(const struct sim_program *program, const struct course *course,
@@ -124,15 +137,20 @@ static void interruption_report(const struct sim_program *program, void *context
         sim_line_print(program->out, "", text);
 }
 
-static void try_announce(void *context, const struct verification *so_far)
+static void progress_show(void *context, const struct verify_evidence *so_far)
 {
     struct course *const course = context;
 
     course->tries = so_far->tries;
     course->survived = so_far->survived;
     sim_interruption_prepare(course->program, interruption_report, course);
-    (void)sim_progress_show(&course->progress, "plan %zu of %zu, survived %u of %u tries",
-                            course->done + 1, course->plans, course->survived, course->tries);
+    char later[64] = "";
+    if (so_far->variants + so_far->seeds > 0)
+        (void)snprintf(later, sizeof later, ", %u variants and %u seeds",
+                       so_far->variants + so_far->loads, so_far->seeds_passed);
+    (void)sim_progress_show(&course->progress, "plan %zu of %zu, survived %u of %u tries%s",
+                            course->done + 1, course->plans, course->survived, course->tries,
+                            later);
 }
 
 static enum verify_answer plan_verify(struct course *course, const struct sim_known *known,
@@ -141,19 +159,22 @@ static enum verify_answer plan_verify(struct course *course, const struct sim_kn
     const struct sim_program *const program = course->program;
     const struct sim_arguments *const arguments = &program->arguments;
     char beside[PATH_MAX + sizeof SAVED_ENDING];
-    struct verify_request request = {.run = sim_request(program),
+    struct verify_request request = {.batch = {sim_request(program), arguments->jobs,
+                                               .no_checkpoints = arguments->no_checkpoints},
                                      .path = path,
                                      .saves =
                                          arguments->record != NULL ? arguments->record : beside,
                                      .tries = arguments->tries,
-                                     .trying = try_announce,
+                                     .no_search = arguments->no_search,
+                                     .seeds = course->seeds,
+                                     .progress = progress_show,
                                      .context = course};
-    struct verification result = {.tries = 0};
+    struct verification result = {.saved = false};
 
     (void)snprintf(beside, sizeof beside, "%.*s" SAVED_ENDING, PATH_MAX, path);
-    request.run.known = known;
+    request.batch.run.known = known;
     course->path = path;
-    try_announce(course, &result);
+    progress_show(course, &result.evidence);
     sim_plan_verify(&request, &result);
     sim_progress_clear(&course->progress);
     if (result.note[0] != '\0')
@@ -209,6 +230,7 @@ enum sim_exit sim_verify(const struct sim_program *program)
     *course = (struct course){
         .program = program,
         .plans = 1,
+        .seeds = verify_seeds_create(),
         .progress = sim_progress_begin(program->arguments.quiet, program->arguments.json)};
     /* The children discard their own standard error. */
     course->progress.descriptor = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
@@ -217,6 +239,7 @@ enum sim_exit sim_verify(const struct sim_program *program)
     sim_interruption_prepare(program, NULL, NULL);
     sim_interruption_unwatch();
     (void)close(course->progress.descriptor);
+    verify_seeds_destroy(course->seeds);
     sim_shared_unmap(course, sizeof *course);
     return status;
 }

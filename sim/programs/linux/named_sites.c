@@ -45,7 +45,7 @@ static struct code_place place_of(const struct thread *thread)
 {
     const uint64_t address = tracer_address(thread->tracee);
     const struct map *const map = maps_find(thread->process->space, address);
-    struct code_place place = {.site = 0};
+    struct code_place place = {.file = is_file_code(map) ? map->inode->handle : -1};
 
     caller_name(thread, place.caller);
     if (!function_name(thread->process, address, place.function))

@@ -13,6 +13,7 @@
 #include "sim/decisions/table.h"
 #include "sim/faults/timed.h"
 #include "sim/files/volume.h"
+#include "sim/run/tries/moments.h"
 #include "sim/run/tries/named_losses.h"
 #include "sim/plan/tries.h"
 #include "sim/programs/faults/injector.h"
@@ -116,16 +117,6 @@ static void changes_take(void *context, const struct fs_volume *volume, uint64_t
     stretch->unsynced = change != NULL ? stretch->unsynced | unsynced : unsynced;
 }
 
-/* All lines are of one kind, and so are files whose names differ only in digits. */
-static uint64_t kind_of(const struct node_event *event)
-{
-    uint64_t kind = octo_mix(event->kind);
-
-    for (const char *at = event->text; event->kind != EVENT_LINE && at != NULL && *at != '\0'; at++)
-        kind = *at >= '0' && *at <= '9' ? kind : octo_mix(kind + (uint8_t)*at);
-    return kind;
-}
-
 /* Writes the trigger for an event, of a wait that begins to listen in its instant. */
 static bool trigger_of(struct moved_loss *moved, octo_time_ns now, struct node_event event,
                        char text[PLAN_PATTERN_BYTES])
@@ -197,11 +188,11 @@ static bool stretch_extend(struct moved_loss *moved, struct stretch *stretch,
         *stretch = (struct stretch){.unsynced = changes_file(kind),
                                     .number = ++moved->stretch_count,
                                     .kinds = stretch->latest_kind,
-                                    .latest_kind = kind_of(event)};
+                                    .latest_kind = moment_kind(event)};
         return changes_file(kind) || kind == EVENT_LINE || kind == EVENT_OPERATION;
     }
     stretch->kinds |=
-        1ull << (kind_of(event) % (64 - EVENT_KIND_COUNT) + EVENT_KIND_COUNT) | 1ull << kind;
+        1ull << (moment_kind(event) % (64 - EVENT_KIND_COUNT) + EVENT_KIND_COUNT) | 1ull << kind;
     return kind == EVENT_SYNC || kind == EVENT_EXIT || kind == EVENT_LINE ||
            kind == EVENT_OPERATION || kind == EVENT_RENAME || kind == EVENT_DELETE;
 }
@@ -229,14 +220,13 @@ static void event_take(void *context, octo_time_ns now, const struct node_event 
                             .first =
                                 early ? table->faults[table->faults_done].number : moved->first,
                             .victim = victim,
-                            .at = table->course.plan_ns + octo_max_u64(now, table->course.run_ns) -
-                                  table->course.run_ns};
+                            .at = moment_time(table, now)};
     const bool exposed = moment.items > 0 || moved->item_count == 0;
     if (!trigger_of(moved, now, *event, moment.trigger) || (!exposed && kind != EVENT_SYNC) ||
         !may_lose_power(moved, event->node, leader))
         return;
-    moment.name =
-        octo_mix(octo_mix(kind_of(event) + stretch->unsynced) + moment.departs) ^ stretch->kinds;
+    moment.name = octo_mix(octo_mix(moment_kind(event) + stretch->unsynced) + moment.departs) ^
+                  stretch->kinds;
     if (exposed)
         moment_add(moved, &moment);
     moment.spare = true;
@@ -419,13 +409,13 @@ static void lines_find(struct moved_loss *moved)
     }
 }
 
-struct moved_loss *moved_loss_create(const struct octo_plan *plan, uint32_t number, uint8_t waived)
+struct moved_loss *moved_loss_create(const struct octo_plan *plan, uint8_t waived)
 {
     struct moved_loss *const moved = calloc(1, sizeof *moved);
 
     host_memory_require(moved != NULL);
     octo_assert(moved != NULL);
-    host_memory_require(plan_try_make(&moved->given, plan, number));
+    host_memory_require(plan_try_copy(&moved->given, plan));
     moved->loss = loss_of(&moved->given);
     if (moved->loss == moved->given.count) {
         moved_loss_free(moved);

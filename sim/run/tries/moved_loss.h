@@ -9,10 +9,9 @@
 
 struct moved_loss;
 
-/* moved_loss_create starts from a try of the plan. It returns NULL if that has no crash. The loss
- * may exceed the limits in `waived` (enum timed_limit). */
-struct moved_loss *moved_loss_create(const struct octo_plan *plan, uint32_t number,
-                                     uint8_t waived) OCTO_MUST_USE;
+/* moved_loss_create returns NULL if the plan has no crash. The loss may exceed the limits in
+ * `waived` (enum timed_limit). */
+struct moved_loss *moved_loss_create(const struct octo_plan *plan, uint8_t waived) OCTO_MUST_USE;
 void moved_loss_free(struct moved_loss *moved);
 
 /* moved_loss_step returns the step of the scenario that is moved, from 1, or 0 if it is none. */

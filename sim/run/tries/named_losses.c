@@ -27,31 +27,30 @@ static bool brings_contents(const struct plan_loss *item, const struct fs_change
            trigger_path_matches(item->files, change->to->path);
 }
 
-static void changes_take(void *context, const struct fs_volume *volume, uint64_t first)
+void named_losses_changed(struct named_losses *losses, const struct fs_volume *volume,
+                          uint64_t first)
 {
-    struct named_losses *const losses = context;
     const struct octo_host_node *const host = volume->host;
 
     for (const struct fs_change *change = volume->fs.newest;
          change != NULL && change->sequence >= first; change = change->older) {
         for (struct named_loss *one = losses->items; one < losses->items + losses->count; one++) {
-            const struct octo_key *const key = &one->line->key;
+            const struct octo_key *const key = &one->key;
             if (!named_loss_matches(&one->item, change) && !brings_contents(&one->item, change))
                 continue;
             one->made |= 1u << host->id;
-            if (!one->line->timed && host->incarnation <= key->incarnation &&
+            if (!one->timed && host->incarnation <= key->incarnation &&
                 plan_node(volume->world->plan, key->actor) == host->id)
                 one->absent = false;
         }
     }
 }
 
-static void power_loss_take(void *context, const struct fs_volume *volume)
+void named_losses_power_lost(struct named_losses *losses, const struct fs_volume *volume)
 {
-    struct named_losses *const losses = context;
     const struct octo_world_plan *const table = volume->world->plan;
 
-    changes_take(losses, volume, 0);
+    named_losses_changed(losses, volume, 0);
     for (struct named_loss *one = losses->items; one < losses->items + losses->count; one++) {
         if (volume->loses != NULL && table->faults[table->faults_done - 1].number == one->number)
             one->absent = (one->made >> volume->host->id & 1) == 0;
@@ -75,20 +74,19 @@ static const char *list_of(const struct octo_plan *plan, const struct octo_plan_
     return list;
 }
 
-struct run_survey named_losses_follow(struct named_losses *losses, const struct octo_plan *plan)
+void named_losses_follow(struct named_losses *losses, const struct octo_plan *plan)
 {
     char list[PLAN_PATTERN_BYTES];
 
     losses->count = 0;
     for (uint32_t i = plan->count; i-- > 0;) {
+        const struct octo_plan_line *const line = &plan->lines[i];
         struct named_loss one = {
-            .line = &plan->lines[i], .number = i, .absent = !plan->lines[i].timed};
-        const char *rest = list_of(plan, one.line, list);
+            .key = line->key, .timed = line->timed, .number = i, .absent = !line->timed};
+        const char *rest = list_of(plan, line, list);
         while (losses->count < NAMED_LOSSES_MAX && plan_loss_take(&rest, &one.item))
             losses->items[losses->count++] = one;
     }
-    return (struct run_survey){
-        .context = losses, .changed = changes_take, .loses_power = power_loss_take};
 }
 
 const struct plan_loss *named_losses_absent(const struct named_losses *losses)

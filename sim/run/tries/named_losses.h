@@ -12,16 +12,21 @@ struct named_losses {
     uint32_t count;
     struct named_loss {
         struct plan_loss item;
-        const struct octo_plan_line *line;
-        uint32_t number; /* of that line */
-        uint32_t made;   /* Bit n says that node n has made such a change. */
-        bool absent;     /* It has not preceded its power loss. */
+        struct octo_key key; /* These three are of its line. */
+        bool timed;
+        uint32_t number;
+        uint32_t made; /* Bit n says that node n has made such a change. */
+        bool absent;   /* It has not preceded its power loss. */
     } items[NAMED_LOSSES_MAX];
 };
 
-/* named_losses_follow returns the survey for one run of the plan, which must outlive *losses. After
- * that run, named_losses_absent returns a change that did not precede its power loss, or NULL. */
-struct run_survey named_losses_follow(struct named_losses *losses, const struct octo_plan *plan);
+/* named_losses_follow begins one run of the plan. The next two take the calls `changed` and
+ * `loses_power` of its survey. After that run, named_losses_absent returns a change that did not
+ * precede its power loss, or NULL. */
+void named_losses_follow(struct named_losses *losses, const struct octo_plan *plan);
+void named_losses_changed(struct named_losses *losses, const struct fs_volume *volume,
+                          uint64_t first);
+void named_losses_power_lost(struct named_losses *losses, const struct fs_volume *volume);
 const struct plan_loss *named_losses_absent(const struct named_losses *losses);
 
 /* named_loss_matches says whether an item would lose or damage a change. */

@@ -1,3 +1,4 @@
+/* This watches one run of a batch, and says whether it counts as evidence of a fix. */
 #include "sim/run/tries/tries.h"
 
 #include "sim/decisions/table.h"
@@ -7,64 +8,24 @@
 #include "sim/plan/preemptions.h"
 
 #include <stdarg.h>
-#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
 
-/* A verdict such as a crash cites no operation. If the minimizer has left at most so many, the
- * failure needs all of them. */
-#define FEW_OPERATIONS 10u
-
-/* A try that has ended. Its world can be read until try_release. */
-struct trial {
-    struct octo_plan plan;
-    struct run run;
-    const struct run_result *result;
+/* A checkpoint is a fork, so it keeps what this has learnt of the run before it. */
+static struct trial {
+    const struct octo_plan *plan; /* of which the run is a try, or NULL */
     struct named_losses losses;
-};
-
-static void try_release(struct trial *trial)
-{
-    run_close(&trial->run);
-    octo_plan_free(&trial->plan);
-    free(trial);
-}
-
-static struct trial *try_make(struct run_request request, uint32_t number,
-                              struct run_result *result)
-{
-    struct trial *const trial = calloc(1, sizeof *trial);
-
-    if (trial == NULL || !plan_try_make(&trial->plan, request.plan, number)) {
-        free(trial);
-        return NULL;
-    }
-    const struct run_survey own = named_losses_follow(&trial->losses, &trial->plan);
-    request.plan = &trial->plan;
-    request.survey = request.survey != NULL ? request.survey : &own;
-    if (!run_open(&trial->run, &request)) {
-        try_release(trial);
-        return NULL;
-    }
-    run_finish(&trial->run, result);
-    trial->result = result;
-    return trial;
-}
-
-static bool try_fails(const struct trial *trial)
-{
-    const enum octo_property property = trial->result->sim.verdict.property;
-
-    return property != OCTO_PROPERTY_NONE && property != OCTO_PROPERTY_NON_VACUOUS;
-}
-
-static bool try_fails_alike(const struct trial *trial)
-{
-    return try_fails(trial) && sim_crash_expected(&trial->result->sim.verdict, trial->plan.expect);
-}
+    struct plan_rate code; /* has only the files of its preemptions by address */
+    bool has_unknown_code;
+    /* These two are set when the run has ended. */
+    const struct octo_world *world;
+    const struct run_result *result;
+} watched;
 
 /* With `op` lines, the probes and the final reads of a workload are left out. */
 static uint32_t try_successes(const struct trial *trial)
 {
-    const struct octo_world_plan *const table = trial->run.world->plan;
+    const struct octo_world_plan *const table = trial->world->plan;
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < table->operation_count; i++)
@@ -88,14 +49,14 @@ __attribute__((format(printf, 2, 3))) static bool miss(char *why, const char *fo
 /* A recording lists the steps of the scenario in the order in which they took place. */
 static bool steps_came(const struct trial *trial, char *why)
 {
-    const struct programs_cluster *const cluster = &programs_of(&trial->plan.options)->cluster;
+    const struct programs_cluster *const cluster = &programs_of(&trial->plan->options)->cluster;
     octo_time_ns latest = 0;
 
-    for (uint32_t i = 0; i < trial->plan.count; i++) {
-        const struct octo_key *const key = &trial->plan.lines[i].key;
+    for (uint32_t i = 0; i < trial->plan->count; i++) {
+        const struct octo_key *const key = &trial->plan->lines[i].key;
         if (key->purpose != OCTO_DECIDE_STEP || key->identity[0] - 1 >= OCTO_SIM_STEPS_MAX)
             continue;
-        const struct plan_slot *const slot = plan_slot_of(trial->run.world->plan, key);
+        const struct plan_slot *const slot = plan_slot_of(trial->world->plan, key);
         const char *const trigger = cluster->steps[key->identity[0] - 1].name;
         if (!slot->matched && trigger[0] != '\0')
             return miss(why, "no node reached %s", trigger);
@@ -125,22 +86,36 @@ static bool change_is_synced(const struct octo_world *world, struct octo_key key
            first->matched_ns == 0;
 }
 
+/* An address means the same for as long as its file does. A count of stops depends on more. */
+static bool keeps_its_place(const struct trial *trial, const struct octo_plan_line *line)
+{
+    const struct plan_rate *const rate = plan_rate_of(trial->plan);
+    bool keeps = line->key.detail == PLAN_PREEMPTION_AT_SITE && rate != NULL &&
+                 !trial->has_unknown_code && trial->code.code_count > 0;
+
+    for (uint32_t i = 0; keeps && i < trial->code.code_count; i++)
+        keeps = plan_rate_has_code(rate, trial->code.code[i]);
+    return keeps;
+}
+
 static bool faults_came(const struct trial *trial, const struct octo_plan *plan, char *why)
 {
     char stale[OCTO_PLAN_ERROR_BYTES], text[OCTO_PLAN_LINE_BYTES];
     uint32_t line, count;
 
     for (line = 0; line < plan->count; line++) {
-        if (change_is_synced(trial->run.world, plan->lines[line].key))
-            plan_slot_of(trial->run.world->plan, &plan->lines[line].key)->matched = true;
+        if (change_is_synced(trial->world, plan->lines[line].key))
+            plan_slot_of(trial->world->plan, &plan->lines[line].key)->matched = true;
     }
-    if (octo_world_stale(trial->run.world, &line, stale)) {
+    if (octo_world_stale(trial->world, &line, stale)) {
+        octo_assert(line < plan->count);
         plan_line_describe(plan, &plan->lines[line], text);
         return plan_line_is_wait(&plan->lines[line]) ? miss(why, "%s", stale)
                                                      : miss(why, "%s (%s)", stale, text);
     }
     for (line = 0; line < plan->count; line++) {
-        if (plan_line_preempts_by_number(&plan->lines[line]))
+        if (plan_line_preempts_by_number(&plan->lines[line]) &&
+            !keeps_its_place(trial, &plan->lines[line]))
             return miss(why, "a preemption names no function, so it may now be somewhere else");
         if (plan_line_has(&plan->lines[line], VALUE_LEADER) && trial->result->sim.elections == 0)
             return miss(why, "the plan names a leader, but no node became the 'leader'");
@@ -167,7 +142,7 @@ static const char *lack_text(uint32_t lacks)
 static bool operations_ran(const struct trial *trial, const struct octo_plan *plan,
                            const struct plan_rate *rate, char *why)
 {
-    const struct octo_world_plan *const table = trial->run.world->plan;
+    const struct octo_world_plan *const table = trial->world->plan;
     char text[OCTO_PLAN_LINE_BYTES];
 
     for (uint32_t i = 0; i < rate->cited_count; i++) {
@@ -209,7 +184,7 @@ static bool begins_with(const char *text, const char *start)
 static bool property_was_judged(const struct trial *trial, char *why)
 {
     const struct case_counts *const cases = &trial->result->cases;
-    const char *const expect = trial->plan.expect;
+    const char *const expect = trial->plan->expect;
 
     if (begins_with(expect, "always:") || begins_with(expect, "liveness: the command") ||
         begins_with(expect, "liveness: the cluster does not serve"))
@@ -240,77 +215,100 @@ static bool try_counts(const struct trial *trial, const struct octo_plan *plan, 
     return property_was_judged(trial, why);
 }
 
-enum try_ending sim_try_run(const struct run_request *request, uint32_t number,
-                            struct run_result *result, char why[TRY_WHY_BYTES])
-{
-    struct trial *const trial = try_make(*request, number, result);
-    enum try_ending ending = TRY_MISSES;
+/* ---- The survey ------------------------------------------------------------------------------ */
 
-    why[0] = '\0';
-    if (trial == NULL)
-        return TRY_NOT_MADE;
-    if (try_fails(trial)) {
-        ending = try_fails_alike(trial) ? TRY_FAILS : TRY_FAILS_DIFFERENTLY;
-        (void)snprintf(why, TRY_WHY_BYTES, "%s", result->sim.verdict.why);
-    } else if (request->survey == NULL && number < PLAN_TRY_WIDE &&
-               try_counts(trial, request->plan, why)) {
-        ending = TRY_SURVIVES;
-    }
-    try_release(trial);
-    return ending;
+/* Returns 0 if the file cannot be read. */
+static uint64_t file_digest(int file)
+{
+    struct stat facts;
+
+    if (file < 0 || fstat(file, &facts) != 0)
+        return 0;
+    void *const bytes = mmap(NULL, (size_t)facts.st_size, PROT_READ, MAP_PRIVATE, file, 0);
+    if (bytes == MAP_FAILED)
+        return 0;
+    const uint64_t digest = octo_hash(bytes, (size_t)facts.st_size, 0) | 1;
+    (void)munmap(bytes, (size_t)facts.st_size);
+    return digest;
 }
 
-/* ---- The rate -------------------------------------------------------------------------------- */
-
-/* Of each operation, `courses` keeps what all failures have had, and whether any has cited it. */
-static void failure_add(struct plan_rate *rate, uint8_t *courses, const struct trial *trial)
+static void place_take(void *context, const struct octo_key *key, const struct code_place *place)
 {
-    const struct octo_world_plan *const table = trial->run.world->plan;
-    const bool first = rate->failed++ == 0;
-
-    if (first || try_successes(trial) < rate->succeeded)
-        rate->succeeded = try_successes(trial);
-    rate->assertion = trial->result->failure.assertion;
-    for (uint32_t i = 0; i < table->operation_count; i++) {
-        const uint8_t course = table->operations[i].course;
-        courses[i] =
-            first ? course : (uint8_t)((courses[i] & course) | ((courses[i] | course) & OP_CITED));
-    }
+    (void)context;
+    if (key->detail != PLAN_PREEMPTION_AT_SITE)
+        return;
+    const uint64_t digest = file_digest(place->file);
+    if (digest != 0)
+        plan_rate_add_code(&watched.code, digest);
+    watched.has_unknown_code |= !plan_rate_has_code(&watched.code, digest);
 }
 
-static void citations_add(struct plan_rate *rate, const uint8_t *courses, uint32_t count,
-                          uint32_t wanted)
+static void changes_take(void *context, const struct fs_volume *volume, uint64_t first)
 {
-    for (uint32_t i = 0; i < count && rate->cited_count < PLAN_CITED_MAX; i++) {
-        if ((courses[i] & wanted) == wanted)
-            rate->cited[rate->cited_count++] = (struct plan_cited){i, courses[i] & OP_REPEATED};
-    }
+    (void)context;
+    named_losses_changed(&watched.losses, volume, first);
 }
 
-/* A try that misses lowers the rate like one that survives. That errs towards more tries. */
-bool sim_rate_measure(struct octo_plan *plan, const struct octo_machine *machine, uint32_t tries,
-                      const volatile sig_atomic_t *stop)
+static void power_loss_take(void *context, const struct fs_volume *volume)
 {
-    const uint32_t operations = plan_operations(plan);
-    uint8_t *const courses = calloc((size_t)operations + 1, 1);
-    const struct run_request request = {.machine = machine, .plan = plan};
-    struct plan_rate rate = {.failed = 0};
-    struct run_result result;
+    (void)context;
+    named_losses_power_lost(&watched.losses, volume);
+}
 
-    octo_assert(tries <= PLAN_RATE_TRIES_MAX);
-    if (courses == NULL)
-        return false;
-    for (; rate.tries < tries && (stop == NULL || !*stop); rate.tries++) {
-        struct trial *const trial = try_make(request, rate.tries + 1, &result);
-        if (trial == NULL)
-            break;
-        if (try_fails_alike(trial))
-            failure_add(&rate, courses, trial);
-        try_release(trial);
+static enum try_ending ending_of(const struct trial *trial, char *why)
+{
+    const struct octo_verdict *const verdict = &trial->result->sim.verdict;
+
+    if (verdict->property != OCTO_PROPERTY_NONE && verdict->property != OCTO_PROPERTY_NON_VACUOUS) {
+        (void)snprintf(why, TRY_WHY_BYTES, "%s", verdict->why);
+        return TRY_FAILS;
     }
-    citations_add(&rate, courses, operations, OP_BEGUN | OP_CITED);
-    if (rate.cited_count == 0 && operations <= FEW_OPERATIONS)
-        citations_add(&rate, courses, operations, OP_BEGUN);
-    free(courses);
-    return rate.tries >= SIM_RATE_TRIES_LEAST && plan_rate_set(plan, &rate);
+    if (trial->plan != NULL)
+        return try_counts(trial, trial->plan, why) ? TRY_SURVIVES : TRY_MISSES;
+    return verdict->undecided || verdict->property != OCTO_PROPERTY_NONE ? TRY_MISSES
+                                                                         : TRY_SURVIVES;
+}
+
+static void end_take(void *context, struct octo_world *world, const struct run_result *result)
+{
+    struct try_report *const report = *(struct try_report **)context;
+    const struct octo_world_plan *const table = world->plan;
+
+    watched.world = world;
+    watched.result = result;
+    *report = (struct try_report){.verdict = result->sim.verdict,
+                                  .known = result->known,
+                                  .exceeded = result->replay.exceeded,
+                                  .events = result->sim.events,
+                                  .serves_ns = world->swarm.origin_ns,
+                                  .assertion = result->failure.assertion,
+                                  .code_count = watched.code.code_count};
+    report->ending = ending_of(&watched, report->why);
+    sim_offer_add(&report->offer, result->sim.faults);
+    memcpy(report->code, watched.code.code, sizeof report->code);
+    if (table == NULL)
+        return;
+    report->successes = try_successes(&watched);
+    for (uint32_t i = 0; i < table->operation_count && i < TRY_COURSES_MAX; i++)
+        report->courses[i] = table->operations[i].course;
+}
+
+struct run_survey try_watch(const struct octo_plan *plan, struct try_report **report)
+{
+    static const struct preemption_survey places = {.place = place_take};
+
+    watched = (struct trial){.plan = plan};
+    preemption_survey = plan != NULL ? &places : NULL;
+    if (plan != NULL)
+        named_losses_follow(&watched.losses, plan);
+    return (struct run_survey){.context = report,
+                               .context_bytes = sizeof *report,
+                               .changed = changes_take,
+                               .loses_power = power_loss_take,
+                               .ends = end_take};
+}
+
+bool try_fails_with(const struct try_report *report, const char *signature)
+{
+    return report->ending == TRY_FAILS && sim_crash_expected(&report->verdict, signature);
 }

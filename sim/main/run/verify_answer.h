@@ -1,0 +1,84 @@
+/* What the runs of --verify have shown, and the answer that follows from it. This is pure: it makes
+ * no run, and reads no plan. Private to sim/main/ and sim/farm/. */
+#ifndef OCTO_SIM_MAIN_RUN_VERIFY_ANSWER_H
+#define OCTO_SIM_MAIN_RUN_VERIFY_ANSWER_H
+
+#include "sim/run/tries/tries.h"
+
+/* Among several plans, the last of these that any has is the worst. */
+enum verify_answer {
+    VERIFY_SKIPPED, /* The plan is not for the signature that was asked for. */
+    VERIFY_FIXED,
+    VERIFY_KNOWN,
+    VERIFY_CANNOT_TELL,
+    VERIFY_INVALID,
+    VERIFY_NO_VERDICT, /* The simulator has failed. */
+    VERIFY_FAILS_DIFFERENTLY,
+    VERIFY_STILL_FAILS,
+};
+#define VERIFY_ANSWERS (VERIFY_STILL_FAILS + 1)
+
+/* The runs come in this order. Those from STAGE_LOAD on are the *search*. */
+enum verify_stage {
+    STAGE_OWN_RUN = 1,
+    STAGE_TRY, /* Only these can show a fix, because the rate was measured with them. */
+    STAGE_VARIANT,
+    STAGE_MOVED_STEP, /* a variant in which a step of the scenario comes at another moment */
+    STAGE_LOAD,       /* the plan's faults with today's scenario, and with generated operations */
+    STAGE_OWN_SEED,
+    STAGE_SEED,
+};
+
+#define VERIFY_SEEDS_LEAST   8u /* So many have to pass. */
+#define VERIFY_SEEDS_MOST    64u
+#define VERIFY_SUMMARY_BYTES (TRY_WHY_BYTES + 320u)
+
+struct verify_run {
+    enum verify_stage stage;
+    uint64_t number;     /* of the try or the step, or the seed */
+    const char *variant; /* a static clause that follows "a try", or NULL */
+    enum try_ending ending;
+    bool same, known; /* Its failure is that of the plan; --known lists it. */
+    uint8_t exceeded; /* limits of the scenario (enum timed_limit) */
+    uint64_t events;
+    const char *why; /* as in struct try_report; for a known failure, its signature */
+};
+
+struct verify_evidence {
+    /* The caller sets these before the first run. */
+    uint32_t failed_before, tries_before, needed; /* of the plan's rate, or 0 */
+    const char *unrated;                          /* why `needed` is 0, as a static clause */
+    uint32_t fixed_tries;                         /* of --tries, or 0 */
+    bool searches;
+    bool binding;  /* The search may deny a fix without the plan's own failure. */
+    bool is_today; /* It has the scenario's file, and not only the plan's copy. */
+    bool unmoved;  /* This is set later: the plan has a crash that no variant could move. */
+
+    uint8_t waived; /* The plan's own run exceeds these limits. */
+    uint32_t tries, survived, variants, loads;
+    uint32_t seeds, seeds_passed, seeds_known, seeds_failed; /* without the plan's own */
+    uint64_t seed_events;
+    bool own_seed_passed;
+    char missed[TRY_WHY_BYTES]; /* the reason of the first try that did not count */
+    struct verify_run finding;  /* the run that the answer rests on, without `why`; or all zero */
+    bool closed;                /* No further run can change the answer. */
+};
+
+/* verify_evidence_add returns true if the run has become the `finding`. The evidence must not be
+ * closed. */
+bool verify_evidence_add(struct verify_evidence *evidence, const struct verify_run *run);
+
+/* verify_tries_wanted returns how many more tries are needed at least, or 0 if there are enough.
+ * verify_wants_seed says whether the search goes on. */
+uint32_t verify_tries_wanted(const struct verify_evidence *evidence);
+bool verify_wants_seed(const struct verify_evidence *evidence);
+
+/* verify_conclude writes the grounds of the answer, as a clause. An answer other than `fixed`,
+ * `cannot tell` and `no verdict` is about the `finding`. */
+enum verify_answer verify_conclude(const struct verify_evidence *evidence,
+                                   char summary[VERIFY_SUMMARY_BYTES]);
+
+/* verify_finding_is_note says whether the answer ignores the `finding`. */
+bool verify_finding_is_note(const struct verify_evidence *evidence);
+
+#endif

@@ -1,0 +1,39 @@
+/* The stages that verify one plan, in a child process. Private to the files verify*.c. */
+#ifndef OCTO_SIM_MAIN_RUN_VERIFY_STAGES_H
+#define OCTO_SIM_MAIN_RUN_VERIFY_STAGES_H
+
+#include "sim/main/run/verify.h"
+
+struct moved_operation;
+
+struct verifier {
+    const struct verify_request *request;
+    struct verification *result;
+    struct verify_evidence *evidence; /* that of the result */
+    struct octo_plan plan;
+    uint32_t factor; /* Short runs are cheap, so they get this multiple of the usual counts. */
+    /* This is the plan of the finding. If that is a seed, it has only the options. */
+    struct octo_plan failing;
+};
+
+/* ---- verify.c ---- */
+
+/* verifier_take adds a run of `plan` to the evidence. The caller sets the first three members of
+ * `run`. It returns whether further runs can change the answer. */
+bool verifier_take(struct verifier *verifier, struct verify_run run,
+                   const struct try_report *report, const struct octo_plan *plan);
+
+/* verifier_scout runs a plan in this process, with the survey that try_watch has given for
+ * *report, and whatever the caller has added to that. */
+void verifier_scout(const struct verifier *verifier, const struct octo_plan *plan,
+                    const struct run_survey *survey, struct try_report *report);
+
+/* ---- verify_variants.c: `moved` has seen the plan's own run ---- */
+
+void verifier_vary(struct verifier *verifier, struct moved_operation *moved);
+
+/* ---- verify_search.c: `changed` is the scenario's file if it differs from the copy, or NULL -- */
+
+void verifier_search(struct verifier *verifier, const char *changed);
+
+#endif
