@@ -22,6 +22,6 @@ _octo_farm()
     esac
     mapfile -t COMPREPLY < <(compgen -W 'report merge --host --scenario --seeds --for --shard --jobs
         --budget --memory --fail-on-warning --no-checkpoints --db --mended --ndjson --junit --pairs --html --pictures --baseline --require-complete
-        --known --coverage --coverage-only --plans --markdown --relative-paths --list-scenarios -q --quiet -h --help --version' -- "$word")
+        --known --coverage --coverage-only --plans --markdown --relative-paths --counters --list-scenarios -q --quiet -h --help --version' -- "$word")
 }
 complete -F _octo_farm octo-farm

@@ -19,6 +19,7 @@ complete -c octo-farm -l coverage-only -x -d 'report the coverage of only the fi
 complete -c octo-farm -l known -r -d 'tolerate the failures that FILE lists'
 complete -c octo-farm -l plans -r -d 'write a minimized plan of each new failure into this folder'
 complete -c octo-farm -l markdown -r -d 'write a summary for a CI job'
+complete -c octo-farm -l counters -d 'print every counter and table, instead of a summary'
 complete -c octo-farm -l relative-paths -d 'replay commands name files as they were given'
 complete -c octo-farm -l ndjson -r -d 'write one line of JSON per run'
 complete -c octo-farm -l junit -r -d 'write the runs as tests in JUnit XML'

@@ -149,6 +149,9 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	among the first 20 groups get the default time of *octo-min*(1) instead. At most 200
 	groups get files.
 
+*--counters*
+	For programs: print every table instead of a summary.
+
 *--relative-paths*
 	Replay commands name the program and the scenario files as they were given, and not
 	by absolute paths. They then work in another checkout.

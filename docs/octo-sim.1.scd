@@ -61,14 +61,7 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 
 *--seeds* _A..B_
 	Run every seed from _A_ to _B_ inclusive, and stop at the first
-	failure. Only runs that are not *ok* are reported individually. A summary at
-	the end gives the totals of:
-
-	- verdicts, elections and crashes
-	- injected faults, by kind
-	- client operations, by outcome
-	- liveness exemptions (_excuses_)
-	- coverage probes (_marks_), which count how often rare code paths ran
+	failure. Only runs that are not *ok* are reported individually. A summary follows.
 
 	If *SIGTERM*, *SIGINT* or *SIGHUP* ends the search, a *--sweep* or *--verify*, it prints the
 	summary of the runs that have ended, and dies of that signal. In JSON, that
@@ -321,8 +314,8 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	execution, which must produce the same trace hash.
 
 *--counters*
-	Report every counter of a single run instead of a summary. The report of
-	*--seeds* always has them.
+	Report every counter and table instead of a summary. A search of linked code
+	always has them.
 
 *--json*
 	Print one JSON object per run, one per line. With *--seeds*, the output ends with
@@ -410,8 +403,7 @@ _faults_, _marks_, _excuses_
 
 _properties_
 	An object that maps each property to its _status_ (_held_, _broken_ or _not judged_),
-	its number of _cases_, and its _broken_runs_. For a single run of Octo's own nodes,
-	the text has this table only with *--counters*.
+	its number of _cases_, and its _broken_runs_. *--counters* prints this table.
 
 _operations_, _excused_cases_
 	Only for programs: objects that map each function to its counts of _ok_, _fail_ and

@@ -217,6 +217,8 @@ static const struct command_flag flags[] = {
     {"relative-paths", 0, "",
      "keep paths relative in replay commands, so that they work in another checkout",
      COMMAND_SWITCH, INTO(relative_paths)},
+    {"counters", 0, "", "programs: print every counter and table, instead of a summary",
+     COMMAND_SWITCH, INTO(counters)},
     {"quiet", 'q', "", "print no progress, and a summary only if something failed", COMMAND_SWITCH,
      INTO(quiet)},
 };

@@ -59,7 +59,7 @@ struct farm_arguments {
     bool pictures;                        /* write plans and diagrams next to the page */
     const struct octo_machine *machine;   /* used for the pictures */
     const char *simulator;                /* the program that replays a run, from any folder */
-    bool no_checkpoints, require_complete, fail_on_warning, list_scenarios, quiet;
+    bool no_checkpoints, require_complete, fail_on_warning, list_scenarios, counters, quiet;
     bool shown;   /* --help or --version has been answered: nothing is left to do. */
     char **files; /* the file arguments of `report` and `merge` */
     int file_count;

@@ -178,7 +178,7 @@ static const struct command_flag flags[] = {
      .wants = OUTPUT},
     {"history", 0, "FILE", "programs: write the clients' operations in Jepsen's EDN", COMMAND_TEXT,
      INTO(history)},
-    {"counters", 0, "", "print every counter of a single run, instead of a summary", COMMAND_SWITCH,
+    {"counters", 0, "", "print every counter and table, instead of a summary", COMMAND_SWITCH,
      INTO(counters)},
     {"cost", 0, "", "programs: report where the CPU time went, and how to save some",
      COMMAND_SWITCH, INTO(cost)},

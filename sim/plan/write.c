@@ -132,10 +132,11 @@ static bool names_host(const struct octo_plan *plan)
 static bool text_write(const struct octo_plan *plan, bool unbound, FILE *file, const char *build)
 {
     const struct octo_sim_options *options = &plan->options;
+    const bool programs = options->host == OCTO_SIM_HOST_PROGRAMS;
     char kinds[VIEW_KINDS_BYTES];
 
     fprintf(file, "octo-plan %u\n# made by %s\n", OCTO_PLAN_VERSION, build);
-    if (plan->machine[0] != '\0')
+    if (plan->machine[0] != '\0' && !programs)
         fprintf(file, "machine %s\n", plan->machine);
     if (!unbound)
         plan_bundle_header(options, file);
@@ -143,8 +144,10 @@ static bool text_write(const struct octo_plan *plan, bool unbound, FILE *file, c
         scenario_write(plan, unbound, file);
     if (names_host(plan))
         fprintf(file, "host %s\n", octo_sim_host_text(options->host));
-    fprintf(file, "seed %" PRIu64 "\nnodes %u\nops %u\nfaults %s\n", options->seed,
-            options->node_count, options->operations, octo_sim_faults_text(options->faults));
+    fprintf(file, "seed %" PRIu64 "\nnodes %u\n", options->seed, options->node_count);
+    if (!programs)
+        fprintf(file, "ops %u\n", options->operations);
+    fprintf(file, "faults %s\n", octo_sim_faults_text(options->faults));
     plan_programs_write(options, file);
     if (options->io_error_ppm != 0)
         fprintf(file, "io-errors-ppm %u\n", options->io_error_ppm);

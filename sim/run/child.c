@@ -71,7 +71,8 @@ static void replay_load(const void *context, void *data)
         stale_note_take(&plan, result);
         if (sim_crash_supervise(machine, replay_supervised, &replay) == SIM_EXIT_USAGE)
             error_set(result, SIM_EXIT_USAGE, "OCTO_ISOLATE or OCTO_CALLBACK_LIMIT is invalid");
-    } else if (strcmp(plan.machine, machine->name) != 0) {
+    } else if (strcmp(plan.machine, machine->name) != 0 &&
+               (plan.machine[0] != '\0' || programs_of(&plan.options) == NULL)) {
         error_set(result, SIM_EXIT_USAGE, error);
     } else { /* The plan is for this state machine, but one of its commands no longer exists. */
         error_set(result, SIM_EXIT_OK, "");

@@ -1,5 +1,6 @@
 /* What a scenario says without writing it: its name, summary and host, and the kinds of fault that
  * `partition` stands for. */
+#include "sim/scenario/expected.h"
 #include "sim/scenario/values.h"
 
 #include <stdio.h>
@@ -67,23 +68,12 @@ bool entries_imply(struct entries *entries)
 
 /* ---- Partitions ------------------------------------------------------------------------------ */
 
-static bool partition_is_possible(const struct octo_sim_options *options, enum octo_fault kind)
-{
-    const struct programs *const programs = programs_of(options);
-    const uint32_t counts = options->tuning.node_counts;
-    const uint32_t nodes = counts != 0 ? (uint32_t)__builtin_ctz(counts) : options->node_count;
-
-    if (kind == OCTO_FAULT_PARTITION_CLIENTS)
-        return programs == NULL || programs_have_clients(programs);
-    const bool needs_three =
-        kind == OCTO_FAULT_PARTITION_MINORITY || kind == OCTO_FAULT_PARTITION_BRIDGE;
-    return nodes >= (needs_three ? 3u : 2u);
-}
-
 bool partitions_imply(const struct entries *entries, struct octo_scenario *scenario)
 {
     const struct apply apply = {entries, entry_find(entries, "faults", PARTITIONS_KEY), scenario};
     struct octo_sim_options *const options = &scenario->options;
+    const uint32_t counts = options->tuning.node_counts;
+    const uint32_t fewest = counts != 0 ? (uint32_t)__builtin_ctz(counts) : options->node_count;
     bool on = false, possible = false;
 
     if (apply.entry == NULL || entry_find(entries, "actions", PARTITIONS_KEY) != NULL)
@@ -92,7 +82,7 @@ bool partitions_imply(const struct entries *entries, struct octo_scenario *scena
         return false;
     for (enum octo_fault kind = OCTO_FAULT_PARTITION_SYMMETRIC;
          kind <= OCTO_FAULT_PARTITION_CLIENTS; kind++) {
-        if (on && !partition_is_possible(options, kind))
+        if (on && !fault_has_computers(options, fewest, kind))
             continue;
         possible = true;
         if (entry_find(entries, "faults", octo_fault_text(kind)) == NULL)

@@ -145,7 +145,7 @@ class Searches(Case):
         self.tool("octo-farm", "merge", "all.db", "1.db", "2.db", status=0)
         text = self.tool("octo-farm", "report", "--html", "a.html", "--junit", "a.xml", "--markdown", "a.md",
                          "--ndjson", "a.json", "all.db", status=0).stdout
-        self.assertIn(f"assertions that never held: 4 of 3002\n  {self.HOSTILE}\n  case 0\n", text)
+        self.assertIn(f"assertions that never held: 4 of 3002\n    {self.HOSTILE}\n    case 0\n", text)
         sums = json.loads((self.folder / "a.json").read_text().splitlines()[-1])
         self.assertEqual(sums["never_held"][0], self.HOSTILE)
         self.assertIn(f"- `` {self.HOSTILE} ``\n", (self.folder / "a.md").read_text())

@@ -7,7 +7,7 @@ import json
 import re
 import unittest
 
-from scenario import Case
+from scenario import Case, execute
 
 IDLE = "nodes: 1\nmix: none\nprograms:\n  node: exec sleep 1000\n  time: 1s\n  check: 'true'\n"
 # The only client sets a register, and reads it.
@@ -57,6 +57,67 @@ class Writing(Case):
     def test_an_action_may_be_called_partition(self):
         self.scenario(nodes=2, more="actions: {partition: 'true'}\nfaults: {partition: 100%}\n", check="true", time="5s")
         self.assertEqual(self.run_seed()["faults"]["partition-symmetric"], 0)
+
+
+class Reading(Case):
+    TABLES = "properties|by function|not judged|stayed off|per second"
+
+    def reports(self, *words, status):
+        """Yields the output of a search and of a farm."""
+        for tool, more in ("octo-sim", []), ("octo-farm", ["--jobs", 1]):
+            yield self.tool(tool, "--scenario", "test.yaml", "--seeds", "1..2", *more, *words, status=status).stdout
+
+    def test_a_search_that_passes_fits_a_screen(self):
+        self.scenario(mix="swarm", client=CLIENT, clients=1, time="2s", more="faults: {pause: off}\n")
+        for text in self.reports(status=0):
+            self.assertLessEqual(len(text.splitlines()), 20, text)
+            self.assertNotRegex(text, self.TABLES)
+            self.assertRegex(text, r"\n  injected  .*\n(?s:.*)  clients   operations: [1-9](?s:.*)linearizab")
+            self.assertEqual(text.count("'edition: 2'"), 1)
+            # These are off, need a disk, or need more nodes.
+            self.assertNotRegex(re.search(r"(?s)\n  never     (.*?)\n  \w", text)[1], "pause|power-loss|symmetric|majority")
+        for text in self.reports("--counters", status=0):
+            self.assertRegex(text, r"linearizable +\d+  held")
+            self.assertNotRegex(re.search(r"never: .*", text)[0], "pause|power-loss|symmetric|majority")
+
+    def test_the_next_command_minimizes_the_failure(self):
+        self.scenario(check="false", more="steps: [at 100ms restart n1]\n")
+        single = self.tool("octo-sim", "test.yaml", "--seed", 1, status=1).stdout
+        for text in *self.reports(status=1), single:
+            self.assertRegex(text, r"\n +faults:? +kill\n")
+            command, = re.findall(r"(?m)^  next      (.*)$", text)
+            self.assertRegex(command, r"octo-min --scenario \S*test.yaml --seed 1 --nodes 1 -o test-1.plan$")
+        execute("sh", "-c", command, cwd=self.folder, status=0)
+        plan = (self.folder / "test-1.plan").read_text()
+        self.assertNotRegex(plan, r"(?m)^(machine|ops) ")
+        (self.folder / "old.plan").write_text(plan.replace("\nscenario ", "\nmachine kv\nscenario ").replace("\nfaults ", "\nops 1000\nfaults "))
+        self.assertEqual(*(json.loads(self.tool("octo-sim", name, "--strict", "--json", status=1).stdout)["hash"]
+                           for name in ("test-1.plan", "old.plan")))
+        (self.folder / "known").write_text("always: *\n")
+        for text in self.reports("--known", "known", status=0):
+            self.assertNotIn("octo-min", text)
+
+    def test_a_failure_says_how_to_turn_off_what_the_edition_has_brought(self):
+        keys = {"node": "while :; do echo a >>log; sync log; sleep 0.2; done", "check": "false", "time": "3s"}
+        self.scenario(mix="swarm", more="edition: 2\n", **keys)
+        text = self.tool("octo-sim", "test.yaml", "--seeds", "1..2", status=1).stdout
+        self.assertNotIn("edition", text)
+        losses, errors = "power-loss,|power-loss$|crash-at-io", "-error|disk-full|open-failed|allocation-failed"
+
+        def remedies(seed):
+            text = self.tool("octo-sim", "test.yaml", "--seed", seed, "-q").stdout
+            keys = re.findall(r"write '([a-z-]+): off'", text)
+            kinds = re.search(r"(?s)\n  faults    (.*?)\n(  \w| +if )", text)[1]
+            self.assertEqual(keys, [key for key, pattern in (("power-losses", losses), ("disk-errors", errors)) if re.search(pattern, kinds)])
+            return keys
+        self.assert_seeds_show({"power-losses", "disk-errors"}, remedies)
+        self.scenario(more="edition: 2\nsteps: [at 100ms power off n1 for 100ms]\nfaults: {power-loss: on}\n", **{**keys, "disk-errors": "off"})
+        self.assertNotIn(": off", self.tool("octo-sim", "test.yaml", "--seed", 1, status=1).stdout)
+
+    def test_replaced_clients_are_counted(self):
+        self.scenario(workload="set", clients=1, timeout="100ms", recovery="1s", functions="add",
+                      invoke="""read op; echo '{"type": "ok"}'; exec sleep 1000""")
+        self.assertRegex(self.tool("octo-sim", "test.yaml", "--seed", 1).stdout, r"replaced  \d+ clients; with 'client-recovery: on'")
 
 
 class Jobs(Case):

@@ -40,11 +40,11 @@ class Evidence(Model):
         self.assertEqual({name: each["status"] for name, each in run["properties"].items()},
                          {"linearizable": "held", "liveness": "held", "non-vacuous": "held", "always": "held", "crash": "held",
                           "availability": "not judged", "consistency": "not judged"})
-        farm = self.farm("--ndjson", "json", "--junit", "xml", "--markdown", "md", "--html", "html")
-        for text in self.sim("--seeds", "1..2"), farm, (self.folder / "md").read_text():
+        farm = self.farm("--counters", "--ndjson", "json", "--junit", "xml", "--markdown", "md", "--html", "html")
+        for text in self.sim("--seeds", "1..2", "--counters"), farm, (self.folder / "md").read_text():
             for row in "linearizable +8  held", "consistency +0  not judged", "read +4 +2 +0":
                 self.assertRegex(text, row + "\n")
-        self.assertRegex(self.sim("--seed", 1), "linearizable +4  held\n")
+        self.assertRegex(self.sim("--seed", 1, "--counters"), "linearizable +4  held\n")
         self.assertIn("consistency</th><td>not judged", (self.folder / "html").read_text())
         first, _, summary = map(json.loads, (self.folder / "json").read_text().splitlines())
         sums = json.loads(self.sim("--seeds", "1..2", "--json").splitlines()[2])
@@ -55,7 +55,7 @@ class Evidence(Model):
 
     def test_a_check_that_failed_is_broken_and_not_off(self):
         self.scenario(client=LOSS, clients=1)
-        for text in self.sim("--seeds", "1..2", "--keep-going", status=1), self.farm(status=1):
+        for text in self.sim("--seeds", "1..2", "--keep-going", "--counters", status=1), self.farm("--counters", status=1):
             self.assertRegex(text, r"consistency +\d+  broken in 2 runs\n")
             self.assertNotIn("stayed off", text)
 

@@ -129,7 +129,7 @@ class Lacks(Case):
         self.assertEqual(self.output("n1").split(), ["1", "95", "95", "92", "92", "93", "25"])
         names = "SIOCSIFFLAGS", "SIOCETHTOOL", "SIOCGARP", "TCP_FASTOPEN_KEY", "NETLINK_GET_STRICT_CHK", "NETLINK_AUDIT"
         self.assertEqual(self.run_seed()["refused_calls"], {f"{name} (python3)": 1 for name in names})
-        farm = self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", "1..2", "--jobs", 1, status=0).stdout
+        farm = self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", "1..2", "--jobs", 1, "--counters", status=0).stdout
         self.assertRegex(farm, r"SIOCGARP \(python3\) +2\b")
 
     def test_a_missing_file_excuses_only_an_exit_that_follows_at_once(self):

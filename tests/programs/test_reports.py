@@ -114,8 +114,9 @@ class Untested(Reports):
     def test_every_probe_is_listed(self):
         self.scenario(client=f"for n in $(seq 200); do echo octo: reached again; echo octo: reached p$n; done; {WORKS}",
                       clients=1)
-        self.assertRegex(self.report(), r"probes reached\n +\(others\) +73\n +again +200\n")
-        self.assertRegex(self.report("--seeds", "1..2"), r"\n +again +400\n")
+        self.assertRegex(self.report("--counters"), r"probes reached\n +\(others\) +73\n +again +200\n")
+        self.assertRegex(self.report("--seeds", "1..2", "--counters"), r"\n +again +400\n")
+        self.assertRegex(self.report(), r"\n  probes    \(others\) \(73\), again \(200\), .*\n.*\n +and \d+ more, which --counters lists\n")
         self.assertEqual(json.loads(self.report("--seeds", "1..2", "--json").splitlines()[-1])["probes"]["p7"], 2)
 
 
@@ -296,10 +297,10 @@ class Commands(Reports):
         self.tool("octo-farm", "merge", "all.db", "1.db", "2.db", "2.db", status=0)
         forms = {form: f"farm.{form}" for form in ("junit", "html", "markdown", "ndjson", "pairs")}
         text = self.tool("octo-farm", "report", *(word for form, name in forms.items() for word in (f"--{form}", name)),
-                         "all.db", status=0).stdout
+                         "--counters", "all.db", status=0).stdout
         forms = {"text": text, **{form: (self.folder / name).read_text() for form, name in forms.items()}}
         self.assertRegex(text, r"probes reached\n +<lease> +4\n")
-        self.assertRegex(text, "never:.* connection-reset")
+        self.assertNotIn("never:", text)
         self.assertIn("<dt>&lt;lease&gt;</dt>", forms["html"])
         first, *_, summary = map(json.loads, forms.pop("ndjson").splitlines())
         self.assertEqual((first["host"], summary["machine"], summary["probes"]), ("programs", "programs", {"<lease>": 4}))

@@ -108,7 +108,7 @@ class Reports(Case):
 
     def test_a_search(self):
         words = "octo-sim", "--scenario", "test.yaml", "--keep-going", "--seeds"
-        text = self.tool(*words, "15..17", status=1).stdout
+        text = self.tool(*words, "15..17", "--counters", status=1).stdout
         self.assertRegex(text, r"seed 17: broken.*\n  vary      SIZE='<b>.* MODE=b\n")
         self.assertRegex(text, r"always: big\n +SIZE=1: 0 of 2 runs failed\n.*: 1 of 1 runs failed\n")
         self.assertIn("MODE=c: not run\n", text)
@@ -125,7 +125,7 @@ class Reports(Case):
                       f"{shard}.db", "--jobs", 1, status=1)
         self.tool("octo-farm", "merge", "all.db", "0.db", "1.db", status=0)
         text = self.tool("octo-farm", "report", "--html", "a.html", "--junit", "a.xml", "--markdown", "a.md",
-                         "--ndjson", "a.json", "all.db", status=1).stdout
+                         "--ndjson", "a.json", "--counters", "all.db", status=1).stdout
         self.assertRegex(text, r"(?s)2 x always: late\n.*MODE=c: 2 of 2 runs failed\n.*failed only with MODE=c, and")
         self.assertIn("SIZE=1: 2 of 4 runs failed\n", text)
         *runs, sums = map(json.loads, (self.folder / "a.json").read_text().splitlines())
@@ -145,7 +145,7 @@ class Reports(Case):
         database.close()
         self.tool("octo-farm", "merge", "new.db", "old.db", status=0)
         for name in "old.db", "new.db":
-            done = self.tool("octo-farm", "report", "--ndjson", "a.json", "--html", "a.html", name, status=1)
+            done = self.tool("octo-farm", "report", "--ndjson", "a.json", "--html", "a.html", "--counters", name, status=1)
             self.assertIn("1 x always: big", done.stdout)
             self.assertNotIn("vary", done.stdout)
 

@@ -1,6 +1,6 @@
 #include "sim/farm/database/counts.h"
 
-#include "sim/scenario/programs.h"
+#include "sim/scenario/expected.h"
 
 /* ---- Names ------------------------------------------------------------------------------------
  */
@@ -52,7 +52,7 @@ static const char *excuse_name(size_t at)
     return sim_excuse_text((enum octo_excuse)at);
 }
 
-/* If all scenarios run programs, this keeps the kinds of fault that they can suffer. */
+/* If all scenarios run programs, this keeps the kinds of fault that they should have. */
 static bool possible_faults_agree(struct farm_store *store, const struct farm_arguments *arguments)
 {
     bool possible[OCTO_FAULT_COUNT] = {false};
@@ -63,7 +63,7 @@ static bool possible_faults_agree(struct farm_store *store, const struct farm_ar
         if (options->host != OCTO_SIM_HOST_PROGRAMS)
             return true;
         for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
-            possible[fault] |= programs_survive(options, fault);
+            possible[fault] |= fault_is_expected(options, fault);
     }
     for (size_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
         if (possible[fault])

@@ -6,6 +6,7 @@
 
 #include "sim/farm/database/code_coverage.h"
 #include "sim/farm/report/formats.h"
+#include "sim/farm/report/programs.h"
 #include "sim/farm/database/known.h"
 #include "sim/farm/database/coverage_gaps.h"
 #include "sim/farm/database/observations.h"
@@ -106,7 +107,9 @@ static void print_counts(FILE *out, const struct farm_summary *summary, enum far
         fputc('\n', out);
 }
 
-static void print_failures(FILE *out, struct farm_store *store)
+/* `programs` is NULL unless all scenarios run programs. */
+static void print_failures(FILE *out, struct farm_store *store,
+                           const struct farm_arguments *programs)
 {
     struct farm_rows rows;
     struct farm_group group;
@@ -120,6 +123,8 @@ static void print_failures(FILE *out, struct farm_store *store)
         fprintf(out, "\n    first: %s seed %" PRIu64 ": %s\n    %s\n", group.scenario, group.seed,
                 group.why, group.replay);
         sim_variation_print(out, farm_variation_of(store, group.signature), 4);
+        if (programs != NULL)
+            farm_programs_kinds(out, store, programs, &group);
         if (group.notes.plan != NULL)
             fprintf(out, "    minimized plan: %s\n", group.notes.plan);
         if (group.notes.kept != NULL)
@@ -152,9 +157,10 @@ static void print_former_failures(FILE *out, struct farm_store *store)
     }
 }
 
-static void print_all_failures(FILE *out, struct farm_store *store)
+static void print_all_failures(FILE *out, struct farm_store *store,
+                               const struct farm_arguments *programs)
 {
-    print_failures(out, store);
+    print_failures(out, store, programs);
     print_former_failures(out, store);
 }
 
@@ -170,34 +176,9 @@ static void print_reason(FILE *out, const char *text)
     fprintf(out, "failed: %s\n", text);
 }
 
-static void print_text(FILE *out, const struct farm_summary *summary,
-                       const struct farm_coverage *coverage, struct farm_store *store,
-                       const char *coverage_only)
+static void print_tables(FILE *out, const struct farm_summary *summary,
+                         const struct farm_counts *counts, struct farm_store *store)
 {
-    const struct farm_counts *counts = coverage->of[summary->scenario_count];
-    const bool is_own = strcmp(summary->machine, octo_machine_kv.name) != 0;
-    char seeds[FARM_SEEDS_TEXT_BYTES];
-
-    if (summary->never.probes[0] != '\0')
-        fprintf(out, FARM_NEVER_PROBES ": %s\n", summary->never.probes);
-    if (summary->never.commands[0] != '\0')
-        fprintf(out, FARM_NEVER_COMMANDS ": %s\n", summary->never.commands);
-    if (summary->never.warnings[0] != '\0')
-        fprintf(out, "warning: %s\n", summary->never.warnings);
-    print_unused(out, summary);
-    farm_report_scenarios(out, summary);
-    farm_cases_tell_failures(out, &summary->cases, print_reason);
-    if (summary->total.known != 0)
-        fprintf(out, "known failures: %" PRIu64 " of %" PRIu64 " failed runs\n",
-                summary->total.known, farm_tally_failed(&summary->total));
-    if (summary->seeds_earlier != 0)
-        fprintf(out, "%s\n", farm_seeds_text(summary, seeds));
-    if (!summary->complete)
-        fprintf(out, "\n%s\n", summary->progress);
-    print_skipped(out, summary);
-    /* The failures of a user's own state machine come before the kernel's counters. */
-    if (is_own)
-        print_all_failures(out, store);
     if (sim_properties_any(&summary->cases.properties))
         fputc('\n', out);
     farm_report_properties(out, summary);
@@ -219,9 +200,48 @@ static void print_text(FILE *out, const struct farm_summary *summary,
         fputc('\n', out);
         farm_cases_print(out, summary);
     }
-    farm_code_print(out, store, coverage_only);
+}
+
+static void print_text(FILE *out, const struct farm_summary *summary,
+                       const struct farm_coverage *coverage, struct farm_store *store,
+                       const struct farm_arguments *arguments)
+{
+    const struct farm_counts *counts = coverage->of[summary->scenario_count];
+    const bool is_own = strcmp(summary->machine, octo_machine_kv.name) != 0;
+    const bool is_short = summary->programs && !arguments->counters;
+    char seeds[FARM_SEEDS_TEXT_BYTES];
+
+    if (summary->never.probes[0] != '\0')
+        fprintf(out, FARM_NEVER_PROBES ": %s\n", summary->never.probes);
+    if (summary->never.commands[0] != '\0')
+        fprintf(out, FARM_NEVER_COMMANDS ": %s\n", summary->never.commands);
+    if (summary->never.warnings[0] != '\0')
+        fprintf(out, "warning: %s\n", summary->never.warnings);
+    print_unused(out, summary);
+    farm_report_scenarios(out, summary);
+    farm_cases_tell_failures(out, &summary->cases, print_reason);
+    if (summary->total.known != 0)
+        fprintf(out, "known failures: %" PRIu64 " of %" PRIu64 " failed runs\n",
+                summary->total.known, farm_tally_failed(&summary->total));
+    if (summary->seeds_earlier != 0)
+        fprintf(out, "%s\n", farm_seeds_text(summary, seeds));
+    if (!summary->complete)
+        fprintf(out, "\n%s\n", summary->progress);
+    print_skipped(out, summary);
+    /* The failures of a user's own state machine come before the kernel's counters. */
+    if (is_own)
+        print_all_failures(out, store, summary->programs ? arguments : NULL);
+    if (is_short)
+        farm_programs_summary(out, summary, counts, store);
+    else
+        print_tables(out, summary, counts, store);
+    if (summary->programs)
+        farm_programs_edition(out, arguments);
+    farm_code_print(out, store, arguments->coverage_only);
     if (!is_own)
-        print_all_failures(out, store);
+        print_all_failures(out, store, NULL);
+    if (is_short)
+        farm_programs_next(out, store);
     fprintf(out, "\ndigest of the table, times left out: %016" PRIx64 "\n", summary->digest);
 }
 
@@ -276,7 +296,7 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
     if (!store->failed) {
         if (!arguments->quiet || status != SIM_EXIT_OK)
             print_text(writes_to_stdout(arguments) ? stderr : stdout, &summary, coverage, store,
-                       arguments->coverage_only);
+                       arguments);
         else if (summary.finished) /* A shard sees only some of the failures. */
             print_unused(stderr, &summary);
         if (arguments->quiet && status == SIM_EXIT_OK && summary.risen[0] != '\0')

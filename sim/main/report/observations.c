@@ -18,7 +18,7 @@ void sim_observations_list(FILE *out, const struct observations *all, enum obser
 }
 
 /* One run has only some kinds, so this is news only of a search. */
-static void uninjected_note(FILE *out, const struct observations *all, uint64_t runs)
+void sim_uninjected_note(FILE *out, const struct observations *all, uint64_t runs)
 {
     uint32_t count, shown = 0;
     const struct observation *const items = observations_of(all, OBSERVED_UNINJECTED, &count);
@@ -35,7 +35,7 @@ static void uninjected_note(FILE *out, const struct observations *all, uint64_t 
 
 void sim_observations_warn(FILE *out, const struct observations *all, uint64_t runs)
 {
-    uninjected_note(out, all, runs);
+    sim_uninjected_note(out, all, runs);
     for (enum observation_kind kind = OBSERVED_FIRST_WARNING; kind < OBSERVATION_KIND_COUNT;
          kind++) {
         uint32_t count;

@@ -8,6 +8,8 @@
 /* sim_observations_warn prints a line for each kind of observation that indicates untested
  * behaviour. `runs` is the number of runs that were summed, or 0 for a single one. */
 void sim_observations_warn(FILE *out, const struct observations *all, uint64_t runs);
+/* sim_uninjected_note prints the first of them, which is no warning. */
+void sim_uninjected_note(FILE *out, const struct observations *all, uint64_t runs);
 /* sim_observations_list prints the text of one such line. */
 void sim_observations_list(FILE *out, const struct observations *all, enum observation_kind kind,
                            uint64_t runs);

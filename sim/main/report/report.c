@@ -3,7 +3,9 @@
 #include "sim/engine/registry.h"
 #include "sim/main/report/cases.h"
 #include "sim/main/report/observations.h"
+#include "sim/main/report/programs.h"
 #include "sim/main/report/summary.h"
+#include "sim/scenario/expected.h"
 #include "sim/scenario/programs.h"
 
 #include <stdlib.h>
@@ -14,6 +16,11 @@
 static bool runs_programs(const struct sim_program *program)
 {
     return program->arguments.options.host == OCTO_SIM_HOST_PROGRAMS;
+}
+
+bool sim_report_is_short(const struct sim_program *program)
+{
+    return runs_programs(program) && !program->arguments.counters;
 }
 
 /* Coverage probes, liveness exemptions and silently corrupted sectors exist only for Octo's own
@@ -107,6 +114,8 @@ static void check_rows(const struct sim_program *program, uint32_t used,
         }
     }
     fputs(used != 0 ? "\n" : "", program->out);
+    if (sim_report_is_short(program))
+        return;
     before = "  checks that stayed off, and what they need\n";
     for (uint32_t i = 0; i < count; i++) {
         if ((used >> i & 1) == 0 && properties->of[checks[i].property].broken_runs == 0) {
@@ -222,6 +231,9 @@ static void failure_lines(const struct sim_program *program, const struct run_re
         if (user_engine() != NULL)
             fprintf(program->out, "  faults    %s\n",
                     user_causes_text(outcome->sim.engine_causes, causes));
+        else if (runs_programs(program))
+            sim_kinds_print(program->out, "faults", &outcome->options, outcome->sim.faults,
+                            &outcome->observations);
     } else if (verdict->undecided) {
         fprintf(program->out, "  why       %s\n%s", verdict->undecided_why,
                 outcome->failure.evidence);
@@ -254,6 +266,13 @@ static void counter_rows(const struct sim_program *program, const struct run_res
         memory_row(program, "memory", result->used_bytes);
 }
 
+static void news_print(const struct sim_program *program, const struct observations *all)
+{
+    sim_news_print(program->out, all);
+    if (program->arguments.cost)
+        sim_observations_table(program->out, all, OBSERVED_CLIENT_START, 2);
+}
+
 void sim_report_run(const struct sim_program *program, const struct run_result *outcome,
                     bool statistics)
 {
@@ -282,10 +301,14 @@ void sim_report_run(const struct sim_program *program, const struct run_result *
     else
         sim_summary_print(program->out, outcome);
     const struct sim_properties properties = sim_outcome_properties(outcome);
-    sim_operations_print(program->out, &outcome->observations, 2);
-    if (counters || !runs_octo(program))
-        sim_properties_print(program->out, &properties, 2);
-    sim_observations_tables(program->out, &outcome->observations, program->arguments.cost, 2);
+    if (sim_report_is_short(program)) {
+        news_print(program, &outcome->observations);
+    } else {
+        sim_operations_print(program->out, &outcome->observations, 2);
+        if (counters || !runs_octo(program))
+            sim_properties_print(program->out, &properties, 2);
+        sim_observations_tables(program->out, &outcome->observations, program->arguments.cost, 2);
+    }
     if (passed && !runs_octo(program))
         check_rows(program, result->engine_checks, &properties);
     else if (passed && !counters)
@@ -338,7 +361,7 @@ static void sum_faults(const struct sim_program *program, const struct sim_sums 
     for (size_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
         if (sums->faults[fault] == 0 &&
             (runs_programs(program)
-                 ? programs_survive(&program->arguments.options, (enum octo_fault)fault)
+                 ? fault_is_expected(&program->arguments.options, (enum octo_fault)fault)
                  : user_engine() == NULL || user_survives((enum octo_fault)fault)))
             never_name(&never, octo_fault_text((enum octo_fault)fault));
     }
@@ -426,28 +449,10 @@ static bool machine_tested(const struct octo_machine *machine)
             (tests->invariant != NULL || tests->model != NULL || tests->part != NULL));
 }
 
-void sim_report_sums(const struct sim_program *program, const struct sim_sums *sums)
+static void sum_rows(const struct sim_program *program, const struct sim_sums *sums)
 {
     const struct sim_arguments *arguments = &program->arguments;
-    fprintf(program->out, "seeds %llu..%llu: %llu runs, %llu ok, %llu broken, %llu undecided",
-            (unsigned long long)arguments->first, (unsigned long long)sums->last,
-            (unsigned long long)sums->runs, (unsigned long long)sums->ok,
-            (unsigned long long)sums->broken, (unsigned long long)sums->undecided);
-    size_print(program, &arguments->options, "node");
-    fprintf(program->out, ", %s %s)\n", arguments->scenario_name != NULL ? "scenario" : "faults",
-            arguments->scenario_name != NULL ? arguments->scenario.name
-                                             : octo_sim_faults_text(arguments->options.faults));
-    if (sums->last != arguments->last && !sums->interrupted) {
-        const unsigned long long next = sums->last + 1;
-        fprintf(program->out,
-                "  stopped at the first failure, before seed %llu; --keep-going continues\n", next);
-    }
-    sum_never(program, sums);
-    sim_observations_warn(program->out, &sums->observations, sums->runs);
-    user_notices_print(sums->engine_checks, program->out);
-    group_lines(program, &arguments->options);
-    if (arguments->known != NULL)
-        row(program, "known failures", sums->known);
+
     if (runs_octo(program))
         row(program, "runs of whole servers", sums->server_runs);
     row(program, "events", sums->events);
@@ -480,6 +485,40 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
             sums->wall_ns == 0 ? 0.0 : (double)sums->runs * 1e9 / (double)sums->wall_ns);
     if (!runs_programs(program))
         memory_row(program, "memory, at most", sums->used_bytes);
+}
+
+static void sum_lines(const struct sim_program *program, const struct sim_sums *sums)
+{
+    sim_summary_sums(program, sums);
+    news_print(program, &sums->observations);
+    if (sums->ok > 0)
+        check_rows(program, sums->engine_checks, &sums->properties);
+}
+
+void sim_report_sums(const struct sim_program *program, const struct sim_sums *sums)
+{
+    const struct sim_arguments *arguments = &program->arguments;
+    fprintf(program->out, "seeds %llu..%llu: %llu runs, %llu ok, %llu broken, %llu undecided",
+            (unsigned long long)arguments->first, (unsigned long long)sums->last,
+            (unsigned long long)sums->runs, (unsigned long long)sums->ok,
+            (unsigned long long)sums->broken, (unsigned long long)sums->undecided);
+    size_print(program, &arguments->options, "node");
+    fprintf(program->out, ", %s %s)\n", arguments->scenario_name != NULL ? "scenario" : "faults",
+            arguments->scenario_name != NULL ? arguments->scenario.name
+                                             : octo_sim_faults_text(arguments->options.faults));
+    if (sums->last != arguments->last && !sums->interrupted) {
+        const unsigned long long next = sums->last + 1;
+        fprintf(program->out,
+                "  stopped at the first failure, before seed %llu; --keep-going continues\n", next);
+    }
+    sum_never(program, sums);
+    sim_observations_warn(program->out, &sums->observations, sums->runs);
+    user_notices_print(sums->engine_checks, program->out);
+    group_lines(program, &arguments->options);
+    if (arguments->known != NULL)
+        row(program, "known failures", sums->known);
+    (sim_report_is_short(program) ? sum_lines : sum_rows)(program, sums);
+    (void)sim_edition_print(program->out, &arguments->options);
     if (arguments->check_determinism)
         row(program, "runs that differed", sums->different);
     if (!machine_tested(program->machine))

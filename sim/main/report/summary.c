@@ -1,51 +1,29 @@
 #include "sim/main/report/summary.h"
 
 #include "sim/engine/registry.h"
+#include "sim/main/report/list.h"
+#include "sim/main/report/programs.h"
+#include "sim/scenario/expected.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#define COLUMNS 100
-#define INDENT  12
-
-/* A list follows its label, and continues on further lines. */
-struct list {
-    FILE *out;
-    const char *label;
-    int column; /* This is 0 before the first item. */
-};
-
-static void item_add(struct list *list, const char *item)
+static void count_add(struct sim_list *list, uint64_t count, const char *one, const char *many)
 {
-    if (list->column == 0)
-        list->column = fprintf(list->out, "  %-*s", INDENT - 2, list->label);
-    else if (list->column + 3 + (int)strlen(item) > COLUMNS)
-        list->column = fprintf(list->out, ",\n%*s", INDENT, "") - 2;
-    else
-        list->column += fprintf(list->out, ", ");
-    list->column += fprintf(list->out, "%s", item);
+    sim_list_add(list, "%" PRIu64 " %s", count, count == 1 ? one : many);
 }
 
-static void count_add(struct list *list, uint64_t count, const char *one, const char *many)
+static void ran_print(FILE *out, uint64_t virtual_ns, uint64_t wall_ns, uint64_t events,
+                      uint64_t elections)
 {
-    char item[COLUMNS];
+    struct sim_list list = {.out = out, .label = "ran"};
 
-    (void)snprintf(item, sizeof item, "%" PRIu64 " %s", count, count == 1 ? one : many);
-    item_add(list, item);
-}
-
-static void ran_print(FILE *out, const struct run_result *outcome)
-{
-    struct list list = {.out = out, .label = "ran"};
-    char times[COLUMNS];
-
-    (void)snprintf(times, sizeof times, "%.1f s of virtual time in %.2f s",
-                   (double)outcome->sim.virtual_ns / 1e9, (double)outcome->wall_ns / 1e9);
-    item_add(&list, times);
-    count_add(&list, outcome->sim.events, "event", "events");
-    if (outcome->sim.elections > 0)
-        count_add(&list, outcome->sim.elections, "election", "elections");
-    fputc('\n', out);
+    sim_list_add(&list, "%.1f s of virtual time in %.2f s", (double)virtual_ns / 1e9,
+                 (double)wall_ns / 1e9);
+    count_add(&list, events, "event", "events");
+    if (elections > 0)
+        count_add(&list, elections, "election", "elections");
+    sim_list_end(&list);
 }
 
 /* A kind of fault belongs to the first group that lists a prefix of its name. */
@@ -75,76 +53,136 @@ static size_t group_of(const char *name)
     }
 }
 
-static void faults_print(FILE *out, const struct octo_sim_result *result)
+void sim_summary_faults(FILE *out, const uint64_t *faults)
 {
-    struct list list = {.out = out, .label = "injected"};
+    struct sim_list list = {.out = out, .label = "injected"};
     uint64_t counts[GROUPS] = {0};
 
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
-        counts[group_of(octo_fault_text(fault))] += result->faults[fault];
+        counts[group_of(octo_fault_text(fault))] += faults[fault];
     for (size_t group = 0; group < GROUPS; group++) {
         if (counts[group] > 0)
             count_add(&list, counts[group], groups[group].one, groups[group].many);
     }
-    if (list.column == 0)
-        item_add(&list, "no faults");
-    fputc('\n', out);
+    if (list.lines == 0)
+        sim_list_add(&list, "no faults");
+    sim_list_end(&list);
 }
 
-static void clients_print(FILE *out, const struct octo_sim_result *result)
+void sim_summary_clients(FILE *out, uint64_t acked, uint64_t failed, uint64_t unknown)
 {
-    if (user_engine() != NULL && user_engine()->request == NULL)
+    if (acked + failed + unknown == 0)
         return;
     fprintf(out,
             "  clients   operations: %" PRIu64 " acknowledged, %" PRIu64 " failed, %" PRIu64
             " with an unknown outcome\n",
-            (uint64_t)result->acked, (uint64_t)result->failed, (uint64_t)result->unknown);
-    if (result->failed + result->unknown > 0)
+            acked, failed, unknown);
+    if (failed + unknown > 0)
         fprintf(out, "%*sfailures and unknown outcomes are allowed; wrong answers are not\n",
-                INDENT, "");
+                SIM_LIST_INDENT, "");
 }
 
 void sim_summary_print(FILE *out, const struct run_result *outcome)
 {
-    ran_print(out, outcome);
-    faults_print(out, &outcome->sim);
-    clients_print(out, &outcome->sim);
+    const struct octo_sim_result *const result = &outcome->sim;
+
+    ran_print(out, result->virtual_ns, outcome->wall_ns, result->events, result->elections);
+    sim_summary_faults(out, result->faults);
+    if (user_engine() == NULL || user_engine()->request != NULL)
+        sim_summary_clients(out, result->acked, result->failed, result->unknown);
+}
+
+void sim_summary_sums(const struct sim_program *program, const struct sim_sums *sums)
+{
+    struct sim_list never = {.out = program->out, .label = "never"};
+
+    ran_print(program->out, sums->virtual_ns, sums->wall_ns, sums->events, sums->elections);
+    sim_summary_faults(program->out, sums->faults);
+    /* A search that has stopped early has not had the time for most kinds. */
+    for (enum octo_fault fault = 0;
+         sums->last == program->arguments.last && fault < OCTO_FAULT_COUNT; fault++) {
+        if (sums->faults[fault] == 0 && fault_is_expected(&program->arguments.options, fault))
+            sim_list_add(&never, "%s", octo_fault_text(fault));
+    }
+    sim_list_end(&never);
+    sim_summary_clients(program->out, sums->acked, sums->failed, sums->unknown);
 }
 
 void sim_summary_checks(const struct sim_program *program, const struct run_result *outcome)
 {
     const uint32_t off = outcome->options.tuning.unjudged;
-    struct list list = {.out = program->out, .label = "checked"};
+    struct sim_list list = {.out = program->out, .label = "checked"};
 
     if (outcome->options.unbounded) {
-        item_add(
+        sim_list_add(
             &list,
             "only that no node answers wrongly, crashes or diverges, because damage is unbounded");
     } else {
-        item_add(&list, "no acknowledged write is lost");
-        item_add(&list, "Raft's safety properties");
+        sim_list_add(&list, "no acknowledged write is lost");
+        sim_list_add(&list, "Raft's safety properties");
         if (program->machine == &octo_machine_kv && (off >> OCTO_PROPERTY_LINEARIZABLE & 1) == 0)
-            item_add(&list, "linearizability");
+            sim_list_add(&list, "linearizability");
         if ((off >> OCTO_PROPERTY_CONVERGENCE & 1) == 0)
-            item_add(&list, "equal replicas at the end");
+            sim_list_add(&list, "equal replicas at the end");
         if ((off >> OCTO_PROPERTY_LIVENESS & 1) == 0)
-            item_add(&list, "progress after the faults");
+            sim_list_add(&list, "progress after the faults");
     }
-    fputc('\n', program->out);
+    sim_list_end(&list);
     if (outcome->excuses[OCTO_EXCUSE_NODE_HALTED] > 0)
         fprintf(program->out, "%*snodes that halted with a damaged disk need not catch up\n",
-                INDENT, "");
+                SIM_LIST_INDENT, "");
+}
+
+/* Returns false if no single command minimizes the run. */
+static bool minimize_suggest(const struct sim_program *program,
+                             const struct octo_sim_options *options)
+{
+    char replay[SIM_REPLAY_BYTES];
+
+    sim_replay_text(program, options, replay);
+    return programs_of(options) != NULL && program->arguments.replay == NULL &&
+           sim_minimize_print(program->out, replay, program->arguments.scenario.name,
+                              options->seed);
 }
 
 void sim_summary_next(const struct sim_program *program, const struct run_result *outcome)
 {
-    struct list list = {.out = program->out, .label = "next"};
+    struct sim_list list = {.out = program->out, .label = "next"};
+    const bool broken = run_status(outcome) == SIM_EXIT_BROKEN;
 
-    if (run_status(outcome) == SIM_EXIT_BROKEN)
-        item_add(&list, "--record PLAN saves the run for the minimizer");
+    if (sim_is_minimizable(outcome) && minimize_suggest(program, &outcome->options))
+        return;
+    if (broken)
+        sim_list_add(&list, "--record PLAN saves the run for the minimizer");
     else if (program->arguments.replay == NULL)
-        item_add(&list, "--seeds 1..100 runs more seeds");
-    item_add(&list, "--html FILE draws this run");
-    item_add(&list, "--counters prints every count");
-    fputc('\n', program->out);
+        sim_list_add(&list, "--seeds 1..100 runs more seeds");
+    sim_list_add(&list, "--html FILE draws this run");
+    sim_list_add(&list, "--counters prints every count");
+    sim_list_end(&list);
+}
+
+bool sim_is_minimizable(const struct run_result *outcome)
+{
+    return run_status(outcome) == SIM_EXIT_BROKEN &&
+           outcome->sim.verdict.property != OCTO_PROPERTY_NON_VACUOUS;
+}
+
+void sim_summary_search_next(const struct sim_program *program, const struct sim_sums *sums)
+{
+    struct sim_list list = {.out = program->out, .label = "next"};
+    struct octo_sim_options options = program->arguments.options;
+
+    if (sums->minimizable) {
+        octo_sim_options_seed(&options, sums->minimizable_seed);
+        if (minimize_suggest(program, &options))
+            return;
+        sim_list_add(&list, "--seed %" PRIu64 " --record PLAN saves the run for the minimizer",
+                     options.seed);
+    } else if (sums->broken == sums->known && sums->unmet[0] == '\0' && sums->last < UINT32_MAX) {
+        sim_list_add(&list, "--seeds %" PRIu64 "..%" PRIu64 " runs more seeds", sums->last + 1,
+                     sums->last + 9 * sums->runs);
+        sim_list_add(&list, "--jobs N uses N cores");
+    }
+    sim_list_add(&list, "--counters prints every count");
+    sim_list_end(&list);
 }

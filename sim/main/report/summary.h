@@ -2,15 +2,26 @@
 #ifndef OCTO_SIM_MAIN_REPORT_SUMMARY_H
 #define OCTO_SIM_MAIN_REPORT_SUMMARY_H
 
-#include "sim/main/run/outcome.h"
+#include "sim/main/run/seed_range.h"
 
 /* sim_summary_print says what ran, which faults it met, and how the operations ended. */
 void sim_summary_print(FILE *out, const struct run_result *outcome);
 
+/* sim_summary_sums is the same for a search of programs, and adds the kinds that never occurred. */
+void sim_summary_sums(const struct sim_program *program, const struct sim_sums *sums);
+
+/* These print one line of it each, for OCTO_FAULT_COUNT counts or for any operations. */
+void sim_summary_faults(FILE *out, const uint64_t *faults);
+void sim_summary_clients(FILE *out, uint64_t acked, uint64_t failed, uint64_t unknown);
+
 /* sim_summary_checks says what was checked in a run of Octo's own nodes that passed. */
 void sim_summary_checks(const struct sim_program *program, const struct run_result *outcome);
 
-/* sim_summary_next suggests flags for the next command. */
+/* These suggest the next command, after one run or after a search of programs. */
 void sim_summary_next(const struct sim_program *program, const struct run_result *outcome);
+void sim_summary_search_next(const struct sim_program *program, const struct sim_sums *sums);
+
+/* sim_is_minimizable says whether the run has a failure that a plan can expect. */
+bool sim_is_minimizable(const struct run_result *outcome);
 
 #endif

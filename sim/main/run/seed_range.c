@@ -10,6 +10,7 @@
 #include "sim/main/report/json.h"
 #include "sim/main/report/progress.h"
 #include "sim/main/report/report.h"
+#include "sim/main/report/summary.h"
 #include "sim/base/host_limits.h"
 
 #include <errno.h>
@@ -234,6 +235,11 @@ static bool run_all(struct many *many)
                                              : SIM_FAILURE_NEW;
         many->sums.known = many->groups.known_runs;
         many->signal = novelty == SIM_FAILURE_KNOWN ? 0 : many->signal;
+        if (!many->sums.minimizable && novelty != SIM_FAILURE_KNOWN &&
+            sim_is_minimizable(&many->outcome)) {
+            many->sums.minimizable = true;
+            many->sums.minimizable_seed = options.seed;
+        }
         report(many, novelty);
         if (options.seed == arguments->last)
             return true;
@@ -275,6 +281,8 @@ static enum sim_exit run_and_sum(void *context)
     sim_interruption_prepare(program, NULL, NULL);
     if (many->sums.last == program->arguments.last)
         sim_groups_report_unused(program, &many->groups);
+    if (sim_report_is_short(program) && !program->arguments.json && !program->arguments.quiet)
+        sim_summary_search_next(program, &many->sums);
     if (!program->arguments.keep_going)
         sim_crash_raise(many->signal);
     if (!saved)

@@ -28,6 +28,8 @@ struct sim_sums {
     struct case_counts cases;
     struct sim_properties properties;
     bool warned;
+    bool minimizable; /* A failure is not known, and has this seed as its first. */
+    uint64_t minimizable_seed;
     struct octo_sim_availability availability; /* The wait and the bound are maxima. */
     size_t used_bytes;                         /* the most that any run used */
     char unmet[OCTO_SCENARIO_ERROR_BYTES]; /* an unmet requirement on all runs together; "": none */

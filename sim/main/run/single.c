@@ -88,7 +88,7 @@ static void plan_report(const struct sim_program *program, const struct octo_pla
         octo_plan_line_text(&plan->lines[outcome->replay.first_unmatched], text);
         sim_complain(program, "%u of %u lines of the plan never matched; the first: %s%s",
                      unmatched, plan->count, text,
-                     plan->machine[0] != '\0'
+                     plan->machine[0] != '\0' || programs_of(&plan->options) != NULL
                          ? ""
                          : " (the plan names no machine, and may be for another state machine)");
     }

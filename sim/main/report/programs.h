@@ -1,0 +1,25 @@
+/* The lines that only the short reports of programs have. Private to sim/main/ and sim/farm/. */
+#ifndef OCTO_SIM_MAIN_REPORT_PROGRAMS_H
+#define OCTO_SIM_MAIN_REPORT_PROGRAMS_H
+
+#include "sim/results/observations.h"
+#include "sim/sim.h"
+
+#include <stdio.h>
+
+/* sim_kinds_print names the kinds of fault of one run, from its OCTO_FAULT_COUNT counts, and the
+ * keys that turn off those of an edition. `options` is NULL if the scenario is not known. */
+void sim_kinds_print(FILE *out, const char *label, const struct octo_sim_options *options,
+                     const uint64_t *faults, const struct observations *seen);
+
+/* sim_news_print is the short form of sim_observations_tables. */
+void sim_news_print(FILE *out, const struct observations *all);
+
+/* sim_edition_print says so, and returns true, if a scenario of programs states no edition. */
+bool sim_edition_print(FILE *out, const struct octo_sim_options *options);
+
+/* sim_minimize_print suggests the command that minimizes the run of a replay command. It prints
+ * nothing and returns false if that has flags which only octo-sim takes. */
+bool sim_minimize_print(FILE *out, const char *replay, const char *scenario, uint64_t seed);
+
+#endif
