@@ -85,7 +85,7 @@ class Disks(Case):
             if self.run_seed("--io-errors", 20, seed=seed)["faults"]["disk-write-error"]:
                 break
         self.scenario(node="true", check="true", survives="disk-full, kill")
-        self.assertIn("disk-unreadable", self.tool("octo-sim", "--scenario", "test.yaml", status=2).stderr)
+        self.assertIn("disk errors such as disk-write-error", self.tool("octo-sim", "--scenario", "test.yaml", status=2).stderr)
 
     def test_a_program_sees_short_writes(self):
         writes = ("import os\nfile = os.open('state', os.O_WRONLY)\nfor _ in range(50):\n"
@@ -137,7 +137,8 @@ class Disks(Case):
     def test_a_sweep_cuts_the_power_at_every_operation(self):
         """Each of ten saves has a write and a sync. The write of `setup` is no point."""
         self.saver("fsync")
-        self.assertEqual(self.sweep(status=0), [{"summary": True, "points": 20, "runs": 31, "broken": 0, "undecided": 0}])
+        self.assertEqual(self.sweep(status=0), [{"summary": True, "points": 20, "error_points": 0, "runs": 31,
+                                                 "broken": 0, "undecided": 0}])
 
     def test_a_sweep_finds_a_missing_sync_and_its_plan_replays(self):
         for protocol in "replace-fsync", "replace-directory", "write", "map":

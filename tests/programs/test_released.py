@@ -20,6 +20,7 @@ from scenario import HERE, Case
 
 SAMPLES = HERE.parent / "released"
 COUNTS = {"2c0fe5b": (24, 12), "caebf15": (54, 41), "8219142": (61, 48)}  # of scenarios and plans
+WITHDRAWN = {("caebf15", "disks-3"), ("8219142", "disks-3")}  # A lone append leaves zeros on btrfs.
 TOLERANCE_MS = 10  # A fault at a file operation moves with the cost of the calls before it.
 
 
@@ -58,9 +59,15 @@ class Recorded(Released):
         for plan in plans:
             with self.subTest(f"{plan.parts[-3]}: {plan.stem}"):
                 run = self.replay(plan, "--trace", "trace")
-                self.assertEqual((run["verdict"], run["stale"]), ("ok", None), run["why"])
+                self.assertEqual(run["verdict"], "ok", run["why"])
+                if (plan.parts[-3], plan.stem) in WITHDRAWN:
+                    self.assertRegex(run["stale"], "how=zeros .*: this file system cannot lose or damage that change")
+                else:
+                    self.assertIsNone(run["stale"])
                 then, now = faults_of(plan.with_suffix(".trace")), faults_of(self.folder / "trace")
                 self.assertTrue(then)
+                if run["stale"]:
+                    then.pop("n1 fault disk-size-wrong", None)
                 for fault, times in then.items():
                     self.assertEqual(len(now[fault]), len(times), f"{fault}: at {now[fault]}, not {times}")
                     for old, new in zip(times, now[fault]):

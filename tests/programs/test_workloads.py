@@ -395,7 +395,7 @@ class Mistakes(Workloads):
         for keys, why in [({**invoke, "workload": "bank", "initial": "5"}, "8 accounts with 100 each"),
                           ({**invoke, "workload": "queue", "functions": "enqueue, abandon"}, "enqueue and dequeue with abandon"),
                           ({"client": "true", "model": "rw-register"}, "does not check read-write registers"),
-                          ({**invoke, "workload": "sets"}, "register, set, list-append, log, queue, lock or bank"),
+                          ({**invoke, "workload": "sets"}, "register, set, list-append, log, queue, lock, bank or store"),
                           ({"workload": "set"}, "needs the command 'invoke'"),
                           (invoke, "needs a 'workload'"),
                           ({"client": "true", "timeout": "1s"}, "needs a 'workload'"),
