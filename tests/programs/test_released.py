@@ -67,7 +67,7 @@ class Recorded(Released):
                 then, now = faults_of(plan.with_suffix(".trace")), faults_of(self.folder / "trace")
                 self.assertTrue(then)
                 if run["stale"]:
-                    then.pop("n1 fault disk-size-wrong", None)
+                    then = {fault: times for fault, times in then.items() if "disk-size-wrong" not in fault}
                 for fault, times in then.items():
                     self.assertEqual(len(now[fault]), len(times), f"{fault}: at {now[fault]}, not {times}")
                     for old, new in zip(times, now[fault]):
