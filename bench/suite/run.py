@@ -29,7 +29,8 @@ Batch = dict[str, Any]  # One command: the digest of the files, its CPU seconds,
 
 
 def cases_read() -> dict[str, Case]:
-    folders = sorted(path.stem for path in EXAMPLES.glob("*/*.yaml") if path.stem == path.parent.name)
+    folders = sorted(path.stem for path in EXAMPLES.glob("*/*.yaml")
+                     if path.stem == path.parent.name and "# Needs from " in path.read_text())
     return tomllib.loads((HERE / "published.toml").read_text()) | {name: {"folder": name} for name in folders}
 
 

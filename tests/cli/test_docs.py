@@ -113,7 +113,7 @@ def broken_links(page):
 
 
 def runs_program(build, name):
-    probe = [build / "tools/octo-sim", "--scenario", ROOT / "examples/programs/etcd.yaml", "--seed", "1", "--until", "1"]
+    probe = [build / "tools/octo-sim", "--scenario", ROOT / "examples/programs/etcd/features/etcd.yaml", "--seed", "1", "--until", "1"]
     return shutil.which(name) and b"cannot be simulated here" not in subprocess.run(probe, capture_output=True).stderr
 
 

@@ -60,7 +60,7 @@ class Cost(ImageCase):
         self.assertTrue(477 < peaks[5] < 1.5 * 477)
 
     def test_seeds(self):
-        shutil.copy(EXAMPLES / "redis_set.py", self.folder)
+        shutil.copy(EXAMPLES / "redis/redis_set.py", self.folder)
         self.image(*python_files(), *host_files(shutil.which("redis-server")))
         steps = ["at 1s power off n1", "at 1100ms start n1", "at 2s restart n1"]
         workload = {"workload": "set", "invoke": "python3 $OCTO_FILES/redis_set.py", "clients": 2, "timeout": "200ms"}

@@ -15,6 +15,13 @@ TOOLS = BUILD / "tools"
 CANNOT = "programs cannot be simulated here"
 
 
+def example(name, top=EXAMPLES):
+    """Returns the path of a small example's file, whose name begins with its system."""
+    system = re.match("[a-z]*", name)[0]
+    folder = f"{system}/features" if system in ("etcd", "nats", "octod") else system if system in ("postgres", "redis") else ""
+    return top / folder / name
+
+
 class Case(FolderCase):
     def setUp(self):
         self.folder = self.home

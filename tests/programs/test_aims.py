@@ -141,7 +141,7 @@ class Aims(Case):
     def test_a_client_does_not_wait_out_a_power_loss(self):
         self.needs("redis-server", "redis")
         self.scenario(node="exec redis-server --protected-mode no --appendonly yes --appendfsync always",
-                      workload="set", invoke=f"python3 {EXAMPLES}/redis_set.py", clients=1, time="1s", timeout="1m",
+                      workload="set", invoke=f"python3 {EXAMPLES}/redis/redis_set.py", clients=1, time="1s", timeout="1m",
                       more="faults:\n  crash-at-io: on\nnetwork:\n  latency: 10ms\ndisk:\n  latency: 50ms\n")
 
         def shows(seed):

@@ -131,12 +131,12 @@ class Random(Files):
 
 class Nats(Case):
     def test_damage_to_a_minority_loses_records_and_kills_alone_do_not(self):
-        for path in EXAMPLES.glob("nats?*"):
+        for path in EXAMPLES.glob("nats/features/nats?*"):
             shutil.copy(path, self.folder)
-        version = re.search(r"nats-server/v2@\S+", (EXAMPLES / "nats.yaml").read_text())[0]
+        version = re.search(r"nats-server/v2@\S+", (EXAMPLES / "nats/features/nats.yaml").read_text())[0]
         execute("go", "install", f"github.com/nats-io/{version}", variables={"GOBIN": str(self.folder)}, status=0,
                 timeout=1800)
-        steps, count = re.subn(r"corrupt \S+ of n2, ", "", (EXAMPLES / "nats-snapshots.yaml").read_text())
+        steps, count = re.subn(r"corrupt \S+ of n2, ", "", (EXAMPLES / "nats/features/nats-snapshots.yaml").read_text())
         self.assertEqual(count, 1)
         (self.folder / "nats-steps.yaml").write_text(steps)
         for name, control in ("nats-blocks.yaml", "nats.yaml"), ("nats-snapshots.yaml", "nats-steps.yaml"):

@@ -328,7 +328,7 @@ class Etcd(Debugging):
     def setUp(self):
         super().setUp()
         for name in "etcd.sh", "etcd_client.py":
-            shutil.copy(EXAMPLES / name, self.folder)
+            shutil.copy(EXAMPLES / "etcd/features" / name, self.folder)
         self.scenario(nodes=3, node="exec sh $OCTO_FILES/etcd.sh", workload="register", time="10s",
                       invoke="python3 $OCTO_FILES/etcd_client.py", more="network:\n  latency: 20ms\n")
 

@@ -17,7 +17,7 @@ MORE = "disk:\n  file-system: xfs\nnetwork:\n  latency: 10ms\n"
 class Entries(ImageCase):
     def build(self, user, client, files, **config):
         self.needs("gosu")
-        shutil.copy(EXAMPLES / client, self.folder / "client.py")
+        shutil.copy(EXAMPLES / user / client, self.folder / "client.py")
         tools = map(shutil.which, "sh bash env id find chown chmod mkdir gosu locale".split())
         layout = Layout(self.folder / "image")
         layout.tag("latest", layout.manifest(

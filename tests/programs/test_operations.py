@@ -14,7 +14,7 @@ import sys
 import unittest
 
 from published import published_write
-from scenario import Case
+from scenario import Case, example
 
 FOLDER, SEEDS = pathlib.Path(sys.argv.pop(1)).resolve(), int(sys.argv.pop(1))
 SEARCHED = 128  # A search ends at its first failure.
@@ -28,7 +28,7 @@ def keeps_commits(run):
 
 class Operations(Case):
     def search(self, name, last, status, *words):
-        done = self.tool("octo-sim", "--scenario", FOLDER / f"{name}.yaml", "--seeds", f"1..{last}", "--json", *words,
+        done = self.tool("octo-sim", "--scenario", example(f"{name}.yaml", FOLDER), "--seeds", f"1..{last}", "--json", *words,
                          status=status, timeout=None)
         return [run for run in map(json.loads, done.stdout.splitlines()) if not run.get("summary")]
 
@@ -43,7 +43,7 @@ class Operations(Case):
         runs = self.search(name, SEEDS, 0)
         while not all(any(run["probes"].get(probe, 0) >= least for run in runs) for probe in probes):
             self.assertLess(len(runs), SEARCHED, f"{name} does not reach {probes}")
-            runs.append(self.run_seed(scenario=FOLDER / f"{name}.yaml", seed=len(runs) + 1))
+            runs.append(self.run_seed(scenario=example(f"{name}.yaml", FOLDER), seed=len(runs) + 1))
         self.assertEqual({run["verdict"] for run in runs}, {"ok"})
         counts = sum((collections.Counter(run["probes"]) for run in runs), collections.Counter())
         print(f"{name}: {len(runs)} seeds pass, with {dict(counts)}", flush=True)
@@ -87,7 +87,7 @@ class Operations(Case):
     def test_octod_upgrade(self):
         runs = self.passes("octod-upgrade", "upgrade", least=3)
         seed = next(run["seed"] for run in runs if run["probes"].get("upgrade") == 3)
-        self.run_seed("--keep", "kept", scenario=FOLDER / "octod-upgrade.yaml", seed=seed)
+        self.run_seed("--keep", "kept", scenario=example("octod-upgrade.yaml", FOLDER), seed=seed)
         for log in (self.folder / "kept").glob("n?.log"):
             versions = re.findall(r"^octod (\d\S+)", log.read_text(), re.M)
             self.assertEqual(versions[0], "0.3.0")

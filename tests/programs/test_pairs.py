@@ -18,7 +18,7 @@ import subprocess
 import sys
 import unittest
 
-from scenario import EXAMPLES, HERE, TOOLS, Case
+from scenario import EXAMPLES, HERE, TOOLS, Case, example
 
 FIRST, LAST = map(int, sys.argv.pop(1).split(".."))
 WATCH = EXAMPLES.parent / "watch/etcd.yaml"
@@ -52,21 +52,21 @@ class Pairs(Case):
 class Examples(Pairs):
     def test_etcd(self):
         self.needs("etcd", module="etcd3")
-        self.pairs(EXAMPLES / "etcd.yaml")
+        self.pairs(example("etcd.yaml"))
 
     def test_etcd_serializable(self):
         self.needs("etcd", module="etcd3")
-        self.pairs(EXAMPLES / "etcd-serializable.yaml", ("ok", "broken"))
+        self.pairs(example("etcd-serializable.yaml"), ("ok", "broken"))
 
     def test_redis_sentinel(self):
         self.needs("redis-server", module="redis")
-        self.pairs(EXAMPLES / "redis-sentinel.yaml", ("ok", "broken"))
+        self.pairs(example("redis-sentinel.yaml"), ("ok", "broken"))
 
     def test_octod(self):
         self.needs("python3", module="redis")
         if b"__asan_init" in (TOOLS / "octod").read_bytes():
             self.skipTest("a sanitizer does not work in a simulated program")
-        self.pairs(EXAMPLES / "octod.yaml")
+        self.pairs(example("octod.yaml"))
 
 
 def minimized(case, scenario, signature):
@@ -80,15 +80,15 @@ def minimized(case, scenario, signature):
 class Failures(Case):
     def test_a_serializable_read_is_stale(self):
         self.needs("etcd", module="etcd3")
-        self.failing_run("linearizable: no order of the operations explains a .*", scenario=EXAMPLES / "etcd-serializable.yaml")
+        self.failing_run("linearizable: no order of the operations explains a .*", scenario=example("etcd-serializable.yaml"))
 
     def test_sentinel_loses_a_write(self):
         self.needs("redis-server", module="redis")
-        self.failing_run("consistency: lost", scenario=EXAMPLES / "redis-sentinel.yaml")
+        self.failing_run("consistency: lost", scenario=example("redis-sentinel.yaml"))
 
     def test_redis_loses_a_write_that_it_has_not_synced(self):
         self.needs("redis-server", module="redis")
-        self.failing_run("consistency: lost", scenario=EXAMPLES / "redis-everysec.yaml")
+        self.failing_run("consistency: lost", scenario=example("redis-everysec.yaml"))
 
     def test_a_watch_misses_a_delete(self):
         self.needs("etcdctl")
@@ -104,12 +104,12 @@ class Minimized(Case):
 
     def test_one_partition_is_left(self):
         self.needs("redis-server", module="redis")
-        lines = minimized(self, EXAMPLES / "redis-sentinel.yaml", "consistency: lost")
+        lines = minimized(self, example("redis-sentinel.yaml"), "consistency: lost")
         self.assertEqual([word for word in lines if word != "op"], ["partition"])
 
     def test_write_skew_needs_at_most_three_transactions(self):
         self.needs("pg_ctlcluster", module="psycopg2")
-        self.assertIn(minimized(self, EXAMPLES / "postgres-repeatable-read.yaml", "consistency: G2-item"),
+        self.assertIn(minimized(self, example("postgres-repeatable-read.yaml"), "consistency: G2-item"),
                       (["op"] * 2, ["op"] * 3))
 
 
@@ -122,21 +122,21 @@ class Workloads(Controls):
     """Each workload finds the anomaly of one setting, and passes another."""
 
     def contrast(self, failing, anomalies, control):
-        self.failing_run(f"consistency: ({anomalies})", scenario=EXAMPLES / f"{failing}.yaml")
+        self.failing_run(f"consistency: ({anomalies})", scenario=example(f"{failing}.yaml"))
         self.passes(control)
 
     def postgres(self, failing, anomalies, weaker):
         """The control claims a weaker level of isolation."""
         self.needs("pg_ctlcluster", module="psycopg2")
         for name in "postgres-setup.sh", "postgres_client.py":
-            shutil.copy(EXAMPLES / name, self.folder)
+            shutil.copy(example(name), self.folder)
         (self.folder / "test.yaml").write_text(
-            re.sub(r"(?m)^  isolation: .*", f"  isolation: {weaker}", (EXAMPLES / f"{failing}.yaml").read_text()))
+            re.sub(r"(?m)^  isolation: .*", f"  isolation: {weaker}", example(f"{failing}.yaml").read_text()))
         self.contrast(failing, anomalies, "test.yaml")
 
     def redis(self, failing, anomalies, control):
         self.needs("redis-server", module="redis")
-        self.contrast(failing, anomalies, EXAMPLES / f"{control}.yaml")
+        self.contrast(failing, anomalies, example(f"{control}.yaml"))
 
     def test_read_committed(self):
         self.postgres("postgres-read-committed", "G-single|G-nonadjacent|lost-update|internal|non-repeatable-read", "read-committed")
@@ -155,7 +155,7 @@ class Workloads(Controls):
 
     def test_bank(self):
         self.needs("pg_ctlcluster", module="psycopg2")
-        self.contrast("postgres-bank-read-committed", "wrong-total|wrong-balance", EXAMPLES / "postgres-bank.yaml")
+        self.contrast("postgres-bank-read-committed", "wrong-total|wrong-balance", example("postgres-bank.yaml"))
 
     def test_lock(self):
         self.redis("redis-lock", "two-holders", "redis-lock-fencing")
@@ -166,7 +166,7 @@ class Serializable(Case):
         self.needs("pg_ctlcluster", module="psycopg2")
         faults = []
         for first in range(FIRST, LAST + 1, 10):
-            done = self.tool("octo-sim", "--scenario", EXAMPLES / "postgres.yaml", "--json", "--seeds",
+            done = self.tool("octo-sim", "--scenario", example("postgres.yaml"), "--json", "--seeds",
                              f"{first}..{min(first + 9, LAST)}", status=0)
             faults += [json.loads(line)["faults"] for line in done.stdout.splitlines()[:-1]]
         both = sum(counts["kill"] > 0 and counts["power-loss"] > 0 for counts in faults)
@@ -178,8 +178,8 @@ class Power(Controls):
 
     def contrast(self, failing, control, program, module):
         self.needs(program, module=module)
-        self.failing_run("(always|consistency|crash|linearizable|liveness): .*", scenario=EXAMPLES / f"{failing}.yaml")
-        self.passes(EXAMPLES / f"{control}.yaml")
+        self.failing_run("(always|consistency|crash|linearizable|liveness): .*", scenario=example(f"{failing}.yaml"))
+        self.passes(example(f"{control}.yaml"))
 
     def test_redis(self):
         self.contrast("redis-everysec", "redis-always", "redis-server", "redis")

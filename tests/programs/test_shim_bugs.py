@@ -43,7 +43,7 @@ class Hunt(Case):
             shutil.copy(program, self.folder)
         shutil.copy(octod, self.folder / "octod")
         done = subprocess.run([self.folder / "octo-sim", *shlex.split(bug.head["flags"]), "--seeds", seeds, "--json"],
-                              cwd=EXAMPLES, capture_output=True, text=True)
+                              cwd=EXAMPLES / "octod/features", capture_output=True, text=True)
         self.assertTrue(done.stdout, done.stderr)
         return json.loads(done.stdout.splitlines()[-2])
 

@@ -46,6 +46,18 @@ class Suite(Case):
                 (self.folder / "test.yaml").write_text(text)
                 self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--until", 1, status=0)
 
+    def test_each_scenario_has_its_files_beside_it(self):
+        installed = re.compile("installed/|old-|nats-server")
+        named = [(path, name) for path in EXAMPLES.rglob("*.yaml") if "installed" not in path.parts
+                 for name in re.findall(r"\$OCTO_FILES/([\w./-]+)", path.read_text()) if not installed.match(name)]
+        self.assertGreater(len(named), 80)
+        self.assertEqual([(path, name) for path, name in named if not (path.parent / name).exists()], [])
+
+    def test_the_readme_names_each_folder(self):
+        text = (EXAMPLES / "README.md").read_text()
+        self.assertEqual([path.name for path in EXAMPLES.iterdir() if path.is_dir() and path.name != "__pycache__" and
+                          not re.search(f"`{path.name}[/`]", text)], [])
+
     def test_install_refuses_a_folder_that_names_no_needs(self):
         self.assertIn("has a line '# Needs from", execute(EXAMPLES / "install", self.folder, status=2).stderr)
 

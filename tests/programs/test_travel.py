@@ -14,7 +14,7 @@ import shutil
 import unittest
 
 from published import published_write
-from scenario import BUILD, EXAMPLES, TOOLS, Case, execute
+from scenario import BUILD, EXAMPLES, TOOLS, Case, example, execute
 
 NOBODY = "65534:65534"
 MUST_FAIL = ["etcd-no-fsync", "etcd-no-pre-vote", "etcd-rollback", "etcd-serializable", "etcd-watch", "leveldb",
@@ -84,13 +84,14 @@ class Findings(Travel):
 class Examples(Travel):
     def example(self, name):
         folder = pathlib.Path(shutil.copytree(EXAMPLES, BUILD / "travel", dirs_exist_ok=True))
+        scenario = published_write(name, folder) if name == "patroni-async" else example(f"{name}.yaml", folder)
+        folder = scenario.parent
         if name.startswith("nats") and not (folder / "nats-server").exists():
             module = re.search(r"github.com/\S+@\S+", (folder / "nats.yaml").read_text())[0]
             execute("go", "install", module, variables={"GOBIN": str(folder)}, status=0, timeout=None)
         if name == "etcd-rollback" and not (folder / "old-etcd").exists():
             execute("micromamba", "create", "--quiet", "--yes", "--prefix", folder / "old-etcd", "--override-channels",
                     "--channel", "conda-forge", "etcd=3.3", status=0, timeout=None)
-        scenario = published_write(name, folder) if name == "patroni-async" else folder / f"{name}.yaml"
         runs = (self.pack("--scenario", scenario, "--seed", seed) for seed in range(1, 65))
         self.travel(name, next(run for run in runs if run["verdict"] == "broken"))
 
@@ -105,7 +106,7 @@ class Server(Rooted):
     def test_redis_runs_from_a_root(self):
         (self.folder / "build-root").symlink_to(self.debian("redis", "--include=redis-server"))
         copy = pathlib.Path(shutil.copytree(EXAMPLES, self.folder / "examples/programs"))
-        run = self.run_seed("--record", "run.plan", scenario=copy / "redis-root.yaml", timeout=None)
+        run = self.run_seed("--record", "run.plan", scenario=copy / "redis/redis-root.yaml", timeout=None)
         self.assertEqual(run["verdict"], "ok", run["why"])
         self.assertGreater(run["acked"], 0)
         self.assertRegex((self.folder / "run.plan").read_text(), r"input \w+ /octo/root-n1/usr/bin/redis-check-rdb\n")

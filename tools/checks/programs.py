@@ -43,12 +43,13 @@ def copy_examples(scope: Scope) -> tuple[pathlib.Path, set[str]]:
     """
     folder, lacking = RELEASE.folder / "copy/examples/programs", set()
     shutil.copytree(EXAMPLES, folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("installed", "old-*"))
-    if not install(scope, folder / "old-etcd", from_conda_forge(folder / "old-etcd", "etcd=3.3")):
+    etcd, octod = folder / "etcd/features/old-etcd", folder / "octod/features/old-octod"
+    if not install(scope, etcd, from_conda_forge(etcd, "etcd=3.3")):
         lacking |= {"etcd-upgrade", "etcd-rollback"}
     if old := earlier(scope.report, "2c0fe5b", "tools/octod", "tools/octoctl"):
-        (folder / "old-octod").mkdir(exist_ok=True)
+        octod.mkdir(exist_ok=True)
         for name in "octod", "octoctl":
-            shutil.copy(old / "tools" / name, folder / "old-octod")
+            shutil.copy(old / "tools" / name, octod)
     else:
         lacking.add("octod-upgrade")
     return folder, lacking
@@ -69,7 +70,8 @@ def programs(scope: Scope) -> None:
          Check("programs: bugs in the shim", test("shim_bugs", "Hunt"), show=True),
          Check("programs: endless allocation, and Go's race detector", test("sanitizers", "Long"), may_skip=True)] +
         [Check(f"programs: {case}, seeds {seeds}", test("pairs", seeds, case)) for case, seeds in examples] +
-        [scope.search(count, f"--scenario examples/programs/{name}.yaml") for name in ("etcd", "octod") * parts])
+        [scope.search(count, f"--scenario examples/programs/{name}/features/{name}.yaml")
+         for name in ("etcd", "octod") * parts])
 
 
 def threads(scope: Scope) -> None:
@@ -219,21 +221,24 @@ def installed_examples(scope: Scope) -> dict[str, pathlib.Path]:
     """Installs what the examples need. Returns each scenario by its path in examples/programs."""
     folder, lacking = copy_examples(scope)
     root = folder.parents[1] / "build-root"
-    nats, = re.findall(r"go install (\S+)", (folder / "nats.yaml").read_text())
-    suite = sorted(EXAMPLES.glob("*/*.yaml"))
+    nats = folder / "nats/features"
+    module, = re.findall(r"go install (\S+)", (nats / "nats.yaml").read_text())
+    systems = {path.parent for path in EXAMPLES.glob("*/*.yaml") if "# Needs from " in path.read_text()}
+    suite = sorted(path for system in systems for path in system.glob("*.yaml"))
+    others = (path.relative_to(EXAMPLES) for pattern in ("*.yaml", "*/*.yaml", "*/features/*.yaml")
+              for path in sorted(EXAMPLES.glob(pattern)) if path not in suite and path.stem not in lacking)
     install(scope, root, ["mmdebstrap", "--variant=essential", "--include=redis-server", "bookworm", root])
-    install(scope, folder / "nats-server", ["env", f"GOBIN={folder}", "go", "install", nats])
+    install(scope, nats / "nats-server", ["env", f"GOBIN={nats}", "go", "install", module])
     for path in suite:
         scope.report.check(Check(f"installing {path.parent.name}", [EXAMPLES / "install", path.parent], installs=True))
-    return {**{str(path.relative_to(EXAMPLES)): path for path in suite},
-            **{path.name: folder / path.name for path in sorted(EXAMPLES.glob("*.yaml")) if path.stem not in lacking}}
+    return {str(path.relative_to(EXAMPLES)): path for path in suite} | {str(path): folder / path for path in others}
 
 
 def pairs(scope: Scope) -> None:
     """three new seeds of each example, server and language have equal hashes in two runs, and with checkpoints"""
     RELEASE.make(scope.report, "tools/octo-sim", "tools/octod", "tools/octoctl")
     seeds = scope.new_seeds(3)
-    scenarios = ({name: EXAMPLES / name for name in ("sqlite.yaml", "redis-log.yaml")} if scope.quick else
+    scenarios = ({name: EXAMPLES / name for name in ("sqlite.yaml", "redis/redis-log.yaml")} if scope.quick else
                  installed_servers(scope) | installed_examples(scope))
     commands: dict[str, Command] = {
         name: [sys.executable, "tests/programs/compare_checkpoints.py", RELEASE.folder, path, seeds]
