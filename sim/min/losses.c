@@ -297,25 +297,64 @@ static bool loss_remove(struct octo_plan *plan, uint32_t number)
     return false;
 }
 
+static bool named_are_needed(const struct min_search *search)
+{
+    for (uint32_t number = 0;; number++) {
+        struct octo_plan plan = min_plan_copy(&search->best);
+        const bool found = loss_remove(&plan, number);
+        if (!found || number == LISTED_MAX) {
+            octo_plan_free(&plan);
+            return !found;
+        }
+        if (min_fails(search, &plan))
+            return false;
+    }
+}
+
+static bool is_loss(const struct octo_plan_line *line)
+{
+    return line->key.purpose == OCTO_DECIDE_FILE_LOST;
+}
+
+/* This is for a power loss without a list, such as the last one of a crash test. It has to be the
+ * only one that loses anything. */
+static bool all_are_needed(const struct min_search *search)
+{
+    struct min_search listed;
+
+    if (!min_copy(&listed, search))
+        return false;
+    simfs_record_losses = true;
+    const bool alike = min_programs_confirm(&listed, NULL) && listed.best.count <= MIN_LINES_MAX;
+    simfs_record_losses = false;
+    if (alike && min_lines_drop(&listed.best, is_loss))
+        return !min_fails(search, &listed.best);
+    octo_plan_free(&listed.best);
+    return false;
+}
+
 bool min_losses_are_needed(const struct min_search *search)
 {
     const struct octo_plan *const best = &search->best;
-    uint32_t unnamed = 0, listed = 0, number = 0;
+    uint32_t lists = 0, losses = 0;
+    const struct min_event *latest = NULL;
 
     for (const struct octo_plan_line *line = best->lines; line < best->lines + best->count;
          line++) {
-        unnamed += loses_power(line) && !plan_line_has(line, VALUE_LOSES);
-        listed +=
-            line->key.purpose == OCTO_DECIDE_FILE_KEPT && line->key.detail == FS_DETAIL_OTHERS;
+        char list[PLAN_PATTERN_BYTES];
+        lists +=
+            plan_line_text(best->data, line, VALUE_LOSES, list)[0] != '\0' ||
+            (line->key.purpose == OCTO_DECIDE_FILE_KEPT && line->key.detail == FS_DETAIL_OTHERS);
     }
-    for (bool more = unnamed <= listed; more; number++) {
-        struct octo_plan plan = min_plan_copy(best);
-        more = loss_remove(&plan, number);
-        if (!more || number == LISTED_MAX) {
-            octo_plan_free(&plan);
-            return !more && number > 0 && !min_stop; /* A stopped run looks like one that passed. */
-        }
-        more = !min_fails(search, &plan);
+    for (size_t i = 0; i < search->events->count; i++) {
+        const struct min_event *const one = &search->events->items[i];
+        if (one->event.kind != EVENT_NONE)
+            continue;
+        losses += latest == NULL || latest->at != one->at || latest->event.node != one->event.node;
+        latest = one;
     }
-    return false;
+    /* A run that was stopped looks like one that passed. */
+    return losses > 0 && !min_stop &&
+           (lists >= losses ? named_are_needed(search) : losses == 1 && all_are_needed(search)) &&
+           !min_stop;
 }

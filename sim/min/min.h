@@ -270,8 +270,8 @@ void min_fewer_losses(struct min_search *search);
  */
 void min_programs_losses(struct min_search *search);
 
-/* min_losses_are_needed says whether the power losses of such a plan name all that they lose, and
- * its failure is gone if any one of those changes survives. */
+/* min_losses_are_needed says whether the failure of such a plan is gone if any one of its power
+ * losses loses nothing. The events must be those of that plan. */
 bool min_losses_are_needed(const struct min_search *search);
 
 /* min_programs_confirm runs the plan of programs from the start, and replaces it by its recording.

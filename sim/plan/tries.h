@@ -63,7 +63,7 @@ struct plan_rate {
     struct trigger window;
     bool searches;     /* It is not from a release whose --verify made no search. */
     bool own_starts;   /* The start decides whether it fails, so its tries share none. */
-    bool needs_losses; /* The failure needs each change that a power loss loses. */
+    bool needs_losses; /* It would not fail if any one of its power losses lost nothing. */
     /* These are the digests of the files in which the failing tries were preempted by address. */
     uint32_t code_count;
     uint64_t code[PLAN_CODE_MAX];

@@ -277,6 +277,22 @@ static void missing_call_add(char *text, const struct change *harm)
         story_add(text, " (missing: fsync of the working directory)");
 }
 
+/* If several calls would have been needed to save all, the failure may not depend on this one. */
+static bool one_call_saves_all(struct story *story, uint32_t line, const struct change *harm)
+{
+    char own[SENTENCE_BYTES] = "";
+    struct change change;
+
+    missing_call_add(own, harm);
+    for (; line < story->end && change_read(story, line, &change); line++) {
+        char other[SENTENCE_BYTES] = "";
+        missing_call_add(other, &change);
+        if (change.outcome != KEPT && !change.implied && strcmp(own, other) != 0)
+            return false;
+    }
+    return true;
+}
+
 /* Names the last change that has overtaken a harmed one, although no decision chose it. */
 static void overtakers_add(struct story *story, const struct change *harm, char *text)
 {
@@ -301,6 +317,7 @@ static void overtakers_add(struct story *story, const struct change *harm, char 
 void story_file_outcomes(struct story *story, uint32_t line, bool with_call, char *text)
 {
     struct change change, harms[ITEMS_MAX], survivor = {.line = VIEW_NONE};
+    const uint32_t first = line;
     uint32_t told = 0, harmed = 0, kept = 0;
 
     for (; line < story->end && change_read(story, line, &change); line++) {
@@ -319,7 +336,8 @@ void story_file_outcomes(struct story *story, uint32_t line, bool with_call, cha
     }
     for (uint32_t i = 0; i < told; i++) {
         story_add(text, "%s", i > 0 ? ";" : "");
-        if (harm_add(text, &harms[i], &survivor) && with_call && i == 0)
+        if (harm_add(text, &harms[i], &survivor) && with_call && i == 0 &&
+            one_call_saves_all(story, first, &harms[i]))
             missing_call_add(text, &harms[i]);
     }
     if (harmed > told)

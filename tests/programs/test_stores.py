@@ -113,7 +113,7 @@ class Stores(StoreCase):
         self.assertLessEqual(len(lines), 6, lines)
         self.tool("octo-sim", "--verify", "small.plan", status=1)
         (self.folder / "mistake").write_text("none")
-        self.tool("octo-sim", "--verify", "small.plan", status=0)
+        self.tool("octo-sim", "--verify", "small.plan", "--no-search", status=0)
 
     def test_a_search_names_the_claimed_kinds_that_it_never_injected(self):
         self.store(survives="allocation-failed, disk-write-error")
