@@ -16,6 +16,29 @@ CLASSIC = ("opposite-order", "split-update", "check-then-act", "lost-wake-up")
 SEEDS = int(os.environ.get("SEEDS", 200))
 CORRECTED = int(os.environ.get("CORRECTED", 1000))
 
+# Both threads win if one is preempted at `site`, unless standard input has a byte.
+RACE_AT_A_SITE = r"""
+#include <pthread.h>
+#include <stdio.h>
+static int taken, winners, corrected;
+static void *claim(void *unused)
+{
+    int was = taken, old = 1;
+    __asm__ volatile("site: xchg %0, %1" : "+r"(old), "+m"(taken));
+    winners += !(corrected ? old : was);
+    return unused;
+}
+int main(void)
+{
+    pthread_t other;
+    corrected = getchar() != EOF;
+    pthread_create(&other, NULL, claim, NULL);
+    claim(NULL);
+    pthread_join(other, NULL);
+    return winners != 1;
+}
+"""
+
 
 def cpu_seconds():
     used = resource.getrusage(resource.RUSAGE_CHILDREN)
@@ -90,6 +113,23 @@ class Short(Threads):
         self.assertIn(": fixed: ", verify(f"{RACES}-moved", "check-then-act corrected"))
         self.build("strip", "-o", "stripped", RACES)
         self.assertIn("cannot tell: the line never matched", verify(self.folder / "stripped", "check-then-act"))
+
+    def test_a_preemption_by_address_holds_while_its_file_is_unchanged(self):
+        (self.folder / "race.c").write_text(RACE_AT_A_SITE)
+        self.build("gcc", "-no-pie", "-pthread", "-o", "named", "race.c")
+        self.build("strip", "-o", "race", "named")
+        site = int(re.search(r"(\w+) t site", execute("nm", self.folder / "named").stdout)[1], 16)
+        self.checks("$OCTO_FILES/race <$OCTO_FILES/mode")
+        (self.folder / "mode").write_text("")
+        (self.folder / "given").write_text("octo-plan 2\nscenario test.yaml\nrules 4\n" + "".join(
+            f"preemption by=c0 life=1 what=atomic site={site} period={100000000 + n} how=stall delay=5ms steps=0\n"
+            for n in range(3)))
+        self.assertIn("preempts by address", self.tool("octo-min", "given", "-o", "plan", status=0).stdout)
+        (self.folder / "mode").write_text("corrected")
+        self.tool("octo-sim", "--verify", "plan", "--no-search", status=0)
+        with (self.folder / "race").open("ab") as program:
+            program.write(b"changed")
+        self.assertIn("names no function", self.tool("octo-sim", "--verify", "plan", "--tries", 2, status=4).stdout)
 
     def test_a_preemption_by_number_shows_no_fix(self):
         self.checks(f"{RACES} split-update corrected")
