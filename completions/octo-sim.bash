@@ -38,6 +38,6 @@ _octo_sim()
         ;;
     esac
     mapfile -t COMPREPLY < <(compgen -W '--seed --seeds --keep-going --jobs --schema --known --coverage --coverage-only --host --scenario --list-scenarios --env --nodes --ops --faults --io-errors
-        --init --crash-cycles --machine-memory --file-system --unbounded --trace --html --record --replay --pack --verify --tries --no-search --near --strict --branch --until --exec --stacks --gdb --dump --history --keep --sweep --calls --memory-hash --cost --fail-on-warning --no-checkpoints --check-determinism --counters --json -q --quiet -h --help --version' -- "$word")
+        --init --try --crash-cycles --machine-memory --file-system --unbounded --trace --html --record --replay --pack --verify --tries --no-search --near --strict --branch --until --exec --stacks --gdb --dump --history --keep --sweep --calls --memory-hash --cost --fail-on-warning --no-checkpoints --check-determinism --counters --json -q --quiet -h --help --version' -- "$word")
 }
 complete -o default -F _octo_sim octo-sim

@@ -1,5 +1,6 @@
 # fish completion for octo-sim
 complete -c octo-sim -l init -x -a 'server store client compose' -d 'write a first test into this folder'
+complete -c octo-sim -l try -d 'make one run without faults, and show each step'
 complete -c octo-sim -l seed -x -d 'the seed of the run'
 complete -c octo-sim -l seeds -x -d 'run the seeds from A to B, inclusive'
 complete -c octo-sim -l keep-going -d 'with --seeds, continue after a failure'

@@ -56,6 +56,11 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	Write _octo.yaml_ and its programs into the current folder, to test a *server*, *store*, *client*
 	or *compose* file. Nothing is overwritten.
 
+*--try*
+	For programs: make one run without faults, steps or preemptions. Show the listeners, each
+	function with its answer, and an orderly restart of each node. After a failure, print the
+	last ten lines of each program.
+
 *--seed* _N_
 	Run this seed: 0 to 18446744073709551615. The default is 1.
 

@@ -101,6 +101,7 @@ sim_sources = elf_sources + files(
   'main/report/summary.c',
   'main/run/sweep.c',
   'main/run/trace_output.c',
+  'main/run/trial.c',
   'main/run/verify.c',
   'main/run/verify_answer.c',
   'main/run/verify_report.c',

@@ -81,6 +81,8 @@ static const struct command_flag flags[] = {
     {"init", 0, "KIND",
      "programs: write a first test into this folder, of a server, store, client or compose file",
      COMMAND_TEXT, INTO(init), .wants = SIM_INIT_KINDS},
+    {"try", 0, "", "programs: make one run without faults, and show each step", COMMAND_SWITCH,
+     INTO(trial)},
 
     COMMAND_HEADING("Search"),
     {"scenario", 0, "NAME|FILE",
@@ -376,7 +378,8 @@ static bool take_scenario(struct sim_program *program, int argc, char **argv, ui
         !arguments->quiet)
         sim_complain(program, "note: 'rot-target' has no effect on programs; use 'rot-files' in "
                               "the section 'programs'");
-    if ((*given & SIM_GIVEN_SEED) == 0 && !arguments->many && arguments->sweep == NULL) {
+    if ((*given & SIM_GIVEN_SEED) == 0 && !arguments->many && arguments->sweep == NULL &&
+        !arguments->trial) {
         arguments->many = true;
         arguments->first = 1;
         arguments->last = seeds;
@@ -474,7 +477,7 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
         return false;
     sim_avoidances_take(arguments);
     char note[SIM_FAULTS_NOTE_BYTES];
-    if (!arguments->quiet && sim_faults_note(&arguments->options, given, note))
+    if (!arguments->quiet && !arguments->trial && sim_faults_note(&arguments->options, given, note))
         sim_complain(program, "%s", note);
     if (arguments->check_determinism && arguments->options.host == OCTO_SIM_HOST_PROGRAMS)
         arguments->calls = arguments->memory_hash = true;

@@ -2,6 +2,7 @@
 
 #include "sim/main/run/plan_folder.h"
 #include "sim/main/run/sweep.h"
+#include "sim/main/run/trial.h"
 #include "sim/main/run_flags.h"
 #include "sim/plan.h"
 #include "sim/scenario/programs.h"
@@ -136,7 +137,9 @@ bool sim_flags_fit(const struct sim_program *program, uint32_t given)
     const bool several = arguments->many || arguments->sweep != NULL;
     const char *text = NULL;
 
-    if (verify_flaw(arguments, given) != NULL)
+    if (arguments->trial && sim_trial_flaw(arguments) != NULL)
+        text = sim_trial_flaw(arguments);
+    else if (verify_flaw(arguments, given) != NULL)
         text = verify_flaw(arguments, given);
     else if (arguments->sweep != NULL && sweep_flaw(arguments) != NULL)
         text = sweep_flaw(arguments);

@@ -4,6 +4,7 @@
 #include "sim/base/host_memory.h"
 #include "sim/scenario/builtin.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/schema.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -11,6 +12,7 @@
 
 #define TEMPLATES "examples/programs/first/"
 #define SCENARIO  "octo.yaml"
+#define SCHEMA    "octo.schema.json"
 #define FILES_MAX 4u
 
 /* A text in memory. `stream` is NULL once it is complete. */
@@ -76,6 +78,7 @@ static bool test_draft(const struct sim_program *program, struct first_test *tes
     FILE *const scenario = file_add(test, SCENARIO);
     FILE *const commands = draft_begin(&test->commands, NULL);
 
+    fputs("# yaml-language-server: $schema=" SCHEMA "\n", scenario);
     if (strcmp(kind, "compose") == 0) {
         if (programs_support()->compose_init(scenario, commands, text))
             return true;
@@ -163,6 +166,7 @@ enum sim_exit sim_init(const struct sim_program *program)
         return SIM_EXIT_USAGE;
     }
     bool done = test_draft(program, &test);
+    scenario_schema_write(file_add(&test, SCHEMA));
     draft_end(&test.commands);
     for (uint32_t i = 0; i < test.count; i++)
         draft_end(&test.files[i]);

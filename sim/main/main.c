@@ -13,6 +13,7 @@
 #include "sim/main/report/scenario_list.h"
 #include "sim/main/run/single.h"
 #include "sim/main/run/sweep.h"
+#include "sim/main/run/trial.h"
 #include "sim/main/run/verify.h"
 #include "sim/results/cost.h"
 
@@ -50,6 +51,8 @@ static enum sim_exit dispatch(struct sim_program *program)
         sim_scenarios_print(program);
         return SIM_EXIT_OK;
     }
+    if (arguments->trial)
+        return sim_trial(program);
     if (arguments->verify != NULL) {
         program->colour = wants_colour(program->out);
         return sim_verify(program);

@@ -128,7 +128,19 @@ static void failure(const struct octo_world *world, struct programs_failure *out
 
     out->missing = run->judgement.missing;
     out->assertion = run->reached.assertions.first_false;
-    (void)snprintf(out->evidence, sizeof out->evidence, "%s", run->judgement.evidence);
+    out->evidence[0] = '\0';
+    if (run->judgement.verdict.property == OCTO_PROPERTY_NONE && !run->judgement.verdict.undecided)
+        return;
+    FILE *const lines = fmemopen(out->evidence, sizeof out->evidence - 1, "w");
+    octo_assert(lines != NULL);
+    start_explain(world, lines);
+    fputs(run->judgement.evidence, lines);
+    notes_write(world, lines);
+    trial_tails_write(world, lines);
+    (void)fclose(lines);
+    if (strnlen(out->evidence, sizeof out->evidence - 1) >=
+        sizeof out->evidence - 2) /* It has been cut off. */
+        memcpy(out->evidence + sizeof out->evidence - sizeof "...\n", "...\n", sizeof "...\n");
 }
 
 /* ---- The world's calls ----------------------------------------------------------------------- */
@@ -136,7 +148,7 @@ static void failure(const struct octo_world *world, struct programs_failure *out
 static size_t bytes(const struct octo_sim_options *options)
 {
     return sizeof(struct programs_run) + ((size_t)LINUX_STREAMS_MIB << 20) +
-           (programs_have_disks(options) ? POOL_BYTES : 0);
+           (programs_have_disks(options) ? POOL_BYTES : 0) + trial_bytes(options);
 }
 
 static void input(struct octo_world *world, const char *path)
@@ -150,7 +162,7 @@ static bool create(struct octo_world *world)
     static const struct linux_observer observer = {
         output_line,     command_exited,      input,           node_power_fails, service_received,
         service_refused, service_unwatched,   assertions_line, run_repeat,       events_heard,
-        event_tell,      promises_unfinished, node_io_fault,   network_severed};
+        event_tell,      promises_unfinished, node_io_fault,   network_severed,  clues_take};
     struct programs_run *const run = run_of(world);
     struct linux_settings settings = {.observer = &observer,
                                       .inputs = run->programs,
@@ -192,7 +204,8 @@ static bool create(struct octo_world *world)
     inputs_shown(run->programs, run->shown);
     if (has(world, PROGRAMS_SETUP_ONCE))
         setup_begin(world);
-    if (!clients_create(world, 1, 1) || (run->model = linux_create(world, &settings)) == NULL)
+    if (!clients_create(world, 1, 1) || !trial_create(world) ||
+        (run->model = linux_create(world, &settings)) == NULL)
         return false;
     commands_begin(world);
     return avoid_create(world);

@@ -9,6 +9,15 @@
 #define OUTPUT_MIB_MAX 256u /* in a run */
 #define ESCAPE         '\033'
 
+const char *computer_name(const struct programs_run *run, uint32_t computer,
+                          char name[SERVICE_HOST_BYTES])
+{
+    if (computer <= LINUX_CLIENT)
+        return programs_host(run->programs, computer, name);
+    (void)snprintf(name, SERVICE_HOST_BYTES, "c%u", computer - LINUX_CLIENT);
+    return name;
+}
+
 void output_trace(const struct octo_world *world, uint32_t computer, const char *what,
                   const char *format, ...)
 {
@@ -140,6 +149,23 @@ static void sanitizer_judge(struct octo_world *world, uint32_t computer, const c
                 report->place);
 }
 
+/* Returns false if the line is neither an answer nor a client's own operation. */
+static bool operation_follow(struct octo_world *world, uint32_t computer, const char *text,
+                             size_t size, bool errors)
+{
+    if (command_answers(world, run_of(world)->computers[computer].command)) {
+        const bool answers = !errors && (drives_store(world) ? store_line : driver_line)(
+                                            world, computer, text, size);
+        clues_line(world, computer, text, errors, answers);
+        if (answers)
+            return true;
+    }
+    if (has_workload(world) || !operations_take(world, computer, 0, text))
+        return false;
+    trial_printed(world, computer, text);
+    return true;
+}
+
 void output_line(struct octo_world *world, uint32_t computer, char *text, size_t size, bool errors)
 {
     if (computer > LINUX_HEALTH) {
@@ -165,11 +191,8 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
         linux_output_add(run->model, computer, text, size);
     promises_line(world, computer);
     size = line_clean(text, size);
-    const bool answers = command_answers(world, run->computers[computer].command) && !errors;
-    if (size == 0 ||
-        (answers &&
-         (drives_store(world) ? store_line : driver_line)(world, computer, text, size)) ||
-        (!has_workload(world) && operations_take(world, computer, 0, text))) {
+    trial_line(world, computer, text);
+    if (size == 0 || operation_follow(world, computer, text, size, errors)) {
         assertions_printed(world, computer, text);
         return;
     }

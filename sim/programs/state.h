@@ -10,6 +10,8 @@
 #include "sim/programs/logs/fatal_line.h"
 #include "sim/programs/logs/sanitizers.h"
 #include "sim/programs/phases/phases.h"
+#include "sim/programs/phases/trial.h"
+#include "sim/programs/verdict/clues.h"
 #include "sim/programs/verdict/verdict.h"
 #include "sim/scenario/programs.h"
 
@@ -57,6 +59,8 @@ struct programs_run {
     struct phases phases;
     struct client_side clients;
     struct judgement judgement;
+    struct clues clues;
+    struct trial trial;
 
     /* output.c */
     octo_node_id leader;
@@ -173,6 +177,9 @@ void run_repeat(const struct octo_world *original);
 /* ---- output.c -------------------------------------------------------------------------------- */
 
 void output_line(struct octo_world *world, uint32_t computer, char *text, size_t size, bool errors);
+/* computer_name is linux_name for a node or a client, but needs no model. */
+const char *computer_name(const struct programs_run *run, uint32_t computer,
+                          char name[SERVICE_HOST_BYTES]);
 /* probe_count counts the probe whose name is the first word of `name`. */
 void probe_count(struct programs_run *run, const char *name);
 /* output_trace writes a line of the trace about a node or a client. */

@@ -65,6 +65,7 @@ def programs(scope: Scope) -> None:
     scope.report.in_parallel(
         [Check("programs: dead peers on the real Linux", test("network", "Native")),
          Check("programs: a correct store, with many seeds", test("stores", "Long")),
+         Check("programs: the tests of --init, with many seeds", test("first", "Long")),
          Check("programs: a correct client, with many seeds", test("recovery", "Long")),
          Check("programs: PostgreSQL from an image", test("entries", "PostgreSQL")),
          Check("programs: bugs in the shim", test("shim_bugs", "Hunt"), show=True),

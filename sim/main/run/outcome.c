@@ -114,8 +114,7 @@ static bool is_plain(const char *word)
     return plain > 0 && word[plain] == '\0';
 }
 
-/* Writes a word for a shell, in single quotes if necessary. A very long word is truncated. */
-static void shell_word(const char *word, char *out, size_t capacity)
+void sim_shell_word(const char *word, char *out, size_t capacity)
 {
     size_t used = 0;
 
@@ -157,7 +156,7 @@ static void known_add(struct command_text *line, const char *path)
 {
     char word[500];
 
-    shell_word(path, word, sizeof word);
+    sim_shell_word(path, word, sizeof word);
     line_add(line, " --known %s", word);
 }
 
@@ -172,7 +171,7 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
     char error[OCTO_SCENARIO_ERROR_BYTES];
 
     usual.host = OCTO_SIM_HOST_USUAL;
-    shell_word(program->path, word, sizeof word);
+    sim_shell_word(program->path, word, sizeof word);
     line_add(&line, "%s", word);
     if (sim_crash_needs_trace())
         line_add(&line, " --trace /dev/null");
@@ -182,17 +181,17 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
     }
     for (uint32_t i = 0; i < arguments->environment.count; i++) {
         char setting[4 * VARY_SETTING_BYTES + 8];
-        shell_word(arguments->environment.settings[i], setting, sizeof setting);
+        sim_shell_word(arguments->environment.settings[i], setting, sizeof setting);
         line_add(&line, " --env %s", setting);
     }
     if (arguments->replay != NULL) {
-        shell_word(arguments->replay, word, sizeof word);
+        sim_shell_word(arguments->replay, word, sizeof word);
         line_add(&line, " --replay %s", word);
         return;
     }
     if (arguments->scenario_name != NULL) {
         usual = arguments->scenario.options;
-        shell_word(arguments->scenario_name, word, sizeof word);
+        sim_shell_word(arguments->scenario_name, word, sizeof word);
         line_add(&line, " --scenario %s", word);
         const struct avoidances *const avoided = avoidances_of(options, options->seed);
         if (avoided != NULL)

@@ -37,6 +37,9 @@ uint64_t sim_rate(uint64_t count, uint64_t wall_ns);           /* per second */
 
 const char *sim_excuse_text(enum octo_excuse excuse);
 
+/* sim_shell_word writes a word in single quotes if a shell needs them, and cuts a long one off. */
+void sim_shell_word(const char *word, char *out, size_t capacity);
+
 /* sim_replay_text writes the command line that repeats a run with these options, or the plan that
  * was given, quoted for a shell. `out` has SIM_REPLAY_BYTES. */
 /* The command line of a seed ends like this if and only if the run has servers. */

@@ -176,6 +176,8 @@ void driver_history_add(struct octo_world *world, uint32_t number, const struct 
     const bool written = fclose(out) == 0;
     octo_assert(written);
     (void)operations_take(world, FIRST_CLIENT + number, op->node, line);
+    if (answer != NULL)
+        trial_answered(world, op, answer);
     free(line);
 }
 

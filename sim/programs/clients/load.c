@@ -1,9 +1,10 @@
 /* This says what a client of a workload does next in a seed: an operation that the policy of
- * faults/pairs.c has aimed, or else one of the generator. */
+ * faults/pairs.c has aimed, or else one of the generator. A trial has its own. */
 #include "sim/programs/state.h"
 
-#define OUTAGE_PAUSE_NS (15 * OCTO_SECOND) /* between the operations of a client in a long outage \
-                                            */
+#define OUTAGE_PAUSE_NS                                                       \
+    (15 * OCTO_SECOND) /* between the operations of a client in a long outage \
+                        */
 
 /* The last clients are the pair. The others get a number that no side has. */
 static uint32_t side_of(const struct programs_run *run, uint32_t client)
@@ -32,6 +33,8 @@ octo_time_ns load_due(const struct octo_world *world, uint32_t client)
     const struct programs_run *const run = run_of(world);
     const bool kept_free = client != 0 && is_paired(run, client);
 
+    if (run->programs->is_trial)
+        return trial_due(world);
     const struct driver *const driver = &run->clients.driver;
     const octo_time_ns burst = run->programs->load_gap_ns * (run->clients.count - 1);
     const octo_time_ns rested = driver->clients[client].ended + OUTAGE_PAUSE_NS;
@@ -47,6 +50,8 @@ struct generated_op load_next(struct octo_world *world, uint32_t client)
     struct programs_run *const run = run_of(world);
     struct generator *const generator = &run->clients.driver.generator;
 
+    if (run->programs->is_trial)
+        return trial_next(world);
     if (run->programs->load_gap_ns != 0)
         run->clients.driver.loaded_until =
             octo_max_u64(run->clients.driver.loaded_until, world->now) + run->programs->load_gap_ns;
@@ -66,6 +71,10 @@ void load_ended(struct octo_world *world, uint32_t client, const struct answer *
     const octo_node_id heard = service_heard(world, FIRST_CLIENT + client, own->began_event);
     const struct generated_part *part = &own->op.parts[own->op.count - 1];
 
+    if (run->programs->is_trial) {
+        trial_ended(world, &own->op, answer);
+        return;
+    }
     generator_ended(&run->clients.driver.generator, world, client, &own->op, answer, own->lost);
     while (part > own->op.parts && !part->writes)
         part--;

@@ -16,6 +16,8 @@ void service_received(struct octo_world *world, uint32_t computer, uint32_t send
     struct computer_state *const computers = run_of(world)->computers;
 
     computers[computer].connected = computers[sender].connected = true;
+    run_of(world)->clues.awaits_reply[sender] = true;
+    run_of(world)->clues.awaits_reply[computer] = false;
     deliveries_sent(world, sender);
     if (sender > LINUX_CLIENT)
         return;
@@ -123,11 +125,7 @@ static void computer_observe(const struct programs_run *run, struct observations
 {
     char name[SERVICE_HOST_BYTES];
 
-    if (computer > LINUX_CLIENT)
-        (void)snprintf(name, sizeof name, "c%u", computer - LINUX_CLIENT);
-    else
-        (void)programs_host(run->programs, computer, name);
-    observations_add(out, kind, name, 1);
+    observations_add(out, kind, computer_name(run, computer, name), 1);
 }
 
 static void operator_observe(const struct octo_world *world, struct observations *out)

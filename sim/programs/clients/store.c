@@ -119,6 +119,8 @@ static octo_time_ns work_due(const struct octo_world *world)
                           (!plan_calm(world) && world->now < world->swarm.faults_to_ns &&
                            store->load.sequence < PLAN_OPERATIONS_MAX);
 
+    if (run_of(world)->programs->is_trial)
+        return trial_due(world);
     if (driver_of(world)->planned)
         return op_lines_due(&driver_of(world)->lines, world, 0);
     return has_more && !world->quiet ? store->due : OCTO_NEVER;
@@ -276,6 +278,8 @@ static void next_begin(struct octo_world *world)
     else if (store->unread > 0)
         operation_begin(world, generated_op_of(FUNCTION_GET, store->keys[store->unread - 1], 0),
                         STORE_REREADS);
+    else if (store->stage == STORE_WORK && run_of(world)->programs->is_trial)
+        operation_begin(world, trial_next(world), STORE_WORKS);
     else if (store->stage == STORE_WORK)
         work_begin(world);
     else
@@ -355,6 +359,8 @@ static void answer_take(struct octo_world *world, struct answer *answer)
                FUNCTION_COMPACT) { /* Many stores refuse that if there is nothing to do. */
         refusal_follow(world, answer, refusals);
     }
+    if (purpose == STORE_WORKS && run_of(world)->programs->is_trial)
+        trial_ended(world, &store->op, answer);
     if (purpose == STORE_WORKS && !driver_of(world)->planned &&
         store->load.sequence >= store->load.length)
         faults_shorten(world);
@@ -459,6 +465,7 @@ void store_look(struct octo_world *world)
                !cluster_busy(world)) {
         phase_begin(world, PHASE_FINAL);
         text_request(world, 0, "final", "the last writes, restarts and reads begin");
+        store->crashes = run_of(world)->programs->is_trial; /* That has only the last restart. */
         store->stage = STORE_PUT;
         store_wake(world);
     } else if (store->stage == STORE_DONE && store->runs && !rereads(store)) {

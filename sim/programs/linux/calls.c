@@ -1,6 +1,7 @@
 /* This dispatches system calls, and adds them to the trace. */
 #include "sim/programs/linux/calls.h"
 
+#include "sim/programs/linux/clues.h"
 #include "sim/programs/linux/stand_ins.h"
 
 #include <inttypes.h>
@@ -71,6 +72,8 @@ int64_t call_perform(struct thread *thread)
         const int64_t result = row->perform(thread, thread->call.arguments);
         if (result == -ENOENT && model_of(thread)->path_is_lacked)
             model_misses(thread, model_of(thread)->path);
+        if (model_of(thread)->path[0] != '\0')
+            clue_path(thread->computer, model_of(thread)->path, result);
         return result;
     }
     if (row->known && row->result >= 0)

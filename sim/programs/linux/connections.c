@@ -1,6 +1,6 @@
 /* TCP sockets, on the world's streams. Those carry the bytes, and have the faults and the timers.
  * This adds Linux's calls and errors. The context of a stream's end is its binding. */
-#include "sim/programs/linux/sockets.h"
+#include "sim/programs/linux/clues.h"
 #include "sim/world/socket.h"
 
 #include <netinet/tcp.h>
@@ -149,6 +149,7 @@ static void on_connected(struct octo_world *world, void *context)
     (void)world;
     octo_assert(socket->state == SOCKET_CONNECTING);
     socket->state = SOCKET_CONNECTED;
+    clue_address(socket->file.computer, CLUE_CONNECTS, socket->binding->remote);
     file_changed(&socket->file, POLLIN | POLLOUT);
 }
 
@@ -334,7 +335,10 @@ static int64_t dial(struct thread *thread, struct endpoint *socket, const struct
     uint64_t source;
     int64_t error = inet_check(socket, address, false);
 
-    if (error != 0 || (error = route_find(socket, &remote.host, &source)) != 0 ||
+    if (error != 0)
+        return error;
+    clue_address(from, CLUE_DIALS, remote);
+    if ((error = route_find(socket, &remote.host, &source)) != 0 ||
         (error = memory_check(thread)) != 0)
         return error;
     if (!port_choose(socket, &remote))
@@ -416,7 +420,10 @@ static int64_t tcp_connect(struct thread *thread, struct endpoint *socket, struc
 
 static int tcp_listen(struct endpoint *socket)
 {
-    return port_choose(socket, NULL) && !port_is_shared_wrongly(socket) ? 0 : -EADDRINUSE;
+    if (!port_choose(socket, NULL) || port_is_shared_wrongly(socket))
+        return -EADDRINUSE;
+    clue_address(socket->file.computer, CLUE_LISTENS, socket->binding->local);
+    return 0;
 }
 
 /* ---- Bytes ----------------------------------------------------------------------------------- */

@@ -2,6 +2,7 @@
  * computer itself: no partition hides it, and its only fault is look-up-failed. Containers also
  * reach it at the address of Docker's embedded server. */
 #include "sim/faults/exempt.h"
+#include "sim/programs/linux/clues.h"
 #include "sim/programs/linux/dns_message.h"
 #include "sim/programs/linux/launch.h"
 #include "sim/programs/linux/sockets.h"
@@ -156,6 +157,8 @@ static struct dns_answer *query_take(struct computer *computer, struct inet serv
     hosts_list(model, &list);
     if (!dns_query_read(bytes, size, list.hosts, list.count, &query))
         return NULL;
+    if (query.code == DNS_NO_SUCH_NAME)
+        clue_name(computer, bytes + DNS_HEADER_BYTES);
     if (server.host == DOCKER_HOST)
         query.life_seconds = DOCKER_LIFE_SECONDS;
     fault_decide(computer, query.host != NULL ? query.host->address : 0);

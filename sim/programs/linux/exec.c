@@ -1,5 +1,6 @@
 /* execve. The model finds the program and the interpreters of scripts, and loader.c loads it. */
 #include "sim/programs/linux/calls.h"
+#include "sim/programs/linux/clues.h"
 #include "sim/programs/linux/launch.h"
 #include "sim/programs/linux/loader.h"
 #include "sim/programs/tracer/storage.h"
@@ -168,10 +169,14 @@ int64_t call_execveat(struct thread *thread, int at, guest_ptr path, guest_ptr a
 
     if ((flags & ~(uint32_t)(AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW)) != 0)
         return -EINVAL;
-    if (error != 0 ||
-        (error = path_resolve(thread, (uint64_t)at, given, resolve_how(flags), &place)) != 0 ||
-        (error = program_find(thread, &place, &line)) != 0)
+    if (error != 0)
         return error;
+    if ((error = path_resolve(thread, (uint64_t)at, given, resolve_how(flags), &place)) != 0 ||
+        (error = program_find(thread, &place, &line)) != 0) {
+        clue_path(thread->computer, given, error);
+        return error;
+    }
+    clue_tell(thread->computer, CLUE_EXECUTES, given);
     error = executable_read(thread, place.inode, &executable);
     if (!script_name(thread->process, at, given, script) && line.first < WORDS_MAX - 1)
         error = -ENOENT;

@@ -62,6 +62,36 @@ struct linux_exit {
     const struct linux_crash *crash; /* or NULL; it is valid during the observer's call */
 };
 
+/* What a program does that may explain why a test does not start. */
+enum linux_clue_kind {
+    /* The text of these is an address of TCP, such as "10.0.0.1:6379". */
+    CLUE_LISTENS,
+    CLUE_DIALS,
+    CLUE_CONNECTS,
+    CLUE_FOREIGN_ADDRESS, /* It cannot bind that. */
+    /* That of these is a name. */
+    CLUE_NO_NAME,    /* in DNS */
+    CLUE_NO_PROGRAM, /* in any folder of PATH */
+    /* That of these is a path. The first two are below the working directory. */
+    CLUE_MISSES,
+    CLUE_FINDS,
+    CLUE_EXECUTES,
+    CLUE_READ_ONLY,
+    CLUE_SYNCS_MEMORY, /* It syncs a file in this folder, which a power loss empties. */
+    CLUE_READS_AGAIN,  /* It waits for the input of linux_start_piped, and has read all of it. */
+    LINUX_CLUE_KINDS,
+};
+
+struct linux_clue {
+    enum linux_clue_kind kind;
+    uint32_t computer;
+    const char *text; /* It is valid during the observer's call. */
+    /* These are for an address. */
+    uint32_t owner; /* the computer that has it, or 0 */
+    uint16_t port;
+    bool is_any, is_loopback;
+};
+
 /* These are called in the middle of a system call, so they must not start or end a process. */
 struct linux_observer {
     /* A process has printed a line, which is given without its end. `errors` is set if it went to
@@ -97,6 +127,7 @@ struct linux_observer {
     void (*io_fault)(struct octo_world *world, octo_node_id id, bool kills);
     /* A proxy has closed a connection after so many bytes of a computer's write. */
     void (*severed)(struct octo_world *world, uint32_t computer, uint32_t peer, uint32_t size);
+    void (*clue)(struct octo_world *world, const struct linux_clue *clue);
 };
 
 struct linux_settings {

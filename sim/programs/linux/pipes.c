@@ -1,5 +1,6 @@
 /* Pipes, with or without a name, and eventfd. */
 #include "sim/programs/linux/calls.h"
+#include "sim/programs/linux/clues.h"
 #include "sim/programs/linux/starts.h"
 
 #include <sys/eventfd.h>
@@ -52,6 +53,8 @@ static int64_t pipe_read(struct file *file, struct transfer *transfer)
 
     if (transfer->size == 0)
         return 0;
+    if (pipe->queue.size == 0 && (file->flags & O_NONBLOCK) == 0 && pipe_is_input(file))
+        clue_tell(file->computer, CLUE_READS_AGAIN, "");
     if (pipe->queue.size == 0)
         return pipe->open[WRITERS] == 0 ? 0 : -EAGAIN;
     const bool full = pipe->queue.size + ATOMIC_BYTES > pipe->capacity;

@@ -1,5 +1,5 @@
 /* The ports of TCP and UDP: who has one, and who may share it. */
-#include "sim/programs/linux/sockets.h"
+#include "sim/programs/linux/clues.h"
 
 #include <netinet/tcp.h>
 
@@ -195,8 +195,10 @@ int port_bind(struct thread *thread, struct endpoint *socket, struct address *ad
         return error;
     if (wanted.local.host == HOST_OTHER6)
         return (int)model_refuse(thread, EADDRNOTAVAIL, "an IPv6 address other than ::1");
-    if (!may_bind_to(socket, wanted.local.host))
+    if (!may_bind_to(socket, wanted.local.host)) {
+        clue_address(thread->computer, CLUE_FOREIGN_ADDRESS, wanted.local);
         return -EADDRNOTAVAIL;
+    }
     if (socket->binding != NULL || socket->state != SOCKET_NEW)
         return -EINVAL;
     if (wanted.local.port != 0 && is_taken(&wanted, shares_by_options))

@@ -1,5 +1,6 @@
 /* The contents of regular files, and their syncs. disk.c knows what is durable. */
 #include "sim/programs/linux/calls.h"
+#include "sim/programs/linux/clues.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/programs/linux/disk_calls.h"
 
@@ -394,6 +395,8 @@ static int64_t descriptor_sync(struct thread *thread, int descriptor, bool data)
         return -EBADF;
     if (file->kind != &regular_kind && file->kind != &directory_kind)
         return -EINVAL;
+    if (!thread->retry)
+        clue_sync(thread->computer, file->inode);
     return sync_wait(thread, &(struct sync){.inode = file->inode, .file = file, .data = data}, 1);
 }
 

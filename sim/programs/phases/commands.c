@@ -164,6 +164,7 @@ void command_exited(struct octo_world *world, const struct linux_exit *exit)
         return;
     }
     follow_exit(world, exit);
+    clues_exited(world, exit);
     if (exit->last && exit->status == 0)
         promises_end(world, exit->computer);
     if (!world->over && (exit->computer <= LINUX_CLIENT  ? node_exited
@@ -233,6 +234,7 @@ void commands_item(struct octo_world *world, const struct octo_item *item)
         nodes_look(world);
         search_tick(world, item->token);
         cluster_look(world);
+        trial_look(world);
         phase_look(world);
         world_at(world, world->now + LOOK_NS, ITEM_LOOK, 0, item->token + 1);
         return;

@@ -51,7 +51,7 @@ void check_passed(struct octo_world *world, enum programs_check check)
 
 /* ---- The end of a run ------------------------------------------------------------------------ */
 
-static bool clients_run(const struct programs_run *run)
+bool clients_run(const struct programs_run *run)
 {
     for (uint32_t i = 0; i < run->clients.count; i++) {
         if (linux_runs(run->model, FIRST_CLIENT + i))

@@ -7,6 +7,8 @@
 #include "sim/programs/phases/census.h"
 #include "sim/programs/phases/recovery.h"
 
+struct programs_run;
+
 enum phase {
     PHASE_SETUP,    /* Nodes run `setup`. No fault is injected, and no client runs. */
     PHASE_STARTING, /* The run waits until the cluster serves; see serving_awaited. */
@@ -60,6 +62,7 @@ void command_exited(struct octo_world *world, const struct linux_exit *exit);
 void work_begin_maybe(struct octo_world *world);
 void clients_start(struct octo_world *world);
 void clients_stop(struct octo_world *world);
+bool clients_run(const struct programs_run *run);
 void check_passed(struct octo_world *world, enum programs_check check);
 void phase_look(struct octo_world *world);
 /* healed_at returns when the last fault has ended, in the healing phase. The time to recover counts

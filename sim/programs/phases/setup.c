@@ -23,7 +23,7 @@ struct header {
     bool written;
     struct octo_verdict verdict;
     struct assertion_sets assertions;
-    uint64_t inputs_size; /* The lines of programs->cache->inputs follow. */
+    uint64_t inputs_size; /* The lines of programs->cache->inputs follow, and then the clues. */
 };
 
 static uint64_t offset_of(const struct octo_world *world, octo_node_id id)
@@ -88,6 +88,7 @@ static void images_make(const struct octo_world *asker)
     for (uint32_t i = 0; i < programs->vary.count; i++)
         vary_pin(&options, i, vary_choice(&asker->options, i));
     programs->makes_images = true;
+    programs->is_trial = false;
     texts_for_images(programs->texts);
     for (uint32_t i = 0; i < programs->cluster.role_count; i++)
         texts_for_images(programs->cluster.roles[i].texts);
@@ -117,6 +118,8 @@ static void images_make(const struct octo_world *asker)
                                   programs->cache->inputs != NULL ? strlen(programs->cache->inputs)
                                                                   : 0};
     const uint64_t at = offset_of(world, 0);
+    (void)storage_write(programs->cache->images, at + sizeof header + header.inputs_size,
+                        &run_of(world)->clues, sizeof(struct clues));
     if (storage_write(programs->cache->images, at + sizeof header, programs->cache->inputs,
                       header.inputs_size) == (int64_t)header.inputs_size)
         (void)storage_write(programs->cache->images, at, &header, sizeof header);
@@ -188,6 +191,9 @@ void setup_begin(struct octo_world *world)
     }
     run_of(world)->reached.assertions = header.assertions;
     if (header.verdict.property != OCTO_PROPERTY_NONE || header.verdict.undecided) {
+        (void)storage_read(run_of(world)->programs->cache->images,
+                           offset_of(world, 0) + sizeof header + header.inputs_size,
+                           &run_of(world)->clues, sizeof(struct clues));
         header.verdict.event = 0;
         run_of(world)->judgement.verdict = header.verdict;
         world->over = true;

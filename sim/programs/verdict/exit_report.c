@@ -227,6 +227,7 @@ void exit_break(struct octo_world *world, const struct linux_exit *exit,
     char how[STATUS_BYTES], why[VERDICT_REPORT_BYTES] = "";
     struct linux_lack lack;
 
+    run->clues.culprit = world->over ? run->clues.culprit : exit->computer;
     status_describe(exit, how);
     output_trace(world, exit->computer, "exit", "%s %s", who, how);
     output_trace(world, exit->computer, "cites", "output");

@@ -275,6 +275,10 @@ static void anomaly_report(struct octo_world *world, const struct history *histo
                              (i + 1) % finding->citation_count + 1, citation->edge);
         (void)snprintf(role + size, sizeof role - (size_t)size, " | %s", citation->text);
         operation_cite_as(world, &history->sources[citation->op], role);
+        const struct history_event *const answer =
+            event_at(&run_of(world)->judgement.history, history->sources[citation->op].answered);
+        if (answer->lacks_reply && strcmp(finding->anomaly, "failed-but-present") == 0)
+            run_of(world)->clues.hasty_client = answer->computer;
     }
     check_judged(world, PROGRAMS_CHECKED_CONSISTENCY, octo_max_u64(finding->checked, 1));
     evidence_keep(run_of(world), history, finding);

@@ -97,9 +97,14 @@ static void event_add(struct octo_world *world, const struct history_process *pr
 
     history->events = grown(history->events, &history->event_capacity, history->event_count + 1,
                             sizeof *history->events);
-    history->events[history->event_count++] = (struct history_event){
-        world->now, world->events, (uint32_t)history->size, process->pending - 1, process->computer,
-        node,       false};
+    history->events[history->event_count++] = (struct history_event){world->now,
+                                                                     world->events,
+                                                                     (uint32_t)history->size,
+                                                                     process->pending - 1,
+                                                                     process->computer,
+                                                                     node,
+                                                                     false,
+                                                                     false};
     history->text = grown(history->text, &history->capacity, history->size + most, 1);
     history->size +=
         (size_t)snprintf(history->text + history->size, most, "%u %s %s\n", process->number,
@@ -190,6 +195,9 @@ static void event_credit(struct octo_world *world, const struct printed *printed
         return;
     }
     run->clients.deliveries.computers[invocation->computer].pending--;
+    run->judgement.history.events[run->judgement.history.event_count - 1].lacks_reply =
+        printed->type == TYPE_FAIL && run->computers[invocation->computer].connected &&
+        (heard == 0 || run->clues.awaits_reply[invocation->computer]);
     census_note(world, &(struct census_operation){
                            .node = generates(world) ? invocation->node : heard,
                            .began = invocation->time,

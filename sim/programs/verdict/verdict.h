@@ -16,6 +16,7 @@ struct history_event {
     uint32_t computer;
     octo_node_id node; /* that a generated operation was sent to; otherwise 0 */
     bool undelivered;  /* It waits for that mark (deliveries.h). */
+    bool lacks_reply;  /* It is a `fail`, although no reply to the client's request has come. */
 };
 
 /* A process of a client, in Jepsen's sense, which has an operation in flight or may begin one. */

@@ -1,6 +1,5 @@
 name: client
 summary: the client library recovers from faults, and returns no wrong reply
-host: programs
 edition: 2  # Seeds restart and pause the server, and lose, cut and delay connections.
 
 nodes: 1

@@ -1,6 +1,5 @@
 name: server
 summary: the server keeps what it has acknowledged
-host: programs
 edition: 2  # Seeds kill and pause nodes, cut power, fail disks, and disturb the network and clocks.
 
 nodes: 1  # EDIT: the nodes are the hosts n1, n2 and so on.

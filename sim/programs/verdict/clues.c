@@ -1,0 +1,112 @@
+#include "sim/programs/state.h"
+#include "sim/workload/clients.h"
+
+_Static_assert(LINUX_COMPUTERS <= UINT8_MAX, "a clue has a byte for a computer");
+
+bool test_has_started(const struct octo_world *world)
+{
+    return world->clients->acked > 0 || run_of(world)->phases.census.asserted;
+}
+
+const struct clue *clues_next(const struct octo_world *world, uint32_t kind, uint32_t computer,
+                              const struct clue *after)
+{
+    const struct clue *const kept = run_of(world)->clues.kept[kind], *found = NULL;
+
+    for (const struct clue *clue = kept; clue < kept + CLUES_KEPT; clue++) {
+        if (clue->order > (found != NULL ? found->order : 0) &&
+            (after == NULL || clue->order < after->order) &&
+            (computer == 0 || clue->computer == computer))
+            found = clue;
+    }
+    return found;
+}
+
+/* Returns the clue with this text, which may be a new one. */
+static struct clue *clue_note(struct octo_world *world, uint32_t kind, uint32_t computer,
+                              const char *text)
+{
+    struct clues *const clues = &run_of(world)->clues;
+    struct clue fresh = {.first_at = world->now, .computer = (uint8_t)computer};
+    struct clue *const kept = clues->kept[kind], *clue = kept, *oldest = kept;
+
+    for (size_t i = 0; i + 1 < sizeof fresh.text && text[i] != '\0'; i++)
+        fresh.text[i] = (char)((unsigned char)text[i] < ' ' || text[i] == 0x7f ? '?' : text[i]);
+    for (; clue < kept + CLUES_KEPT; clue++) {
+        if (clue->computer == computer && strcmp(clue->text, fresh.text) == 0)
+            break;
+        oldest = clue->order < oldest->order ? clue : oldest;
+    }
+    if (clue == kept + CLUES_KEPT)
+        *(clue = oldest) = fresh;
+    clue->order = ++clues->order;
+    clue->at = world->now;
+    clue->count++;
+    clue->command = (uint8_t)run_of(world)->computers[computer].command;
+    return clue;
+}
+
+/* A program that has made the file itself does not miss it. */
+static void miss_forget(struct octo_world *world, const struct linux_clue *told)
+{
+    struct clue *const kept = run_of(world)->clues.kept[CLUE_MISSES];
+
+    for (struct clue *clue = kept; clue < kept + CLUES_KEPT; clue++) {
+        if (clue->computer == told->computer && strcmp(clue->text, told->text) == 0)
+            *clue = (struct clue){.order = 0};
+    }
+}
+
+static bool owes_answer(const struct programs_run *run, uint32_t computer)
+{
+    return computer <= LINUX_CLIENT ? run->clients.store.purpose != STORE_IDLE
+                                    : run->clients.driver.clients[computer - FIRST_CLIENT].busy;
+}
+
+void clues_take(struct octo_world *world, const struct linux_clue *told)
+{
+    if (told->kind == CLUE_LISTENS)
+        trial_listens(world, told->computer, told->text);
+    if (told->kind != CLUE_SYNCS_MEMORY && test_has_started(world))
+        return;
+    if (told->kind == CLUE_READS_AGAIN && !owes_answer(run_of(world), told->computer))
+        return;
+    if (told->kind == CLUE_FINDS) {
+        miss_forget(world, told);
+        return;
+    }
+    struct clue *const clue = clue_note(world, told->kind, told->computer, told->text);
+    clue->owner = (uint8_t)told->owner;
+    clue->port = told->port;
+    clue->is_any = told->is_any;
+    clue->is_loopback = told->is_loopback;
+}
+
+void clues_line(struct octo_world *world, uint32_t computer, const char *text, bool errors,
+                bool is_answer)
+{
+    struct answer answer = {.numbers = NULL};
+
+    if (test_has_started(world))
+        return;
+    if (is_answer)
+        (void)clue_note(world, CLUE_ANSWERS, computer, "");
+    else if (!errors && text[0] == '{')
+        (void)clue_note(world, CLUE_PRINTS_NO_ANSWER, computer, text);
+    else if (errors && answer_read(NULL, text, strlen(text), &answer) == ANSWER_MALFORMED)
+        (void)clue_note(world, CLUE_ANSWERS_ON_ERRORS, computer, text);
+    answer_free(&answer);
+}
+
+/* Only a command that gets operations, or `node`, is not meant to end with status 0. */
+void clues_exited(struct octo_world *world, const struct linux_exit *exit)
+{
+    const enum programs_text command = run_of(world)->computers[exit->computer].command;
+    const bool stays = command == PROGRAMS_NODE || command == PROGRAMS_INVOKE;
+    char text[CLUE_TEXT_BYTES];
+
+    if (test_has_started(world) || !exit->first || (exit->status == 0 && !(stays && exit->last)))
+        return;
+    exit_describe(world, exit, "", text, sizeof text);
+    clue_note(world, CLUE_EXITS, exit->computer, text)->status = exit->status;
+}
