@@ -114,6 +114,11 @@ class Reading(Case):
         self.scenario(more="edition: 2\nsteps: [at 100ms power off n1 for 100ms]\nfaults: {power-loss: on}\n", **{**keys, "disk-errors": "off"})
         self.assertNotIn(": off", self.tool("octo-sim", "test.yaml", "--seed", 1, status=1).stdout)
 
+    def test_a_test_that_does_not_start_is_not_for_the_minimizer(self):
+        self.scenario(node="exit 1", workload="set", invoke="exec sleep 1000")
+        for words in ["--seed", 1], ["--seeds", "1..2"]:
+            self.assertIn("\n  next      --try ", self.tool("octo-sim", "test.yaml", *words, status=1).stdout)
+
     def test_replaced_clients_are_counted(self):
         self.scenario(workload="set", clients=1, timeout="100ms", recovery="1s", functions="add",
                       invoke="""read op; echo '{"type": "ok"}'; exec sleep 1000""")

@@ -8,6 +8,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define TRY_ADVICE "--try shows each step of a run without faults"
+
 static void count_add(struct sim_list *list, uint64_t count, const char *one, const char *many)
 {
     sim_list_add(list, "%" PRIu64 " %s", count, count == 1 ? one : many);
@@ -133,6 +135,16 @@ void sim_summary_checks(const struct sim_program *program, const struct run_resu
                 SIM_LIST_INDENT, "");
 }
 
+/* The test has operations, and fails before any success and any fault. */
+static bool never_started(const struct run_result *outcome)
+{
+    const struct programs *const programs = programs_of(&outcome->options);
+
+    return programs != NULL &&
+           (programs_have_clients(programs) || programs->workload != GENERATED_NONE) &&
+           outcome->sim.acked == 0 && sim_outcome_faults(outcome) == 0;
+}
+
 /* Returns false if no single command minimizes the run. */
 static bool minimize_suggest(const struct sim_program *program,
                              const struct octo_sim_options *options)
@@ -152,7 +164,9 @@ void sim_summary_next(const struct sim_program *program, const struct run_result
 
     if (sim_is_minimizable(outcome) && minimize_suggest(program, &outcome->options))
         return;
-    if (broken)
+    if (broken && never_started(outcome) && program->arguments.replay == NULL)
+        sim_list_add(&list, TRY_ADVICE);
+    else if (broken)
         sim_list_add(&list, "--record PLAN saves the run for the minimizer");
     else if (program->arguments.replay == NULL)
         sim_list_add(&list, "--seeds 1..100 runs more seeds");
@@ -164,7 +178,7 @@ void sim_summary_next(const struct sim_program *program, const struct run_result
 bool sim_is_minimizable(const struct run_result *outcome)
 {
     return run_status(outcome) == SIM_EXIT_BROKEN &&
-           outcome->sim.verdict.property != OCTO_PROPERTY_NON_VACUOUS;
+           outcome->sim.verdict.property != OCTO_PROPERTY_NON_VACUOUS && !never_started(outcome);
 }
 
 void sim_summary_search_next(const struct sim_program *program, const struct sim_sums *sums)
@@ -178,6 +192,8 @@ void sim_summary_search_next(const struct sim_program *program, const struct sim
             return;
         sim_list_add(&list, "--seed %" PRIu64 " --record PLAN saves the run for the minimizer",
                      options.seed);
+    } else if (sums->broken > sums->known && sums->acked == 0) {
+        sim_list_add(&list, TRY_ADVICE);
     } else if (sums->broken == sums->known && sums->unmet[0] == '\0' && sums->last < UINT32_MAX) {
         sim_list_add(&list, "--seeds %" PRIu64 "..%" PRIu64 " runs more seeds", sums->last + 1,
                      sums->last + 9 * sums->runs);

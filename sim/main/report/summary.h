@@ -21,7 +21,7 @@ void sim_summary_checks(const struct sim_program *program, const struct run_resu
 void sim_summary_next(const struct sim_program *program, const struct run_result *outcome);
 void sim_summary_search_next(const struct sim_program *program, const struct sim_sums *sums);
 
-/* sim_is_minimizable says whether the run has a failure that a plan can expect. */
+/* sim_is_minimizable says whether the run has a failure that is worth a plan. */
 bool sim_is_minimizable(const struct run_result *outcome);
 
 #endif
