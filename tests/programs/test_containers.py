@@ -195,7 +195,7 @@ class Tools(ImageCase):
         self.store("sync")
         done = self.tool("octo-sim", "--replay", "small.plan")
         self.assertIn("/octo/images/app.json has changed", done.stdout + done.stderr)
-        self.tool("octo-sim", "--verify", "small.plan", status=0)
+        self.tool("octo-sim", "--verify", "small.plan", "--no-search", status=0)
 
         for folder in "image", "cache":
             shutil.rmtree(self.folder / folder)
