@@ -115,6 +115,13 @@ class Stores(StoreCase):
         (self.folder / "mistake").write_text("none")
         self.tool("octo-sim", "--verify", "small.plan", "--no-search", status=0)
 
+    def test_a_store_that_opens_slowly_gets_its_operations_or_a_warning(self):
+        for seconds, missing in (3, {}), (25, {"an answer of the store within 'time'": 1}):
+            self.store(f"sleep {seconds};")
+            run = self.run_seed(seed=4)
+            self.assertEqual([run["verdict"], run["missing_evidence"]], ["ok", missing])
+            self.assertEqual(run["operations"]["put"]["ok"] > 10, not missing, run["operations"])
+
     def test_a_search_names_the_claimed_kinds_that_it_never_injected(self):
         self.store(survives="allocation-failed, disk-write-error")
         report = self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..6", status=0).stdout
@@ -128,6 +135,17 @@ class CrashTests(StoreCase):
                           more="steps:\n  - at 100ms restart n1\n",
                           **{"check-node": "grep -q data data && touch repaired", "check-on-copy": copies})
             self.search("--seeds", "1..1", status=status)
+
+    def test_the_copy_keeps_the_times_of_files(self):
+        self.scenario(setup="mkdir d; touch -d @1000 d/old; touch -d @2000 new d", node="echo ok", time="100ms",
+                      **{"check-node": 'test "$(stat -c %Y d d/old new | xargs)" = "2000 1000 2000"', "check-on-copy": "on"})
+        self.search("--seeds", "1..1", status=0)
+
+    def test_a_sweep_warns_of_a_hang(self):
+        self.scenario(node="echo x >file || exec sleep 9999; echo saved", time="100ms", recovery="5s",
+                      survives="disk-write-error", **{"check-node": "true"})
+        done = self.tool("octo-sim", "--scenario", "test.yaml", "--sweep", "plans", "--fail-on-warning", status=1)
+        self.assertEqual(done.stderr.count("warning: nodes that hang after a disk error"), 1, done.stderr)
 
     def test_a_hang_after_an_error_counts_only_if_the_node_ends_without_faults(self):
         def run(end, more=""):

@@ -66,8 +66,8 @@ struct sweep {
     bool cuts_power;
     octo_time_ns opened_ns; /* A store has answered its first operation by then. */
     struct trial trial;
-    struct run_result outcome;   /* of the latest run */
-    struct observations missing; /* the evidence that the runs without faults have lacked */
+    struct run_result outcome;    /* of the latest run */
+    struct observations warnings; /* that have been printed */
     uint64_t swept, failed, runs, broken, undecided;
     enum sim_exit error; /* The sweep itself has failed, unless this is SIM_EXIT_OK. */
 };
@@ -89,11 +89,11 @@ static void line_add(struct octo_plan *plan, const struct octo_plan_line *line)
 
 static bool is_wanted(const struct sweep *sweep, const struct octo_key *key)
 {
+    if (sweep->prefix == 0)
+        return true;
     const struct octo_key *const crash = &sweep->plan.lines[0].key;
-
-    return sweep->prefix == 0 ||
-           (key->actor == crash->actor && key->incarnation == crash->incarnation + 1 &&
-            sweep->points.count < RECOVERY_POINTS);
+    return key->actor == crash->actor && key->incarnation == crash->incarnation + 1 &&
+           sweep->points.count < RECOVERY_POINTS;
 }
 
 static void site_seen(void *context, octo_time_ns now, const struct octo_key *key, uint32_t faults)
@@ -276,6 +276,23 @@ static void store_times_take(struct sweep *sweep, const struct octo_plan *record
     plan->quiet_ns = plan->stage_ns = octo_min_u64(plan->quiet_ns, 2 * last + STORE_TAIL_NS);
 }
 
+/* Prints the latest run's warnings of one kind, each once in a sweep. */
+static void warnings_print(struct sweep *sweep, enum observation_kind kind)
+{
+    uint32_t count;
+    const struct observation *const items =
+        observations_of(&sweep->outcome.observations, kind, &count);
+
+    for (uint32_t i = 0; i < count; i++) {
+        const uint32_t reported = sweep->warnings.count;
+        observations_add(&sweep->warnings, kind, items[i].name, 1);
+        if (sweep->warnings.count == reported)
+            continue;
+        sim_progress_clear(&sweep->progress);
+        sim_complain(sweep->program, "warning: %s: %s", observation_heading(kind), items[i].name);
+    }
+}
+
 /* Runs sweep->plan, unless the sweep is over. A plan without a point lists the points. Any other is
  * recorded only if its result is reported. */
 static enum sim_exit trial_run(struct sweep *sweep)
@@ -296,6 +313,8 @@ static enum sim_exit trial_run(struct sweep *sweep)
     const uint64_t wall_ns = outcome->wall_ns;
     sweep->runs += ran;
     sweep->broken += status == SIM_EXIT_BROKEN;
+    if (status == SIM_EXIT_OK)
+        warnings_print(sweep, OBSERVED_HUNG_NODE);
     if (status == SIM_EXIT_BROKEN ? sim_groups_add(&sweep->groups, outcome) == SIM_FAILURE_NEW
                                   : status == SIM_EXIT_UNDECIDED && sweep->undecided++ == 0) {
         ran = lists || plan_run(sweep, NULL, &recording);
@@ -443,23 +462,6 @@ static void recovery_sweep(struct sweep *sweep)
         points_try(sweep);
 }
 
-/* This follows the run without faults, whose other warnings say nothing about the trials. */
-static void evidence_warn(struct sweep *sweep)
-{
-    const enum observation_kind kind = OBSERVED_MISSING_EVIDENCE;
-    uint32_t count;
-    const struct observation *const items =
-        observations_of(&sweep->outcome.observations, kind, &count);
-
-    for (uint32_t i = 0; i < count; i++) {
-        const uint32_t reported = sweep->missing.count;
-        observations_add(&sweep->missing, kind, items[i].name, 1);
-        if (sweep->missing.count > reported)
-            sim_complain(sweep->program, "warning: %s: %s", observation_heading(kind),
-                         items[i].name);
-    }
-}
-
 static void seed_sweep(struct sweep *sweep, uint64_t seed)
 {
     const struct sim_program *const program = sweep->program;
@@ -478,8 +480,8 @@ static void seed_sweep(struct sweep *sweep, uint64_t seed)
     const enum sim_exit listed = trial_run(sweep);
     if (listed == SIM_EXIT_UNDECIDED)
         return;
-    if (listed == SIM_EXIT_OK)
-        evidence_warn(sweep);
+    if (listed == SIM_EXIT_OK) /* Its other warnings say nothing about the trials. */
+        warnings_print(sweep, OBSERVED_MISSING_EVIDENCE);
     if (listed == SIM_EXIT_OK && sweep->points.count == 0) {
         sim_complain(program, "nothing to sweep: within the programs' 'time', no node changes or "
                               "syncs a file in its working directory");
@@ -503,7 +505,7 @@ static enum sim_exit sums_report(const struct sweep *sweep)
     search.found[FOUND_UNDECIDED] = sweep->undecided > 0;
     /* A known failure before the first file operation leaves nothing swept. */
     search.found[FOUND_NOT_TESTED] = sweep->swept + sweep->failed == 0;
-    search.found[FOUND_WARNING] = sweep->missing.count > 0;
+    search.found[FOUND_WARNING] = sweep->warnings.count > 0;
     return sim_judge(sweep->program, &search);
 }
 

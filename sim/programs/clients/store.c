@@ -9,7 +9,7 @@
 
 #define NODE                 1u
 #define SILENT_NS            (100 * OCTO_MS)
-#define HUNG_NS              (2 * OCTO_SECOND) /* The faults end after so much silence. */
+#define HUNG_NS              (2 * OCTO_SECOND) /* of silence after an error; that ends the faults */
 #define OVERTIME_NS          (500 * OCTO_MS)   /* for the kinds that a scenario turns on */
 #define PAUSE_MAX_NS         (8 * OCTO_SECOND)
 #define REFUSALS_MAX         8u /* in a row, on a sound disk; that takes some seconds */
@@ -450,8 +450,7 @@ void store_look(struct octo_world *world)
     struct store_run *const store = store_of(world);
     const bool planned = driver_of(world)->planned;
 
-    (void)is_troubled(world);
-    if ((owes_answer(store) && world->now > store->began + HUNG_NS) ||
+    if ((is_troubled(world) && owes_answer(store) && world->now > store->began + HUNG_NS) ||
         (planned ? work_due(world) == OCTO_NEVER : store->load.sequence >= store->load.length))
         faults_shorten(world);
     if (!world->quiet)
@@ -463,6 +462,9 @@ void store_look(struct octo_world *world)
             hang_report(world);
     } else if (store->stage == STORE_WORK && work_due(world) == OCTO_NEVER &&
                !cluster_busy(world)) {
+        if (!planned && store->load.sequence <= 1)
+            observations_add(&run_of(world)->reached, OBSERVED_MISSING_EVIDENCE,
+                             "an answer of the store within 'time'", 1);
         phase_begin(world, PHASE_FINAL);
         text_request(world, 0, "final", "the last writes, restarts and reads begin");
         store->crashes = run_of(world)->programs->is_trial; /* That has only the last restart. */

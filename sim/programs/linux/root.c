@@ -126,6 +126,27 @@ void root_mount(struct computer *computer)
         directory_keep(model, computer->mounts[mount]);
 }
 
+static void status_copy(struct inode *to, const struct inode *from)
+{
+    to->mode = from->mode;
+    to->owner = from->owner;
+    to->group = from->group;
+    to->accessed = from->accessed;
+    to->modified = from->modified;
+    to->changed = from->changed;
+}
+
+/* An image has neither times nor owners. Both trees have the same names. */
+static void statuses_copy(struct inode *to, const struct inode *from)
+{
+    const struct fs_entry *copy = NULL, *original = NULL;
+
+    status_copy(to, from);
+    while ((copy = simfs_walk(to->node, copy)) != NULL &&
+           (original = simfs_walk(from->node, original)) != NULL)
+        status_copy(inode_of(copy->inodes[FS_CACHED]), inode_of(original->inodes[FS_CACHED]));
+}
+
 bool linux_scratch_begin(struct linux_model *model, uint32_t node, bool copies)
 {
     struct computer *const computer = model->computers[node];
@@ -137,6 +158,8 @@ bool linux_scratch_begin(struct linux_model *model, uint32_t node, bool copies)
     computer->mounts[MOUNT_WORK] = top_create(computer, MOUNT_WORK);
     directory_keep(model, computer->mounts[MOUNT_WORK]);
     made = made && (!copies || linux_image_load(model, node, image, 0));
+    if (made && copies)
+        statuses_copy(computer->mounts[MOUNT_WORK], computer->hidden_work);
     if (image >= 0)
         storage_close(image);
     return made;
