@@ -344,7 +344,7 @@ bool view_end(struct view *view);
 /* ---- roles.c --------------------------------------------------------------------------------- */
 
 /* roles_line reads a line of a run of programs that names the roles, or tells of an action, an
- * upgrade, a spare or a fault of a client. It returns false if memory is exhausted.
+ * upgrade, a spare or a fault of a client or network. It returns false if memory is exhausted.
  * is_cluster_event says whether a line's word is one of the latter. */
 bool roles_line(struct view *view, const struct parts *parts, uint32_t line);
 bool is_cluster_event(struct text word);

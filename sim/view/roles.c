@@ -34,7 +34,7 @@ static void hosts_read(struct view *view, struct text list)
 bool is_cluster_event(struct text word)
 {
     return text_is(word, "action") || text_is(word, "release") || text_is(word, "spare") ||
-           text_is(word, "client");
+           text_is(word, "client") || text_is(word, "network");
 }
 
 /* The name of a mark is the start of its line, without a reason or a duration. */

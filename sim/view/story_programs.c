@@ -140,8 +140,9 @@ static enum part part_of(struct parts parts)
         return parts.node != 0 ? PART_TRIGGER : PART_NONE;
     if (is_cluster_event(parts.word))
         return PART_FAULT;
-    return parts.time > 0 && text_among(parts.word, "boot calm leader exit check") ? PART_EVENT
-                                                                                   : PART_NONE;
+    return parts.time > 0 && text_among(parts.word, "boot calm leader exit check control")
+               ? PART_EVENT
+               : PART_NONE;
 }
 
 /* One sentence covers all outcomes of a power loss. */

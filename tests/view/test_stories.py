@@ -229,6 +229,12 @@ class Stories(unittest.TestCase):
                               "n1   file write wal/log offset=19 length=9", "n1 cites output"),
                   "n1 hears from n2, writes log at 10, sends to n2\n", "n1 loses power", "n1 writes log at 19\n", at_fault=None)
 
+    def test_the_faults_of_networks_are_told(self):
+        self.tell(of_programs("-- network c1 loses 1 connection with n1 silently", "n2 network has the address 10.0.4.2",
+                              "-- control c1 has not recovered; a new process tries the same"),
+                  "c1 loses 1 connection with n1 silently\n", "n2 has the address 10.0.4.2\n", "c1 has not recovered",
+                  at_fault=None)
+
     def test_an_answer_names_the_node_that_gave_it(self):
         for between, ending in (([], " without hearing from a peer"), (["n2 message n1 data size=1"], "")):
             self.tell(of_programs("-- request client=1 sequence=1 process=0 node=n1 | read nil", "n1 message c1 data size=1",
