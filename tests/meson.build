@@ -391,7 +391,7 @@ programs_tests = {
   'proc': {},
   'processor': {},
   'random-faults': {},
-  'recovery': {'cases': ['Clients', 'Backlogs']},
+  'recovery': {'cases': ['Clients', 'Workloads', 'Backlogs']},
   'released': {'cases': ['Recorded'], 'suites': ['short']},
   'released-examples': {'script': 'released', 'cases': ['Examples'], 'suites': ['slow']},
   'reports': {},

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """`client-recovery`, the faults of deployed networks, long outages and backlogs.
 
-usage: test_recovery.py BUILD [Clients | Backlogs | Long]
+usage: test_recovery.py BUILD [Clients | Workloads | Backlogs | Long]
 """
 import json
 import re
@@ -89,6 +89,46 @@ class Clients(ClientCase):
         self.client(mix="none", more="", load="2/s", **{"client-recovery": "off"})
         self.run_seed("--record", "plan")
         self.assertIn(len(re.findall(r"(?m)^op ", (self.folder / "plan").read_text())), range(5, 2 * 12 + 4))
+
+
+class Workloads(ClientCase):
+    def served(self, workload, flaws="", variables="", **keys):
+        shutil.copy(BUILD / "tests/workloads", self.folder)
+        self.scenario(**{"workload": workload, "client-recovery": "on", "recovery": "10s", "load": "20/s",
+                         "invoke": f"{variables} exec $OCTO_FILES/workloads invoke",
+                         "node": f"exec $OCTO_FILES/workloads serve {workload} {flaws}", **keys})
+
+    def test_a_holder_does_not_keep_the_lock_from_the_others(self):
+        for variables in "", "WAITS=1":
+            with self.subTest(variables):
+                self.served("lock", variables=variables)
+                runs = self.search(4, status=0)
+                self.assertLess(max(run["virtual_ns"] for run in runs), 10e9)
+                recorded = self.run_seed("--record", "plan")
+                replay = self.tool("octo-sim", "--replay", "plan", "--strict", "--json", status=0)
+                self.assertEqual(json.loads(replay.stdout)["hash"], recorded["hash"])
+
+    def test_a_release_that_always_fails_ends_the_trials(self):
+        self.served("lock", clients=1, recovery="2s", invoke="""while read -r op; do case $op in
+            *acquire*) echo '{"type":"ok","value":null}';; *) echo '{"type":"fail"}';; esac; done""")
+        self.assertRegex(self.run_seed()["signature"], "^liveness: no ")
+
+    def test_a_compacted_log_passes_the_trial_of_a_poll(self):
+        self.served("log", "compacts", functions="send", load="100/s")
+        run, = self.search(1, status=0)
+        self.assertLess(run["virtual_ns"], 10e9)
+
+    def test_a_client_that_loses_only_its_cas_is_found(self):
+        self.served("register", clients=1, time="2s", recovery="2s", functions="cas",
+                    invoke="""n=0; while read -r op; do case $op in
+            *cas*) [ $((n += 1)) -gt 2 ] && echo '{"type":"info"}' || echo '{"type":"fail"}';;
+            *) echo '{"type":"ok","value":null}';; esac; done""")
+        self.assertEqual(self.run_seed()["signature"], FAILS)
+
+    def test_a_client_meets_every_node_before_the_faults(self):
+        self.served("set", "demotes", nodes=3, clients=1, time="2s", recovery="2s", more="steps:\n  - at 1500ms restart n1\n",
+                    **{"client-recovery": "supervised"})
+        self.assertRegex(self.run_seed()["signature"], "^liveness: fewer nodes serve")
 
 
 WORKER = """

@@ -113,6 +113,17 @@ static bool exchange(int file, const char *request)
     return true;
 }
 
+/* With WAITS in the environment, an acquire waits for the lock. */
+static bool ask(int file, const char *request)
+{
+    while (exchange(file, request)) {
+        if (getenv("WAITS") == NULL || strstr(answer, "held") == NULL)
+            return true;
+        (void)poll(NULL, 0, 200);
+    }
+    return false;
+}
+
 static int invoke(void)
 {
     char request[700];
@@ -121,7 +132,7 @@ static int invoke(void)
         if (file < 0 && (file = dial(strstr(request, "\"node\":\"") + 8)) < 0) {
             printf("{\"type\":\"%s\",\"error\":\"no connection\"}\n",
                    getenv("UNSURE") != NULL ? "info" : "fail");
-        } else if (exchange(file, request)) {
+        } else if (ask(file, request)) {
             fputs(answer, stdout);
         } else {
             fputs("the connection is lost\n", stderr);

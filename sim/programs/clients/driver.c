@@ -74,10 +74,24 @@ static octo_node_id final_node(const struct octo_world *world, uint32_t number)
     return recovery_target(world, driver->clients[number].node, taken);
 }
 
+/* Clients under test may wait for the lock without a timeout, so after the faults none keeps it. */
 static bool must_release(const struct octo_world *world, const struct driver_client *client)
 {
     return client->holds &&
-           (client->purpose != PURPOSE_WORK || run_of(world)->phases.current != PHASE_WORK);
+           (client->purpose != PURPOSE_WORK || run_of(world)->phases.current != PHASE_WORK ||
+            driver_of(world)->test_since != 0);
+}
+
+/* A holder whose release fails is asked again while the trials or the final reads need the lock. It
+ * is not killed, because that would excuse a second holder. */
+static bool release_is_repeated(const struct octo_world *world)
+{
+    const struct driver *const driver = driver_of(world);
+
+    if (run_of(world)->phases.current == PHASE_FINAL)
+        return recovery_goes_on(world);
+    return driver->test_stage != TEST_RUNS ||
+           world->now < driver->test_since + recovery_time(world);
 }
 
 static octo_time_ns client_due(const struct octo_world *world, uint32_t number)
@@ -89,11 +103,8 @@ static octo_time_ns client_due(const struct octo_world *world, uint32_t number)
     if ((phase != PHASE_STARTING && phase != PHASE_WORK && phase != PHASE_FINAL) ||
         run_of(world)->cluster.clients[number].down)
         return OCTO_NEVER;
-    /* A holder whose release fails is asked again while the final reads need the lock. It is not
-     * killed, because that would excuse a second holder. */
     if (must_release(world, client))
-        return phase == PHASE_FINAL && client->refusals > 0 && !recovery_goes_on(world) ? OCTO_NEVER
-                                                                                        : 0;
+        return client->refusals == 0 || release_is_repeated(world) ? 0 : OCTO_NEVER;
     if (phase == PHASE_FINAL) {
         const octo_node_id id = final_node(world, number);
         return id != 0 ? run_of(world)->phases.recovery.nodes[id].due : OCTO_NEVER;
@@ -221,8 +232,10 @@ static void operation_begin(struct octo_world *world, uint32_t number, struct ge
     struct driver_client *const client = &driver_of(world)->clients[number];
     char text[GENERATED_TEXT_BYTES];
 
-    /* A move would replace a process that is under test. */
-    const bool stays = client_is_tested(world, number) && !run_of(world)->programs->clients_move;
+    /* A move would replace a process that is under test. But before the first fault, clients have
+     * to find the nodes that serve, and the one that takes writes. */
+    const bool stays = client_is_tested(world, number) && run_of(world)->phases.census.closed &&
+                       !run_of(world)->programs->clients_move;
 
     op.node = op.function == FUNCTION_RELEASE || stays ? client->node : op.node;
     octo_assert(op.node >= 1 && op.node <= world->options.node_count);

@@ -104,7 +104,16 @@ static void failure_note(struct octo_world *world, uint32_t number)
                    client->test.error[0] != '\0' ? "; its last error: " : "", client->test.error);
 }
 
-/* A compare-and-set that fails without an error has found another value. */
+/* A compare-and-set that fails without an error has found another value, and a poll may learn that
+ * its records were compacted. */
+static bool succeeds(const struct generated_op *op, const struct answer *answer)
+{
+    if (answer->type != ANSWER_FAIL)
+        return answer->type == ANSWER_OK;
+    return op->function == FUNCTION_CAS ? answer->error[0] == '\0'
+                                        : op->function == FUNCTION_POLL && answer->count > 0;
+}
+
 void recovery_test_note(struct octo_world *world, uint32_t client, const struct answer *answer,
                         bool lost)
 {
@@ -113,20 +122,23 @@ void recovery_test_note(struct octo_world *world, uint32_t client, const struct 
     const bool tried = own->purpose == PURPOSE_TEST;
     const uint64_t trial =
         1ull << (tried ? test->trial : function_of(&own->op) * TRIAL_NODES + own->op.node);
-    const bool passes =
-        answer->type == ANSWER_OK || (own->op.function == FUNCTION_CAS &&
-                                      answer->type == ANSWER_FAIL && answer->error[0] == '\0');
+    const bool passes = succeeds(&own->op, answer);
 
     test->has_answered |= !lost && (passes || run_of(world)->phases.current == PHASE_WORK);
     if (!world->quiet || own->began < world->quiet_since || own->op.function == FUNCTION_RELEASE)
         return;
-    if (test->is_control && tried && answer->type == ANSWER_OK)
+    if (test->is_control && tried && passes)
         failure_note(world, client);
     if (test->is_control ? tried : tried && !passes && own->began >= trials_end(world))
         test->spent |= trial;
     else if (passes)
         test->passed |= trial;
-    if (!test->is_control && !passes)
+    if (test->is_control || passes)
+        return;
+    if (run_of(world)->programs->clients_move && answer->error[0] != '\0')
+        (void)snprintf(test->error, sizeof test->error, "%.80s (on %.32s)", answer->error,
+                       linux_name(run_of(world)->model, own->op.node));
+    else
         (void)snprintf(test->error, sizeof test->error, "%s", answer->error);
 }
 
@@ -155,6 +167,15 @@ static bool timer_is_awaited(struct octo_world *world, uint32_t number)
     return timers_await(world, sockets_await_answer(world, network_actor(computer)) ? 0 : computer);
 }
 
+static bool awaits_holder(const struct octo_world *world, const struct driver_client *client)
+{
+    bool held = false;
+
+    for (uint32_t i = 0; i < run_of(world)->clients.count; i++)
+        held |= driver_of(world)->clients[i].holds;
+    return held && client->op.function == FUNCTION_ACQUIRE;
+}
+
 static void hang_look(struct octo_world *world, uint32_t number)
 {
     struct driver *const driver = driver_of(world);
@@ -166,7 +187,7 @@ static void hang_look(struct octo_world *world, uint32_t number)
     if (!client->busy || !client_is_tested(world, number) || waited < recovery_time(world) ||
         (liveness_is_on(world) && timer_is_awaited(world, number)))
         return;
-    if (driver->test_failure[0] == '\0')
+    if (driver->test_failure[0] == '\0' && !awaits_holder(world, client))
         (void)snprintf(
             driver->test_failure, sizeof driver->test_failure,
             "a client hangs; c%u has given no answer within %" PRIu64
@@ -203,6 +224,10 @@ bool recovery_test_look(struct octo_world *world, bool nodes_are_back)
 
     if (!is_on(world) || driver->test_stage == TEST_OVER)
         return true;
+    if (driver->test_since == 0 && run_of(world)->programs->workload == GENERATED_LOCK) {
+        driver->test_since = world->now; /* From now on, a holder releases at once. */
+        driver_wake(world);
+    }
     for (uint32_t i = 0; i < run_of(world)->clients.count && nodes_are_back && !world->over; i++)
         hang_look(world, i);
     if (!nodes_are_back || !driver_finished(world))
