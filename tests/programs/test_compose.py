@@ -207,6 +207,30 @@ class Translation(Compose):
                          ["read-only", "twice", "/aa/../aa", "/app/uploads/../conf", "/zz/../zz"])
         self.assertEqual([path.name for path in (self.folder / "site").rglob("?")], ["a"])
 
+    def test_fault_that_a_nested_mount_hides_is_a_warning(self):
+        loss, erasure = "a power loss of the shared volume of db", "an erasure of the shared volume of db"
+        for outer, last, faults, wanted in [
+                ("./site", ":", ["power off db"], [loss]), ("./site", ":", ["erase disk of db"], [erasure]),
+                ("./site", "sync", ["power off db"], []), ("./site", ":", ["power off app"], []),
+                ("./site", ":", ["power off db", "power off app"], []),
+                ("./other", ":", ["power off db"], []), ("./other", ":", ["erase disk of db"], [])]:
+            with self.subTest(outer=outer, last=last, faults=faults):
+                self.compose({"db": shell(f"echo a >/data/a; {last}", volumes=["./site/data:/data"]),
+                              "app": shell(":", volumes=[f"{outer}:/app:ro"])}, roles={"db": {"erase-budget": 1}},
+                             steps=[*(f"at 400ms {fault}" for fault in faults), "at 600ms start"])
+                self.assertEqual([name for name in self.run_seed()["missing_evidence"] if "volume" in name], wanted)
+
+    def test_sweep_warns_of_a_power_loss_that_a_nested_mount_hides(self):
+        self.compose({"db": shell("sleep 0.5; echo a >/data/a", volumes=["./site/data:/data"]),
+                      "app": shell(":", volumes=["./site:/app:ro"])}, faults={"crash-at-io": "on"})
+        done = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--sweep", "plans")
+        self.assertEqual(done.stderr.count("a power loss of the shared volume of db"), 1, done.stderr)
+
+    def test_source_of_a_mount_is_removed(self):
+        self.compose({"inner": shell("sleep 0.4; touch /in/a 2>&- || echo gone", volumes=["./site/sub:/in"]),
+                      "outer": shell("sleep 0.2; rmdir /site/sub; sync", volumes=["./site:/site"])})
+        self.assertEqual(self.output("inner"), "gone\n")
+
     def test_folder_and_list_of_files(self):
         """This Compose prints its folder and its words, as the variable of a service."""
         (self.folder / "app").mkdir()
@@ -299,6 +323,13 @@ class Alone(Compose):
         self.assertIn("checks that were on: health\n", report)
         self.alone({"db": db("/lock")}, steps=steps)
         self.assertRegex(self.traced(verdict="broken")["signature"], "liveness: the service on .* is not healthy after healing")
+
+    def test_service_that_keeps_failing_needs_no_health_check(self):
+        for end, verdict in ("exit 1", "broken"), ("exit 0", "ok"), ("[ -e /again ] || { touch /again; exit 1; }", "ok"):
+            self.alone({"db": shell(":", healthcheck={"test": ["CMD", "true"], "interval": "1s"}),
+                        "worker": shell(f"if [ -e /old ]; then sleep 1.5; {end}; fi; touch /old", restart="always")},
+                       steps=["at 100ms kill worker", "at 200ms start worker"])
+            self.assertEqual(self.run_seed()["verdict"], verdict, end)
 
     def test_without_evidence_it_is_undecided(self):
         self.alone({"app": {"command": SLEEPS}})

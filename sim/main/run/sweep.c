@@ -276,8 +276,8 @@ static void store_times_take(struct sweep *sweep, const struct octo_plan *record
     plan->quiet_ns = plan->stage_ns = octo_min_u64(plan->quiet_ns, 2 * last + STORE_TAIL_NS);
 }
 
-/* Prints the latest run's warnings of one kind, each once in a sweep. */
-static void warnings_print(struct sweep *sweep, enum observation_kind kind)
+/* Prints the latest run's warnings of one kind that begin with `prefix`, each once in a sweep. */
+static void warnings_print(struct sweep *sweep, enum observation_kind kind, const char *prefix)
 {
     uint32_t count;
     const struct observation *const items =
@@ -285,7 +285,8 @@ static void warnings_print(struct sweep *sweep, enum observation_kind kind)
 
     for (uint32_t i = 0; i < count; i++) {
         const uint32_t reported = sweep->warnings.count;
-        observations_add(&sweep->warnings, kind, items[i].name, 1);
+        if (strncmp(items[i].name, prefix, strlen(prefix)) == 0)
+            observations_add(&sweep->warnings, kind, items[i].name, 1);
         if (sweep->warnings.count == reported)
             continue;
         sim_progress_clear(&sweep->progress);
@@ -313,8 +314,10 @@ static enum sim_exit trial_run(struct sweep *sweep)
     const uint64_t wall_ns = outcome->wall_ns;
     sweep->runs += ran;
     sweep->broken += status == SIM_EXIT_BROKEN;
-    if (status == SIM_EXIT_OK)
-        warnings_print(sweep, OBSERVED_HUNG_NODE);
+    if (status == SIM_EXIT_OK) {
+        warnings_print(sweep, OBSERVED_HUNG_NODE, "");
+        warnings_print(sweep, OBSERVED_MISSING_EVIDENCE, "a power loss of the shared volume");
+    }
     if (status == SIM_EXIT_BROKEN ? sim_groups_add(&sweep->groups, outcome) == SIM_FAILURE_NEW
                                   : status == SIM_EXIT_UNDECIDED && sweep->undecided++ == 0) {
         ran = lists || plan_run(sweep, NULL, &recording);
@@ -481,7 +484,7 @@ static void seed_sweep(struct sweep *sweep, uint64_t seed)
     if (listed == SIM_EXIT_UNDECIDED)
         return;
     if (listed == SIM_EXIT_OK) /* Its other warnings say nothing about the trials. */
-        warnings_print(sweep, OBSERVED_MISSING_EVIDENCE);
+        warnings_print(sweep, OBSERVED_MISSING_EVIDENCE, "");
     if (listed == SIM_EXIT_OK && sweep->points.count == 0) {
         sim_complain(program, "nothing to sweep: within the programs' 'time', no node changes or "
                               "syncs a file in its working directory");

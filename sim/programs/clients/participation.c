@@ -232,6 +232,22 @@ static void volumes_observe(const struct octo_world *world, struct observations 
     }
 }
 
+/* A shared volume outlasts the erased disk of one of its nodes. */
+static void erasures_observe(const struct octo_world *world, struct observations *out)
+{
+    char name[OBSERVATION_NAME_BYTES], host[SERVICE_HOST_BYTES];
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        bool shares = false;
+        for (octo_node_id other = 1; other <= world->options.node_count; other++)
+            shares |= other != id && writes_volume_of(world, id, other);
+        (void)snprintf(name, sizeof name, "an erasure of the shared volume of %.26s",
+                       programs_host(run_of(world)->programs, id, host));
+        if (shares && harmed(world, 1u << id, HARM_DISK_LOST, 0))
+            observations_add(out, OBSERVED_MISSING_EVIDENCE, name, 1);
+    }
+}
+
 /* A search reports those that none of its runs has had. An edition alone claims no kind. */
 static void claims_observe(const struct octo_world *world, struct observations *out)
 {
@@ -271,6 +287,7 @@ void service_observe(const struct octo_world *world, struct observations *out)
         return;
     census_observe(world, out);
     volumes_observe(world, out);
+    erasures_observe(world, out);
     functions_observe(run, out);
     if (run->programs->texts[PROGRAMS_LEADER] != NULL && world->elections == 0)
         observations_add(out, OBSERVED_MISSING_EVIDENCE, "a node that prints the text of 'leader'",

@@ -32,7 +32,7 @@ static const enum ruling RULINGS[EXIT_UNASKED + 1][ENDINGS] = {
     [EXIT_IN_CHECK] =           {ALLOWED, FAILED,  FAILED,  FAILED,  CRASH,   CRASH},
     [EXIT_IN_REMOVAL] =         {ALLOWED, ALLOWED, ALLOWED, CRASH,   CRASH,   CRASH},
     [EXIT_ROTTEN_DISK] =        {EXCUSED, EXCUSED, EXCUSED, EXCUSED, EXCUSED, CRASH},
-    [EXIT_RESTART_ALWAYS] =     {EXCUSED, EXCUSED, CRASH,   CRASH,   CRASH,   CRASH},
+    [EXIT_RESTART_ALWAYS] =     {EXCUSED, CRASH,   CRASH,   CRASH,   CRASH,   CRASH},
     [EXIT_RESTART_ON_FAILURE] = {CRASH,   EXCUSED, CRASH,   CRASH,   CRASH,   CRASH},
     [EXIT_UNASKED] =            {CRASH,   CRASH,   CRASH,   CRASH,   CRASH,   CRASH},
 };
@@ -114,7 +114,9 @@ static enum exit_context context_of(const struct octo_world *world, octo_node_id
     if (restart == NULL || !supervised || strcmp(restart, "no") == 0 ||
         restarts_are_spent(world, id))
         return EXIT_UNASKED;
-    return strcmp(restart, "always") == 0 ? EXIT_RESTART_ALWAYS : EXIT_RESTART_ON_FAILURE;
+    /* Either policy restarts a node that has failed. */
+    return strcmp(restart, "always") == 0 && ending == ENDS_CLEANLY ? EXIT_RESTART_ALWAYS
+                                                                    : EXIT_RESTART_ON_FAILURE;
 }
 
 /* A script may hide the status of a server that has panicked. Where an end is `expected`, though,

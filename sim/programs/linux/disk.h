@@ -10,6 +10,8 @@ struct disk {
     struct computer *computer; /* A shared disk has the faults of the node that uses it now. */
     struct disk *next;         /* of the shared ones */
     uint32_t nodes;            /* that share it, and have power */
+    uint32_t losing;           /* These writers are off, and it still has its unsynced data. */
+    uint32_t hidden_losses;    /* These have come back before it lost that. */
     uint64_t failed_syncs;
     octo_time_ns period_began; /* No unseen store is older. */
     bool rotten;               /* Some sector may be unreadable. */

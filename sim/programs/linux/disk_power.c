@@ -1,6 +1,7 @@
 /* Which disks a node has, and when they lose power. */
 #include "sim/programs/linux/container.h"
 #include "sim/programs/linux/disk.h"
+#include "sim/programs/linux/shared_disks.h"
 #include "sim/scenario/quirks.h"
 
 static struct disk *disk_make(struct computer *computer, struct inode *top)
@@ -35,6 +36,7 @@ void disk_share(struct computer *computer, struct inode *base)
         computer->model->shared_disks = base->disk;
     }
     base->disk->nodes |= 1u << computer->node;
+    base->disk->hidden_losses |= base->disk->losing & 1u << computer->node;
 }
 
 struct disk *disk_next(struct computer *computer, const struct disk *disk)
@@ -96,6 +98,24 @@ static bool has_power(const struct disk *disk)
     return false;
 }
 
+static bool can_write(const struct container *container, const struct disk *disk)
+{
+    bool can = false;
+
+    for (uint32_t i = 0; i < container->mount_count; i++)
+        can |= container->mounts[i].top->disk == disk && !container->mounts[i].read_only;
+    return can;
+}
+
+uint32_t shared_disks_hidden_losses(const struct linux_model *model)
+{
+    uint32_t nodes = 0;
+
+    for (const struct disk *disk = model->shared_disks; disk != NULL; disk = disk->next)
+        nodes |= disk->hidden_losses;
+    return nodes;
+}
+
 void linux_power_off(struct linux_model *model, uint32_t number)
 {
     struct computer *const computer = model->computers[number];
@@ -107,8 +127,13 @@ void linux_power_off(struct linux_model *model, uint32_t number)
         directory_empty(model, computer->mounts[mount]);
     FOR_DISKS (disk, computer) {
         disk->nodes &= ~(1u << number);
-        if (!has_power(disk))
+        if (!has_power(disk)) {
             lost[count++] = disk;
+            disk->losing = 0;
+        } else if (can_write(computer->container, disk) &&
+                   (disk->volume.fs.newest != NULL || has_maps(disk))) {
+            disk->losing |= 1u << number;
+        }
     }
     disks_lose(lost, count);
     segments_drop(computer);

@@ -220,8 +220,8 @@ static int changes_save(struct saving *saving, const struct inode *directory)
         if ((size_t)snprintf(saving->path + used, left, "/%s", entry->name) >= left)
             return ENAMETOOLONG;
         saving->made = octo_min_u64(saving->made, used);
-        if (S_ISDIR(inode->mode))
-            error = changes_save(saving, inode);
+        if (S_ISDIR(inode->mode)) /* Another container may have removed the source of a mount. */
+            error = inode->node != NULL ? changes_save(saving, inode) : 0;
         else if (changed && inode->writable && inode->mount == MOUNT_WORK &&
                  (error = parents_save(saving)) == 0)
             error = -storage_save(saving->path, inode->mode, inode->handle, inode->target);

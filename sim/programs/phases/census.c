@@ -1,3 +1,4 @@
+#include "sim/programs/linux/shared_disks.h"
 #include "sim/programs/phases/supervisor.h"
 #include "sim/workload/clients.h"
 #include "sim/scenario/quirks.h"
@@ -175,6 +176,18 @@ bool census_excuses_stall(struct octo_world *world, bool reads)
 
 /* ---- The end of a run ------------------------------------------------------------------------ */
 
+/* This cannot wait for census_observe, which has no model. */
+static void hidden_losses_note(struct programs_run *run)
+{
+    char name[OBSERVATION_NAME_BYTES];
+
+    for (uint32_t rest = shared_disks_hidden_losses(run->model); rest != 0; rest &= rest - 1) {
+        (void)snprintf(name, sizeof name, "a power loss of the shared volume of %.26s",
+                       linux_name(run->model, nodes_nth(rest, 0)));
+        observations_add(&run->reached, OBSERVED_MISSING_EVIDENCE, name, 1);
+    }
+}
+
 bool census_judge(struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
@@ -183,6 +196,7 @@ bool census_judge(struct octo_world *world)
     const bool only_services = !programs_check_data(run->programs);
     const uint32_t theirs = 1u << PROGRAMS_CHECKED_HEALTH | 1u << PROGRAMS_CHECKED_ASSERTIONS;
 
+    hidden_losses_note(run_of(world));
     /* Assertions and health checks count as one operation. */
     if (clients->begun == 0 &&
         (run->phases.census.asserted || (only_services && (run->judgement.checks & theirs) != 0)))

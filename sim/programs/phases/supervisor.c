@@ -496,6 +496,18 @@ static octo_node_id culprit_find(const struct octo_world *world, uint32_t nodes)
     }
 }
 
+/* Where no data is checked, a service that has failed must then run for a while, also without a
+ * health check. If it keeps failing, that is a crash once `recovery` has passed. */
+static bool may_fail_again(const struct octo_world *world)
+{
+    bool may = false;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        may |= node_of(world, id)->excuse == EXIT_RESTART_ON_FAILURE &&
+               world->now < convincing_from(world, id);
+    return may && !programs_check_data(run_of(world)->programs);
+}
+
 bool health_awaited(const struct octo_world *world, char why[OCTO_WHY_BYTES])
 {
     const struct programs_run *const run = run_of(world);
@@ -504,7 +516,7 @@ bool health_awaited(const struct octo_world *world, char why[OCTO_WHY_BYTES])
 
     why[0] = '\0';
     if (unhealthy == 0)
-        return world->now < convincing_from(world, 0);
+        return world->now < convincing_from(world, 0) || may_fail_again(world);
     for (uint32_t rest = unhealthy; rest != 0; rest &= rest - 1) {
         const struct node *const node = node_of(world, nodes_nth(rest, 0));
         awaited |= node->health_runs && node->state == NODE_RUNNING;
