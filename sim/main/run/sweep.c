@@ -389,6 +389,14 @@ static struct octo_plan_line fault_line(const struct octo_plan_line *point, enum
     return line;
 }
 
+/* A store first gets one failure of each change, which takes the most paths for the fewest runs. */
+static bool comes_first(const struct sweep *sweep, const struct octo_plan_line *point)
+{
+    return programs_workload(&sweep->plan.options) == GENERATED_STORE &&
+           point->at_ns >= sweep->opened_ns && point->key.purpose == OCTO_DECIDE_IO_FAULT &&
+           (point->bits >> IO_WRITE_FAILED & 1) != 0;
+}
+
 static void fault_try(struct sweep *sweep, const struct octo_plan_line *point, enum io_fault fault)
 {
     const uint32_t lasting = 1u << IO_WRITE_FAILED | 1u << IO_NO_SPACE | 1u << IO_READ_FAILED;
@@ -400,7 +408,8 @@ static void fault_try(struct sweep *sweep, const struct octo_plan_line *point, e
 
     sweep->plan.count = sweep->prefix;
     line_add(&sweep->plan, &line);
-    (void)trial_run(sweep);
+    if (fault != IO_WRITE_FAILED || !comes_first(sweep, point))
+        (void)trial_run(sweep);
     crash.at_ns = point->at_ns + AFTER_ERROR_NS;
     plan_line_set(&crash, VALUE_DOWN, DOWN_NS);
     if ((harmful >> fault & 1) != 0 && sweep->cuts_power && crash.at_ns < sweep->plan.quiet_ns) {
@@ -414,7 +423,7 @@ static void fault_try(struct sweep *sweep, const struct octo_plan_line *point, e
         (void)trial_run(sweep);
 }
 
-/* The first operations of each kind on each file of a store take the most paths, and those of its
+/* Then come the first operations of each kind on each file of a store. Those of its
  * creation matter least. */
 static uint32_t pass_of(const struct sweep *sweep, const struct octo_plan_line *point)
 {
@@ -427,6 +436,13 @@ static void points_try(struct sweep *sweep)
 {
     uint32_t done = 0;
 
+    for (uint32_t i = 0; i < sweep->points.count && !is_over(sweep); i++) {
+        const struct octo_plan_line line = fault_line(&sweep->points.lines[i], IO_WRITE_FAILED);
+        sweep->plan.count = sweep->prefix;
+        line_add(&sweep->plan, &line);
+        if (comes_first(sweep, &sweep->points.lines[i]) && line.at_ns < sweep->plan.quiet_ns)
+            (void)trial_run(sweep);
+    }
     for (uint32_t i = 0; i < 3 * sweep->points.count && !is_over(sweep); i++) {
         const struct octo_plan_line *const point = &sweep->points.lines[i % sweep->points.count];
         if (pass_of(sweep, point) != i / sweep->points.count ||

@@ -254,14 +254,20 @@ uint32_t moment_on_disk(struct policies *policies, const struct fs_volume *volum
     return ppm / 4 + paced(policies, volume->world, (uint32_t)octo_min_u64(aimed, FIRST_PPM));
 }
 
-/* A program has one error path for each kind of operation on each kind of file. So a seed selects
+/* A program has one error path for each kind of operation on each kind of file, and often
+ * another for a large write, or one that continues a record. So a seed selects
  * some of those, and tries each at its first few operations, however rare they are. Programs mostly
  * read while they start, and a failure of that hides all later work. */
-uint32_t moment_of_error(struct policies *policies, const struct octo_world *world,
+uint32_t moment_of_error(struct policies *policies, const struct fs_volume *volume,
                          const struct fs_site *site, bool opens)
 {
+    const struct octo_world *const world = volume->world;
+    const struct fs_change *const newest = volume->fs.newest;
+    const bool continues = site->size > 0 && newest != NULL && newest->op == OCTO_FS_WRITE &&
+                           strcmp(simfs_change_path(newest), site->path) == 0;
+    const uint64_t shape = site->detail << 2 | (uint32_t)continues << 1 | (site->size > FS_BLOCK);
     const struct moment_count *const count =
-        count_add(policies, world, MOMENT_ERROR, text_name(site->path) + octo_mix(site->detail));
+        count_add(policies, world, MOMENT_ERROR, text_name(site->path) + octo_mix(shape));
     const uint64_t selection = plan_branch_seed(world, policies->error_selection);
     const bool reads = site->faults == 1u << IO_READ_FAILED || site->faults == 1u << IO_OPEN_FAILED;
 

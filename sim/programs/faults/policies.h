@@ -262,7 +262,7 @@ uint32_t moment_on_disk(struct policies *policies, const struct fs_volume *volum
 
 /* moment_of_error returns the chance of an error or a kill at a file operation. `opens` says that a
  * store has not answered yet. moment_of_error_struck follows such a fault. */
-uint32_t moment_of_error(struct policies *policies, const struct octo_world *world,
+uint32_t moment_of_error(struct policies *policies, const struct fs_volume *volume,
                          const struct fs_site *site, bool opens);
 void moment_of_error_struck(struct policies *policies, bool opens);
 

@@ -233,7 +233,7 @@ uint32_t search_error_guide(struct fs_volume *volume, struct fs_site *site)
     }
     return site->faults != 0 && policies->error_ppm != 0 &&
                    !store_has_had_enough(world, policies->error_count - policies->opening_errors)
-               ? moment_of_error(policies, world, site, store_opens(world))
+               ? moment_of_error(policies, volume, site, store_opens(world))
                : 0;
 }
 
