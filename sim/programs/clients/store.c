@@ -426,13 +426,18 @@ void store_ended(struct octo_world *world)
     store->ready = 0;
 }
 
-static void hang_report(struct octo_world *world)
+/* A loss says more than a hang, so the run goes on once. */
+static void hang_note(struct octo_world *world)
 {
-    const struct store_run *const store = store_of(world);
-    char why[OCTO_WHY_BYTES], deadlock[OCTO_WHY_BYTES], line[OCTO_WHY_BYTES];
+    struct store_run *const store = store_of(world);
+    char deadlock[OCTO_WHY_BYTES], line[OCTO_WHY_BYTES];
 
+    if (store->hang[0] != '\0') {
+        liveness_break(world, store->hang);
+        return;
+    }
     (void)snprintf(
-        why, sizeof why,
+        store->hang, sizeof store->hang,
         "the store hangs%s; it has %s%s within %" PRIu64 " ms on a sound disk%s%.200s%.120s",
         store->is_troubled   ? " after an error"
         : store_opens(world) ? " when it is opened"
@@ -442,7 +447,7 @@ static void hang_report(struct octo_world *world)
         recovery_time(world) / (uint64_t)OCTO_MS,
         store->garbled ? ", but a line that is not JSON" : "",
         deadlock_clause(world, NODE, deadlock), last_line_clause(world, NODE, line));
-    liveness_break(world, why);
+    node_stopped(world, NODE, 0, "it is killed, because it hangs");
 }
 
 void store_look(struct octo_world *world)
@@ -459,7 +464,7 @@ void store_look(struct octo_world *world)
         clients_stop(world);
     } else if (owes_answer(store)) {
         if (world->now > octo_max_u64(store->began, healed_at(world)) + recovery_time(world))
-            hang_report(world);
+            hang_note(world);
     } else if (store->stage == STORE_WORK && work_due(world) == OCTO_NEVER &&
                !cluster_busy(world)) {
         if (!planned && store->load.sequence <= 1)
@@ -472,6 +477,9 @@ void store_look(struct octo_world *world)
         store_wake(world);
     } else if (store->stage == STORE_DONE && store->runs && !rereads(store)) {
         check_judged(world, PROGRAMS_CHECKED_PROGRESS, liveness_is_on(world));
-        clients_stop(world);
+        if (store->hang[0] != '\0' && liveness_is_on(world))
+            liveness_break(world, store->hang);
+        else
+            clients_stop(world);
     }
 }

@@ -23,6 +23,8 @@ struct store_run {
     octo_time_ns due;  /* of the next operation that the seed draws */
     octo_time_ns wake; /* of its latest item */
 
+    char hang[OCTO_WHY_BYTES]; /* It is reported if the last reads show nothing worse; or "". */
+
     /* The present process */
     bool runs, has_answered;
     bool closes;      /* Its input has ended. */
