@@ -26,7 +26,8 @@ struct fs_site simfs_site_of(struct fs_volume *volume, const struct fs_operation
         return site;
     }
     site.size = request->op == OCTO_FS_WRITE ? request->size : 0;
-    site.faults |= site.size > 1 ? CHANGES | BIT(SHORT_WRITE) : BIT(WRITE_FAILED);
+    site.faults |=
+        simfs_part_of(volume, operation) > 0 ? CHANGES | BIT(SHORT_WRITE) : BIT(WRITE_FAILED);
     site.faults |= simfs_needs_space(&volume->fs, operation, &fits) ? BIT(NO_SPACE) : 0;
     site.faults |= request->op == OCTO_FS_OPEN ? BIT(OPEN_FAILED) : 0;
     return site;

@@ -107,13 +107,28 @@ static bool sync_fails(const struct call *call, int64_t *result)
     return true;
 }
 
+uint64_t simfs_part_of(const struct fs_volume *volume, const struct fs_operation *operation)
+{
+    const uint64_t half = operation->request.size / 2;
+
+    if (operation->request.op != OCTO_FS_WRITE)
+        return 0;
+    if (!volume->fails_as_linux || !volume->fs.rules.blocks)
+        return half;
+    const uint64_t to_next = FS_BLOCK - simfs_offset(operation) % FS_BLOCK;
+    if (to_next >= operation->request.size)
+        return 0;
+    return half > to_next ? to_next + (half - to_next) / FS_BLOCK * FS_BLOCK : to_next;
+}
+
 static bool change_fails(const struct call *call)
 {
     const uint64_t answer = ask(call, OCTO_CHANCE_WRITE_ERROR);
+    const uint64_t part = answer > WRITE_NOTHING ? simfs_part_of(call->volume, call->operation) : 0;
 
-    if (answer <= WRITE_NOTHING || call->request->op != OCTO_FS_WRITE || call->request->size <= 1)
+    if (part == 0)
         return answer != 0;
-    call->request->size /= 2;
+    call->request->size = part;
     if (answer != WRITE_SHORT)
         (void)simfs_apply(&call->volume->fs, call->operation, 0);
     return answer != WRITE_SHORT;
@@ -125,7 +140,7 @@ static bool takes_name(const struct call *call)
     const enum octo_fs_op op = call->request->op;
     const struct fs_volume *const volume = call->volume;
 
-    return volume->spares_inodes && volume->forced == 0 &&
+    return volume->fails_as_linux && volume->forced == 0 &&
            (op == OCTO_FS_OPEN || op == OCTO_FS_LINK) &&
            host_disk_is_full(volume->world, volume->host->id) &&
            !happens(call, FS_DETAIL_NO_INODE, NO_INODE_PPM, NULL);

@@ -45,8 +45,9 @@ struct fs_volume {
     uint32_t (*error_guide)(struct fs_volume *volume, struct fs_site *site);
     enum io_fault lasting; /* This fault goes on for `lasting_count` further operations. */
     uint32_t lasting_count;
-    uint32_t forced;    /* 1 + the enum io_fault of the operation that is being performed, or 0 */
-    bool spares_inodes; /* A full disk mostly creates a file, and refuses its first write. */
+    uint32_t forced; /* 1 + the enum io_fault of the operation that is being performed, or 0 */
+    /* A full disk mostly creates a file, and a write ends early only where a page does. */
+    bool fails_as_linux;
 };
 
 /* Each is asked about a fault that the seed has drawn, and returns true to prevent it. `detail` is
@@ -96,6 +97,10 @@ void simfs_fault(struct fs_volume *volume, enum octo_fault fault, const char *te
 bool simfs_inject(struct fs_volume *volume, struct fs_operation *operation, int64_t *result);
 
 /* ---- Aimed errors and kills (aimed.c) -------------------------------------------------------- */
+
+/* simfs_part_of returns the bytes that a write takes if it ends early, or 0 if it cannot. Linux
+ * copies page by page, so on a file system with blocks the part ends where a page does. */
+uint64_t simfs_part_of(const struct fs_volume *volume, const struct fs_operation *operation);
 
 /* simfs_site_of describes an operation that changes or syncs something. */
 struct fs_site simfs_site_of(struct fs_volume *volume, const struct fs_operation *operation);

@@ -89,10 +89,10 @@ class Disks(Case):
 
     def test_a_program_sees_short_writes(self):
         writes = ("import os\nfile = os.open('state', os.O_WRONLY)\nfor _ in range(50):\n"
-                  "  try: print(os.pwrite(file, bytes(100), 0))\n  except OSError: print('error')")
+                  "  try: print(os.pwrite(file, bytes(100), 4066), os.pwrite(file, bytes(9), 0))\n  except OSError: print('error')")
         self.scenario(setup="touch state", node=f'exec python3 -S -c "{writes}"', time="100ms",
                       more="faults:\n  disk-write-error: 50%\n", **{"check-node": "true"})
-        self.assert_seeds_show({"100", "50", "error"}, lambda seed: self.output("n1", seed=seed).split(), only=False)
+        self.assert_seeds_show({"100", "30", "9", "error"}, lambda seed: self.output("n1", seed=seed).split())
 
     def rotting(self, kind, profile, node, check):
         self.scenario(setup="yes | head -c 8192 >data", node=node, time="2s",

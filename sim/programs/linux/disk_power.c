@@ -13,7 +13,7 @@ static struct disk *disk_make(struct computer *computer, struct inode *top)
                       model->settings.file_system);
     disk->volume.guide = model->settings.disk_guide;
     disk->volume.error_guide = model->settings.error_guide;
-    disk->volume.spares_inodes = !has_quirk(&model->world->options, QUIRK_FULL_DISKS_REFUSE_NAMES);
+    disk->volume.fails_as_linux = !has_quirk(&model->world->options, QUIRK_FULL_DISKS_REFUSE_NAMES);
     octo_assert(top->node == NULL);
     disk->computer = computer;
     disk->volume.fs.root.holder = &top->node;
