@@ -86,7 +86,7 @@ class Servers(ImageCase):
         conf.write_text(NGINX % (resolves % ""))  # Docker's records live for ten minutes.
         self.assertIn("still fails", self.tool("octo-sim", "--verify", "stale.plan", status=1).stdout)
         conf.write_text(NGINX % (resolves % " valid=5s"))
-        self.assertIn(": fixed", self.tool("octo-sim", "--verify", "stale.plan", status=0).stdout)
+        self.assertIn(": fixed", self.tool("octo-sim", "--verify", "stale.plan", "--no-search", status=0).stdout)
         self.tool("octo-sim", "--scenario", "octo.yaml", "--seeds", "1..16", status=0)
 
     def test_postgres_accepts_its_key(self):
