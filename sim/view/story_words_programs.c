@@ -373,10 +373,11 @@ static void lead_fault_add(const struct choice *choice, uint32_t fault)
 static void lead_write(const struct choice *choice)
 {
     const uint32_t loss = loss_find(choice);
-
-    lead_fault_add(choice, loss != VIEW_NONE          ? fault_find(choice, loss)
+    const uint32_t fault = loss != VIEW_NONE          ? fault_find(choice, loss)
                            : choice->hit != VIEW_NONE ? choice->fault
-                                                      : fault_find(choice, choice->focus));
+                                                      : fault_find(choice, choice->focus);
+
+    lead_fault_add(choice, fault);
     lead_add(choice, loss, "Lost");
     lead_add(choice, choice->warnings[0], "Unusual");
     lead_add(choice, choice->warnings[1], "Unusual");
@@ -384,7 +385,7 @@ static void lead_write(const struct choice *choice)
         lead_add(choice, choice->panic, "Fatal");
     else if (choice->span_count > 0)
         lead_add(choice, choice->focus, "Result");
-    else
+    else if (fault == VIEW_NONE || choice->last_words > fault)
         lead_add(choice, choice->last_words, "Result");
 }
 

@@ -415,6 +415,7 @@ class Minimizing(Plans):
                 story = self.tool("octo-view", "--story", "-", "trace", status=0).stdout
                 self.assertEqual("missing: fsync" in story, hinted, story)
             self.assertRegex(story, r"\A  Fault at .* n1 loses power.*\n  Lost: n1 loses the write")
+            self.assertNotIn("Result: n1 | done", story)  # It was printed before the fault.
 
     def test_a_fault_keeps_the_event_at_which_it_was_aimed(self):
         self.scenario(node=". $OCTO_FILES/server", check=":", time="500ms")
