@@ -202,10 +202,11 @@ static bool create(struct octo_world *world)
     }
     world->items_max = ITEMS_MAX;
     inputs_shown(run->programs, run->shown);
+    if (!trial_create(world))
+        return false;
     if (has(world, PROGRAMS_SETUP_ONCE))
         setup_begin(world);
-    if (!clients_create(world, 1, 1) || !trial_create(world) ||
-        (run->model = linux_create(world, &settings)) == NULL)
+    if (!clients_create(world, 1, 1) || (run->model = linux_create(world, &settings)) == NULL)
         return false;
     commands_begin(world);
     return avoid_create(world);

@@ -38,7 +38,7 @@ class Writing(Case):
         (self.folder / "a.yaml").write_text(IDLE)
         for words, said in ((["a.yaml", "a.yaml"], "give one scenario"), (["a.yaml", "--replay", "b"], "give one scenario"),
                             (["b.yaml"], "cannot read the scenario 'b.yaml'"), (["b.plan"], "cannot read 'b.plan'"),
-                            (["b"], "unexpected argument 'b'")):
+                            (["b"], "unexpected argument 'b'"), (["."], "to run a scenario, give its file")):
             self.assertIn(said, self.tool("octo-sim", *words, status=2).stderr)
 
     def partitions(self, faults, **more):
@@ -115,9 +115,29 @@ class Reading(Case):
         self.assertNotIn(": off", self.tool("octo-sim", "test.yaml", "--seed", 1, status=1).stdout)
 
     def test_a_test_that_does_not_start_is_not_for_the_minimizer(self):
-        self.scenario(node="exit 1", workload="set", invoke="exec sleep 1000")
-        for words in ["--seed", 1], ["--seeds", "1..2"]:
-            self.assertIn("\n  next      --try ", self.tool("octo-sim", "test.yaml", *words, status=1).stdout)
+        for keys in ({"node": "exit 1", "workload": "set", "invoke": "exec sleep 1000"},
+                     {"node": "exec no-such-adapter", "workload": "store", "mix": "swarm", "more": "edition: 2\n"},
+                     {"node": "exec no-such-server", "check": "true", "mix": "swarm"},
+                     {"setup-once": "false", "check": "true"}):
+            self.scenario(**keys)
+            for text in *self.reports(status=1), self.tool("octo-sim", "test.yaml", "--seed", 1, status=1).stdout:
+                self.assertRegex(text, r"\n  next      (octo-sim )?--try ")
+                self.assertNotIn("octo-min", text)
+
+    def test_a_start_that_fails_with_some_seeds_only_is_for_the_minimizer(self):
+        self.scenario(setup="test $(od -N1 -An -tu1 /dev/urandom) -lt 128", check="true", time="100ms")
+        verdicts = []
+        for seed in self.seeds_until("a start that fails after one that works"):
+            verdicts.append(self.run_seed(seed=seed)["verdict"])
+            if verdicts[-2:] == ["ok", "broken"]:
+                break
+        for tool in "octo-sim", "octo-farm":
+            text = self.tool(tool, "--scenario", "test.yaml", "--seeds", f"{seed - 1}..{seed}", "--jobs", 1, status=1).stdout
+            self.assertRegex(text, rf"\n  next      \S*octo-min .* --seed {seed} ")
+
+    def test_a_search_that_decides_nothing_does_not_suggest_more_seeds(self):
+        self.scenario(workload="set", clients=1, invoke="""while read -r op; do echo '{"type": "ok"}'; done""")
+        self.assertIn("\n  next      --try ", self.tool("octo-sim", "test.yaml", "--seeds", "1..2", status=4).stdout)
 
     def test_replaced_clients_are_counted(self):
         self.scenario(workload="set", clients=1, timeout="100ms", recovery="1s", functions="add",

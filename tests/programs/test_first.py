@@ -88,19 +88,19 @@ class Trials(FirstCase):
 
     def test_a_server(self):
         self.init("server")
-        self.assert_shows(self.trial(scenario="octo.yaml"), "n1 listens on 0.0.0.0:7000\n",
+        self.assert_shows(self.trial("--fail-on-warning", scenario="octo.yaml"), "n1 listens on 0.0.0.0:7000\n",
                           'c1 gets    {"f":"add","value":1,"node":"n1"}\nc1 answers {"type": "ok"}\n', '"value": [1]}',
                           "n1 has stopped in good order\nn1 starts again\nn1 listens", '"value": [1]}',
                           "\ntry: ok", " octo.yaml --seeds 1..100\n")
 
     def test_a_store(self):
         self.init("store")
-        self.assert_shows(self.trial(scenario="octo.yaml"), '"put"', '"get"', '"batch"', '"delete"', '"scan"',
+        self.assert_shows(self.trial("--fail-on-warning", scenario="octo.yaml"), '"put"', '"get"', '"batch"', '"delete"', '"scan"',
                           "n1 has closed the store\nn1 starts again\n", '"scan"', '["k3", "v4-', "\ntry: ok")
 
     def test_a_client(self):
         self.init("client")
-        self.assert_shows(self.trial(scenario="octo.yaml"), '"write"', '"read"', "starts again", '"read"', "\ntry: ok")
+        self.assert_shows(self.trial("--fail-on-warning", scenario="octo.yaml"), '"write"', '"read"', "starts again", '"read"', "\ntry: ok")
 
     def test_a_restart_that_loses_data(self):
         self.init("server")
@@ -150,10 +150,15 @@ class Trials(FirstCase):
         self.assertNotIn("migrate1 starts again", text)
 
     def test_a_failure_shows_the_last_ten_lines(self):
-        self.scenario(node="seq 30; exit 3", workload="set", invoke="sleep 1000")
-        text = self.trial(status=1)
-        self.assertIn("of n1, its last lines\n" + "".join(f"    {line}\n" for line in range(21, 31)), text)
-        self.assertNotIn("replay", text)
+        for command in "node", "setup", "setup-once":
+            self.scenario(workload="set", invoke="sleep 1000", **{command: "seq 30; exit 3"})
+            text = self.trial(status=1)
+            self.assertIn("of n1, its last lines\n" + "".join(f"    {line}\n" for line in range(21, 31)), text)
+            self.assertNotIn("replay", text)
+
+    def test_setup_once_is_no_stage_of_the_trial(self):
+        self.scenario(**{"setup-once": "sleep 5; echo data >data", "check-node": "grep -q data data"})
+        self.assert_shows(self.trial(), "n1 starts\n", "n1 starts again", "try: ok")
 
     def test_bad_usage(self):
         self.scenario(check="true")

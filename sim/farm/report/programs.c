@@ -85,17 +85,47 @@ void farm_programs_edition(FILE *out, const struct farm_arguments *arguments)
     }
 }
 
+/* Nothing has succeeded in any run of its scenario, and its first run has crashed or stalled
+ * without a fault. Clocks differ from the start of a run. */
+static bool never_starts(struct farm_store *store, const struct farm_group *group)
+{
+    sqlite3_stmt *const row = farm_store_prepare(
+        store, "SELECT faults FROM run WHERE scenario=?1 AND seed=?2 AND faults IS NOT NULL AND NOT"
+               " EXISTS (SELECT 1 FROM run WHERE scenario=?1 AND (verdict='ok' OR acked>0))");
+    uint64_t counts[FARM_NAMES_MAX];
+
+    (void)sqlite3_bind_text(row, 1, group->scenario, -1, SQLITE_TRANSIENT);
+    (void)sqlite3_bind_int64(row, 2, (sqlite3_int64)group->seed);
+    bool never = (strcmp(group->property, octo_property_text(OCTO_PROPERTY_CRASH)) == 0 ||
+                  strcmp(group->property, octo_property_text(OCTO_PROPERTY_LIVENESS)) == 0) &&
+                 farm_store_step(store, row);
+    if (never) {
+        const struct sim_known_run run = farm_known_run(NULL, sqlite3_column_text(row, 0), counts);
+        for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
+            never &= run.faults[fault] == 0 || fault == OCTO_FAULT_CLOCK_OFFSET ||
+                     fault == OCTO_FAULT_CLOCK_DRIFT;
+    }
+    (void)sqlite3_finalize(row);
+    return never;
+}
+
 void farm_programs_next(FILE *out, struct farm_store *store)
 {
     struct farm_rows rows;
     struct farm_group group;
-    bool said = false;
+    bool said = false, lacks_start = false;
 
     farm_groups_open(&rows, store);
     while (farm_groups_next(&rows, &group)) {
-        if (!said && !group.notes.known && group.notes.text == NULL && group.notes.kept == NULL &&
-            strcmp(group.verdict, "broken") == 0 && group.property != NULL &&
-            strcmp(group.property, octo_property_text(OCTO_PROPERTY_NON_VACUOUS)) != 0)
+        if (said || group.notes.known || group.notes.text != NULL || group.notes.kept != NULL ||
+            strcmp(group.verdict, "broken") != 0 || group.property == NULL ||
+            strcmp(group.property, octo_property_text(OCTO_PROPERTY_NON_VACUOUS)) == 0)
+            continue;
+        if (never_starts(store, &group))
+            lacks_start = true;
+        else
             said = sim_minimize_print(out, group.replay, group.scenario, group.seed);
     }
+    if (lacks_start && !said)
+        fputs("  next      octo-sim " SIM_TRY_ADVICE "\n", out);
 }

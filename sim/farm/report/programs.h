@@ -16,7 +16,7 @@ void farm_programs_summary(FILE *out, const struct farm_summary *summary,
 void farm_programs_edition(FILE *out, const struct farm_arguments *arguments);
 
 /* farm_programs_next suggests how to minimize the first failure that is not known, and has no plan.
- */
+ * If all of those are of tests that do not start, it suggests --try. */
 void farm_programs_next(FILE *out, struct farm_store *store);
 
 #endif

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define TRY_ADVICE "--try shows each step of a run without faults"
+#define CAUSE_LABEL "  cause " /* With this, start_explain begins the evidence of a run. */
 
 static void count_add(struct sim_list *list, uint64_t count, const char *one, const char *many)
 {
@@ -135,14 +135,9 @@ void sim_summary_checks(const struct sim_program *program, const struct run_resu
                 SIM_LIST_INDENT, "");
 }
 
-/* The test has operations, and fails before any success and any fault. */
 static bool never_started(const struct run_result *outcome)
 {
-    const struct programs *const programs = programs_of(&outcome->options);
-
-    return programs != NULL &&
-           (programs_have_clients(programs) || programs->workload != GENERATED_NONE) &&
-           outcome->sim.acked == 0 && sim_outcome_faults(outcome) == 0;
+    return strncmp(outcome->failure.evidence, CAUSE_LABEL, strlen(CAUSE_LABEL)) == 0;
 }
 
 /* Returns false if no single command minimizes the run. */
@@ -162,10 +157,10 @@ void sim_summary_next(const struct sim_program *program, const struct run_result
     struct sim_list list = {.out = program->out, .label = "next"};
     const bool broken = run_status(outcome) == SIM_EXIT_BROKEN;
 
-    if (sim_is_minimizable(outcome) && minimize_suggest(program, &outcome->options))
+    if (sim_is_minimizable(outcome, false) && minimize_suggest(program, &outcome->options))
         return;
-    if (broken && never_started(outcome) && program->arguments.replay == NULL)
-        sim_list_add(&list, TRY_ADVICE);
+    if (never_started(outcome) && program->arguments.replay == NULL)
+        sim_list_add(&list, SIM_TRY_ADVICE);
     else if (broken)
         sim_list_add(&list, "--record PLAN saves the run for the minimizer");
     else if (program->arguments.replay == NULL)
@@ -175,10 +170,11 @@ void sim_summary_next(const struct sim_program *program, const struct run_result
     sim_list_end(&list);
 }
 
-bool sim_is_minimizable(const struct run_result *outcome)
+bool sim_is_minimizable(const struct run_result *outcome, bool others_start)
 {
     return run_status(outcome) == SIM_EXIT_BROKEN &&
-           outcome->sim.verdict.property != OCTO_PROPERTY_NON_VACUOUS && !never_started(outcome);
+           outcome->sim.verdict.property != OCTO_PROPERTY_NON_VACUOUS &&
+           (others_start || !never_started(outcome));
 }
 
 void sim_summary_search_next(const struct sim_program *program, const struct sim_sums *sums)
@@ -192,8 +188,8 @@ void sim_summary_search_next(const struct sim_program *program, const struct sim
             return;
         sim_list_add(&list, "--seed %" PRIu64 " --record PLAN saves the run for the minimizer",
                      options.seed);
-    } else if (sums->broken > sums->known && sums->acked == 0) {
-        sim_list_add(&list, TRY_ADVICE);
+    } else if ((sums->broken > sums->known && sums->acked == 0) || sums->undecided == sums->runs) {
+        sim_list_add(&list, SIM_TRY_ADVICE);
     } else if (sums->broken == sums->known && sums->unmet[0] == '\0' && sums->last < UINT32_MAX) {
         sim_list_add(&list, "--seeds %" PRIu64 "..%" PRIu64 " runs more seeds", sums->last + 1,
                      sums->last + 9 * sums->runs);

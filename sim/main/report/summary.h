@@ -17,11 +17,14 @@ void sim_summary_clients(FILE *out, uint64_t acked, uint64_t failed, uint64_t un
 /* sim_summary_checks says what was checked in a run of Octo's own nodes that passed. */
 void sim_summary_checks(const struct sim_program *program, const struct run_result *outcome);
 
+#define SIM_TRY_ADVICE "--try shows each step of a run without faults"
+
 /* These suggest the next command, after one run or after a search of programs. */
 void sim_summary_next(const struct sim_program *program, const struct run_result *outcome);
 void sim_summary_search_next(const struct sim_program *program, const struct sim_sums *sums);
 
-/* sim_is_minimizable says whether the run has a failure that is worth a plan. */
-bool sim_is_minimizable(const struct run_result *outcome);
+/* sim_is_minimizable says whether the run has a failure that is worth a plan. A test that does not
+ * start has none, unless it has started with other seeds. */
+bool sim_is_minimizable(const struct run_result *outcome, bool others_start);
 
 #endif

@@ -188,6 +188,13 @@ enum sim_exit sim_folder(const struct sim_program *program)
         sim_plans_free(&plans);
         return SIM_EXIT_USAGE;
     }
+    if (plans.count == 0 && arguments->file != NULL) { /* The user may mean a scenario in it. */
+        sim_complain(program,
+                     "the folder '%s' has no plan or bundle; to run a scenario, give its file",
+                     arguments->replay);
+        sim_plans_free(&plans);
+        return SIM_EXIT_USAGE;
+    }
     request.known = &known;
     for (size_t i = 0; i < plans.count; i++) {
         struct run_result trial;

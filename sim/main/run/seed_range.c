@@ -236,7 +236,7 @@ static bool run_all(struct many *many)
         many->sums.known = many->groups.known_runs;
         many->signal = novelty == SIM_FAILURE_KNOWN ? 0 : many->signal;
         if (!many->sums.minimizable && novelty != SIM_FAILURE_KNOWN &&
-            sim_is_minimizable(&many->outcome)) {
+            sim_is_minimizable(&many->outcome, many->sums.ok > 0)) {
             many->sums.minimizable = true;
             many->sums.minimizable_seed = options.seed;
         }

@@ -467,7 +467,7 @@ void store_look(struct octo_world *world)
             hang_note(world);
     } else if (store->stage == STORE_WORK && work_due(world) == OCTO_NEVER &&
                !cluster_busy(world)) {
-        if (!planned && store->load.sequence <= 1)
+        if (!planned && !run_of(world)->programs->is_trial && store->load.sequence <= 1)
             observations_add(&run_of(world)->reached, OBSERVED_MISSING_EVIDENCE,
                              "an answer of the store within 'time'", 1);
         phase_begin(world, PHASE_FINAL);

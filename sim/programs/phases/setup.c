@@ -23,12 +23,18 @@ struct header {
     bool written;
     struct octo_verdict verdict;
     struct assertion_sets assertions;
-    uint64_t inputs_size; /* The lines of programs->cache->inputs follow, and then the clues. */
+    uint64_t inputs_size; /* The lines of programs->cache->inputs follow. */
 };
 
 static uint64_t offset_of(const struct octo_world *world, octo_node_id id)
 {
     return (run_of(world)->programs->cache->region * (OCTO_SIM_NODES_MAX + 1) + id) * IMAGE_BYTES;
+}
+
+/* The clues follow the inputs, and in a trial the last lines of each program follow those. */
+static uint64_t clues_offset(const struct octo_world *world, const struct header *header)
+{
+    return offset_of(world, 0) + sizeof *header + header->inputs_size;
 }
 
 uint64_t setup_combination(const struct octo_world *world)
@@ -88,7 +94,6 @@ static void images_make(const struct octo_world *asker)
     for (uint32_t i = 0; i < programs->vary.count; i++)
         vary_pin(&options, i, vary_choice(&asker->options, i));
     programs->makes_images = true;
-    programs->is_trial = false;
     texts_for_images(programs->texts);
     for (uint32_t i = 0; i < programs->cluster.role_count; i++)
         texts_for_images(programs->cluster.roles[i].texts);
@@ -118,8 +123,12 @@ static void images_make(const struct octo_world *asker)
                                   programs->cache->inputs != NULL ? strlen(programs->cache->inputs)
                                                                   : 0};
     const uint64_t at = offset_of(world, 0);
-    (void)storage_write(programs->cache->images, at + sizeof header + header.inputs_size,
-                        &run_of(world)->clues, sizeof(struct clues));
+    const uint64_t clues_at = clues_offset(world, &header);
+    (void)storage_write(programs->cache->images, clues_at, &run_of(world)->clues,
+                        sizeof(struct clues));
+    if (programs->is_trial)
+        (void)storage_write(programs->cache->images, clues_at + sizeof(struct clues),
+                            run_of(world)->trial.tails, trial_bytes(&options));
     if (storage_write(programs->cache->images, at + sizeof header, programs->cache->inputs,
                       header.inputs_size) == (int64_t)header.inputs_size)
         (void)storage_write(programs->cache->images, at, &header, sizeof header);
@@ -172,6 +181,17 @@ static bool inputs_take(const struct octo_world *world, const struct header *hea
     return read;
 }
 
+static void explanation_take(struct octo_world *world, const struct header *header)
+{
+    struct programs_run *const run = run_of(world);
+    const uint64_t at = clues_offset(world, header);
+
+    (void)storage_read(run->programs->cache->images, at, &run->clues, sizeof run->clues);
+    if (run->programs->is_trial)
+        (void)storage_read(run->programs->cache->images, at + sizeof run->clues, run->trial.tails,
+                           trial_bytes(&world->options));
+}
+
 void setup_begin(struct octo_world *world)
 {
     uint64_t *const region = &run_of(world)->programs->cache->region;
@@ -191,9 +211,7 @@ void setup_begin(struct octo_world *world)
     }
     run_of(world)->reached.assertions = header.assertions;
     if (header.verdict.property != OCTO_PROPERTY_NONE || header.verdict.undecided) {
-        (void)storage_read(run_of(world)->programs->cache->images,
-                           offset_of(world, 0) + sizeof header + header.inputs_size,
-                           &run_of(world)->clues, sizeof(struct clues));
+        explanation_take(world, &header);
         header.verdict.event = 0;
         run_of(world)->judgement.verdict = header.verdict;
         world->over = true;

@@ -28,9 +28,10 @@ static struct trial *trial_of(const struct octo_world *world)
     return &run_of(world)->trial;
 }
 
+/* The world of `setup-once` has no stages, and only keeps the last lines. */
 static bool is_on(const struct octo_world *world)
 {
-    return run_of(world)->programs->is_trial;
+    return run_of(world)->programs->is_trial && !run_of(world)->programs->makes_images;
 }
 
 size_t trial_bytes(const struct octo_sim_options *options)
@@ -61,7 +62,7 @@ void trial_line(struct octo_world *world, uint32_t computer, const char *text)
     const uint32_t incarnation = run_of(world)->computers[computer].incarnation;
     char line[TAIL_BYTES];
 
-    if (!is_on(world) || text[0] == '\0')
+    if (trial_of(world)->tails == NULL || text[0] == '\0')
         return;
     struct trial_tail *const tail = &trial_of(world)->tails[computer];
     if (tail->incarnation != incarnation)
@@ -79,7 +80,7 @@ void trial_tails_write(const struct octo_world *world, FILE *out)
 
     for (uint32_t computer = 1; is_on(world) && computer < FIRST_ACTION; computer++) {
         const struct trial_tail *const tail = &run->trial.tails[computer];
-        if (run->computers[computer].incarnation == 0)
+        if (run->computers[computer].incarnation == 0 && tail->count == 0)
             continue;
         fprintf(out, "  output    of %s%s\n", computer_name(run, computer, name),
                 tail->count == 0           ? ": none"
