@@ -216,7 +216,8 @@ class Causes(Reports):
             story = self.tool("octo-view", "--story", "-", "run.trace", status=0).stdout
             untold = re.search(rf"leaves out (\d+) of the {3 * restarts} faults", story)
             self.assertEqual(untold is not None, left_out, story)
-            self.assertEqual(story.count("is killed") + (int(untold[1]) if untold else 0), 3 * restarts, story)
+            told = re.findall(r"(?m)^ +[\d.]+ ms  n\d is killed$", story)
+            self.assertEqual(len(told) + (int(untold[1]) if untold else 0), 3 * restarts, story)
 
 
 class Commands(Reports):
