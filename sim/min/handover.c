@@ -92,8 +92,10 @@ static void isolation_add(struct octo_plan *plan, octo_node_id id, octo_time_ns 
     uint16_t links[OCTO_SIM_NODES_MAX + 1] = {0};
 
     for (octo_node_id other = 1; other <= plan->options.node_count; other++) {
-        links[id] |= other != id ? (uint16_t)(1u << other) : 0;
-        links[other] |= other != id ? (uint16_t)(1u << id) : 0;
+        if (other == id)
+            continue;
+        links[id] = (uint16_t)(links[id] | 1u << other);
+        links[other] = (uint16_t)(1u << id);
     }
     plan_line_set_links(&line, links);
     plan_line_set(&line, VALUE_FOR, length);
