@@ -118,7 +118,11 @@ class WriteBack(Model):
 
     def test_real_file_systems_write_back(self):
         for profile, bound in ("ext4", 45), ("xfs", 75), ("btrfs", 75):
-            self.assertEqual([self.survives(profile, bound + more, self.WRITES) for more in (-1, 1)], [False, True], profile)
+            self.assertEqual([self.survives(profile, bound + more, "echo 1234 1<>file") for more in (-1, 1)], [False, True],
+                             profile)
+
+    def test_a_rename_waits_only_for_the_commit_of_the_journal(self):
+        self.assertEqual([self.survives("ext4", age, "echo 1234 >new; sync new; mv new file") for age in (9, 11)], [False, True])
 
     def test_posix_does_not(self):
         self.assertFalse(self.survives("posix", 600, self.WRITES))
