@@ -254,10 +254,11 @@ uint32_t moment_on_disk(struct policies *policies, const struct fs_volume *volum
     return ppm / 4 + paced(policies, volume->world, (uint32_t)octo_min_u64(aimed, FIRST_PPM));
 }
 
-/* A program has one error path for each kind of operation on each kind of file, and often
- * another for a large write, or one that continues a record. So a seed selects
- * some of those, and tries each at its first few operations, however rare they are. Programs mostly
- * read while they start, and a failure of that hides all later work. */
+/* A program has one error path for each kind of operation on each kind of file, and often another
+ * for a large write, or one that continues a record. So a seed selects some of those, and tries
+ * each at its first few operations, however rare they are. Programs mostly read while they start,
+ * and a failure of that hides all later work. But each opening of a store reads other data, so its
+ * reads are selected anew. */
 uint32_t moment_of_error(struct policies *policies, const struct fs_volume *volume,
                          const struct fs_site *site, bool opens)
 {
@@ -265,11 +266,13 @@ uint32_t moment_of_error(struct policies *policies, const struct fs_volume *volu
     const struct fs_change *const newest = volume->fs.newest;
     const bool continues = site->size > 0 && newest != NULL && newest->op == OCTO_FS_WRITE &&
                            strcmp(simfs_change_path(newest), site->path) == 0;
-    const uint64_t shape = site->detail << 2 | (uint32_t)continues << 1 | (site->size > FS_BLOCK);
+    const bool reads = site->faults == 1u << IO_READ_FAILED || site->faults == 1u << IO_OPEN_FAILED;
+    const uint64_t life = opens && reads ? volume->host->incarnation : 0;
+    const uint64_t shape =
+        life << 32 | site->detail << 2 | (uint32_t)continues << 1 | (site->size > FS_BLOCK);
     const struct moment_count *const count =
         count_add(policies, world, MOMENT_ERROR, text_name(site->path) + octo_mix(shape));
     const uint64_t selection = plan_branch_seed(world, policies->error_selection);
-    const bool reads = site->faults == 1u << IO_READ_FAILED || site->faults == 1u << IO_OPEN_FAILED;
 
     policies->error_slot = (uint32_t)(count - policies->counts);
     if (count->faults >= ERRORS_PER_NAME || policies->error_count >= ERRORS_PER_RUN ||
@@ -278,7 +281,7 @@ uint32_t moment_of_error(struct policies *policies, const struct fs_volume *volu
         return 0;
     return policies->error_ppm / (uint32_t)octo_min_u64(count->in_faults, 16) /
            (site->faults == 1u << IO_KILL ? 4
-            : reads                       ? 2
+            : reads && !opens             ? 2
                                           : 1);
 }
 

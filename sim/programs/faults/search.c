@@ -231,9 +231,11 @@ uint32_t search_error_guide(struct fs_volume *volume, struct fs_site *site)
               run_of(world)->avoid != NULL)))
             site->faults &= ~(1u << fault);
     }
-    return site->faults != 0 && policies->error_ppm != 0 &&
-                   !store_has_had_enough(world, policies->error_count - policies->opening_errors)
-               ? moment_of_error(policies, volume, site, store_opens(world))
+    /* An opening has a limit of its own. */
+    const bool opens = store_opens(world);
+    const uint64_t errors = opens ? 0 : policies->error_count - policies->opening_errors;
+    return site->faults != 0 && policies->error_ppm != 0 && !store_has_had_enough(world, errors)
+               ? moment_of_error(policies, volume, site, opens)
                : 0;
 }
 
