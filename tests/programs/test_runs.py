@@ -136,7 +136,7 @@ time.sleep(999)
             self.assertEqual(run["refused_calls"].get(f"{name} (python3)"), count, run["refused_calls"])
 
     def test_what_programs_cannot_suffer_is_refused(self):
-        for more in "faults:\n  disk-lost-write: on\n", "faults:\n  disk-swap: on\n", "faults:\n  disk-read-error: on\n":
+        for more in "faults:\n  disk-lost-write: on\n", "faults:\n  disk-swap: on\n", "faults:\n  disk-short-read: on\n":
             self.scenario(client=WORKS, more=more)
             self.assertIn("programs do not support", self.tool("octo-sim", "--scenario", "test.yaml", status=2).stderr)
 
