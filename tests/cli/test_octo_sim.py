@@ -166,7 +166,7 @@ class Usage(unittest.TestCase):
             "--env", "--history", "--keep", "--sweep", "--calls", "--memory-hash", "--cost", "--coverage", "--coverage-only",
             "--no-checkpoints", "--counters", "--jobs", "--schema", "--init",
             "--seed", "--seeds", "--keep-going", "--known", "--fail-on-warning", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
-            "--io-errors", "--crash-cycles", "--machine-memory", "--file-system", "--unbounded", "--trace", "--html", "--record", "--replay", "--strict",
+            "--io-errors", "--crash-cycles", "--machine-memory", "--file-system", "--unbounded", "--trace", "--try", "--html", "--record", "--replay", "--strict",
             "--pack", "--near", "--verify", "--tries", "--no-search", "--exec", "--stacks", "--gdb",
             "--known", "--fail-on-warning", "--branch", "--until", "--dump", "--check-determinism", "--json", "--quiet", "--help", "--version"})
 

@@ -142,7 +142,10 @@ static bool report_await(const struct crew *crew, uint32_t job, struct try_repor
 
 void batch_run(const struct batch_settings *settings, const struct batch *batch)
 {
-    struct crew crew = {settings, batch, .group = 1, .workers = {work, &crew}};
+    struct crew crew = {.settings = settings,
+                        .batch = batch,
+                        .group = 1,
+                        .workers = {.work = work, .context = &crew}};
     struct try_report report;
     uint32_t taken = 0;
 
