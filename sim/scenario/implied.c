@@ -60,7 +60,7 @@ bool entries_imply(struct entries *entries)
     name_derive(file, name);
     (void)snprintf(summary, sizeof summary, "%s", file[0] != '\0' ? file : "scenario");
     for (char *at = summary; *at != '\0'; at++) /* The name of a file need not be UTF-8. */
-        *at = *at >= ' ' && *at <= '~' ? *at : '?';
+        *at = (char)(*at >= ' ' && *at <= '~' ? *at : '?');
     return (!has_programs(entries) || entry_imply(entries, "host", "programs")) &&
            entry_imply(entries, "summary", summary) &&
            entry_imply(entries, "name", name[0] != '\0' ? name : "scenario");

@@ -45,7 +45,7 @@ struct clues {
 
 /* clues_take is the observer's `clue`. clues_line follows a line of a command that gets operations,
  * and clues_exited each exit of a process on a computer. */
-void clues_take(struct octo_world *world, const struct linux_clue *clue);
+void clues_take(struct octo_world *world, const struct linux_clue *told);
 void clues_line(struct octo_world *world, uint32_t computer, const char *text, bool errors,
                 bool is_answer);
 void clues_exited(struct octo_world *world, const struct linux_exit *exit);
