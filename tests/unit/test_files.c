@@ -141,6 +141,23 @@ Test(files, a_chosen_loss_takes_along_what_depends_on_it)
     }
 }
 
+Test(files, ext4_commits_the_data_of_a_replacement_with_its_name)
+{
+    for (uint64_t seconds = 9; seconds <= 10; seconds++) {
+        uint64_t whole = 0, combinations = 1;
+        for (uint64_t choice = 0; choice < combinations; choice++) {
+            begin(OCTO_FS_EXT4);
+            script(A100 "write b 0 200 B; rename b a; dirsync .");
+            char cached[STATE_BYTES];
+            memcpy(cached, state_now(), sizeof cached);
+            simfs_advance(&fs, seconds * OCTO_SECOND);
+            combinations = power_loss(choice, 0, UINT32_MAX);
+            whole += strcmp(state_now(), cached) == 0;
+        }
+        cr_expect_eq(whole == combinations, seconds == 10);
+    }
+}
+
 /* ---- Calls ----------------------------------------------------------------------------------- */
 
 Test(files, calls_refuse_what_posix_refuses)

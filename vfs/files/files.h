@@ -90,6 +90,7 @@ struct fs_inode {
 
     uint64_t errors, errors_reported; /* These count failed syncs. */
     uint64_t renamed, renamed_at;     /* These are `sequence` and `made` of a durable rename. */
+    uint64_t replaced, replaced_at;   /* The same, of its latest rename over another file. */
     char path[OCTO_FS_PATH_BYTES];    /* This is its latest name, for the trace. */
 };
 

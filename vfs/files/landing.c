@@ -58,12 +58,23 @@ static bool is_lone(const struct fs_rules *rules, const struct fs_change *write)
     return rules->size_needs_a_write && write->inode->inside.count == 1;
 }
 
+static bool is_committed(const struct fs *fs, uint64_t made)
+{
+    return fs->rules.commit_seconds != 0 &&
+           fs->now - made >= fs->rules.commit_seconds * OCTO_SECOND;
+}
+
 bool simfs_is_withdrawn(const struct fs *fs, const struct fs_change *change,
                         enum fs_outcome outcome)
 {
+    const struct fs_inode *const inode = change->inode;
+
     if (simfs_changes_name(change))
-        return outcome == FS_LOST && fs->rules.commit_seconds != 0 &&
-               fs->now - change->made >= fs->rules.commit_seconds * OCTO_SECOND;
+        return outcome == FS_LOST && is_committed(fs, change->made);
+    /* Linux: ext4_rename starts to write the appends of a file that replaces another. */
+    if (fs->rules.sized_replacement && change->appends && change->sequence < inode->replaced &&
+        is_committed(fs, inode->replaced_at))
+        return outcome != FS_WHOLE;
     return outcome == FS_ZEROS && is_lone(&fs->rules, change) && units_of(change, FS_BLOCK) == 1;
 }
 

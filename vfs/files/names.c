@@ -249,6 +249,10 @@ int simfs_name_change(struct fs *fs, enum octo_fs_op op, struct fs_inode *inode,
         pool_give(fs->pool, change, sizeof *change);
     } else {
         simfs_append(fs, change);
+        if (change->replaces) {
+            inode->replaced = change->sequence;
+            inode->replaced_at = change->made;
+        }
     }
     return 0;
 }
