@@ -4,8 +4,10 @@
 usage: test_stores.py BUILD [Mistakes | Stores | CrashTests | Long]
 """
 import json
+import pathlib
 import re
 import shutil
+import subprocess
 import unittest
 
 from scenario import BUILD, Case
@@ -170,6 +172,15 @@ class Long(StoreCase):
     def test_the_correct_store_passes_many_seeds_and_a_sweep(self):
         self.store()
         self.search("--seeds", "1..2000", status=0)
+        self.search("--sweep", "plans", status=0)
+
+    def test_sqlite_passes_many_seeds_and_a_sweep(self):
+        source = pathlib.Path(__file__).with_name("sqlite_store.c")
+        subprocess.run(["cc", "-O1", "-static", "-o", self.folder / "adapter", source, "-lsqlite3", "-lm"], check=True,
+                       capture_output=True)
+        self.scenario(mix="swarm", node="exec $OCTO_FILES/adapter", workload="store", functions=FUNCTIONS, time="20s",
+                      more="edition: 2\n")
+        self.search("--seeds", "1..500", status=0)
         self.search("--sweep", "plans", status=0)
 
 
