@@ -147,6 +147,8 @@ static void next_print(const struct sim_program *program)
     fputs("  next     ", program->out);
     word_print(program->out, program->path);
     word_print(program->out, arguments->scenario_name);
+    if (arguments->options.node_count != arguments->scenario.options.node_count)
+        fprintf(program->out, " --nodes %u", (unsigned)arguments->options.node_count);
     for (uint32_t i = 0; i < arguments->environment.count; i++) {
         fputs(" --env", program->out);
         word_print(program->out, arguments->environment.settings[i]);
