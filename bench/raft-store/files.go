@@ -14,13 +14,17 @@ func makeDirectory(path string) {
 	syncDirectory(".")
 }
 
-// replaceFile writes a file atomically. The new name is durable once its directory is synced.
-func replaceFile(path string, content []byte) {
-	file, err := os.Create(path + ".tmp")
+func writeFile(path string, content []byte) {
+	file, err := os.Create(path)
 	must(err)
 	_, err = file.Write(content)
 	must(err)
 	must(file.Sync())
 	must(file.Close())
+}
+
+// replaceFile writes a file atomically. The new name is durable once its directory is synced.
+func replaceFile(path string, content []byte) {
+	writeFile(path+".tmp", content)
 	must(os.Rename(path+".tmp", path))
 }

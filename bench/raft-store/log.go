@@ -64,6 +64,9 @@ func openLog(directory string) *logStore {
 			must(l.file.Truncate(int64(size)))
 		}
 	}
+	if mistake == "term-forgotten" {
+		maps.DeleteFunc(l.values, func(key, _ string) bool { return key != "ID" })
+	}
 	l.sync() // A killed process may have left a record in the page cache.
 	logger.Info("opened the log", "first", l.first(), "last", l.last())
 	return l
@@ -193,9 +196,13 @@ func (l *logStore) StoreLogs(entries []*raft.Log) error {
 func (l *logStore) DeleteRange(from, to uint64) error {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	l.rewrite(slices.DeleteFunc(l.entries, func(entry *raft.Log) bool {
+	suffix := from > l.first()
+	l.entries = slices.DeleteFunc(l.entries, func(entry *raft.Log) bool {
 		return from <= entry.Index && entry.Index <= to
-	}))
+	})
+	if mistake != "truncation-not-stored" || !suffix {
+		l.rewrite(l.entries)
+	}
 	return nil
 }
 

@@ -104,14 +104,26 @@ func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 	if mistake != "snapshot-not-isolated" {
 		frozen.Lists = maps.Clone(m.Lists)
 	}
+	if mistake == "sessions-not-saved" {
+		clear(frozen.Sessions)
+	}
 	return &machineSnapshot{&m.mutex, frozen}, nil
 }
 
 func (m *machine) Restore(source io.ReadCloser) error {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
-	m.contents, m.applied = contents{}, 0
-	return json.NewDecoder(source).Decode(&m.contents)
+	var restored contents
+	if err := json.NewDecoder(source).Decode(&restored); err != nil {
+		return err
+	}
+	if mistake == "restore-merges" {
+		for key, list := range m.Lists {
+			restored.Lists[key] = append(list, restored.Lists[key]...)
+		}
+	}
+	m.contents, m.applied = restored, 0
+	return nil
 }
 
 // persistTime stands for the encoding of a large state, because computing takes no virtual time.

@@ -117,6 +117,9 @@ func (s *server) transfer(host string) error {
 			err := s.raft.LeadershipTransferToServer(member.ID, member.Address).Error()
 			if err != nil {
 				s.failedTransfers[member.ID] = s.raft.CurrentTerm()
+				if mistake == "transfer-not-aborted" && member.ID != s.id {
+					s.servingTerm.Store(0) // It leaves the clients to a successor.
+				}
 			}
 			return err
 		}

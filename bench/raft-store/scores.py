@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 """Scores the search, octo-min and `octo-sim --verify` on the mistakes of the Raft store.
 
-With --search, it gives the first of 64 seeds of store.yaml that fails with each mistake. Otherwise,
+With --search, it gives the first of 64 seeds of store.yaml that fails with each mistake. With --cpu, it gives the CPU
+seconds of all processes up to the first failure instead, however many seeds that takes. Otherwise,
 for each mistake it records a failing run with many faults, minimizes that, and verifies the result after three harmless
 rebuilds and after the fix. FOLDER keeps each plan and result, and a step whose file is there is not repeated.
 A name that ends in .plan is a failure of another program, which is only minimized.
 """
 import argparse
+import importlib
 import json
 import pathlib
 import re
@@ -15,9 +17,14 @@ import subprocess
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent / "real-bugs"))
+meter = importlib.import_module("meter")
+
 MISTAKES = ["log-not-synced", "rename-not-synced", "torn-tail-kept", "lease-never-expires", "read-before-barrier",
             "unknown-as-refused", "id-reused", "members-from-flags"]
 SET_ASIDE = ["snapshot-not-isolated", "old-lease-ignored", "bootstrap-when-alone", "old-member-kept"]
+UNTUNED = ["heartbeat-commits", "term-forgotten", "truncation-not-stored", "snapshot-in-place", "stale-snapshot-installed",
+           "restore-merges", "sessions-not-saved", "transfer-not-aborted"]
 REBUILDS = ["logging", "slow-start", "flags"]
 ANSWERS = {0: "fixed", 1: "fails", 4: "cannot tell"}
 FAULT = re.compile(r"(?m)^(?:crash|crash-at-io|partition|pause|damage|action|release|client-fault|step) (?!.* none$)")
@@ -25,6 +32,7 @@ SMALL = re.compile(r"(?m)^(?:message-\w+|connection-reset|preemption|clock|disk|
 NOISY_FAULTS = 6
 PLAIN_SEEDS = 16
 SEEDS = 64
+LAST_SEED = 1000000
 
 
 def cpu_seconds() -> float:
@@ -33,13 +41,13 @@ def cpu_seconds() -> float:
 
 
 class Subject:
-    def __init__(self, tools: pathlib.Path, folder: pathlib.Path, name: str) -> None:
-        self.tools, self.name = tools, name
+    def __init__(self, tools: pathlib.Path, folder: pathlib.Path, name: str, compiled: bool) -> None:
+        self.tools, self.name, self.compiled = tools, name, compiled
         self.folder = folder / pathlib.Path(name).stem
         self.foreign = name.endswith(".plan")
         self.given = pathlib.Path(name).resolve() if self.foreign else self.folder / "given.plan"
         self.small = self.folder / "small.plan"
-        self.programs = HERE.parent.parent if self.foreign else self.folder / "programs"
+        self.programs = HERE.parent.parent if self.foreign else self.folder if compiled else self.folder / "programs"
         self.folder.mkdir(parents=True, exist_ok=True)
 
     def tool(self, name: str, *words: object) -> subprocess.CompletedProcess[str]:
@@ -49,7 +57,7 @@ class Subject:
         return done
 
     def compile(self, mistake: str, rebuild: str = "plain") -> None:
-        if not self.foreign:
+        if not self.foreign and not self.compiled:
             subprocess.run([HERE / "compile", self.programs, mistake, rebuild], check=True)
 
     def fails(self, *words: object) -> bool:
@@ -67,6 +75,25 @@ class Subject:
             if run["property"] is not None:
                 return [str(seed), run["property"]]
         return ["none", ""]
+
+    def search_within(self, cap: float) -> list[str]:
+        """Returns the CPU seconds up to the first failure, the number of finished runs, and the failure's signature."""
+        self.compile(self.name)
+        words = [self.tools / "octo-sim", "--json", "--scenario", "./store.yaml", "--seeds", f"1..{LAST_SEED}"]
+        runs = 0
+        with meter.Command(words, self.programs, cap) as command:
+            for seconds, line in command:
+                run = json.loads(line)
+                if seconds > cap:
+                    break
+                if run.get("summary"):
+                    continue
+                runs += 1
+                if run["verdict"] == "broken" and run["property"] != "non-vacuous":
+                    return [f"{seconds:.1f}", str(runs), run["signature"]]
+        if command.seconds < cap:
+            sys.exit(f"{self.name}: the search ended with {command.status} after {runs} runs: {command.errors}")
+        return [f"over {cap:g}", str(runs), ""]
 
     def record(self) -> None:
         """Takes a failing seed, or else mixes the mistake's plan with a seed's faults, and leaves out its waits."""
@@ -127,18 +154,32 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("folder", type=pathlib.Path)
-    parser.add_argument("names", nargs="*", help="default: the eight that are not set aside; with --search, all")
+    parser.add_argument("names", nargs="*", help="default: the eight that Octo is tuned on; in a search, all")
     parser.add_argument("--search", action="store_true", help="only search")
+    parser.add_argument("--cpu", type=float, metavar="SECONDS", help="only search, for at most this CPU time for each name")
+    parser.add_argument("--compiled", action="store_true", help="search with the programs that are in FOLDER/NAME")
     parser.add_argument("--no-verify", action="store_true", help="only minimize")
     arguments = parser.parse_args()
+    searches = arguments.search or arguments.cpu is not None
+    if arguments.cpu is not None and not arguments.cpu > 0:
+        parser.error("--cpu needs a positive number")
+    if arguments.compiled and not searches:
+        parser.error("--compiled needs --search or --cpu")
+    names = arguments.names or MISTAKES + (SET_ASIDE + UNTUNED if searches else [])
+    for name in names:
+        if arguments.compiled and not (arguments.folder / name / "store").exists():
+            parser.error(f"{arguments.folder / name} has no compiled store")
     columns = ["Failure", "Faults", "Small lines", "Cost in runs", "Rate", *REBUILDS, "the fix"]
-    if arguments.search:
+    if arguments.cpu:
+        columns = ["Mistake", "CPU seconds", "Runs", "Failure"]
+    elif arguments.search:
         columns = ["Mistake", "First failing seed", "Property"]
     print("| " + " | ".join(columns) + " |\n" + "|---" * len(columns) + "|")
-    for name in arguments.names or MISTAKES + (SET_ASIDE if arguments.search else []):
-        subject = Subject(arguments.build.resolve() / "tools", arguments.folder.resolve(), name)
-        if arguments.search:
-            cells = [f"{name} (set aside)" if name in SET_ASIDE else name, *subject.search()]
+    for name in names:
+        subject = Subject(arguments.build.resolve() / "tools", arguments.folder.resolve(), name, arguments.compiled)
+        if searches:
+            label = name + (" (set aside)" if name in SET_ASIDE else " (untuned)" if name in UNTUNED else "")
+            cells = [label, *(subject.search_within(arguments.cpu) if arguments.cpu else subject.search())]
         else:
             cells = subject.row(not arguments.no_verify)
         print("| " + " | ".join(cells) + " |", flush=True)

@@ -75,12 +75,16 @@ func (s *snapshotStore) prune() {
 func (s *snapshotStore) save(file *snapshotFile) error {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	if s.newest != nil && file.Meta.Index < s.newest.Meta.Index {
+	if s.newest != nil && file.Meta.Index < s.newest.Meta.Index && mistake != "stale-snapshot-installed" {
 		return errSuperseded
 	}
 	content, err := json.Marshal(file)
 	must(err)
-	replaceFile(filepath.Join(s.directory, file.Meta.ID), content)
+	write := replaceFile
+	if mistake == "snapshot-in-place" {
+		write = writeFile
+	}
+	write(filepath.Join(s.directory, file.Meta.ID), content)
 	s.sync()
 	s.newest = file
 	s.log.continueFrom(file.Meta.Index, file.Meta.Term)

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -13,7 +14,10 @@ import (
 
 const raftPort = ":7001"
 
-type transport struct{ *raft.NetworkTransport }
+type transport struct {
+	*raft.NetworkTransport
+	committed *atomic.Uint64 // the commit index of the latest request that was no heartbeat
+}
 
 // SetHeartbeatHandler declines the library's fast path, so only its main loop changes the term.
 func (transport) SetHeartbeatHandler(func(raft.RPC)) {}
@@ -23,6 +27,11 @@ func (t transport) AppendEntries(id raft.ServerID, peer raft.ServerAddress,
 	request *raft.AppendEntriesRequest, response *raft.AppendEntriesResponse) error {
 	if request.PrevLogEntry == 0 && len(request.Entries) == 0 {
 		time.Sleep(electionTimeout / 5)
+		if mistake == "heartbeat-commits" {
+			request.LeaderCommitIndex = t.committed.Load()
+		}
+	} else {
+		t.committed.Store(request.LeaderCommitIndex)
 	}
 	return t.NetworkTransport.AppendEntries(id, peer, request, response)
 }
@@ -46,7 +55,7 @@ func newTransport(id raft.ServerID) transport {
 		MaxPool:         3,
 		MaxRPCsInFlight: 1,
 		Timeout:         networkTimeout,
-	})}
+	}), new(atomic.Uint64)}
 }
 
 type address string

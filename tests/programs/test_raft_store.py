@@ -31,7 +31,7 @@ class Mistakes(Store):
         rows = re.findall(r"(?m)^\|[a-z ]+\| `([a-z-]+)` (†)?", (STORE / "README.md").read_text())
         self.assertCountEqual(re.findall(r'mistake [!=]= "(.*?)"', source), [plan.stem for plan in PLANS])
         self.assertCountEqual([name for name, _ in rows], [plan.stem for plan in PLANS])
-        self.assertEqual([mark for _, mark in rows], 4 * ["", "", "†"])
+        self.assertEqual([mark for _, mark in rows], 4 * ["", "", "†"] + 8 * [""])
 
     def test_each_plan_shows_its_mistake(self):
         for plan in PLANS:
