@@ -253,6 +253,20 @@ void verdict_extend(struct octo_verdict *verdict, enum octo_property property, c
     verdict_store(verdict, property, &texts, &subject);
 }
 
+void verdict_rename(struct octo_verdict *verdict, const char *signature, const char *why)
+{
+    struct stored stored = {.finding = verdict_finding(verdict)};
+
+    octo_assert(verdict->property != OCTO_PROPERTY_NONE);
+    memcpy(stored.finding.former, stored.finding.signature, VERDICT_SIGNATURE_BYTES);
+    (void)snprintf(stored.finding.signature, VERDICT_SIGNATURE_BYTES, "%s", signature);
+    (void)snprintf(verdict->why, sizeof verdict->why, "%s", why);
+    unquote(verdict->why);
+    stored.seal = seal_of(verdict);
+    verdict->undecided_why[STORED_AT - 1] = '\0';
+    memcpy(verdict->undecided_why + STORED_AT, &stored, sizeof stored);
+}
+
 void verdict_undecided(struct octo_verdict *verdict, const char *why)
 {
     verdict->undecided = true;

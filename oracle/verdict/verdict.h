@@ -110,6 +110,10 @@ void verdict_set(struct octo_verdict *verdict, enum octo_property property, cons
 void verdict_extend(struct octo_verdict *verdict, enum octo_property property, const char *before,
                     const char *after);
 
+/* verdict_rename gives a violation another sentence, and a signature that is taken as it is. The
+ * signature so far becomes the former one. */
+void verdict_rename(struct octo_verdict *verdict, const char *signature, const char *why);
+
 /* verdict_undecided records that a check could not finish. */
 void verdict_undecided(struct octo_verdict *verdict, const char *why);
 

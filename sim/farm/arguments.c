@@ -157,6 +157,8 @@ static const struct command_flag flags[] = {
     {"shard", 0, "I/N", "run only the Ith of N shares of the seeds", COMMAND_CUSTOM,
      .take = shard_take, .wants = "I/N with 1 <= I <= N, as in 2/4"},
 
+    SIM_TEST_FLAGS,
+
     COMMAND_HEADING("Resources"),
     {"jobs", 0, "N",
      "worker processes: 1 to 1024 (default: the CPUs that affinity and cgroup quota allow)",
@@ -225,6 +227,7 @@ static const struct command_flag flags[] = {
 
 static const char usage[] =
     "%1$s [--scenario NAME]... [--seeds A..B] [--for TIME] [--db FILE] [FLAG]...\n"
+    "       %1$s [--seeds A..B] [--for TIME] [FLAG]... -- COMMAND [ARGUMENT]...\n"
     "       %1$s report [--ndjson FILE] [--junit FILE] [--html FILE [--pictures]] [FLAG]... DB\n"
     "       %1$s merge OUT IN...";
 
@@ -362,11 +365,21 @@ static bool has_outputs(const struct farm_arguments *arguments)
     return false;
 }
 
+static bool test_take(struct farm_arguments *arguments)
+{
+    char error[OCTO_SCENARIO_ERROR_BYTES];
+
+    if (test_command_save(&arguments->test, error))
+        return arguments->test.words == NULL || scenario_take(arguments, arguments->test.scenario);
+    farm_complain("%s", error);
+    return false;
+}
+
 static bool finish(struct farm_arguments *arguments)
 {
     const int files = arguments->file_count;
     const char *const page = arguments->outputs[FARM_HTML];
-    if (!outputs_differ(arguments))
+    if (!outputs_differ(arguments) || !test_take(arguments))
         return false;
     if (arguments->pictures && (page == NULL || strcmp(page, "-") == 0)) {
         farm_complain("--pictures needs --html FILE: the pictures are written beside the page");
@@ -456,6 +469,8 @@ bool farm_arguments_parse(struct farm_arguments *arguments, int argc, char **arg
     if (arguments->command != FARM_RUN) {
         argc--;
         argv++;
+    } else {
+        argc = test_command_split(&arguments->test, argc, argv);
     }
     const enum command_verdict verdict = command_parse(&command, argc, argv, arguments, &given);
     arguments->shown = verdict == COMMAND_SHOWN;

@@ -3,6 +3,7 @@
 #define OCTO_FARM_ARGUMENTS_H
 
 #include "common/text/text.h"
+#include "sim/main/test_command.h"
 #include "sim/run/known/known.h"
 #include "sim/sim.h"
 
@@ -36,7 +37,8 @@ struct farm_arguments {
     const char
         *given[FARM_SCENARIOS_MAX]; /* how each was named: a name or a path; NULL: by "all" */
     uint32_t scenario_count;
-    bool host_given; /* `host` overrides that of each scenario. */
+    struct test_command test; /* Its scenario is among them. */
+    bool host_given;          /* `host` overrides that of each scenario. */
     enum octo_sim_host host;
     bool ranged; /* --seeds first .. last, both included */
     uint64_t first, last;

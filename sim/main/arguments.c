@@ -7,6 +7,7 @@
 #include "sim/main/run/plan_folder.h"
 #include "sim/main/run_flags.h"
 #include "sim/plan/values.h"
+#include "sim/plan/folder.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/schema.h"
 
@@ -118,6 +119,9 @@ static const struct command_flag flags[] = {
      "save "
      "the plans of failures in FOLDER",
      COMMAND_TEXT, INTO(sweep), .wants = OUTPUT},
+    SIM_TEST_FLAGS,
+    {"print-scenario", 0, "", "print the scenario that the command stands for, and do not run it",
+     COMMAND_SWITCH, INTO(print_scenario)},
     SIM_RUN_FLAGS,
 
     COMMAND_HEADING("Replay and verify"),
@@ -202,6 +206,7 @@ static const struct command_flag flags[] = {
 
 #define USAGE                                                                 \
     "%1$s SCENARIO|PLAN|BUNDLE [FLAG]...\n"                                   \
+    "       %1$s [--seeds A..B] [FLAG]... -- COMMAND [ARGUMENT]...\n"         \
     "       %1$s [--seed N] [--nodes N] [--ops N] [--faults MIX] [FLAG]...\n" \
     "       %1$s --seeds A..B [--keep-going] [FLAG]...\n"                     \
     "       %1$s --scenario NAME|FILE [--seed N|--seeds A..B] [FLAG]..."
@@ -241,19 +246,21 @@ static void version_print(const void *values)
            program->machine->name, program->machine->version, COMPILER);
 }
 
-/* Returns how many words are not for gdb. */
+/* Returns how many words are neither for gdb nor the command of a test. */
 static int own_count(struct sim_arguments *arguments, int argc, char **argv)
 {
     bool debugs = false;
 
     for (int i = 1; i < argc; i++) {
+        if (!debugs && strcmp(argv[i], "--") == 0)
+            break;
         debugs |= strncmp(argv[i], "--gdb", strlen("--gdb")) == 0;
         if (debugs && strcmp(argv[i], "--") == 0) {
             arguments->gdb_words = argv + i + 1;
             return i;
         }
     }
-    return argc;
+    return test_command_split(&arguments->test, argc, argv);
 }
 
 /* Applies every flag on top of the current options. Returns false if the command line is
@@ -267,6 +274,7 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
         .about = about,
         .examples = "  %1$s --seed 42\n"
                     "  %1$s test.yaml --seeds 1..100 --jobs 4\n"
+                    "  %1$s --seeds 1..100 -- pytest tests/test_cluster.py\n"
                     "  %1$s bug.plan --html bug.html\n",
         .notes = ending,
         .flags = flags,
@@ -353,6 +361,47 @@ static bool file_take(struct sim_program *program)
     return true;
 }
 
+/* A fix is tested within the limits of its plan, unless the flags give others. */
+static void limits_inherit(struct sim_arguments *arguments)
+{
+    struct test_command *const test = &arguments->test;
+    char error[OCTO_PLAN_ERROR_BYTES];
+    struct octo_plan plan;
+    const uint64_t *const values = plan.options.tuning.engine_values;
+
+    if (plan_skim(&plan, arguments->verify, error) &&
+        programs_have_test(programs_of(&plan.options))) {
+        if (!test->stall.given)
+            test->stall = (struct test_time){true, values[PROGRAMS_STALL]};
+        if (!test->limit.given)
+            test->limit = (struct test_time){true, values[PROGRAMS_TIME]};
+    }
+    octo_plan_free(&plan);
+}
+
+/* Takes the command after `--` as a scenario. */
+static bool test_take(struct sim_program *program)
+{
+    struct sim_arguments *const arguments = &program->arguments;
+    const bool given = arguments->test.words != NULL;
+    char error[OCTO_SCENARIO_ERROR_BYTES] = "";
+
+    if (given && arguments->verify != NULL && !sim_is_folder(arguments->verify))
+        limits_inherit(arguments);
+    if (given && (arguments->scenario_name != NULL || arguments->replay != NULL ||
+                  sim_is_folder(arguments->verify)))
+        (void)snprintf(error, sizeof error,
+                       "a command after -- takes the place of a scenario, a plan or a folder; only "
+                       "--verify PLAN goes with it");
+    else if (arguments->print_scenario && (!given || arguments->verify != NULL))
+        (void)snprintf(error, sizeof error, "--print-scenario needs a command after --");
+    else if (test_command_save(&arguments->test, error) && given && arguments->verify == NULL)
+        arguments->scenario_name = arguments->test.scenario;
+    if (error[0] != '\0')
+        sim_complain(program, "%s", error);
+    return error[0] == '\0';
+}
+
 /* Loads the scenario that the flags name, and then applies the flags again on top of its options,
  * so that their order does not matter. */
 static bool take_scenario(struct sim_program *program, int argc, char **argv, uint32_t *given)
@@ -384,6 +433,9 @@ static bool take_scenario(struct sim_program *program, int argc, char **argv, ui
         arguments->first = 1;
         arguments->last = seeds;
     }
+    if (arguments->test.lists && arguments->many)
+        arguments->last = arguments->first;
+    arguments->quiet |= arguments->test.lists;
     return true;
 }
 
@@ -436,16 +488,22 @@ void sim_avoidances_take(struct sim_arguments *arguments)
 static bool single_avoids(struct sim_program *program)
 {
     struct sim_arguments *const arguments = &program->arguments;
+    static struct sim_known known;
     char error[SIM_KNOWN_ERROR_BYTES];
     const bool plan = arguments->replay != NULL && !sim_is_folder(arguments->replay);
 
     if (arguments->known == NULL || (arguments->scenario_name == NULL && !plan) ||
-        arguments->many || arguments->sweep != NULL ||
-        sim_known_avoid_file(arguments->known, plan ? NULL : &arguments->scenario,
-                             arguments->quiet ? NULL : program->name, error))
+        arguments->many || arguments->sweep != NULL)
         return true;
-    sim_complain(program, "%s", error);
-    return false;
+    if (!sim_known_read(&known, arguments->known, error)) {
+        sim_complain(program, "%s", error);
+        return false;
+    }
+    if (!plan)
+        sim_known_avoid(&known, arguments->known, &arguments->scenario, 1,
+                        arguments->quiet ? NULL : program->name);
+    program->known = &known;
+    return true;
 }
 
 bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
@@ -464,7 +522,7 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
     }
     if (arguments->shown || arguments->list_scenarios || arguments->init != NULL)
         return true;
-    if (arguments->file != NULL && !file_take(program))
+    if ((arguments->file != NULL && !file_take(program)) || !test_take(program))
         return false;
     programs_inspection = (struct programs_inspection){.output_count = 0};
     if (arguments->scenario_name != NULL && !take_scenario(program, argc, argv, &given))
@@ -472,6 +530,11 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
     if (!octo_sim_host_narrow(&arguments->options, error)) {
         sim_complain(program, "%s", error);
         return false;
+    }
+    if (arguments->print_scenario) {
+        fputs(scenario_entry_of(&arguments->options)->text, stdout);
+        arguments->shown = true;
+        return true;
     }
     if (!sim_flags_fit(program, given) || !single_avoids(program))
         return false;

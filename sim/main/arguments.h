@@ -3,8 +3,9 @@
 #define OCTO_SIM_MAIN_ARGUMENTS_H
 
 #include "common/text/text.h"
+#include "sim/main/test_command.h"
 #include "sim/scenario.h"
-#include "sim/scenario/environment.h"
+#include "sim/scenario/programs.h"
 #include "sim/sim.h"
 
 #include <stdio.h>
@@ -18,7 +19,8 @@ struct sim_arguments {
     const char *scenario_name; /* as given; NULL: none */
     struct octo_scenario scenario;
     struct environment environment; /* of --env */
-    bool list_scenarios, schema;
+    struct test_command test;       /* Its scenario is then `scenario_name`, except for --verify. */
+    bool list_scenarios, schema, print_scenario;
     bool many; /* --seeds first .. last, both included */
     uint64_t first, last;
     bool keep_going;
@@ -50,6 +52,11 @@ struct sim_arguments {
     bool shown; /* --help, --version or --schema is answered: nothing is left to do. */
 };
 
+static inline bool sim_runs_test(const struct sim_arguments *arguments)
+{
+    return programs_have_test(programs_of(&arguments->options));
+}
+
 static inline bool sim_inspects(const struct sim_arguments *arguments)
 {
     return arguments->stacks || arguments->command_count > 0 || arguments->gdb != NULL;
@@ -67,9 +74,12 @@ struct sim_program {
     char **argv;
     const struct octo_machine *machine;
     struct sim_arguments arguments;
-    struct cost_account *cost; /* of --cost, or NULL */
-    FILE *out;                 /* where the report goes */
-    bool colour;               /* use colour on `out` */
+    struct cost_account *cost;     /* of --cost, or NULL */
+    const struct sim_known *known; /* of --known, for seeds and single plans; or NULL */
+    struct test_search *tests;     /* during a search of a `test`; otherwise NULL */
+    bool stdout_is_taken;          /* by a flag with the value - */
+    FILE *out;                     /* where the report goes */
+    bool colour;                   /* use colour on `out` */
 };
 
 /* sim_arguments_parse fills program->arguments from argv. On bad usage it prints one line on

@@ -67,8 +67,10 @@ static enum sim_exit dispatch(struct sim_program *program)
                                    arguments->history, arguments->pack, arguments->coverage};
     for (size_t i = 0; i < sizeof outputs / sizeof outputs[0]; i++) {
         if (outputs[i] != NULL && command_output_is_standard(outputs[i]))
-            program->out = stderr;
+            program->stdout_is_taken = true;
     }
+    if (program->stdout_is_taken || (sim_runs_test(arguments) && !arguments->json))
+        program->out = stderr;
     program->colour = wants_colour(program->out);
     if (!sim_coverage_begin(program))
         return SIM_EXIT_USAGE;
@@ -153,6 +155,8 @@ int octo_sim_main(int argc, char **argv, const struct octo_machine *machine)
     const enum sim_exit status = program.arguments.cost && !program.arguments.shown
                                      ? dispatch_metered(&program)
                                      : dispatch(&program);
+    if (status == SIM_EXIT_OK && program.arguments.record == NULL && !program.arguments.shown)
+        test_command_drop(&program.arguments.test);
     errno = 0;
     if (fflush(stdout) != 0 || ferror(stdout) != 0) {
         sim_complain(&program, "cannot write to standard output: %s",

@@ -29,6 +29,7 @@ static const struct command_flag flags[] = {
      INTO(scenario), .groups = SIM_GIVEN_RUN},
     {"known", 0, "FILE", "programs: the file that the seed's replay command names", COMMAND_TEXT,
      INTO(known), .groups = SIM_GIVEN_RUN},
+    SIM_TEST_FLAGS,
     SIM_RUN_FLAGS,
 
     COMMAND_HEADING("Search"),
@@ -86,7 +87,8 @@ static uint32_t take_all(struct arguments *arguments, int argc, char **argv)
     const struct command command = {
         .name = min_called,
         .usage = "%1$s [--seed N] [--nodes N] [--ops N] [--faults MIX] [FLAG]...\n"
-                 "       %1$s PLAN [FLAG]...",
+                 "       %1$s PLAN [FLAG]...\n"
+                 "       %1$s --seed N [FLAG]... -- COMMAND [ARGUMENT]...",
         .about = intro,
         .examples = "  %1$s --scenario ./test.yaml --seed 7 -o bug.plan\n"
                     "  %1$s long.plan --for 10m -o bug.plan\n",
@@ -127,6 +129,7 @@ void min_arguments_parse(struct arguments *arguments, int argc, char **argv,
     *arguments = (struct arguments){.options = octo_sim_options_default(), .for_ns = OCTO_NEVER};
     arguments->users = name_take(argc, argv, machine);
     arguments->options.host = OCTO_SIM_HOST_USUAL;
+    argc = test_command_split(&arguments->test, argc, argv);
     if (take_all(arguments, argc, argv) != 0 && arguments->plan != NULL)
         refuse("%s", "the plan says which run it is, so it cannot be combined with --seed, "
                      "--nodes, --ops, --known and the like");
@@ -139,14 +142,24 @@ void min_arguments_parse(struct arguments *arguments, int argc, char **argv,
          (arguments->html != NULL && command_same_file(arguments->pack, arguments->html))))
         refuse("--pack needs a file of its own, not '%.60s'", arguments->pack);
     char error[OCTO_SCENARIO_ERROR_BYTES];
+    if (arguments->test.words != NULL && (arguments->scenario != NULL || arguments->plan != NULL))
+        refuse("%s", "a command after -- takes the place of a scenario or a plan");
+    if (!test_command_save(&arguments->test, error))
+        refuse("%s", error);
+    if (arguments->test.words != NULL)
+        arguments->scenario = arguments->test.scenario;
     if (arguments->scenario != NULL) {
+        static struct sim_known known;
         struct octo_scenario scenario;
         if (!octo_scenario_load(arguments->scenario, &scenario, error))
             refuse("%s", error);
         char why[SIM_KNOWN_ERROR_BYTES];
-        if (arguments->known != NULL &&
-            !sim_known_avoid_file(arguments->known, &scenario, NULL, why))
-            refuse("%s", why);
+        if (arguments->known != NULL) {
+            if (!sim_known_read(&known, arguments->known, why))
+                refuse("%s", why);
+            sim_known_avoid(&known, arguments->known, &scenario, 1, NULL);
+            arguments->known_entries = &known;
+        }
         arguments->options = scenario.options;
         const uint32_t given = take_all(arguments, argc, argv);
         char note[SIM_FAULTS_NOTE_BYTES];

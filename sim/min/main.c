@@ -9,6 +9,7 @@
 #include "sim/run/tries/tries.h"
 #include "sim/min/follow.h"
 #include "sim/min/program.h"
+#include "sim/min/tests.h"
 #include "sim/plan/bundle.h"
 #include "sim/plan/folder.h"
 
@@ -145,6 +146,8 @@ static int take_run(const struct arguments *arguments, struct min_search *search
     const bool programs = of_programs(&given);
     if (!programs)
         seed_prefer(&given, search->machine);
+    else
+        min_test_choose(&given, search->machine, arguments->known_entries);
     best->form = programs ? OCTO_PLAN_READABLE : OCTO_PLAN_BITS;
     const bool ran = programs ? min_events_record(search, &given, NULL, best, before)
                               : min_record(&given, search->machine, best, before);
@@ -294,6 +297,7 @@ static void programs_shrink(const struct program *program, struct min_search *se
     min_programs(search);
     const bool stopped = min_stop;
     stop_after(program, FORMS_PERCENT);
+    min_stalls_shorten(search);
     min_preemptions_name(search);
     min_most_failing(search, clients);
     if (stopped)
@@ -394,6 +398,7 @@ static int plan_finish(const struct program *program, struct min_search *search,
     }
     if (!min_no_return_mark(&search->best, summary->no_return))
         summary->no_return.at_ns = OCTO_NEVER;
+    min_test_describe(search);
     if (min_tells_story(program->arguments) || program->arguments->html != NULL)
         summary->view =
             min_view(search, program->arguments->output != NULL ? program->arguments->output

@@ -4,6 +4,7 @@
 #define OCTO_SIM_MIN_PROGRAM_H
 
 #include "common/text/text.h"
+#include "sim/main/test_command.h"
 #include "sim/min/min.h"
 
 enum { EXIT_OK = 0, EXIT_HELD = 1, EXIT_USAGE = 2, EXIT_HARNESS = 3 };
@@ -19,6 +20,8 @@ struct arguments {
     uint32_t jobs;        /* 0: not given */
     uint64_t for_ns;      /* 0: no limit; OCTO_NEVER: not given */
     bool no_checkpoints, same_seed, quiet, json;
+    struct test_command test;              /* Its scenario is then `scenario`. */
+    const struct sim_known *known_entries; /* of `known`, or NULL */
     bool users; /* The program has a user's code, and is its own simulator. */
 };
 

@@ -2,6 +2,7 @@
 #include "sim/engine/registry.h"
 #include "common/json/json.h"
 #include "sim/min/program.h"
+#include "sim/min/tests.h"
 #include "sim/plan/preemptions.h"
 #include "sim/plan/tries.h"
 
@@ -201,6 +202,7 @@ static void needs_write(const struct min_search *search, const char *before, FIL
         fprintf(out, "\n%sFaults that it needs: %s\n", before,
                 user_causes_text(result.engine_causes, causes));
     min_variables_write(search, before, out);
+    min_stalls_write(search, before, out);
 }
 
 bool min_tells_story(const struct arguments *arguments)

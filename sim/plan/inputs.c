@@ -76,6 +76,7 @@ static bool start_read(struct octo_sim_options *options, const char *value)
 void plan_programs_write(const struct octo_sim_options *options, FILE *file)
 {
     const struct programs *const programs = programs_of(options);
+    const uint64_t *const values = options->tuning.engine_values;
     char path[PATH_MAX];
     uint64_t digest;
 
@@ -98,6 +99,10 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
         setting_escape(environment->settings[i], path);
         fprintf(file, "env %s\n", path);
     }
+    if (values[PROGRAMS_TRACE_HASH] != 0)
+        fprintf(file, "trace-hash %016" PRIx64 "\n", values[PROGRAMS_TRACE_HASH]);
+    if (values[PROGRAMS_TESTS_RAN] != 0)
+        fprintf(file, "tests-ran %" PRIu64 "\n", values[PROGRAMS_TESTS_RAN]);
     fprintf(file, "processor %016" PRIx64 "\n", programs_support()->processor());
     for (const char *line = programs->cache->inputs; line != NULL && *line != '\0';
          line = strchr(line, '\n') + 1) {
@@ -131,6 +136,7 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
     struct programs *const programs = programs_draft(&plan->options);
     const char *const value = strchr(text, ' ') != NULL ? strchr(text, ' ') + 1 : "";
     uint64_t *const clients = &plan->options.tuning.engine_values[PROGRAMS_CLIENTS];
+    uint64_t *const values = plan->options.tuning.engine_values;
     const char *wants = NULL;
     uint64_t processor;
 
@@ -153,6 +159,12 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
             plan->options.tuning.engine_values[PROGRAMS_RULES] = (uint64_t)(value[0] - '1');
         else
             wants = "rules needs 1, 2, 3 or 4";
+    } else if (strncmp(text, "trace-hash ", 11) == 0) {
+        if (!plan_number(value, 16, UINT64_MAX, &values[PROGRAMS_TRACE_HASH]))
+            wants = "trace-hash needs a hexadecimal number";
+    } else if (strncmp(text, "tests-ran ", 10) == 0) {
+        if (!plan_number(value, 10, UINT32_MAX, &values[PROGRAMS_TESTS_RAN]))
+            wants = "tests-ran needs a whole number";
     } else if (strncmp(text, "folder ", 7) == 0) {
         plan_folder_recorded(plan, value);
     } else if (strncmp(text, "confirmed ", 10) == 0) {

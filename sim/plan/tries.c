@@ -3,6 +3,7 @@
 #include "sim/plan/tries.h"
 
 #include "sim/plan/waits.h"
+#include "sim/scenario/programs.h"
 
 #define DELAY_MOST_NS (20 * OCTO_MS)
 #define DELAY_SHARE   50u /* It is at most this part of the run, and of the time since a wait. */
@@ -113,6 +114,8 @@ bool plan_try_copy(struct octo_plan *try, const struct octo_plan *plan)
 {
     if (!octo_plan_copy(try, plan))
         return false;
+    if (programs_of(&plan->options) != NULL)
+        try->options.tuning.engine_values[PROGRAMS_TRACE_HASH] = 0;
     try->count = 0;
     for (uint32_t i = 0; i < plan->count; i++) {
         struct octo_plan_line line = plan->lines[i];

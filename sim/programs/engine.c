@@ -128,12 +128,13 @@ static void failure(const struct octo_world *world, struct programs_failure *out
 
     out->missing = run->judgement.missing;
     out->assertion = run->reached.assertions.first_false;
+    out->tests = run->test.reader.results;
     out->evidence[0] = '\0';
     if (run->judgement.verdict.property == OCTO_PROPERTY_NONE && !run->judgement.verdict.undecided)
         return;
     FILE *const lines = fmemopen(out->evidence, sizeof out->evidence - 1, "w");
     octo_assert(lines != NULL);
-    start_explain(world, lines);
+    (has(world, PROGRAMS_TEST) ? test_explain : start_explain)(world, lines);
     fputs(run->judgement.evidence, lines);
     notes_write(world, lines);
     trial_tails_write(world, lines);

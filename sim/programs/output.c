@@ -160,7 +160,8 @@ static bool operation_follow(struct octo_world *world, uint32_t computer, const 
         if (answers)
             return true;
     }
-    if (has_workload(world) || !operations_take(world, computer, 0, text))
+    if (has_workload(world) || has(world, PROGRAMS_TEST) ||
+        !operations_take(world, computer, 0, text))
         return false;
     trial_printed(world, computer, text);
     return true;
@@ -189,9 +190,14 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
     if (computer <= LINUX_CLIENT && node_has(world, computer, PROGRAMS_CHECK_NODE) &&
         run->computers[computer].command == PROGRAMS_NODE)
         linux_output_add(run->model, computer, text, size);
+    if (programs_inspection.wanted.output != NULL && has(world, PROGRAMS_TEST)) {
+        (void)fwrite(text, 1, size, programs_inspection.wanted.output);
+        (void)fputc('\n', programs_inspection.wanted.output);
+    }
     promises_line(world, computer);
     size = line_clean(text, size);
     trial_line(world, computer, text);
+    tests_line(world, computer, text);
     if (size == 0 || operation_follow(world, computer, text, size, errors)) {
         assertions_printed(world, computer, text);
         return;

@@ -20,6 +20,7 @@ static struct octo_world *world_again(const struct octo_world *original)
     if (block == MAP_FAILED)
         return NULL;
     programs_inspection.wanted.keep = programs_inspection.wanted.history = NULL;
+    programs_inspection.wanted.output = NULL;
     world_sampler = (struct world_sampler){.due = OCTO_NEVER};
     octo_plan_record(NULL);
     return plan != NULL ? octo_world_create_planned(block, size, plan, original->machine)

@@ -4,6 +4,7 @@
 
 #include "sim/faults/exempt.h"
 #include "sim/programs/clients/clients.h"
+#include "sim/programs/clients/existing_test.h"
 #include "sim/programs/faults/node.h"
 #include "sim/programs/faults/policies.h"
 #include "sim/programs/linux/linux.h"
@@ -27,6 +28,7 @@ enum programs_item {
     ITEM_CLIENT,
     ITEM_START_ENDS,
     ITEM_CLIENT_FAULT,
+    ITEM_TEST_PAUSE,
 };
 
 /* What the engine knows of one computer. */
@@ -58,6 +60,7 @@ struct programs_run {
 
     struct phases phases;
     struct client_side clients;
+    struct existing_test test;
     struct judgement judgement;
     struct clues clues;
     struct trial trial;

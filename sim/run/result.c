@@ -38,6 +38,7 @@ bool run_warns(const struct run_result *result)
 void run_result_clear(struct run_result *result)
 {
     memset(result, 0, offsetof(struct run_result, failure.evidence) + 1);
+    memset(&result->failure.tests, 0, offsetof(struct test_results, failed));
     result->observations.count = 0;
     result->observations.assertions = (struct assertion_sets){.seen = {0}};
 }

@@ -29,8 +29,18 @@ struct run_replay {
     /* The rest is set only if the request `compares`. Each text may be empty. */
     bool strict;
     char stale[OCTO_PLAN_LINE_BYTES + OCTO_PLAN_ERROR_BYTES + 2]; /* why it did not follow */
-    char caveat[OCTO_WHY_BYTES];   /* why a run of programs that passed shows nothing */
-    char note[2 * OCTO_WHY_BYTES]; /* of plan_folder_note */
+    char caveat[OCTO_WHY_BYTES];        /* why a run of programs that passed shows nothing */
+    char note[2 * OCTO_WHY_BYTES];      /* of plan_folder_note */
+    char variables[2 * OCTO_WHY_BYTES]; /* why the environment may explain another trace hash */
+};
+
+/* What has become of the test whose failure a plan expects. */
+enum sought_test {
+    SOUGHT_NONE = 0, /* It expects no such failure. */
+    SOUGHT_FAILS,
+    SOUGHT_PASSES,
+    SOUGHT_ABSENT,   /* Only other tests have passed. */
+    SOUGHT_UNLISTED, /* The output names none that has passed. */
 };
 
 /* It has no pointers, so processes can share it. A zeroed one is a run that passed. */
@@ -58,6 +68,7 @@ struct run_result {
 
     /* The rest is empty except for programs. */
     uint64_t memory_hash; /* 0 unless it was asked for */
+    enum sought_test sought;
     struct programs_failure failure;
     struct observations observations;
 };

@@ -4,6 +4,7 @@
 #include "sim/faults/exempt.h"
 #include "sim/plan/folder.h"
 #include "sim/results/cost.h"
+#include "sim/run/failed_tests.h"
 #include "sim/run/isolation/supervisor.h"
 #include "sim/run/known/known.h"
 #include "sim/run/pairs.h"
@@ -83,8 +84,13 @@ void run_end(struct run *run, struct run_result *result)
     world_read(world, result);
     if (request->supervised)
         result->signal = sim_crash_settle(result);
-    if (request->recording != NULL && !request->records_only_lines)
+    if (world->options.host == OCTO_SIM_HOST_PROGRAMS)
+        failed_tests_name(request, result);
+    if (request->recording != NULL && !request->records_only_lines) {
         octo_plan_record_end(request->recording, world);
+        if (result->failure.tests.failed_count > 0)
+            octo_sim_signature(&result->sim.verdict, request->recording->expect);
+    }
     if (request->known != NULL && result->sim.verdict.property != OCTO_PROPERTY_NONE)
         known_look_up(request, result);
     if (request->plan == NULL)

@@ -23,6 +23,7 @@ struct run_request {
     const struct octo_plan *plan;
     const struct octo_sim_options *options; /* with their seed; ignored if there is a plan */
     const struct sim_known *known;
+    const struct octo_plan *sought; /* It expects the failure that is sought; NULL: `plan` does. */
     const struct environment *environment; /* of --env, for the plans that are still to be read */
     const struct sim_block *block; /* for the world and its plan; NULL: the run maps its own */
 

@@ -7,6 +7,7 @@
 #include "sim/plan/values.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 /* A plan that only seeds its commands cannot tell a fixed bug from a changed workload. The plans of
  * planted bugs are exempt: they are also replayed with their bug. */
@@ -49,6 +50,27 @@ static void changes_add(const struct octo_plan *plan, const char *otherwise, cha
     }
     if (left > 0)
         (void)snprintf(text + strlen(text), bytes - strlen(text), "; and %u more", left);
+}
+
+static void variables_compare(const struct run_request *request, struct run_result *result)
+{
+    const struct programs *const programs = programs_of(&request->plan->options);
+    const uint64_t hash = request->plan->options.tuning.engine_values[PROGRAMS_TRACE_HASH];
+
+    if (programs == NULL || hash == 0 || hash == result->sim.hash || result->stopped ||
+        request->varied)
+        return;
+    char *const unset = test_variables_named(programs, true);
+    char *const names = test_variables_named(programs, false);
+    (void)snprintf(
+        result->replay.variables, sizeof result->replay.variables,
+        "this run differs from the recorded one, whose trace hash was %016" PRIx64
+        "; the environment may be the cause, because the plan has only the names of some "
+        "variables%s: %.600s%s",
+        hash, unset[0] != '\0' ? ", and these are not set" : "", unset[0] != '\0' ? unset : names,
+        strlen(unset[0] != '\0' ? unset : names) > 600 ? " ..." : "");
+    free(names);
+    free(unset);
 }
 
 static void programs_compare(const struct run_request *request, struct run_result *result)
@@ -105,6 +127,7 @@ void stale_find(const struct run_request *request, const struct octo_world *worl
                        "either the bug is fixed or the workload has changed");
     }
     programs_compare(request, result);
+    variables_compare(request, result);
     stale_note_take(plan, result);
     result->replay.strict = request->strict;
 }

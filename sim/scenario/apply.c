@@ -93,8 +93,8 @@ bool entries_apply(const struct entries *entries, struct scenario_origin *origin
             !programs_begin(entries, origin, own, scenario))
             return false;
     }
-    if (!roles_read(entries, scenario) || !actions_name(entries, scenario) ||
-        !edition_apply(entries, scenario))
+    if (!test_keys_fit(entries) || !roles_read(entries, scenario) ||
+        !actions_name(entries, scenario) || !edition_apply(entries, scenario))
         return false;
     for (uint32_t i = 0; i < entries->count; i++) {
         apply.entry = &entries->items[i];

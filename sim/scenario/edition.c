@@ -31,7 +31,7 @@ bool edition_apply(const struct entries *entries, struct octo_scenario *scenario
         return true;
     if (!value_number(&apply, UNIT_COUNT, 1, EDITION_NEWEST, &edition))
         return false;
-    if (programs == NULL)
+    if (programs == NULL || entry_find(entries, "programs", "test") != NULL)
         return true;
     programs->states_edition = true;
     for (size_t i = 0; edition == 2 && i < sizeof DEFAULTS_OF_2 / sizeof DEFAULTS_OF_2[0]; i++) {

@@ -61,6 +61,10 @@ bool entries_imply(struct entries *entries)
     (void)snprintf(summary, sizeof summary, "%s", file[0] != '\0' ? file : "scenario");
     for (char *at = summary; *at != '\0'; at++) /* The name of a file need not be UTF-8. */
         *at = (char)(*at >= ' ' && *at <= '~' ? *at : '?');
+    if (entry_find(entries, "programs", "test") != NULL &&
+        (!test_folder_imply(entries) || !entry_imply(entries, "mix", "none") ||
+         !entry_imply(entries, "nodes", "1")))
+        return false;
     return (!has_programs(entries) || entry_imply(entries, "host", "programs")) &&
            entry_imply(entries, "summary", summary) &&
            entry_imply(entries, "name", name[0] != '\0' ? name : "scenario");

@@ -242,7 +242,7 @@ bool programs_text_read(const struct apply *apply, enum programs_text number, ch
     const char *text = entry_text(apply->entry);
 
     if (!workload_key_read(apply, number, &text) || !damage_key_read(apply, number) ||
-        !demand_key_read(apply, number))
+        !demand_key_read(apply, number) || !test_key_read(apply, number))
         return false;
     if (number == PROGRAMS_AIM && !value_switch(apply, &programs->aims))
         return false;
@@ -370,6 +370,8 @@ static const char *flaw(const struct octo_sim_options *options)
 
     if (programs == NULL)
         return "the engine 'programs' needs a scenario with 'host: programs' (docs/scenarios.md)";
+    if (programs_have_test(programs))
+        return test_flaw(options);
     if (programs->cluster.role_count == 0 && programs->texts[PROGRAMS_NODE] == NULL)
         return "the section 'programs' needs the command 'node'";
     if (programs->cluster.role_count > 0 &&

@@ -11,12 +11,14 @@
 #include "sim/scenario/bundles.h"
 #include "sim/scenario/service.h"
 #include "sim/scenario/table.h"
+#include "sim/scenario/test.h"
 #include "sim/scenario/trigger.h"
 #include "sim/scenario/environment.h"
 #include "sim/scenario/vary.h"
 #include "sim/plan/operation.h"
 #include "sim/results/input_log.h"
 #include "sim/results/observations.h"
+#include "sim/results/tests.h"
 
 #include <stdio.h>
 
@@ -53,7 +55,9 @@ static inline uint64_t programs_start_group(uint64_t seed)
     T(CLIENT_COPIES, "client-copies") T(CLIENT_NODES, "client-nodes") \
     T(POWER_LOSSES, "power-losses") T(DISK_ERRORS, "disk-errors") T(AFTER_ERROR, "after-error") \
     T(CHECK_ON_COPY, "check-on-copy") T(HANGS, "hangs") T(CLIENT_RECOVERY, "client-recovery") \
-    T(LOAD, "load") T(LONG_OUTAGE, "long-outage")
+    T(LOAD, "load") T(LONG_OUTAGE, "long-outage") \
+    T(TEST, "test") T(TEST_FOLDER, "test-folder") T(TEST_ENVIRONMENT, "test-environment") \
+    T(TEST_USER, "test-user") T(TEST_LIMIT, "test-limit") T(STALL_LIMIT, "stall")
 /* clang-format on */
 
 enum programs_text {
@@ -75,6 +79,11 @@ enum programs_value {
     PROGRAMS_VARY,  /* This and the next have a byte for each variable; see vary_pin. */
     PROGRAMS_VARY_LAST,
     PROGRAMS_RULES, /* a plan's header `rules`, less 1; see quirks.h */
+    PROGRAMS_STALL, /* the longest that a seed draws for `test`, whose limit is PROGRAMS_TIME */
+    /* These describe a run, and affect none; see sim/run/failed_tests.h. */
+    PROGRAMS_TRACE_HASH,     /* a plan's header `trace-hash`, or 0 */
+    PROGRAMS_TESTS_RAN,      /* its header `tests-ran`, or 0 */
+    PROGRAMS_NAMED_BY_KNOWN, /* 1 if the failure would have another signature without --known */
 };
 
 /* A plan without the header `start` has the first of these. */
@@ -245,8 +254,18 @@ struct programs {
     const struct avoidances *avoided; /* by its seeds; see sim/plan/avoidance.h; may be NULL */
     struct vary vary;
     struct environment environment; /* of --env and of a plan */
+    struct programs_test test;
     struct programs_cluster cluster;
 };
+
+static inline bool programs_have_test(const struct programs *programs)
+{
+    return programs != NULL && programs->texts[PROGRAMS_TEST] != NULL;
+}
+
+/* test_variables_named (test.c) returns the names in `test-environment` that have no value there,
+ * or those of them that this process lacks, with spaces between them. The caller frees that. */
+char *test_variables_named(const struct programs *programs, bool only_unset);
 
 static inline bool programs_have_clients(const struct programs *programs)
 {
@@ -257,7 +276,7 @@ static inline bool programs_have_clients(const struct programs *programs)
 static inline bool programs_check_data(const struct programs *programs)
 {
     bool checks = programs_have_clients(programs) || programs->workload != GENERATED_NONE ||
-                  programs->texts[PROGRAMS_CHECK] != NULL ||
+                  programs->texts[PROGRAMS_CHECK] != NULL || programs_have_test(programs) ||
                   programs->texts[PROGRAMS_CHECK_NODE] != NULL;
 
     for (uint32_t i = 0; i < programs->cluster.role_count; i++)
@@ -370,6 +389,7 @@ struct programs_failure {
     uint64_t missing;   /* 1 more than the value that is lost or skipped, or 0 */
     uint64_t assertion; /* assertion_hash of the SDK's `always` that was false, or 0 */
     char evidence[PROGRAMS_EVIDENCE_BYTES]; /* indented lines, or "" */
+    struct test_results tests;              /* of `test` or `check`, also if they pass */
 };
 
 struct programs_support {
@@ -405,6 +425,7 @@ struct programs_diagnostics {
     const char *history; /* a file, or NULL */
     const char *keep;    /* an existing folder, or NULL */
     octo_node_id cores;  /* `keep` also gets core files of this node. */
+    FILE *output;        /* This gets what `test` prints, unless it is NULL. */
 };
 
 struct programs_inspection {

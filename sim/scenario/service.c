@@ -33,17 +33,20 @@ enum service_key { SERVICE_KEYS(KEY_ENUM) };
 const char *const service_keys[] = {SERVICE_KEYS(KEY_TEXT) NULL};
 
 const char *const service_list_keys[] = {
-    "compose-ignore", "images",      "groups",      "volumes",     "tmpfs",  "entrypoint",
-    "command",        "environment", "aliases",     "extra-hosts", "health", "depends-on",
-    "compose",        "files",       "permissions", "networks",    NULL};
-const char *const service_pair_keys[] = {"environment", "extra-hosts", "depends-on",
-                                         "files",       "permissions", NULL};
+    "compose-ignore", "images",     "groups",           "volumes", "tmpfs",
+    "entrypoint",     "command",    "environment",      "aliases", "extra-hosts",
+    "health",         "depends-on", "compose",          "files",   "permissions",
+    "networks",       "test",       "test-environment", NULL};
+const char *const service_pair_keys[] = {"environment", "extra-hosts",      "depends-on", "files",
+                                         "permissions", "test-environment", NULL};
 
 const struct service *programs_service(const struct programs *programs, octo_node_id id)
 {
     static const struct service none;
     const struct programs_role *const role = programs_role(programs, id);
 
+    if (programs_have_test(programs) && id == TEST_NODE)
+        return &programs->test.service;
     return role != NULL ? &role->service : &none;
 }
 

@@ -25,7 +25,7 @@ static uint32_t unprintable(const char *text)
     return code == 0x2028 || code == 0x2029 || code == 0xfeff || code >= 0xfffe ? code : 0;
 }
 
-static void scalar_write(const char *value, FILE *file)
+void source_scalar_write(const char *value, FILE *file)
 {
     const size_t size = strlen(value);
     const bool plain = size > 0 && strspn(value, PLAIN) == size && value[size - 1] != ' ' &&
@@ -67,7 +67,7 @@ static void list_write(const struct entry *entry, FILE *file)
     fputs(list[0] == NULL ? " []" : "", file);
     for (char **item = list; *item != NULL; item++) {
         fputs("\n      - ", file);
-        scalar_write(*item, file);
+        source_scalar_write(*item, file);
     }
     free(list);
 }
@@ -82,12 +82,12 @@ char *source_text(const struct entries *entries, const char *untranslated)
         const struct entry *entry = &entries->items[i];
         fputs(entry->group[0] != '\0' ? "    " : entry->section[0] != '\0' ? "  " : "", file);
         if (!entry->is_item)
-            scalar_write(entry_name(entry), file);
+            source_scalar_write(entry_name(entry), file);
         fputs(entry->is_item ? "- " : entry->is_section || entry->is_list ? ":" : ": ", file);
         if (entry->is_list)
             list_write(entry, file);
         else if (!entry->is_section)
-            scalar_write(entry_text(entry), file);
+            source_scalar_write(entry_text(entry), file);
         fputc('\n', file);
     }
     for (const char *line = untranslated; file != NULL && line != NULL && *line != '\0';

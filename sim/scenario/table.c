@@ -152,6 +152,9 @@ static void programs_free(struct programs *programs)
         free(programs->cluster.actions[i].command);
     for (uint32_t i = 0; i < VARY_VARIABLES_MAX; i++)
         texts_free(programs->vary.variables[i].settings, VARY_VALUES_MAX);
+    free(programs->test.service.command);
+    free(programs->test.service.folder);
+    free(programs->test.environment);
     free(programs->images_paths);
     free(programs->ignored);
     free(programs->folder);

@@ -148,6 +148,15 @@ bool kind_is_asked(const struct octo_sim_tuning *tuning, enum octo_fault fault);
 bool demand_key_read(const struct apply *apply, enum programs_text key);
 bool demand_keys_fit(const struct entries *entries, const struct octo_scenario *scenario);
 
+/* test.c. test_key_read takes the value of a key of test.h, and passes any other key.
+ * test_keys_fit refuses the keys that do not go with `test`, and test_flaw returns what is wrong
+ * with its options, or NULL. test_folder_imply gives `test-folder` an absolute path, if the file's
+ * folder is known. */
+bool test_key_read(const struct apply *apply, enum programs_text key);
+bool test_keys_fit(const struct entries *entries);
+const char *test_flaw(const struct octo_sim_options *options);
+bool test_folder_imply(struct entries *entries);
+
 /* edition.c. edition_apply gives a scenario the defaults of its edition, before its own entries. */
 bool edition_apply(const struct entries *entries, struct octo_scenario *scenario);
 

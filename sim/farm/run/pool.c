@@ -120,6 +120,7 @@ static bool run_task(const struct pool *pool, const struct sim_block *block,
         return run_explained(request, &result->outcome);
     const struct checkpoint_order order = {.keeps_start = programs_start_is_shared(&options)};
     request.pairs = &result->pairs;
+    request.known = pool->arguments->known_path != NULL ? &pool->arguments->known : NULL;
     kinds_watch(kinds);
     do {
         if (!checkpoints_run(cache, &request, &order, &result->outcome))

@@ -2,6 +2,7 @@
 
 #include "oracle/verdict/verdict.h"
 #include "sim/engine/registry.h"
+#include "sim/run/failed_tests.h"
 
 bool sim_groups_read(const struct sim_program *program, struct sim_groups *groups)
 {
@@ -16,12 +17,12 @@ bool sim_groups_read(const struct sim_program *program, struct sim_groups *group
     return false;
 }
 
-enum sim_novelty sim_groups_add(struct sim_groups *groups, const struct run_result *outcome)
+static enum sim_novelty finding_add(struct sim_groups *groups, const struct run_result *outcome,
+                                    struct verdict_finding finding)
 {
     struct sim_group added = {
         .runs = 1, .seed = outcome->options.seed, .causes = outcome->sim.engine_causes};
 
-    const struct verdict_finding finding = verdict_finding(&outcome->sim.verdict);
     memcpy(added.signature, finding.signature, sizeof added.signature);
     added.known = sim_known_use(&groups->known, finding.signature, NULL);
     added.known |= sim_known_use(&groups->known, finding.former, NULL);
@@ -48,6 +49,26 @@ enum sim_novelty sim_groups_add(struct sim_groups *groups, const struct run_resu
     if (groups->count < SIM_GROUPS_MAX) /* Further failures are reported one by one. */
         groups->groups[groups->count++] = added;
     return added.known ? SIM_FAILURE_KNOWN : SIM_FAILURE_NEW;
+}
+
+/* The verdict is known only if all failed tests are, so it decides for the run. */
+enum sim_novelty sim_groups_add(struct sim_groups *groups, const struct run_result *outcome)
+{
+    const struct verdict_finding own = verdict_finding(&outcome->sim.verdict);
+    const enum sim_novelty novelty = finding_add(groups, outcome, own);
+    const uint64_t known_runs = groups->known_runs;
+    const bool by_old_entry =
+        novelty == SIM_FAILURE_KNOWN && test_of_signature(own.signature) == NULL;
+
+    for (uint32_t i = 0; i < outcome->failure.tests.failed_count && !by_old_entry; i++) {
+        struct verdict_finding other = {.signature = ""};
+        failed_test_signature(&outcome->failure.tests.failed[i], other.signature);
+        memcpy(other.former, other.signature, sizeof other.former);
+        if (strcmp(other.signature, own.signature) != 0)
+            (void)finding_add(groups, outcome, other);
+    }
+    groups->known_runs = known_runs;
+    return novelty;
 }
 
 bool sim_groups_wanted(const struct sim_program *program)
@@ -80,7 +101,7 @@ void sim_groups_report(const struct sim_program *program, const struct sim_group
 
     for (uint32_t i = 0; i < groups->count; i++) {
         const struct sim_group *const group = &groups->groups[i];
-        if (group->known && program->arguments.quiet)
+        if (program->tests != NULL || (group->known && program->arguments.quiet))
             continue;
         fprintf(program->out, "%s%10llu  %10llu  %s%s\n", heading, (unsigned long long)group->runs,
                 (unsigned long long)group->seed, group->signature, group->known ? "  (known)" : "");

@@ -1,5 +1,6 @@
 #include "sim/main/report/json.h"
 #include "sim/main/report/observations.h"
+#include "sim/main/report/tests.h"
 
 #include "oracle/verdict/verdict.h"
 #include "sim/engine/registry.h"
@@ -162,6 +163,7 @@ void sim_json_run(const struct sim_program *program, const struct run_result *ou
     put_cluster(&object, program, &outcome->options);
     sim_vary_json(&object, &outcome->options);
     put_verdict(&object, program, outcome);
+    sim_tests_json(&object, outcome, program->tests);
     octo_json_hash(&object, "hash", result->hash);
     octo_json_number(&object, "events", result->events);
     octo_json_number(&object, "deliveries", result->deliveries);
@@ -249,6 +251,8 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
     if (arguments->options.host == OCTO_SIM_HOST_PROGRAMS)
         sim_observations_json(&object, &sums->observations);
     put_variation(&object, &arguments->options, sums, groups);
+    if (program->tests != NULL)
+        sim_findings_json(&object, program->tests);
     put_availability(&object, &sums->availability);
     sim_properties_json(&object, &sums->properties);
     put_cases(&object, &sums->cases);

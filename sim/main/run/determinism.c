@@ -246,9 +246,12 @@ bool sim_determinism_witness(struct sim_program *program, int *status)
     FILE *pipe = fdopen(descriptor, "wb");
     struct sim_arguments *const arguments = &program->arguments;
     char error[SIM_KNOWN_ERROR_BYTES];
-    const bool read = !arguments->many || arguments->known == NULL ||
-                      programs_of(&arguments->options) == NULL ||
-                      sim_known_avoid_file(arguments->known, &arguments->scenario, NULL, error);
+    static struct sim_known known;
+    const bool avoids =
+        arguments->many && arguments->known != NULL && programs_of(&arguments->options) != NULL;
+    const bool read = !avoids || sim_known_read(&known, arguments->known, error);
+    if (read && avoids)
+        sim_known_avoid(&known, arguments->known, &arguments->scenario, 1, NULL);
     sim_avoidances_take(arguments);
     if (!read)
         sim_complain(program, "%s", error);

@@ -218,6 +218,12 @@ bool sim_jobs_take(struct sim_jobs *jobs, uint64_t seed, struct run_result *resu
     return true;
 }
 
+void sim_jobs_pause(struct sim_jobs *jobs)
+{
+    if (jobs != NULL)
+        workers_end(jobs);
+}
+
 const char *sim_jobs_note(struct sim_jobs *jobs)
 {
     const char *const note = jobs->note;

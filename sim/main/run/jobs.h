@@ -22,6 +22,10 @@ void sim_jobs_destroy(struct sim_jobs *jobs);
 bool sim_jobs_take(struct sim_jobs *jobs, uint64_t seed, struct run_result *result,
                    struct command_kinds *kinds) OCTO_MUST_USE;
 
+/* sim_jobs_pause ends the workers until the next sim_jobs_take, so that the caller can make runs
+ * of programs. It accepts NULL. */
+void sim_jobs_pause(struct sim_jobs *jobs);
+
 /* sim_jobs_note is checkpoints_note for the run that was taken last. */
 const char *sim_jobs_note(struct sim_jobs *jobs);
 

@@ -12,6 +12,7 @@ struct run_request sim_request(const struct sim_program *program)
 
     return (struct run_request){.machine = program->machine,
                                 .options = &arguments->options,
+                                .known = program->known,
                                 .environment = &arguments->environment,
                                 .strict = arguments->strict,
                                 .varied = arguments->branches || arguments->near != 0 ||
@@ -216,8 +217,12 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
     }
     if (options->tuning.file_system != usual.tuning.file_system)
         line_add(&line, " --file-system %s", octo_fs_profile_text(options->tuning.file_system));
-    if (options->host == OCTO_SIM_HOST_PROGRAMS)
+    if (options->host == OCTO_SIM_HOST_PROGRAMS) {
+        if (options->tuning.engine_values[PROGRAMS_NAMED_BY_KNOWN] != 0 &&
+            arguments->known != NULL && avoidances_of(options, options->seed) == NULL)
+            known_add(&line, arguments->known);
         return;
+    }
     /* A server is always named, and named last: see SIM_REPLAY_SERVER. */
     usual.unbounded = options->unbounded;
     if (octo_sim_host_narrow(&usual, error))

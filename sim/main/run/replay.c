@@ -2,6 +2,8 @@
 
 void sim_replay_warn(const struct sim_program *program, const struct run_result *outcome)
 {
+    if (outcome->replay.variables[0] != '\0')
+        sim_complain(program, "note: %s", outcome->replay.variables);
     if (!program->arguments.json && outcome->replay.caveat[0] != '\0')
         fprintf(program->out,
                 "warning: %s\n  next      --verify in place of --replay says whether it is fixed\n",

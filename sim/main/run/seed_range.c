@@ -11,6 +11,7 @@
 #include "sim/main/report/progress.h"
 #include "sim/main/report/report.h"
 #include "sim/main/report/summary.h"
+#include "sim/main/report/tests.h"
 #include "sim/base/host_limits.h"
 
 #include <errno.h>
@@ -106,7 +107,9 @@ static bool run(struct many *many, const struct octo_sim_options *options)
     request.block = &many->block;
     const bool taken = many->jobs != NULL &&
                        sim_jobs_take(many->jobs, options->seed, &many->outcome, &many->sums.kinds);
-    if (!taken && !checkpoints_run(many->cache, &request, &order, &many->outcome)) {
+    if (!taken && !(program->tests != NULL
+                        ? test_search_run(program->tests, request, &many->outcome)
+                        : checkpoints_run(many->cache, &request, &order, &many->outcome))) {
         sim_complain(program, "cannot create a world for seed %llu",
                      (unsigned long long)options->seed);
         return false;
@@ -126,7 +129,7 @@ static void report(struct many *many, enum sim_novelty novelty)
     const struct sim_difference *difference =
         program->arguments.check_determinism ? &many->difference : NULL;
     if (program->arguments.json) {
-        if (novelty == SIM_FAILURE_NEW)
+        if (novelty == SIM_FAILURE_NEW && program->tests == NULL)
             sim_failure_confirm(program, &many->outcome);
         sim_json_run(program, &many->outcome, difference);
         return;
@@ -134,6 +137,9 @@ static void report(struct many *many, enum sim_novelty novelty)
     if (difference != NULL && difference->found) {
         sim_progress_clear(&many->progress);
         sim_determinism_report(program, &many->outcome, difference);
+    } else if (program->tests != NULL) {
+        sim_progress_clear(&many->progress);
+        sim_test_undecided_report(program, &many->outcome, &many->sums);
     } else if (run_status(&many->outcome) != SIM_EXIT_OK &&
                (novelty == SIM_FAILURE_NEW || !sim_groups_wanted(program))) {
         sim_failure_confirm(program, &many->outcome);
@@ -187,6 +193,8 @@ static void sums_report(const struct sim_program *program, struct many *many)
     many->sums.wall_ns = sim_clock_ns() - many->begin_ns;
     if (program->arguments.json)
         sim_json_sums(program, &many->sums, &many->groups);
+    else if (program->tests != NULL)
+        sim_tests_report(program, &many->sums);
     else if ((!program->arguments.quiet && many->sums.runs > 0) ||
              (program->arguments.fail_on_warning && many->sums.warned))
         sim_report_sums(program, &many->sums);
@@ -209,6 +217,18 @@ static void interruption_report(const struct sim_program *program, void *context
                 "interrupted in seed %" PRIu64 ", after %" PRIu64 " runs of which %" PRIu64
                 " were ok; --seeds %" PRIu64 "..%" PRIu64 " goes on\n",
                 many->seed, many->sums.runs, many->sums.ok, many->seed, program->arguments.last);
+}
+
+/* A test that fails only with a stall may hide a race, so it ends no search. */
+static bool search_ends(const struct many *many)
+{
+    const struct test_search *const tests = many->program->tests;
+    const struct test_results *const last = &many->outcome.failure.tests;
+    const bool fails =
+        tests != NULL ? test_search_has_race(tests) : many->sums.broken > many->sums.known;
+
+    return (tests != NULL && (last->none_ran || last->unstarted)) ||
+           ((fails || many->sums.different != 0) && !many->program->arguments.keep_going);
 }
 
 static bool run_all(struct many *many)
@@ -240,11 +260,13 @@ static bool run_all(struct many *many)
             many->sums.minimizable = true;
             many->sums.minimizable_seed = options.seed;
         }
+        if (many->program->tests != NULL && run_status(&many->outcome) == SIM_EXIT_BROKEN) {
+            sim_progress_clear(&many->progress);
+            sim_jobs_pause(many->jobs);
+            test_search_take(many->program->tests, &many->outcome, &many->sums);
+        }
         report(many, novelty);
-        if (options.seed == arguments->last)
-            return true;
-        if ((many->sums.broken > many->sums.known || many->sums.different != 0) &&
-            !arguments->keep_going)
+        if (options.seed == arguments->last || search_ends(many))
             return true;
         sim_coverage_update(many->program, many->sums.runs);
     }
@@ -271,6 +293,9 @@ static enum sim_exit run_and_sum(void *context)
     kinds_watch(NULL);
     sim_progress_clear(&many->progress);
     sim_jobs_destroy(many->jobs);
+    many->jobs = NULL;
+    if (good && program->tests != NULL)
+        test_search_end(program->tests, &many->outcome);
     checkpoints_destroy(many->cache);
     sim_block_unmap(&many->block);
     const bool saved = sim_coverage_save(program, many->sums.runs);
@@ -281,13 +306,14 @@ static enum sim_exit run_and_sum(void *context)
     sim_interruption_prepare(program, NULL, NULL);
     if (many->sums.last == program->arguments.last)
         sim_groups_report_unused(program, &many->groups);
-    if (sim_report_is_short(program) && !program->arguments.json && !program->arguments.quiet)
+    if (sim_report_is_short(program) && program->tests == NULL && !program->arguments.json &&
+        !program->arguments.quiet)
         sim_summary_search_next(program, &many->sums);
     if (!program->arguments.keep_going)
         sim_crash_raise(many->signal);
     if (!saved)
         return SIM_EXIT_USAGE;
-    return status_of(program, &many->sums);
+    return test_status(program, &many->outcome, status_of(program, &many->sums));
 }
 
 enum sim_exit sim_many(struct sim_program *program)
@@ -306,8 +332,13 @@ enum sim_exit sim_many(struct sim_program *program)
         sim_known_avoid(&many->groups.known, program->arguments.known, &program->arguments.scenario,
                         1, program->arguments.quiet ? NULL : program->name);
     sim_avoidances_take(&program->arguments);
+    program->known = program->arguments.known != NULL ? &many->groups.known : NULL;
+    program->tests = test_search_create(program, &many->block);
     const enum sim_exit status =
         read ? sim_crash_supervise(program->machine, run_and_sum, many) : SIM_EXIT_USAGE;
+    test_search_destroy(program->tests);
+    program->tests = NULL;
+    program->known = NULL;
     sim_shared_unmap(many, sizeof *many);
     return status;
 }

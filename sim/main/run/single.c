@@ -7,16 +7,19 @@
 #include "sim/main/run/near.h"
 #include "sim/main/run/pack.h"
 #include "sim/main/run/replay.h"
+#include "sim/main/run/test_search.h"
 #include "sim/main/report/report.h"
 #include "sim/main/run/trace_output.h"
 #include "sim/plan/folder.h"
 #include "sim/plan/values.h"
+#include "sim/run/failed_tests.h"
 #include "sim/scenario/programs.h"
 #include "sim/base/host_limits.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <unistd.h>
 
 static void dump_line(void *context, uint64_t event, const char *text)
 {
@@ -201,8 +204,11 @@ static bool outputs_write(const struct single *single, const struct run_result *
 
     if (!sim_watching_close(program, single->watching, outcome))
         return false;
-    if (single->recording != NULL)
+    if (single->recording != NULL) {
         recording_name(single);
+        failed_tests_describe(single->recording, outcome);
+    }
+    (void)fflush(stdout);
     if (program->arguments.record != NULL && !plan_save(program, single->recording))
         return false;
     sim_replay_warn(program, outcome);
@@ -228,6 +234,7 @@ static int run(void *context)
     request.until = &until;
     request.supervised = request.compares = true;
     request.recording = single->recording;
+    request.diagnostics.output = sim_inspects(arguments) ? NULL : test_output_of(program);
     request.watch = sim_watching_begin(single->watching, single->plan);
     if (!run_open(&first, &request)) {
         sim_complain(program, "cannot create a world of %u nodes and %u operations",
@@ -254,7 +261,8 @@ static int run(void *context)
     }
     if (!is_expected(single->plan, &outcome))
         sim_crash_raise(outcome.signal);
-    const enum sim_exit status = status_of(program, &outcome, false);
+    const enum sim_exit status =
+        test_status(program, &outcome, status_of(program, &outcome, false));
     return (int)(outcome.missed_stop ? sim_inspection_missed(program, &until, status) : status);
 }
 
@@ -329,6 +337,11 @@ enum sim_exit sim_single(struct sim_program *program)
     }
     if (replay)
         sim_run_announce(program, &plan.options);
+    if (sim_runs_test(&program->arguments) && !program->arguments.json &&
+        !sim_inspects(&program->arguments)) {
+        program->out = stderr;
+        program->colour &= isatty(STDERR_FILENO) == 1;
+    }
     if (branches && !replay)
         plan = (struct octo_plan){.options = program->arguments.options, .base = OCTO_BASE_SEEDED};
     if (branches &&

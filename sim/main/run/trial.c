@@ -15,6 +15,8 @@ const char *sim_trial_flaw(const struct sim_arguments *arguments)
     if (arguments->replay != NULL || arguments->verify != NULL ||
         programs_of(&arguments->options) == NULL)
         return "--try needs a scenario of programs, such as the one that --init writes";
+    if (sim_runs_test(arguments))
+        return "--try is for clusters and stores; --seed 1 --stall 0 runs a test once";
     if (arguments->many || arguments->sweep != NULL || arguments->record != NULL ||
         arguments->pack != NULL || arguments->trace != NULL || arguments->html != NULL ||
         arguments->coverage != NULL || arguments->known != NULL || sim_stops(arguments) ||

@@ -136,10 +136,13 @@ static void stages_run(struct verifier *verifier)
     struct try_report report, *own = &report;
     struct run_survey survey = try_watch(NULL, &own);
     struct moved_operation *const moved = moved_operation_create(&verifier->plan, &survey);
-    char *const changed = plan_scenario_changed(&verifier->plan, &verifier->evidence->is_today);
+    char *const changed =
+        verifier->request->scenario != NULL
+            ? NULL
+            : plan_scenario_changed(&verifier->plan, &verifier->evidence->is_today);
 
     evidence_begin(verifier);
-    verifier->evidence->is_today |= changed != NULL;
+    verifier->evidence->is_today |= changed != NULL || verifier->request->scenario != NULL;
     if (changed != NULL)
         (void)snprintf(
             result->hint, sizeof result->hint,
@@ -217,9 +220,26 @@ static bool expects(const struct octo_plan *plan, const char *signature)
              strcmp(plan->expect + size, " without a message") == 0));
 }
 
+static bool command_replace(struct octo_plan *plan, const char *scenario,
+                            char error[OCTO_PLAN_ERROR_BYTES])
+{
+    struct octo_plan given = *plan;
+
+    if (scenario == NULL)
+        return true;
+    if (!programs_have_test(programs_of(&given.options))) {
+        (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
+                       "a command after -- needs a plan that was made with one");
+        return false;
+    }
+    const bool read = plan_reread(plan, &given, scenario, PLAN_WHOLE, error);
+    octo_plan_free(&given);
+    return read;
+}
+
 static void child_verify(const void *context, void *data)
 {
-    const struct verify_request *const request = context;
+    struct verify_request own = *(const struct verify_request *)context, *const request = &own;
     struct verification *const result = data;
     struct verifier verifier = {request, result, .evidence = &result->evidence};
     struct octo_plan *const plan = &verifier.plan;
@@ -234,12 +254,14 @@ static void child_verify(const void *context, void *data)
         answer(result, VERIFY_INVALID,
                "--verify is for plans of programs; test others with --replay and --strict");
     } else if (!loaded || !plan_unbundle(plan, request->path, error) ||
+               !command_replace(plan, request->scenario, error) ||
                !octo_plan_fits(plan, request->batch.run.machine, error)) {
         answer(result, VERIFY_INVALID, "%s", error);
     } else {
         const char *const note = plan_folder_note(plan);
         (void)snprintf(result->note, sizeof result->note, "%s", note != NULL ? note : "");
         (void)snprintf(result->scenario, sizeof result->scenario, "%s", plan_scenario_name(plan));
+        request->batch.run.sought = plan;
         stages_run(&verifier);
         conclude(&verifier);
     }

@@ -17,6 +17,7 @@ void verify_seeds_destroy(struct verify_seeds *seeds);
 struct verify_request {
     struct batch_settings batch;
     const char *path;      /* of a plan or a bundle */
+    const char *scenario;  /* This file has a `test`, which replaces that of the plan; or NULL. */
     const char *signature; /* that the plan has to expect; NULL: any */
     const char *saves;     /* the file for the plan of a run that fails, or NULL */
     uint32_t tries;        /* 0: as many as the plan's rate needs, and the search */

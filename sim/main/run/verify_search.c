@@ -4,6 +4,7 @@
 #include "sim/main/run/verify_stages.h"
 
 #include "sim/plan/folder.h"
+#include "sim/plan/stalls.h"
 #include "sim/plan/values.h"
 
 #define LOAD_TRIES  4u /* times the verifier's factor */
@@ -139,6 +140,9 @@ static void seeds_run(struct search *search)
     for (uint64_t i = 1; i <= VERIFY_SEEDS_MOST; i++)
         search->seeds[i] = i + (own != 0 && i >= own);
     search->digest = scenario_digest(&search->scenario.options);
+    if (test_of_signature(verifier->plan.expect) != NULL) /* That test decides each report. */
+        search->digest = text_mix(search->digest, verifier->plan.expect);
+    search->digest += search->scenario.options.tuning.engine_values[PROGRAMS_STALL];
     while (verify_wants_seed(verifier->evidence)) {
         const uint64_t *const next = search->seeds + search->done;
         struct batch batch = {BATCH_SEEDS, &search->scenario, next, .take = seed_take,
@@ -176,6 +180,8 @@ void verifier_search(struct verifier *verifier, const char *changed)
 
     if (plan_reread(&search.scenario, &verifier->plan, changed, PLAN_SCENARIO, error) &&
         programs_of(&search.scenario.options) != NULL) {
+        if (plan_longest_stall(&verifier->plan) == 0) /* A stall would show another failure. */
+            search.scenario.options.tuning.engine_values[PROGRAMS_STALL] = 0;
         known_avoid(verifier, &search.scenario.options);
         load_run(&search, changed);
         seeds_run(&search);

@@ -170,7 +170,9 @@ int host_list(const struct programs *programs, const char *key, input_visitor *v
     char *const path = host_path(programs, key);
     int error = 0;
 
-    if (path != NULL && is_users(programs, key))
+    if (path != NULL &&
+        (is_users(programs, key) ||
+         (programs_have_test(programs) && strcmp(path, programs->test.service.folder) == 0)))
         error = storage_list(path, name_filter, &(struct filter){path, visit, context});
     else if (path != NULL)
         error = storage_list(path, visit, context);
@@ -211,10 +213,48 @@ static void command_scan(char shown[INPUTS_SHOWN_BYTES], const char *command)
     }
 }
 
+/* Adds the names below /tmp, /var/tmp and /run that a text has, as far as they exist. */
+static void temporaries_scan(char shown[INPUTS_SHOWN_BYTES], const char *text)
+{
+    static const char *const folders[] = {"/tmp/", "/var/tmp/", "/run/"};
+    struct storage_facts facts;
+    char path[PATH_MAX], name[NAME_MAX + 3];
+
+    for (size_t i = 0; text != NULL && i < sizeof folders / sizeof folders[0]; i++) {
+        for (const char *at = text; (at = strstr(at, folders[i])) != NULL; at++) {
+            const char *const rest = at + strlen(folders[i]);
+            const size_t sizes[] = {strcspn(rest, "/"), strcspn(rest, "/ \t\n'\":;,&|()")};
+            for (size_t k = 0; k < 2 && (at == text || strchr(" =:,'\"", at[-1]) != NULL); k++) {
+                const int size = (int)octo_min_u64(sizes[k], NAME_MAX);
+                (void)snprintf(path, sizeof path, "%s%.*s", folders[i], size, rest);
+                (void)snprintf(name, sizeof name, "/%.*s/", size, rest);
+                const size_t used = strlen(shown);
+                if (size > 0 && rest[strspn(rest, ".")] != '/' && strspn(rest, ".") < sizes[k] &&
+                    strstr(shown, name) == NULL && used + strlen(name) < INPUTS_SHOWN_BYTES &&
+                    storage_examine(path, false, &facts) == 0)
+                    memcpy(shown + used, name, strlen(name) + 1);
+            }
+        }
+    }
+}
+
+static void test_scan(char shown[INPUTS_SHOWN_BYTES], const struct programs_test *test)
+{
+    temporaries_scan(shown, test->service.folder);
+    for (char **word = test->service.command; *word != NULL; word++)
+        temporaries_scan(shown, *word);
+    for (char **item = test->environment; item != NULL && *item != NULL; item++)
+        temporaries_scan(shown, strchr(*item, '=') != NULL ? *item : getenv(*item));
+}
+
 void host_shown(const struct programs *programs, char shown[INPUTS_SHOWN_BYTES])
 {
     shown[0] = '\0';
-    if (programs_root(programs, 0) != NULL)
+    for (uint32_t i = 0; programs_have_test(programs) && i < programs->environment.count; i++)
+        temporaries_scan(shown, programs->environment.settings[i]);
+    if (programs_have_test(programs))
+        test_scan(shown, &programs->test);
+    if (programs_have_test(programs) || programs_root(programs, 0) != NULL)
         return;
     shown_add(shown, programs->folder);
     uint32_t at = 0;

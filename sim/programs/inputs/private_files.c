@@ -80,6 +80,23 @@ static void variables_print(const struct programs_cluster *cluster, FILE *out)
     }
 }
 
+static void test_variables_print(const struct programs *programs, FILE *out)
+{
+    char *const names = test_variables_named(programs, false);
+    const char *before = "It has the values of these variables:";
+
+    for (char **item = programs->test.environment; item != NULL && *item != NULL; item++) {
+        if (strchr(*item, '=') == NULL)
+            continue;
+        fprintf(out, "%s %.*s", before, (int)strcspn(*item, "="), *item);
+        before = "";
+    }
+    fputs(*before == '\0' ? "\n" : "", out);
+    if (names[0] != '\0')
+        fprintf(out, "It leaves out the values of these, which a replay reads again: %s\n", names);
+    free(names);
+}
+
 void private_files_print(const struct programs *programs, const struct bundle *bundle, FILE *out)
 {
     struct tally tally = {0};
@@ -102,4 +119,5 @@ void private_files_print(const struct programs *programs, const struct bundle *b
     if (tally.listed + tally.of_roots + tally.of_images + tally.examined == 0)
         fputs("  nothing\n", out);
     variables_print(&programs->cluster, out);
+    test_variables_print(programs, out);
 }

@@ -148,6 +148,32 @@ static struct inode *name_reserve(const struct container_start *start, const cha
     return node != NULL ? inode_of(node) : overlay_add(start->computer, directory, name, mode);
 }
 
+/* Each of these is empty at first. A test also finds there what its folder, command and variables
+ * name, or everything if that is its folder. */
+static bool temporary_make(const struct container_start *start, const char *path, uint32_t mode)
+{
+    const char *const name = strrchr(path, '/') + 1;
+    char key[PATH_BYTES];
+    struct input_facts facts;
+
+    (void)snprintf(key, sizeof key, "%.*s", (int)(name - path), path);
+    struct inode *const folder = name_reserve(start, key, name, S_IFDIR | mode);
+    if (folder == NULL || !programs_have_test(start->programs) || folder->input != NULL)
+        return folder != NULL;
+    if (strcmp(start->container->service->folder, path) == 0)
+        folder->input = model_string(start->model, path);
+    for (const char *at = start->model->settings.shown; *(at += strspn(at, "/")) != '\0';) {
+        const int size = (int)strcspn(at, "/");
+        (void)snprintf(key, sizeof key, "%s/%.*s", path, size, at);
+        at += size;
+        if (simfs_find(folder->node, strrchr(key, '/') + 1) == NULL &&
+            input_examine(start->model, key, &facts) &&
+            overlay_input(start->model, folder, key, &facts) == NULL)
+            return false;
+    }
+    return true;
+}
+
 static bool root_make(const struct container_start *start, struct inode *base)
 {
     struct inode *const root = top_add(start, base, ROOT_NAME, S_IFDIR | 0755);
@@ -171,9 +197,9 @@ static bool root_make(const struct container_start *start, struct inode *base)
         return container_fails(start->computer, "its /etc is no directory");
     table->target = model_string(start->model, "/proc/mounts");
     table->size = strlen(table->target);
-    return !start->on_host || (name_reserve(start, "/", "tmp", S_IFDIR | 01777) != NULL &&
-                               name_reserve(start, "/", "run", S_IFDIR | 0755) != NULL &&
-                               name_reserve(start, "/var", "tmp", S_IFDIR | 01777) != NULL);
+    return !start->on_host ||
+           (temporary_make(start, "/tmp", 01777) && temporary_make(start, "/run", 0755) &&
+            temporary_make(start, "/var/tmp", 01777));
 }
 
 /* An upgrade replaces the container. A wipe has already replaced the whole disk. */
@@ -279,9 +305,9 @@ static bool user_and_folder_find(const struct container_start *start)
         user = start->config != NULL && start->config->user != NULL ? start->config->user : "0";
     if (folder == NULL && start->config != NULL)
         folder = start->config->folder != NULL ? start->config->folder : "/";
-    struct inode *const found = folder != NULL
-                                    ? overlay_resolve(start->computer, folder, S_IFDIR | 0755)
-                                    : start->computer->mounts[MOUNT_WORK];
+    const uint32_t made = programs_have_test(start->programs) ? 0 : S_IFDIR | 0755;
+    struct inode *const found = folder != NULL ? overlay_resolve(start->computer, folder, made)
+                                               : start->computer->mounts[MOUNT_WORK];
     if (folder != NULL && (found == NULL || !S_ISDIR(found->mode)))
         return container_fails(start->computer, "its folder %.120s is no directory", folder);
     container->folder = found;

@@ -238,6 +238,15 @@ bool linux_move(struct linux_model *model, uint32_t node);
 /* linux_stalled_until returns when the latest long stall of a node's threads ends. */
 octo_time_ns linux_stalled_until(const struct linux_model *model, uint32_t node);
 
+/* These are for the scenario's `test` (stalls.c). linux_pause_draw gives the time until the next
+ * pause of its node, and its length, or returns false if this run draws none. linux_test_begins
+ * renews the budget of preemptions, for the next test of a suite. */
+bool linux_pause_draw(struct linux_model *model, octo_time_ns *gap_ns, octo_time_ns *length_ns);
+void linux_test_begins(struct linux_model *model);
+
+/* linux_cpu_ns returns the CPU time that a computer has shown since its boot. */
+uint64_t linux_cpu_ns(const struct linux_model *model, uint32_t computer);
+
 /* linux_output_add appends a line to a node's LINUX_OUTPUT. */
 void linux_output_add(struct linux_model *model, uint32_t computer, const char *text, size_t size);
 /* linux_tmp_add puts a file into a computer's /tmp. False: the host lacks resources. */

@@ -54,6 +54,7 @@ enum point { POINT_START, POINT_FILE, POINT_GENERATED, POINTS };
 struct space_threads {
     uint64_t period; /* 0: it has had only one thread */
     octo_time_ns period_ends;
+    uint64_t renewed; /* The latest test of a suite has begun in the period with this number. */
     octo_time_ns delayed_ns[2]; /* the sums of the drawn delays; the second is of generated code */
     bool is_go;
     uint64_t watched[WATCHED_SITES]; /* the armed sites of generated code, or 0 */

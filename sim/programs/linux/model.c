@@ -363,3 +363,8 @@ const char *linux_name(const struct linux_model *model, uint32_t computer)
 {
     return model->computers[computer]->name;
 }
+
+uint64_t linux_cpu_ns(const struct linux_model *model, uint32_t computer)
+{
+    return model->computers[computer]->cpu_ns;
+}

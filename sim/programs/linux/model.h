@@ -67,7 +67,8 @@ enum draw {
     DRAW_SPLIT,
     DRAW_STYLE,
     DRAW_BOOT_ID,
-    DRAW_SITES
+    DRAW_SITES,
+    DRAW_STALLS
 };
 
 /* Each computer has its own of these. */
@@ -296,6 +297,7 @@ struct thread {
     /* The present call */
     struct stop call;
     bool retry;
+    bool waited;        /* It has had to wait in its latest one. */
     bool found_nothing; /* It polls in vain, or only reads a timer or its CPU time. */
     bool continued;     /* Its process has been stopped and continued during the call. */
     bool logged;        /* It has written to the terminal, which does not count in `steps`. */
@@ -319,7 +321,11 @@ struct linux_model {
     uint64_t seed;
     uint32_t preemption_ppm, split_ppm;
     uint32_t preempts_first_ppm, preempts_least_ppm, yields_in_four; /* See preemptions.c. */
-    struct computer *computers[LINUX_COMPUTERS];                     /* NULL: there is none */
+    struct test_stalls {
+        uint64_t pauses;        /* so far */
+        uint64_t recent, sends; /* pauses and sends since the latest test has begun */
+    } stalls;
+    struct computer *computers[LINUX_COMPUTERS]; /* NULL: there is none */
     struct thread *threads[THREADS_MAX];
     const struct thread *stepping; /* the latest to run, which may have been freed */
     struct latest_crash {

@@ -2,6 +2,7 @@
 #include "sim/programs/linux/container.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/programs/linux/disk_calls.h"
+#include "sim/scenario/programs.h"
 
 /* ---- Names ----------------------------------------------------------------------------------- */
 
@@ -32,18 +33,21 @@ struct inode *overlay_add(struct computer *computer, struct inode *directory, co
     return overlay_graft(computer->model, directory, name, inode);
 }
 
-/* The host's owners would differ between hosts, so only an image has any. */
+/* The host's owners would differ between hosts, so only an image has any. The user of a
+ * test owns all files. */
 void overlay_begin(struct linux_model *model, struct inode *inode, const char *key,
                    const struct input_facts *facts)
 {
+    const bool own = inode->users || model->settings.inputs->test.service.user != NULL;
+
     inode->input = model_string(model, key);
     inode->listed = false;
     inode->mode = facts->mode;
     inode->size = facts->size;
     inode->uncopied = S_ISREG(facts->mode);
     inode->target = S_ISLNK(facts->mode) ? model_string(model, facts->target) : NULL;
-    inode->owner = inode->users ? TRACER_USER : facts->identity.owner;
-    inode->group = inode->users ? TRACER_USER : facts->identity.group;
+    inode->owner = own ? TRACER_USER : facts->identity.owner;
+    inode->group = own ? TRACER_USER : facts->identity.group;
     if (!inode->users)
         inode->accessed = inode->modified = inode->changed = timespec_of(facts->modified_ns);
 }

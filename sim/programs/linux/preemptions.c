@@ -14,7 +14,7 @@
 
 #include <inttypes.h>
 
-#define DELAY_MOST_NS  (10 * OCTO_MS) /* A longer one is a fault. */
+#define DELAY_MOST_NS  PREEMPTION_MOST_NS /* A longer one is a fault. */
 #define LATE_WAKES     16u
 #define STALL_EVERY_NS (4 * OCTO_SECOND) /* on one node, at most */
 #define STORE_STEPS    64u               /* in search of the next store */
@@ -155,6 +155,10 @@ static struct preemption preemption_draw(const struct thread *thread, enum point
     if (drawn.steps > 1 && how / 8 % 4 != 0 &&
         (thread->computer->credit > 0 || model_of(thread)->settings.tests_threads))
         drawn.how = HOW_STORE;
+    const octo_time_ns stall_ns = stall_draw(thread, point, octo_mix(bits + 4));
+    if (stall_ns != 0)
+        drawn = (struct preemption){drawn.how == HOW_STORE ? HOW_STORE : HOW_STALL, drawn.steps,
+                                    stall_ns};
     drawn.delay = delay_allow(thread, point, &drawn);
     drawn.how = (enum how)world_value(world, VALUE_HOW, drawn.how);
     drawn.steps =
@@ -169,6 +173,10 @@ static octo_time_ns stall_record(struct computer *computer, octo_time_ns delay)
     struct octo_world *const world = computer->model->world;
     const octo_time_ns until = octo_min_u64(world->now + delay, stall_limit(computer));
 
+    if (programs_have_test(computer->model->settings.inputs)) { /* Its stalls last as it does. */
+        world->faults[OCTO_FAULT_PAUSE] += delay > DELAY_MOST_NS;
+        return delay;
+    }
     if (until <= world->now + DELAY_MOST_NS)
         return octo_min_u64(delay, DELAY_MOST_NS);
     harms_add(world, computer->node, HARM_PAUSE, until);
@@ -271,19 +279,22 @@ bool preemption_at_start(struct thread *thread)
     const bool alone = thread->process->threads->next == NULL;
     const bool shares = !has_quirk(&model->world->options, QUIRK_ONLY_THREADS_ARE_STALLED) &&
                         file_use_is_shared(thread);
-    if ((alone && !shares) || thread->computer->starting)
+    if ((alone && !shares && !programs_have_test(model->settings.inputs)) ||
+        thread->computer->starting)
         return false;
     const bool began = !alone && sites_prepare(thread);
     for (uint32_t i = 0; began && i < POINTS; i++)
         heat[i] -= model->settings.tests_threads ? heat[i] / 2 : heat[i] / 16;
     const bool is_young = thread->steps < YOUNG_STOPS && !thread->process->space->threads.is_go;
     const uint32_t ppm = shares     ? chance_ppm(model, 1 + thread->process->uses++ / 4, 0)
+                         : alone    ? 0
                          : is_young ? chance_ppm(model, 1, heat[POINT_START] / 8)
                                     : chance_ppm(model, 2 + thread->steps / 2, heat[POINT_START]);
     /* A reading of the counter also takes the chances of those that will be no stops. */
     const uint64_t chances =
         1 + (thread->call.kind == STOP_COUNTER ? thread->computer->clock->free_readings : 0);
-    if (!world_chance(model->world, &key, (uint32_t)octo_min_u64(ppm * chances, CERTAIN_PPM), false,
+    const uint64_t all_ppm = ppm * chances + stalls_chance_ppm(thread);
+    if (!world_chance(model->world, &key, (uint32_t)octo_min_u64(all_ppm, CERTAIN_PPM), false,
                       &bits))
         return false;
     preempt_by_key(thread, POINT_START, &key, bits);

@@ -368,6 +368,7 @@ static void thread_step(struct thread *thread)
         return;
     const bool put_back = thread->put_back;
     thread->put_back = false;
+    thread->waited = waited;
     call_finish(thread, put_back ? CALL_RESTARTS : result);
     if (thread->process == NULL)
         return;

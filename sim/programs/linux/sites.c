@@ -99,7 +99,8 @@ static void sites_arm_again(const struct thread *thread, uint64_t most)
 static void sites_draw(const struct thread *thread, uint64_t number)
 {
     struct computer *const computer = thread->computer;
-    const bool is_test = computer->model->settings.tests_threads && number < TEST_PERIODS;
+    const bool is_test = computer->model->settings.tests_threads &&
+                         number - thread->process->space->threads.renewed < TEST_PERIODS;
     const int64_t least = number == 0 ? TEST_CREDIT : COMMAND_CREDIT;
 
     if (is_test && computer->credit < least)
@@ -182,7 +183,7 @@ static void period_begin(const struct thread *thread)
     generated_disarm(thread, FOR_SEED);
     if (model->world->plan != NULL)
         sites_arm_planned(thread);
-    if (preemptions_are_drawn(model))
+    if (preemptions_are_drawn(model) && !stalls_spare_sites(model))
         sites_draw(thread, threads->period - first);
 }
 
@@ -198,7 +199,8 @@ bool sites_prepare(struct thread *thread)
     computer->credit += computer->credit < COMMAND_CREDIT;
     /* A test's new thread is about to meet the others. Go's runtime starts threads at any time. */
     const bool is_new = thread->steps == 0 && computer->model->settings.tests_threads &&
-                        !threads->is_go && threads->period % PERIODS_MAX < TEST_PERIODS;
+                        !threads->is_go &&
+                        threads->period % PERIODS_MAX - threads->renewed < TEST_PERIODS;
     const bool begins = computer->model->world->now >= threads->period_ends || is_new;
     generated_disarm(thread, FOR_SCOUT);
     if (begins)
@@ -206,6 +208,12 @@ bool sites_prepare(struct thread *thread)
     if (threads->scouts_left > 0)
         generated_scout(thread, site_draw(thread, threads->scouts_left));
     return begins;
+}
+
+void sites_renew(struct address_space *space)
+{
+    space->threads.renewed = space->threads.period % PERIODS_MAX;
+    space->threads.period_ends = 0;
 }
 
 void site_count(const struct thread *thread, struct breakpoint *site, uint64_t visitor)

@@ -81,6 +81,8 @@ struct octo_key site_key(const struct thread *thread, const struct breakpoint *s
 void site_count(const struct thread *thread, struct breakpoint *site, uint64_t visitor);
 /* sites_afford_steps pays for single steps, and returns how many there is credit for. */
 uint64_t sites_afford_steps(struct computer *computer, uint64_t steps);
+/* sites_renew lets a new period begin, which counts as an early one. */
+void sites_renew(struct address_space *space);
 /* sites_forget removes all breakpoints, and all that hits in the present stretch have changed. */
 void sites_forget(const struct thread *thread);
 
@@ -114,6 +116,15 @@ bool preemption_at_start(struct thread *thread);
 bool preemption_at_site(struct thread *thread, struct breakpoint *site);
 /* preemption_leave takes a thread past the site at which it was preempted, if it is still there. */
 void preemption_leave(struct thread *thread);
+
+/* ---- stalls.c: these do nothing unless the scenario has a `test` ---- */
+
+/* stalls_spare_sites says whether this seed arms no site. stalls_chance_ppm is called once at the
+ * start of a stretch, and returns what it adds to the chance of a preemption. stall_draw returns
+ * the length of a preemption if that is a stall, and otherwise 0. */
+bool stalls_spare_sites(const struct linux_model *model);
+uint32_t stalls_chance_ppm(const struct thread *thread);
+octo_time_ns stall_draw(const struct thread *thread, enum point point, uint64_t bits);
 
 /* ---- stacks.c -------------------------------------------------------------------------------- */
 

@@ -124,6 +124,8 @@ void command_start(struct octo_world *world, uint32_t computer, enum programs_te
     supervisor_prepare(world, computer);
     if (node_has(world, computer, command) || command == PROGRAMS_HANGS)
         shell_start(world, computer, command);
+    else if (has(world, PROGRAMS_TEST))
+        test_start(world);
     else
         supervisor_launch(world, computer);
 }
@@ -149,7 +151,7 @@ static bool client_exited(struct octo_world *world, const struct linux_exit *exi
     if (phase != PHASE_CHECK)
         exit_break(world, exit, OCTO_PROPERTY_CRASH, "the command 'client'");
     else if (!timers_excuse(world, "the command 'check' fails"))
-        exit_break(world, exit, OCTO_PROPERTY_ALWAYS, "the command 'check'");
+        tests_break(world, exit, "the command 'check'");
     return false;
 }
 
@@ -167,9 +169,10 @@ void command_exited(struct octo_world *world, const struct linux_exit *exit)
     clues_exited(world, exit);
     if (exit->last && exit->status == 0)
         promises_end(world, exit->computer);
-    if (!world->over && (exit->computer <= LINUX_CLIENT  ? node_exited
-                         : exit->computer < FIRST_ACTION ? client_exited
-                                                         : action_exited)(world, exit))
+    if (!world->over && (has(world, PROGRAMS_TEST)        ? test_exited
+                         : exit->computer <= LINUX_CLIENT ? node_exited
+                         : exit->computer < FIRST_ACTION  ? client_exited
+                                                          : action_exited)(world, exit))
         world_at(world, world->now, ITEM_ENDED, exit->computer,
                  run_of(world)->computers[exit->computer].incarnation);
 }
@@ -186,7 +189,8 @@ static void client_command_ended(struct octo_world *world, uint32_t computer)
     } else if (run->judgement.stall[0] != '\0') {
         world_break(world, OCTO_PROPERTY_LIVENESS, "%s; the command 'check' passes",
                     run->judgement.stall);
-    } else {
+    } else if (!tests_none_ran(world)) {
+        check_reach_note(world);
         check_passed(world, PROGRAMS_CHECKED_COMMAND);
         phase_begin(world, PHASE_DONE);
     }
@@ -224,8 +228,13 @@ void commands_item(struct octo_world *world, const struct octo_item *item)
     case ITEM_POWER:
         node_power_cut(world, computer);
         return;
+    case ITEM_TEST_PAUSE:
+        test_pause(world, item->token);
+        return;
     case ITEM_ENDED:
-        if (item->token == state->incarnation)
+        if (has(world, PROGRAMS_TEST))
+            test_ended(world);
+        else if (item->token == state->incarnation)
             (computer <= LINUX_CLIENT  ? node_command_ended
              : computer < FIRST_ACTION ? client_command_ended
                                        : action_ended)(world, computer);

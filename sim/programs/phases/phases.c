@@ -312,7 +312,9 @@ void phase_look(struct octo_world *world)
     health_watch(world);
     if (world->over)
         return;
-    if (run->phases.current == PHASE_SETUP)
+    if (has(world, PROGRAMS_TEST))
+        test_look(world);
+    else if (run->phases.current == PHASE_SETUP)
         work_begin_maybe(world);
     else if (run->phases.current == PHASE_STARTING)
         serving_look(world);

@@ -255,18 +255,6 @@ void sim_known_avoid(const struct sim_known *known, const char *path,
     }
 }
 
-bool sim_known_avoid_file(const char *path, struct octo_scenario *scenario, const char *teller,
-                          char error[SIM_KNOWN_ERROR_BYTES])
-{
-    static struct sim_known known;
-
-    if (!sim_known_read(&known, path, error))
-        return false;
-    if (scenario != NULL)
-        sim_known_avoid(&known, path, scenario, 1, teller);
-    return true;
-}
-
 /* ---- Entries --------------------------------------------------------------------------------- */
 
 bool sim_known_read(struct sim_known *known, const char *path, char error[SIM_KNOWN_ERROR_BYTES])

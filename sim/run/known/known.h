@@ -52,12 +52,9 @@ bool sim_known_plan_read(struct sim_known_plan *known, const char *path,
 
 /* sim_known_avoid changes the options of these scenarios, so that their seeds avoid the plans that
  * apply to each. `path` names the file in replay commands, and must last as the process does.
- * Unless `teller` is NULL, a note of that program says what each entry does. sim_known_avoid_file
- * first reads the file, and fails like sim_known_read. Its `scenario` may be NULL. */
+ * Unless `teller` is NULL, a note of that program says what each entry does. */
 void sim_known_avoid(const struct sim_known *known, const char *path,
                      struct octo_scenario *scenarios, uint32_t count, const char *teller);
-bool sim_known_avoid_file(const char *path, struct octo_scenario *scenario, const char *teller,
-                          char error[SIM_KNOWN_ERROR_BYTES]) OCTO_MUST_USE;
 
 /* This is what the limits of an entry ask about. */
 struct sim_known_run {

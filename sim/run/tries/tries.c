@@ -2,6 +2,7 @@
 #include "sim/run/tries/tries.h"
 
 #include "sim/decisions/table.h"
+#include "sim/run/failed_tests.h"
 #include "sim/run/isolation/supervisor.h"
 #include "sim/run/tries/named_losses.h"
 #include "sim/plan/file_words.h"
@@ -198,6 +199,15 @@ static bool property_was_judged(const struct trial *trial, char *why)
     return true;
 }
 
+static bool test_has_passed(const struct trial *trial, char *why)
+{
+    if (trial->result->sought == SOUGHT_ABSENT)
+        return miss(why, "the test that failed did not run, or was skipped");
+    return trial->result->sought != SOUGHT_UNLISTED ||
+           miss(why, "the output does not show that the test ran; let the command name the tests "
+                     "that pass, as with -v or -test.v");
+}
+
 static bool try_counts(const struct trial *trial, const struct octo_plan *plan, char *why)
 {
     const struct octo_verdict *const verdict = &trial->result->sim.verdict;
@@ -263,6 +273,8 @@ static enum try_ending ending_of(const struct trial *trial, char *why)
         (void)snprintf(why, TRY_WHY_BYTES, "%s", verdict->why);
         return TRY_FAILS;
     }
+    if (!verdict->undecided && !test_has_passed(trial, why))
+        return TRY_MISSES;
     if (trial->plan != NULL)
         return try_counts(trial, trial->plan, why) ? TRY_SURVIVES : TRY_MISSES;
     return verdict->undecided || verdict->property != OCTO_PROPERTY_NONE ? TRY_MISSES
@@ -275,7 +287,7 @@ static void end_take(void *context, struct octo_world *world, const struct run_r
     const struct octo_world_plan *const table = world->plan;
 
     watched.world = world;
-    watched.result = result;
+    watched.result = result = failed_tests_excuse(result);
     *report = (struct try_report){.verdict = result->sim.verdict,
                                   .known = result->known,
                                   .exceeded = result->replay.exceeded,

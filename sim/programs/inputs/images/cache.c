@@ -6,12 +6,14 @@
  *
  * Whoever reads the index or changes the folder holds a lock on it. */
 #include "kernel/kernel.h"
+#include "sim/base/cache.h"
 #include "sim/programs/inputs/images/image.h"
 #include "sim/programs/tracer/storage.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -22,29 +24,17 @@
 
 static char *folder_name(const char *digest)
 {
-    static const char *const places[][2] = {
-        {"OCTO_CACHE", ""}, {"XDG_CACHE_HOME", "/octo"}, {"HOME", "/.cache/octo"}};
-    char *path;
+    char name[PATH_MAX], path[PATH_MAX];
 
-    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
-        const char *const top = getenv(places[i][0]);
-        if (top != NULL && top[0] != '\0')
-            return asprintf(&path, "%s%s/" LAYERS "/%s/", top, places[i][1], digest) > 0 ? path
-                                                                                         : NULL;
-    }
-    return NULL;
+    (void)snprintf(name, sizeof name, LAYERS "/%s/", digest);
+    return cache_path(name, path, sizeof path) ? strdup(path) : NULL;
 }
 
-/* Returns a descriptor that holds the lock, or -1. Images may have secrets, hence the mode. */
+/* Returns a descriptor that holds the lock, or -1. */
 static int folder_lock(char *path)
 {
-    for (char *slash = path; (slash = strchr(slash + 1, '/')) != NULL;) {
-        *slash = '\0';
-        const bool exists = mkdir(path, 0700) == 0 || errno == EEXIST;
-        *slash = '/';
-        if (!exists)
-            return -1;
-    }
+    if (!cache_folders_make(path))
+        return -1;
     const int folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     while (folder >= 0 && flock(folder, LOCK_EX) != 0 && errno == EINTR)
         continue;

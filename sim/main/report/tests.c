@@ -1,0 +1,151 @@
+#include "sim/main/report/tests.h"
+
+#include "sim/main/report/observations.h"
+#include "sim/main/report/programs.h"
+
+#include <inttypes.h>
+
+#define WORD_BYTES (4 * PATH_MAX + 8)
+
+static const char *name_of(const struct test_finding *finding)
+{
+    const char *const test = test_of_signature(finding->signature);
+
+    return test != NULL ? test : "the command";
+}
+
+static void finding_print(FILE *out, const struct test_finding *finding, uint64_t runs)
+{
+    const char *const test = test_of_signature(finding->signature);
+    const char *message = finding->why + (test != NULL ? strlen(test) + strlen(" fails") : 0);
+    static char word[WORD_BYTES];
+
+    fprintf(out, "seed %" PRIu64 ": %s fails (%" PRIu64 " of %" PRIu64 " seed%s)", finding->seed,
+            name_of(finding), finding->runs, runs, runs == 1 ? "" : "s");
+    if (finding->stall_ns != 0)
+        fprintf(out, " if stalled for %" PRIu64 " ms",
+                (uint64_t)((finding->stall_ns + OCTO_MS - 1) / OCTO_MS));
+    message += strspn(message, ": ");
+    fprintf(out, "\n%s%s%s%s", *message != '\0' ? "  " : "", message, *message != '\0' ? "\n" : "",
+            finding->evidence != NULL ? finding->evidence : "");
+    if (finding->always && finding->runs == runs)
+        fputs(
+            "  note      it also fails without preemptions and stalls, so the schedule is not the "
+            "cause\n",
+            out);
+    if (finding->plan == NULL)
+        return;
+    sim_shell_word(finding->plan, word, sizeof word);
+    fprintf(out, "  saved     %s\n", word);
+}
+
+/* Returns how many it has listed. */
+static uint32_t list_print(FILE *out, const struct test_search *search, bool stalled, uint64_t runs)
+{
+    uint32_t count = 0;
+
+    for (const struct test_finding *finding = search->findings;
+         finding < search->findings + search->count; finding++) {
+        if (finding->known || (finding->stall_ns != 0) != stalled)
+            continue;
+        if (count++ == 0 && stalled)
+            fputs("These have failed only with a stall, as on a busy computer; --stall 0 turns "
+                  "stalls off:\n",
+                  out);
+        finding_print(out, finding, runs);
+    }
+    return count;
+}
+
+static void sums_print(const struct sim_program *program, const struct sim_sums *sums)
+{
+    const struct test_search *const search = program->tests;
+    const struct sim_arguments *const arguments = &program->arguments;
+    FILE *const out = program->out;
+
+    fprintf(out,
+            "seeds %" PRIu64 "..%" PRIu64 ": %" PRIu64 " runs, %" PRIu64 " ok, %" PRIu64
+            " broken, %" PRIu64 " undecided (%.1f s of virtual time in %.1f s)\n",
+            arguments->first, sums->last, sums->runs, sums->ok, sums->broken, sums->undecided,
+            (double)sums->virtual_ns / 1e9, (double)sums->wall_ns / 1e9);
+    if (sums->last != arguments->last && !sums->interrupted && test_search_has_race(search))
+        fprintf(out, "  stopped before seed %" PRIu64 "; --keep-going continues\n", sums->last + 1);
+    for (uint32_t i = 0; i < search->count; i++) {
+        if (search->findings[i].known)
+            fprintf(out, "  known     %s (%" PRIu64 " of %" PRIu64 " seeds)\n",
+                    search->findings[i].signature, search->findings[i].runs, sums->runs);
+    }
+    sim_observations_warn(out, &sums->observations, sums->runs);
+    sim_news_print(out, &sums->observations);
+}
+
+void sim_tests_report(const struct sim_program *program, const struct sim_sums *sums)
+{
+    const struct test_search *const search = program->tests;
+    const struct sim_arguments *const arguments = &program->arguments;
+    FILE *const out = program->out;
+    uint32_t count = list_print(out, search, false, sums->runs);
+
+    count += list_print(out, search, true, sums->runs);
+    if (search->has_more)
+        fprintf(out, "More than %u tests fail.\n", TEST_FINDINGS_MAX);
+    if ((!arguments->quiet && sums->runs > sums->undecided) ||
+        (arguments->fail_on_warning && sums->warned))
+        sums_print(program, sums);
+    if (count > 0 && !arguments->quiet)
+        fputs("  next      octo-sim PLAN replays a saved plan, and octo-min PLAN -o bug.plan says "
+              "why it fails;\n            octo-sim --verify bug.plan -- COMMAND checks a fix\n",
+              out);
+}
+
+void sim_test_undecided_report(const struct sim_program *program, const struct run_result *outcome,
+                               const struct sim_sums *sums)
+{
+    const struct test_command *const command = &program->arguments.test;
+
+    if (run_status(outcome) == SIM_EXIT_UNDECIDED && sums->undecided == 1 &&
+        !(outcome->failure.tests.none_ran && (command->under_runner || command->lists)))
+        fprintf(program->out, "seed %" PRIu64 ": undecided: %s\n%s", outcome->options.seed,
+                run_why(outcome), outcome->failure.evidence);
+}
+
+void sim_tests_json(struct octo_json *object, const struct run_result *outcome,
+                    const struct test_search *search)
+{
+    const struct test_results *const tests = &outcome->failure.tests;
+    char signature[OCTO_SIGNATURE_BYTES];
+
+    if (tests->failed_count > 0) {
+        struct octo_json map = octo_json_open(object, "failed_tests");
+        for (uint32_t i = 0; i < tests->failed_count; i++)
+            octo_json_text(&map, tests->failed[i].name, tests->failed[i].message);
+        octo_json_close(&map);
+    }
+    octo_sim_signature(&outcome->sim.verdict, signature);
+    for (uint32_t i = 0; search != NULL && i < search->count; i++) {
+        const struct test_finding *const finding = &search->findings[i];
+        if (finding->known || finding->seed != outcome->options.seed ||
+            strcmp(finding->signature, signature) != 0)
+            continue;
+        octo_json_text(object, "plan", finding->plan);
+        octo_json_number(object, "stall_ns", finding->stall_ns);
+    }
+}
+
+void sim_findings_json(struct octo_json *object, const struct test_search *search)
+{
+    struct octo_json map = octo_json_open(object, "tests");
+
+    for (const struct test_finding *finding = search->findings;
+         finding < search->findings + search->count; finding++) {
+        struct octo_json member = octo_json_open(&map, finding->signature);
+        octo_json_number(&member, "runs", finding->runs);
+        octo_json_number(&member, "seed", finding->seed);
+        octo_json_bool(&member, "known", finding->known);
+        octo_json_text(&member, "why", finding->known ? NULL : finding->why);
+        octo_json_number(&member, "stall_ns", finding->stall_ns);
+        octo_json_text(&member, "plan", finding->plan);
+        octo_json_close(&member);
+    }
+    octo_json_close(&map);
+}

@@ -1,0 +1,61 @@
+/* What a search does for a scenario with the key `test`: it saves a plan for each failed test,
+ * finds out whether that needs a stall, and shows the test's own output. Private to sim/main/. */
+#ifndef OCTO_SIM_MAIN_RUN_TEST_SEARCH_H
+#define OCTO_SIM_MAIN_RUN_TEST_SEARCH_H
+
+#include "sim/main/run/seed_range.h"
+
+#define TEST_FINDINGS_MAX 256u
+
+/* A failed test, or a failure without a name. */
+struct test_finding {
+    char signature[OCTO_SIGNATURE_BYTES], why[OCTO_WHY_BYTES];
+    uint64_t runs, seed; /* The seed is that of `why` and `plan`. */
+    char *plan;          /* its path, or NULL */
+    char *evidence;      /* indented lines, or NULL */
+    bool known;          /* in all of its runs */
+    /* It has failed only with stalls, and does so with none longer than this. Otherwise 0. */
+    octo_time_ns stall_ns;
+    bool always; /* It also fails without any preemption. */
+};
+
+struct test_search {
+    const struct sim_program *program;
+    const struct sim_block *block;
+    struct octo_plan recording; /* of the latest seed, if `recorded` */
+    bool recorded;
+    FILE *output;  /* of that seed, or NULL */
+    bool shown;    /* The output of a seed has been printed. */
+    bool has_more; /* A failure is beyond TEST_FINDINGS_MAX. */
+    uint32_t count;
+    struct test_finding findings[TEST_FINDINGS_MAX];
+};
+
+/* test_search_create returns NULL unless the scenario has a test. test_search_destroy accepts that.
+ */
+struct test_search *test_search_create(const struct sim_program *program,
+                                       const struct sim_block *block);
+void test_search_destroy(struct test_search *search);
+
+/* test_search_run is run_make for a seed, with its recording and its output. */
+bool test_search_run(struct test_search *search, struct run_request request,
+                     struct run_result *outcome) OCTO_MUST_USE;
+
+/* test_search_take follows each seed that has failed, once `sums` has it. It may make runs. */
+void test_search_take(struct test_search *search, const struct run_result *outcome,
+                      const struct sim_sums *sums);
+
+/* test_search_has_race says whether a failure is not known, and needs no stall. */
+bool test_search_has_race(const struct test_search *search);
+
+/* test_search_end follows the last seed. It prints that output if it has printed none, and shortens
+ * the stalls of the findings. */
+void test_search_end(struct test_search *search, const struct run_result *last);
+
+/* test_output_of returns where the output of a test goes, or NULL. test_status returns the exit
+ * status of a command whose last run was this one, and says why if that is not `judged`. */
+FILE *test_output_of(const struct sim_program *program);
+enum sim_exit test_status(const struct sim_program *program, const struct run_result *last,
+                          enum sim_exit judged);
+
+#endif

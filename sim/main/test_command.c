@@ -1,0 +1,423 @@
+/* The cache has a folder for each command, named by a digest of its scenario. That holds the
+ * scenario, the plans of failures, and a copy of the program if its runner deletes it. */
+#include "sim/main/test_command.h"
+
+#include "sim/base/cache.h"
+#include "sim/main/test_environment.h"
+#include "sim/scenario/programs.h"
+#include "sim/scenario/source.h"
+
+#include <ctype.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define SCENARIO_FILE "test.yaml"
+#define GO_MARK       "test.paniconexit0" /* Every test binary of Go has this flag. */
+
+__attribute__((format(printf, 2, 3))) static bool refuse(char *error, const char *format, ...)
+{
+    va_list list;
+
+    va_start(list, format);
+    (void)vsnprintf(error, OCTO_SCENARIO_ERROR_BYTES, format, list);
+    va_end(list);
+    return false;
+}
+
+/* ---- Flags ----------------------------------------------------------------------------------- */
+
+bool test_stall_take(void *member, const char *value)
+{
+    struct test_time *const time = member;
+
+    *time = (struct test_time){.given = true};
+    return strcmp(value, "0") == 0 ||
+           (command_measure(value, COMMAND_TIME, &time->ns) && time->ns <= TEST_STALL_MOST_NS);
+}
+
+bool test_limit_take(void *member, const char *value)
+{
+    struct test_time *const time = member;
+
+    time->given = true;
+    return command_measure(value, COMMAND_TIME, &time->ns) && time->ns >= TEST_LIMIT_LEAST_NS &&
+           time->ns <= TEST_LIMIT_MOST_NS;
+}
+
+static bool is_program(const char *path)
+{
+    struct stat status;
+
+    return stat(path, &status) == 0 && S_ISREG(status.st_mode) && (status.st_mode & 0111) != 0;
+}
+
+/* Finds a program as execvp does. */
+static bool program_find(const char *name, char path[PATH_MAX])
+{
+    const char *folder = strchr(name, '/') != NULL ? "" : getenv("PATH");
+
+    for (folder = folder != NULL ? folder : "/usr/local/bin:/usr/bin:/bin";; folder++) {
+        const int size = (int)strcspn(folder, ":");
+        if (snprintf(path, PATH_MAX, "%.*s%s%s", size, folder, size > 0 ? "/" : "", name) <
+                PATH_MAX &&
+            is_program(path))
+            return true;
+        if (*(folder += size) == '\0')
+            return false;
+    }
+}
+
+int test_command_split(struct test_command *test, int argc, char **argv)
+{
+    char path[PATH_MAX];
+    int at = 1;
+
+    while (at < argc && strcmp(argv[at], "--") != 0)
+        at++;
+    if (at + 1 >= argc || (at + 2 == argc && !program_find(argv[at + 1], path) &&
+                           (access(argv[at + 1], F_OK) == 0 || strcmp(argv[at + 1], "-") == 0)))
+        return argc;
+    test->words = argv + at + 1;
+    return at;
+}
+
+/* ---- What kind of command it is -------------------------------------------------------------- */
+
+struct program_file {
+    char path[PATH_MAX];
+    void *bytes; /* mapped; NULL: it is empty, or cannot be read */
+    size_t size;
+};
+
+static void program_map(struct program_file *program)
+{
+    const int file = open(program->path, O_RDONLY | O_CLOEXEC);
+    struct stat status;
+
+    if (file >= 0 && fstat(file, &status) == 0) {
+        program->size = (size_t)status.st_size;
+        program->bytes = mmap(NULL, program->size, PROT_READ, MAP_PRIVATE, file, 0);
+        program->bytes = program->bytes != MAP_FAILED ? program->bytes : NULL;
+    }
+    if (file >= 0)
+        (void)close(file);
+}
+
+static const char *file_name(const char *path)
+{
+    return strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
+}
+
+/* Returns the place of a flag, with or without a value, or 0. */
+static size_t flag_find(char *const *words, const char *flag)
+{
+    for (size_t i = 1; words[i] != NULL; i++) {
+        if (strcspn(words[i], "=") == strlen(flag) && strncmp(words[i], flag, strlen(flag)) == 0)
+            return i;
+    }
+    return 0;
+}
+
+/* Returns the place of the word that names a tool, as a program or as Python's module; or -1. */
+static int tool_find(char *const *words, const char *tool)
+{
+    const size_t flag = flag_find(words, "-m");
+
+    if (strcmp(file_name(words[0]), tool) == 0)
+        return 0;
+    return flag != 0 && words[flag + 1] != NULL && strcmp(words[flag + 1], tool) == 0
+               ? (int)flag + 1
+               : -1;
+}
+
+static bool compiler_refuse(char *const *words, char *error)
+{
+    const char *const verb = words[1] != NULL && words[1][0] == '+' ? words[2] : words[1];
+
+    if (verb != NULL && tool_find(words, "go") == 0 && strcmp(verb, "test") == 0)
+        return refuse(error, "that would simulate the compiler; let Go start Octo: "
+                             "go test -exec 'octo-sim --seeds 1..100 --' ...");
+    if (verb != NULL && tool_find(words, "cargo") == 0 &&
+        (strcmp(verb, "test") == 0 || strcmp(verb, "t") == 0 || strcmp(verb, "nextest") == 0))
+        return refuse(error, "that would simulate the compiler; let Cargo start Octo: "
+                             "CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_RUNNER='octo-sim --seeds "
+                             "1..100 --' cargo test ...");
+    return true;
+}
+
+static bool is_temporary(const char *program)
+{
+    return strstr(program, "/go-build") != NULL || strstr(program, "/rustdoctest") != NULL;
+}
+
+static void kind_find(struct test_command *test)
+{
+    static const char *const listing[] = {"--list", "-test.list", "--collect-only", "--co",
+                                          "--gtest_list_tests"};
+    char *const *const words = test->words;
+
+    for (size_t i = 0; i < sizeof listing / sizeof listing[0]; i++)
+        test->lists |= flag_find(words, listing[i]) != 0;
+    test->under_runner =
+        is_temporary(words[0]) || flag_find(words, "-" GO_MARK) != 0 ||
+        (getenv("CARGO_MANIFEST_DIR") != NULL && strstr(words[0], "/deps/") != NULL);
+}
+
+/* A fix shows only if the output names the tests that pass. This returns the flag for that, or
+ * NULL, and the word that it has to follow. */
+static const char *naming_flag(const struct test_command *test, const struct program_file *program,
+                               size_t *after)
+{
+    char *const *const words = test->words;
+
+    *after = 0;
+    if (test->lists)
+        return NULL;
+    if (tool_find(words, "pytest") >= 0) {
+        *after = (size_t)tool_find(words, "pytest");
+        return "-rfEp";
+    }
+    if (tool_find(words, "unittest") > 0) {
+        while (words[*after + 1] != NULL)
+            ++*after;
+        return flag_find(words, "-v") == 0 ? "-v" : NULL;
+    }
+    return program->bytes != NULL && program->size > 4 &&
+                   memcmp(program->bytes, "\177ELF", 4) == 0 && flag_find(words, "-test.v") == 0 &&
+                   memmem(program->bytes, program->size, "testing.(*M).Run", 16) != NULL &&
+                   memmem(program->bytes, program->size, GO_MARK, strlen(GO_MARK)) != NULL
+               ? "-test.v"
+               : NULL;
+}
+
+/* ---- The scenario ---------------------------------------------------------------------------- */
+
+/* "TestJoin/two nodes" gives "testjoin-two-nodes". */
+static void slug_make(const char *text, char *slug, size_t size)
+{
+    size_t used = 0;
+
+    for (; *text != '\0' && used + 1 < size; text++) {
+        if ((unsigned char)*text < 0x80 && isalnum((unsigned char)*text))
+            slug[used++] = (char)tolower((unsigned char)*text);
+        else if (used > 0 && slug[used - 1] != '-')
+            slug[used++] = '-';
+    }
+    slug[used - (used > 0 && slug[used - 1] == '-')] = '\0';
+}
+
+static void item_write(FILE *out, const char *item)
+{
+    fputs("    - ", out);
+    source_scalar_write(item, out);
+    fputc('\n', out);
+}
+
+static void time_write(FILE *out, const char *key, struct test_time time, octo_time_ns usual)
+{
+    char text[32];
+
+    command_measure_text(COMMAND_TIME, time.given ? time.ns : usual, text, sizeof text);
+    fprintf(out, "  %s: %s\n", key, time.given && time.ns == 0 ? "0" : text);
+}
+
+struct draft {
+    const struct test_command *test;
+    const char *folder, *flag;
+    size_t flag_after;
+};
+
+/* The name must not depend on the build, because entries of --known have it. Cargo ends that of a
+ * program with a hash. */
+static char *scenario_text(const struct draft *draft, const char *program)
+{
+    char *const *const words = draft->test->words;
+    char name[OCTO_SCENARIO_NAME_BYTES], *text = NULL;
+    size_t size = 0;
+    FILE *const out = open_memstream(&text, &size);
+
+    octo_assert(out != NULL);
+    slug_make(file_name(words[0]), name, sizeof name);
+    char *const dash = strrchr(name, '-');
+    if (dash != NULL && strstr(words[0], "/deps/") != NULL)
+        *dash = '\0';
+    fprintf(out, "name: '%s'\nsummary: an existing test\nprograms:\n  test:\n",
+            name[0] != '\0' ? name : "test");
+    for (size_t i = 0; words[i] != NULL; i++) {
+        item_write(out, i == 0 ? program : words[i]);
+        if (draft->flag != NULL && i == draft->flag_after)
+            item_write(out, draft->flag);
+    }
+    fputs("  test-folder: ", out);
+    source_scalar_write(draft->folder, out);
+    fprintf(out, "\n  test-user: %s\n", geteuid() == 0 ? "root" : TEST_USER);
+    time_write(out, "test-limit", draft->test->limit, TEST_LIMIT_DEFAULT_NS);
+    time_write(out, "stall",
+               draft->test->lists ? (struct test_time){.given = true} : draft->test->stall,
+               TEST_STALL_DEFAULT_NS);
+    char **const variables = test_environment_list();
+    fputs(variables[0] != NULL ? "  test-environment:\n" : "", out);
+    for (char **variable = variables; *variable != NULL; variable++) {
+        item_write(out, *variable);
+        free(*variable);
+    }
+    free(variables);
+    const bool written = fclose(out) == 0;
+    octo_assert(written);
+    return text;
+}
+
+/* ---- The cache ------------------------------------------------------------------------------- */
+
+/* Another process may be reading the same file. */
+static bool file_put(const char *path, const void *bytes, size_t size, mode_t mode)
+{
+    char temporary[PATH_MAX + 32];
+
+    if (access(path, F_OK) == 0)
+        return true;
+    (void)snprintf(temporary, sizeof temporary, "%s.%ld", path, (long)getpid());
+    FILE *const file = fopen(temporary, "we");
+    const bool wrote = file != NULL && fwrite(bytes, 1, size, file) == size;
+    if (file != NULL && fclose(file) == 0 && wrote && chmod(temporary, mode) == 0 &&
+        rename(temporary, path) == 0)
+        return true;
+    const int problem = errno;
+    (void)unlink(temporary);
+    errno = problem;
+    return false;
+}
+
+/* Writes a path that ends with a slash. */
+static bool folder_name(uint64_t digest, char folder[PATH_MAX])
+{
+    char name[32];
+
+    (void)snprintf(name, sizeof name, "tests/%016" PRIx64 "/", digest);
+    return cache_path(name, folder, PATH_MAX);
+}
+
+/* Whoever removes the folder holds the lock alone. */
+static bool folder_enter(struct test_command *test, char *folder)
+{
+    for (struct stat status;; (void)close(test->lock)) {
+        test->owns_copy = access(folder, F_OK) != 0;
+        if (!cache_folders_make(folder) ||
+            (test->lock = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0)
+            return false;
+        if (flock(test->lock, LOCK_SH) != 0 || fstat(test->lock, &status) != 0 ||
+            status.st_nlink > 0)
+            return true;
+    }
+}
+
+static bool files_save(struct test_command *test, const struct draft *draft,
+                       const struct program_file *program, char *error)
+{
+    const bool copies = program->bytes != NULL && is_temporary(test->words[0]);
+    const char *const name = file_name(test->words[0]);
+    char folder[PATH_MAX], copy[PATH_MAX + NAME_MAX + 1];
+    char *text = scenario_text(draft, copies ? name : test->words[0]);
+    const uint64_t digest =
+        octo_hash(text, strlen(text), copies ? octo_hash(program->bytes, program->size, 0) : 0);
+
+    free(text);
+    if (!folder_name(digest, folder) ||
+        (size_t)snprintf(test->scenario, sizeof test->scenario, "%.*s" SCENARIO_FILE,
+                         (int)sizeof test->scenario, folder) >= sizeof test->scenario ||
+        strchr(folder, '#') != NULL)
+        return refuse(error, "a test needs a cache for its plans: set OCTO_CACHE to a folder whose "
+                             "path has fewer than 90 bytes, and no '#'");
+    (void)snprintf(copy, sizeof copy, "%s%.*s", folder, NAME_MAX, name);
+    text = scenario_text(draft, copies ? copy : test->words[0]);
+    const bool saved =
+        (copies ? folder_enter(test, folder) && file_put(copy, program->bytes, program->size, 0755)
+                : cache_folders_make(folder)) &&
+        file_put(test->scenario, text, strlen(text), 0644);
+    free(text);
+    return saved ||
+           refuse(error, "cannot write to the cache '%.120s': %s; OCTO_CACHE names another", folder,
+                  strerror(errno));
+}
+
+bool test_command_save(struct test_command *test, char error[OCTO_SCENARIO_ERROR_BYTES])
+{
+    struct program_file program = {.bytes = NULL};
+    char folder[PATH_MAX], quoted[64];
+    struct draft draft = {.test = test, .folder = folder};
+
+    if (test->words == NULL)
+        return (!test->stall.given && !test->limit.given) ||
+               refuse(error, "--stall and --limit are for a command after --; a scenario has the "
+                             "keys 'stall' and 'test-limit'");
+    if (!compiler_refuse(test->words, error))
+        return false;
+    if (!program_find(test->words[0], program.path))
+        return refuse(error, "cannot start the test: '%s' is no program%s",
+                      command_quote(test->words[0], quoted, sizeof quoted),
+                      strchr(test->words[0], '/') == NULL ? " in PATH" : "");
+    if (getcwd(folder, sizeof folder) == NULL)
+        return refuse(error, "cannot find the current folder: %s", strerror(errno));
+    kind_find(test);
+    program_map(&program);
+    draft.flag = naming_flag(test, &program, &draft.flag_after);
+    const bool saved = files_save(test, &draft, &program, error);
+    if (program.bytes != NULL)
+        (void)munmap(program.bytes, program.size);
+    return saved;
+}
+
+void test_command_drop(const struct test_command *test)
+{
+    char folder[sizeof test->scenario];
+    uint32_t count = 0;
+
+    if (!test->owns_copy || flock(test->lock, LOCK_EX | LOCK_NB) != 0)
+        return;
+    (void)snprintf(folder, sizeof folder, "%.*s", (int)(file_name(test->scenario) - test->scenario),
+                   test->scenario);
+    DIR *const listing = opendir(folder);
+    while (listing != NULL && readdir(listing) != NULL)
+        count++;
+    if (listing != NULL)
+        (void)closedir(listing);
+    if (count != 4) /* the two files, "." and ".." */
+        return;
+    (void)unlinkat(test->lock, file_name(test->words[0]), 0);
+    (void)unlinkat(test->lock, SCENARIO_FILE, 0);
+    (void)rmdir(folder);
+}
+
+bool test_plan_path(const struct octo_sim_options *options, const char *signature,
+                    char path[PATH_MAX])
+{
+    const struct scenario_entry *const entry = scenario_entry_of(options);
+    const char *const test = test_of_signature(signature);
+    const struct environment *const given = &programs_of(options)->environment;
+    uint64_t digest = octo_hash(signature, strlen(signature), 0);
+    char name[40];
+
+    if (!cache_path("tests/", path, PATH_MAX - 128))
+        return false;
+    if (strncmp(entry->file, path, strlen(path)) == 0)
+        (void)snprintf(path, PATH_MAX, "%.*s", (int)(file_name(entry->file) - entry->file),
+                       entry->file);
+    else if (!folder_name(octo_hash(entry->text, strlen(entry->text), 0), path))
+        return false;
+    for (uint32_t i = 0; i < given->count; i++)
+        digest = octo_hash(given->settings[i], strlen(given->settings[i]), digest);
+    const char *const last = test != NULL ? strrchr(test, ':') : NULL;
+    slug_make(last != NULL ? last : test != NULL ? test : "seed", name, sizeof name);
+    const size_t used = strlen(path);
+    (void)snprintf(path + used, PATH_MAX - used, "%s-%" PRIu64 "-%04x.plan", name, options->seed,
+                   (unsigned)(digest & 0xffff));
+    return cache_folders_make(path);
+}

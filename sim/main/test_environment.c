@@ -1,0 +1,77 @@
+#include "sim/main/test_environment.h"
+
+#include "sim/scenario/environment.h"
+
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define VALUE_BYTES_MAX 8192u
+
+/* These belong to the login, or lead to what the simulation does not have. */
+static const char left_out[] =
+    "@(TERM|TERM_*|COLORTERM|LINES|COLUMNS|LS_COLORS|PS[0-4]|PROMPT_COMMAND|SHLVL|_|PWD|OLDPWD|"
+    "HOSTNAME|MAIL|SSH_*|GPG_*|DISPLAY|WAYLAND_DISPLAY|XAUTHORITY|WINDOWID|DBUS_*|XDG_SESSION_*|"
+    "XDG_RUNTIME_DIR|TMUX|TMUX_*|STY|@(HTTP|HTTPS|FTP|ALL|NO)_PROXY|@(http|https|ftp|all|no)_proxy|"
+    "CARGO_TARGET_*_RUNNER|MAKEFLAGS|MFLAGS|MAKELEVEL|CARGO_MAKEFLAGS)";
+
+/* These are settings of the system and of runtimes, and what Go and Cargo give to a test. Any other
+ * value may be a secret. */
+static const char recorded[] =
+    "@(PATH|HOME|USER|LOGNAME|SHELL|TMPDIR|TZ|LANG|LANGUAGE|LD_LIBRARY_PATH|NO_COLOR|"
+    "LC_@(ALL|COLLATE|CTYPE|MESSAGES|MONETARY|NUMERIC|TIME)|@(A|UB|T|M)SAN_OPTIONS|"
+    "GO@(DEBUG|GC|MAXPROCS|MEMLIMIT|TRACEBACK|RACE|ROOT|PATH|TOOLCHAIN)|"
+    "PYTHON@(PATH|HOME|HASHSEED|UNBUFFERED|DONTWRITEBYTECODE|WARNINGS|UTF8)|VIRTUAL_ENV|"
+    "PYENV_@(ROOT|VERSION)|CONDA_PREFIX|JAVA_HOME|NODE_PATH|SSL_CERT_@(FILE|DIR)|"
+    "RUST_@(BACKTRACE|MIN_STACK|TEST_THREADS|RECURSION_COUNT)|"
+    "RUSTUP_@(HOME|TOOLCHAIN|TOOLCHAIN_SOURCE)|OUT_DIR|CARGO|"
+    "CARGO_@(HOME|MANIFEST_DIR|MANIFEST_PATH|CRATE_NAME|BIN_EXE_*)|"
+    "CARGO_PKG_@(NAME|VERSION|VERSION_@(MAJOR|MINOR|PATCH|PRE)|AUTHORS|DESCRIPTION|HOMEPAGE|"
+    "REPOSITORY|LICENSE|LICENSE_FILE|README|RUST_VERSION))";
+
+/* A scenario is UTF-8 without control characters. */
+static bool is_text(const char *value)
+{
+    for (const unsigned char *at = (const unsigned char *)value; *at != '\0'; at++) {
+        const size_t more = *at < 0x80 ? 0 : 1u + (*at >= 0xe0) + (*at >= 0xf0);
+        if (*at < ' ' || (*at >= 0x7f && *at < 0xc3) || *at > 0xf4)
+            return false;
+        for (size_t i = 0; i < more; i++) {
+            if ((*++at & 0xc0) != 0x80)
+                return false;
+        }
+    }
+    return strlen(value) < VALUE_BYTES_MAX;
+}
+
+static int text_compare(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+char **test_environment_list(void)
+{
+    size_t count = 0, used = 0;
+
+    while (environ[count] != NULL)
+        count++;
+    char **const list = calloc(count + 1, sizeof *list);
+    octo_assert(list != NULL);
+    for (size_t i = 0; i < count; i++) {
+        const size_t size = environment_name_size(environ[i]);
+        if (size == 0 || environ[i][size] != '=' || environment_is_reserved(environ[i]))
+            continue;
+        char *const item = strdup(environ[i]);
+        octo_assert(item != NULL);
+        item[size] = '\0';
+        if (fnmatch(left_out, item, FNM_EXTMATCH) == 0) {
+            free(item);
+            continue;
+        }
+        if (fnmatch(recorded, item, FNM_EXTMATCH) == 0 && is_text(item + size + 1))
+            item[size] = '=';
+        list[used++] = item;
+    }
+    qsort(list, used, sizeof *list, text_compare);
+    return list;
+}

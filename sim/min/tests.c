@@ -1,0 +1,117 @@
+#include "sim/min/tests.h"
+
+#include "sim/min/follow.h"
+#include "sim/plan/preemptions.h"
+#include "sim/plan/stalls.h"
+#include "sim/run/failed_tests.h"
+
+#include <inttypes.h>
+
+#define HALVINGS 6u
+
+static bool has_test(const struct octo_plan *plan)
+{
+    return programs_have_test(programs_of(&plan->options));
+}
+
+void min_test_choose(struct octo_plan *given, const struct octo_machine *machine,
+                     const struct sim_known *known)
+{
+    const struct programs *const programs = programs_of(&given->options);
+    const struct run_request request = {.machine = machine, .plan = given, .known = known};
+    static struct run_result result;
+
+    if (known != NULL && (has_test(given) || programs->texts[PROGRAMS_CHECK] != NULL) &&
+        run_make(&request, &result) && result.failure.tests.failed_count > 0)
+        octo_sim_signature(&result.sim.verdict, given->expect);
+}
+
+static bool limit_try(struct min_search *search, octo_time_ns most)
+{
+    struct octo_plan plan = min_plan_copy(&search->best);
+
+    plan_stalls_limit(&plan, most);
+    return min_try(search, &plan, 1, "shortening stalls");
+}
+
+void min_stalls_shorten(struct min_search *search)
+{
+    octo_time_ns passes = 0, length;
+
+    if (!has_test(&search->best) || plan_longest_stall(&search->best) == 0 || limit_try(search, 0))
+        return;
+    for (uint32_t i = 0; i < HALVINGS && !min_stop &&
+                         (length = plan_stall_between(passes, plan_longest_stall(&search->best))) != 0;
+         i++)
+        passes = limit_try(search, length) ? passes : length;
+}
+
+struct place_search {
+    const struct octo_plan_line *line;
+    struct code_place place;
+};
+
+static void place_take(void *context, const struct octo_key *key, const struct code_place *place)
+{
+    struct place_search *const search = context;
+
+    if (octo_key_hash(0, key) == octo_key_hash(0, &search->line->key))
+        search->place = *place;
+}
+
+static struct code_place place_find(const struct min_search *search,
+                                    const struct octo_plan_line *line)
+{
+    struct place_search found = {.line = line};
+    const struct preemption_survey survey = {&found, place_take};
+    struct octo_sim_result result;
+    char text[PLAN_PATTERN_BYTES];
+
+    if (plan_key_names_function(&line->key)) {
+        (void)snprintf(found.place.function, PLAN_FUNCTION_BYTES, "%.127s",
+                       plan_line_text(search->best.data, line, VALUE_IN, text));
+        (void)snprintf(found.place.caller, PLAN_FUNCTION_BYTES, "%.127s",
+                       plan_line_text(search->best.data, line, VALUE_CALLER, text));
+    } else if (line->key.purpose == OCTO_DECIDE_PREEMPTION) {
+        preemption_survey = &survey;
+        (void)min_run(&search->best, search->machine, UINT64_MAX, NULL, &result);
+        preemption_survey = NULL;
+    }
+    return found.place;
+}
+
+void min_stalls_write(const struct min_search *search, const char *before, FILE *out)
+{
+    const struct octo_plan *const plan = &search->best;
+    const octo_time_ns longest = has_test(plan) ? plan_longest_stall(plan) : 0;
+    const struct octo_plan_line *line = NULL;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; longest != 0 && i < plan->count; i++) {
+        count += plan_line_stall(&plan->lines[i]) != 0;
+        line = plan_line_stall(&plan->lines[i]) == longest ? &plan->lines[i] : line;
+    }
+    if (line == NULL)
+        return;
+    const struct code_place place = place_find(search, line);
+    fprintf(out, "\n%sThe test fails if stalled for %" PRIu64 " ms", before,
+            (uint64_t)((longest + OCTO_MS - 1) / OCTO_MS));
+    if (place.function[0] != '\0')
+        fprintf(out, " in %s%s%s", place.function, place.caller[0] != '\0' ? ", called from " : "",
+                place.caller);
+    else
+        fprintf(out, ", %" PRIu64 " ms after its start", line->at_ns / (uint64_t)OCTO_MS);
+    if (count > 1)
+        fprintf(out, "; that is the longest of %u stalls", count);
+    fputs(".\n", out);
+}
+
+void min_test_describe(struct min_search *search)
+{
+    const struct run_request request = {.machine = search->machine, .plan = &search->best};
+    static struct run_result result;
+
+    if ((has_test(&search->best) || test_of_signature(search->best.expect) != NULL) &&
+        run_make(&request, &result))
+        failed_tests_describe(&search->best, &result);
+}

@@ -1,0 +1,141 @@
+#include "sim/run/failed_tests.h"
+
+#include "oracle/verdict/verdict.h"
+#include "sim/run/known/known.h"
+
+#include <stdlib.h>
+
+#define OTHERS_SHOWN 8u
+
+void failed_test_signature(const struct failed_test *test, char signature[OCTO_SIGNATURE_BYTES])
+{
+    (void)snprintf(signature, OCTO_SIGNATURE_BYTES, TEST_SIGNATURE_START "%s", test->name);
+    verdict_text_clean(signature);
+}
+
+void failed_test_why(const struct failed_test *test, char why[OCTO_WHY_BYTES])
+{
+    (void)snprintf(why, OCTO_WHY_BYTES, "%s fails%s%s", test->name,
+                   test->message[0] != '\0' ? ": " : "", test->message);
+    verdict_text_clean(why);
+}
+
+static const struct failed_test *failed_find(const struct test_results *tests, const char *name)
+{
+    for (uint32_t i = 0; name != NULL && i < tests->failed_count; i++) {
+        if (strcmp(tests->failed[i].name, name) == 0)
+            return &tests->failed[i];
+    }
+    return NULL;
+}
+
+/* Output that names no passed test still shows it if as many tests have run as before. */
+static enum sought_test sought_find(const struct octo_plan *plan, const struct run_result *result)
+{
+    const struct test_results *const tests = &result->failure.tests;
+    const char *const name = plan != NULL ? test_of_signature(plan->expect) : NULL;
+
+    if (name == NULL)
+        return SOUGHT_NONE;
+    if (failed_find(tests, name) != NULL)
+        return SOUGHT_FAILS;
+    for (uint32_t i = 0; i < tests->passed_count; i++) {
+        if (tests->passed[i] == test_name_hash(name))
+            return SOUGHT_PASSES;
+    }
+    const uint64_t before = plan->options.tuning.engine_values[PROGRAMS_TESTS_RAN];
+    if (tests->passed_count == 0)
+        return before != 0 && tests->ran >= before ? SOUGHT_PASSES : SOUGHT_UNLISTED;
+    return SOUGHT_ABSENT;
+}
+
+/* Returns NULL if the verdict keeps its name. */
+static const struct failed_test *unknown_find(const struct sim_known *known,
+                                              const struct run_result *result)
+{
+    const struct test_results *const tests = &result->failure.tests;
+    const struct verdict_finding finding = verdict_finding(&result->sim.verdict);
+    const struct sim_known_run run = {scenario_entry_of(&result->options)->name,
+                                      result->sim.faults};
+    char signature[OCTO_SIGNATURE_BYTES];
+
+    if (known == NULL)
+        return tests->failed;
+    if (sim_known_lists(known, finding.signature, &run) ||
+        sim_known_lists(known, finding.former, NULL))
+        return NULL;
+    for (uint32_t i = 0; i < tests->failed_count; i++) {
+        failed_test_signature(&tests->failed[i], signature);
+        if (!sim_known_lists(known, signature, &run))
+            return &tests->failed[i];
+    }
+    return tests->has_unnamed ? NULL : tests->failed;
+}
+
+static void others_add(struct programs_failure *failure, const struct failed_test *named)
+{
+    const struct test_results *const tests = &failure->tests;
+    char why[OCTO_WHY_BYTES];
+
+    for (uint32_t i = 0, shown = 0; i < tests->failed_count && shown <= OTHERS_SHOWN; i++) {
+        const size_t used = strlen(failure->evidence);
+        if (&tests->failed[i] == named || used + 2 * sizeof why > sizeof failure->evidence)
+            continue;
+        failed_test_why(&tests->failed[i], why);
+        (void)snprintf(failure->evidence + used, sizeof failure->evidence - used,
+                       "  also      %s\n", shown++ < OTHERS_SHOWN ? why : "further tests fail");
+    }
+}
+
+void failed_tests_name(const struct run_request *request, struct run_result *result)
+{
+    const struct octo_plan *const plan = request->sought != NULL ? request->sought : request->plan;
+    const struct test_results *const tests = &result->failure.tests;
+    const char *const expect = plan != NULL ? plan->expect : "";
+    char signature[OCTO_SIGNATURE_BYTES], why[OCTO_WHY_BYTES];
+
+    result->sought = sought_find(plan, result);
+    if (tests->failed_count == 0)
+        return;
+    const struct failed_test *named = failed_find(tests, test_of_signature(expect));
+    if (named == NULL && (expect[0] == '\0' || test_of_signature(expect) != NULL)) {
+        named = unknown_find(request->known, result);
+        result->options.tuning.engine_values[PROGRAMS_NAMED_BY_KNOWN] = named != tests->failed;
+    }
+    others_add(&result->failure, named);
+    if (named == NULL)
+        return;
+    failed_test_signature(named, signature);
+    failed_test_why(named, why);
+    verdict_rename(&result->sim.verdict, signature, why);
+}
+
+const struct run_result *failed_tests_excuse(const struct run_result *result)
+{
+    static struct run_result alone;
+    const struct test_results *const tests = &result->failure.tests;
+
+    if (result->sought != SOUGHT_PASSES || tests->failed_count == 0 || tests->has_unnamed)
+        return result;
+    if (!result->known && (!programs_have_test(programs_of(&result->options)) ||
+                           result->sim.faults[OCTO_FAULT_PAUSE] == 0))
+        return result;
+    alone = *result;
+    alone.sim.verdict = (struct octo_verdict){.property = OCTO_PROPERTY_NONE};
+    alone.known = false;
+    return &alone;
+}
+
+void failed_tests_describe(struct octo_plan *plan, const struct run_result *result)
+{
+    const struct programs *const programs = programs_of(&plan->options);
+    uint64_t *const values = plan->options.tuning.engine_values;
+
+    if (programs == NULL)
+        return;
+    char *const names = test_variables_named(programs, false);
+    values[PROGRAMS_TRACE_HASH] = names[0] != '\0' && !result->stopped ? result->sim.hash : 0;
+    values[PROGRAMS_TESTS_RAN] =
+        test_of_signature(plan->expect) != NULL ? result->failure.tests.ran : 0;
+    free(names);
+}

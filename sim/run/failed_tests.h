@@ -1,0 +1,30 @@
+/* A run has one verdict, but several of its tests may fail. This chooses the one that names the
+ * failure, and says what has become of the test that a plan is about. Private to sim/. */
+#ifndef OCTO_SIM_RUN_FAILED_TESTS_H
+#define OCTO_SIM_RUN_FAILED_TESTS_H
+
+#include "sim/run/run.h"
+
+/* failed_tests_name renames the verdict of a result after the first of these:
+ *
+ *  - the test that the plan expects to fail;
+ *  - a failed test that is not known;
+ *  - any failed test.
+ *
+ * The verdict keeps its name of earlier releases if the plan expects that, if that is known, or if
+ * only known tests have a name. The function also sets result->sought. */
+void failed_tests_name(const struct run_request *request, struct run_result *result);
+
+/* These write the signature of a failed test, and the sentence about it. */
+void failed_test_signature(const struct failed_test *test, char signature[OCTO_SIGNATURE_BYTES]);
+void failed_test_why(const struct failed_test *test, char why[OCTO_WHY_BYTES]);
+
+/* failed_tests_excuse returns the result as that of the sought test alone. If that has passed,
+ * other tests do not count that are known, or that have failed in a run with stalls. The copy is
+ * valid until the next call. */
+const struct run_result *failed_tests_excuse(const struct run_result *result);
+
+/* failed_tests_describe gives a plan of programs the headers that describe this run of it. */
+void failed_tests_describe(struct octo_plan *plan, const struct run_result *result);
+
+#endif
