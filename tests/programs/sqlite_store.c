@@ -21,8 +21,10 @@ static void perform(const char *sql, const char *op)
         int status = sqlite3_prepare_v2(db, sql, -1, &statement, &sql);
         if (status == SQLITE_OK) {
             (void)sqlite3_bind_text(statement, 1, op, -1, SQLITE_STATIC);
-            while ((status = sqlite3_step(statement)) == SQLITE_ROW)
-                puts((const char *)sqlite3_column_text(statement, 0));
+            while ((status = sqlite3_step(statement)) == SQLITE_ROW) {
+                if (op != NULL)
+                    puts((const char *)sqlite3_column_text(statement, 0));
+            }
         }
         if (status != SQLITE_DONE) {
             if (op != NULL)
@@ -55,7 +57,9 @@ int main(void)
     if (setvbuf(stdout, answer, _IOFBF, sizeof answer) != 0 ||
         sqlite3_open("store.db", &db) != SQLITE_OK)
         return 1;
-    perform("PRAGMA synchronous = EXTRA; CREATE TABLE IF NOT EXISTS items (key PRIMARY KEY, value)",
+    perform("PRAGMA synchronous = FULL; PRAGMA journal_mode = TRUNCATE;"
+            "PRAGMA locking_mode = EXCLUSIVE;"
+            "CREATE TABLE IF NOT EXISTS items (key PRIMARY KEY, value)",
             NULL);
     while (getline(&op, &capacity, stdin) > 0) {
         perform(sql_of(op), op);
