@@ -187,6 +187,8 @@ MISTAKES = {
                                             "c1 did not find 'client.py'", r"write \$OCTO_FILES/client.py"),
     "prepares with a relative path": ("octo.yaml", "  node:", "  setup-once: cat server.py\n  node:",
                                       "n1 did not find 'server.py'", r"write \$OCTO_FILES/server.py"),
+    "leaves the scenario's folder": ("octo.yaml", SERVER, "$OCTO_FILES/../venv/my-server",
+                                     "'..' does not lead out", "write /.*/venv/my-server, or"),
     "runs a file that is not executable": ("octo.yaml", SERVER, "$OCTO_FILES/server.py", "could not execute", r"chmod \+x"),
     "runs a program of the caller's PATH": ("octo.yaml", SERVER, "my-server", "program 'my-server': your PATH", "venv/my-server"),
     "runs a program that is not installed": ("octo.yaml", SERVER, "no-server", "program 'no-server'", "install it"),

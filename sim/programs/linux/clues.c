@@ -47,6 +47,8 @@ void clue_path(const struct computer *computer, const char *path, int64_t result
         clue_tell(computer, CLUE_NO_PROGRAM, path + sizeof INPUTS_TOOLS);
     if (strncmp(path, WORK_FOLDER, strlen(WORK_FOLDER)) == 0)
         path += strlen(WORK_FOLDER);
+    else if (strncmp(path, INPUTS_FILES "/../", strlen(INPUTS_FILES "/../")) == 0)
+        path += sizeof INPUTS_FILES;
     while (strncmp(path, "./", 2) == 0)
         path += 2;
     if (path[0] == '/' || path[0] == '\0' || (path[0] == '.' && strncmp(path, "../", 3) != 0))

@@ -192,23 +192,30 @@ static bool bind_blame(struct suspect *suspect)
 
 /* ---- Files and programs ---------------------------------------------------------------------- */
 
-static bool is_beside_scenario(const struct suspect *suspect, const char *name)
+static bool is_beside_scenario(const struct suspect *suspect, const char *name, char path[PATH_MAX])
 {
     const char *const folder = run_of(suspect->world)->programs->folder;
-    char path[PATH_MAX];
 
-    return folder != NULL && snprintf(path, sizeof path, "%s/%s", folder, name) < PATH_MAX &&
+    return folder != NULL && snprintf(path, PATH_MAX, "%s/%s", folder, name) < PATH_MAX &&
            access(path, F_OK) == 0;
 }
 
 static bool file_blame(struct suspect *suspect)
 {
+    char path[PATH_MAX], folder[PATH_MAX];
+
     FOR_CLUES (clue, suspect->world, CLUE_MISSES, suspect->computer) {
-        if (precedes_exit(suspect, clue) && is_beside_scenario(suspect, clue->text))
-            return say(&suspect->cause,
-                       "%s did not find '%s': its working directory is not the scenario's folder",
-                       suspect->name, clue->text) &&
-                   say(&suspect->remedy, "write $OCTO_FILES/%s", clue->text);
+        if (!precedes_exit(suspect, clue) || !is_beside_scenario(suspect, clue->text, path))
+            continue;
+        say(&suspect->cause, "%s did not find '%s': ", suspect->name, clue->text);
+        char *const name = strrchr(path, '/');
+        *name = '\0'; /* The file itself may be a link, as in a virtual environment. */
+        if (strncmp(clue->text, "../", 3) == 0 && realpath(path, folder) != NULL)
+            return say(&suspect->cause, "'..' does not lead out of the scenario's folder") &&
+                   say(&suspect->remedy, "write %s/%s, or move it into that folder", folder,
+                       name + 1);
+        return say(&suspect->cause, "its working directory is not the scenario's folder") &&
+               say(&suspect->remedy, "write $OCTO_FILES/%s", clue->text);
     }
     return false;
 }
@@ -253,7 +260,7 @@ static bool program_blame(struct suspect *suspect)
         (!exits_with(suspect, NOT_FOUND) && strstr(suspect->exit->text, clue->text) == NULL))
         return false;
     say(&suspect->cause, "%s did not find the program '%s'", suspect->name, clue->text);
-    if (is_beside_scenario(suspect, clue->text))
+    if (is_beside_scenario(suspect, clue->text, path))
         return say(&suspect->remedy, "write $OCTO_FILES/%s", clue->text);
     if (callers_program(clue->text, path))
         return say(&suspect->cause, ": your PATH is not passed on") &&
