@@ -40,7 +40,8 @@ bool plan_unbundle(struct octo_plan *plan, const char *path,
 
 /* plan_reread (read.c) overwrites *out with a plan of programs as it would be read with the file
  * `scenario` in place of its copy, or with that copy if this is NULL. With PLAN_SCENARIO, *out has
- * no lines, and the options from which seeds start. False: `error` says why it cannot. Call
+ * no lines, and the options from which seeds start. Those include what flags such as --nodes have
+ * changed in the copy, unless the file refuses that. False: `error` says why it cannot. Call
  * octo_plan_free in either case. */
 enum plan_part { PLAN_WHOLE = 1, PLAN_SCENARIO };
 bool plan_reread(struct octo_plan *out, const struct octo_plan *plan, const char *scenario,

@@ -514,19 +514,42 @@ bool plan_unbundle(struct octo_plan *plan, const char *path, char error[OCTO_PLA
     return read;
 }
 
-/* Removes the lines that say more than which scenario runs where. */
-static void scenario_lines_keep(char *text, bool with_flags)
+/* Returns the text of a plan, which the caller frees, or NULL. */
+static char *text_of(const struct octo_plan *plan)
 {
-    static const char *const kept[] = {"octo-plan", "scenario", "|",     "folder",
-                                       "env",       "nodes",    "faults"};
-    const size_t count = sizeof kept / sizeof kept[0] - (with_flags ? 0 : 2);
+    char *text = NULL;
+    size_t size = 0;
+    FILE *const file = open_memstream(&text, &size);
+    const bool wrote = file != NULL && octo_plan_write(plan, file, "");
+
+    if (file != NULL && fclose(file) == 0 && wrote)
+        return text;
+    free(text);
+    return NULL;
+}
+
+static bool has_line(const char *text, const char *line, size_t size)
+{
+    while (*text != '\0' && strncmp(text, line, size) != 0)
+        text += strcspn(text, "\n") + 1;
+    return *text != '\0';
+}
+
+/* Keeps the lines that say which scenario runs where. `bare` is NULL, or the text of a plan with
+ * only those. The headers that differ from it have come from flags, and stay too. */
+static void scenario_lines_keep(char *text, const char *bare)
+{
+    static const char *const kept[] = {"octo-plan", "scenario", "|", "folder", "env"};
+    static const char *const flags[] = {"nodes", "faults", "io-errors-ppm", "file-system"};
     char *out = text;
 
     for (const char *line = text; *line != '\0';) {
         const size_t size = strcspn(line, "\n") + 1;
         bool keeps = false;
-        for (size_t i = 0; i < count; i++)
+        for (size_t i = 0; i < sizeof kept / sizeof kept[0]; i++)
             keeps |= plan_is_header(line, kept[i]);
+        for (size_t i = 0; bare != NULL && i < sizeof flags / sizeof flags[0]; i++)
+            keeps |= plan_is_header(line, flags[i]) && !has_line(bare, line, size);
         if (keeps)
             out = (char *)memmove(out, line, size) + size;
         line += size;
@@ -534,28 +557,42 @@ static void scenario_lines_keep(char *text, bool with_flags)
     *out = '\0';
 }
 
-bool plan_reread(struct octo_plan *out, const struct octo_plan *plan, const char *scenario,
-                 enum plan_part part, char error[OCTO_PLAN_ERROR_BYTES])
+static bool reread(struct octo_plan *out, const struct octo_plan *plan, const char *scenario,
+                   enum plan_part part, const char *bare, char error[OCTO_PLAN_ERROR_BYTES])
 {
     const char *const place = programs_of(&plan->options)->place.plan;
     struct scenario_origin origin = {.use = USE_IN_PLAN};
-    char folder[PATH_MAX + 1], *text = NULL;
-    size_t size = 0;
-    FILE *file = open_memstream(&text, &size);
-    bool read = file != NULL && octo_plan_write(plan, file, "");
+    char folder[PATH_MAX + 1], *const text = text_of(plan);
 
     *out = (struct octo_plan){.count = 0};
-    read = file != NULL && fclose(file) == 0 && read;
     (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "out of memory");
     (void)snprintf(folder, sizeof folder, "%s/", place != NULL ? place : ".");
-    if (read && part == PLAN_SCENARIO)
-        scenario_lines_keep(text, scenario == NULL);
-    file = read ? fmemopen(text, strlen(text), "r") : NULL;
-    read = file != NULL &&
-           plan_read(out, file, NULL,
-                     (struct named){.folder = folder, .file = scenario, .origin = &origin}, error);
+    if (text != NULL && part == PLAN_SCENARIO)
+        scenario_lines_keep(text, bare);
+    FILE *const file = text != NULL ? fmemopen(text, strlen(text), "r") : NULL;
+    const bool read =
+        file != NULL &&
+        plan_read(out, file, NULL,
+                  (struct named){.folder = folder, .file = scenario, .origin = &origin}, error);
     if (file != NULL)
         (void)fclose(file);
     free(text);
+    return read;
+}
+
+bool plan_reread(struct octo_plan *out, const struct octo_plan *plan, const char *scenario,
+                 enum plan_part part, char error[OCTO_PLAN_ERROR_BYTES])
+{
+    if (part == PLAN_WHOLE)
+        return reread(out, plan, scenario, part, NULL, error);
+    /* If the copy is valid only with its flags, all of them stay. */
+    char *const bare = reread(out, plan, NULL, part, NULL, error) ? text_of(out) : NULL;
+    octo_plan_free(out);
+    bool read = reread(out, plan, scenario, part, bare != NULL ? bare : "", error);
+    free(bare);
+    if (!read && scenario != NULL) {
+        octo_plan_free(out);
+        read = reread(out, plan, scenario, part, NULL, error);
+    }
     return read;
 }

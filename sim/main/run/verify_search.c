@@ -92,6 +92,7 @@ static uint64_t scenario_digest(const struct octo_sim_options *options)
     const struct programs *const programs = programs_of(options);
     uint64_t digest = octo_mix(octo_mix(options->node_count) + options->faults);
 
+    digest = octo_mix(octo_mix(digest + options->io_error_ppm) + options->tuning.file_system);
     digest = text_mix(text_mix(digest, scenario_entry_of(options)->text), programs->folder);
     for (uint32_t i = 0; i < programs->environment.count; i++)
         digest = text_mix(digest, programs->environment.settings[i]);
