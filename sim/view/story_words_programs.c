@@ -369,6 +369,19 @@ static void lead_fault_add(const struct choice *choice, uint32_t fault)
               choice->parts[choice->hit] == PART_TRIGGER ? "" : "just before, ", hit);
 }
 
+/* The power loss of a final check comes in every run. Unless the failure is known to need its loss,
+ * this returns the last fault before that check. Otherwise it returns VIEW_NONE. */
+static uint32_t earlier_fault_find(const struct choice *choice, uint32_t loss)
+{
+    struct view *const view = choice->story->view;
+
+    for (uint32_t line = 0; loss != VIEW_NONE && !view->needs_losses && line < loss; line++) {
+        if (view_line_at(view, line)->what == WHAT_CALM)
+            return fault_find(choice, line);
+    }
+    return VIEW_NONE;
+}
+
 /* The lead has the fault, what that has lost, what the programs have noticed, and the result. */
 static void lead_write(const struct choice *choice)
 {
@@ -376,11 +389,15 @@ static void lead_write(const struct choice *choice)
     const uint32_t fault = loss != VIEW_NONE          ? fault_find(choice, loss)
                            : choice->hit != VIEW_NONE ? choice->fault
                                                       : fault_find(choice, choice->focus);
+    const uint32_t earlier = earlier_fault_find(choice, loss);
 
+    if (earlier != fault)
+        lead_fault_add(choice, earlier);
     lead_fault_add(choice, fault);
     lead_add(choice, loss, "Lost");
     lead_add(choice, choice->warnings[0], "Unusual");
-    lead_add(choice, choice->warnings[1], "Unusual");
+    if (choice->story->lead_count < LEAD_MAX - 1)
+        lead_add(choice, choice->warnings[1], "Unusual");
     if (choice->panic != VIEW_NONE)
         lead_add(choice, choice->panic, "Fatal");
     else if (choice->span_count > 0)
