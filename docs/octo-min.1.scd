@@ -88,8 +88,8 @@ Flags cannot be abbreviated. A value follows as the next word or after *=*.
 *--for* _TIME_
 	Stop after this time, such as _90s_, _10m_ or _2h_, with the best plan so far, and
 	say so. A number from 1 to 86400 means seconds. With 0, stop only when nothing
-	improves. The default is 60s. For programs it is the work of 100 runs, whatever
-	time that takes.
+	improves. The default is a limit of work, whatever time that takes: 20 million
+	events, or for programs 100 runs.
 
 *--no-checkpoints*
 	Programs: begin every replay at the start. The result is the same.

@@ -34,8 +34,8 @@ static const struct command_flag flags[] = {
 
     COMMAND_HEADING("Search"),
     {"for", 0, "TIME",
-     "stop after this time (90s, 10m, 2h); 0 means no limit (default 60s; for programs, the work "
-     "of 100 runs)",
+     "stop after this time (90s, 10m, 2h); 0 means no limit (default: a fixed amount "
+     "of work)",
      COMMAND_CUSTOM, INTO(for_ns), .take = limit_take,
      .wants = "a time as 90s, 10m or 2h, or seconds from 0 to 86400"},
     {"jobs", 0, "N",
@@ -65,7 +65,7 @@ static const char intro[] =
     "story of the events that led to the failure.\n";
 
 static const char ending[] =
-    "Ctrl-C stops the search, and keeps the best plan so far. Unless time runs out, the\n"
+    "Ctrl-C stops the search, and keeps the best plan so far. Unless --for runs out, the\n"
     "result does not depend on --jobs or on the computer's speed.\n"
     "\n"
     "Exit status:\n"

@@ -37,9 +37,9 @@ enum {
 #define GIVEN_RUN_EVENTS 2000000u
 #define PROMISING_LINES  100u
 
-/* Without --for, the search has this long. For programs it has the work of so many runs instead,
- * and of at least so many events. */
-#define DEFAULT_MS      60000u
+/* Without --for, the search replays so many events. For programs it has the work of so many runs
+ * instead, and of at least so many events. */
+#define DEFAULT_EVENTS  20000000u
 #define PROGRAMS_RUNS   100u
 #define PROGRAMS_EVENTS 600000u
 #define JOBS_MAX        64u
@@ -271,7 +271,7 @@ static bool pool_start(struct program *program, struct min_search *search)
     else if (programs)
         program->limit_events = octo_max_u64(PROGRAMS_EVENTS, PROGRAMS_RUNS * search->given_events);
     else
-        program->limit_ms = DEFAULT_MS;
+        program->limit_events = DEFAULT_EVENTS;
     if (arguments->no_checkpoints)
         checkpoints_memory_limit(0);
     search->pool = program->pool = min_pool_create(jobs, &search->best.options, search->machine,

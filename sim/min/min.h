@@ -49,6 +49,7 @@ struct min_replay {
     uint64_t symptom, culprit; /* see struct octo_sim_result */
     uint64_t missing;          /* 1 more than the value that is lost or skipped, or 0 */
     bool missed;               /* The plan has given up a wait. */
+    uint64_t overhead;         /* the work of the workers that it has ended, as events */
 };
 
 #define MIN_LOST       "consistency: lost"
@@ -169,6 +170,7 @@ struct min_search {
     struct min_events *events; /* for programs: see follow.h */
     uint64_t given_events;     /* of their given run */
     uint32_t tries; /* A change to a plan of programs gets this many orders of threads. */
+    bool guessed;   /* The waits of best are those of a guess, and not of the given run. */
     bool thorough;  /* No step has a limit of effort. */
     uint64_t
         effort_ends; /* Unless this is 0, nothing is tried once min_pool_effort has reached it, */

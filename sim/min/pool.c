@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/time.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -24,7 +25,10 @@
 #define TRIAL_TIMES 10u /* plus this multiple of the recording's CPU time */
 
 #define CHECKPOINTS   6u /* at equal distances in a run of programs, besides those before changes */
-#define CREATE_EVENTS 300u /* Creating a world takes about as long as this many events. */
+#define CREATE_EVENTS 300u     /* Creating a world takes about as long as this many events. */
+#define DEATH_EVENTS  2000u    /* So does replacing a worker, */
+#define LOOP_EVENTS   20000u   /* waiting for a callback that loops, */
+#define TRIAL_EVENTS  2000000u /* and waiting for the limit of a replay. */
 
 volatile sig_atomic_t min_stop;
 
@@ -274,6 +278,7 @@ static void worker_replace(struct min_pool *pool, uint32_t job)
 static bool answer_take(struct min_pool *pool, uint32_t job, struct min_replay *replay)
 {
     struct order *order = pool->orders[job];
+    uint64_t overhead = 0;
 
     *replay = (struct min_replay){0};
     for (uint32_t attempt = 1;; attempt++) {
@@ -288,10 +293,14 @@ static bool answer_take(struct min_pool *pool, uint32_t job, struct min_replay *
                 memcpy(pool->note, order->note, sizeof pool->note);
                 pool->note_is_new = true;
             }
+            replay->overhead = overhead;
             return true;
         }
         const int status = sim_worker_end(&pool->workers, job);
         const bool trapped = sim_isolate_learn(&order->death, status, &order->traps);
+        const bool slow = !trapped && WIFSIGNALED(status) && WTERMSIG(status) == SIGPROF;
+        overhead += slow ? TRIAL_EVENTS : order->traps.call.loops ? LOOP_EVENTS : DEATH_EVENTS;
+        replay->overhead = overhead;
         worker_replace(pool, job);
         if (!trapped || pool->failed || attempt == SIM_ISOLATE_ATTEMPTS)
             return true;
@@ -390,7 +399,9 @@ uint32_t min_pool_first(struct min_pool *pool, const char *signature, struct min
         trial_end(pool, trial, bound.events);
         const uint64_t effort = trial_effort(pool, trial, bound.events);
         pool->effort += effort;
-        pool->work += (pool->best != NULL ? effort : trial->replay.cost.events) + CREATE_EVENTS;
+        pool->work +=
+            CREATE_EVENTS +
+            (pool->best != NULL ? effort : trial->replay.cost.events + trial->replay.overhead);
         if (pool->work >= pool->work_ends)
             min_stop = 1;
         if (has_failure(pool, signature, &trial->replay) &&
