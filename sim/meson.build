@@ -340,6 +340,7 @@ min_sources = files(
   'min/crashes.c',
   'min/cuts.c',
   'min/anchors.c',
+  'min/errors.c',
   'min/events.c',
   'min/follow.c',
   'min/handover.c',

@@ -28,10 +28,25 @@ static bool is_branched(const struct octo_world *world, const struct octo_key *k
            key->purpose != OCTO_DECIDE_DRAWING && key->purpose != OCTO_DECIDE_STAGE;
 }
 
-/* A line that floats takes the first message of its link from its time on. */
+/* An error may come between two waits of one instant, so there the order of the lines decides. */
+static bool is_listening(const struct octo_world *world, const struct plan_entry *entry)
+{
+    const struct octo_world_plan *const plan = world->plan;
+    const struct plan_entry *const wait = &plan->faults[plan->next_wait];
+    const octo_time_ns from = plan_line_from(&entry->line);
+
+    if (entry->line.key.purpose == OCTO_DECIDE_IO_FAULT && plan->next_wait < plan->fault_count &&
+        from == wait->line.at_ns && entry->number < wait->number)
+        return plan_shifted(plan, from) <= world->now;
+    return plan_due(plan, from) <= world->now;
+}
+
+/* A line that floats takes the first message of its link from its time on, or the nth operation on
+ * its file. */
 static struct plan_slot *slot_find(const struct octo_world *world, struct octo_key key)
 {
     const struct octo_world_plan *const plan = world->plan;
+    struct plan_slot *found = NULL;
 
     if (plan->course.follows && key.purpose != OCTO_DECIDE_PREEMPTION &&
         key.purpose != OCTO_DECIDE_DRAWING) {
@@ -41,14 +56,17 @@ static struct plan_slot *slot_find(const struct octo_world *world, struct octo_k
     if (plan_key_asked != NULL)
         plan_key_asked(&key);
     for (uint32_t i = 0; i < plan->floating_count; i++) {
-        const struct octo_plan_line *const line = &plan->floating[i].entry->line;
-        if (!plan->floating[i].matched && line->key.purpose == key.purpose &&
-            line->key.actor == key.actor && line->key.target == key.target &&
-            (line->key.detail == 0 || line->key.detail == key.detail) &&
-            plan_due(plan, plan_line_from(line)) <= world->now)
-            return &plan->floating[i];
+        struct plan_slot *const slot = &plan->floating[i];
+        const struct octo_key *const own = &slot->entry->line.key;
+        if (slot->matched || own->purpose != key.purpose || own->actor != key.actor ||
+            own->target != key.target || (own->detail != 0 && own->detail != key.detail) ||
+            (own->identity[0] != 0 && own->identity[0] != key.identity[0]) ||
+            !is_listening(world, slot->entry))
+            continue;
+        if (++slot->hits >= own->identity[1] && found == NULL)
+            found = slot;
     }
-    return plan_slot_of(plan, &key);
+    return found != NULL ? found : plan_slot_of(plan, &key);
 }
 
 /* Begins a decision. Returns the plan's line for the key, or NULL if it has none. */
@@ -149,6 +167,23 @@ static bool recorded_elsewhere(const struct octo_key *key, uint8_t fault)
     }
 }
 
+/* If a wait has moved the clock while the line was counting, only the key says the same. */
+static void floating_record(const struct octo_world *world, const struct octo_key *key,
+                            struct octo_plan_line *line)
+{
+    const struct octo_plan_line *const given = &current.entry->line;
+    const octo_time_ns from = plan_shifted(world->plan, plan_line_from(given));
+    const octo_time_ns waited = octo_min_u64(world->plan->course.run_ns, world->now);
+
+    if (given->key.identity[1] > 1 && from < waited) {
+        line->key = *key;
+        plan_line_unset(line, VALUE_FROM);
+        return;
+    }
+    plan_line_float(line, octo_max_u64(from, waited));
+    line->key.identity[1] = given->key.identity[1];
+}
+
 static void record(const struct octo_world *world, const struct octo_key *key, uint64_t bits,
                    uint8_t fault)
 {
@@ -163,9 +198,7 @@ static void record(const struct octo_world *world, const struct octo_key *key, u
         line = current.entry->line;
     }
     if (current.entry != NULL && plan_line_floats(&current.entry->line))
-        plan_line_float(
-            &line, octo_max_u64(plan_shifted(world->plan, plan_line_from(&current.entry->line)),
-                                octo_min_u64(world->plan->course.run_ns, world->now)));
+        floating_record(world, key, &line);
     if (fault == 0)
         line.at_ns = world->now; /* a window's fault comes later: see plan_note_affected */
     current.recorded = plan_record_line(&line);

@@ -188,11 +188,12 @@ static void progress_move(struct octo_world *world, const struct octo_world_plan
     plan_wait_find(world);
     for (uint32_t old = 0, i = 0; old < former->floating_count; old++) {
         const struct plan_slot *const slot = &former->floating[old];
-        for (bool sought = slot->matched; sought && i < table->floating_count; i++) {
-            table->floating[i].matched = table->floating[i].name == slot->name &&
-                                         plan_line_from(&table->floating[i].entry->line) ==
-                                             plan_line_from(&slot->entry->line);
-            sought = !table->floating[i].matched;
+        for (bool sought = slot->hits > 0; sought && i < table->floating_count; i++) {
+            struct plan_slot *const own = &table->floating[i];
+            sought = own->name != slot->name ||
+                     plan_line_from(&own->entry->line) != plan_line_from(&slot->entry->line);
+            own->matched = !sought && slot->matched;
+            own->hits = sought ? 0 : slot->hits;
         }
     }
     for (uint32_t i = 0; i < plan->count; i++) {

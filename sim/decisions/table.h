@@ -23,7 +23,7 @@ struct plan_slot {
     uint64_t bits;
     const struct plan_entry *entry; /* NULL: the line has only bits */
     octo_time_ns matched_ns;
-    uint32_t hits; /* of a preemption that names its function */
+    uint32_t hits; /* of a line that floats, or a preemption that names its function */
     uint32_t number;
     uint8_t fault;
     bool none;
@@ -64,7 +64,7 @@ struct octo_world_plan {
     uint32_t next_wait;     /* in `faults`; fault_count: none is left */
     struct trigger trigger; /* of that line */
     struct plan_course course;
-    struct plan_slot *floating; /* the lines that name a message by its time, behind `slots` */
+    struct plan_slot *floating; /* the lines with `from=` in place of a count, behind `slots` */
     uint32_t floating_count;
     struct plan_entry *operations; /* the `op` lines */
     uint32_t operation_count;

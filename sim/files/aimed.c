@@ -100,6 +100,8 @@ static enum io_fault fault_decide(struct fs_volume *volume, const struct fs_site
         (void)plan_value_refused(world, VALUE_HOW, fault);
         return IO_FAULTS;
     }
+    if (run_survey != NULL && run_survey->fails != NULL)
+        run_survey->fails(run_survey->context);
     if (fault == IO_KILL)
         return fault;
     const bool repeats = world->plan == NULL || !plan_calm(world) || plan_branched(world);

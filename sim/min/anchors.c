@@ -259,6 +259,24 @@ static void answers_choose(struct anchors *anchors)
     }
 }
 
+/* The plan has only the wait for its start, which may already be the right one. */
+static void errors_choose(struct anchors *anchors)
+{
+    const struct octo_plan *const plan = anchors->plan;
+    const struct min_events *const events = anchors->events;
+    octo_time_ns start = OCTO_NEVER;
+
+    for (struct octo_plan_line *line = plan->lines; line < plan->lines + plan->count; line++) {
+        const struct min_site *const site = min_error_site(events, line);
+        const struct min_event *const one = site != NULL ? min_error_event(events, site) : NULL;
+        start = plan_line_is_wait(line) ? line->at_ns : start;
+        if (one != NULL && one->at == start)
+            min_error_float(line, events, start, (size_t)(one - events->items) + 1);
+        else if (one != NULL && one->event.kind != EVENT_SERVING)
+            choose(anchors, one);
+    }
+}
+
 /* ---- Their lines ----------------------------------------------------------------------------- */
 
 /* It is "any node", unless that would often be the wrong one. */
@@ -394,11 +412,32 @@ static void anchor_write(const struct anchors *anchors, uint32_t number)
     wait_write(anchors, milestone, heard_from(anchors, first, milestone), true);
 }
 
+/* The errors after a chosen event count from it. Those of its instant move before the later waits
+ * of that instant, which have been written. */
+static void errors_write(const struct anchors *anchors, const struct min_event *one)
+{
+    struct octo_plan *const plan = anchors->plan;
+    const size_t events_before = (size_t)(one - anchors->events->items) + 1;
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        struct octo_plan_line line = plan->lines[i];
+        const struct min_site *const site = min_error_site(anchors->events, &line);
+        if (site == NULL || site->events_before < events_before || plan_line_floats(&line))
+            continue;
+        min_error_float(&line, anchors->events, one->at, events_before);
+        memmove(plan->lines + i, plan->lines + i + 1, (--plan->count - i) * sizeof line);
+        min_line_insert(plan, &line);
+    }
+}
+
 void min_anchors_set(struct octo_plan *plan, const struct min_events *events, uint32_t wanted)
 {
     struct anchors anchors = {.plan = plan, .events = events, .wanted = wanted};
 
     (void)min_lines_drop(plan, min_is_anchor);
+    min_errors_count(plan, events);
+    if ((wanted & ANCHOR_ERRORS) != 0)
+        errors_choose(&anchors);
     for (uint32_t i = plan->count, later = 0; i-- > 0;) {
         struct octo_plan_line *const line = &plan->lines[i];
         if (min_is_fault(line) && (line->timed || line->key.purpose == OCTO_DECIDE_CRASH_AT_IO))
@@ -409,8 +448,11 @@ void min_anchors_set(struct octo_plan *plan, const struct min_events *events, ui
         elections_choose(&anchors);
         answers_choose(&anchors);
     }
-    for (uint32_t i = anchors.count; i-- > 0;)
+    for (uint32_t i = anchors.count; i-- > 0;) {
+        if ((wanted & ANCHOR_ERRORS) != 0)
+            errors_write(&anchors, anchors.chosen[i]);
         anchor_write(&anchors, i);
+    }
 }
 
 /* An event does not matter if the fault may as well come before it. A fix could also remove it. */

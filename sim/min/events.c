@@ -59,11 +59,37 @@ static void loss_take(void *context, octo_time_ns now, octo_node_id node, const 
               (struct min_event){.at = now, .event = {.node = node, .text = word, .target = path}});
 }
 
+static void site_take(void *context, octo_time_ns now, const struct octo_key *key, uint32_t faults)
+{
+    struct min_events *const events = context;
+
+    (void)faults;
+    if (events->site_count == EVENTS_MAX)
+        return;
+    if (events->site_count == events->site_capacity) {
+        events->site_capacity = 2 * events->site_capacity + 1024;
+        struct min_site *const sites =
+            realloc(events->sites, events->site_capacity * sizeof *sites);
+        octo_assert(sites != NULL);
+        events->sites = sites;
+    }
+    events->sites[events->site_count++] = (struct min_site){*key, now, events->count, false};
+}
+
+static void failure_take(void *context)
+{
+    struct min_events *const events = context;
+
+    if (events->site_count < EVENTS_MAX && events->count < EVENTS_MAX)
+        events->sites[events->site_count - 1].failed = true;
+}
+
 void min_events_free(struct min_events *events)
 {
     for (size_t i = 0; i < events->count; i++)
         free(events->items[i].texts);
     free(events->items);
+    free(events->sites);
     *events = (struct min_events){.count = 0};
 }
 
@@ -71,8 +97,12 @@ bool min_events_record(struct min_search *search, const struct octo_plan *from,
                        const struct octo_watch *watch, struct octo_plan *plan,
                        struct min_replay *replay)
 {
-    const struct run_survey survey = {
-        .context = search->events, .event = event_take, .cited = citation_take, .lost = loss_take};
+    const struct run_survey survey = {.context = search->events,
+                                      .event = event_take,
+                                      .cited = citation_take,
+                                      .lost = loss_take,
+                                      .may_fail = site_take,
+                                      .fails = failure_take};
 
     min_events_free(search->events);
     search->events->cited.keys = search->cited.keys;

@@ -108,7 +108,7 @@ static bool is_orphan(const struct octo_plan_line *line, bool fault_follows)
 
     return line->key.incarnation > 1 && min_is_small(line) && !min_is_outcome(line) &&
            (!fault_follows || purpose == OCTO_DECIDE_PREEMPTION || purpose == OCTO_DECIDE_CLOCK ||
-            plan_line_may_float(line));
+            (plan_line_may_float(line) && !min_is_error(line)));
 }
 
 /* An election belongs to the fault before it, and any other wait to the one after it. */
@@ -249,7 +249,8 @@ void min_loosen(struct min_search *search)
     }
 }
 
-/* The message of a client moves with its operation. Messages count clients from c0. */
+/* The message of a client moves with its operation, and an error with that of any client. Messages
+ * count clients from c0. */
 static octo_time_ns operation_before(const struct octo_plan *plan,
                                      const struct octo_plan_line *line)
 {
@@ -257,14 +258,14 @@ static octo_time_ns operation_before(const struct octo_plan *plan,
     octo_time_ns began = line->at_ns;
 
     for (const struct octo_plan_line *op = plan->lines; op < plan->lines + plan->count; op++) {
-        if (op->key.purpose == OCTO_PLAN_OP && op->key.actor == client + 1 &&
-            op->at_ns <= line->at_ns)
+        if (op->key.purpose == OCTO_PLAN_OP &&
+            (op->key.actor == client + 1 || min_is_error(line)) && op->at_ns <= line->at_ns)
             began = op->at_ns;
     }
     return began;
 }
 
-void min_messages_float(struct min_search *search)
+void min_lines_float(struct min_search *search)
 {
     uint32_t count = 0;
 
@@ -276,8 +277,13 @@ void min_messages_float(struct min_search *search)
     for (uint32_t exact = 0; exact < 2; exact++) {
         struct octo_plan plan = min_plan_copy(&search->best);
         for (struct octo_plan_line *line = plan.lines; line < plan.lines + plan.count; line++) {
-            if (plan_line_may_float(line))
-                plan_line_float(line, exact ? line->at_ns : operation_before(&plan, line));
+            if (!plan_line_may_float(line))
+                continue;
+            const octo_time_ns from = exact ? line->at_ns : operation_before(&plan, line);
+            if (line->key.purpose != OCTO_DECIDE_IO_FAULT)
+                plan_line_float(line, from);
+            else if (!plan_line_floats(line))
+                min_error_float(line, search->events, from, 0);
         }
         if (min_try(search, &plan, 1, "anchoring"))
             return;

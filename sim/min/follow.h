@@ -2,7 +2,8 @@
  *
  * - events.c runs the best plan, and keeps its events.
  * - anchors.c chooses the events that faults wait for, and patterns.c describes them.
- * - follow.c frees a recording from its counts, so that lines can be cut.
+ * - follow.c frees a recording from its counts, so that lines can be cut, and errors.c does so for
+ *   disk errors.
  * - rates.c chooses the form of a small plan that fails under the most schedules. */
 #ifndef OCTO_SIM_MIN_FOLLOW_H
 #define OCTO_SIM_MIN_FOLLOW_H
@@ -24,9 +25,19 @@ struct min_event {
     char *texts; /* This holds those of `event`. */
 };
 
+/* A file operation that could have had an `io-fault`. */
+struct min_site {
+    struct octo_key key;
+    octo_time_ns at;
+    size_t events_before;
+    bool failed;
+};
+
 struct min_events {
     struct min_event *items; /* in their order; only the first million */
     size_t count, capacity;
+    struct min_site *sites; /* likewise */
+    size_t site_count, site_capacity;
     struct min_citations cited;
     uint64_t loose; /* Bit n: the nth fault from the last needs no event (min_anchors_probe). */
     uint64_t name;  /* of the plan that has the times and the nodes of these events */
@@ -63,6 +74,7 @@ enum min_anchor {
     ANCHOR_FOR_CUTS = 1u << 5,  /* No trigger relies on an earlier fault. */
     ANCHOR_COUNTED = 1u << 6,   /* No wait has `from=`. A frequent event follows a counted sync, */
     ANCHOR_LINES = 1u << 7,     /* or rather a line of output. */
+    ANCHOR_ERRORS = 1u << 8,    /* Each disk error follows an event, instead of a count. */
 };
 
 /* min_start_anchor gives a plan without waits one for the cluster's start. Its run stays the same.
@@ -74,6 +86,22 @@ void min_anchors_set(struct octo_plan *plan, const struct min_events *events, ui
 void min_anchors_probe(struct min_search *search, uint32_t count);
 /* min_is_anchor says whether a line is such another wait. */
 bool min_is_anchor(const struct octo_plan_line *line);
+
+/* ---- errors.c: the plan must have the times and the nodes of the events ---------------------- */
+
+/* min_error_site returns the operation that a line has made fail, or NULL. min_error_event returns
+ * the event from which to count up to that, or NULL. */
+bool min_is_error(const struct octo_plan_line *line);
+const struct min_site *min_error_site(const struct min_events *events,
+                                      const struct octo_plan_line *line);
+const struct min_event *min_error_event(const struct min_events *events,
+                                        const struct min_site *site);
+
+/* min_error_float lets such a line count the operations that come from a time on, and after so many
+ * events. min_errors_count lets all of them count from the start of a life again. */
+void min_error_float(struct octo_plan_line *line, const struct min_events *events,
+                     octo_time_ns from, size_t events_before);
+void min_errors_count(struct octo_plan *plan, const struct min_events *events);
 
 /* ---- follow.c -------------------------------------------------------------------------------- */
 
@@ -106,11 +134,11 @@ void min_crash_time(struct octo_plan_line *line);
 void min_time_insert(struct octo_plan *plan, octo_time_ns at, int64_t ns);
 
 /* min_tail_cut removes the faults after the last needed one. min_loosen anchors that, and drops the
- * small lines; the events must be those of the best plan up to there. min_messages_float frees the
- * faults of messages from their counts. */
+ * small lines; the events must be those of the best plan up to there. min_lines_float frees the
+ * faults of messages and files from their counts. */
 void min_tail_cut(struct min_search *search);
 void min_loosen(struct min_search *search);
-void min_messages_float(struct min_search *search);
+void min_lines_float(struct min_search *search);
 
 /* ---- losses.c -------------------------------------------------------------------------------- */
 
@@ -140,6 +168,8 @@ void min_victim_guess(struct min_search *search);
  * writes a plan with only those, which the caller frees. The events must be those of the best plan.
  */
 bool min_handover_guess(const struct min_search *search, struct octo_plan *plan) OCTO_MUST_USE;
+/* min_handover_try makes that the best plan if it fails under two schedules, and says whether. */
+bool min_handover_try(struct min_search *search);
 
 /* ---- rates.c --------------------------------------------------------------------------------- */
 

@@ -137,3 +137,15 @@ bool min_handover_guess(const struct min_search *search, struct octo_plan *plan)
     operation_add(plan, *handover.later, handover.successor, elected + OCTO_MS);
     return true;
 }
+
+bool min_handover_try(struct min_search *search)
+{
+    struct octo_plan plan, other;
+
+    if (!min_handover_guess(search, &plan))
+        return false;
+    host_memory_require(plan_try_make(
+        &other, &plan, (struct plan_try){PLAN_TRY_CHOOSING, .shared_ns = plan_start_end(&plan)}));
+    search->guessed = min_try(search, &plan, min_fails(search, &other), "guessing");
+    return search->guessed;
+}

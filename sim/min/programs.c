@@ -307,6 +307,18 @@ static void faults_cut(struct min_search *search)
     min_tail_cut(search);
 }
 
+/* A cut that fails only under a lucky order of threads lowers the plan's rate. That is worth it
+ * while the plan is long, or if the failure is a race anyway. */
+static bool needs_orders(const struct min_search *search)
+{
+    const struct octo_plan *const best = &search->best;
+    bool races = min_lines(best) == 0;
+
+    for (uint32_t i = 0; i < best->count; i++)
+        races |= best->lines[i].key.purpose == OCTO_DECIDE_PREEMPTION;
+    return races || !min_is_short(search);
+}
+
 static void small_changes(struct min_search *search)
 {
     const uint64_t *const values = search->best.options.tuning.engine_values;
@@ -331,6 +343,12 @@ void min_programs(struct min_search *search)
 
     search->tries = 1;
     min_start_anchor(&search->best, search->events);
+    if (min_faults(best) > MIN_SHORT_LINES && min_handover_try(search)) {
+        min_effort_bound(search, SMALL_RUNS);
+        min_workload_shrink(search);
+        search->effort_ends = 0;
+        return;
+    }
     aftermath_cut(search);
     min_tail_cut(search);
     min_victim_guess(search);
@@ -343,14 +361,14 @@ void min_programs(struct min_search *search)
         min_workload_guess(search);
     faults_cut(search);
     const uint32_t operations = plan_operations(best);
-    min_messages_float(search);
+    min_lines_float(search);
     min_effort_bound(search, min_faults(best) > 0 ? OPERATIONS_RUNS : ALONE_RUNS);
     min_cuts(search, true);
     if (min_faults(best) > 0 || min_is_short(search))
         min_effort_bound(search, min_faults(best) > 0 ? SMALL_RUNS : 2 * SMALL_RUNS);
     if (min_faults(best) == 0 || plan_operations(best) <= MIN_MANY_OPERATIONS) {
         small_changes(search);
-        search->tries = MIN_ORDERS;
+        search->tries = needs_orders(search) ? MIN_ORDERS : 1;
         min_cuts(search, true);
         small_changes(search);
         min_round_times(search);

@@ -16,12 +16,12 @@
 
 /* A form has these bits, and those of enum min_anchor. */
 enum {
-    FORM_OWN_WAITS = 1u << 8, /* The waits stay as they are. */
-    FORM_GENERATED = 1u << 9, /* The operations are generated, and so go on during a wait. */
-    FORM_LONGER = 1u << 10,   /* Each outage lasts a second longer. */
-    FORM_PEERS = 1u << 11,    /* A short crash also hits the node that has no fault. */
-    FORM_NO_SMALL = 1u << 12, /* No message or thread has a fault. */
-    FORM_SHORTER = 1u << 13,  /* Each outage ends sooner, as before the others have timed out. */
+    FORM_OWN_WAITS = 1u << 9,  /* The waits stay as they are. */
+    FORM_GENERATED = 1u << 10, /* The operations are generated, and so go on during a wait. */
+    FORM_LONGER = 1u << 11,    /* Each outage lasts a second longer. */
+    FORM_PEERS = 1u << 12,     /* A short crash also hits the node that has no fault. */
+    FORM_NO_SMALL = 1u << 13,  /* No message or thread has a fault. */
+    FORM_SHORTER = 1u << 14,   /* Each outage ends sooner, as before the others have timed out. */
     EARLIER_WAITS = ANCHOR_EARLIER | ANCHOR_ELECTIONS,
     COUNTED_WAITS = ANCHOR_COUNTED | ANCHOR_LINES,
 };
@@ -92,7 +92,8 @@ static void peer_add(struct octo_plan *plan)
 
 static bool is_counted(const struct octo_plan_line *line)
 {
-    return min_is_small(line) && !min_is_outcome(line) && line->key.purpose != OCTO_DECIDE_CLOCK;
+    return min_is_small(line) && !min_is_outcome(line) && !min_is_error(line) &&
+           line->key.purpose != OCTO_DECIDE_CLOCK;
 }
 
 static struct octo_plan form_make(const struct contest *contest, uint32_t form)
@@ -189,6 +190,7 @@ static void forms_try(struct contest *contest)
 {
     static const uint32_t changes[] = {
         FORM_NO_SMALL,
+        ANCHOR_ERRORS,
         FORM_GENERATED,
         EARLIER_WAITS,
         FORM_PEERS,
@@ -244,8 +246,12 @@ void min_most_failing(struct min_search *search, uint64_t clients)
     struct contest contest = {.search = search,
                               .given = min_plan_copy(&search->best),
                               .clients = clients,
-                              .best.form = ANCHOR_RARE | EARLIER_WAITS | FORM_NO_SMALL};
-    min_anchors_probe(search, MIN_FEW_FAULTS);
+                              .best.form =
+                                  ANCHOR_RARE | EARLIER_WAITS | ANCHOR_ERRORS | FORM_NO_SMALL};
+    if (search->guessed)
+        contest.best.form |= FORM_OWN_WAITS;
+    else
+        min_anchors_probe(search, MIN_FEW_FAULTS);
     min_effort_bound(search, FORMS_RUNS);
     forms_try(&contest);
     min_effort_bound(search,

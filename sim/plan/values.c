@@ -333,7 +333,7 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
     case OCTO_DECIDE_FILE_FAULT:
         return form(V(SEED), NULL);
     case OCTO_DECIDE_IO_FAULT:
-        return (struct plan_form){V(HOW) | V(OPERATIONS), V(HOW), IO_FAULT_WORDS, false};
+        return (struct plan_form){V(HOW) | V(OPERATIONS) | V(FROM), V(HOW), IO_FAULT_WORDS, false};
     case OCTO_DECIDE_PREEMPTION:
         if (plan_key_names_function(&line->key))
             return (struct plan_form){V(HOW) | V(STEPS) | V(DELAY) | V(IN) | V(CALLER) | V(FROM),

@@ -27,7 +27,7 @@ const char *plan_line_trigger(const struct octo_sim_options *options, const uint
                                           : wants;
 }
 
-/* ---- Messages -------------------------------------------------------------------------------- */
+/* ---- Lines that float ------------------------------------------------------------------------ */
 
 octo_time_ns plan_line_from(const struct octo_plan_line *line)
 {
@@ -38,7 +38,8 @@ bool plan_line_may_float(const struct octo_plan_line *line)
 {
     return line->key.purpose == OCTO_DECIDE_MESSAGE_LOST ||
            line->key.purpose == OCTO_DECIDE_MESSAGE_DELAYED ||
-           line->key.purpose == OCTO_DECIDE_CONNECTION_RESET;
+           line->key.purpose == OCTO_DECIDE_CONNECTION_RESET ||
+           line->key.purpose == OCTO_DECIDE_IO_FAULT;
 }
 
 bool plan_line_floats(const struct octo_plan_line *line)
@@ -48,7 +49,9 @@ bool plan_line_floats(const struct octo_plan_line *line)
 
 void plan_line_float(struct octo_plan_line *line, octo_time_ns from)
 {
-    line->key.identity[0] = line->key.identity[1] = line->key.incarnation = line->key.attempt = 0;
+    if (line->key.purpose != OCTO_DECIDE_IO_FAULT)
+        line->key.identity[0] = 0;
+    line->key.identity[1] = line->key.incarnation = line->key.attempt = 0;
     plan_line_set(line, VALUE_FROM, from);
 }
 
@@ -121,6 +124,10 @@ const char *plan_line_flaw(const struct octo_plan *plan, const struct octo_plan_
         return NULL;
     if (programs_of(&plan->options) == NULL)
         return "wait, loses= and from= need a plan of programs";
+    if (key->purpose == OCTO_DECIDE_IO_FAULT)
+        return key->actor == 0 || key->detail == 0 || key->incarnation != 0 || key->attempt != 0
+                   ? "an io-fault with from= needs by= and what=, and no life= or try="
+                   : NULL;
     if (plan_line_floats(line) &&
         (key->identity[0] | key->identity[1] | key->incarnation | key->attempt) != 0)
         return "from= cannot be combined with life=, connection=, nth= and try=";

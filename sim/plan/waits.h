@@ -19,7 +19,8 @@ const char *plan_line_flaw(const struct octo_plan *plan, const struct octo_plan_
 /* plan_line_from returns `from=`, or 0. */
 octo_time_ns plan_line_from(const struct octo_plan_line *line);
 
-/* A line floats if it names its message by `from=`. plan_line_float makes it do so. */
+/* A line floats if it names its message or file operation by `from=`. plan_line_float makes it name
+ * the first one from that time on. */
 bool plan_line_may_float(const struct octo_plan_line *line);
 bool plan_line_floats(const struct octo_plan_line *line);
 void plan_line_float(struct octo_plan_line *line, octo_time_ns from);

@@ -28,6 +28,7 @@ struct run_survey {
     void (*asked)(void *context, octo_time_ns now, const struct octo_key *key, uint32_t outcomes);
     /* It makes an IO_FAULT decision, with the bits of the possible enum io_fault. */
     void (*may_fail)(void *context, octo_time_ns now, const struct octo_key *key, uint32_t faults);
+    void (*fails)(void *context); /* The latest of those decisions injects its fault. */
     void (*begins)(void *context, struct octo_world *world); /* before the first of the others */
     /* The world has been destroyed, but its tables can still be read. */
     void (*ends)(void *context, struct octo_world *world, const struct run_result *result);

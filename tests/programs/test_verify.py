@@ -380,6 +380,19 @@ class Search(Plans):
         self.edit(" search=1", "")
         self.assertIn("another failure: always: neat", self.tool("octo-sim", "--verify", "a.plan", status=0).stderr)
 
+    def test_the_flags_of_a_plan_outlast_an_edit_of_its_scenario(self):
+        """Only a seed with the flags of the plan meets the second bug."""
+        def write(more):
+            self.scenario(node=". $OCTO_FILES/server; exec sleep 1000", check=":", time="100ms",
+                          more="vary:\n  WAY: [a, b]\n" + more)
+        write("")
+        self.build("echo octo: violated tidy")
+        self.minimize("nodes 2\nfaults disk\nvary WAY=a\n")
+        write("network:\n  latency: 2ms\n")
+        self.build("[ $OCTO_NODE$WAY != 2b ] || echo octo: violated tidy")
+        self.verify(1, r"still fails: in seed \d+ of today's scenario", search=True)
+        self.assertIn("\nnodes 2\nfaults disk\n", (self.folder / "a.plan.failed").read_text())
+
     def test_a_cited_operation_moves_to_an_event(self):
         """An add is lost for a while after the node has printed a line. The wrong fix shortens that time."""
         (self.folder / "client").write_text(CLIENT)
@@ -422,6 +435,38 @@ class Minimizing(Plans):
         self.build(BUGGY.replace("echo compacting", "echo compacting; sleep 0.01; echo polling; sleep 0.01; echo idle"))
         plan = self.minimize("""crash by=n1 time=140ms fault=kill down=10ms aim="n1 prints 'polling'"\n""")
         self.assertIn("prints 'polling'", re.search(r"(?m)^wait .*", plan)[0])
+
+    def test_a_disk_error_waits_for_its_event(self):
+        """The second write of a checkpoint must not fail. A later build makes more writes before that."""
+        self.scenario(node=". $OCTO_FILES/server", check=":", time="100ms",
+                      more="faults:\n  disk-write-error: on\nschedule:\n  from: 1ms\n")
+        server = ("sleep 0.0%d; for n in %s; do echo $n >>data; done; echo checkpoint; echo a >>data\n"
+                  "echo b >>data || %s; echo c >>data; exec sleep 1000\n")
+        self.build(server % (1, "1 2", "echo octo: violated whole"))
+        self.plan("io-fault by=n1 life=1 what=write path=data nth=4 how=write-failed\n", "given")
+        (self.folder / "given").write_text((self.folder / "given").read_text().replace("rules 2", "rules 4"))
+        self.tool("octo-min", "given", "-q", "-o", "a.plan", status=0)
+        self.assertRegex((self.folder / "a.plan").read_text(),
+                         r"\nwait .*prints 'checkpoint'.*\nio-fault by=n1 what=write path=data nth=2 .*from=")
+        self.build(server % (3, "1 2 3 4 5", "echo octo: violated whole"))
+        self.verify(1, "still fails: in the plan's own run")
+        self.tool("octo-sim", "--replay", "a.plan", "--record", "again", "--strict", status=1)
+        self.tool("octo-sim", "--replay", "again", "--strict", status=1)
+        self.build(server % (3, "1 2 3 4 5", "echo b >>data"))
+        self.verify(0, "fixed")
+        self.edit("^io-fault by=n1", "io-fault by=n1 life=1")
+        self.verify(2, "an io-fault with from= needs")
+
+    def test_an_error_may_come_between_two_waits_of_one_instant(self):
+        self.scenario(node="[ -e ran ] && { [ -s data ] || echo octo: violated whole; exec sleep 1000; }; : >ran; sleep 0.01\n"
+                           "echo saving; echo a >>data; echo saved; sleep 0.01; echo a >>data; exec sleep 1000",
+                      check=":", time="100ms", more="faults:\n  disk-write-error: on\nschedule:\n  from: 1ms\n")
+        self.plan('wait by=n1 time=5ms trigger="when n1 prints saving"\n'
+                  "io-fault by=n1 what=write path=data from=5ms how=write-failed\n"
+                  'wait by=n1 time=5ms trigger="when n1 prints saved"\n'
+                  "crash by=n1 time=5ms fault=kill down=10ms\n")
+        self.edit("rules 2", "rules 4")
+        self.assertIn("whole", self.tool("octo-sim", "--replay", "a.plan", "--strict", status=1).stdout)
 
     def test_a_plan_that_cannot_show_a_fix_says_what_to_do(self):
         """Only one schedule gives the command this random number."""

@@ -256,7 +256,8 @@ static bool is_in_course(const struct octo_plan_line *line)
     return line->timed && line->key.purpose != OCTO_PLAN_OP;
 }
 
-/* The waits for the cluster and for an election give the nodes their names, so they stay. */
+/* The waits for the cluster and for an election give the nodes their names, so they stay. So do
+ * those of an error. */
 static uint32_t first_wait_of(const struct octo_plan *plan, uint32_t loss)
 {
     struct trigger trigger;
@@ -264,6 +265,8 @@ static uint32_t first_wait_of(const struct octo_plan *plan, uint32_t loss)
 
     for (; first > 0; first--) {
         const struct octo_plan_line *const line = &plan->lines[first - 1];
+        if (line->key.purpose == OCTO_DECIDE_IO_FAULT && plan_line_floats(line))
+            break;
         if (is_in_course(line) &&
             (!plan_line_is_wait(line) ||
              plan_line_trigger(&plan->options, plan->data, line, &trigger) != NULL ||
