@@ -113,7 +113,7 @@ static bool is_drawn(const struct octo_world *world, enum octo_fault kind)
 
 static bool place_is_in(const struct octo_world *world, uint32_t places)
 {
-    return (places >> (world->options.seed - 1) % PROGRAMS_GROUP_SEEDS & 1) != 0;
+    return (places >> strategy_place(world) & 1) != 0;
 }
 
 /* Each kind comes in half of these seeds, and one of those that hit most programs in all of them.
@@ -242,16 +242,14 @@ void programs_draw(struct octo_world *world)
 
 bool programs_configure(struct octo_world *world)
 {
-    const struct octo_sim_tuning *const tuning = &world->options.tuning;
     struct programs_run *const run = octo_arena_alloc(&world->arena, sizeof *run);
 
     if (run == NULL)
         return false;
     world->engine_state = memset(run, 0, sizeof *run);
     run->programs = programs_of(&world->options);
-    run->clients.count = programs_have_clients(run->programs)
-                             ? (uint32_t)tuning->engine_values[PROGRAMS_CLIENTS]
-                             : 1;
+    run->clients.count =
+        programs_have_clients(run->programs) ? programs_client_count(&world->options) : 1;
     cluster_create(world);
     programs_draw(world);
     return true;

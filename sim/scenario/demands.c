@@ -79,9 +79,43 @@ bool demand_key_read(const struct apply *apply, enum programs_text key)
         return load_read(apply, &programs->load_gap_ns);
     case PROGRAMS_LONG_OUTAGE:
         return long_outage_read(apply, &programs->long_outage_ns);
+    case PROGRAMS_CONDITIONS:
+        return choice_read(apply, "fixed", "varied", &programs->conditions_vary);
+    case PROGRAMS_CHECK_EPISODES:
+        return value_switch(apply, &programs->checks_episodes);
     default:
         return true;
     }
+}
+
+/* As an action, the check has a computer of its own and a line in plans. */
+static bool check_action_add(const struct entries *entries, const struct octo_sim_options *options)
+{
+    static const char name[] = "check";
+    struct programs *const programs = programs_draft(options);
+    struct programs_cluster *const cluster = &programs->cluster;
+    const uint32_t line = entry_find(entries, "programs", "check-episodes")->line;
+
+    if (programs->texts[PROGRAMS_CHECK] == NULL || !programs_have_episodes(options) ||
+        options->tuning.engine_values[PROGRAMS_CLIENTS] == 1)
+        return entries_refuse(entries, line,
+                              "'check-episodes' needs 'check', and a 'workload' with several "
+                              "clients and serving nodes, without 'availability', "
+                              "'client-recovery' or 'aim: off'");
+    if (cluster->action_count == PROGRAMS_ACTIONS_MAX ||
+        request_of(programs, name, strlen(name)) != NULL)
+        return entries_refuse(entries, line,
+                              "'check-episodes' needs fewer than %u actions, and none named '%s'",
+                              PROGRAMS_ACTIONS_MAX, name);
+    struct programs_action *const action = &cluster->actions[cluster->action_count++];
+    *action =
+        (struct programs_action){.command = strdup(programs->texts[PROGRAMS_CHECK]),
+                                 .targets = programs_serving(options),
+                                 .effect = ACTION_CHECKS,
+                                 .timeout_ns = options->tuning.engine_values[PROGRAMS_RECOVERY],
+                                 .request.kind = OCTO_SIM_KIND_OFF};
+    memcpy(action->name, name, sizeof name);
+    return action->command != NULL || entries_refuse(entries, 0, "no memory for a scenario");
 }
 
 bool demand_keys_fit(const struct entries *entries, const struct octo_scenario *scenario)
@@ -93,6 +127,8 @@ bool demand_keys_fit(const struct entries *entries, const struct octo_scenario *
 
     if (programs == NULL)
         return true;
+    if (programs->checks_episodes && !check_action_add(entries, &scenario->options))
+        return false;
     if (after_error != NULL && programs->workload != GENERATED_STORE)
         return entries_refuse(entries, after_error->line, "'after-error' needs 'workload: store'");
     for (uint32_t i = 0; i < programs->cluster.role_count; i++)

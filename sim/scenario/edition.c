@@ -17,6 +17,7 @@ static const struct {
     {"hangs", "fail"},
     {"health-recovery", "on"},
     {"long-outage", "5m"},
+    {"conditions", "varied"},
     {"survives", "connection-lost, connection-cut, link-slow"}, /* A stated list adds to it. */
 };
 

@@ -205,6 +205,7 @@ bool programs_read(const struct apply *apply, size_t number)
     if (number >= PROGRAMS_TEXT_COUNT) {
         number -= PROGRAMS_TEXT_COUNT;
         programs->time_is_stated |= number_keys[number].value == PROGRAMS_TIME;
+        programs->clients_are_stated |= number_keys[number].value == PROGRAMS_CLIENTS;
         programs->recovery_is_stated |= number_keys[number].value == PROGRAMS_RECOVERY;
         return value_number(
             apply, number_keys[number].unit, number_keys[number].least, number_keys[number].most,

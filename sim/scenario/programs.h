@@ -55,7 +55,8 @@ static inline uint64_t programs_start_group(uint64_t seed)
     T(CLIENT_COPIES, "client-copies") T(CLIENT_NODES, "client-nodes") \
     T(POWER_LOSSES, "power-losses") T(DISK_ERRORS, "disk-errors") T(AFTER_ERROR, "after-error") \
     T(CHECK_ON_COPY, "check-on-copy") T(HANGS, "hangs") T(CLIENT_RECOVERY, "client-recovery") \
-    T(LOAD, "load") T(LONG_OUTAGE, "long-outage") \
+    T(LOAD, "load") T(LONG_OUTAGE, "long-outage") T(CONDITIONS, "conditions") \
+    T(CHECK_EPISODES, "check-episodes") \
     T(TEST, "test") T(TEST_FOLDER, "test-folder") T(TEST_ENVIRONMENT, "test-environment") \
     T(TEST_USER, "test-user") T(TEST_LIMIT, "test-limit") T(STALL_LIMIT, "stall")
 /* clang-format on */
@@ -103,6 +104,13 @@ uint64_t programs_start_seed(const struct octo_sim_options *options);
  * system, or OCTO_FS_ANY if the run draws it. */
 bool programs_aim(const struct octo_sim_options *options);
 enum octo_fs_profile programs_profile(const struct octo_sim_options *options);
+/* programs_have_episodes says whether some seeds may have episodes, and programs_vary_conditions
+ * whether those also draw their conditions. programs_client_count returns the number of clients'
+ * computers. Those beyond PROGRAMS_CLIENTS are reserve clients: they get only the operations of
+ * episodes and of plans, and have no process until then. */
+bool programs_have_episodes(const struct octo_sim_options *options);
+bool programs_vary_conditions(const struct octo_sim_options *options);
+uint32_t programs_client_count(const struct octo_sim_options *options);
 
 /* ---- Roles and actions (docs/programs/clusters.md). A set of nodes has bit n for node n. ---- */
 
@@ -160,6 +168,7 @@ enum action_effect {
     ACTION_STARTS_BEFORE,
     ACTION_STARTS_AFTER,
     ACTION_STOPS_AFTER,
+    ACTION_CHECKS, /* It is the command `check`, for `check-episodes`, and ignores its target. */
 };
 
 struct programs_action {
@@ -239,11 +248,12 @@ struct programs {
     bool aims;            /* This is `aim`, if that is given. */
     bool clients_move;    /* This is `client-nodes: any`. */
     bool health_recovers; /* This is `health-recovery`. */
-    bool time_is_stated, recovery_is_stated;
+    bool time_is_stated, recovery_is_stated, clients_are_stated;
     bool states_edition;            /* This is only for the note of a report. */
     bool power_losses, disk_errors; /* if their keys are given */
     bool store_continues;           /* This is `after-error: continues`. */
-    bool checks_on_copy, hangs_fail;
+    bool checks_on_copy, hangs_fail, checks_episodes;
+    bool conditions_vary;
     enum client_recovery client_recovery;
     octo_time_ns load_gap_ns;    /* between operations, on average; 0: `load` is not given */
     octo_time_ns long_outage_ns; /* 0: there are none */

@@ -38,6 +38,7 @@ enum { PROGRAMS_NEWEST_RULES = 4 };
     Q(ONLY_THREADS_ARE_STALLED, 1, 3)     /* and no processes that share files */ \
     Q(HANGS_ARE_NOT_AWAITED, 1, 3) /* of a crash test after a disk error */ \
     Q(LONE_NODES_HAVE_NO_OUTAGES, 1, 3) \
+    Q(CLUSTERS_HAVE_NO_EPISODES, 1, 3) \
     Q(NAMES_WITHDRAWN_LOSSES, 1, 3)       /* See simfs_is_withdrawn. */ \
     Q(LIBRARY_CACHE_MOVES_MAPS, 1, 3)     /* The size of /etc/ld.so.cache decides addresses. */
 /* clang-format on */

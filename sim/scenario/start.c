@@ -3,6 +3,8 @@
 #include "sim/scenario/settings.h"
 #include "sim/scenario/quirks.h"
 
+#define CLIENTS_WITH_RESERVE 24u
+
 bool programs_start_is_ordered(const struct programs *programs)
 {
     bool ordered = programs->texts[PROGRAMS_SETUP_CLUSTER] != NULL;
@@ -114,4 +116,34 @@ enum octo_fs_profile programs_profile(const struct octo_sim_options *options)
     return turns[has_quirk(options, QUIRK_PROFILE_IGNORES_VARY)
                      ? programs_start_group(options->seed) % 4
                      : vary_turn(options, 4)];
+}
+
+/* The waits of aimed operations would count for `availability`. */
+bool programs_have_episodes(const struct octo_sim_options *options)
+{
+    const struct programs *const programs = programs_of(options);
+    const uint32_t serving = programs_serving(options);
+
+    return programs_aim(options) && programs->workload != GENERATED_NONE &&
+           (serving & (serving - 1)) != 0 && programs->client_recovery == CLIENTS_ARE_REPLACED &&
+           options->tuning.engine_values[PROGRAMS_AVAILABILITY] == 0;
+}
+
+bool programs_vary_conditions(const struct octo_sim_options *options)
+{
+    return programs_of(options)->conditions_vary && programs_have_episodes(options) &&
+           !has_quirk(options, QUIRK_CLUSTERS_HAVE_NO_EPISODES) && !programs_of(options)->is_trial;
+}
+
+/* Each unknown outcome weakens the check of a bank, a queue or a lock. Steps name their clients. */
+uint32_t programs_client_count(const struct octo_sim_options *options)
+{
+    const struct programs *const programs = programs_of(options);
+    const uint64_t count = options->tuning.engine_values[PROGRAMS_CLIENTS];
+    const bool reserves = programs_vary_conditions(options) && !programs->clients_are_stated &&
+                          options->tuning.step_count == 0 && programs->workload != GENERATED_BANK &&
+                          programs->workload != GENERATED_QUEUE &&
+                          programs->workload != GENERATED_LOCK;
+
+    return (uint32_t)octo_max_u64(count, reserves ? CLIENTS_WITH_RESERVE : 0);
 }

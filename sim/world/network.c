@@ -41,6 +41,7 @@ struct octo_network {
     /* With swarm.ordered, the last datagram from a to b arrives at this time. */
     octo_time_ns last_arrival[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
     uint16_t cuts[OCTO_SIM_NODES_MAX + 1]; /* bit b of cuts[a]: nothing passes from a to b */
+    struct network_lag lag;
     struct network_name sending, arriving; /* used only for the trace's text */
 };
 
@@ -210,11 +211,19 @@ const struct octo_sim_link *network_link(const struct octo_world *world, const s
     return &world->options.tuning.links[from < to ? from : to][from < to ? to : from];
 }
 
+void network_lag_set(struct octo_world *world, struct network_lag lag)
+{
+    world->network->lag = lag;
+}
+
 octo_time_ns network_latency_of(const struct octo_world *world, const struct octo_key *key,
                                 uint64_t bits)
 {
     const struct octo_swarm *const swarm = &world->swarm;
-    return swarm->latency_base_ns + network_link(world, key)->latency_ns +
+    const struct network_lag *const lag = &world->network->lag;
+    const bool lags = lag->from == key->actor && lag->to == key->target && !world_healed(world);
+
+    return swarm->latency_base_ns + network_link(world, key)->latency_ns + (lags ? lag->ns : 0) +
            octo_range(bits, swarm->latency_jitter_ns + 1);
 }
 

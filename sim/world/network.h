@@ -42,6 +42,13 @@ void network_name_next(struct octo_world *world); /* This numbers the next messa
 const struct octo_sim_link *network_link(const struct octo_world *world,
                                          const struct octo_key *key);
 uint32_t network_loss(const struct octo_world *world, const struct octo_key *key);
+/* One direction of one link between nodes may have this much more latency, until the healing phase.
+ */
+struct network_lag {
+    octo_node_id from, to;
+    octo_time_ns ns;
+};
+void network_lag_set(struct octo_world *world, struct network_lag lag);
 /* These return the latency of one message or client packet on a link: the base plus a jitter, which
  * comes from the given bits or from the key's decision. */
 octo_time_ns network_latency_of(const struct octo_world *world, const struct octo_key *key,

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What Octo aims by itself: outages, faults after moments, ties and operations (docs/programs/search.md).
+"""What Octo aims by itself: outages, faults after moments, ties and episodes (docs/programs/search.md).
 
 The place of a seed in its group selects its strategy. What it then draws is searched for, never assumed.
 
@@ -249,9 +249,20 @@ class Aims(Case):
         plan = self.tool("octo-min", "seed.plan", "-q", status=0).stdout
         self.assertEqual(re.findall(r"(?m)^(action|crash) ", plan), ["action", "crash"])
 
+    def served(self, more="faults:\n  pause: on\n", **programs):
+        """Only reads and writes of a register, which no fault can harm."""
+        self.scenario(nodes=3, more=more, **{
+            "workload": "register", "functions": "read write", "time": "3s", "timeout": "1s", "recovery": "1s", "load": "100/s",
+            "invoke": """while read op; do echo '{"type": "ok", "value": null}'; done""", **programs})
+        with (self.folder / "test.yaml").open("a") as scenario:
+            scenario.write("oracles:\n  linearizable: off\n  liveness: off\n")
+
+    def recorded(self, seed):
+        self.assertEqual(self.run_seed("--record", "seed.plan", seed=seed)["verdict"], "ok")
+        return (self.folder / "seed.plan").read_text()
+
     def test_free_clients_read_a_new_write_just_before_a_node_resumes(self):
-        self.cluster(["pause: on"], workload="register", functions="read write", time="3s", timeout="1s",
-                     invoke="""while read op; do echo '{"type": "ok", "value": null}'; done""")
+        self.served(load="1000/s")
 
         def shows(seed):
             time, length, line = self.faults(seed)[0]
@@ -262,6 +273,47 @@ class Aims(Case):
             paused = [(left < 30, function) for left, there, function in during if there]
             return len(during) < 16 and paused[:1] == [(True, "read")] and (False, "write") in [op[1:] for op in during]
         self.assert_replays(self.find(shows, 5))
+
+    def test_varied_conditions_are_lines_of_the_plan(self):
+        more = "faults:\n  pause: on\n  link-slow: on\n  clock-offset: on\nclock:\n  offset: 300ms\n"
+        wanted = [r"^op by=c1\d ", r"^message-latency by=n. to=n. takes=", r"^clock by=n. what=step at=\d+ step=-?300ms"]
+        self.served(more, conditions="varied")
+        seed = self.find(lambda seed: all(re.search("(?m)" + line, plan) for plan in [self.recorded(seed)] for line in wanted),
+                         1, 2, 4)
+        self.assert_replays(seed)
+        self.served(more, conditions="varied", clients=3)
+        self.assertNotRegex(self.recorded(seed), r"op by=c([4-9]|\d\d) ")
+        self.served(more)
+        self.assertNotRegex(self.recorded(5), r"op by=c([4-9]|\d\d) |message-latency")
+
+    def test_a_costly_client_is_started_less_often(self):
+        self.served(conditions="varied", invoke="for i in $(seq 400); do : </dev/null; done; "
+                    """while read op; do echo '{"type": "ok", "value": null}'; done""")
+        self.assertLessEqual(len(set(re.findall(r"op by=(c\d+) ", self.recorded(1)))), 4)
+
+    def test_a_check_between_episodes_sees_what_is_later_repaired(self):
+        keys = {"conditions": "varied", "settle": "200ms", "time": "5s", "check": "test -s $OCTO_HISTORY && test -e repaired",
+                "invoke": """(sleep 5; : >repaired) & while read op; do echo '{"type": "ok", "value": null}'; done"""}
+        self.served(**keys)
+        self.assertNotIn('name="check"', self.recorded(1))
+        self.served(**keys, **{"check-episodes": "on"})
+        self.assertRegex(self.run_seed()["signature"], "^always: the command 'check'")
+        self.assert_replays(1)
+        self.assertIn('name="check"', (self.folder / "seed.plan").read_text())
+
+    def test_a_check_between_episodes_counts_only_without_faults(self):
+        self.served(settle="200ms", check="test -e once || { : >once; sleep 0.3; false; }", **{"check-episodes": "on"})
+        for lines, verdict in ("", "broken"), ("pause by=n2 time=1100ms for=10ms\n", "ok"):
+            (self.folder / "hand.plan").write_text(
+                'octo-plan 2\nscenario test.yaml\nrules 4\n\nop time=100ms command="write 1 1"\n'
+                f'action time=1s name="check"\n{lines}')
+            done = self.tool("octo-sim", "--replay", "hand.plan", "--strict", "--json")
+            self.assertEqual(json.loads(done.stdout)["verdict"], verdict)
+
+    def test_a_check_between_episodes_needs_episodes(self):
+        for keys in {}, {"check": "true", "clients": 1}, {"check": "true", "aim": "off"}:
+            self.served(**keys, **{"check-episodes": "on"})
+            self.assertIn("'check-episodes' needs", self.tool("octo-sim", "--scenario", "test.yaml", status=2).stderr)
 
     def test_aim_is_a_switch(self):
         self.cluster(["kill: on"], aim="sometimes")

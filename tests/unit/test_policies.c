@@ -80,7 +80,9 @@ static void wake(uint32_t slot)
     world.faults[OCTO_FAULT_MAJORITY_CRASH] += out.count > 0 && out.faults[0].majority;
     for (const struct fault *fault = out.faults; fault < out.faults + out.count; fault++) {
         cr_assert((fault->length_ns > 0 || fault->action == OCTO_SIM_RUN) && world.now < TO_NS);
-        cr_assert(fault->action == OCTO_SIM_CUT || (view.up >> fault->node & 1) != 0);
+        /* SLOT_LOAD prolongs an outage. */
+        cr_assert(fault->action == OCTO_SIM_CUT || (view.up >> fault->node & 1) != 0 ||
+                  slot == SLOT_LOAD);
         if (fault->kind != OCTO_FAULT_COUNT)
             world.faults[fault->kind]++;
         if (family_of(fault->kind) == TARGET_CRASH)
@@ -115,6 +117,7 @@ static void run(void)
         world.schedule.window++;
         policies_window(&policies, &view);
         places_await(&policies, &world);
+        episodes_tick(&policies, &world);
         advance(world.now + world.swarm.window_ns);
     }
 }
@@ -126,7 +129,7 @@ Test(policies, required_kinds_occur_despite_long_downtimes)
         OCTO_FAULT_TERMINATE, OCTO_FAULT_MAJORITY_CRASH, OCTO_FAULT_PARTITION_CLIENTS};
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        begin(seed, 1 + seed / 6 % 3, OCTO_FAULT_KILL, (struct strategy){.outages = seed % 6});
+        begin(seed, 1 + seed / 6 % 3, OCTO_FAULT_KILL, (struct strategy){.outages = seed % 7});
         policies.tie_ppm = 500000;
         world.swarm.crash_ppm = world.swarm.pause_ppm = 900000;
         for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
@@ -176,7 +179,7 @@ Test(policies, a_relay_begins_with_a_follower_and_goes_on_as_that_returns)
 Test(policies, a_target_narrows_every_policy)
 {
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        begin(seed, 3, OCTO_FAULT_KILL, (struct strategy){.outages = seed % 6});
+        begin(seed, 3, OCTO_FAULT_KILL, (struct strategy){.outages = seed % 7});
         policies.tie_ppm = 500000;
         world.options.tuning.crash_target = OCTO_SIM_TARGET_LEADER;
         moments_listen(&policies, &world, &(struct node_event){EVENT_LINE, 3, .text = "rare"});
@@ -355,64 +358,116 @@ Test(policies, brief_outages_leave_time_to_recover)
     cr_assert_geq(gaps, SEEDS / 2);
 }
 
+static struct episode *const episode = &policies.episode;
+
+/* Runs until the first fault of the first episode waits for its cue. */
+static void episode_open(uint64_t seed, enum octo_fault kind)
+{
+    begin(seed, 3, kind, (struct strategy){.outages = OUTAGES_EPISODES});
+    for (octo_node_id id = 1; id <= 3; id++)
+        world.hosts[id].up = true;
+    policies.server = LEADER;
+    episodes_tick(&policies, &world);
+    while (episode->stage != EPISODE_LISTENS)
+        advance(world.now + OCTO_MS);
+}
+
+static void advance_to_fault(void)
+{
+    for (const uint32_t count = seen.count; seen.count == count && world.now < TO_NS;)
+        advance(world.now + OCTO_MS);
+}
+
 static void elect(octo_node_id id)
 {
-    pairs_listen(&policies, &world, &(struct node_event){.kind = EVENT_LEADER, .node = id});
-    advance(world.now + 1);
+    episode_listen(&policies, &world, &(struct node_event){.kind = EVENT_LEADER, .node = id});
 }
 
-Test(policies, at_an_election_the_pair_writes_on_one_side_and_reads_on_the_other)
+Test(policies, an_outage_lasts_until_a_failover_and_later_ones_follow_its_time)
 {
-    struct pair *const pair = &policies.pair;
-    uint32_t at_leader = 0;
+    uint32_t measured = 0;
+
+    for (uint64_t seed = 1; seed <= 4ull * SEEDS; seed++) {
+        episode_open(seed, OCTO_FAULT_PARTITION_SYMMETRIC);
+        advance_to_fault();
+        if (!episode->awaits_failover || episode->stage != EPISODE_SETTLES)
+            continue;
+        advance(seen.times[0] + 3 * OCTO_SECOND);
+        cr_assert(seen.count > 1 && episode->count == 1 && episode->returns_ns > world.now);
+        cr_assert_arr_eq(seen.faults[1].links, seen.faults[0].links, sizeof seen.faults[0].links);
+        elect(1);
+        cr_assert_eq(episode->failover_ns, 4 * OCTO_SECOND);
+        policies.harmed_until = episode->written_ns = episode->returns_ns;
+        advance_to_fault();
+        const octo_time_ns ms = seen.faults[seen.count - 1].length_ns / OCTO_MS;
+        cr_assert(episode->count == 2 && (ms <= 2000 || (ms >= 2400 && ms <= 10000)));
+        measured += ms > 2500; /* The first guess gives no such length. */
+    }
+    cr_assert_geq(measured, 5);
+}
+
+Test(policies, some_outages_begin_right_after_a_message)
+{
+    uint32_t counts = 0;
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        begin(seed, 5, OCTO_FAULT_KILL, (struct strategy){.outages = OUTAGES_NONE});
-        pair->on = true;
-        elect(4);
-        elect(LEADER);
-        struct pair_side *const writer = &pair->sides[pair->writer];
-        struct pair_side *const reader = &pair->sides[1 - pair->writer];
-        cr_assert_eq(1u << writer->node | 1u << reader->node, 1u << 4 | 1u << LEADER);
-        cr_assert(writer->due_ns == world.now && reader->due_ns == world.now && !writer->writes);
-        at_leader += writer->node == LEADER;
-        for (int64_t key = 1; key <= 3; key++) {
-            writer->due_ns = reader->due_ns = 0;
-            pair_ended(pair, pair->writer, world.now);
-            pair_written(pair, reader->node, 9, world.now);
-            cr_assert(writer->writes && (writer->due_ns != 0) == (key < 3) && reader->due_ns == 0);
-            pair_written(pair, writer->node, key, world.now);
-            cr_assert(pair->key == key && reader->due_ns == (key < 3 ? world.now : 0));
-        }
+        episode_open(seed, OCTO_FAULT_PAUSE);
+        uint32_t count = 0;
+        for (; count < 4 && episode->stage == EPISODE_LISTENS; count++)
+            episode_cue(
+                &policies, &world, CUE_MESSAGE,
+                &(struct node_event){.node = 1 + episode->focus % 3, .peer = episode->focus});
+        if (episode->stage == EPISODE_LISTENS)
+            continue;
+        advance(world.now + OCTO_MS);
+        cr_assert(seen.count >= 1 && strstr(seen.faults[0].aim, "a message from") != NULL);
+        counts |= 1u << count;
     }
-    cr_assert(at_leader > SEEDS / 2 && at_leader < SEEDS);
+    cr_assert_eq(counts, 0x1e);
 }
 
-Test(policies, the_pair_meets_a_heal_a_resume_an_action_and_a_restart)
+static bool sync_is_cue(void)
 {
-    static const struct {
-        enum octo_sim_action action;
-        octo_time_ns from_ms, to_ms;
-    } occasions[] = {{OCTO_SIM_CUT, 2990, 2999},
-                     {OCTO_SIM_PAUSE, 2990, 2999},
-                     {OCTO_SIM_RUN, 0, 0},
-                     {OCTO_SIM_START, 0, 1000}};
+    for (uint32_t i = 0; i < 12; i++)
+        episode_listen(
+            &policies, &world,
+            &(struct node_event){EVENT_SYNC, episode->focus, i % 2 == 0, .text = "/log"});
+    return episode->stage == EPISODE_STRIKES;
+}
 
-    for (size_t i = 0; i < sizeof occasions / sizeof occasions[0]; i++) {
-        uint64_t seed = 0;
-        do {
-            begin(++seed, 3, OCTO_FAULT_KILL, (struct strategy){.outages = OUTAGES_NONE});
-            policies.pair.on = true;
-            world.hosts[3].incarnation = 2;
-            follow((struct fault){
-                .action = occasions[i].action, .node = 3, .length_ns = 3 * OCTO_SECOND});
-            if (occasions[i].action == OCTO_SIM_START)
-                pairs_listen(&policies, &world,
-                             &(struct node_event){.kind = EVENT_START, .node = 3});
-            advance(TO_NS);
-        } while (policies.pair.sides[0].node == 0 && seed < SEEDS);
-        const octo_time_ns ms = (pair_due(&policies.pair, &world, 0) - FROM_NS) / OCTO_MS;
-        cr_assert(policies.pair.sides[0].node == 3 && policies.pair.sides[1].node == LEADER);
-        cr_assert(ms >= occasions[i].from_ms && ms <= occasions[i].to_ms);
+Test(policies, a_node_that_has_missed_a_backlog_crashes_as_it_catches_up)
+{
+    uint32_t hits = 0;
+
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        episode_open(seed, OCTO_FAULT_KILL);
+        advance_to_fault();
+        if (!episode->awaits_peer || episode->stage != EPISODE_LISTENS || episode->backlog < 16)
+            continue;
+        const octo_node_id id = episode->focus;
+        episode->awaits_failover = false;
+        advance(episode->returns_ns + 1);
+        cr_assert_not(sync_is_cue(), "the syncs of its start do not count");
+        episode_cue(&policies, &world, CUE_MESSAGE,
+                    &(struct node_event){.node = id, .peer = 1 + id % 3});
+        cr_assert(episode_awaits(&policies, EVENT_SYNC) && sync_is_cue());
+        advance(world.now + OCTO_MS);
+        cr_assert(seen.faults[1].node == id && strstr(seen.faults[1].aim, "syncs") != NULL);
+        hits++;
     }
+    cr_assert_geq(hits, SEEDS / 16);
+}
+
+Test(policies, a_new_leader_is_read_at_once_and_its_writes_are_read_from_the_focus)
+{
+    episode_open(1, OCTO_FAULT_PARTITION_SYMMETRIC);
+    advance_to_fault();
+    cr_assert_eq(episode->focus, LEADER);
+    episode->wanted_count = episode->backlog = 0;
+    elect(3);
+    episode_answered(&policies, &world, &(struct episode_answer){3, 7, world.now});
+    cr_assert(episode->wanted_count == 3 && episode->written_key == 7);
+    const struct episode_op *const ops = episode->wanted;
+    cr_assert(ops[0].node == 3 && !ops[0].writes && ops[1].node == 3 && ops[1].key == KEY_FRESH);
+    cr_assert(ops[2].node == LEADER && !ops[2].writes && ops[2].key == KEY_WRITTEN);
 }

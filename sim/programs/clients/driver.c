@@ -29,13 +29,18 @@ static octo_time_ns after_healing_ns(const struct octo_world *world)
     return octo_min_u64(AFTER_HEALING_NS, programs_value(world, PROGRAMS_TIME) / 2);
 }
 
+bool client_is_reserve(const struct octo_world *world, uint32_t client)
+{
+    return client >= programs_value(world, PROGRAMS_CLIENTS);
+}
+
 void driver_create(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
     const struct generator_settings settings = {
         .kind = run->programs->workload,
         .functions = run->programs->functions,
-        .clients = run->clients.count,
+        .clients = (uint32_t)programs_value(world, PROGRAMS_CLIENTS),
         .nodes = programs_serving(&world->options),
         .gap_ns = run->programs->load_gap_ns,
         .time_ns = run->phases.time_ns - run->policies.long_ns + after_healing_ns(world),
@@ -46,7 +51,8 @@ void driver_create(struct octo_world *world)
     run->phases.recovery.reads.kind = settings.kind;
     for (uint32_t i = 0; i < run->clients.count; i++) {
         run->clients.driver.clients[i].wake = OCTO_NEVER;
-        run->computers[FIRST_CLIENT + i].operates = true;
+        run->clients.driver.clients[i].probed = client_is_reserve(world, i);
+        run->computers[FIRST_CLIENT + i].operates = !client_is_reserve(world, i);
     }
 }
 
@@ -69,7 +75,7 @@ static octo_node_id final_node(const struct octo_world *world, uint32_t number)
     const struct driver *const driver = driver_of(world);
     uint32_t taken = 0;
 
-    for (uint32_t i = 0; i < run_of(world)->clients.count; i++)
+    for (uint32_t i = 0; !client_is_reserve(world, i); i++)
         taken |= (uint32_t)!driver->clients[i].holds << driver->clients[i].node;
     return recovery_target(world, driver->clients[number].node, taken);
 }
@@ -101,7 +107,8 @@ static octo_time_ns client_due(const struct octo_world *world, uint32_t number)
     const enum phase phase = run_of(world)->phases.current;
 
     if ((phase != PHASE_STARTING && phase != PHASE_WORK && phase != PHASE_FINAL) ||
-        run_of(world)->cluster.clients[number].down)
+        run_of(world)->cluster.clients[number].down ||
+        (phase != PHASE_WORK && client_is_reserve(world, number)))
         return OCTO_NEVER;
     if (must_release(world, client))
         return client->refusals == 0 || release_is_repeated(world) ? 0 : OCTO_NEVER;
@@ -388,6 +395,8 @@ static void operation_end(struct octo_world *world, uint32_t number, struct answ
     client->busy = false;
     client->lost = lost;
     client->ended = world->now;
+    if (driver->start_stops == 0 && !lost)
+        driver->start_stops = linux_stops(run_of(world)->model, FIRST_CLIENT + number);
     client->wake = OCTO_NEVER;
     if (client->purpose == PURPOSE_FINAL) {
         final_end(world, number, answer);

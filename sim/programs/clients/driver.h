@@ -46,6 +46,7 @@ struct driver_client {
     bool answered_elsewhere;      /* A process has answered `ok` for another node than that. */
     bool garbled;                 /* It has printed something like an answer that is not JSON. */
     struct client_test test;
+    struct generator_aim aim; /* of its next operation, unless its node is 0 */
 };
 
 /* How the calls of one function have gone wrong. */
@@ -60,6 +61,9 @@ struct driver {
     bool planned; /* `lines` replaces the generator. */
     struct op_lines lines;
     uint32_t generated;
+    uint64_t start_stops;      /* A process of `invoke` has needed so many for its first answer. */
+    uint32_t episode;          /* The next key belongs to this one, */
+    int64_t episode_key;       /* and is 0 if the workload has no keys. */
     octo_time_ns loaded_until; /* The operations so far have used up `load` until then. */
     enum { TEST_AWAITED = 0, TEST_RUNS, TEST_OVER } test_stage;
     octo_time_ns test_since;
@@ -76,6 +80,9 @@ void driver_destroy(struct octo_world *world);
  * ITEM_CLIENT. */
 void driver_wake(struct octo_world *world);
 void driver_item(struct octo_world *world, uint32_t computer);
+
+/* client_is_reserve says whether a client is one of those that programs_client_count adds. */
+bool client_is_reserve(const struct octo_world *world, uint32_t client);
 
 /* driver_backoff counts a setback, and returns the pause that follows it: at most `most`. */
 octo_time_ns driver_backoff(uint32_t *setbacks, octo_time_ns most);
@@ -129,7 +136,9 @@ void recovery_test_note(struct octo_world *world, uint32_t client, const struct 
 void recovery_test_exited(struct octo_world *world, const struct linux_exit *exit);
 
 /* These stand between the driver and the generator (load.c). load_due returns when a client's next
- * operation is due, or OCTO_NEVER. load_next returns it, and load_ended follows its end. */
+ * operation is due, or OCTO_NEVER. load_next returns it, and load_ended follows its end.
+ * load_aim gives the operations that an episode wants to idle clients, and drops the others. */
+void load_aim(struct octo_world *world);
 octo_time_ns load_due(const struct octo_world *world, uint32_t client);
 struct generated_op load_next(struct octo_world *world, uint32_t client);
 void load_ended(struct octo_world *world, uint32_t client, const struct answer *answer);

@@ -1,45 +1,106 @@
-/* This says what a client of a workload does next in a seed: an operation that the policy of
- * faults/pairs.c has aimed, or else one of the generator. A trial has its own. */
+/* This says what a client of a workload does next in a seed: an operation that an episode wants
+ * (faults/episodes.h), or else one of the generator. A trial has its own. */
 #include "sim/programs/state.h"
 
-#define OUTAGE_PAUSE_NS                                                       \
-    (15 * OCTO_SECOND) /* between the operations of a client in a long outage \
-                        */
+#define OUTAGE_PAUSE_NS (15 * OCTO_SECOND) /* between a client's operations in a long outage */
+#define NO_CLIENT       UINT32_MAX
 
-/* The last clients are the pair. The others get a number that no side has. */
-static uint32_t side_of(const struct programs_run *run, uint32_t client)
+/* ---- The operations of episodes -------------------------------------------------------------- */
+
+/* Returns the node that a client works with, or 0 if it has no process. */
+static octo_node_id node_of_client(const struct driver_client *client)
 {
-    return run->clients.count - 1 - client;
+    return client->aim.node != 0 ? client->aim.node : client->node;
 }
 
-/* A client that holds a lock releases it first. */
-static bool is_paired(const struct programs_run *run, uint32_t client)
+static bool is_idle(const struct octo_world *world, uint32_t number)
 {
-    return side_of(run, client) < PAIR_SIDES && !run->clients.driver.clients[client].holds &&
-           run->policies.pair.sides[side_of(run, client)].node != 0;
+    const struct driver_client *const client = &run_of(world)->clients.driver.clients[number];
+
+    return !client->busy && !client->holds && client->probed && client->aim.node == 0 &&
+           client->ready <= world->now && !client_is_harmed(world, number);
 }
 
-static octo_time_ns aimed_due(const struct octo_world *world, uint32_t client)
+/* Each node gets its share of the clients as it needs them, and they take turns. A move mostly
+ * costs a client its process, so one moves only to a node that has none. */
+static uint32_t client_choose(const struct octo_world *world, const struct episode_op *op)
 {
     const struct programs_run *const run = run_of(world);
+    const struct episode *const episode = &run->policies.episode;
+    const struct driver_client *const clients = run->clients.driver.clients;
+    const uint32_t nodes = host_count(programs_serving(&world->options) & roles_in_service(world));
+    uint32_t there = NO_CLIENT, unused = NO_CLIENT, elsewhere = NO_CLIENT, count = 0;
 
-    return is_paired(run, client) ? pair_due(&run->policies.pair, world, side_of(run, client))
-                                  : OCTO_NEVER;
+    for (uint32_t i = episode->loaders; i < episode->clients; i++) {
+        const octo_node_id id = node_of_client(&clients[i]);
+        uint32_t *const best = id == op->node ? &there : id == 0 ? &unused : &elsewhere;
+        count += id == op->node;
+        if (is_idle(world, i) && (*best == NO_CLIENT || clients[i].ended < clients[*best].ended))
+            *best = i;
+    }
+    const bool needs_more =
+        there == NO_CLIENT ||
+        (!op->urgent && world->now < clients[there].ended + episode->failover_ns / 4);
+    if (unused != NO_CLIENT && needs_more && count * nodes < episode->clients - episode->loaders)
+        return unused;
+    if (there != NO_CLIENT)
+        return there;
+    return count == 0 || (op->urgent && run->programs->clients_move) ? elsewhere : NO_CLIENT;
 }
 
-/* The first client is never kept free, so that the load goes on. */
+static int64_t key_choose(struct programs_run *run, enum episode_key key)
+{
+    struct driver *const driver = &run->clients.driver;
+    struct episode *const episode = &run->policies.episode;
+
+    if (driver->episode != episode->count)
+        driver->episode_key = generator_fresh_key(&driver->generator);
+    driver->episode = episode->count;
+    if (driver->episode_key == 0 || key == KEY_ANY)
+        return 0;
+    if (key == KEY_EARLIER)
+        return 1 + (int64_t)episode_draw(episode, (uint64_t)driver->episode_key);
+    return key == KEY_FRESH ? driver->episode_key : episode->written_key;
+}
+
+void load_aim(struct octo_world *world)
+{
+    struct programs_run *const run = run_of(world);
+    struct episode *const episode = &run->policies.episode;
+    const uint32_t serving = programs_serving(&world->options) & roles_in_service(world);
+
+    for (const struct episode_op *op = episode->wanted;
+         op < episode->wanted + episode->wanted_count && !run->clients.driver.planned; op++) {
+        const uint32_t number =
+            (serving >> op->node & 1) != 0 ? client_choose(world, op) : NO_CLIENT;
+        if (number != NO_CLIENT)
+            run->clients.driver.clients[number].aim =
+                (struct generator_aim){op->node, op->writes, key_choose(run, op->key)};
+    }
+    episode->wanted_count = 0;
+    driver_wake(world);
+}
+
+/* ---- The next operation ---------------------------------------------------------------------- */
+
+/* A client that holds a lock releases it first. */
 octo_time_ns load_due(const struct octo_world *world, uint32_t client)
 {
     const struct programs_run *const run = run_of(world);
-    const bool kept_free = client != 0 && is_paired(run, client);
 
     if (run->programs->is_trial)
         return trial_due(world);
     const struct driver *const driver = &run->clients.driver;
-    const octo_time_ns burst = run->programs->load_gap_ns * (run->clients.count - 1);
-    const octo_time_ns rested = driver->clients[client].ended + OUTAGE_PAUSE_NS;
-    const octo_time_ns due = octo_min_u64(
-        aimed_due(world, client), kept_free ? OCTO_NEVER : driver->generator.clients[client].due);
+    const struct driver_client *const own = &driver->clients[client];
+    const bool kept_free =
+        !own->holds && (client_is_reserve(world, client) ||
+                        episode_keeps_free(&run->policies.episode, world, client));
+    const octo_time_ns burst =
+        run->programs->load_gap_ns * (programs_value(world, PROGRAMS_CLIENTS) - 1);
+    const octo_time_ns rested = own->ended + OUTAGE_PAUSE_NS;
+    const octo_time_ns due = own->aim.node != 0 ? 0
+                             : kept_free        ? OCTO_NEVER
+                                                : driver->generator.clients[client].due;
 
     return octo_max_u64(octo_max_u64(due, long_outage_lasts(&run->policies, rested) ? rested : 0),
                         driver->loaded_until - octo_min_u64(driver->loaded_until, burst));
@@ -49,24 +110,23 @@ struct generated_op load_next(struct octo_world *world, uint32_t client)
 {
     struct programs_run *const run = run_of(world);
     struct generator *const generator = &run->clients.driver.generator;
+    struct driver_client *const own = &run->clients.driver.clients[client];
+    const struct generator_aim aim = own->aim;
 
     if (run->programs->is_trial)
         return trial_next(world);
     if (run->programs->load_gap_ns != 0)
         run->clients.driver.loaded_until =
             octo_max_u64(run->clients.driver.loaded_until, world->now) + run->programs->load_gap_ns;
-    if (aimed_due(world, client) > world->now)
-        return generator_next(generator, world, client, run->clients.driver.clients[client].holds);
-    struct pair_side *const side = &run->policies.pair.sides[side_of(run, client)];
-    side->due_ns = 0;
-    return generator_aimed(
-        generator, world, client,
-        (struct generator_aim){side->node, side->writes, run->policies.pair.key});
+    own->aim.node = 0;
+    return aim.node != 0 ? generator_aimed(generator, world, client, aim)
+                         : generator_next(generator, world, client, own->holds);
 }
 
 void load_ended(struct octo_world *world, uint32_t client, const struct answer *answer)
 {
     struct programs_run *const run = run_of(world);
+    struct generator *const generator = &run->clients.driver.generator;
     const struct driver_client *const own = &run->clients.driver.clients[client];
     const octo_node_id heard = service_heard(world, FIRST_CLIENT + client, own->began_event);
     const struct generated_part *part = &own->op.parts[own->op.count - 1];
@@ -75,10 +135,11 @@ void load_ended(struct octo_world *world, uint32_t client, const struct answer *
         trial_ended(world, &own->op, answer);
         return;
     }
-    generator_ended(&run->clients.driver.generator, world, client, &own->op, answer, own->lost);
+    generator_ended(generator, world, client, &own->op, answer, own->lost);
     while (part > own->op.parts && !part->writes)
         part--;
-    if (answer->type == ANSWER_OK && (part->writes || own->op.function == FUNCTION_ACQUIRE))
-        pair_written(&run->policies.pair, heard != 0 ? heard : own->op.node, part->key, world->now);
-    pair_ended(&run->policies.pair, side_of(run, client), world->now);
+    if (answer->type == ANSWER_OK &&
+        (part->writes || own->op.function == FUNCTION_ACQUIRE || !generator_writes(generator)))
+        search_answered(world, &(struct episode_answer){heard != 0 ? heard : own->op.node,
+                                                        part->key, own->began});
 }

@@ -22,7 +22,7 @@ void service_received(struct octo_world *world, uint32_t computer, uint32_t send
     if (sender > LINUX_CLIENT)
         return;
     census_sent(world, sender);
-    aims_sent(&run_of(world)->policies, sender);
+    search_sent(world, sender, computer);
     computers[computer].senders |= 1u << sender;
     computers[computer].changes_node |= computers[computer].command == PROGRAMS_INVOKE &&
                                         computers[computer].senders != 1u << sender;
@@ -293,6 +293,8 @@ void service_observe(const struct octo_world *world, struct observations *out)
         observations_add(out, OBSERVED_MISSING_EVIDENCE, "a node that prints the text of 'leader'",
                          1);
     for (uint32_t i = FIRST_CLIENT; i < FIRST_CLIENT + run->clients.count; i++) {
+        if (client_is_reserve(world, i - FIRST_CLIENT))
+            break;
         if (!run->computers[i].served && run->computers[i].operates)
             computer_observe(run, out, OBSERVED_IDLE_CLIENT, i);
         if (run->clients.driver.clients[i - FIRST_CLIENT].answered_elsewhere &&

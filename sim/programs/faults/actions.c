@@ -46,6 +46,27 @@ static bool may_leave(const struct octo_world *world, octo_node_id id, bool budg
     return left >= 1 && (!budgeted || left + counts.stop_budget >= began);
 }
 
+/* Says whether no client has been in an operation since a time, and whether all nodes have worked
+ * without a fault since `settle` before that. Only then does `check` have to pass. */
+static bool is_settled(const struct octo_world *world, octo_time_ns since)
+{
+    const struct programs_run *const run = run_of(world);
+    const octo_time_ns from = since - octo_min_u64(since, programs_value(world, PROGRAMS_SETTLE));
+    bool settled = run->policies.harmed_until <= from &&
+                   !harmed(world, roles_in_service(world), HARM_ANY, from);
+
+    for (uint32_t rest = roles_in_service(world); rest != 0; rest &= rest - 1)
+        settled &= node_works(world, nodes_nth(rest, 0)) &&
+                   run->computers[nodes_nth(rest, 0)].started <= from;
+    for (uint32_t i = 0; i < run->clients.count; i++)
+        settled &=
+            !run->clients.driver.clients[i].busy && run->clients.driver.clients[i].ended <= since;
+    for (uint32_t i = 0; i < action_count(world); i++)
+        settled &= action_of(world, i)->effect == ACTION_CHECKS ||
+                   run->computers[FIRST_ACTION + i].started <= from;
+    return settled;
+}
+
 static bool target_fits(const struct octo_world *world, enum action_effect effect, octo_node_id id,
                         bool budgeted)
 {
@@ -59,6 +80,8 @@ static bool target_fits(const struct octo_world *world, enum action_effect effec
         return host->held && !host->up;
     case ACTION_STOPS_AFTER:
         return !host->held && may_leave(world, id, budgeted);
+    case ACTION_CHECKS:
+        return !host->held && is_settled(world, world->now);
     case ACTION_PLAIN:
         break;
     }
@@ -103,6 +126,8 @@ static char *command_of(const struct octo_world *world, const struct programs_ac
     octo_assert(out != NULL);
     command_variables(world, action->effect == ACTION_RUNS_THERE ? target : 0, out);
     command_members(world, target, out);
+    if (action->effect == ACTION_CHECKS)
+        fputs("export OCTO_HISTORY=/tmp/" HISTORY_NAME "; ", out);
     fprintf(out, "export OCTO_TARGET=%s OCTO_TARGET_ADDRESS=10.0.%u.%u; %s",
             linux_name(run_of(world)->model, target),
             linux_address(run_of(world)->model, target) >> 8 & 0xff, target, action->command);
@@ -128,6 +153,8 @@ void action_begin(struct octo_world *world, uint32_t number, octo_node_id target
         node_of(world, target)->leaves_until = OCTO_NEVER;
     if (action->effect == ACTION_STARTS_BEFORE)
         spare_start(world, target);
+    if (action->effect == ACTION_CHECKS)
+        operations_offer(world, computer);
     command_reset(world, computer);
     meter_command(computer, "action", action->name, START_UNTIL_CONNECT);
     char *const text = command_of(world, action, target);
@@ -150,6 +177,11 @@ bool action_exited(struct octo_world *world, const struct linux_exit *exit)
     struct node *const target = node_of(world, state_of(world, number)->target);
     if (action_of(world, number)->effect == ACTION_STOPS_AFTER && target->leaves_until != 0)
         target->leaves_until = world->now + LEAVING_NS;
+    if (action_of(world, number)->effect == ACTION_CHECKS && exit->status != 0 &&
+        is_settled(world, run_of(world)->computers[exit->computer].started)) {
+        exit_break(world, exit, OCTO_PROPERTY_ALWAYS, "the command 'check'");
+        return false;
+    }
     state_of(world, number)->succeeded = exit->status == 0;
     exit_describe(world, exit, "it", why, sizeof why);
     output_trace(world, state_of(world, number)->target, "action", "%s %s%s",
@@ -177,7 +209,9 @@ void action_ended(struct octo_world *world, uint32_t computer)
     state->successes++;
     (void)snprintf(probe, sizeof probe, "action-%s", action->name);
     probe_count(run_of(world), probe);
-    if (action->effect == ACTION_STARTS_AFTER)
+    if (action->effect == ACTION_CHECKS)
+        check_passed(world, PROGRAMS_CHECKED_COMMAND);
+    else if (action->effect == ACTION_STARTS_AFTER)
         spare_start(world, target);
     else if (action->effect == ACTION_STOPS_AFTER)
         spare_stop(world, target);

@@ -15,30 +15,28 @@
 
 /* ---- Choosing a kind ------------------------------------------------------------------------- */
 
-enum use { FOR_MOMENT, FOR_OUTAGE, FOR_TIE, USES };
-
 /* An aimed `majority-crash` hits every node. */
 static const struct {
     enum octo_fault kind;
     uint8_t weights[USES];
 } AIMS[] = {
-    {OCTO_FAULT_KILL, {6, 2, 4}},
-    {OCTO_FAULT_POWER_LOSS, {6, 1, 4}},
-    {OCTO_FAULT_MAJORITY_CRASH, {4, 0, 1}},
-    {OCTO_FAULT_PAUSE, {3, 2, 4}},
-    {OCTO_FAULT_PARTITION_SYMMETRIC, {2, 4, 4}},
-    {OCTO_FAULT_PARTITION_LEADER, {2, 4, 4}},
-    {OCTO_FAULT_PARTITION_MINORITY, {2, 4, 4}},
-    {OCTO_FAULT_PARTITION_ONE_WAY, {1, 1, 2}},
-    {OCTO_FAULT_PARTITION_BRIDGE, {1, 1, 1}},
-    {OCTO_FAULT_PARTITION_FLAPPING, {0, 0, 1}},
-    {OCTO_FAULT_PARTITION_CLIENTS, {0, 0, 1}},
-    {OCTO_FAULT_TERMINATE, {0, 0, 2}},
-    {OCTO_FAULT_DISK_FULL, {0, 0, 2}},
-    {OCTO_FAULT_DISK_SLOW, {0, 0, 2}},
-    {OCTO_FAULT_DISK_ROT, {0, 0, 2}},
-    {OCTO_FAULT_DISK_UNREADABLE, {0, 0, 2}},
-    {OCTO_FAULT_DISK_WIPE, {0, 0, 4}},
+    {OCTO_FAULT_KILL, {6, 2, 4, 0, 3, 4, 1}},
+    {OCTO_FAULT_POWER_LOSS, {6, 1, 4, 0, 8, 5, 1}},
+    {OCTO_FAULT_MAJORITY_CRASH, {4, 0, 1, 0, 0, 0, 200}},
+    {OCTO_FAULT_PAUSE, {3, 2, 4, 6, 0, 5, 0}},
+    {OCTO_FAULT_PARTITION_SYMMETRIC, {2, 4, 4, 6, 0, 4, 0}},
+    {OCTO_FAULT_PARTITION_LEADER, {2, 4, 4, 1, 0, 1, 0}},
+    {OCTO_FAULT_PARTITION_MINORITY, {2, 4, 4, 1, 0, 1, 0}},
+    {OCTO_FAULT_PARTITION_ONE_WAY, {1, 1, 2, 6, 0, 4, 0}},
+    {OCTO_FAULT_PARTITION_BRIDGE, {1, 1, 1, 1, 0, 1, 0}},
+    {OCTO_FAULT_PARTITION_FLAPPING, {0, 0, 1, 0, 0, 1, 0}},
+    {OCTO_FAULT_PARTITION_CLIENTS, {0, 0, 1, 1, 0, 1, 0}},
+    {OCTO_FAULT_TERMINATE, {0, 0, 2, 0, 1, 1, 0}},
+    {OCTO_FAULT_DISK_FULL, {0, 0, 2, 0, 0, 3, 0}},
+    {OCTO_FAULT_DISK_SLOW, {0, 0, 2, 0, 0, 1, 0}},
+    {OCTO_FAULT_DISK_ROT, {0, 0, 2, 0, 0, 1, 0}},
+    {OCTO_FAULT_DISK_UNREADABLE, {0, 0, 2, 0, 0, 1, 0}},
+    {OCTO_FAULT_DISK_WIPE, {0, 0, 4, 0, 5, 2, 0}},
     {OCTO_FAULT_CRASH_AT_IO, {0, 0, 1}},
     {OCTO_FAULT_DISK_WRITE_ERROR, {0, 0, 1}},
     {OCTO_FAULT_DISK_SYNC_ERROR, {0, 0, 1}},
@@ -153,7 +151,7 @@ static octo_node_id follower_pick(const struct policies *policies, const struct 
 
 /* ---- Proposing ------------------------------------------------------------------------------- */
 
-static octo_time_ns faults_span(const struct policies *policies, const struct octo_world *world)
+octo_time_ns faults_span(const struct policies *policies, const struct octo_world *world)
 {
     return world->swarm.faults_to_ns - world->swarm.faults_from_ns - policies->long_ns;
 }
@@ -282,9 +280,12 @@ void tie_wake(struct policies *policies, const struct run_view *view, const stru
         return;
     }
     aimed_propose(view, &aimed, out);
-    for (uint32_t i = 0; i < out->count && policies->strategy.outages == OUTAGES_BRIEF; i++)
-        out->faults[i].length_ns =
-            octo_min_u64(out->faults[i].length_ns, faults_span(policies, view->world) / 4 + 1);
+    const octo_time_ns most = policies->strategy.outages == OUTAGES_BRIEF
+                                  ? faults_span(policies, view->world) / 4 + 1
+                              : policies->episode.count != 0 ? 2 * policies->episode.failover_ns
+                                                             : OCTO_NEVER;
+    for (uint32_t i = 0; i < out->count; i++)
+        out->faults[i].length_ns = octo_min_u64(out->faults[i].length_ns, most);
 }
 
 /* ---- Outages --------------------------------------------------------------------------------- */
@@ -353,7 +354,8 @@ bool outages_window(struct policies *policies, const struct run_view *view)
 
     if (policies->strategy.outages == OUTAGES_NONE)
         return false;
-    if (outage_is_early(policies, view) || recovery_awaited(policies, world))
+    if (policies->strategy.outages == OUTAGES_EPISODES || outage_is_early(policies, view) ||
+        recovery_awaited(policies, world))
         return true;
     if (next->at_ns == 0 && world->now >= policies->outage_ends_ns &&
         outage_kind(policies, view, 0) != OCTO_FAULT_COUNT &&
@@ -415,4 +417,57 @@ void outage_wake(struct policies *policies, const struct run_view *view, uint64_
     out->faults[0].relieved_ns = relay ? length : 0;
     policies->outage_count++;
     policies->outage_ends_ns = world->now + lag + length;
+}
+
+/* ---- Episodes -------------------------------------------------------------------------------- */
+
+static void links_reverse(uint16_t links[OCTO_SIM_NODES_MAX + 1])
+{
+    uint16_t reversed[OCTO_SIM_NODES_MAX + 1] = {0};
+
+    for (uint32_t from = 0; from <= OCTO_SIM_NODES_MAX; from++) {
+        for (uint32_t to = 0; to <= OCTO_SIM_NODES_MAX; to++)
+            reversed[to] |= (uint16_t)(((uint32_t)links[from] >> to & 1) << from);
+    }
+    memcpy(links, reversed, sizeof reversed);
+}
+
+/* A one-way partition mutes its node. Half of these make it deaf instead. */
+void aims_at(const struct policies *policies, const struct run_view *view, enum use use,
+             const struct intent *intent, struct proposals *out)
+{
+    const struct octo_world *const world = view->world;
+    const uint64_t bits = intent->bits, shape = schedule_part(bits, PART_AGAIN);
+    const uint32_t first = out->count;
+    struct run_view narrow = *view;
+    struct intent aimed = *intent;
+
+    view_narrow(policies, &narrow, 1u << aimed.node, bits);
+    narrow.on[OCTO_FAULT_MAJORITY_CRASH] &= first == 0;
+    aimed.kind = kind_pick(world, narrow.on, ~0u, use, bits);
+    if (aimed.kind == OCTO_FAULT_COUNT)
+        return;
+    const enum target_family family =
+        aimed.kind == OCTO_FAULT_DISK_WIPE ? TARGET_CRASH : family_of(aimed.kind);
+    const bool stated = family == TARGET_DISK ? tuning_has(&world->options.tuning, OCTO_TUNE_DAMAGE)
+                                              : outage_obstacle(world, family) != NULL;
+    aimed.outage_ns = stated ? 0 : aimed.outage_ns;
+    if (aimed.kind == OCTO_FAULT_MAJORITY_CRASH)
+        all_propose(view, shape % 2 == 0, bits, out);
+    else
+        aimed_propose(view, &aimed, out);
+    for (struct fault *fault = out->faults + first; fault < out->faults + out->count; fault++) {
+        if (fault->majority && !stated) /* The others return before the node. */
+            fault->length_ns = fault->node == aimed.node
+                                   ? aimed.outage_ns
+                                   : 1 + fault->length_ns % (aimed.outage_ns / 8 + 1);
+        else if (aimed.kind == OCTO_FAULT_PARTITION_ONE_WAY && shape % 2 == 0)
+            links_reverse(fault->links);
+        else if (shape % 2 == 0)
+            companion_join(world, aimed.node,
+                           nodes_pick(victims_of(policies, view, aimed.kind, bits) &
+                                          roles_peers(world, aimed.node) & ~(1u << aimed.node),
+                                      octo_mix(shape)),
+                           fault);
+    }
 }

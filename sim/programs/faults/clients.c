@@ -142,7 +142,8 @@ bool client_can_suffer(const struct octo_world *world, uint32_t client)
 
     return client < run->clients.count && run->phases.current == PHASE_WORK &&
            !client_is_harmed(world, client) &&
-           (generates(world) || linux_runs(run->model, FIRST_CLIENT + client));
+           ((generates(world) && !client_is_reserve(world, client)) ||
+            linux_runs(run->model, FIRST_CLIENT + client));
 }
 
 uint64_t clients_exposed(const struct octo_world *world)

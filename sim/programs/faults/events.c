@@ -16,7 +16,7 @@ static bool run_hears(const struct octo_world *world, enum event_kind kind, bool
     const uint32_t aimed = run->policies.aims && !before ? MOMENT_EVENTS : 0;
 
     return ((run->programs->cluster.awaited | aimed) >> kind & 1) != 0 ||
-           timed_awaits(world, kind) || survey_hears();
+           episode_awaits(&run->policies, kind) || timed_awaits(world, kind) || survey_hears();
 }
 
 bool events_heard(const struct octo_world *world, enum event_kind kind, bool before)
@@ -66,6 +66,5 @@ void event_tell(struct octo_world *world, const struct node_event *event)
     if (!run_hears(world, event->kind, event->before))
         return;
     triggers_tell(world, event);
-    if (!event->before)
-        search_listen(world, event);
+    search_listen(world, event);
 }

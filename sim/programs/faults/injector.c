@@ -277,8 +277,8 @@ static void fault_apply(struct octo_world *world, const struct fault *fault)
         period_apply(world, fault);
         return;
     case OCTO_SIM_CLOCK:
-        world->hosts[id].clock_steps_ns += step->clock_ns;
-        record_fault(world, fault->kind, id, 0, (uint64_t)step->clock_ns);
+        world->hosts[id].clock_steps_ns += fault->step_ns;
+        record_fault(world, fault->kind, id, 0, (uint64_t)fault->step_ns);
         return;
     case OCTO_SIM_UPGRADE:
     case OCTO_SIM_ROLL_BACK:

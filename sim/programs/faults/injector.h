@@ -37,6 +37,7 @@ enum {
     ITEM_DISK,
     ITEM_ERRORS,
     ITEM_LONG_OUTAGE,
+    ITEM_CONDITIONS,
     ITEM_FAULT = 245,
     ITEM_ACTION,
     ITEM_STEP_TARGET,
@@ -59,11 +60,13 @@ struct fault {
     uint32_t number;                        /* of the action for RUN, and otherwise of the step */
     const struct octo_plan_line *sector;    /* for DAMAGE that is no step */
     uint64_t bits;                          /* With these, a policy leaves the sector open. */
+    int64_t step_ns;                        /* for CLOCK */
     struct network_fault {
         enum programs_fault kind;
         uint8_t peer;             /* as `to=` of a line; 0: any computer */
         uint32_t connections;     /* 0: all of the link */
         uint32_t size;            /* as for sockets_cut_next, with `bits` */
+        octo_time_ns lag_ns;      /* If this is not 0, a slow link has this much more latency. */
     } network;                    /* for NETWORK */
     const char *loses;            /* as `loses=` of a line, or NULL */
     char aim[TRIGGER_TEXT_BYTES]; /* the event that it follows, or "" */
@@ -148,7 +151,11 @@ void event_tell(struct octo_world *world, const struct node_event *event);
 
 extern const struct world_injector programs_injector;
 
-/* search_tick is called every 100 ms, and search_listen for an event. */
+/* search_tick is called every 100 ms, search_listen for an event, and search_sent when data of a
+ * node reaches another computer. search_answered follows each operation of the load. */
+struct episode_answer;
+void search_sent(struct octo_world *world, octo_node_id id, uint32_t receiver);
+void search_answered(struct octo_world *world, const struct episode_answer *answer);
 void search_tick(struct octo_world *world, uint64_t tick);
 void search_listen(struct octo_world *world, const struct node_event *event);
 /* search_follow is called after a fault, and search_action_ended after an action on a node. */
@@ -170,5 +177,15 @@ void search_observe(const struct octo_world *world, struct observations *out);
  * the faults of this seed last. strategy_rates follows the drawing of the windows' rates. */
 octo_time_ns strategy_draw(struct octo_world *world);
 void strategy_rates(struct octo_world *world);
+/* strategy_place returns the row of the seed's strategy, below PROGRAMS_GROUP_SEEDS. */
+uint32_t strategy_place(const struct octo_world *world);
+
+/* ---- conditions.c: what a seed with episodes runs under. Plans rely on these draws. ---------- */
+
+/* conditions_draw is a part of strategy_draw, and conditions_rates of strategy_rates.
+ * conditions_tick is a part of search_tick. */
+void conditions_draw(struct octo_world *world);
+void conditions_rates(struct octo_world *world);
+void conditions_tick(struct octo_world *world, uint64_t tick);
 
 #endif

@@ -78,10 +78,12 @@ static uint64_t value_or_zero(const struct octo_plan_line *line, enum plan_value
 
 static void network_read(const struct octo_plan_line *line, struct fault *fault)
 {
-    fault->network = (struct network_fault){
-        (enum programs_fault)(PROGRAMS_FIRST_NETWORK_FAULT + plan_line_value(line, VALUE_HOW)),
-        line->key.target, (uint32_t)value_or_zero(line, VALUE_CONNECTIONS),
-        (uint32_t)value_or_zero(line, VALUE_SIZE)};
+    fault->network =
+        (struct network_fault){.kind = (enum programs_fault)(PROGRAMS_FIRST_NETWORK_FAULT +
+                                                             plan_line_value(line, VALUE_HOW)),
+                               .peer = line->key.target,
+                               .connections = (uint32_t)value_or_zero(line, VALUE_CONNECTIONS),
+                               .size = (uint32_t)value_or_zero(line, VALUE_SIZE)};
     fault->bits = value_or_zero(line, VALUE_SEED);
     if (fault->network.kind < PROGRAMS_LINK_SLOW)
         fault->length_ns = 0;

@@ -142,8 +142,10 @@ static void moment_reached(struct policies *policies, const struct octo_world *w
     const uint32_t ppm = world_faults_off(world) ? 0 : chance_of(policies, world, event, count);
     uint64_t bits;
 
-    if (count->in_run <= RARE_LINES)
+    if (count->in_run <= RARE_LINES) {
         ties_reach(policies, world, event->node, TIE_MIDDLE);
+        episode_cue(policies, world, CUE_MOMENT, event);
+    }
     if (ppm == 0 || !policies_decide(policies, key, &bits) || !octo_strikes(bits, ppm))
         return;
     const bool waits =

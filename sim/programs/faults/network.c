@@ -2,6 +2,7 @@
  * their effects (sim/world/middlebox.c). */
 #include "sim/faults/exempt.h"
 #include "sim/programs/state.h"
+#include "sim/world/network.h"
 #include "sim/world/socket.h"
 
 #include <inttypes.h>
@@ -84,6 +85,12 @@ void network_apply(struct octo_world *world, const struct fault *fault)
                      "loses %" PRIu64 " connection%s with %s silently", count,
                      count == 1 ? "" : "s", peer);
         sockets_forget(world, link, most);
+    } else if (fault->network.lag_ns != 0) {
+        output_trace(world, fault->node, "network",
+                     "has its data to %s delayed by %" PRIu64 " ms, until the faults end", peer,
+                     fault->network.lag_ns / (uint64_t)OCTO_MS);
+        network_lag_set(world, (struct network_lag){link.from, link.to, fault->network.lag_ns});
+        harms_link(world, link.from, link.to, world->swarm.faults_end_ns);
     } else if (fault->network.kind == PROGRAMS_LINK_SLOW) {
         output_trace(world, source_of(fault), "network",
                      "has its data to %s held for %" PRIu64 " ms%s", peer,

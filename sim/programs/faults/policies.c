@@ -8,16 +8,6 @@ bool policies_decide(const struct policies *policies, struct octo_key key, uint6
     return world_planned(policies->decider, &key, bits, &kind) != PLAN_NOTHING;
 }
 
-struct intent *intent_vacant(struct policies *policies, enum slot first)
-{
-    for (uint32_t i = 0; i < SLOTS_EACH; i++) {
-        struct intent *const intent = &policies->intents[first + i];
-        if (intent->at_ns == 0 && intent->awaits == TIE_START)
-            return intent;
-    }
-    return NULL;
-}
-
 static const struct {
     enum octo_sim_action action;
     enum target_family family;
@@ -146,28 +136,32 @@ void policies_window(struct policies *policies, const struct run_view *view)
     const bool outage = view->serves && outages_window(policies, view);
 
     windows_begin(policies, view, outage);
-    if (!long_outage_lasts(policies, view->world->now)) {
-        operator_window(policies, view);
+    if (long_outage_lasts(policies, view->world->now))
+        return;
+    operator_window(policies, view);
+    if (!policies->episode.quiet_network)
         network_window(policies, view);
-    }
-    if (policies->pair.sides[0].node == 0) /* The pair connects before it is needed. */
-        pairs_await(policies, view->world->now + 1, leader_guess(policies, view), 0, CERTAIN_PPM);
 }
 
 void policies_follow(struct policies *policies, const struct run_view *view,
                      const struct fault *fault)
 {
+    if (fault->action == OCTO_SIM_RUN &&
+        view->scenario->actions[fault->number].effect == ACTION_CHECKS)
+        return;
     ties_follow(policies, view, fault);
-    pairs_follow(policies, view, fault);
+    episode_load_follow(policies, view, fault);
     if (fault->length_ns != 0)
         policies->harmed_until =
             octo_max_u64(policies->harmed_until, view->world->now + fault->length_ns);
 }
 
-/* Between brief outages, actions meet a cluster that works, unless the scenario asks for them. */
+/* Between brief outages, actions meet a cluster that works, and episodes have their own. That does
+ * not hold if the scenario asks for one. */
 static bool operator_waits(const struct policies *policies, const struct run_view *view)
 {
-    bool waits = recovery_awaited(policies, view->world);
+    bool waits =
+        recovery_awaited(policies, view->world) || policies->strategy.outages == OUTAGES_EPISODES;
 
     for (uint32_t i = 0; i < view->scenario->action_count; i++)
         waits &= view->scenario->actions[i].request.kind != OCTO_SIM_KIND_ON;
@@ -181,9 +175,7 @@ void policies_wake(struct policies *policies, const struct run_view *view, uint3
 
     policies->intents[slot].at_ns = 0;
     out->count = 0;
-    if (slot >= SLOT_PAIR)
-        pairs_wake(policies, view, &intent);
-    if (slot >= SLOT_PAIR || world_faults_off(view->world))
+    if (world_faults_off(view->world))
         return;
     if (slot <= SLOT_TERMINATE)
         windows_wake(policies, view, &intent, out);
@@ -195,6 +187,10 @@ void policies_wake(struct policies *policies, const struct run_view *view, uint3
         moment_wake(policies, view, &intent, out);
     else if (slot == SLOT_NETWORK)
         network_propose(policies, view, intent.bits, out);
+    else if (slot == SLOT_EPISODE)
+        episode_wake(policies, view, &intent, out);
+    else if (slot == SLOT_LOAD)
+        episode_load_wake(policies, view, out);
     else if (slot >= SLOT_TIE)
         tie_wake(policies, view, &intent, out);
     else if (slot != SLOT_ACTION || !operator_waits(policies, view))

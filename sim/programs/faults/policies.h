@@ -8,7 +8,7 @@
  *     aims.c       outages, and the fault that follows a moment or a tie
  *     moments.c    which events are such moments
  *     ties.c       which faults and actions get another one tied to them, and when
- *     pairs.c      aimed operations
+ *     episodes.c   faults and actions that meet on one node; episode_load.c has their operations
  *     operator.c   actions, upgrades and faults of clients
  *     network_policy.c   lost and cut connections, slow links and new addresses
  */
@@ -17,16 +17,16 @@
 
 #include "sim/faults/schedule.h"
 #include "sim/programs/faults/cluster.h"
+#include "sim/programs/faults/episodes.h"
 
 #define MOMENT_SLOTS 2048u
 #define MOMENT_EVENTS                                                                      \
     (1u << EVENT_LINE | 1u << EVENT_RENAME | 1u << EVENT_DELETE | 1u << EVENT_CONNECTION | \
      1u << EVENT_START | 1u << EVENT_OPERATION | 1u << EVENT_LEADER)
 #define CERTAIN_PPM 1000000u
-#define PAIR_SIDES  2u
 
 /* These are the details of AIMED decisions. */
-enum { AIMED_PLACE = 1, AIMED_TIE, AIMED_PAIR, AIMED_ERROR };
+enum { AIMED_PLACE = 1, AIMED_TIE, AIMED_EPISODE, AIMED_ERROR };
 
 enum tie_point { TIE_START, TIE_MIDDLE, TIE_END };
 
@@ -37,6 +37,7 @@ enum outage_pattern {
     OUTAGES_SERIES, /* Several follow each other. */
     OUTAGES_RELAY,  /* A follower falls behind, and the leader goes when that returns. */
     OUTAGES_BRIEF,  /* Each begins when the cluster works again, and the windows have no faults. */
+    OUTAGES_EPISODES,
 };
 
 enum outage_victim { VICTIM_LEADER, VICTIM_PAIR, VICTIM_FOLLOWER, VICTIM_ALL };
@@ -50,7 +51,19 @@ struct strategy {
     enum outage_victim victim;
 };
 
-enum { SLOTS_EACH = 6 }; /* So many ties can wait, and so many occasions of the pair. */
+enum { TIE_SLOTS = 6 }; /* So many ties can wait. */
+
+/* What a kind of fault is picked for. The last four belong to episodes. */
+enum use {
+    FOR_MOMENT,
+    FOR_OUTAGE,
+    FOR_TIE,
+    FOR_CUT_OFF, /* The node keeps its memory. */
+    FOR_CRASH,
+    FOR_ABSENCE, /* any way to take it away */
+    FOR_BLACKOUT,
+    USES,
+};
 
 /* The windows have the first slots, one for each enum target_family. */
 enum slot {
@@ -63,36 +76,22 @@ enum slot {
     SLOT_CLIENT,
     SLOT_NETWORK,
     SLOT_TIE,
-    SLOT_PAIR = SLOT_TIE + SLOTS_EACH,
-    SLOT_COUNT = SLOT_PAIR + SLOTS_EACH,
+    SLOT_EPISODE = SLOT_TIE + TIE_SLOTS,
+    SLOT_LOAD, /* of an episode */
+    SLOT_COUNT,
 };
 
 struct intent {
     octo_time_ns at_ns; /* 0: there is none. It is set to a time after now. */
     uint64_t bits;
     enum octo_fault kind;         /* of a window */
-    octo_node_id node, peer;      /* of a moment, a tie or an occasion, */
+    octo_node_id node, peer;      /* of a moment, a tie or a cue, */
     char aim[TRIGGER_TEXT_BYTES]; /* and its event */
 
     bool crashes;           /* A tied fault has to be a crash. */
     bool on_peer;           /* It hits a peer of `node`. */
     octo_time_ns outage_ns; /* If this is not 0, it is an outage of this length. */
     enum tie_point awaits;  /* Unless this is TIE_START, that point of an action sets `at_ns`. */
-};
-
-/* The two clients whose operations are aimed. */
-struct pair {
-    bool on;
-    octo_node_id leader; /* the latest that has been elected */
-    int64_t key;         /* of the latest write that has succeeded */
-    struct pair_side {
-        octo_node_id node;   /* 0: it has had no occasion yet */
-        octo_time_ns due_ns; /* of its next operation; 0: none. Who begins that clears this. */
-        bool writes;
-    } sides[PAIR_SIDES];
-    uint32_t writer; /* a side */
-    uint32_t writes_left, reads_left;
-    octo_time_ns gap_ns; /* before the first write; it doubles with each */
 };
 
 /* The counts are over all nodes. */
@@ -105,7 +104,7 @@ struct moment_count {
 struct policies {
     /* Decisions come from the seed or the plan of this world. Nothing else in it is changed. */
     struct octo_world *decider;
-    bool aims; /* There may be outages, moments, ties and aimed operations. */
+    bool aims; /* There may be outages, moments, ties and episodes. */
     struct strategy strategy;
     uint32_t selected_ppm; /* This share of the moments is selected. */
     uint64_t selection;    /* random bits that say which */
@@ -142,7 +141,8 @@ struct policies {
     uint32_t tie_count;
     octo_time_ns tied_at; /* The latest tie was made then. */
     struct intent armed;  /* This kind with a rate hits its node once, if it can before `at_ns`. */
-    struct pair pair;
+    bool disks_rest;      /* The windows start no fault of a disk during an outage. */
+    struct episode episode;
 
     /* This moment's fault comes when an operation succeeds, if one does before its `at_ns`. */
     struct intent waiting;
@@ -185,8 +185,6 @@ void policies_follow(struct policies *policies, const struct run_view *view,
 /* The policies share the rest of this section. policies_decide returns false if the plan rules a
  * decision out. */
 bool policies_decide(const struct policies *policies, struct octo_key key, uint64_t *bits);
-/* intent_vacant returns an unused slot of SLOT_TIE or SLOT_PAIR, or NULL. */
-struct intent *intent_vacant(struct policies *policies, enum slot first);
 /* family_of returns TARGET_FAMILIES for a kind that no policy proposes. target_of returns the word
  * of the scenario for a family's target, and victims_of the nodes that a kind can hit now. */
 enum target_family family_of(enum octo_fault kind);
@@ -241,6 +239,12 @@ void moment_wake(const struct policies *policies, const struct run_view *view,
                  const struct intent *intent, struct proposals *out);
 void tie_wake(struct policies *policies, const struct run_view *view, const struct intent *tie,
               struct proposals *out);
+/* aims_at proposes a fault of a use for the intent's node, unless none is possible. It lasts for
+ * `outage_ns`, or as the scenario states. */
+void aims_at(const struct policies *policies, const struct run_view *view, enum use use,
+             const struct intent *intent, struct proposals *out);
+/* faults_span returns for how long faults may begin, without a long outage. */
+octo_time_ns faults_span(const struct policies *policies, const struct octo_world *world);
 /* long_outage_lasts says whether the run waits out an outage of minutes. */
 bool long_outage_lasts(const struct policies *policies, octo_time_ns now);
 
@@ -281,25 +285,6 @@ void ties_follow(struct policies *policies, const struct run_view *view, const s
  * a moment, and with TIE_END when an action on it ends. */
 void ties_reach(struct policies *policies, const struct octo_world *world, octo_node_id id,
                 enum tie_point point);
-
-/* ---- pairs.c --------------------------------------------------------------------------------- */
-
-/* pairs_await notes an occasion after now, with this chance. A node or a peer of 0 is chosen then.
- */
-void pairs_await(struct policies *policies, octo_time_ns at_ns, octo_node_id id, octo_node_id peer,
-                 uint32_t ppm);
-void pairs_follow(struct policies *policies, const struct run_view *view,
-                  const struct fault *fault);
-void pairs_listen(struct policies *policies, const struct octo_world *world,
-                  const struct node_event *event);
-void pairs_wake(struct policies *policies, const struct run_view *view,
-                const struct intent *intent);
-/* pair_due returns when the next operation of a side may begin, or OCTO_NEVER. */
-octo_time_ns pair_due(const struct pair *pair, const struct octo_world *world, uint32_t side);
-/* pair_ended follows each operation of a side, and ignores other numbers. pair_written follows each
- * write of any client that a node has acknowledged. */
-void pair_ended(struct pair *pair, uint32_t side, octo_time_ns now);
-void pair_written(struct pair *pair, octo_node_id id, int64_t key, octo_time_ns now);
 
 /* ---- operator.c ------------------------------------------------------------------------------ */
 

@@ -79,8 +79,8 @@ static void wake(struct octo_world *world, uint32_t slot)
     }
     if (!applied && slot < TARGET_FAMILIES)
         window_missed(world, slot);
-    if (slot >= SLOT_PAIR && view.serves)
-        driver_wake(world);
+    if (slot >= SLOT_EPISODE && !world->over)
+        load_aim(world);
     if (majority)
         crash_majority_count(world);
 }
@@ -180,15 +180,42 @@ void search_tick(struct octo_world *world, uint64_t tick)
     if (world_faults_off(world) || world->start.shared)
         return;
     windows_tick(&run_of(world)->policies, world, tick);
-    if (run_of(world)->phases.current == PHASE_WORK)
+    if (run_of(world)->phases.current == PHASE_WORK) {
         places_await(&run_of(world)->policies, world);
+        conditions_tick(world, tick);
+        episodes_tick(&run_of(world)->policies, world);
+    }
     wake_queue(world);
 }
 
 void search_listen(struct octo_world *world, const struct node_event *event)
 {
-    moments_listen(&run_of(world)->policies, world, event);
-    pairs_listen(&run_of(world)->policies, world, event);
+    struct policies *const policies = &run_of(world)->policies;
+
+    if (!event->before)
+        moments_listen(policies, world, event);
+    episode_listen(policies, world, event);
+    if (policies->episode.wanted_count > 0)
+        load_aim(world);
+    wake_queue(world);
+}
+
+void search_sent(struct octo_world *world, octo_node_id id, uint32_t receiver)
+{
+    struct policies *const policies = &run_of(world)->policies;
+
+    aims_sent(policies, id);
+    if (policies->episode.count == 0 || receiver > LINUX_CLIENT)
+        return;
+    episode_cue(policies, world, CUE_MESSAGE, &(struct node_event){.node = receiver, .peer = id});
+    wake_queue(world);
+}
+
+void search_answered(struct octo_world *world, const struct episode_answer *answer)
+{
+    episode_answered(&run_of(world)->policies, world, answer);
+    if (run_of(world)->policies.episode.wanted_count > 0)
+        load_aim(world);
     wake_queue(world);
 }
 
@@ -283,7 +310,7 @@ void search_observe(const struct octo_world *world, struct observations *out)
     if (at_io && world->options.tuning.rates_ppm[OCTO_FAULT_CRASH_AT_IO] != 0)
         part_off(out, "aimed power losses", "there is a rate for", "crash-at-io");
     if (families != 0 && generates(world) && programs_value(world, PROGRAMS_AVAILABILITY) != 0)
-        part_off(out, "aimed operations", "their waits would count for", "availability");
+        part_off(out, "episodes", "their waits would count for", "availability");
     if (families != 0 && !run_of(world)->policies.aims && !drives_store(world))
         part_off(out, "outages and moments", "no client, and", "check-node");
     for (enum target_family family = 0; family < TARGET_DISK; family++) {

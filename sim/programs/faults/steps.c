@@ -105,19 +105,20 @@ static struct fault fault_of(const struct octo_world *world, uint32_t number, oc
     const octo_time_ns end = end_of(world, number);
     const bool held = steps_last(step->action);
 
-    return (struct fault){.origin = FROM_STEP,
-                          .network = {(enum programs_fault)details_of(world, number)->action,
-                                      details_of(world, number)->peer, 0, 0},
-                          .bits = octo_mix(world->options.seed + number),
-                          .action = (enum octo_sim_action)step->action,
-                          .kind = kind_of(step),
-                          .node = id,
-                          .length_ns = end != 0 ? end - world->now
-                                       : held   ? 0
-                                                : FAULT_RESTART_NS,
-                          .held = held,
-                          .number = step->action == OCTO_SIM_RUN ? details_of(world, number)->action
-                                                                 : number};
+    return (struct fault){
+        .origin = FROM_STEP,
+        .network = {.kind = (enum programs_fault)details_of(world, number)->action,
+                    .peer = details_of(world, number)->peer},
+        .step_ns = step->clock_ns,
+        .bits = octo_mix(world->options.seed + number),
+        .action = (enum octo_sim_action)step->action,
+        .kind = kind_of(step),
+        .node = id,
+        .length_ns = end != 0 ? end - world->now
+                     : held   ? 0
+                              : FAULT_RESTART_NS,
+        .held = held,
+        .number = step->action == OCTO_SIM_RUN ? details_of(world, number)->action : number};
 }
 
 /* Finds the nodes of a step. Returns why it has to wait for them, or NULL. */

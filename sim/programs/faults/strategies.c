@@ -13,10 +13,13 @@
 
 /* Plans with rules before 3 have none of these. */
 enum extra {
-    PAIR = 1u << 0,  /* aimed operations */
+    LOAD = 1u << 0,  /* With a workload, the disks work during outages. */
     TIES = 1u << 1,  /* They would disturb a long outage, and be lost among many moments. */
     BRIEF = 1u << 2, /* A cluster has brief outages in place of the row's moments and outages, */
     TEARS = 1u << 3, /* and power losses that tear writes. */
+    /* A cluster with a workload has episodes in place of the row's moments and outages: */
+    EPISODES = 1u << 4,
+    VARIED = 1u << 5, /* only if it varies its conditions, which makes them stronger */
 };
 
 /* Those that find the most come first. The last one starts alone. */
@@ -24,23 +27,35 @@ static const struct {
     struct strategy strategy;
     uint32_t extras;
 } STRATEGIES[PROGRAMS_GROUP_SEEDS] = {
-    {{MOMENTS_NONE, OUTAGES_LONG, TARGET_PARTITION, VICTIM_LEADER}, 0},
-    {{.moments = MOMENTS_MANY}, 0},
+    {{MOMENTS_NONE, OUTAGES_LONG, TARGET_PARTITION, VICTIM_LEADER}, VARIED},
+    {{.moments = MOMENTS_MANY}, VARIED},
     {{MOMENTS_NONE, OUTAGES_LATE, TARGET_PARTITION, VICTIM_LEADER}, 0},
-    {{MOMENTS_NONE, OUTAGES_RELAY, TARGET_CRASH, VICTIM_LEADER}, 0},
-    {{MOMENTS_NONE, OUTAGES_SERIES, TARGET_PAUSE, VICTIM_LEADER}, PAIR},
+    {{MOMENTS_NONE, OUTAGES_RELAY, TARGET_CRASH, VICTIM_LEADER}, VARIED},
+    {{MOMENTS_NONE, OUTAGES_SERIES, TARGET_PAUSE, VICTIM_LEADER}, LOAD | EPISODES},
     {{.moments = MOMENTS_MANY}, 0},
-    {{MOMENTS_NONE, OUTAGES_LONG, TARGET_PARTITION, VICTIM_PAIR}, PAIR},
-    {{MOMENTS_NONE, OUTAGES_SERIES, TARGET_CRASH, VICTIM_ALL}, 0},
-    {{MOMENTS_FEW, OUTAGES_LATE, TARGET_PAUSE, VICTIM_LEADER}, PAIR},
-    {{MOMENTS_FEW, OUTAGES_RELAY, TARGET_PARTITION, VICTIM_LEADER}, TIES},
-    {{MOMENTS_MANY, OUTAGES_SERIES, TARGET_PARTITION, VICTIM_PAIR}, PAIR | TIES | BRIEF | TEARS},
-    {{.moments = MOMENTS_NONE, .family = TARGET_PAUSE}, PAIR | TIES | BRIEF},
+    {{MOMENTS_NONE, OUTAGES_LONG, TARGET_PARTITION, VICTIM_PAIR}, LOAD | EPISODES},
+    {{MOMENTS_NONE, OUTAGES_SERIES, TARGET_CRASH, VICTIM_ALL}, VARIED},
+    {{MOMENTS_FEW, OUTAGES_LATE, TARGET_PAUSE, VICTIM_LEADER}, LOAD | VARIED},
+    {{MOMENTS_FEW, OUTAGES_RELAY, TARGET_PARTITION, VICTIM_LEADER}, TIES | VARIED},
+    {{MOMENTS_MANY, OUTAGES_SERIES, TARGET_PARTITION, VICTIM_PAIR},
+     LOAD | TIES | BRIEF | TEARS | EPISODES},
+    {{.moments = MOMENTS_NONE, .family = TARGET_PAUSE}, LOAD | TIES | BRIEF | EPISODES},
     {{MOMENTS_FEW, OUTAGES_LATE, TARGET_CRASH, VICTIM_LEADER}, TIES},
-    {{MOMENTS_MANY, OUTAGES_SERIES, TARGET_CRASH, VICTIM_LEADER}, PAIR | TIES | BRIEF | TEARS},
-    {{MOMENTS_FEW, OUTAGES_LONG, TARGET_PARTITION, VICTIM_FOLLOWER}, TIES},
+    {{MOMENTS_MANY, OUTAGES_SERIES, TARGET_CRASH, VICTIM_LEADER},
+     LOAD | TIES | BRIEF | TEARS | EPISODES},
+    {{MOMENTS_FEW, OUTAGES_LONG, TARGET_PARTITION, VICTIM_FOLLOWER}, TIES | VARIED},
     {{.moments = MOMENTS_MANY}, 0},
 };
+
+/* With varied conditions, episodes come first and the long runs last. Power losses alternate. */
+uint32_t strategy_place(const struct octo_world *world)
+{
+    static const uint8_t varied[PROGRAMS_GROUP_SEEDS] = {3, 4,  13, 0, 7,  1, 6,  10,
+                                                         5, 11, 9,  8, 14, 2, 12, 15};
+    const uint32_t place = (uint32_t)((world->options.seed - 1) % PROGRAMS_GROUP_SEEDS);
+
+    return programs_vary_conditions(&world->options) ? varied[place] : place;
+}
 
 static bool can_have_outage(const struct octo_world *world, enum target_family family)
 {
@@ -108,8 +123,8 @@ static void strategy_adapt(struct octo_world *world, struct strategy *strategy)
                                                                                : MOMENTS_MANY};
 }
 
-/* A pair needs two clients, and a run in which an occasion can come. */
-static bool pair_is_of_use(const struct octo_world *world)
+/* Says whether a workload with several clients meets anything that takes a node away. */
+static bool load_is_disturbed(const struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
     bool disturbed =
@@ -119,7 +134,7 @@ static bool pair_is_of_use(const struct octo_world *world)
         disturbed |= run->cluster.actions[i].ppm != 0;
     for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
         disturbed |= world->swarm.on[kind] && family_of(kind) < TARGET_DISK;
-    return disturbed && generates(world) && run->clients.count >= PAIR_SIDES &&
+    return disturbed && generates(world) && run->clients.count > 1 &&
            programs_value(world, PROGRAMS_AVAILABILITY) == 0;
 }
 
@@ -149,11 +164,35 @@ static void errors_draw(struct octo_world *world)
         (tests_storage(world) ? 1 : SERVER_ERRORS);
 }
 
+/* If the mix leaves the kinds to the seed, episodes get those that they need. */
+static bool episodes_suit(const struct octo_world *world, uint32_t extras)
+{
+    const struct octo_sim_options *const options = &world->options;
+
+    return (extras & (programs_vary_conditions(options) ? EPISODES | VARIED : EPISODES)) != 0 &&
+           !has_quirk(options, QUIRK_CLUSTERS_HAVE_NO_EPISODES) &&
+           programs_have_episodes(options) && programs_start_is_shared(options) &&
+           run_of(world)->clients.count > 1 &&
+           (options->faults == OCTO_SIM_FAULTS_SWARM || load_is_disturbed(world));
+}
+
+static void episodes_draw(struct octo_world *world, uint32_t extras)
+{
+    struct policies *const policies = &run_of(world)->policies;
+
+    policies->strategy = (struct strategy){.outages = OUTAGES_EPISODES};
+    conditions_draw(world);
+    policies->tie_ppm = TIE_PPM / 4;
+    policies->tears = policies->many_losses =
+        (extras & TEARS) != 0 && world->swarm.on[OCTO_FAULT_CRASH_AT_IO];
+    policies->disk_ppm = (uint32_t)swarm_scaled(world, ITEM_DISK, 40000, 319999) / 4;
+}
+
 octo_time_ns strategy_draw(struct octo_world *world)
 {
     struct policies *const policies = &run_of(world)->policies;
     struct strategy *const strategy = &policies->strategy;
-    const uint64_t place = (world->options.seed - 1) % PROGRAMS_GROUP_SEEDS;
+    const uint32_t place = strategy_place(world);
     const uint32_t extras =
         !has_quirk(&world->options, QUIRK_STRATEGIES_HAVE_NO_EXTRAS) ? STRATEGIES[place].extras : 0;
 
@@ -172,9 +211,13 @@ octo_time_ns strategy_draw(struct octo_world *world)
     }
     if (policies->aims && (strategy->outages != OUTAGES_NONE || strategy->moments != MOMENTS_NONE))
         kinds_ensure(world, strategy);
+    if (episodes_suit(world, extras)) {
+        episodes_draw(world, extras);
+        return 0;
+    }
     strategy_adapt(world, strategy);
     policies->tie_ppm = (extras & TIES) != 0 ? TIE_PPM : 0;
-    policies->pair.on = (extras & PAIR) != 0 && pair_is_of_use(world);
+    policies->disks_rest = (extras & LOAD) != 0 && load_is_disturbed(world);
     policies->tears = (strategy->outages == OUTAGES_BRIEF || drives_store(world)) &&
                       (extras & TEARS) != 0 && world->swarm.on[OCTO_FAULT_CRASH_AT_IO];
     policies->many_losses = strategy->moments == MOMENTS_MANY || policies->tears;
@@ -204,8 +247,10 @@ void strategy_rates(struct octo_world *world)
     if (policies->strategy.moments == MOMENTS_NONE) {
         if (policies->strategy.outages != OUTAGES_NONE)
             swarm->crash_ppm = swarm->partition_ppm = swarm->pause_ppm = 0;
-        if (policies->tears)
+        if (policies->tears || policies->strategy.outages == OUTAGES_EPISODES)
             swarm->down_ns = SHORT_DOWN_NS;
+        if (policies->strategy.outages == OUTAGES_EPISODES)
+            conditions_rates(world);
     } else if (world->options.node_count == 1) {
         swarm->down_ns = SHORT_DOWN_NS;
     } else {

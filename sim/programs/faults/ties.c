@@ -8,6 +8,16 @@
 #define NEAR_NS      (256 * OCTO_MS) /* Most ties are this near to a start or an end. */
 #define DAMAGE_PPM   750000u
 
+static struct intent *tie_vacant(struct policies *policies)
+{
+    for (uint32_t i = 0; i < TIE_SLOTS; i++) {
+        struct intent *const tie = &policies->intents[SLOT_TIE + i];
+        if (tie->at_ns == 0 && tie->awaits == TIE_START)
+            return tie;
+    }
+    return NULL;
+}
+
 static const char *name_of(const struct run_view *view, const struct fault *fault)
 {
     if (fault->action == OCTO_SIM_RUN)
@@ -50,13 +60,15 @@ void ties_follow(struct policies *policies, const struct run_view *view, const s
     const struct octo_world *const world = view->world;
     const struct octo_key key = {
         .purpose = OCTO_DECIDE_AIMED, .detail = AIMED_TIE, .identity = {world->now}};
-    struct intent *const slot = intent_vacant(policies, SLOT_TIE);
+    struct intent *const slot = tie_vacant(policies);
     struct intent tie = {.node = node_hit(policies, view, fault)};
     const bool acts = fault->action == OCTO_SIM_RUN;
     const bool tears =
         fault->action == OCTO_SIM_POWER_LOSS && (policies->torn >> tie.node & 1) != 0;
 
     policies->torn &= ~((uint32_t)tears << tie.node);
+    if (tears && episode_torn(policies, world, fault))
+        return;
     /* The faults of one instant, such as those of a majority, count as one. */
     if (slot == NULL || world_faults_off(world) || policies->tied_at == world->now ||
         !policies_decide(policies, key, &tie.bits))
@@ -99,7 +111,7 @@ void ties_error(struct policies *policies, const struct octo_world *world, octo_
 {
     const struct octo_key key = {
         .purpose = OCTO_DECIDE_AIMED, .detail = AIMED_ERROR, .identity = {world->now}};
-    struct intent *const slot = intent_vacant(policies, SLOT_TIE);
+    struct intent *const slot = tie_vacant(policies);
     uint64_t bits;
 
     if (slot != NULL && policies_decide(policies, key, &bits) && bits % 3 == 0)
@@ -116,7 +128,7 @@ void ties_reach(struct policies *policies, const struct octo_world *world, octo_
 {
     if (point == TIE_END)
         policies->harmed_until = octo_max_u64(policies->harmed_until, world->now);
-    for (uint32_t i = 0; i < SLOTS_EACH; i++) {
+    for (uint32_t i = 0; i < TIE_SLOTS; i++) {
         struct intent *const tie = &policies->intents[SLOT_TIE + i];
         if (tie->node != id || tie->awaits == TIE_START || tie->awaits > point)
             continue;

@@ -53,7 +53,7 @@ static bool window_draw(const struct policies *policies, const struct run_view *
 }
 
 /* A rate that the scenario states also holds during an outage. Disks have faults then too,
- * except in seeds whose aimed operations need the other nodes to work. */
+ * except in seeds that need the other nodes to work. */
 void windows_begin(struct policies *policies, const struct run_view *view, bool outage)
 {
     const struct octo_world *const world = view->world;
@@ -61,7 +61,7 @@ void windows_begin(struct policies *policies, const struct run_view *view, bool 
     const bool goes_on[] = {tuning_has(tuning, OCTO_TUNE_CRASH_RATE),
                             tuning_has(tuning, OCTO_TUNE_PARTITION_RATE),
                             tuning->rates_ppm[OCTO_FAULT_PAUSE] != 0,
-                            !policies->pair.on || tuning_has(tuning, OCTO_TUNE_DAMAGE_RATE)};
+                            !policies->disks_rest || tuning_has(tuning, OCTO_TUNE_DAMAGE_RATE)};
 
     for (enum target_family family = 0; family < TARGET_FAMILIES; family++) {
         struct intent *const intent = &policies->intents[family];

@@ -159,6 +159,10 @@ void linux_destroy(struct linux_model *model);
 
 /* linux_reseed lets the world's present seed decide the order of threads and the random bytes. */
 void linux_reseed(struct linux_model *model);
+/* linux_preempt_none keeps that seed from preempting threads between system calls. */
+void linux_preempt_none(struct linux_model *model);
+/* linux_stops returns how often the living threads of a computer have stopped, mostly at calls. */
+uint64_t linux_stops(const struct linux_model *model, uint32_t computer);
 /* linux_copy_obstacle returns why the processes cannot be copied at this moment, or NULL. It
  * depends only on the run. linux_tracer returns what copies them, and linux_stored_bytes the most
  * memory that the programs' files take. */

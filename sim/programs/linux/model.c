@@ -236,6 +236,23 @@ void linux_reseed(struct linux_model *model)
     preemptions_style(model, style / 16);
 }
 
+void linux_preempt_none(struct linux_model *model)
+{
+    model->preempts_first_ppm = 0;
+}
+
+uint64_t linux_stops(const struct linux_model *model, uint32_t computer)
+{
+    uint64_t stops = 0;
+
+    for (const struct process *process = model->computers[computer]->processes; process != NULL;
+         process = process->next) {
+        for (const struct thread *thread = process->threads; thread != NULL; thread = thread->next)
+            stops += thread->steps;
+    }
+    return stops;
+}
+
 struct linux_model *linux_create(struct octo_world *world, const struct linux_settings *settings)
 {
     struct linux_model *const model = calloc(1, sizeof *model);

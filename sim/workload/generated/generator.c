@@ -454,6 +454,13 @@ void generator_ended(struct generator *generator, struct octo_world *world, uint
 
 /* ---- Aimed operations ------------------------------------------------------------------------ */
 
+int64_t generator_fresh_key(struct generator *generator)
+{
+    const enum generated_kind kind = generator->settings.kind;
+
+    return kind == GENERATED_LIST_APPEND || kind == GENERATED_REGISTER ? ++generator->last_key : 0;
+}
+
 struct generated_op generator_aimed(struct generator *generator, struct octo_world *world,
                                     uint32_t number, struct generator_aim aim)
 {
@@ -465,7 +472,9 @@ struct generated_op generator_aimed(struct generator *generator, struct octo_wor
     client->role = aim.writes ? ROLE_MIXED : ROLE_READER;
     client->node = aim.node;
     client->follows = aim.key;
-    const struct generated_op op = generator_next(generator, world, number, false);
+    struct generated_op op = generator_next(generator, world, number, false);
+    if (aim.key != 0 && (op.function == FUNCTION_TXN || op.function == FUNCTION_WRITE))
+        op.parts[op.count - 1].key = aim.key;
     generator->write_ppm = write_ppm;
     client->role = role;
     return op;

@@ -96,8 +96,12 @@ void generator_ended(struct generator *generator, struct octo_world *world, uint
 struct generator_aim {
     octo_node_id node;
     bool writes; /* This holds as far as the workload's functions allow. */
-    int64_t key; /* of a read; 0: any */
+    int64_t key; /* 0: any. A compare-and-set keeps a key whose value is known. */
 };
+
+/* generator_fresh_key returns a key that has not been used, or 0 if the workload has no such keys.
+ */
+int64_t generator_fresh_key(struct generator *generator);
 
 /* generator_aimed is generator_next at any time, for a client that holds nothing. */
 struct generated_op generator_aimed(struct generator *generator, struct octo_world *world,

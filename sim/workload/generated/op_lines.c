@@ -70,7 +70,7 @@ static const char *line_flaw(const struct octo_plan *plan, const struct octo_pla
                        generated_op_examples(kind), GENERATED_VALUE_LIMIT);
         return text;
     }
-    if (op_line_client(line) >= plan->options.tuning.engine_values[PROGRAMS_CLIENTS])
+    if (op_line_client(line) >= programs_client_count(&plan->options))
         return "the plan has no such client";
     return op->node > plan->options.node_count ? "the cluster has no such node" : NULL;
 }

@@ -1,0 +1,226 @@
+/* The operations of an episode (episodes.h), and the measuring of a failover.
+ *
+ * A stale read needs a write on one node and then a read on another, in the short time in which the
+ * two disagree. Ordinary clients mostly wait for a timeout just then. So after each fault and each
+ * election, writes go to a peer of the focus until some succeed, and each of those is read at once
+ * from the focus. None of these operations waits for an earlier one. */
+#include "sim/programs/faults/policies.h"
+
+#define TICKS             8u /* in one failover */
+#define WRITES            2u /* that have to succeed after a change */
+#define READS             3u
+#define TICKS_ON_ONE_PEER 4u
+#define FAILOVER_LEAST_NS (100 * OCTO_MS)
+
+void episode_want(struct episode *episode, struct episode_op op)
+{
+    if (op.node != 0 && episode->wanted_count < EPISODE_WANTED_MAX)
+        episode->wanted[episode->wanted_count++] = op;
+}
+
+static bool rests(const struct episode *episode)
+{
+    return episode->stage == EPISODE_RESTS || episode->stage == EPISODE_CHECKS;
+}
+
+static bool is_active(const struct episode *episode, const struct octo_world *world)
+{
+    return episode->count > 0 && !world_faults_off(world);
+}
+
+bool episode_keeps_free(const struct episode *episode, const struct octo_world *world,
+                        uint32_t client)
+{
+    return is_active(episode, world) && (rests(episode) || client >= episode->loaders);
+}
+
+/* A request to a paused node would only time out, and cost the client its connection. */
+static void read_want(struct episode *episode, const struct octo_world *world, octo_node_id id,
+                      bool urgent)
+{
+    if (id != 0 && world->hosts[id].up && !host_is_paused(world, id))
+        episode_want(episode, (struct episode_op){id, false, urgent, KEY_WRITTEN});
+}
+
+static void change_note(struct episode *episode, octo_time_ns now)
+{
+    episode->changed_ns = now;
+    episode->writes_left = WRITES;
+    episode->reads_left = READS;
+}
+
+/* ---- The time of a failover ------------------------------------------------------------------ */
+
+/* A quick one shows that the node did not lead, or that the system needs no failover. */
+static void failover_note(struct policies *policies, const struct octo_world *world,
+                          octo_time_ns took_ns)
+{
+    struct episode *const episode = &policies->episode;
+    const octo_time_ns most = octo_max_u64(faults_span(policies, world) / 3, episode->failover_ns);
+
+    if (!episode->awaits_failover)
+        return;
+    episode->awaits_failover = false;
+    if (took_ns < FAILOVER_LEAST_NS)
+        return;
+    episode->failover_ns = octo_min_u64(
+        took_ns > episode->failover_ns ? took_ns : (took_ns + episode->failover_ns) / 2, most);
+    episode->is_measured = true;
+}
+
+/* Until a failover has been seen, an outage of the leader goes on. What waits for its end moves. */
+static void outage_prolong(struct policies *policies, const struct octo_world *world,
+                           struct proposals *out)
+{
+    struct episode *const episode = &policies->episode;
+    struct intent *const next = &policies->intents[SLOT_EPISODE];
+    const octo_time_ns more = (episode->returns_ns - episode->struck_ns) / 2;
+
+    out->faults[out->count++] = episode->outage;
+    out->faults[0].length_ns =
+        octo_min_u64(episode->returns_ns + more, world->swarm.faults_end_ns) - world->now;
+    episode->listens_ns += episode->listens_ns >= episode->returns_ns ? more : 0;
+    next->at_ns += next->at_ns != 0 && episode->stage == EPISODE_LISTENS ? more : 0;
+    episode->returns_ns += more;
+}
+
+/* ---- Steady operations ----------------------------------------------------------------------- */
+
+/* Requests that begin this long before a heal or a resume come before the news. */
+static octo_time_ns return_due(const struct episode *episode, const struct octo_world *world)
+{
+    const octo_time_ns ahead =
+        4 * (world->swarm.latency_base_ns + world->swarm.latency_jitter_ns) + OCTO_MS;
+
+    return episode->return_is_due ? episode->returns_ns - octo_min_u64(episode->returns_ns, ahead)
+                                  : OCTO_NEVER;
+}
+
+static void return_meet(struct policies *policies, const struct run_view *view,
+                        struct proposals *out)
+{
+    struct episode *const episode = &policies->episode;
+
+    if (episode->awaits_failover && !episode->is_measured &&
+        episode->returns_ns < view->world->swarm.faults_end_ns) {
+        outage_prolong(policies, view->world, out);
+        return;
+    }
+    failover_note(policies, view->world, episode->returns_ns - episode->struck_ns);
+    episode->return_is_due = false;
+    change_note(episode, view->world->now);
+    if ((view->up & view->serving) >> episode->focus & 1) {
+        for (uint32_t i = 0; i < READS; i++)
+            episode_want(episode, (struct episode_op){episode->focus, false, true, KEY_WRITTEN});
+        episode_want(episode, (struct episode_op){episode->focus, true, true, KEY_FRESH});
+    }
+}
+
+/* Without the key `leader`, only the writes can find the next one. */
+static octo_node_id writer_choose(struct policies *policies, const struct run_view *view)
+{
+    struct episode *const episode = &policies->episode;
+    const octo_node_id leader = host_leader(view->world);
+    const uint32_t nodes = view->serving & view->awake;
+    const uint32_t away = episode->return_is_due ? 1u << episode->focus : 0;
+
+    if (((nodes & ~away) >> leader & 1) != 0)
+        return leader;
+    if ((nodes & ~away) != 0 &&
+        (((nodes & ~away) >> episode->peer & 1) == 0 ||
+         (++episode->ticks % TICKS_ON_ONE_PEER == 0 && episode->written_ns < episode->changed_ns)))
+        episode->peer = nodes_next(nodes & ~away, episode->peer);
+    return (nodes >> episode->peer & 1) != 0 ? episode->peer : 0;
+}
+
+void episode_load_wake(struct policies *policies, const struct run_view *view,
+                       struct proposals *out)
+{
+    const struct octo_world *const world = view->world;
+    struct episode *const episode = &policies->episode;
+    const octo_time_ns gap = octo_max_u64(episode->failover_ns / TICKS, OCTO_MS);
+
+    if (world->now >= return_due(episode, world)) {
+        return_meet(policies, view, out);
+    } else if (!rests(episode)) {
+        if ((view->serving >> episode->focus & 1) != 0)
+            read_want(episode, world, episode->focus, false);
+        if (episode->writes_left > 0 || episode->backlog > 0 ||
+            (world->now >= policies->harmed_until && episode->written_ns < policies->harmed_until))
+            episode_want(episode, (struct episode_op){writer_choose(policies, view), true, false,
+                                                      KEY_FRESH});
+    }
+    policies->intents[SLOT_LOAD].at_ns = octo_max_u64(
+        octo_min_u64(world->now + gap / 2 + episode_draw(episode, gap), return_due(episode, world)),
+        world->now + 1);
+}
+
+/* ---- Reactions ------------------------------------------------------------------------------- */
+
+/* A fault of a step or a tie is a change too, and a step's end is met like that of an outage. */
+void episode_load_follow(struct policies *policies, const struct run_view *view,
+                         const struct fault *fault)
+{
+    struct episode *const episode = &policies->episode;
+    const octo_time_ns now = view->world->now;
+
+    if (!is_active(episode, view->world) || fault->client != 0 ||
+        (fault->length_ns == 0 && fault->action != OCTO_SIM_RUN && fault->origin != FROM_STEP))
+        return;
+    change_note(episode, now);
+    if (fault->origin != FROM_STEP || fault->node == 0)
+        return;
+    episode->focus = fault->node;
+    episode->returns_ns = now + fault->length_ns;
+    episode->return_is_due = fault->length_ns != 0;
+    episode->awaits_failover = false;
+}
+
+/* A new leader is read before it knows what is committed. It serves a little after its election. */
+void episode_listen(struct policies *policies, const struct octo_world *world,
+                    const struct node_event *event)
+{
+    struct episode *const episode = &policies->episode;
+
+    if (event->kind == EVENT_SYNC)
+        episode_cue(policies, world, CUE_SYNC, event);
+    if (event->kind != EVENT_LEADER)
+        return;
+    episode->deposed = episode->leader;
+    episode->leader = event->node;
+    if (!is_active(episode, world) || rests(episode))
+        return;
+    failover_note(policies, world, (world->now - episode->struck_ns) * 4 / 3);
+    change_note(episode, world->now);
+    read_want(episode, world, event->node, true);
+    episode_want(episode, (struct episode_op){event->node, true, true, KEY_FRESH});
+    episode_cue(policies, world, CUE_ELECTION, event);
+}
+
+/* Each write of a backlog brings two more, until no client is idle. */
+void episode_answered(struct policies *policies, const struct octo_world *world,
+                      const struct episode_answer *answer)
+{
+    struct episode *const episode = &policies->episode;
+    const bool counts = answer->began_ns >= episode->changed_ns;
+
+    episode->written_ns = octo_max_u64(episode->written_ns, answer->began_ns);
+    episode->written_key = answer->key;
+    if (!is_active(episode, world) || rests(episode))
+        return;
+    if (answer->began_ns >= episode->struck_ns && answer->node != episode->focus)
+        failover_note(policies, world, world->now - episode->struck_ns);
+    episode->writes_left -= counts && episode->writes_left > 0;
+    if (episode->reads_left > 0) {
+        episode->reads_left -= counts;
+        read_want(episode, world, answer->node != episode->focus ? episode->focus : episode->peer,
+                  true);
+        if (episode->deposed != episode->focus && episode->deposed != answer->node)
+            read_want(episode, world, episode->deposed, true);
+    }
+    episode->backlog -= episode->backlog > 0;
+    for (uint32_t i = 0; i < octo_min_u64(episode->backlog, 2); i++)
+        episode_want(episode, (struct episode_op){answer->node, true, false, KEY_ANY});
+    episode_cue(policies, world, CUE_WRITE,
+                &(struct node_event){.kind = EVENT_OPERATION, .node = answer->node});
+}

@@ -1,0 +1,142 @@
+/* Episodes (docs/programs/search.md). Private to sim/programs/.
+ *
+ * Many bugs of a replicated system need three or four things on one node at once. An episode gives
+ * one node, its focus, a chain of faults. Each of them waits for a cue, and lasts for about as long
+ * as a failover takes in this run. Meanwhile idle clients read the focus, and write to its peers.
+ *
+ *     SETTLES --> (RESTS --> CHECKS) --> OPENS --> LISTENS <--> STRIKES --> SETTLES
+ *
+ * These are policies (policies.h). Their faults and operations become ordinary lines of a plan. */
+#ifndef OCTO_SIM_PROGRAMS_FAULTS_EPISODES_H
+#define OCTO_SIM_PROGRAMS_FAULTS_EPISODES_H
+
+#include "sim/programs/faults/injector.h"
+
+#define EPISODE_WANTED_MAX (OCTO_SIM_NODES_MAX + 4u)
+
+struct intent;
+struct policies;
+struct proposals;
+struct run_view;
+
+enum episode_stage {
+    EPISODE_SETTLES = 0, /* It waits until a write succeeds after all faults. */
+    EPISODE_RESTS,       /* The load has stopped for `check-episodes`. */
+    EPISODE_CHECKS,
+    EPISODE_OPENS,   /* The clients connect. Then comes an action, and the first writes. */
+    EPISODE_LISTENS, /* The next fault waits for its cue, until the time of SLOT_EPISODE. */
+    EPISODE_STRIKES, /* The cue has come. */
+};
+
+enum cue {
+    CUE_NONE = 0,
+    CUE_MESSAGE, /* between two nodes */
+    CUE_MOMENT,  /* see moments.c */
+    CUE_SYNC,
+    CUE_WRITE, /* A client's write is acknowledged. */
+    CUE_ELECTION,
+};
+
+enum episode_key { KEY_FRESH, KEY_WRITTEN, KEY_EARLIER, KEY_ANY };
+
+struct episode_op {
+    octo_node_id node;
+    bool writes;
+    bool urgent; /* It has no time for the start of a process. */
+    enum episode_key key;
+};
+
+struct episode {
+    /* These are drawn for the run (conditions.c). */
+    uint32_t clients;   /* At most so many take part, */
+    uint32_t loaders;   /* of which the first go on with the ordinary load. */
+    bool quiet_network; /* The windows have no lost, cut or held connections. */
+    bool lag_is_decided;
+    octo_time_ns step_most_ns; /* of a clock; 0: episodes step none */
+
+    octo_time_ns failover_ns; /* a guess, until `is_measured` */
+    bool is_measured;
+    uint32_t count; /* of the episodes so far */
+    uint64_t bits;  /* Each draw changes these. */
+
+    enum episode_stage stage;
+    octo_time_ns since; /* of the stage */
+    uint32_t opening;   /* a row of episodes.c */
+    octo_node_id focus, peer;
+    octo_node_id harmed;          /* The latest crash hit this node. */
+    octo_node_id leader, deposed; /* by the latest election */
+    octo_node_id stepped;         /* The next tick steps the clock of this node, unless it is 0, */
+    int64_t step_ns;              /* by so much. */
+
+    /* This is the next fault of the chain. */
+    uint32_t blow, blow_count;
+    uint32_t cues_left;
+    uint32_t cue_nodes;
+    bool cue_precedes; /* A sync counts as it begins. */
+    bool awaits_peer;  /* No cue counts until the focus has heard from a peer. */
+    octo_time_ns listens_ns;
+    octo_node_id cued_node; /* The latest cue came from this node, */
+    octo_time_ns cued_ns;   /* at this time. */
+
+    /* This is the latest fault that has taken the focus away. */
+    struct fault outage;
+    octo_time_ns struck_ns, returns_ns;
+    bool return_is_due;   /* The clients have yet to meet its end. */
+    bool awaits_failover; /* It has taken a leader away, and nobody has taken over. */
+
+    /* episode_load.c */
+    octo_time_ns written_ns; /* The latest acknowledged write began then, */
+    int64_t written_key;     /* and had this key. */
+    octo_time_ns changed_ns; /* Only writes that begin later count for the next two. */
+    uint32_t writes_left, reads_left;
+    uint32_t backlog; /* So many more writes are made as fast as they succeed. */
+    uint32_t ticks;
+    uint32_t wanted_count;
+    struct episode_op wanted[EPISODE_WANTED_MAX]; /* Whoever begins them clears the count. */
+};
+
+/* A write has been acknowledged. In a workload without writes, any success counts. */
+struct episode_answer {
+    octo_node_id node;
+    int64_t key;
+    octo_time_ns began_ns;
+};
+
+/* ---- episodes.c ------------------------------------------------------------------------------ */
+
+/* episodes_tick is called every 100 ms while faults may occur, and episode_wake for SLOT_EPISODE.
+ */
+void episodes_tick(struct policies *policies, const struct octo_world *world);
+void episode_wake(struct policies *policies, const struct run_view *view,
+                  const struct intent *intent, struct proposals *out);
+/* episode_awaits says whether a kind of event may be the next cue. The event of a CUE_MESSAGE has
+ * only its receiver, and the sender as `peer`. */
+bool episode_awaits(const struct policies *policies, enum event_kind kind);
+void episode_cue(struct policies *policies, const struct octo_world *world, enum cue cue,
+                 const struct node_event *event);
+/* episode_torn follows a power loss that has damaged a write. It returns false unless the episode
+ * will crash that node again, once it has written a little more. */
+bool episode_torn(struct policies *policies, const struct octo_world *world,
+                  const struct fault *fault);
+/* episode_draw returns a number below `bound`. episode_guess returns the first `failover_ns`. */
+uint64_t episode_draw(struct episode *episode, uint64_t bound);
+octo_time_ns episode_guess(const struct policies *policies, const struct octo_world *world);
+
+/* ---- episode_load.c -------------------------------------------------------------------------- */
+
+void episode_want(struct episode *episode, struct episode_op op);
+/* episode_load_wake is called for SLOT_LOAD, and may prolong the outage. The other three follow an
+ * applied fault, an event and an answer. */
+void episode_load_wake(struct policies *policies, const struct run_view *view,
+                       struct proposals *out);
+void episode_load_follow(struct policies *policies, const struct run_view *view,
+                         const struct fault *fault);
+void episode_listen(struct policies *policies, const struct octo_world *world,
+                    const struct node_event *event);
+void episode_answered(struct policies *policies, const struct octo_world *world,
+                      const struct episode_answer *answer);
+/* episode_keeps_free says whether a client gets no operation of the ordinary load now. */
+bool episode_keeps_free(const struct episode *episode, const struct octo_world *world,
+                        uint32_t client);
+
+#endif
