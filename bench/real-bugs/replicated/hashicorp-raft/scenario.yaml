@@ -1,6 +1,7 @@
 name: hashicorp-raft
 summary: HashiCorp's Raft loses no acknowledged write, is linearizable, and recovers on every node
 host: programs
+edition: 2
 nodes: 3
 programs:
   node: exec $OCTO_FILES/bin/adapter

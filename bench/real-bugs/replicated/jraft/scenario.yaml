@@ -1,6 +1,7 @@
 name: jraft
 summary: SOFAJRaft loses no acknowledged write, is linearizable, and recovers on every node
 host: programs
+edition: 2
 nodes: 3
 programs:
   node: exec sh $OCTO_FILES/java.sh Adapter

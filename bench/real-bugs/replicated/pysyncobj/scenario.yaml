@@ -1,6 +1,7 @@
 name: pysyncobj
 summary: PySyncObj loses no acknowledged write, is linearizable, and recovers on every node
 host: programs
+edition: 2
 nodes: 3
 programs:
   node: PYTHONPATH=$OCTO_FILES/python exec python3 -S $OCTO_FILES/adapter.py
