@@ -16,12 +16,12 @@ _octo_farm()
         mapfile -t COMPREPLY < <(compgen -W 'all' -- "$word")
         return
         ;;
-    --seeds | --for | --shard | --jobs | --budget | --memory)
+    --seeds | --for | --shard | --jobs | --stall | --limit | --budget | --memory)
         return
         ;;
     esac
     mapfile -t COMPREPLY < <(compgen -W 'report merge --host --scenario --seeds --for --shard --jobs
-        --budget --memory --fail-on-warning --no-checkpoints --db --mended --ndjson --junit --pairs --html --pictures --baseline --require-complete
+        --budget --memory --fail-on-warning --no-checkpoints --stall --limit --db --mended --ndjson --junit --pairs --html --pictures --baseline --require-complete
         --known --coverage --coverage-only --plans --markdown --relative-paths --counters --list-scenarios -q --quiet -h --help --version' -- "$word")
 }
 complete -F _octo_farm octo-farm

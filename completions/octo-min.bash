@@ -20,12 +20,12 @@ _octo_min()
         mapfile -t COMPREPLY < <(compgen -f -- "$word")
         return
         ;;
-    --seed | --scenario | --nodes | --ops | --io-errors | --crash-cycles | --machine-memory | --jobs | --for)
+    --seed | --scenario | --nodes | --ops | --io-errors | --crash-cycles | --machine-memory | --jobs | --stall | --limit | --for)
         return
         ;;
     esac
     if [[ $word == -* ]]; then
-        mapfile -t COMPREPLY < <(compgen -W '--seed --host --scenario --known --nodes --ops --faults --io-errors --crash-cycles --machine-memory --file-system --unbounded --html --pack --same-seed --jobs --for --no-checkpoints --json --version
+        mapfile -t COMPREPLY < <(compgen -W '--seed --host --scenario --known --nodes --ops --faults --io-errors --crash-cycles --machine-memory --file-system --unbounded --html --pack --same-seed --jobs --for --no-checkpoints --stall --limit --json --version
             -o --output -q --quiet -h --help' -- "$word")
     else
         mapfile -t COMPREPLY < <(compgen -f -- "$word")

@@ -33,11 +33,11 @@ _octo_sim()
         mapfile -t COMPREPLY < <(compgen -f -- "$word")
         return
         ;;
-    --seed | --seeds | --jobs | --ops | --env | --branch | --near | --tries | --until | --exec | --gdb | --io-errors | --crash-cycles | --machine-memory)
+    --seed | --seeds | --jobs | --stall | --limit | --ops | --env | --branch | --near | --tries | --until | --exec | --gdb | --io-errors | --crash-cycles | --machine-memory)
         return
         ;;
     esac
     mapfile -t COMPREPLY < <(compgen -W '--seed --seeds --keep-going --jobs --schema --known --coverage --coverage-only --host --scenario --list-scenarios --env --nodes --ops --faults --io-errors
-        --init --try --crash-cycles --machine-memory --file-system --unbounded --trace --html --record --replay --pack --verify --tries --no-search --near --strict --branch --until --exec --stacks --gdb --dump --history --keep --sweep --calls --memory-hash --cost --fail-on-warning --no-checkpoints --check-determinism --counters --json -q --quiet -h --help --version' -- "$word")
+        --init --try --crash-cycles --machine-memory --file-system --unbounded --trace --html --record --replay --pack --verify --tries --no-search --near --strict --branch --until --exec --stacks --gdb --dump --history --keep --sweep --calls --memory-hash --cost --fail-on-warning --no-checkpoints --stall --limit --print-scenario --check-determinism --counters --json -q --quiet -h --help --version' -- "$word")
 }
 complete -o default -F _octo_sim octo-sim

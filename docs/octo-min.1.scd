@@ -76,6 +76,9 @@ Flags cannot be abbreviated. A value follows as the next word or after *=*.
 *--html* _FILE_
 	Write the run of the minimized plan as an HTML page (see *octo-view*(1)).
 
+*--stall* _TIME_, *--limit* _TIME_
+	For an existing test, whose command follows *--*, as in *octo-sim*(1).
+
 *--same-seed*
 	Never move to another run, which may have the same signature because of
 	another bug. For programs, never move from a skipped record of a log to the

@@ -8,6 +8,8 @@ octo-sim - simulate a replicated cluster under injected faults, reproducibly fro
 
 *octo-sim* _SCENARIO|PLAN|BUNDLE_ [_FLAG_]...
 
+*octo-sim* [*--seeds* _A..B_] [_FLAG_]... *--* _COMMAND_ [_ARGUMENT_]...
+
 *octo-sim* [*--seed* _N_] [*--nodes* _N_] [*--ops* _N_] [*--faults* _MIX_] [_FLAG_]...
 
 *octo-sim* *--seeds* _A..B_ [*--keep-going*] [_FLAG_]...
@@ -222,6 +224,23 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	says. It is 0, _fixed_, if enough tries and seeds pass. Otherwise it is 4, _cannot
 	tell_, as it is without the rate that *octo-min*(1) records. *--known*, *--json*,
 	*--quiet*, *--jobs* and *--no-checkpoints* apply.
+
+*--* _COMMAND_ [_ARGUMENT_]...
+	Run an existing test in the current folder and environment, without changing any
+	file. Its output goes to standard output, and the report to standard error. With
+	*--verify*, the command replaces that of the plan. With *--gdb*, the words are for
+	gdb. See @manual@/docs/programs/existing-tests.md.
+
+*--stall* _TIME_
+	Stall the test's threads and processes for up to _TIME_, at most 10s. The default is
+	100ms, and 0 turns stalls off.
+
+*--limit* _TIME_
+	Fail if the test has not ended after _TIME_ of virtual time, from 100ms to 24h. The
+	default is 1h.
+
+*--print-scenario*
+	Print the scenario that the command stands for, and do not run it.
 
 *--no-search*
 	With *--verify*: run only the plan and its variants.

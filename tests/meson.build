@@ -363,6 +363,7 @@ programs_tests = {
   'calls': {'suites': ['short']},
   'checkpoints': {},
   'client-starts': {},
+  'existing': {},
   'clusters': {},
   'compose': {},
   'container-tools': {'script': 'containers', 'cases': ['Tools'], 'suites': ['slow']},

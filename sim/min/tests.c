@@ -1,5 +1,6 @@
 #include "sim/min/tests.h"
 
+#include "sim/base/host_memory.h"
 #include "sim/min/follow.h"
 #include "sim/plan/preemptions.h"
 #include "sim/plan/stalls.h"
@@ -7,7 +8,9 @@
 
 #include <inttypes.h>
 
-#define HALVINGS 6u
+#define HALVINGS    6u
+#define PAUSE_TRIES 3u
+#define LEAD_NS     OCTO_MS
 
 static bool has_test(const struct octo_plan *plan)
 {
@@ -40,10 +43,40 @@ void min_stalls_shorten(struct min_search *search)
 
     if (!has_test(&search->best) || plan_longest_stall(&search->best) == 0 || limit_try(search, 0))
         return;
-    for (uint32_t i = 0; i < HALVINGS && !min_stop &&
-                         (length = plan_stall_between(passes, plan_longest_stall(&search->best))) != 0;
+    for (uint32_t i = 0;
+         i < HALVINGS && !min_stop &&
+         (length = plan_stall_between(passes, plan_longest_stall(&search->best))) != 0;
          i++)
         passes = limit_try(search, length) ? passes : length;
+}
+
+/* A pause holds only the threads that wake during it, so it begins a little earlier. */
+static bool pause_try(struct min_search *search, const struct octo_plan_line *stall)
+{
+    const octo_time_ns limit = search->best.options.tuning.engine_values[PROGRAMS_STALL];
+    struct octo_plan plan = min_plan_copy(&search->best);
+    struct octo_plan_line pause = plan_timed_line(OCTO_DECIDE_PAUSE, OCTO_FAULT_PAUSE, TEST_NODE);
+
+    pause.at_ns = stall->at_ns - octo_min_u64(stall->at_ns / 2, LEAD_NS) + 1;
+    plan_line_set(&pause, VALUE_FOR, octo_max_u64(limit, plan_line_stall(stall)));
+    (void)min_lines_drop(&plan, plan_line_preempts_by_number);
+    host_memory_require(octo_plan_add(&plan, &pause));
+    return min_try(search, &plan, 1, "shortening stalls");
+}
+
+void min_stalls_widen(struct min_search *search)
+{
+    for (uint32_t i = search->best.count, tries = 0;
+         has_test(&search->best) && i-- > 0 && tries < PAUSE_TRIES && !min_stop;) {
+        const struct octo_plan_line line = search->best.lines[i];
+        if (!plan_line_preempts_by_number(&line) || plan_line_stall(&line) == 0)
+            continue;
+        tries++;
+        if (pause_try(search, &line)) {
+            min_stalls_shorten(search);
+            return;
+        }
+    }
 }
 
 struct place_search {

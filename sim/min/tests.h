@@ -15,6 +15,10 @@ void min_test_choose(struct octo_plan *given, const struct octo_machine *machine
 void min_stalls_shorten(struct min_search *search);
 void min_stalls_write(const struct min_search *search, const char *before, FILE *out);
 
+/* min_stalls_widen tries a pause of all threads in place of the stalls that name no function, so
+ * that the plan can show a fix. */
+void min_stalls_widen(struct min_search *search);
+
 /* min_test_describe gives the final plan the headers that describe its run. */
 void min_test_describe(struct min_search *search);
 

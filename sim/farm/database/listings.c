@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 /* These are the digests of INPUT_ENTRY. A merge keeps the greater one. */
-enum entry { ENTRY_NONE, ENTRY_INPUT, ENTRY_OUTPUT };
+enum entry_kind { ENTRY_NONE, ENTRY_INPUT, ENTRY_OUTPUT };
 
 _Static_assert(INPUT_CONTENTS == 2 && INPUT_LISTING == 3 && INPUT_ENTRY == 4 && ENTRY_INPUT == 1,
                "the queries have these numbers");
@@ -92,7 +92,7 @@ static bool is_exempt(const struct directory *directory, const char *database, c
 
 /* ---- One database ---------------------------------------------------------------------------- */
 
-static void entries_put(const struct directory *directory, const char *names, enum entry entry)
+static void entries_put(const struct directory *directory, const char *names, enum entry_kind entry)
 {
     sqlite3_stmt *const put =
         directory_query(directory, "INSERT OR REPLACE INTO input VALUES(?1, ?2||'/'||?3, 4, ?4)");

@@ -23,7 +23,7 @@ static void finding_print(FILE *out, const struct test_finding *finding, uint64_
     fprintf(out, "seed %" PRIu64 ": %s fails (%" PRIu64 " of %" PRIu64 " seed%s)", finding->seed,
             name_of(finding), finding->runs, runs, runs == 1 ? "" : "s");
     if (finding->stall_ns != 0)
-        fprintf(out, " if stalled for %" PRIu64 " ms",
+        fprintf(out, " with stalls of %" PRIu64 " ms",
                 (uint64_t)((finding->stall_ns + OCTO_MS - 1) / OCTO_MS));
     message += strspn(message, ": ");
     fprintf(out, "\n%s%s%s%s", *message != '\0' ? "  " : "", message, *message != '\0' ? "\n" : "",

@@ -206,7 +206,7 @@ static int witness_run(const struct sim_program *program, FILE *pipe, uint64_t s
     static struct runner runner;
     struct octo_sim_options options = program->arguments.options;
     struct sim_block block;
-    struct octo_sim_result result;
+    static struct run_result result;
 
     octo_sim_options_seed(&options, seed);
     sim_crash_probe(program->machine, &options);
@@ -223,9 +223,8 @@ static int witness_run(const struct sim_program *program, FILE *pipe, uint64_t s
         (void)fwrite(&moment, sizeof moment, 1, pipe);
         (void)fwrite(runner.capture.text, 1, moment.size, pipe);
     }
-    memset(&result, 0, sizeof result);
-    octo_world_result(runner.run.world, &result);
-    (void)fwrite(&result, sizeof result, 1, pipe);
+    run_end(&runner.run, &result);
+    (void)fwrite(&result.sim, sizeof result.sim, 1, pipe);
     run_close(&runner.run);
     return fclose(pipe) == 0 ? SIM_EXIT_OK : SIM_EXIT_HARNESS;
 }
@@ -250,8 +249,10 @@ bool sim_determinism_witness(struct sim_program *program, int *status)
     const bool avoids =
         arguments->many && arguments->known != NULL && programs_of(&arguments->options) != NULL;
     const bool read = !avoids || sim_known_read(&known, arguments->known, error);
-    if (read && avoids)
+    if (read && avoids) {
         sim_known_avoid(&known, arguments->known, &arguments->scenario, 1, NULL);
+        program->known = &known;
+    }
     sim_avoidances_take(arguments);
     if (!read)
         sim_complain(program, "%s", error);
@@ -435,10 +436,10 @@ static bool third(const struct sim_program *program, const struct octo_sim_optio
         difference_set(difference, where, &history->moments[here.steps - 1], &moment);
         good = first_lines(program, options, block, difference);
     } else {
-        struct octo_sim_result result;
-        octo_world_result(here.run.world, &result);
-        if (!results_equal(&outcome->sim, &result))
-            results_differ(difference, where, &outcome->sim, &result);
+        static struct run_result result;
+        run_end(&here.run, &result);
+        if (!results_equal(&outcome->sim, &result.sim))
+            results_differ(difference, where, &outcome->sim, &result.sim);
     }
     run_close(&here.run);
     return good;

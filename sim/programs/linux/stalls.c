@@ -119,6 +119,7 @@ uint32_t stalls_chance_ppm(const struct thread *thread)
     return (uint32_t)ppm;
 }
 
+/* The thread runs before the next stall, so that two do not add up to more than the limit. */
 octo_time_ns stall_draw(const struct thread *thread, enum point point, uint64_t bits)
 {
     const octo_time_ns most = stall_most(model_of(thread), STYLE_THREADS);
@@ -127,7 +128,7 @@ octo_time_ns stall_draw(const struct thread *thread, enum point point, uint64_t 
         return 0;
     const octo_time_ns length = octo_max_u64(length_draw(most, bits), PREEMPTION_MOST_NS + US);
     thread->computer->stalls_from =
-        model_of(thread)->world->now + octo_range(octo_mix(bits), 2 * length);
+        model_of(thread)->world->now + length + OCTO_MS + octo_range(octo_mix(bits), length);
     return length;
 }
 

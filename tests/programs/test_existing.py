@@ -1,0 +1,245 @@
+#!/usr/bin/env python3
+"""`octo-sim -- COMMAND`: existing tests, their names, stalls and secrets. Scripts print what the runners print."""
+import json
+import os
+import re
+import sys
+import unittest
+
+from scenario import Case, execute
+
+GO = """=== RUN   TestJoin
+    join_test.go:9: starting
+--- PASS: TestJoin (0.00s)
+=== RUN   TestExpiry2
+=== RUN   TestExpiry2/short
+    store_test.go:41: got 1,
+        want 2
+    store_test.go:50: closing
+--- FAIL: TestExpiry2 (0.03s)
+    --- FAIL: TestExpiry2/short (0.03s)
+FAIL"""
+
+FORMATS = [
+    (GO, {"TestExpiry2/short": "store_test.go:41: got 1, want 2"}),
+    ("--- FAIL: TestA (0.03s)\n    a_test.go:4: \n        \tError Trace:\t/a/a_test.go:4\n        \tError:      \tNot equal\n"
+     "        \tTest:       \tTestA\n--- FAIL: TestB (0.00s)\npanic: boom [recovered]\n\tpanic: boom",
+     {"TestA": "a_test.go:4: Error: Not equal", "TestB": "panic: boom"}),
+    ("=== RUN   TestA\n=== RUN   TestB\npanic: closed channel\n\ngoroutine 7 [running]:\ncreated by p.TestA in goroutine 6",
+     {"TestA": "panic: closed channel"}),
+    ("running 2 tests\ntest a::one ... ok\ntest a::two ... FAILED\n\nfailures:\n\n---- a::two stdout ----\n\n"
+     "thread 'a::two' (7) panicked at src/a.rs:3:5:\nit is late\nnote: run with `RUST_BACKTRACE=1`\n\nfailures:\n    a::two\n\n"
+     "test result: FAILED. 1 passed; 1 failed; 0 ignored; 0 measured; 0 filtered out",
+     {"a::two": "panicked at src/a.rs:3:5: it is late"}),
+    ("____ TestC.test_long ____\n>   assert x\nE   assert 3 == 4\n\nFAILED t.py::test_p[a - 1] - assert [1] - 2\n"
+     "FAILED t.py::TestC::test_long\n=== 2 failed, 1 passed in 0.02s ===",
+     {"t.py::test_p[a - 1]": "assert [1] - 2", "t.py::TestC::test_long": "assert 3 == 4"}),
+    ("FAIL: test_new (m.C.test_new)\n----------\nTraceback (most recent call last):\n  File x\nAssertionError: 1 != 2\n\n"
+     "==========\nERROR: test_old (m.C)\n----------\nTraceback (most recent call last):\n  File x\nOSError: gone\n\n"
+     "----------\nRan 2 tests in 0.001s\n\nFAILED (failures=1, errors=1)",
+     {"m.C.test_new": "AssertionError: 1 != 2", "m.C.test_old": "OSError: gone"}),
+    ("[ RUN      ] S.T\na.cc:7: Failure\nValue of: done\n[  FAILED  ] S.T (0 ms)\n[  FAILED  ] 1 test, listed below:\n"
+     "[  FAILED  ] S.T", {"S.T": "a.cc:7: Failure Value of: done"}),
+    ("1..3\nok 1 - starts\nnot ok 2 - stops; twice\n#   got: 1\n#   expected: 2\nnot ok 3 - later # TODO",
+     {"stops, twice": "got: 1 expected: 2"}),
+    ("something else\nis wrong", None),
+]
+
+LEASE = """#include <stdio.h>
+#include <time.h>
+#include <unistd.h>
+static long now_ms(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return t.tv_sec * 1000 + t.tv_nsec / 1000000;
+}
+int main(void)
+{
+    for (long i = 0, last = now_ms(); i < 60; i++, last = now_ms()) {
+        usleep(10000);
+        if (now_ms() - last > LEASE_MS)
+            return puts("--- FAIL: TestLease (0.00s)\\n    lease_test.go:7: it has expired"), 1;
+    }
+    puts("--- PASS: TestLease (0.00s)");
+}
+"""
+
+
+class Existing(Case):
+    def setUp(self):
+        self.folder = self.home / "project"
+        self.folder.mkdir()
+        self.cache = self.home / "cache"
+
+    def sim(self, *words, name="octo-sim", env={}, **how):
+        return self.tool(name, *words, env={"OCTO_CACHE": str(self.cache), **env}, **how)
+
+    def suite(self, text, status=1, name="suite"):
+        """Writes a program that prints a text, and returns the words that run it."""
+        (self.folder / f"{name}.txt").write_text(text + "\n")
+        (self.folder / name).write_text(f'#!/bin/sh\ncat "$0.txt"\nexit {status}\n')
+        (self.folder / name).chmod(0o755)
+        return "--", f"./{name}"
+
+    def search(self, *words, **how):
+        """Returns the runs, and the summary."""
+        *runs, summary = map(json.loads, self.sim("--json", *words, **how).stdout.splitlines())
+        return runs, summary
+
+    def known(self, *entries):
+        (self.home / "known").write_text("".join(entry + "\n" for entry in entries))
+        return "--known", self.home / "known"
+
+    def test_folder_environment_and_output(self):
+        (self.folder / "data").write_text("old\n")
+        script = 'pwd; cat data; echo new >data; cat data; touch made /etc/made; echo "$MINE|$SSH_AUTH_SOCK|$1"; cat'
+        done = self.sim("--seeds", "1..3", "--", "sh", "-c", script, "sh", "a '#'\n\"b", status=0,
+                        env={"MINE": "yes", "SSH_AUTH_SOCK": "agent"})
+        self.assertEqual(done.stdout, f"{self.folder.resolve()}\nold\nnew\nyes||a '#'\n\"b\n")
+        self.assertRegex(done.stderr, r"^seeds 1\.\.3: 3 runs, 3 ok[^\n]*\n$")
+        self.assertEqual({path.name: path.read_text() for path in self.folder.iterdir()}, {"data": "old\n"})
+
+    def test_printed_scenario_is_the_same_run(self):
+        words = self.suite(GO)
+        (self.home / "same.yaml").write_text(self.sim("--print-scenario", *words, status=0).stdout)
+        runs = [json.loads(self.sim("--seed", 3, "--json", *rest, status=1).stdout) for rest in (words, ["../same.yaml"])]
+        self.assertEqual(runs[0]["hash"], runs[1]["hash"])
+        self.sim("--seed", 3, "--check-determinism", *words, status=1)
+
+    def test_refusals(self):
+        for words, message in [(["--", "go", "test"], "go test -exec"), (["--", "cargo", "test"], "_RUNNER="),
+                               (["--", "./absent"], "cannot start"), (["--stall", "0"], "after --"),
+                               (["--stall", "11s", "--", "true"], "up to 10s"), (["--nodes", 2, "--", "true"], "one node"),
+                               (["--scenario", "swarm", "--", "true"], "takes the place")]:
+            self.assertIn(message, self.sim(*words, status=2).stderr)
+        (self.folder / "broken").write_text("#!/no/interpreter\n")
+        (self.folder / "broken").chmod(0o755)
+        self.assertIn("cannot start", self.sim("--", "./broken", status=2).stderr)
+        (self.folder / "a.yaml").write_text("programs:\n  test: true\n  check: true\n")
+        self.assertIn("cannot be combined with 'check'", self.sim("a.yaml", status=2).stderr)
+
+    def test_limit(self):
+        self.assertRegex(self.sim("--limit", "2s", "--", "sleep", "5", status=1).stderr, r"--limit(.|\n)*thread \d+ \(sleep\)")
+
+    def test_formats(self):
+        for text, failed in FORMATS:
+            run = json.loads(self.sim("--seed", 1, "--json", *self.suite(text), status=1).stdout)
+            self.assertEqual(run.get("failed_tests"), failed)
+            self.assertEqual(run["signature"], f"test: {next(iter(failed))}" if failed else
+                             "always: the test on # exits with status #: is wrong")
+        self.sim("--seed", 1, *self.suite("1..1\nnot ok 1 - a", 0), status=1)
+
+    def test_no_test_is_not_ok(self):
+        for text, status in [("testing: warning: no tests to run\nPASS", 0), ("--- SKIP: TestA (0.00s)\nPASS", 0),
+                             ("test result: ok. 0 passed; 0 failed; 0 ignored", 0), ("== 3 deselected in 0.01s ==", 5),
+                             ("Ran 0 tests in 0.000s\n\nOK", 0), ("[  PASSED  ] 0 tests.", 0), ("1..0", 0)]:
+            self.assertIn("no test ran", self.sim(*self.suite(text, status), status=4).stderr)
+        self.assertIn("no test ran", self.sim(*self.suite("1..0", 0), "-test.paniconexit0", status=0).stderr)
+        self.assertEqual(len(self.search(*self.suite("a: test", 0), "--list", status=0)[0]), 1)
+
+    def test_known_has_to_cover_every_test(self):
+        words = self.suite("--- FAIL: TestA (0.00s)\n--- FAIL: TestB (0.00s)\nFAIL")
+        runs, _ = self.search("--seeds", "2..2", *self.known("test: TestA"), *words, status=1)
+        self.assertEqual(runs[0]["signature"], "test: TestB")
+        again = execute("sh", "-c", runs[0]["replay"] + " --json", cwd=self.folder)
+        self.assertEqual(json.loads(again.stdout)["signature"], "test: TestB")
+        for given in ([runs[0]["plan"]], ["--seed", 2, *self.known("test: TestA"), *words]):
+            done = self.sim("--json", *given, name="octo-min", status=0)
+            self.assertEqual(json.loads(done.stdout)["signature"], "test: TestB")
+        for name, jobs in (("octo-sim", 2), ("octo-farm", 1)):
+            self.sim("--seeds", "1..2", "--jobs", jobs, *self.known("test: TestA"), *words, name=name, status=1)
+            self.sim("--seeds", "1..2", "--jobs", jobs, *self.known("test: Test[AB]"), *words, name=name, status=0)
+        crashes = self.suite("--- FAIL: TestA (0.00s)\npanic: elsewhere", 2)
+        self.sim("--seeds", "2..2", *self.known("test: TestA"), *crashes, status=1)
+
+    def test_check_is_named_and_keeps_released_entries(self):
+        self.suite(GO)
+        self.scenario(check="$OCTO_FILES/suite")
+        self.assertEqual(self.run_seed("--record", self.home / "a.plan")["signature"], "test: TestExpiry2/short")
+        old = "always: the command 'check' on # exits with status #: FAIL"
+        for entry in (old, old + "; scenario test", "test: TestExpiry2/*"):
+            self.sim("test.yaml", "--seeds", "1..1", *self.known(entry), status=0)
+        plan = self.home / "a.plan"
+        plan.write_text(re.sub("(?m)^expect .*", "expect " + old, plan.read_text()))
+        self.assertEqual(json.loads(self.sim(plan, "--json", status=1).stdout)["signature"], old)
+
+    def test_fixed_needs_the_test_to_pass(self):
+        def answer(text):
+            return json.loads(self.sim("--verify", "../bug.plan", "--no-search", "--json", *self.suite(text, 0, "new")).stdout)["answer"]
+
+        self.sim("--seed", 2, "-q", "-o", "../bug.plan", *self.suite("--- FAIL: TestA (0.00s)"), name="octo-min", status=0)
+        self.assertEqual(answer("--- PASS: TestA (0.00s)\nPASS"), "fixed")
+        for text in ("--- SKIP: TestA (0.00s)\n--- PASS: TestB (0.00s)\nPASS", "PASS"):
+            self.assertEqual(answer(text), "cannot_tell")
+        quiet = self.suite("FAIL: test_a (m.C.test_a)\nRan 2 tests in 0.001s\n\nFAILED (failures=1)")
+        self.sim("--seed", 2, "-q", "-o", "../bug.plan", *quiet, name="octo-min", status=0)
+        self.assertEqual(answer("Ran 2 tests in 0.001s\n\nOK"), "fixed")
+        self.assertEqual(answer("Ran 2 tests in 0.001s\n\nOK (skipped=1)"), "cannot_tell")
+
+    def lease(self, name, ms):
+        self.needs("cc")
+        (self.folder / "lease.c").write_text(LEASE)
+        self.assertEqual(execute("cc", f"-DLEASE_MS={ms}", "-o", name, "lease.c", cwd=self.folder).returncode, 0)
+        return "--", f"./{name}"
+
+    def test_stalls(self):
+        words = self.lease("lease", 50)
+        runs, summary = self.search("--seeds", "1..9", *words, status=1)
+        finding = summary["tests"]["test: TestLease"]
+        self.assertEqual(len(runs), 9)
+        self.assertTrue(40e6 <= finding["stall_ns"] <= 100e6, finding)
+        self.assertRegex(self.sim("--seeds", "1..9", *words, status=1).stderr,
+                         r"only with a stall.*--stall 0.*\nseed \d: TestLease fails .* with stalls of \d+ ms\n.*it has expired")
+        for limit in ("0", "15ms"):
+            self.sim("--seeds", "1..9", "--stall", limit, *words, status=0)
+        story = self.sim(finding["plan"], "-o", "../bug.plan", name="octo-min", status=0).stdout
+        self.assertTrue(40 <= int(re.search(r"fails if stalled for (\d+) ms", story)[1]) <= 55, story)
+        self.assertIn("still fails", self.sim("--verify", "../bug.plan", "--jobs", 1, *words, status=1).stdout)
+        self.sim("--verify", "../bug.plan", "--no-search", "--jobs", 1, *self.lease("long", 500), status=0)
+
+    def test_faults_that_miss_the_check(self):
+        self.lease("lease", 50)
+        self.scenario(check="exec $OCTO_FILES/lease", time="3s", more="faults: {pause: on}\n")
+        self.assertIn("never reach 'check'", self.sim("test.yaml", "--seeds", "1..3", "--fail-on-warning", status=1).stdout)
+
+    def test_temporary_binary_is_kept(self):
+        built = self.folder / "go-build1"
+        built.mkdir()
+        for status in (0, 1):
+            (built / "a.test").write_text(f"#!/bin/sh\nexit {status}\n")
+            (built / "a.test").chmod(0o755)
+            runs, _ = self.search("--seeds", "1..1", "--", built / "a.test", status=status)
+            self.assertEqual(len(list(self.cache.glob("tests/*/a.test"))), status)
+        (built / "a.test").unlink()
+        self.sim(runs[0]["plan"], "--strict", status=1)
+
+    def test_secrets(self):
+        secret = {"API_TOKEN": "hunter2-4711"}
+        (self.folder / ".env").write_text("A=1\n")
+        words = "--", "sh", "-c", '. ./.env; echo "${#API_TOKEN}$OTHER"; exit 1'
+        packed = self.sim("--seed", 1, "--record", "../a.plan", "--pack", "../a.bundle", *words, env=secret, status=1)
+        self.assertRegex(packed.stderr, r"bytes .*/project/\.env\n(.|\n)*leaves out .*API_TOKEN")
+        self.sim("--seeds", "1..1", "--jobs", 1, "--db", "../farm.db", *words, name="octo-farm", env=secret, status=1)
+        for path in self.home.rglob("*"):
+            self.assertFalse(path.is_file() and b"hunter2" in path.read_bytes(), path)
+        for saved in ("../a.plan", "../a.bundle"):
+            same = self.sim(saved, env={**secret, "OTHER": "x"}, status=1)
+            self.assertEqual(same.stdout, "12\n")
+            self.assertNotIn("differs", same.stderr)
+            other = self.sim(saved, status=1)
+            self.assertEqual(other.stdout, "0\n")
+            self.assertRegex(other.stderr, "differs from the recorded one.*not set: API_TOKEN")
+
+    def test_real_unittest(self):
+        (self.folder / "test_a.py").write_text("import socket, unittest\nclass A(unittest.TestCase):\n"
+                                               "    def test_ok(self): pass\n"
+                                               "    def test_db(self): socket.create_connection(('127.0.0.1', 5432))\n")
+        done = self.sim("--seeds", "2..2", "--", os.path.realpath(sys.executable), "-m", "unittest", status=1)
+        self.assertRegex(done.stderr, r"test_a.A.test_db fails.*\n  ConnectionRefusedError(.|\n)*asked 127.0.0.1:5432 in vain"
+                                      r"(.|\n)*the schedule is not the cause")
+        self.assertIn("test_ok", done.stdout)
+
+
+if __name__ == "__main__":
+    unittest.main()
