@@ -40,7 +40,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/sockets.c', 'linux/splice.c', 'linux/stacks.c', 'linux/stand_ins.c', 'linux/start_calls.c', 'linux/starts.c',
     'linux/timers.c', 'linux/transfers.c', 'linux/tree.c', 'linux/unix.c', 'linux/waits.c', 'linux/xattrs.c',
     'linux/clues.c', 'linux/disk_faults.c', 'linux/stalls.c',
-    'logs/sanitizers.c', 'logs/sdk_lines.c', 'logs/test_lines.c',
+    'logs/sanitizers.c', 'logs/sdk_lines.c', 'logs/test_lines.c', 'logs/test_patterns.c',
     'phases/census.c', 'phases/commands.c', 'phases/phases.c', 'phases/recovery.c', 'phases/serving.c',
     'phases/setup.c', 'phases/shared_start.c', 'phases/streaks.c',
     'phases/supervisor.c', 'phases/trial.c',

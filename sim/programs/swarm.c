@@ -214,7 +214,7 @@ void programs_draw(struct octo_world *world)
         tuning->engine_values[PROGRAMS_TIME] + strategy_draw(world);
     rates_draw(world);
     strategy_rates(world);
-    swarm->faults_from_ns = octo_min_u64(FAULTS_FROM_NS, time / 4);
+    swarm->faults_from_ns = has(world, PROGRAMS_TEST) ? 0 : octo_min_u64(FAULTS_FROM_NS, time / 4);
     swarm->faults_to_ns = time;
     if (programs_have_disks(&world->options))
         disks_draw(world, tests_storage(world));

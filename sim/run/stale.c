@@ -66,9 +66,9 @@ static void variables_compare(const struct run_request *request, struct run_resu
         result->replay.variables, sizeof result->replay.variables,
         "this run differs from the recorded one, whose trace hash was %016" PRIx64
         "; the environment may be the cause, because the plan has only the names of some "
-        "variables%s: %.600s%s",
+        "variables%s: %.240s%s",
         hash, unset[0] != '\0' ? ", and these are not set" : "", unset[0] != '\0' ? unset : names,
-        strlen(unset[0] != '\0' ? unset : names) > 600 ? " ..." : "");
+        strlen(unset[0] != '\0' ? unset : names) > 240 ? " ..." : "");
     free(names);
     free(unset);
 }
@@ -126,8 +126,9 @@ void stale_find(const struct run_request *request, const struct octo_world *worl
                        "the expected failure is gone, and the plan does not list its commands: "
                        "either the bug is fixed or the workload has changed");
     }
+    if (result->replay.stale[0] == '\0')
+        variables_compare(request, result);
     programs_compare(request, result);
-    variables_compare(request, result);
     stale_note_take(plan, result);
     result->replay.strict = request->strict;
 }

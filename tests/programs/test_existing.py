@@ -198,6 +198,14 @@ class Existing(Case):
         self.assertIn("still fails", self.sim("--verify", "../bug.plan", "--jobs", 1, *words, status=1).stdout)
         self.sim("--verify", "../bug.plan", "--no-search", "--jobs", 1, *self.lease("long", 500), status=0)
 
+    def test_pauses_replay(self):
+        words = self.lease("lease", 20)
+        for seed in (1, 3, 4):
+            run = json.loads(self.sim("--seed", seed, "--json", "--record", "../a.plan", *words).stdout)
+            self.assertGreater(run["faults"]["pause"], 0)
+            again = json.loads(self.sim("../a.plan", "--json", "--strict").stdout)
+            self.assertEqual((again["hash"], again["stale"]), (run["hash"], None))
+
     def test_faults_that_miss_the_check(self):
         self.lease("lease", 50)
         self.scenario(check="exec $OCTO_FILES/lease", time="3s", more="faults: {pause: on}\n")

@@ -7,6 +7,8 @@
 
 #define IDLE_CPU_NS   OCTO_MS /* A shell that starts `sleep` takes a tenth of this. */
 #define CHECK_LONG_NS (100 * OCTO_MS)
+#define PAUSE_LEAD_NS (OCTO_MS / 2)
+#define PAUSE_LOOK_NS (50 * OCTO_MS)
 #define PEERS_SHOWN   3u
 
 /* ---- The start ------------------------------------------------------------------------------- */
@@ -55,10 +57,18 @@ void test_start(struct octo_world *world)
     pause_schedule(world, world->now);
 }
 
+/* A pause while all threads sleep would delay nothing, so it waits until one is about to wake. */
 void test_pause(struct octo_world *world, octo_time_ns length_ns)
 {
+    const octo_time_ns wake = linux_next_wake(run_of(world)->model);
+
     if (world->quiet)
         return;
+    if (wake > world->now + PAUSE_LEAD_NS) {
+        world_at(world, octo_min_u64(wake - PAUSE_LEAD_NS, world->now + PAUSE_LOOK_NS),
+                 ITEM_TEST_PAUSE, TEST_NODE, length_ns);
+        return;
+    }
     (void)fault_inject(world, &(struct fault){.origin = FROM_POLICY,
                                               .action = OCTO_SIM_PAUSE,
                                               .kind = OCTO_FAULT_PAUSE,

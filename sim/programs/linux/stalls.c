@@ -78,6 +78,18 @@ bool linux_pause_draw(struct linux_model *model, octo_time_ns *gap_ns, octo_time
     return true;
 }
 
+octo_time_ns linux_next_wake(const struct linux_model *model)
+{
+    octo_time_ns next = model->computers[TEST_NODE]->timers_due;
+
+    for (const struct process *process = model->computers[TEST_NODE]->processes; process != NULL;
+         process = process->next) {
+        for (const struct thread *thread = process->threads; thread != NULL; thread = thread->next)
+            next = octo_min_u64(next, thread->wake);
+    }
+    return next;
+}
+
 /* ---- Threads --------------------------------------------------------------------------------- */
 
 /* Go's monitor thread sleeps all the time, and no test waits for it. */

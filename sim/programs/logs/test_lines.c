@@ -1,199 +1,12 @@
 #include "sim/programs/logs/test_lines.h"
 
+#include "sim/programs/logs/test_patterns.h"
+
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#define LINE_BYTES 1024u /* The rest of a line is ignored. */
-#define STEPS_MAX  20000 /* of one match, so that no line takes long */
-
-enum format { GO = 1, LIBTEST, PYTEST, UNITTEST, GTEST, TAP };
-
-enum event {
-    /* These are about the test that the line names, or else about the current one. */
-    BEGINS,
-    RESUMES,
-    SPEAKS,
-    SUSPENDS,
-    PASSES,
-    SKIPS,
-    FAILS,
-    /* These are about messages. */
-    SAYS,
-    THREAD_PANICS,
-    PANICS,
-    PANICS_IN_TEST,
-    TRACEBACK,
-    SILENCE, /* What follows belongs to no test. */
-    NOISE,
-    /* These are about all tests. */
-    FAILS_UNNAMED,
-    STOPS_EARLY,
-    FINDS_NONE,
-    BINARY_PASSES,
-    SOME_RAN,
-    COUNTS,
-    COUNTS_ALL,
-    COUNTS_SKIPS,
-    PLANS,
-};
-
 enum rank { RANK_LOG = 1, RANK_COMPLAINT, RANK_ASSERTION, RANK_PANIC };
-
-/* A pattern matches a whole line. `*` is any text, `@` a word, `%` a number and `~` any spaces.
- * `{}` encloses the name of a test, and `<>` a message or, for unittest, the name of a method. The
- * first row that matches applies. */
-static const struct row {
-    enum format format;
-    enum event event;
-    const char *pattern;
-} rows[] = {
-    {GO, BEGINS, "~=== RUN ~{@}"},
-    {GO, RESUMES, "~=== CONT ~{@}"},
-    {GO, SPEAKS, "~=== NAME ~{@}"},
-    {GO, SUSPENDS, "~=== PAUSE ~{@}"},
-    {GO, FAILS, "*--- FAIL: {@} (*s)"},
-    {GO, PASSES, "*--- PASS: {@} (*s)"},
-    {GO, SKIPS, "*--- SKIP: {@} (*s)"},
-    {GO, RESUMES, "  {Test@} (%*s)"}, /* after a timeout */
-    {GO, SAYS, " ~<@.go:%:*>"},
-    {GO, NOISE, " ~Error Trace: *"},
-    {GO, NOISE, " ~/@.go:%"},
-    {GO, NOISE, " ~Test: ~Test@"},
-    {GO, PANICS_IN_TEST, "<panic: *> [recovered*]"},
-    {GO, PANICS, "<panic: *>"},
-    {GO, PANICS, "<fatal error: *>"},
-    {GO, FINDS_NONE, "testing: warning: no tests to run"},
-    {GO, BINARY_PASSES, "~PASS"},
-
-    {LIBTEST, COUNTS, "test result: *. % passed; % failed*"},
-    {LIBTEST, PASSES, "test {@}* ... ok"},
-    {LIBTEST, FAILS, "test {@} ... FAILED*"},
-    {LIBTEST, FAILS, "test {@} - should panic ... FAILED*"},
-    {LIBTEST, FAILS, "{@} --- FAILED"},
-    {LIBTEST, SKIPS, "test {@}* ... ignored*"},
-    {LIBTEST, BEGINS, "test {@} ...*"}, /* Its output comes before its result. */
-    {LIBTEST, SPEAKS, "---- {@} stdout ----"},
-    {LIBTEST, THREAD_PANICS, "thread '{*}' *<panicked at *>"},
-    {LIBTEST, SAYS, "<Error: *>"},
-    {LIBTEST, SAYS, "note: <test did not panic*>"},
-    {LIBTEST, SILENCE, "failures:"},
-    {LIBTEST, FAILS, "FAILED"},
-
-    {PYTEST, FAILS, "FAILED {@::@[*]} - <*>"},
-    {PYTEST, FAILS, "FAILED {@::@} - <*>"},
-    {PYTEST, FAILS, "FAILED {@::*}"},
-    {PYTEST, FAILS, "ERROR {@.py::@[*]} - <*>"},
-    {PYTEST, FAILS, "ERROR {@.py::@} - <*>"},
-    {PYTEST, FAILS, "ERROR {@.py::*}"},
-    {PYTEST, FAILS, "{@.py::*} FAILED*"},
-    {PYTEST, FAILS_UNNAMED, "ERROR @.py"},
-    {PYTEST, FAILS_UNNAMED, "ERROR @.py - *"},
-    {PYTEST, PASSES, "PASSED {@::*}"},
-    {PYTEST, PASSES, "{@.py::*} PASSED*"},
-    {PYTEST, PASSES, "[gw%] [*] PASSED {*}"},
-    {PYTEST, SPEAKS, "_@ ERROR at @ of {*} _@"},
-    {PYTEST, SPEAKS, "_@ {*} _@"},
-    {PYTEST, SAYS, "E   ~<*>"},
-    {PYTEST, STOPS_EARLY, "!* stopping after % failures !*"},
-    {PYTEST, FINDS_NONE, "*no tests ran in %.%s*"},
-    {PYTEST, COUNTS, "*% passed* in %.%s*"},
-    {PYTEST, COUNTS, "*% failed* in %.%s*"},
-    {PYTEST, COUNTS, "*% skipped* in %.%s*"},
-    {PYTEST, FINDS_NONE, "*% deselected* in %.%s*"},
-
-    {UNITTEST, FAILS, "FAIL: <@> ({@})*"},
-    {UNITTEST, FAILS, "ERROR: <test@> ({@})*"},
-    {UNITTEST, FAILS, "ERROR: <setUp@> ({@})"},
-    {UNITTEST, FAILS, "ERROR: <tearDown@> ({@})"},
-    {UNITTEST, FAILS, "UNEXPECTED SUCCESS: <@> ({@})"},
-    {UNITTEST, PASSES, "<@> ({@.@}) ... ok"},
-    {UNITTEST, SKIPS, "<@> ({@.@}) ... skipped *"},
-    {UNITTEST, BEGINS, "<@> ({@.@}) ...*"},
-    {UNITTEST, BEGINS, "<test@> ({@.@})"}, /* Its docstring follows. */
-    {UNITTEST, PASSES, "* ... ok"},
-    {UNITTEST, PASSES, "ok"}, /* also of libtest */
-    {UNITTEST, TRACEBACK, "Traceback (most recent call last):"},
-    {UNITTEST, COUNTS_ALL, "Ran % test* in %.%s"},
-    {UNITTEST, COUNTS_SKIPS, "OK (*=%)"},
-    {UNITTEST, COUNTS_SKIPS, "FAILED (*=%)"},
-
-    {GTEST, BEGINS, "[ RUN      ] {@}"},
-    {GTEST, PASSES, "*[       OK ] {@} (% ms)"},
-    {GTEST, SKIPS, "*[  SKIPPED ] {@} (% ms)"},
-    {GTEST, FAILS, "*[  FAILED  ] {@.@}, where *"},
-    {GTEST, FAILS, "*[  FAILED  ] {@.@} (% ms)"},
-    {GTEST, FAILS, "[  FAILED  ] {@.@}"},
-    {GTEST, SAYS, "<*: Failure>"},
-    {GTEST, FINDS_NONE, "[  PASSED  ] 0 tests."},
-    {GTEST, SOME_RAN, "[  PASSED  ] % test*"},
-
-    {TAP, SILENCE, "~not ok * # TODO*"},
-    {TAP, SILENCE, "~not ok * # todo*"},
-    {TAP, SKIPS, "~ok {%}* # SKIP*"},
-    {TAP, SKIPS, "~ok {%}* # skip*"},
-    {TAP, FAILS, "~not ok % - {*} # *"},
-    {TAP, FAILS, "~not ok % - {*}"},
-    {TAP, FAILS, "~not ok % {*}"},
-    {TAP, FAILS, "~not ok {%}"},
-    {TAP, PASSES, "~ok % - {*} # *"},
-    {TAP, PASSES, "~ok % - {*}"},
-    {TAP, PASSES, "~ok % {*}"},
-    {TAP, PASSES, "~ok {%}"},
-    {TAP, FINDS_NONE, "1..0"},
-    {TAP, FINDS_NONE, "1..0 # *"},
-    {TAP, PLANS, "1..%"},
-    {TAP, FAILS_UNNAMED, "Bail out!*"},
-    {TAP, SILENCE, "~# Subtest*"},
-    {TAP, SAYS, "~#~<*>"},
-    {TAP, SAYS, " ~message: <*>"},
-    {TAP, SAYS, " ~error: <*>"},
-};
-
-/* ---- Patterns -------------------------------------------------------------------------------- */
-
-struct match {
-    const char *marks[4]; /* the places of { } < >, or NULL */
-    int steps;
-};
-
-static bool wildcard_takes(char wildcard, char letter)
-{
-    return letter != '\0' && (wildcard == '*' || (wildcard == '@' && letter != ' ') ||
-                              (wildcard == '%' && isdigit((unsigned char)letter)));
-}
-
-/* `*` takes as little as it can, and the other wildcards as much. */
-static bool matches(const char *pattern, const char *text, struct match *match)
-{
-    static const char marks[] = "{}<>";
-
-    for (; *pattern != '\0' && strchr("*@%", *pattern) == NULL; pattern++) {
-        const char *const mark = strchr(marks, *pattern);
-        if (mark != NULL)
-            match->marks[mark - marks] = text;
-        else if (*pattern == '~')
-            text += strspn(text, " ");
-        else if (*pattern != *text++)
-            return false;
-    }
-    if (*pattern == '\0')
-        return *text == '\0';
-    size_t most = 0;
-    while (wildcard_takes(*pattern, text[most]))
-        most++;
-    for (size_t i = 0; i < most + (*pattern == '*') && match->steps++ < STEPS_MAX; i++) {
-        if (matches(pattern + 1, text + (*pattern == '*' ? i : most - i), match))
-            return true;
-    }
-    return false;
-}
-
-static void part_copy(const char *const *marks, char part[LINE_BYTES])
-{
-    (void)snprintf(part, LINE_BYTES, "%.*s", marks[0] != NULL ? (int)(marks[1] - marks[0]) : 0,
-                   marks[0] != NULL ? marks[0] : "");
-}
 
 /* Returns the size of the longest start of a text that has at most `most` bytes, and whole
  * characters. */
@@ -564,25 +377,21 @@ bool test_reader_line(struct test_reader *reader, const char *whole)
     char line[LINE_BYTES], name[LINE_BYTES], message[LINE_BYTES];
 
     (void)snprintf(line, sizeof line, "%.*s", (int)start_size(whole, sizeof line - 1), whole);
-    for (const struct row *row = rows; row < rows + sizeof rows / sizeof rows[0]; row++) {
-        struct match match = {.steps = 0};
-        if (!matches(row->pattern, line, &match))
-            continue;
-        part_copy(match.marks, name);
-        part_copy(match.marks + 2, message);
-        if (row->event < SAYS || row->event > NOISE || row->event == THREAD_PANICS)
-            draft_end(reader);
-        if (row->event < SAYS)
-            return test_follow(reader, row, name, message);
-        if (row->event == THREAD_PANICS)
-            thread_panics(reader, name, message);
-        else if (row->event <= NOISE)
-            message_follow(reader, row, line, message);
-        else
-            suite_follow(reader, row->event, line);
+    const struct row *const row = test_pattern_find(line, name, message);
+    if (row == NULL) {
+        text_follow(reader, line);
         return false;
     }
-    text_follow(reader, line);
+    if (row->event < SAYS || row->event > NOISE || row->event == THREAD_PANICS)
+        draft_end(reader);
+    if (row->event < SAYS)
+        return test_follow(reader, row, name, message);
+    if (row->event == THREAD_PANICS)
+        thread_panics(reader, name, message);
+    else if (row->event <= NOISE)
+        message_follow(reader, row, line, message);
+    else
+        suite_follow(reader, row->event, line);
     return false;
 }
 

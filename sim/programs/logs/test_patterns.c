@@ -1,0 +1,181 @@
+#include "sim/programs/logs/test_patterns.h"
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+
+#define STEPS_MAX 20000 /* of one match, so that no line takes long */
+
+/* A pattern matches a whole line. `*` is any text, `@` a word, `%` a number and `~` any spaces.
+ * `{}` encloses the name of a test, and `<>` a message or, for unittest, the name of a method. The
+ * first row that matches applies. */
+static const struct row rows[] = {
+    {GO, BEGINS, "~=== RUN ~{@}"},
+    {GO, RESUMES, "~=== CONT ~{@}"},
+    {GO, SPEAKS, "~=== NAME ~{@}"},
+    {GO, SUSPENDS, "~=== PAUSE ~{@}"},
+    {GO, FAILS, "*--- FAIL: {@} (*s)"},
+    {GO, PASSES, "*--- PASS: {@} (*s)"},
+    {GO, SKIPS, "*--- SKIP: {@} (*s)"},
+    {GO, RESUMES, "  {Test@} (%*s)"}, /* after a timeout */
+    {GO, SAYS, " ~<@.go:%:*>"},
+    {GO, NOISE, " ~Error Trace: *"},
+    {GO, NOISE, " ~/@.go:%"},
+    {GO, NOISE, " ~Test: ~Test@"},
+    {GO, PANICS_IN_TEST, "<panic: *> [recovered*]"},
+    {GO, PANICS, "<panic: *>"},
+    {GO, PANICS, "<fatal error: *>"},
+    {GO, FINDS_NONE, "testing: warning: no tests to run"},
+    {GO, BINARY_PASSES, "~PASS"},
+
+    {LIBTEST, COUNTS, "test result: *. % passed; % failed*"},
+    {LIBTEST, PASSES, "test {@}* ... ok"},
+    {LIBTEST, FAILS, "test {@} ... FAILED*"},
+    {LIBTEST, FAILS, "test {@} - should panic ... FAILED*"},
+    {LIBTEST, FAILS, "{@} --- FAILED"},
+    {LIBTEST, SKIPS, "test {@}* ... ignored*"},
+    {LIBTEST, BEGINS, "test {@} ...*"}, /* Its output comes before its result. */
+    {LIBTEST, SPEAKS, "---- {@} stdout ----"},
+    {LIBTEST, THREAD_PANICS, "thread '{*}' *<panicked at *>"},
+    {LIBTEST, SAYS, "<Error: *>"},
+    {LIBTEST, SAYS, "note: <test did not panic*>"},
+    {LIBTEST, SILENCE, "failures:"},
+    {LIBTEST, FAILS, "FAILED"},
+
+    {PYTEST, FAILS, "FAILED {@::@[*]} - <*>"},
+    {PYTEST, FAILS, "FAILED {@::@} - <*>"},
+    {PYTEST, FAILS, "FAILED {@::*}"},
+    {PYTEST, FAILS, "ERROR {@.py::@[*]} - <*>"},
+    {PYTEST, FAILS, "ERROR {@.py::@} - <*>"},
+    {PYTEST, FAILS, "ERROR {@.py::*}"},
+    {PYTEST, FAILS, "{@.py::*} FAILED*"},
+    {PYTEST, FAILS_UNNAMED, "ERROR @.py"},
+    {PYTEST, FAILS_UNNAMED, "ERROR @.py - *"},
+    {PYTEST, PASSES, "PASSED {@::*}"},
+    {PYTEST, PASSES, "{@.py::*} PASSED*"},
+    {PYTEST, PASSES, "[gw%] [*] PASSED {*}"},
+    {PYTEST, SPEAKS, "_@ ERROR at @ of {*} _@"},
+    {PYTEST, SPEAKS, "_@ {*} _@"},
+    {PYTEST, SAYS, "E   ~<*>"},
+    {PYTEST, STOPS_EARLY, "!* stopping after % failures !*"},
+    {PYTEST, FINDS_NONE, "*no tests ran in %.%s*"},
+    {PYTEST, COUNTS, "*% passed* in %.%s*"},
+    {PYTEST, COUNTS, "*% failed* in %.%s*"},
+    {PYTEST, COUNTS, "*% skipped* in %.%s*"},
+    {PYTEST, FINDS_NONE, "*% deselected* in %.%s*"},
+
+    {UNITTEST, FAILS, "FAIL: <@> ({@})*"},
+    {UNITTEST, FAILS, "ERROR: <test@> ({@})*"},
+    {UNITTEST, FAILS, "ERROR: <setUp@> ({@})"},
+    {UNITTEST, FAILS, "ERROR: <tearDown@> ({@})"},
+    {UNITTEST, FAILS, "UNEXPECTED SUCCESS: <@> ({@})"},
+    {UNITTEST, PASSES, "<@> ({@.@}) ... ok"},
+    {UNITTEST, SKIPS, "<@> ({@.@}) ... skipped *"},
+    {UNITTEST, BEGINS, "<@> ({@.@}) ...*"},
+    {UNITTEST, BEGINS, "<test@> ({@.@})"}, /* Its docstring follows. */
+    {UNITTEST, PASSES, "* ... ok"},
+    {UNITTEST, PASSES, "ok"}, /* also of libtest */
+    {UNITTEST, TRACEBACK, "Traceback (most recent call last):"},
+    {UNITTEST, COUNTS_ALL, "Ran % test* in %.%s"},
+    {UNITTEST, COUNTS_SKIPS, "OK (*=%)"},
+    {UNITTEST, COUNTS_SKIPS, "FAILED (*=%)"},
+
+    {GTEST, BEGINS, "[ RUN      ] {@}"},
+    {GTEST, PASSES, "*[       OK ] {@} (% ms)"},
+    {GTEST, SKIPS, "*[  SKIPPED ] {@} (% ms)"},
+    {GTEST, FAILS, "*[  FAILED  ] {@.@}, where *"},
+    {GTEST, FAILS, "*[  FAILED  ] {@.@} (% ms)"},
+    {GTEST, FAILS, "[  FAILED  ] {@.@}"},
+    {GTEST, SAYS, "<*: Failure>"},
+    {GTEST, FINDS_NONE, "[  PASSED  ] 0 tests."},
+    {GTEST, SOME_RAN, "[  PASSED  ] % test*"},
+
+    {TAP, SILENCE, "~not ok * # TODO*"},
+    {TAP, SILENCE, "~not ok * # todo*"},
+    {TAP, SKIPS, "~ok {%}* # SKIP*"},
+    {TAP, SKIPS, "~ok {%}* # skip*"},
+    {TAP, FAILS, "~not ok % - {*} # *"},
+    {TAP, FAILS, "~not ok % - {*}"},
+    {TAP, FAILS, "~not ok % {*}"},
+    {TAP, FAILS, "~not ok {%}"},
+    {TAP, PASSES, "~ok % - {*} # *"},
+    {TAP, PASSES, "~ok % - {*}"},
+    {TAP, PASSES, "~ok % {*}"},
+    {TAP, PASSES, "~ok {%}"},
+    {TAP, FINDS_NONE, "1..0"},
+    {TAP, FINDS_NONE, "1..0 # *"},
+    {TAP, PLANS, "1..%"},
+    {TAP, FAILS_UNNAMED, "Bail out!*"},
+    {TAP, SILENCE, "~# Subtest*"},
+    {TAP, SAYS, "~#~<*>"},
+    {TAP, SAYS, " ~message: <*>"},
+    {TAP, SAYS, " ~error: <*>"},
+};
+
+struct match {
+    const char *marks[4]; /* the places of { } < >, or NULL */
+    int steps;
+};
+
+static size_t wildcard_most(char wildcard, const char *text)
+{
+    return wildcard == '*'   ? strlen(text)
+           : wildcard == '@' ? strcspn(text, " ")
+                             : strspn(text, "0123456789");
+}
+
+/* Most lines match nothing, so this spares the attempts that would fail at their first byte. */
+static bool may_follow(char next, char letter)
+{
+    return next == letter || next == '{' || next == '}' || next == '<' || next == '>' ||
+           next == '~' || next == '*' || next == '@' ||
+           (next == '%' && letter >= '0' && letter <= '9');
+}
+
+/* `*` takes as little as it can, and the other wildcards as much. */
+static bool matches(const char *pattern, const char *text, struct match *match)
+{
+    static const char marks[] = "{}<>";
+
+    for (; *pattern != '\0' && strchr("*@%", *pattern) == NULL; pattern++) {
+        const char *const mark = strchr(marks, *pattern);
+        if (mark != NULL)
+            match->marks[mark - marks] = text;
+        else if (*pattern == '~')
+            text += strspn(text, " ");
+        else if (*pattern != *text++)
+            return false;
+    }
+    if (*pattern == '\0')
+        return *text == '\0';
+    const size_t most = wildcard_most(*pattern, text);
+    for (size_t i = 0; i < most + (*pattern == '*') && match->steps < STEPS_MAX; i++) {
+        const char *const rest = text + (*pattern == '*' ? i : most - i);
+        if (!may_follow(pattern[1], *rest))
+            continue;
+        match->steps++;
+        if (matches(pattern + 1, rest, match))
+            return true;
+    }
+    return false;
+}
+
+static void part_copy(const char *const *marks, char part[LINE_BYTES])
+{
+    (void)snprintf(part, LINE_BYTES, "%.*s", marks[0] != NULL ? (int)(marks[1] - marks[0]) : 0,
+                   marks[0] != NULL ? marks[0] : "");
+}
+
+const struct row *test_pattern_find(const char *line, char name[LINE_BYTES],
+                                    char message[LINE_BYTES])
+{
+    for (const struct row *row = rows; row < rows + sizeof rows / sizeof rows[0]; row++) {
+        struct match match = {.steps = 0};
+        if (!matches(row->pattern, line, &match))
+            continue;
+        part_copy(match.marks, name);
+        part_copy(match.marks + 2, message);
+        return row;
+    }
+    return NULL;
+}
