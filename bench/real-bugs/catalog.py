@@ -13,10 +13,11 @@ REGISTRIES = ("pypi", "npm", "go", "cargo", "maven", "conda")
 RELEASES = ("buggy", "fixed")
 SCENARIO = "scenario.yaml"
 MANIFEST = "test.toml"
+FLAKY = "flaky"  # the kind whose tests are those of the projects themselves
 MANIFEST_KEYS: dict[str, type] = {
     "bugs": list, "debian": list, "pypi": list, "npm": list, "npm-before": datetime.date, "go": list,
     "go-programs": list, "go-replace": list, "go-tags": list, "cgo": bool, "cargo": dict, "opt-level": int,
-    "maven": list, "conda": list, "build": str, "override": dict}
+    "maven": list, "conda": list, "build": str, "command": str, "override": dict}
 
 
 class Problem(Exception):
@@ -33,6 +34,10 @@ class Bug:
     def is_set_aside(self) -> bool:
         return bool(self.entry.get("set-aside"))
 
+    @property
+    def is_flaky(self) -> bool:
+        return self.folder.name == FLAKY
+
 
 @dataclasses.dataclass(frozen=True)
 class Test:
@@ -41,7 +46,7 @@ class Test:
     package: str
     version: str
     manifest: Table
-    scenario: pathlib.Path
+    scenario: pathlib.Path | None  # A flaky test has a command instead.
     own: Files
     driver: Files
 
@@ -115,9 +120,11 @@ def test_read(bug: Bug, release: str) -> Test:
     manifest |= overrides.get(bug.name, {}) | overrides.get(version, {})
     sharing = manifest.pop("bugs", [])
     scenario = folder / f"{bug.name}.yaml" if (folder / f"{bug.name}.yaml").exists() else folder / SCENARIO
-    if not scenario.exists():
+    if bug.is_flaky != ("command" in manifest):
+        raise Problem(f"{folder / MANIFEST}: the tests of the kind '{FLAKY}' need a 'command', and no others take one")
+    if not bug.is_flaky and not scenario.exists():
         raise Problem(f"{scenario} is missing")
     left_out = {MANIFEST, SCENARIO, *(f"{name}.yaml" for name in [bug.name, *sharing])}
     own = {name: path for name, path in files_in(folder).items() if name not in left_out}
-    return Test(bug.entry["registry"], bug.entry["package"], version, manifest, scenario, own,
+    return Test(bug.entry["registry"], bug.entry["package"], version, manifest, None if bug.is_flaky else scenario, own,
                 files_in(bug.folder / "driver"))

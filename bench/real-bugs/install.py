@@ -7,6 +7,18 @@ from cache import Cache
 from catalog import SCENARIO, Bug, test_read
 
 CALM = "calm.yaml"
+COMMAND = "command"  # the file with a flaky test's command
+# How a test had to be run before `octo-sim -- COMMAND`. This is the baseline of a flaky test.
+CHECK_SCENARIO = """name: test
+summary: the test passes
+host: programs
+nodes: 1
+mix: none
+programs:
+  node: exec sleep 1000
+  check: exec {}
+  time: 100ms
+"""
 
 
 def layers_link(layers: list[pathlib.Path], folder: pathlib.Path) -> None:
@@ -27,13 +39,16 @@ def install(cache: Cache, bug: Bug, release: str) -> pathlib.Path:
     layers = [layer for layer in (conda, jars, packages.pypi(cache, test, conda), packages.npm(cache, test, conda),
                                   packages.go(cache, test), packages.cargo(cache, test),
                                   packages.java(cache, test, jars)) if layer]
-    script = test.manifest.get("build")
+    script, command = test.manifest.get("build"), " ".join(test.manifest.get("command", "").split())
 
     def programs_make(out: pathlib.Path) -> None:
         layers_link(layers, out)
         packages.files_copy(test.files, out)
+        if bug.is_flaky:
+            packages.source_unpack(test, out)
         if script:
-            packages.execute(["sh", "-ec", script], out, PACKAGE=test.package, VERSION=test.version)
+            packages.execute(["sh", "-ec", script], out, PACKAGE=test.package, VERSION=test.version,
+                             CARGO_TARGET_DIR=str(cache.folder / "cargo"))
 
     # The scenario is a layer of its own, so that an edit of it builds nothing.
     programs = cache.layer("programs", [[layer.parent.name for layer in layers], test.files, script, test.package,
@@ -41,7 +56,11 @@ def install(cache: Cache, bug: Bug, release: str) -> pathlib.Path:
 
     def test_make(out: pathlib.Path) -> None:
         layers_link([programs], out)
-        packages.files_copy({SCENARIO: test.scenario}, out)
-        (out / CALM).write_text(without_faults(test.scenario.read_text()))
+        if test.scenario:
+            packages.files_copy({SCENARIO: test.scenario}, out)
+            (out / CALM).write_text(without_faults(test.scenario.read_text()))
+        else:
+            (out / COMMAND).write_text(command + "\n")
+            (out / SCENARIO).write_text(CHECK_SCENARIO.format(command))
 
-    return cache.layer(f"{bug.name}-{release}", [programs.parent.name, test.scenario, debian], test_make)
+    return cache.layer(f"{bug.name}-{release}", [programs.parent.name, test.scenario or command, debian], test_make)

@@ -20,6 +20,7 @@ from collections.abc import Iterator, Sequence
 
 PR_SET_CHILD_SUBREAPER = 36
 SAMPLE_SECONDS = 0.2
+OUTPUT_SECONDS = 0.01  # New output is sampled sooner, because a whole search may take less than a sample.
 STALL_SECONDS = 600  # A command that uses no CPU time for so long hangs.
 GRACE_SECONDS = 2    # from SIGTERM to SIGKILL
 STOPPED, STALLED = 124, 125  # exit statuses of the supervisor
@@ -115,8 +116,12 @@ def supervise(budget: float, words: list[str]) -> int:
 
     child = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=output)
     ending, used, progressed = os.pidfd_open(child.pid), 0.0, time.monotonic()
+    sampled, size = progressed, 0
     try:
-        while not select.select([0, ending], [], [], SAMPLE_SECONDS)[0]:
+        while not select.select([0, ending], [], [], OUTPUT_SECONDS)[0]:
+            if size == os.fstat(output.fileno()).st_size and time.monotonic() - sampled < SAMPLE_SECONDS:
+                continue
+            sampled, size = time.monotonic(), os.fstat(output.fileno()).st_size
             before, used = used, relay()
             progressed = time.monotonic() if used != before else progressed
             if used > budget or time.monotonic() - progressed > STALL_SECONDS:

@@ -4,6 +4,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+import tempfile
 from collections.abc import Sequence
 
 from cache import Cache, locked
@@ -38,7 +39,7 @@ def files_copy(files: Files, folder: pathlib.Path) -> None:
 
 
 def wanted(test: Test, registry: str, separator: str) -> list[str]:
-    own = [f"{test.package}{separator}{test.version}"] if test.registry == registry else []
+    own = [f"{test.package}{separator}{test.version}"] if test.registry == registry and test.scenario else []
     return own + test.listed(registry)
 
 
@@ -47,6 +48,30 @@ def sources(test: Test, suffix: str) -> Files:
     if not any(name.endswith(suffix) for name in test.own):
         return {}
     return {name: path for name, path in test.files.items() if name.endswith(suffix)}
+
+
+def source_unpack(test: Test, out: pathlib.Path) -> None:
+    """Makes the folder source/, which has the package as its registry serves it, with its tests."""
+    with tempfile.TemporaryDirectory() as name:
+        scratch, release = pathlib.Path(name), f"{test.package}@{test.version}"
+        if test.registry == "go":
+            module = json.loads(execute(["go", "mod", "download", "-json", release], scratch))["Dir"]
+            execute(["cp", "--recursive", "--no-preserve=mode", module, "source"], out)
+            return
+        if test.registry == "cargo":
+            execute(["cargo", "info", release], scratch)  # That downloads the crate.
+            home = pathlib.Path(os.environ.get("CARGO_HOME") or pathlib.Path.home() / ".cargo")
+            archives = sorted(home.glob(f"registry/cache/*/{test.package}-{test.version}.crate"))
+        elif test.registry == "pypi":
+            execute([runtime("python3", None), "-m", "pip", "download", "--quiet", "--no-deps", "--no-binary",
+                     test.package, f"{test.package}=={test.version}"], scratch)
+            archives = sorted(scratch.glob("*.tar.gz"))
+        else:
+            raise Problem("the registry of a flaky test must be go, cargo or pypi")
+        if not archives:
+            raise Problem(f"the download of {release} has left no archive of its sources")
+        (out / "source").mkdir()
+        execute(["tar", "--extract", "--no-same-owner", "--strip-components=1", "--file", archives[0]], out / "source")
 
 
 def runtime(name: str, conda: Layer) -> pathlib.Path:

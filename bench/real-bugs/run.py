@@ -18,10 +18,11 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import TypeVar
 
 from cache import Cache, default_folder
-from catalog import RELEASES, Bug, Problem, bugs_read
-from install import CALM, install
+from catalog import FLAKY, RELEASES, Bug, Problem, bugs_read
+from flaky import baselines, subject_make
+from install import install
 from score import Measurement, Score, Settings, judged
-from subject import LAST_SEED, RUN_SECONDS, Subject
+from subject import LAST_SEED, RUN_SECONDS
 from symptom import Symptom
 
 Result = TypeVar("Result")
@@ -37,6 +38,8 @@ def arguments() -> tuple[argparse.Namespace, list[Bug]]:
     mode("--install", action="store_true", help="only install both releases; needs no BUILD")
     mode("--try", action="store_true", dest="tries", help="only run one seed without faults on both releases")
     mode("--aimed", action="store_true", help="only replay the plans KIND/aimed/NAME.plan on both releases")
+    mode("--baselines", action="store_true",
+         help="only search the flaky tests in two other ways: as the `check` of a scenario, and by native reruns")
     add("--only", action="append", metavar="NAME|KIND", help="this bug or this kind; may be repeated")
     add("--set-aside", action="store_true",
         help="score the set-aside bugs instead, and print only their total; --only then takes only kinds")
@@ -57,8 +60,8 @@ def arguments() -> tuple[argparse.Namespace, list[Bug]]:
         options.build = options.build.resolve()
     if not 0 <= options.first_seed <= LAST_SEED or not 0 < options.seconds < math.inf or options.jobs < 1:
         parser.error("--first-seed must be a seed, and --seconds and --jobs must be positive")
-    if options.set_aside and (options.install or options.tries or options.aimed):
-        parser.error("--set-aside gives only the total score, and takes no --install, --try or --aimed")
+    if options.set_aside and (options.install or options.tries or options.aimed or options.baselines):
+        parser.error("--set-aside gives only the total score, and takes no --install, --try, --aimed or --baselines")
     if any(options.cache.resolve().is_relative_to(folder) for folder in ("/var/tmp", "/dev/shm")):
         parser.error("simulated programs cannot see a cache in /var/tmp or /dev/shm")
     try:
@@ -78,8 +81,11 @@ def bugs_choose(options: argparse.Namespace, bugs: list[Bug]) -> list[Bug]:
     chosen = [bug for bug in bugs if not options.only or {bug.name, bug.folder.name} & set(options.only)]
     if options.aimed:
         chosen = [bug for bug in chosen if aimed_plan(bug).exists() or bug.name in (options.only or [])]
+    if options.baselines:
+        chosen = [bug for bug in chosen if bug.is_flaky]
     if not chosen:
-        raise Problem("there are no such bugs" + " with an aimed plan" * options.aimed)
+        raise Problem("there are no such bugs" + " with an aimed plan" * options.aimed +
+                      " among the flaky tests" * options.baselines)
     return chosen
 
 
@@ -108,11 +114,11 @@ def tried(settings: Settings, bug: Bug) -> Report:
     for release in RELEASES:
         folder = install(settings.cache, bug, release)
         with tempfile.TemporaryDirectory() as scratch:
-            subject = Subject(settings.build, folder, pathlib.Path(scratch))
+            subject = subject_make(bug, settings.build, folder, pathlib.Path(scratch))
             with subject.command("octo-sim", subject.calm_words(settings.first_seed), RUN_SECONDS) as command:
                 report = [line for _, line in command]
+            by_hand = subject.calm_command(settings.first_seed)
         passed &= command.status == 0
-        by_hand = [subject.tools / "octo-sim", "--scenario", folder / CALM, *command.words[3:]]
         lines += [f"{release} {bug.entry[release]}, {command.seconds:.1f} CPU seconds: {folder}",
                   *(f"  {line}" for line in [shlex.join(map(str, by_hand)), *report, *command.errors.splitlines()])]
     return passed, lines
@@ -123,11 +129,16 @@ def aimed(settings: Settings, bug: Bug) -> Report:
     symptom, shown, lines = Symptom(bug.entry.get("match")), [], []
     for release in RELEASES:
         with tempfile.TemporaryDirectory() as scratch:
-            subject = Subject(settings.build, install(settings.cache, bug, release), pathlib.Path(scratch))
+            subject = subject_make(bug, settings.build, install(settings.cache, bug, release), pathlib.Path(scratch))
             run = judged(subject, symptom, "--replay", subject.plan_adopt(aimed_plan(bug)))
         shown.append(run["shown"])
         lines.append(f"{release}: {'the symptom' if run['shown'] else 'no symptom'}: {run['why'] or run['verdict']}")
     return shown[0], lines
+
+
+def compared(settings: Settings, bug: Bug) -> Report:
+    return True, baselines(bug, settings.build, install(settings.cache, bug, "buggy"), settings.first_seed,
+                           settings.budget)
 
 
 def aimed_plan(bug: Bug) -> pathlib.Path:
@@ -152,7 +163,7 @@ def score_print(bug: Bug, score: Score, loop: bool) -> None:
     elif not score.found and "cause" in bug.entry:
         outcome += f" (recorded cause: {bug.entry['cause']})"
     others = [f"other failure, runs {count}: {signature}" for signature, count in search.others.items()]
-    show(f"{bug.name}: {outcome}, {search.seconds:.1f} CPU seconds", [
+    show(f"{bug.name}: {outcome}, {search.seconds:.{1 + bug.is_flaky}f} CPU seconds", [
         *score.notes, *others, *(f"error: {text}" for text in score.defects),
         f"{search.runs} runs, {search.undecided} undecided: {score.folder}"])
 
@@ -177,11 +188,15 @@ def scores_print(bugs: list[Bug], options: argparse.Namespace, settings: Setting
             show(f"{bug.name}: error", [str(result)])
         else:
             score_print(bug, result, settings.loop)
+    flaky = kinds.pop(FLAKY, [])
     if len(kinds) > 1 and not options.set_aside:
         for kind, results in kinds.items():
             print(total_text(kind, results, settings.loop))
     results = [result for results in kinds.values() for result in results]
-    print(total_text("set aside" if options.set_aside else "open bugs", results, settings.loop))
+    for title, part in ("set aside" if options.set_aside else "open bugs", results), ("flaky tests", flaky):
+        if part:
+            print(total_text(title, part, settings.loop))
+    results += flaky
     sound = [result for result in results if isinstance(result, Score) and not result.defects]
     return len(sound) == len(results) and sum(score.found for score in sound) >= options.at_least
 
@@ -191,8 +206,8 @@ def main() -> bool:
         signal.signal(number, signal.SIG_DFL)
     options, bugs = arguments()
     settings = Settings(options.build, Cache(options.cache), options.first_seed, options.seconds, options.loop)
-    if options.install or options.tries or options.aimed:
-        work = installed if options.install else tried if options.tries else aimed
+    if options.install or options.tries or options.aimed or options.baselines:
+        work = installed if options.install else tried if options.tries else aimed if options.aimed else compared
         return reports_print(bugs, options.jobs, lambda bug: work(settings, bug))
     return scores_print(bugs, options, settings)
 

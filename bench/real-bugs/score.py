@@ -2,12 +2,12 @@
 import dataclasses
 import json
 import pathlib
-import shlex
 from collections.abc import Callable
 
 import meter
 from cache import Cache, digest, locked
 from catalog import RELEASES, Bug, Problem, Table
+from flaky import subject_make
 from install import install
 from subject import Search, Subject, failure_text
 from symptom import Symptom
@@ -68,7 +68,7 @@ class Measurement:
 
     def score(self) -> Score:
         with locked(self.folder):
-            buggy, fixed = (Subject(self.settings.build, installed, self.folder / release)
+            buggy, fixed = (subject_make(self.bug, self.settings.build, installed, self.folder / release)
                             for release, installed in zip(RELEASES, self.installed))
             self.step("start-buggy", lambda: buggy.start_check(self.symptom))
             self.step("start-fixed", lambda: fixed.start_check(None))
@@ -86,7 +86,7 @@ class Measurement:
 
     def find_repeat(self, find: Table, fixed: Subject) -> Table | None:
         """Returns the find's run on the fixed release, if it has the symptom. A slower search may not get that far."""
-        words = ["--replay", "../buggy/find.plan"] if find["sweep"] else shlex.split(find["replay"])[1:]
+        words = ["--replay", "../buggy/find.plan"] if find["sweep"] else fixed.repeat_words(find)
         run = self.step("find-fixed", lambda: judged(fixed, self.symptom, *words))
         return run | {"sweep": find["sweep"]} if run["shown"] else None
 

@@ -53,6 +53,9 @@ class Subject:
     """Commands run in `folder`, so that nothing is written to the installation. They reach that through a link with the
     same name for every release, which makes a plan run the release in whose folder it is replayed."""
 
+    most_seeds = LAST_SEED + 1  # of a search
+    scenario_words = ["--scenario", f"{LINK}/{SCENARIO}"]
+
     def __init__(self, build: pathlib.Path, installed: pathlib.Path, folder: pathlib.Path) -> None:
         self.tools, self.folder = build / "tools", folder
         folder.mkdir(parents=True, exist_ok=True)
@@ -87,6 +90,13 @@ class Subject:
     def calm_words(self, seed: int) -> list[object]:
         return ["--scenario", f"{LINK}/{CALM}", "--seed", seed, "--faults", "none"]
 
+    def calm_command(self, seed: int) -> list[object]:
+        """Returns the run without faults as a command that works in any folder."""
+        return [self.tools / "octo-sim", "--scenario", (self.folder / LINK).resolve() / CALM, *self.calm_words(seed)[2:]]
+
+    def repeat_words(self, run: Table) -> list[str]:
+        return shlex.split(run["replay"])[1:]
+
     def start_check(self, symptom: Symptom | None) -> None:
         """A test works if one of a few runs without faults passes. A race may show `symptom` in those instead."""
         for seed in range(1, START_SEEDS + 1):
@@ -97,20 +107,19 @@ class Subject:
 
     def search(self, symptom: Symptom, first_seed: int, budget: float) -> Search:
         """Ends at the first failure with the symptom, and leaves it as find.plan and find.log."""
-        search, seed = Search(), first_seed
+        search, seed, last = Search(), first_seed, min(first_seed + self.most_seeds - 1, LAST_SEED)
         if is_crash_test((self.folder / LINK / SCENARIO).read_text()):
             shutil.rmtree(self.folder / "sweep", ignore_errors=True)
             self.runs_judge(search, symptom, ["--seed", seed, "--sweep", "sweep"], budget * SWEEP_SHARE)
-        while search.find is None and search.seconds < budget and seed <= LAST_SEED:
+        while search.find is None and search.seconds < budget and seed <= last:
             before = search.runs
-            self.runs_judge(search, symptom, ["--seeds", f"{seed}..{LAST_SEED}"], budget - search.seconds)
+            self.runs_judge(search, symptom, ["--seeds", f"{seed}..{last}"], budget - search.seconds)
             seed += search.runs - before + 1  # If time is left, the simulator has failed in a seed, which is skipped.
         return search
 
     def runs_judge(self, search: Search, symptom: Symptom, words: list[object], budget: float) -> None:
         sweeps = "--sweep" in words
-        with self.command("octo-sim", ["--scenario", f"{LINK}/{SCENARIO}", *words, "--keep-going", "--json"],
-                          budget) as command:
+        with self.command("octo-sim", [*self.scenario_words, *words, "--keep-going", "--json"], budget) as command:
             for seconds, line in command:
                 run = json.loads(line)
                 if run.get("summary"):
@@ -129,7 +138,7 @@ class Subject:
             search.defects.append(failure_text(command))
 
     def is_find(self, search: Search, symptom: Symptom, run: Table) -> bool:
-        repeat = functools.cache(lambda: self.inspect(*shlex.split(run["replay"])[1:]))
+        repeat = functools.cache(lambda: self.inspect(*self.repeat_words(run)))
         if symptom.is_shown(run, lambda: repeat()[1]):
             if symptom.is_shown(repeat()[0], lambda: repeat()[1]):
                 for suffix in "plan", "log":
