@@ -12,7 +12,7 @@ from subject import Subject, failure_text
 from symptom import Symptom
 
 SEEDS = 40
-RERUN_SECONDS = 60  # of real time
+RERUN_SECONDS, RERUN_CPU_SECONDS = 60, 15  # at most
 # Prints the number of each failed run, and keeps its output under that number.
 RERUN_SCRIPT = """n=0
 while n=$((n + 1)); do
@@ -64,7 +64,8 @@ def reruns(symptom: Symptom, installed: pathlib.Path, folder: pathlib.Path, budg
     """Runs the test on the host until it has the symptom. It may write to its files, so it gets a copy of them."""
     words = command_read(pathlib.Path(shutil.copytree(installed, folder / "copy", symlinks=True)))
     others = 0
-    with meter.Command(["timeout", RERUN_SECONDS, "sh", "-c", RERUN_SCRIPT, "sh", *words], folder, budget) as command:
+    with meter.Command(["timeout", RERUN_SECONDS, "sh", "-c", RERUN_SCRIPT, "sh", *words], folder,
+                       min(budget, RERUN_CPU_SECONDS)) as command:
         for seconds, run in command:
             output = (folder / f"{run}.log").read_text(errors="replace")
             if symptom.is_shown({"verdict": "broken", "faults": {}}, lambda: output):

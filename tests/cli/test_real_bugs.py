@@ -56,6 +56,16 @@ CHECK = """read -r promise || exit 0
 test -e saved || { echo 'looked for it'; echo 'the file is missing'; exit 1; }
 test -d saved || test -s saved || { echo 'the file is damaged'; exit 1; }
 """
+# A mock of Go serves a module whose test is a script. That of release 1 always fails.
+GO = r"""#!/bin/sh
+module=$(dirname "$0")/../modules/$4
+mkdir -p "$module"
+case $4 in
+*@1) echo 'printf "%s\\n" "--- FAIL: TestLease (0.01s)" "    lease_test.go:7: expired" FAIL; exit 1' ;;
+*) echo 'printf "%s\\n" "=== RUN   TestLease" "--- PASS: TestLease (0.01s)" PASS' ;;
+esac >"$module/test.sh"
+echo "{\"Dir\": \"$module\"}"
+"""
 LAST_SEED = 2**64 - 1  # A search from here ends with its seeds, and does not depend on the speed of the host.
 SECRET = "what the report says"
 
@@ -108,6 +118,25 @@ class Runner(FolderCase):
         self.assertRegex(self.score("--aimed"), "buggy: the symptom.*\n.*fixed: no symptom")
         self.bugs(buggy=2)
         self.assertIn("buggy: no symptom", self.score("--aimed", status=1))
+
+    def flaky(self, name="TestLease", message="expired", command='command = "sh $OCTO_FILES/source/test.sh"'):
+        self.write("bin/go", GO).chmod(0o755)
+        self.write("bugs/flaky/lease/test.toml", f'build = "test -w source/test.sh"\n{command}\n')
+        self.write("bugs/flaky/bugs.toml", '[lease]\nregistry = "go"\npackage = "lease"\nbuggy = "1"\nfixed = "2"\n'
+                                           f'match = {{signature = "^test: {name}$", output = "{message}"}}\n')
+
+    def test_a_flaky_test_has_a_score_of_its_own(self):
+        self.bugs()
+        self.flaky()
+        self.assertRegex(self.score("--at-least", 2),
+                         r"(?s)lease: found.*\nopen bugs: found 1 of 1[^\n]*\nflaky tests: found 1 of 1")
+        self.assertRegex(self.score("--baselines"), r"as a check: found, .* 1 runs.*\n.*native reruns: found, .* 1 runs")
+        self.flaky(name="TestOther")
+        self.assertRegex(self.score("--only", "flaky", seed=LAST_SEED - 1), "lease: missed.*\n.*runs 2: test: TestLease")
+        self.flaky(message="another message")
+        self.assertEqual(self.score("--baselines", "--seconds", 0.2).count("missed"), 2)
+        self.flaky(command="")
+        self.assertIn("need a 'command'", self.score("--install", "--only", "flaky", status=1))
 
     def test_another_defect_is_listed_and_the_search_goes_on(self):
         self.bugs(buggy=4, match='{why = "damaged"}')
