@@ -132,7 +132,7 @@ class Runner(FolderCase):
                          r"(?s)lease: found.*\nopen bugs: found 1 of 1[^\n]*\nflaky tests: found 1 of 1")
         self.assertRegex(self.score("--baselines"), r"as a check: found, .* 1 runs.*\n.*native reruns: found, .* 1 runs")
         self.flaky(name="TestOther")
-        self.assertRegex(self.score("--only", "flaky", seed=LAST_SEED - 1), "lease: missed.*\n.*runs 2: test: TestLease")
+        self.assertRegex(self.score("--only", "flaky", status=1), "lease: error\n.*does not pass.*TestLease")
         self.flaky(message="another message")
         self.assertEqual(self.score("--baselines", "--seconds", 0.2).count("missed"), 2)
         self.flaky(command="")
