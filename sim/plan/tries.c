@@ -78,8 +78,11 @@ void plan_outage_limit(const struct octo_plan *plan, struct octo_plan_line *line
                        const struct octo_plan_line *given)
 {
     const enum plan_value length = plan_line_has(line, VALUE_FOR) ? VALUE_FOR : VALUE_DOWN;
-    const octo_time_ns most = octo_max_u64(outage_most(&plan->options.tuning, line, length),
-                                           given != NULL ? plan_line_value(given, length) : 0);
+    const octo_time_ns stated = programs_have_test(programs_of(&plan->options))
+                                    ? plan->options.tuning.engine_values[PROGRAMS_STALL]
+                                    : outage_most(&plan->options.tuning, line, length);
+    const octo_time_ns most =
+        octo_max_u64(stated, given != NULL ? plan_line_value(given, length) : 0);
 
     if (plan_line_has(line, length) && plan_line_value(line, length) > most)
         plan_line_set(line, length, most);

@@ -1,18 +1,21 @@
 /* What a seed does to an existing test beyond its preemptions, as a busy computer would. Seeds take
  * three styles in turn. The cheapest comes first, because most of a seed's cost can be breakpoints.
  *
- * In each of them a thread is likely to be preempted just after it has sent something. Otherwise it
- * would always finish its next steps before the receiver answers. */
+ * In each of them a thread is likely to be preempted just after it has sent something, or has
+ * woken or started another. Otherwise it would always finish its next steps before that one runs.
+ */
 #include "sim/decisions/table.h"
 #include "sim/programs/linux/threads.h"
 #include "sim/scenario/programs.h"
 
+#include <linux/futex.h>
 #include <sys/syscall.h>
 
 #define GAP_MOST_NS    (150 * OCTO_MS) /* between two pauses */
 #define GAP_DENSE_NS   (2 * OCTO_MS)   /* Half of the seeds begin with this, and double it. */
 #define SENDS_HALVING  16u             /* After so many sends, the chance is half. */
 #define SEND_LEAST_PPM 10000u
+#define WAKE_HEAT      64u /* This much leaves a quarter of the chance after a wake-up. */
 #define CERTAIN_PPM    1000000u
 
 enum style {
@@ -112,6 +115,16 @@ static bool has_sent(const struct thread *thread)
             call == SYS_sendmmsg || call == SYS_shutdown || call == SYS_connect);
 }
 
+static bool has_woken(const struct thread *thread)
+{
+    const struct stop *const call = &thread->call;
+
+    return call->kind == STOP_CALL && thread->process->threads->next != NULL &&
+           (call->number == SYS_clone || call->number == SYS_clone3 ||
+            (call->number == SYS_futex &&
+             (call->arguments[1] & ~(uint64_t)FUTEX_PRIVATE_FLAG) == FUTEX_WAKE));
+}
+
 uint32_t stalls_chance_ppm(const struct thread *thread)
 {
     static const uint32_t send_firsts[] = {150000, 400000}, stall_odds[] = {4, 16, 64};
@@ -121,6 +134,10 @@ uint32_t stalls_chance_ppm(const struct thread *thread)
 
     if (!is_test(model) || !model->settings.preempts)
         return 0;
+    const uint64_t cooled = WAKE_HEAT + thread->process->space->threads.heat[POINT_START];
+    if (has_woken(thread))
+        ppm = (uint64_t)send_firsts[model->world->options.seed % 2] * WAKE_HEAT / cooled *
+              WAKE_HEAT / cooled;
     if (has_sent(thread))
         ppm = octo_max_u64((uint64_t)send_firsts[model->world->options.seed % 2] * SENDS_HALVING /
                                (SENDS_HALVING + model->stalls.sends++),
