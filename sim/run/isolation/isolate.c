@@ -126,21 +126,33 @@ int sim_worker_end(struct sim_workers *workers, uint32_t number)
     return sim_worker_collect(workers, number);
 }
 
+/* A packet has to fit into the socket's buffer, so a long message takes several. */
+#define PACKET_BYTES (64u << 10)
+
 void sim_worker_send(int socket, const void *message, size_t size)
 {
-    while (send(socket, message, size, MSG_NOSIGNAL) < 0 && errno == EINTR) {
+    for (size_t at = 0; at < size;) {
+        const ssize_t sent = send(socket, (const char *)message + at,
+                                  octo_min_u64(size - at, PACKET_BYTES), MSG_NOSIGNAL);
+        if (sent < 0 && errno != EINTR)
+            return;
+        at += sent > 0 ? (size_t)sent : 0;
     }
 }
 
 /* ECONNRESET means that the other process left messages unread. Those that it sent come next. */
 bool sim_worker_receive(int socket, void *message, size_t size)
 {
-    ssize_t got;
-
-    do
-        got = recv(socket, message, size, 0);
-    while (got < 0 && (errno == EINTR || errno == ECONNRESET));
-    return got == (ssize_t)size;
+    for (size_t at = 0; at < size; at += PACKET_BYTES) {
+        const size_t wanted = octo_min_u64(size - at, PACKET_BYTES);
+        ssize_t got;
+        do
+            got = recv(socket, (char *)message + at, wanted, 0);
+        while (got < 0 && (errno == EINTR || errno == ECONNRESET));
+        if (got != (ssize_t)wanted)
+            return false;
+    }
+    return true;
 }
 
 bool sim_worker_is_ready(int socket, int wait_ms)
