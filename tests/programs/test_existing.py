@@ -42,6 +42,7 @@ FORMATS = [
      "[  FAILED  ] S.T", {"S.T": "a.cc:7: Failure Value of: done"}),
     ("1..3\nok 1 - starts\nnot ok 2 - stops; twice\n#   got: 1\n#   expected: 2\nnot ok 3 - later # TODO",
      {"stops, twice": "got: 1 expected: 2"}),
+    ("=== RUN   TestA\n    " + "a" * 400 + ".go:3: x\n    a.go:4: got 1\n--- FAIL: TestA (0.00s)", {"TestA": "a.go:4: got 1"}),
     ("something else\nis wrong", None),
 ]
 
@@ -128,7 +129,13 @@ class Existing(Case):
             self.assertEqual(run.get("failed_tests"), failed)
             self.assertEqual(run["signature"], f"test: {next(iter(failed))}" if failed else
                              "always: the test on # exits with status #: is wrong")
-        self.sim("--seed", 1, *self.suite("1..1\nnot ok 1 - a", 0), status=1)
+
+    def test_output_overrules_status_0(self):
+        for text in ("1..1\nnot ok 1 - a", "1..2 # two\nok\nnot ok", "TAP version 13\nnot ok - a", "1..2\nok 1",
+                     "1..1\nBail out!", GO, "FAILED t.py::a - x\n== 1 failed in 0.02s =="):
+            self.sim("--seed", 1, *self.suite(text, 0), status=1)
+        for text in ("1..2\nok\nnot ok 2 # Todo", GO + "\n--- PASS: TestQuotes (0.00s)\nPASS", "1..5", "9 ok, 0 failed in 1.5s"):
+            self.sim("--seed", 1, *self.suite(text, 0), status=0)
 
     def test_no_test_is_not_ok(self):
         for text, status in [("testing: warning: no tests to run\nPASS", 0), ("--- SKIP: TestA (0.00s)\nPASS", 0),
@@ -150,8 +157,14 @@ class Existing(Case):
         for name, jobs in (("octo-sim", 2), ("octo-farm", 1)):
             self.sim("--seeds", "1..2", "--jobs", jobs, *self.known("test: TestA"), *words, name=name, status=1)
             self.sim("--seeds", "1..2", "--jobs", jobs, *self.known("test: Test[AB]"), *words, name=name, status=0)
-        crashes = self.suite("--- FAIL: TestA (0.00s)\npanic: elsewhere", 2)
-        self.sim("--seeds", "2..2", *self.known("test: TestA"), *crashes, status=1)
+        for text in ("--- FAIL: TestA (0.00s)\npanic: elsewhere", "1..2\nnot ok 1 - TestA",
+                     "test TestA ... FAILED\ntest a.rs - f (line 3) ... FAILED\ntest result: FAILED. 0 passed; 2 failed",
+                     "FAILED t.py::TestA - x\n== 1 failed, 1 error in 0.02s ==",
+                     "FAIL: TestA (m.C)\nERROR: runTest (m.D)\nRan 2 tests in 0.001s\nFAILED (failures=1, errors=1)",
+                     "[  FAILED  ] S.TestA\n[  FAILED  ] U: SetUpTestSuite or TearDownTestSuite"):
+            self.sim("--seeds", "2..2", *self.known("test: *TestA"), *self.suite(text), status=1)
+        subtests = "FAIL: TestA (m.C) (i=1)\nFAIL: TestA (m.C) (i=2)\nRan 1 test in 0.001s\nFAILED (failures=2)"
+        self.sim("--seeds", "2..2", *self.known("test: *TestA"), *self.suite(subtests), status=0)
 
     def test_check_is_named_and_keeps_released_entries(self):
         self.suite(GO)
@@ -170,12 +183,13 @@ class Existing(Case):
 
         self.sim("--seed", 2, "-q", "-o", "../bug.plan", *self.suite("--- FAIL: TestA (0.00s)"), name="octo-min", status=0)
         self.assertEqual(answer("--- PASS: TestA (0.00s)\nPASS"), "fixed")
-        for text in ("--- SKIP: TestA (0.00s)\n--- PASS: TestB (0.00s)\nPASS", "PASS"):
+        for text in ("--- SKIP: TestA (0.00s)\n--- PASS: TestB (0.00s)\nPASS", "PASS",
+                     "--- FAIL: TestA (0.00s)\nFAIL\n--- PASS: TestA (0.00s)\nPASS", "1..2\nok 1 - TestA # Skip\nok 2"):
             self.assertEqual(answer(text), "cannot_tell")
         quiet = self.suite("FAIL: test_a (m.C.test_a)\nRan 2 tests in 0.001s\n\nFAILED (failures=1)")
         self.sim("--seed", 2, "-q", "-o", "../bug.plan", *quiet, name="octo-min", status=0)
         self.assertEqual(answer("Ran 2 tests in 0.001s\n\nOK"), "fixed")
-        self.assertEqual(answer("Ran 2 tests in 0.001s\n\nOK (skipped=1)"), "cannot_tell")
+        self.assertEqual(answer("Ran 3 tests in 0.001s\n\nOK (skipped=1)"), "cannot_tell")
 
     def lease(self, name, ms):
         self.needs("cc")
@@ -225,7 +239,7 @@ class Existing(Case):
     def test_secrets(self):
         secret = {"API_TOKEN": "hunter2-4711"}
         (self.folder / ".env").write_text("A=1\n")
-        words = "--", "sh", "-c", '. ./.env; echo "${#API_TOKEN}$OTHER"; exit 1'
+        words = "--", "sh", "-c", '. ./.env; test -e "/etc/$API_TOKEN"; echo "${#API_TOKEN}$OTHER"; exit 1'
         packed = self.sim("--seed", 1, "--record", "../a.plan", "--pack", "../a.bundle", *words, env=secret, status=1)
         self.assertRegex(packed.stderr, r"bytes .*/project/\.env\n(.|\n)*leaves out .*API_TOKEN")
         self.sim("--seeds", "1..1", "--jobs", 1, "--db", "../farm.db", *words, name="octo-farm", env=secret, status=1)

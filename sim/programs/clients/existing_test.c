@@ -122,7 +122,9 @@ bool tests_none_ran(struct octo_world *world)
     struct test_reader *const reader = &run_of(world)->test.reader;
     const bool skipped = reader->skipped && programs_have_test(run_of(world)->programs);
 
-    if (reader->some_ran || reader->results.ran > 0 || (!reader->says_none && !skipped))
+    reader->some_ran |= reader->results.ran > 0;
+    test_reader_pass(reader);
+    if (reader->some_ran || (!reader->says_none && !skipped))
         return false;
     reader->results.none_ran = !world->over;
     world->engine->checks->undecided(
@@ -131,18 +133,18 @@ bool tests_none_ran(struct octo_world *world)
     return true;
 }
 
-/* pytest and unittest exit with this if they find no test. A program that speaks TAP leaves the
- * verdict to its reader. */
+/* pytest and unittest exit with this if they find no test. */
 bool test_exited(struct octo_world *world, const struct linux_exit *exit)
 {
     enum { NO_TESTS = 5 };
     const struct test_reader *const reader = &run_of(world)->test.reader;
     const bool finds_none = WIFEXITED(exit->status) && WEXITSTATUS(exit->status) == NO_TESTS;
+    const bool objects = test_reader_objects(reader);
 
-    if (!exit->first || ((exit->status == 0 || finds_none) && tests_none_ran(world)))
+    if (!exit->first || ((exit->status == 0 || finds_none) && !objects && tests_none_ran(world)))
         return false;
     case_judged(world, CHECK_EXIT);
-    if (exit->status == 0 && !(reader->has_tap_plan && reader->has_tap_failure))
+    if (exit->status == 0 && !objects)
         return true;
     tests_break(world, exit, "the test");
     return false;

@@ -25,12 +25,31 @@ static bool is_source(const char *name)
     return dot != NULL && strcmp(dot, ".py") == 0;
 }
 
+/* A test may try a secret as a path. This compares a name with the parts of each value that its
+ * scenario leaves out. A short part may be in any name by chance, so it has to be all of it. */
+static bool may_be_secret(const struct programs *programs, const char *name)
+{
+    enum { TELLING_BYTES = 8 };
+    const size_t name_size = strlen(name);
+
+    for (char **item = programs->test.environment; item != NULL && *item != NULL; item++) {
+        const char *part = strchr(*item, '=') == NULL ? getenv(*item) : NULL;
+        for (size_t size; part != NULL && *(part += strspn(part, "/")) != '\0'; part += size) {
+            size = strcspn(part, "/");
+            if ((size >= TELLING_BYTES || size == name_size) &&
+                memmem(name, name_size, part, size) != NULL)
+                return true;
+        }
+    }
+    return false;
+}
+
 void inputs_note_name(const struct programs *programs, const char *directory, const char *name,
                       const struct input_name *found)
 {
     char key[PATH_MAX];
 
-    if (!input_log_is_open() ||
+    if (!input_log_is_open() || (found->mode == 0 && may_be_secret(programs, name)) ||
         (size_t)snprintf(key, sizeof key, "%s/%s", directory, name) >= sizeof key || is_cache(key))
         return;
     struct input_fact fact = {programs, INPUT_NAME, key,

@@ -2,6 +2,7 @@
 #include "sim/programs/tracer/storage.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -12,6 +13,19 @@ static int listing_result(const struct bundle *bundle, const char *key)
     const struct bundle_entry *const entry = bundle_find(bundle, key);
 
     return entry != NULL && S_ISDIR(entry->mode) ? entry->result : INPUTS_UNKNOWN;
+}
+
+/* A test may try a secret as the name of a file, so its bundle has only a hash of each name that
+ * does not exist. The caller frees this key. */
+static char *absent_key(const char *key)
+{
+    const char *const name = strrchr(key, '/') != NULL ? strrchr(key, '/') + 1 : key;
+    char *hashed;
+    const int size = asprintf(&hashed, "%.*s#absent-%016" PRIx64, (int)(name - key), key,
+                              octo_hash(name, strlen(name), 0));
+
+    octo_assert(size > 0);
+    return hashed;
 }
 
 /* A directory that has been listed has no further names. */
@@ -25,9 +39,12 @@ static int packed_examine(const struct programs *programs, const char *key,
     if (entry == NULL) {
         char *const directory = strndup(key, slash != NULL ? (size_t)(slash - key) : 0);
         octo_assert(directory != NULL);
-        const bool listed = listing_result(bundle, directory) == 0;
+        char *const hashed = absent_key(key);
+        const bool absent =
+            listing_result(bundle, directory) == 0 || bundle_find(bundle, hashed) != NULL;
+        free(hashed);
         free(directory);
-        return listed ? -ENOENT : INPUTS_UNKNOWN;
+        return absent ? -ENOENT : INPUTS_UNKNOWN;
     }
     facts->mode = entry->mode;
     facts->identity = entry->identity;
@@ -90,9 +107,11 @@ static struct source source_of(const struct programs *programs, const char *key)
 int inputs_examine(const struct programs *programs, const char *key, struct input_facts *facts)
 {
     const int result = source_of(programs, key).examine(programs, key, facts);
+    char *const hashed = result != 0 && programs_have_test(programs) ? absent_key(key) : NULL;
 
     if (result != INPUTS_UNKNOWN)
-        pack_examined(key, result == 0 ? facts : NULL);
+        pack_examined(hashed != NULL ? hashed : key, result == 0 ? facts : NULL);
+    free(hashed);
     return result;
 }
 

@@ -112,11 +112,12 @@ static enum rank go_rank(const char *message)
 {
     static const char *const words[] = {"got",     "want",      "expect", "error", "fail",
                                         "timeout", "timed out", "should", "not "};
+    const char *const colon = strchr(message, ':');
 
     if (strstr(message, ": Error: ") != NULL)
         return RANK_ASSERTION;
-    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-        if (strcasestr(strchr(message, ':'), words[i]) != NULL)
+    for (size_t i = 0; colon != NULL && i < sizeof words / sizeof words[0]; i++) {
+        if (strcasestr(colon, words[i]) != NULL)
             return RANK_COMPLAINT;
     }
     return RANK_LOG;
@@ -230,6 +231,7 @@ static void fails(struct test_reader *reader, enum format format, struct tracked
     current_set(reader, format == GO || format == UNITTEST || format == TAP ? test : NULL);
     if (test == NULL)
         return;
+    reader->named += test->state != TEST_FAILED || format == UNITTEST; /* It counts subtests. */
     test->state = TEST_FAILED;
     if (format != PYTEST)
         return;
@@ -308,10 +310,19 @@ static uint32_t count_after(const char *line, const char *words)
     return at != NULL ? (uint32_t)strtoul(at + strlen(words), NULL, 10) : 0;
 }
 
-static void counts_follow(struct test_reader *reader, enum event event, const char *line)
+static void counts_follow(struct test_reader *reader, const struct row *row, const char *line)
 {
+    const enum event event = row->event;
     uint32_t *const ran = &reader->results.ran;
+    const uint64_t failures =
+        event == COUNTS_SKIPS
+            ? (uint64_t)count_after(line, "(failures=") + count_after(line, "errors=")
+            : (uint64_t)count_before(line, " failed") + count_before(line, " error");
 
+    reader->counted += failures;
+    reader->ends_badly = failures > 0;
+    reader->leaves_out |= strstr(line, "expected failures=") != NULL ||
+                          count_before(line, " xfailed") + count_before(line, " xpassed") > 0;
     if (event == COUNTS_SKIPS) {
         const uint32_t skips = count_after(line, "skipped=");
         reader->skipped |= skips > 0;
@@ -327,24 +338,31 @@ static void counts_follow(struct test_reader *reader, enum event event, const ch
     *ran += count;
     reader->some_ran |= count_before(line, " xfailed") > 0;
     reader->skipped |= skips;
-    reader->says_none |= count == 0 && !skips;
+    reader->says_none |= count == 0 && !skips && row->format != PYTEST; /* It never prints 0. */
     reader->current = 0;
     running_forget(reader);
 }
 
-static void suite_follow(struct test_reader *reader, enum event event, const char *line)
+static void suite_follow(struct test_reader *reader, const struct row *row, const char *line)
 {
+    const enum event event = row->event;
+
     if (event >= COUNTS && event <= COUNTS_SKIPS)
-        counts_follow(reader, event, line);
+        counts_follow(reader, row, line);
+    if (event == BINARY_PASSES || event == BINARY_FAILS || event == SOME_RAN)
+        reader->ends_badly = event == BINARY_FAILS;
+    reader->has_tap_failure |= event == FAILS_UNNAMED && row->format == TAP;
     reader->results.has_unnamed |= event == FAILS_UNNAMED;
-    reader->stops_early |= event == STOPS_EARLY;
+    reader->leaves_out |= event == STOPS_EARLY;
     reader->says_none |= event == FINDS_NONE;
     reader->some_ran |= event == SOME_RAN || (event == BINARY_PASSES && !reader->binary_is_idle);
     reader->has_tap_plan |= event == PLANS;
     if (event == FINDS_NONE || event == BINARY_PASSES)
         reader->binary_is_idle = event == FINDS_NONE;
-    if (event == PLANS)
+    if (event == PLANS) {
+        reader->tap_planned += count_after(line, "1..");
         reader->current = 0;
+    }
 }
 
 static void message_follow(struct test_reader *reader, const struct row *row, const char *line,
@@ -378,6 +396,8 @@ bool test_reader_line(struct test_reader *reader, const char *whole)
 
     (void)snprintf(line, sizeof line, "%.*s", (int)start_size(whole, sizeof line - 1), whole);
     const struct row *const row = test_pattern_find(line, name, message);
+    const char *const result = line + (strncmp(line, "not ", 4) == 0 ? 4 : 0);
+    reader->tap_results += strcmp(result, "ok") == 0 || strncmp(result, "ok ", 3) == 0;
     if (row == NULL) {
         text_follow(reader, line);
         return false;
@@ -391,7 +411,7 @@ bool test_reader_line(struct test_reader *reader, const char *whole)
     else if (row->event <= NOISE)
         message_follow(reader, row, line, message);
     else
-        suite_follow(reader, row->event, line);
+        suite_follow(reader, row, line);
     return false;
 }
 
@@ -431,6 +451,37 @@ static int order_compare(const void *left, const void *right)
     return a->order < b->order ? -1 : a->order > b->order;
 }
 
+static bool tap_is_cut(const struct test_reader *reader)
+{
+    return reader->tap_results > 0 && reader->tap_results < reader->tap_planned;
+}
+
+/* A program that speaks TAP leaves the verdict to its reader, and a pipe loses the status. */
+bool test_reader_objects(const struct test_reader *reader)
+{
+    return (reader->has_tap_plan && reader->has_tap_failure) || tap_is_cut(reader) ||
+           (reader->ends_badly && reader->named > 0);
+}
+
+void test_reader_pass(struct test_reader *reader)
+{
+    struct test_results *const results = &reader->results;
+
+    FOR_TESTS (test, reader) {
+        const uint32_t count = results->passed_count;
+        if (test->state != TEST_FAILED)
+            continue;
+        const uint32_t hash = test_name_hash(test->test.name);
+        results->passed_count = 0;
+        for (uint32_t i = 0; i < count; i++) {
+            if (results->passed[i] != hash)
+                results->passed[results->passed_count++] = results->passed[i];
+        }
+    }
+    if (reader->leaves_out || reader->skipped || reader->named > 0 || reader->counted > 0)
+        results->ran = 0;
+}
+
 void test_reader_blame(struct test_reader *reader, const char *ending, bool crashed)
 {
     struct test_results *const results = &reader->results;
@@ -449,13 +500,14 @@ void test_reader_blame(struct test_reader *reader, const char *ending, bool cras
     reader->current = 0;
     qsort(reader->tests, TESTS_TRACKED_MAX, sizeof *reader->tests, order_compare);
     FOR_TESTS (test, reader) {
-        if (test->state != TEST_FAILED || has_child(reader, test))
+        if (test->state != TEST_FAILED || (has_child(reader, test) && test->rank != RANK_ASSERTION))
             continue;
         if (results->failed_count < TESTS_FAILED_MAX)
             results->failed[results->failed_count++] = test->test;
         else
             results->has_unnamed = true;
     }
-    if (reader->stops_early)
+    results->has_unnamed |= reader->counted > reader->named || tap_is_cut(reader);
+    if (reader->leaves_out || reader->skipped)
         results->ran = 0;
 }

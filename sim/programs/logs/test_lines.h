@@ -27,15 +27,25 @@ struct test_reader {
 
     char crash[TEST_MESSAGE_BYTES]; /* a panic of Go outside of a test's own goroutine, or "" */
     bool recovered;                 /* A failed test has ended the process with its panic. */
-    bool stops_early;               /* The suite has left out tests after a failure. */
+    bool leaves_out;                /* It has stopped early, or expects some tests to fail. */
     bool some_ran, says_none, skipped;
     bool binary_is_idle; /* The latest of Go has skipped a test, or found none. */
+    bool ends_badly;     /* The latest summary reports a failure. */
     bool has_tap_plan, has_tap_failure;
+    uint64_t tap_planned, tap_results; /* without those of subtests */
+    uint64_t named, counted;           /* failures, by their own lines and by the summaries */
 };
 
 /* test_reader_line reads a line that has no control characters, and may be empty. It returns true
  * if one test has ended, or another has begun. */
 bool test_reader_line(struct test_reader *reader, const char *line);
+
+/* test_reader_objects returns true if the output reports a failure, whatever the status says. */
+bool test_reader_objects(const struct test_reader *reader);
+
+/* test_reader_pass follows a success of the command. A test that has failed on the way does not
+ * count as passed. */
+void test_reader_pass(struct test_reader *reader);
 
 /* test_reader_blame follows a failure of the command, and lists the failed tests. One that was
  * still running gets the message `ending`. `crashed` says that a signal has ended the command. */

@@ -3,12 +3,13 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #define STEPS_MAX 20000 /* of one match, so that no line takes long */
 
 /* A pattern matches a whole line. `*` is any text, `@` a word, `%` a number and `~` any spaces.
- * `{}` encloses the name of a test, and `<>` a message or, for unittest, the name of a method. The
- * first row that matches applies. */
+ * `{}` encloses the name of a test, and `<>` a message or, for unittest, the name of a method.
+ * `^word*` ends a pattern with a word in any case. The first row that matches applies. */
 static const struct row rows[] = {
     {GO, BEGINS, "~=== RUN ~{@}"},
     {GO, RESUMES, "~=== CONT ~{@}"},
@@ -27,6 +28,8 @@ static const struct row rows[] = {
     {GO, PANICS, "<fatal error: *>"},
     {GO, FINDS_NONE, "testing: warning: no tests to run"},
     {GO, BINARY_PASSES, "~PASS"},
+    {GO, BINARY_FAILS, "FAIL"},
+    {GO, FAILS_UNNAMED, "FAIL ~@ [@ failed]"},
 
     {LIBTEST, COUNTS, "test result: *. % passed; % failed*"},
     {LIBTEST, PASSES, "test {@}* ... ok"},
@@ -71,9 +74,12 @@ static const struct row rows[] = {
     {UNITTEST, FAILS, "UNEXPECTED SUCCESS: <@> ({@})"},
     {UNITTEST, PASSES, "<@> ({@.@}) ... ok"},
     {UNITTEST, SKIPS, "<@> ({@.@}) ... skipped *"},
+    {UNITTEST, SKIPS, "<@> ({@.@}) ... expected failure"},
     {UNITTEST, BEGINS, "<@> ({@.@}) ...*"},
     {UNITTEST, BEGINS, "<test@> ({@.@})"}, /* Its docstring follows. */
     {UNITTEST, PASSES, "* ... ok"},
+    {UNITTEST, SKIPS, "* ... skipped *"},
+    {UNITTEST, SKIPS, "* ... expected failure"},
     {UNITTEST, PASSES, "ok"}, /* also of libtest */
     {UNITTEST, TRACEBACK, "Traceback (most recent call last):"},
     {UNITTEST, COUNTS_ALL, "Ran % test* in %.%s"},
@@ -86,25 +92,33 @@ static const struct row rows[] = {
     {GTEST, FAILS, "*[  FAILED  ] {@.@}, where *"},
     {GTEST, FAILS, "*[  FAILED  ] {@.@} (% ms)"},
     {GTEST, FAILS, "[  FAILED  ] {@.@}"},
+    {GTEST, FAILS_UNNAMED, "[  FAILED  ] @: SetUpTestSuite*"},
+    {GTEST, BINARY_FAILS, "[  FAILED  ] % test*"},
+    {GTEST, PANICS, "==%==ERROR: <@Sanitizer: *>"},
     {GTEST, SAYS, "<*: Failure>"},
     {GTEST, FINDS_NONE, "[  PASSED  ] 0 tests."},
     {GTEST, SOME_RAN, "[  PASSED  ] % test*"},
 
-    {TAP, SILENCE, "~not ok * # TODO*"},
-    {TAP, SILENCE, "~not ok * # todo*"},
-    {TAP, SKIPS, "~ok {%}* # SKIP*"},
-    {TAP, SKIPS, "~ok {%}* # skip*"},
+    {TAP, SILENCE, "~not ok* #~^todo*"},
+    {TAP, SILENCE, "~ok * #~^todo*"},
+    {TAP, SKIPS, "~ok {@}* #~^skip*"},
     {TAP, FAILS, "~not ok % - {*} # *"},
     {TAP, FAILS, "~not ok % - {*}"},
     {TAP, FAILS, "~not ok % {*}"},
     {TAP, FAILS, "~not ok {%}"},
+    {TAP, FAILS, "~not ok - {*}"},
+    {TAP, FAILS_UNNAMED, "~not ok"},
+    {TAP, FAILS_UNNAMED, "~not ok *"},
     {TAP, PASSES, "~ok % - {*} # *"},
     {TAP, PASSES, "~ok % - {*}"},
     {TAP, PASSES, "~ok % {*}"},
     {TAP, PASSES, "~ok {%}"},
+    {TAP, PASSES, "~ok - {*}"},
     {TAP, FINDS_NONE, "1..0"},
     {TAP, FINDS_NONE, "1..0 # *"},
     {TAP, PLANS, "1..%"},
+    {TAP, PLANS, "1..% #*"},
+    {TAP, PLANS, "TAP version %"},
     {TAP, FAILS_UNNAMED, "Bail out!*"},
     {TAP, SILENCE, "~# Subtest*"},
     {TAP, SAYS, "~#~<*>"},
@@ -143,6 +157,8 @@ static bool matches(const char *pattern, const char *text, struct match *match)
             match->marks[mark - marks] = text;
         else if (*pattern == '~')
             text += strspn(text, " ");
+        else if (*pattern == '^')
+            return strncasecmp(text, pattern + 1, strcspn(pattern + 1, "*")) == 0;
         else if (*pattern != *text++)
             return false;
     }

@@ -28,6 +28,7 @@ enum event {
     STOPS_EARLY,
     FINDS_NONE,
     BINARY_PASSES,
+    BINARY_FAILS,
     SOME_RAN,
     COUNTS,
     COUNTS_ALL,
