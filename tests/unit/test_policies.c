@@ -406,6 +406,24 @@ Test(policies, an_outage_lasts_until_a_failover_and_later_ones_follow_its_time)
     cr_assert_geq(measured, 5);
 }
 
+Test(policies, an_outage_is_not_prolonged_into_the_past)
+{
+    uint32_t torn = 0;
+
+    for (uint64_t seed = 1; seed <= 4ull * SEEDS; seed++) {
+        episode_open(seed, OCTO_FAULT_PAUSE);
+        advance_to_fault();
+        if (!episode->awaits_failover)
+            continue;
+        torn += episode_torn(&policies, &world,
+                             &(struct fault){.node = episode->focus, .length_ns = OCTO_MS});
+        advance(world.now + OCTO_SECOND);
+        for (uint32_t i = 0; i < seen.count; i++)
+            cr_assert_leq(seen.faults[i].length_ns, TO_NS);
+    }
+    cr_assert_geq(torn, 5);
+}
+
 Test(policies, some_outages_begin_right_after_a_message)
 {
     uint32_t counts = 0;

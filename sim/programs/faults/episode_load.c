@@ -68,20 +68,24 @@ static void failover_note(struct policies *policies, const struct octo_world *wo
     episode->is_measured = true;
 }
 
-/* Until a failover has been seen, an outage of the leader goes on. What waits for its end moves. */
-static void outage_prolong(struct policies *policies, const struct octo_world *world,
+/* Until a failover has been seen, an outage of the leader goes on. What waits for its end moves.
+ * Returns false if a brief crash has replaced the outage, and has long ended. */
+static bool outage_prolong(struct policies *policies, const struct octo_world *world,
                            struct proposals *out)
 {
     struct episode *const episode = &policies->episode;
     struct intent *const next = &policies->intents[SLOT_EPISODE];
     const octo_time_ns more = (episode->returns_ns - episode->struck_ns) / 2;
 
+    if (episode->returns_ns + more <= world->now)
+        return false;
     out->faults[out->count++] = episode->outage;
     out->faults[0].length_ns =
         octo_min_u64(episode->returns_ns + more, world->swarm.faults_end_ns) - world->now;
     episode->listens_ns += episode->listens_ns >= episode->returns_ns ? more : 0;
     next->at_ns += next->at_ns != 0 && episode->stage == EPISODE_LISTENS ? more : 0;
     episode->returns_ns += more;
+    return true;
 }
 
 /* ---- Steady operations ----------------------------------------------------------------------- */
@@ -102,10 +106,9 @@ static void return_meet(struct policies *policies, const struct run_view *view,
     struct episode *const episode = &policies->episode;
 
     if (episode->awaits_failover && !episode->is_measured &&
-        episode->returns_ns < view->world->swarm.faults_end_ns) {
-        outage_prolong(policies, view->world, out);
+        episode->returns_ns < view->world->swarm.faults_end_ns &&
+        outage_prolong(policies, view->world, out))
         return;
-    }
     failover_note(policies, view->world, episode->returns_ns - episode->struck_ns);
     episode->return_is_due = false;
     change_note(episode, view->world->now);
