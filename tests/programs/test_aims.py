@@ -310,6 +310,13 @@ class Aims(Case):
             done = self.tool("octo-sim", "--replay", "hand.plan", "--strict", "--json")
             self.assertEqual(json.loads(done.stdout)["verdict"], verdict)
 
+    def test_a_check_between_episodes_waits_until_the_cluster_serves(self):
+        serves = "read up rest </proc/uptime; [ ${up%.*} -lt 2 ] || [ ${up%.*} -ge 12 ]"
+        self.served(conditions="varied", settle="200ms", time="12s", load="5/s", check=serves, **{"check-episodes": "on"},
+                    invoke=f"""while read op; do {serves} && type=ok || type=fail
+                        echo '{{"type": "'$type'", "value": null}}'; done""")
+        self.assertRegex(self.recorded(1), "(?m)^pause ")
+
     def test_a_check_between_episodes_needs_episodes(self):
         for keys in {}, {"check": "true", "clients": 1}, {"check": "true", "aim": "off"}:
             self.served(**keys, **{"check-episodes": "on"})

@@ -488,7 +488,8 @@ static bool has_settled(const struct policies *policies, const struct octo_world
             world->now >= policies->harmed_until + 3 * episode->failover_ns);
 }
 
-/* Returns whether the next episode may begin. */
+/* Returns whether the next episode may begin. A cluster that has not served since its last fault
+ * may still be within its `recovery`, so it is not checked. */
 static bool interval_pass(struct policies *policies, const struct run_view *view,
                           struct proposals *out)
 {
@@ -498,6 +499,8 @@ static bool interval_pass(struct policies *policies, const struct run_view *view
 
     if (episode->stage == EPISODE_CHECKS)
         return view->cluster->actions[check].target == 0;
+    if (episode->stage == EPISODE_RESTS && episode->written_ns < policies->harmed_until)
+        return true;
     if (episode->stage == EPISODE_RESTS && view->action_targets[check] == 0)
         return world->now >=
                episode->since + REST_MOST_NS + world->options.tuning.engine_values[PROGRAMS_SETTLE];
