@@ -6,6 +6,7 @@ usage: test_real_bugs.py BUILD [unittest arguments]
 import json
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -246,6 +247,22 @@ class Parts(FolderCase):
         self.assertFalse(Symptom({"why": "torn", "output": "first"}).is_shown(run, self.fail))
         for match in None, {}, [], {"reason": "x"}, {"why": "("}, {"why": []}, {"why": 1}, {"unless": {"why": "x"}}:
             self.assertRaises(Problem, Symptom, match)
+
+    def test_the_scenarios_are_those_of_init(self):
+        def settings(path):
+            text = re.sub(r"(?m)^( *)roles:.*\n(\1 .*\n)*", "", path.read_text())
+            pairs = re.findall(r"(?m)^(?:  )?([a-z-]+): *(.*?) *(?:#.*)?$", text)
+            return {pair for pair in pairs if pair[0] not in own}
+
+        own = {"name", "summary", "host", "nodes", "node", "invoke", "workload", "functions", "network", "setup-once"}
+        queue, cluster = {"client-recovery", "recovery"}, {"time", "recovery", "latency", "load", "client-nodes", "consistency"}
+        departures = {"asynq": queue, "dramatiq": queue, "rq": queue, "jgroups-raft": cluster | {"edition"},
+                      "redis": cluster | {"edition", "setup-cluster", "ready"}}
+        for kind, template, usual in ("storage", "store", set()), ("clients", "client", set()), ("replicated", "server", cluster):
+            first = settings(ROOT / "examples/programs/first" / template / "octo.yaml")
+            for path in (BENCH / kind).glob("*/*.yaml"):
+                if "check-node" not in path.read_text():
+                    self.assertLessEqual({key for key, _ in first ^ settings(path)}, departures.get(path.parent.name, usual), path)
 
     def test_a_calm_scenario_lacks_only_its_faults(self):
         for faults in "faults: {kill: on}\n", "faults:\n  kill: on\n\n# too\n  pause: on\n":
