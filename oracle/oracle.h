@@ -56,7 +56,7 @@ OCTO_C_BEGIN
     P(AGREEMENT,              "agreement",              "all nodes of an engine decide the same values") \
     P(CRASH,                  "crash",                  "an engine or a program neither crashes nor loops") \
     P(HEAP,                   "heap",                   "an engine writes only to its live blocks, and frees each once") \
-    P(CONSISTENCY,            "consistency",            "a history of sets, transactions, banks, logs, queues or locks has no anomaly")
+    P(CONSISTENCY,            "consistency",            "a history of stores, sets, transactions, banks, logs, queues or locks has no anomaly")
 /* clang-format on */
 
 enum octo_property {

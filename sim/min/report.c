@@ -146,7 +146,7 @@ static void report(FILE *out, const struct arguments *arguments, const struct mi
     fprintf(out, "%s\n", search->signature);
     fprintf(out, "                    before      after\n");
     fprintf(out, "  lines         %10u %10u", summary->lines, lines);
-    if (factor >= 1.5)
+    if (factor >= 1.5 && lines > 0)
         fprintf(out, "   (%.0f times fewer)", factor);
     fputc('\n', out);
     if (search->best.options.host != OCTO_SIM_HOST_PROGRAMS || plan_operations(&search->best) > 0)

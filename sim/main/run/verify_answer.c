@@ -132,8 +132,10 @@ static enum verify_answer finding_conclude(const struct verify_evidence *evidenc
                  run->number);
         return run->known ? VERIFY_KNOWN : VERIFY_CANNOT_TELL;
     case STAGE_OWN_SEED:
-        plan_put(text, "in seed %" PRIu64 " of %s, from which the plan came", run->number,
-                 scenario_text(evidence));
+        plan_put(text,
+                 "in seed %" PRIu64
+                 " of %s, from which the plan came, though in no try of the plan",
+                 run->number, scenario_text(evidence));
         break;
     case STAGE_SEED:
         plan_put(text, "in seed %" PRIu64 " of %s%s", run->number, scenario_text(evidence),
