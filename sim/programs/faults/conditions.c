@@ -160,6 +160,21 @@ static void lag_decide(struct octo_world *world)
     }
 }
 
+/* Steps add up, and must not take a clock further from another than the scenario allows. */
+static int64_t step_within_bounds(const struct octo_world *world, octo_node_id id, int64_t step)
+{
+    const int64_t most = (int64_t)step_most(world), sign = step < 0 ? -1 : 1;
+    int64_t size = sign * step;
+
+    for (octo_node_id other = 1; most != STEP_MOST_NS && other <= world->options.node_count;
+         other++) {
+        const int64_t room =
+            most - sign * (world->hosts[id].clock_steps_ns - world->hosts[other].clock_steps_ns);
+        size = room < size ? room : size;
+    }
+    return size > 0 ? sign * size : 0;
+}
+
 static void steps_decide(struct octo_world *world, uint64_t tick)
 {
     struct episode *const episode = &run_of(world)->policies.episode;
@@ -172,10 +187,12 @@ static void steps_decide(struct octo_world *world, uint64_t tick)
                                      .detail = CLOCK_STEP,
                                      .actor = (uint8_t)id,
                                      .identity = {0, tick}};
+        const int64_t wanted =
+            id == episode->stepped ? step_within_bounds(world, id, episode->step_ns) : 0;
         uint64_t bits;
-        if (!world_chance(world, &key, id == episode->stepped ? CERTAIN_PPM : 0, false, &bits))
+        if (!world_chance(world, &key, wanted != 0 ? CERTAIN_PPM : 0, false, &bits))
             continue;
-        const int64_t step_ns = world_value_in(world, VALUE_STEP, episode->step_ns, -most, most);
+        const int64_t step_ns = world_value_in(world, VALUE_STEP, wanted, -most, most);
         (void)fault_inject(world, &(struct fault){.origin = FROM_DECISION,
                                                   .action = OCTO_SIM_CLOCK,
                                                   .kind = OCTO_FAULT_CLOCK_OFFSET,
