@@ -9,14 +9,16 @@
 
 void failed_test_signature(const struct failed_test *test, char signature[OCTO_SIGNATURE_BYTES])
 {
-    (void)snprintf(signature, OCTO_SIGNATURE_BYTES, TEST_SIGNATURE_START "%s", test->name);
+    (void)snprintf(signature, OCTO_SIGNATURE_BYTES, TEST_SIGNATURE_START "%.*s",
+                   (int)sizeof test->name - 1, test->name);
     verdict_text_clean(signature);
 }
 
 void failed_test_why(const struct failed_test *test, char why[OCTO_WHY_BYTES])
 {
-    (void)snprintf(why, OCTO_WHY_BYTES, "%s fails%s%s", test->name,
-                   test->message[0] != '\0' ? ": " : "", test->message);
+    (void)snprintf(why, OCTO_WHY_BYTES, "%.*s fails%s%.*s", (int)sizeof test->name - 1, test->name,
+                   test->message[0] != '\0' ? ": " : "", (int)sizeof test->message - 1,
+                   test->message);
     verdict_text_clean(why);
 }
 
