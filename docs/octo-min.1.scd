@@ -77,7 +77,7 @@ Flags cannot be abbreviated. A value follows as the next word or after *=*.
 	Write the run of the minimized plan as an HTML page (see *octo-view*(1)).
 
 *--stall* _TIME_, *--limit* _TIME_
-	For an existing test, whose command follows *--*, as in *octo-sim*(1).
+	For an existing test, whose command follows *--seed* _N_ *--*, as in *octo-sim*(1).
 
 *--same-seed*
 	Never move to another run, which may have the same signature because of

@@ -123,13 +123,24 @@ static bool name_take(int argc, char **argv, const struct octo_machine *machine)
     return min_called == name;
 }
 
+/* Without a seed, the word after `--` is a plan. */
+static bool names_seed(int argc, char **argv)
+{
+    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
+        if (strcmp(argv[i], "--seed") == 0 || strncmp(argv[i], "--seed=", strlen("--seed=")) == 0)
+            return true;
+    }
+    return false;
+}
+
 void min_arguments_parse(struct arguments *arguments, int argc, char **argv,
                          const struct octo_machine *machine)
 {
     *arguments = (struct arguments){.options = octo_sim_options_default(), .for_ns = OCTO_NEVER};
     arguments->users = name_take(argc, argv, machine);
     arguments->options.host = OCTO_SIM_HOST_USUAL;
-    argc = test_command_split(&arguments->test, argc, argv);
+    if (names_seed(argc, argv))
+        argc = test_command_split(&arguments->test, argc, argv);
     if (take_all(arguments, argc, argv) != 0 && arguments->plan != NULL)
         refuse("%s", "the plan says which run it is, so it cannot be combined with --seed, "
                      "--nodes, --ops, --known and the like");
