@@ -82,8 +82,8 @@ int test_command_split(struct test_command *test, int argc, char **argv)
 
     while (at < argc && strcmp(argv[at], "--") != 0)
         at++;
-    if (at + 1 >= argc || (at + 2 == argc && !program_find(argv[at + 1], path) &&
-                           (access(argv[at + 1], F_OK) == 0 || strcmp(argv[at + 1], "-") == 0)))
+    if (at + 1 >= argc || argv[at + 1][0] == '-' ||
+        (at + 2 == argc && !program_find(argv[at + 1], path) && access(argv[at + 1], F_OK) == 0))
         return argc;
     test->words = argv + at + 1;
     return at;

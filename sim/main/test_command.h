@@ -39,8 +39,8 @@ struct test_command {
 bool test_stall_take(void *member, const char *value);
 bool test_limit_take(void *member, const char *value);
 
-/* test_command_split sets test->words, and returns how many words come before `--`. One word that
- * names a file or folder, and no program, is an ordinary argument. */
+/* test_command_split sets test->words, and returns how many words come before `--`. No command
+ * begins with a dash, or is one word that names a file or folder but no program. */
 int test_command_split(struct test_command *test, int argc, char **argv);
 
 /* test_command_save writes the scenario into the cache, for the current folder and environment.

@@ -105,7 +105,7 @@ class Trials(FirstCase):
     def test_a_restart_that_loses_data(self):
         self.init("server")
         self.edit("server.py", '"set.json" in os.listdir()', "False")
-        self.edit("octo.yaml", "  time:", "  recovery: 1s\n  time:")
+        self.edit("octo.yaml", "recovery: 10s", "recovery: 1s")
         self.assert_shows(self.trial(scenario="octo.yaml", status=1), "starts again", '"value": []', "try: broken: consistency")
         self.edit("octo.yaml", "programs:", "faults: {kill: off, terminate: off}\nprograms:")
         self.assertNotIn("again", self.trial(scenario="octo.yaml"))
