@@ -3,6 +3,7 @@
 
 usage: test_jobs.py OCTO_SIM OWN_MACHINE [unittest arguments]
 """
+import pathlib
 import re
 import resource
 import signal
@@ -13,6 +14,8 @@ from harness import FolderCase, execute, take_paths, wait_for
 SIM, OWN = take_paths(2)
 SMALL = "--nodes", 1, "--ops", 20
 LAST = 2**64 - 1
+# UBSan aborts before a store to a null pointer.
+NULL_STORE = signal.SIGABRT if b"__asan_init" in pathlib.Path(OWN).read_bytes() else signal.SIGSEGV
 resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 
 
@@ -42,7 +45,7 @@ class Jobs(FolderCase):
     def test_a_crash_in_a_callback_is_explained(self):
         words = OWN, "--seeds", "1..4", *SMALL
         self.assertEqual(self.alike(*words, "--json")[0], 0)
-        self.assertEqual(self.alike(*words, OWN_FAULT="segfault")[0], -signal.SIGSEGV)
+        self.assertEqual(self.alike(*words, OWN_FAULT="segfault")[0], -NULL_STORE)
         status, text = self.alike(*words, "--keep-going", OWN_FAULT="segfault")
         self.assertEqual(status, 1)
         self.assertIn("seeds 1..4: 4 runs", text)
