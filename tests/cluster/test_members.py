@@ -32,8 +32,16 @@ class Members(FolderCase):
         self.cluster = self.enterContext((programs or PROGRAMS).cluster(self.home, count, bounds.SETTINGS))
         self.cluster.nodes = lambda: sorted(self.cluster.processes)
         self.cluster.start(*range(1, count + 1))
-        self.cluster.leader()
+        self.followed()
         return self.cluster
+
+    def followed(self):
+        """Waits until every node has answered the leader in its term. A majority elects it, so one may still be
+        starting, and the leader hands over only to a node that it has heard."""
+        def answered():
+            status = self.cluster.status(self.cluster.leader())
+            return all(row.get("match") for row in status["nodes"] if row["id"] != status["leader"])
+        self.cluster.wait(answered, "an answer of every follower")
 
     def place(self, node):
         return self.home / f"n{node}"
@@ -263,6 +271,7 @@ class Members(FolderCase):
         cluster = self.begin()
         self.at_leader("transfer", 1)
         cluster.wait(lambda: cluster.status(2)["leader"] == 1, "node 2 follows")
+        self.followed()
         self.assertIn("node 3 leads", cluster.control("transfer", self.place(2), 3))
         cluster.wait(lambda: octoctl("members", self.place(2), "remove", 2).returncode == 0, "a removal")
         self.assertEqual(cluster.processes.pop(2).wait(), 0)
@@ -274,7 +283,7 @@ class Members(FolderCase):
     def test_a_leader_hands_over_when_it_stops(self):
         cluster = self.begin()
         self.at_leader("transfer", 1)
-        self.at_leader("snapshot")  # both followers have answered in its term
+        self.followed()
         cluster.control("status", "--require-leader", self.place(1))
         self.assertEqual(cluster.end(1, signal.SIGTERM), 0)
         leader = cluster.leader()
