@@ -61,13 +61,16 @@ func openLog(directory string) *logStore {
 	if size := l.replay(content); size < len(content) {
 		logger.Warn("the log ends with an incomplete record", "offset", size)
 		if mistake != "torn-tail-kept" {
-			must(l.file.Truncate(int64(size)))
+			content = content[:size]
 		}
 	}
 	if mistake == "term-forgotten" {
 		maps.DeleteFunc(l.values, func(key, _ string) bool { return key != "ID" })
 	}
-	l.sync() // A killed process may have left a record in the page cache.
+	// After a failed sync, the page cache can hold a record that no later sync writes.
+	if len(content) > 0 {
+		l.replace(content)
+	}
 	logger.Info("opened the log", "first", l.first(), "last", l.last())
 	return l
 }
@@ -105,22 +108,22 @@ func (l *logStore) remember(r record) {
 	maps.Copy(l.values, r.Values)
 }
 
-func (l *logStore) sync() {
-	must(l.file.Sync())
-}
-
 func (l *logStore) append(r record) {
 	_, err := l.file.Write(r.encode())
 	must(err)
 	if mistake != "log-not-synced" || r.Values != nil {
-		l.sync()
+		must(l.file.Sync())
 	}
 	l.remember(r)
 }
 
 func (l *logStore) rewrite(entries []*raft.Log) {
 	l.entries = entries
-	replaceFile(l.path, record{l.entries, l.values}.encode())
+	l.replace(record{l.entries, l.values}.encode())
+}
+
+func (l *logStore) replace(content []byte) {
+	replaceFile(l.path, content)
 	must(l.file.Close())
 	l.open()
 }
