@@ -14,7 +14,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'faults/events.c', 'faults/exits.c', 'faults/injector.c', 'faults/lines.c', 'faults/moments.c', 'faults/node.c',
     'faults/operator.c', 'faults/policies.c', 'faults/replacements.c', 'faults/search.c',
     'faults/steps.c', 'faults/strategies.c', 'faults/ties.c', 'faults/windows.c',
-    'faults/network.c', 'faults/network_policy.c', 'faults/conditions.c', 'faults/episode_load.c', 'faults/episodes.c',
+    'faults/network.c', 'faults/network_policy.c', 'faults/conditions.c', 'faults/episode_load.c', 'faults/episode_rest.c', 'faults/episodes.c',
     'gdb/choice.c', 'gdb/conditions.c', 'gdb/connection.c', 'gdb/files.c', 'gdb/packets.c', 'gdb/queries.c',
     'gdb/server.c', 'gdb/session.c',
     'inputs/bundle.c', 'inputs/containers.c', 'inputs/facts.c', 'inputs/host.c', 'inputs/images/cache.c',

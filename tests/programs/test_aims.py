@@ -294,12 +294,12 @@ class Aims(Case):
     def test_a_check_between_episodes_sees_what_is_later_repaired(self):
         keys = {"conditions": "varied", "settle": "200ms", "time": "5s", "check": "test -s $OCTO_HISTORY && test -e repaired",
                 "invoke": """(sleep 5; : >repaired) & while read op; do echo '{"type": "ok", "value": null}'; done"""}
-        self.served(**keys)
-        self.assertNotIn('name="check"', self.recorded(1))
         self.served(**keys, **{"check-episodes": "on"})
-        self.assertRegex(self.run_seed()["signature"], "^always: the command 'check'")
-        self.assert_replays(1)
+        seed = self.find(lambda seed: "always: the command 'check'" in str(self.run_seed(seed=seed)["signature"]), 2, 4)
+        self.assert_replays(seed)
         self.assertIn('name="check"', (self.folder / "seed.plan").read_text())
+        self.served(**keys)
+        self.assertNotIn('name="check"', self.recorded(seed))
 
     def test_a_check_between_episodes_counts_only_without_faults(self):
         self.served(settle="200ms", check="test -e once || { : >once; sleep 0.3; false; }", **{"check-episodes": "on"})

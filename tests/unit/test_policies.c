@@ -81,8 +81,8 @@ static void wake(uint32_t slot)
     for (const struct fault *fault = out.faults; fault < out.faults + out.count; fault++) {
         cr_assert((fault->length_ns > 0 || fault->action == OCTO_SIM_RUN) && world.now < TO_NS);
         /* SLOT_LOAD prolongs an outage. */
-        cr_assert(fault->action == OCTO_SIM_CUT || (view.up >> fault->node & 1) != 0 ||
-                  slot == SLOT_LOAD);
+        cr_assert(fault->action == OCTO_SIM_CUT || fault->action == OCTO_SIM_NETWORK ||
+                  (view.up >> fault->node & 1) != 0 || slot == SLOT_LOAD);
         if (fault->kind != OCTO_FAULT_COUNT)
             world.faults[fault->kind]++;
         if (family_of(fault->kind) == TARGET_CRASH)
@@ -129,7 +129,8 @@ Test(policies, required_kinds_occur_despite_long_downtimes)
         OCTO_FAULT_TERMINATE, OCTO_FAULT_MAJORITY_CRASH, OCTO_FAULT_PARTITION_CLIENTS};
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        begin(seed, 1 + seed / 6 % 3, OCTO_FAULT_KILL, (struct strategy){.outages = seed % 7});
+        begin(seed, 1 + seed / 6 % 3, OCTO_FAULT_KILL,
+              (struct strategy){.outages = seed % (OUTAGES_EPISODES + 1)});
         policies.tie_ppm = 500000;
         world.swarm.crash_ppm = world.swarm.pause_ppm = 900000;
         for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
@@ -179,7 +180,8 @@ Test(policies, a_relay_begins_with_a_follower_and_goes_on_as_that_returns)
 Test(policies, a_target_narrows_every_policy)
 {
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        begin(seed, 3, OCTO_FAULT_KILL, (struct strategy){.outages = seed % 7});
+        begin(seed, 3, OCTO_FAULT_KILL,
+              (struct strategy){.outages = seed % (OUTAGES_EPISODES + 1)});
         policies.tie_ppm = 500000;
         world.options.tuning.crash_target = OCTO_SIM_TARGET_LEADER;
         moments_listen(&policies, &world, &(struct node_event){EVENT_LINE, 3, .text = "rare"});
@@ -343,19 +345,23 @@ Test(policies, a_node_with_a_torn_write_mostly_crashes_again_after_some_work)
     cr_assert(again > SEEDS / 2 && again < SEEDS);
 }
 
-Test(policies, brief_outages_leave_time_to_recover)
+Test(policies, without_operations_episodes_leave_time_to_recover)
 {
     uint32_t gaps = 0;
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        begin(seed, 3, OCTO_FAULT_KILL, (struct strategy){.outages = OUTAGES_BRIEF});
-        world.swarm.crash_ppm = CERTAIN_PPM;
-        run();
-        for (uint32_t i = 1; i < seen.count; i++, gaps++)
-            cr_assert_geq(seen.times[i],
-                          seen.times[i - 1] + seen.faults[i - 1].length_ns + 2 * OCTO_SECOND);
+        begin(seed, 3, OCTO_FAULT_KILL, (struct strategy){.outages = OUTAGES_EPISODES});
+        episodes_tick(&policies, &world);
+        while (world.now < TO_NS) {
+            const uint32_t count = policies.episode.count;
+            advance(world.now + OCTO_MS);
+            if (count == 0 || count == policies.episode.count)
+                continue;
+            cr_assert_geq(world.now, policies.harmed_until + 3 * OCTO_SECOND);
+            gaps++;
+        }
     }
-    cr_assert_geq(gaps, SEEDS / 2);
+    cr_assert_geq(gaps, SEEDS);
 }
 
 static struct episode *const episode = &policies.episode;
@@ -474,6 +480,65 @@ Test(policies, a_node_that_has_missed_a_backlog_crashes_as_it_catches_up)
         hits++;
     }
     cr_assert_geq(hits, SEEDS / 16);
+}
+
+Test(policies, a_quiet_seed_leaves_a_cluster_alone_until_it_serves)
+{
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        episode_open(seed, OCTO_FAULT_KILL);
+        episode->is_quiet = true;
+        advance(TO_NS);
+        cr_assert(seen.count > 0 && episode->count == 1);
+    }
+}
+
+Test(policies, without_an_action_a_third_node_falls_behind_and_then_the_leader_goes)
+{
+    uint32_t promotions = 0;
+
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        episode_open(seed, OCTO_FAULT_PARTITION_SYMMETRIC);
+        advance_to_fault();
+        const octo_node_id id = episode->focus;
+        const octo_time_ns returns = episode->returns_ns;
+        advance_to_fault();
+        const struct run_view view = view_now();
+        if (id == LEADER || episode->count > 1 || episode->focus != id || world.now < returns ||
+            node_hit(&policies, &view, &seen.faults[1]) != 4 - id)
+            continue;
+        episode_answered(&policies, &world, &(struct episode_answer){LEADER, 7, seen.times[1] - 1});
+        cr_assert_eq(episode->stage, EPISODE_LISTENS, "the third node may have that write");
+        episode_answered(&policies, &world, &(struct episode_answer){LEADER, 7, world.now});
+        advance_to_fault();
+        cr_assert_eq(node_hit(&policies, &view, &seen.faults[2]), LEADER);
+        cr_assert_lt(seen.times[2], seen.times[1] + seen.faults[1].length_ns);
+        promotions++;
+    }
+    cr_assert_geq(promotions, 3);
+}
+
+Test(policies, a_connection_to_a_node_that_catches_up_is_held)
+{
+    uint32_t holds = 0;
+
+    cluster.ppm[PROGRAMS_LINK_SLOW] = CERTAIN_PPM;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        episode_open(seed, OCTO_FAULT_KILL);
+        advance_to_fault();
+        const octo_node_id id = episode->focus;
+        advance(episode->returns_ns + 1);
+        for (uint32_t i = 0; i < 3; i++)
+            episode_cue(&policies, &world, CUE_MESSAGE,
+                        &(struct node_event){.node = id, .peer = 1 + id % 3});
+        advance(world.now + OCTO_MS);
+        const struct fault *const last = &seen.faults[seen.count - 1];
+        if (last->network.connections == 0)
+            continue;
+        cr_assert(last->node == 1 + id % 3 && last->network.peer == id);
+        cr_assert_gt(last->length_ns, 2 * episode->failover_ns);
+        holds++;
+    }
+    cr_assert_geq(holds, SEEDS / 32);
 }
 
 Test(policies, a_new_leader_is_read_at_once_and_its_writes_are_read_from_the_focus)

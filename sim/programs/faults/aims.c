@@ -5,7 +5,6 @@
 #include "sim/programs/faults/policies.h"
 
 #define NEXT_OUTAGE_PPM 600000u /* for each window */
-#define BRIEF_PPM       350000u /* The other windows are left to actions. */
 #define LEADER_PPM      900000u /* The guess of the leader may be wrong. */
 #define SAME_NODE_PPM   600000u
 #define ARMED_NS        OCTO_SECOND
@@ -20,11 +19,11 @@ static const struct {
     enum octo_fault kind;
     uint8_t weights[USES];
 } AIMS[] = {
-    {OCTO_FAULT_KILL, {6, 2, 4, 0, 3, 4, 1}},
-    {OCTO_FAULT_POWER_LOSS, {6, 1, 4, 0, 8, 5, 1}},
+    {OCTO_FAULT_KILL, {6, 2, 4, 0, 3, 4, 1, 2}},
+    {OCTO_FAULT_POWER_LOSS, {6, 1, 4, 0, 8, 5, 1, 2}},
     {OCTO_FAULT_MAJORITY_CRASH, {4, 0, 1, 0, 0, 0, 200}},
     {OCTO_FAULT_PAUSE, {3, 2, 4, 6, 0, 5, 0}},
-    {OCTO_FAULT_PARTITION_SYMMETRIC, {2, 4, 4, 6, 0, 4, 0}},
+    {OCTO_FAULT_PARTITION_SYMMETRIC, {2, 4, 4, 6, 0, 4, 0, 4}},
     {OCTO_FAULT_PARTITION_LEADER, {2, 4, 4, 1, 0, 1, 0}},
     {OCTO_FAULT_PARTITION_MINORITY, {2, 4, 4, 1, 0, 1, 0}},
     {OCTO_FAULT_PARTITION_ONE_WAY, {1, 1, 2, 6, 0, 4, 0}},
@@ -280,12 +279,9 @@ void tie_wake(struct policies *policies, const struct run_view *view, const stru
         return;
     }
     aimed_propose(view, &aimed, out);
-    const octo_time_ns most = policies->strategy.outages == OUTAGES_BRIEF
-                                  ? faults_span(policies, view->world) / 4 + 1
-                              : policies->episode.count != 0 ? 2 * policies->episode.failover_ns
-                                                             : OCTO_NEVER;
-    for (uint32_t i = 0; i < out->count; i++)
-        out->faults[i].length_ns = octo_min_u64(out->faults[i].length_ns, most);
+    for (uint32_t i = 0; i < out->count && policies->episode.count != 0; i++)
+        out->faults[i].length_ns =
+            octo_min_u64(out->faults[i].length_ns, 2 * policies->episode.failover_ns);
 }
 
 /* ---- Outages --------------------------------------------------------------------------------- */
@@ -305,8 +301,6 @@ static octo_time_ns outage_length(const struct policies *policies, const struct 
 {
     const octo_time_ns span = faults_span(policies, view->world), timeout = view->timeout_ns;
 
-    if (policies->strategy.outages == OUTAGES_BRIEF)
-        return span / 3 + 1 - octo_range(bits, span / 6);
     if (policies->strategy.outages == OUTAGES_LATE)
         return span - octo_range(bits, span / 4);
     if (kind == OCTO_FAULT_PAUSE && timeout != 0 && bits % 3 != 0)
@@ -330,14 +324,6 @@ static bool outage_is_early(const struct policies *policies, const struct run_vi
            passed < faults_span(policies, view->world) / 8;
 }
 
-/* Without operations, only time can tell. */
-bool recovery_awaited(const struct policies *policies, const struct octo_world *world)
-{
-    return policies->strategy.outages == OUTAGES_BRIEF &&
-           policies->served_at < policies->harmed_until &&
-           world->now < policies->harmed_until + faults_span(policies, world) / 8;
-}
-
 bool long_outage_lasts(const struct policies *policies, octo_time_ns now)
 {
     return policies->long_ns != 0 && policies->outage_count == 1 &&
@@ -350,20 +336,17 @@ bool outages_window(struct policies *policies, const struct run_view *view)
     const struct octo_key key = {.purpose = OCTO_DECIDE_AIMED,
                                  .identity = {0, world->schedule.window}};
     struct intent *const next = &policies->intents[SLOT_OUTAGE];
-    const bool brief = policies->strategy.outages == OUTAGES_BRIEF;
 
     if (policies->strategy.outages == OUTAGES_NONE)
         return false;
-    if (policies->strategy.outages == OUTAGES_EPISODES || outage_is_early(policies, view) ||
-        recovery_awaited(policies, world))
+    if (policies->strategy.outages == OUTAGES_EPISODES || outage_is_early(policies, view))
         return true;
     if (next->at_ns == 0 && world->now >= policies->outage_ends_ns &&
         outage_kind(policies, view, 0) != OCTO_FAULT_COUNT &&
         policies_decide(policies, key, &next->bits) &&
-        (brief ? octo_strikes(next->bits, BRIEF_PPM)
-               : policies->outage_count == 0 || octo_strikes(next->bits, NEXT_OUTAGE_PPM)))
+        (policies->outage_count == 0 || octo_strikes(next->bits, NEXT_OUTAGE_PPM)))
         next->at_ns = world->now + 1 + schedule_offset(world, next->bits) / 4;
-    return brief || next->at_ns != 0 || world->now < policies->outage_ends_ns;
+    return next->at_ns != 0 || world->now < policies->outage_ends_ns;
 }
 
 /* Moves a companion to the side of the node, if the shape allows that and enough nodes stay. */

@@ -80,7 +80,8 @@ void conditions_draw(struct octo_world *world)
     struct episode *const episode = &run->policies.episode;
     const uint64_t regular = programs_value(world, PROGRAMS_CLIENTS);
     const uint64_t each = CLIENTS_EACH >> condition_draw(world, CONDITION_CLIENTS, 4) / 3;
-    const bool noisy = condition_draw(world, CONDITION_NOISE, 3) == 0;
+    const struct programs_request *const slow = &run->programs->cluster.faults[PROGRAMS_LINK_SLOW];
+    const bool noisy = condition_draw(world, CONDITION_NOISE, 4) == 0;
 
     kinds_draw(world);
     episode->clients = (uint32_t)octo_min_u64(
@@ -90,7 +91,10 @@ void conditions_draw(struct octo_world *world)
                                           condition_draw(world, CONDITION_LOADERS, 3) == 0
                                       ? regular
                                       : octo_max_u64(regular / 3, 1));
-    episode->quiet_network = !noisy && !network_is_demanded(&run->programs->cluster);
+    episode->is_quiet = !noisy && !network_is_demanded(&run->programs->cluster);
+    if (episode->is_quiet && world->options.faults == OCTO_SIM_FAULTS_SWARM && slow->survived &&
+        slow->kind == OCTO_SIM_KIND_DRAWN)
+        run->cluster.ppm[PROGRAMS_LINK_SLOW] = CERTAIN_PPM; /* Only episodes use it. */
     run->policies.disks_rest = !noisy;
     episode->step_most_ns = world->swarm.on[OCTO_FAULT_CLOCK_OFFSET] ? step_most(world) : 0;
     if (run->model != NULL && run->programs->texts[PROGRAMS_PREEMPTION] == NULL &&
@@ -103,6 +107,8 @@ void conditions_rates(struct octo_world *world)
 {
     if (!programs_vary_conditions(&world->options))
         return;
+    if (run_of(world)->policies.episode.is_quiet)
+        world->swarm.terminate_ppm = 0;
     world->swarm.latency_base_ns *= 1 + condition_draw(world, CONDITION_LINKS, LATENCY_TIMES);
     world->swarm.disk_latency_ns *= 1 + condition_draw(world, CONDITION_DISKS, LATENCY_TIMES);
 }
@@ -122,7 +128,8 @@ static void clients_afford(struct octo_world *world)
         episode->loaders = (uint32_t)octo_max_u64(regular / 3, 1);
 }
 
-/* Most seeds with `link-slow` delay one direction of a link by a small part of a failover. */
+/* Half of the seeds with `link-slow` delay one direction of a link by a small part of a failover.
+ */
 static void lag_decide(struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
@@ -133,7 +140,7 @@ static void lag_decide(struct octo_world *world)
     const bool drawn = run->policies.strategy.outages == OUTAGES_EPISODES &&
                        programs_vary_conditions(&world->options) &&
                        run->cluster.ppm[PROGRAMS_LINK_SLOW] != 0 && from != 0 &&
-                       !run->programs->checks_episodes && octo_mix(~bits) % 3 != 0;
+                       !run->programs->checks_episodes && octo_mix(~bits) % 2 != 0;
     const octo_node_id to =
         drawn ? nodes_pick(nodes & roles_peers(world, from) & ~(1u << from), octo_mix(bits)) : 0;
     const uint32_t count = world->options.node_count;

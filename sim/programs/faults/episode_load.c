@@ -31,7 +31,10 @@ static bool is_active(const struct episode *episode, const struct octo_world *wo
 bool episode_keeps_free(const struct episode *episode, const struct octo_world *world,
                         uint32_t client)
 {
-    return is_active(episode, world) && (rests(episode) || client >= episode->loaders);
+    const bool stops = rests(episode) || (episode->is_sparse && episode->return_is_due);
+
+    return episode->clients > 0 && episode->count > 0 &&
+           (client >= episode->loaders || (stops && is_active(episode, world)));
 }
 
 /* A request to a paused node would only time out, and cost the client its connection. */
@@ -148,7 +151,8 @@ void episode_load_wake(struct policies *policies, const struct run_view *view,
     } else if (!rests(episode)) {
         if ((view->serving >> episode->focus & 1) != 0)
             read_want(episode, world, episode->focus, false);
-        if (episode->writes_left > 0 || episode->backlog > 0 ||
+        const bool skips = episode->is_sparse && episode->return_is_due && episode_draw(episode, 2);
+        if ((episode->writes_left > 0 && !skips) || episode->backlog > 0 ||
             (world->now >= policies->harmed_until && episode->written_ns < policies->harmed_until))
             episode_want(episode, (struct episode_op){writer_choose(policies, view), true, false,
                                                       KEY_FRESH});
@@ -187,6 +191,8 @@ void episode_listen(struct policies *policies, const struct octo_world *world,
 
     if (event->kind == EVENT_SYNC)
         episode_cue(policies, world, CUE_SYNC, event);
+    if (event->kind == EVENT_OPERATION && episode->clients == 0) /* It may have been a write. */
+        episode_answered(policies, world, &(struct episode_answer){event->node, 0, world->now});
     if (event->kind != EVENT_LEADER)
         return;
     episode->deposed = episode->leader;
@@ -224,6 +230,7 @@ void episode_answered(struct policies *policies, const struct octo_world *world,
     episode->backlog -= episode->backlog > 0;
     for (uint32_t i = 0; i < octo_min_u64(episode->backlog, 2); i++)
         episode_want(episode, (struct episode_op){answer->node, true, false, KEY_ANY});
-    episode_cue(policies, world, CUE_WRITE,
-                &(struct node_event){.kind = EVENT_OPERATION, .node = answer->node});
+    if (counts)
+        episode_cue(policies, world, CUE_WRITE,
+                    &(struct node_event){.kind = EVENT_OPERATION, .node = answer->node});
 }

@@ -3,6 +3,7 @@
  * Many bugs of a replicated system need three or four things on one node at once. An episode gives
  * one node, its focus, a chain of faults. Each of them waits for a cue, and lasts for about as long
  * as a failover takes in this run. Meanwhile idle clients read the focus, and write to its peers.
+ * Many chains end by making the focus the leader, because only then does its state show.
  *
  *     SETTLES --> (RESTS --> CHECKS) --> OPENS --> LISTENS <--> STRIKES --> SETTLES
  *
@@ -48,9 +49,9 @@ struct episode_op {
 
 struct episode {
     /* These are drawn for the run (conditions.c). */
-    uint32_t clients;   /* At most so many take part, */
-    uint32_t loaders;   /* of which the first go on with the ordinary load. */
-    bool quiet_network; /* The windows have no lost, cut or held connections. */
+    uint32_t clients; /* At most so many take part, or 0 if no operation is aimed, */
+    uint32_t loaders; /* of which the first go on with the ordinary load. */
+    bool is_quiet;    /* The windows have no lost, cut or held connections. */
     bool lag_is_decided;
     octo_time_ns step_most_ns; /* of a clock; 0: episodes step none */
 
@@ -62,6 +63,7 @@ struct episode {
     enum episode_stage stage;
     octo_time_ns since; /* of the stage */
     uint32_t opening;   /* a row of episodes.c */
+    bool has_acted;     /* It has begun with an action, which may have moved the leader. */
     octo_node_id focus, peer;
     octo_node_id harmed;          /* The latest crash hit this node. */
     octo_node_id leader, deposed; /* by the latest election */
@@ -82,6 +84,7 @@ struct episode {
     struct fault outage;
     octo_time_ns struck_ns, returns_ns;
     bool return_is_due;   /* The clients have yet to meet its end. */
+    bool is_sparse;       /* The ordinary load stops meanwhile, so that logs are not compacted. */
     bool awaits_failover; /* It has taken a leader away, and nobody has taken over. */
 
     /* episode_load.c */
@@ -121,6 +124,15 @@ bool episode_torn(struct policies *policies, const struct octo_world *world,
 /* episode_draw returns a number below `bound`. episode_guess returns the first `failover_ns`. */
 uint64_t episode_draw(struct episode *episode, uint64_t bound);
 octo_time_ns episode_guess(const struct policies *policies, const struct octo_world *world);
+
+void episode_stage_begin(struct policies *policies, const struct octo_world *world,
+                         enum episode_stage stage, octo_time_ns wakes_ns);
+
+/* ---- episode_rest.c -------------------------------------------------------------------------- */
+
+/* episode_rest_pass returns whether the next episode may begin, and may propose `check`. */
+bool episode_rest_pass(struct policies *policies, const struct run_view *view,
+                       struct proposals *out);
 
 /* ---- episode_load.c -------------------------------------------------------------------------- */
 

@@ -167,7 +167,6 @@ static void success_follow(struct policies *policies, const struct octo_world *w
     struct intent *const next = &policies->intents[SLOT_MOMENT];
 
     policies->server = id;
-    policies->served_at = world->now;
     if (world->now < policies->waiting.at_ns && next->at_ns == 0) {
         *next = policies->waiting;
         next->at_ns = world->now + US;

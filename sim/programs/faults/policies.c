@@ -139,7 +139,7 @@ void policies_window(struct policies *policies, const struct run_view *view)
     if (long_outage_lasts(policies, view->world->now))
         return;
     operator_window(policies, view);
-    if (!policies->episode.quiet_network)
+    if (!policies->episode.is_quiet)
         network_window(policies, view);
 }
 
@@ -156,12 +156,10 @@ void policies_follow(struct policies *policies, const struct run_view *view,
             octo_max_u64(policies->harmed_until, view->world->now + fault->length_ns);
 }
 
-/* Between brief outages, actions meet a cluster that works, and episodes have their own. That does
- * not hold if the scenario asks for one. */
+/* Episodes have their own actions, unless the scenario asks for one. */
 static bool operator_waits(const struct policies *policies, const struct run_view *view)
 {
-    bool waits =
-        recovery_awaited(policies, view->world) || policies->strategy.outages == OUTAGES_EPISODES;
+    bool waits = policies->strategy.outages == OUTAGES_EPISODES;
 
     for (uint32_t i = 0; i < view->scenario->action_count; i++)
         waits &= view->scenario->actions[i].request.kind != OCTO_SIM_KIND_ON;

@@ -8,7 +8,7 @@
  *     aims.c       outages, and the fault that follows a moment or a tie
  *     moments.c    which events are such moments
  *     ties.c       which faults and actions get another one tied to them, and when
- *     episodes.c   faults and actions that meet on one node; episode_load.c has their operations
+ *     episodes.c   faults and actions that meet on one node; see episodes.h
  *     operator.c   actions, upgrades and faults of clients
  *     network_policy.c   lost and cut connections, slow links and new addresses
  */
@@ -36,7 +36,6 @@ enum outage_pattern {
     OUTAGES_LATE,   /* The same, after a quiet beginning; an open `time` is extended. */
     OUTAGES_SERIES, /* Several follow each other. */
     OUTAGES_RELAY,  /* A follower falls behind, and the leader goes when that returns. */
-    OUTAGES_BRIEF,  /* Each begins when the cluster works again, and the windows have no faults. */
     OUTAGES_EPISODES,
 };
 
@@ -53,7 +52,7 @@ struct strategy {
 
 enum { TIE_SLOTS = 6 }; /* So many ties can wait. */
 
-/* What a kind of fault is picked for. The last four belong to episodes. */
+/* What a kind of fault is picked for. The last five belong to episodes. */
 enum use {
     FOR_MOMENT,
     FOR_OUTAGE,
@@ -62,6 +61,7 @@ enum use {
     FOR_CRASH,
     FOR_ABSENCE, /* any way to take it away */
     FOR_BLACKOUT,
+    FOR_ISOLATION, /* Nothing reaches the node, or leaves it. */
     USES,
 };
 
@@ -135,7 +135,6 @@ struct policies {
     octo_time_ns outage_ends_ns; /* of the latest one */
 
     octo_time_ns harmed_until; /* All faults and actions so far are over then. */
-    octo_time_ns served_at;    /* An operation has last succeeded then. */
     uint32_t tie_ppm;          /* This share of the faults gets a tie, if no other is in force. */
     uint32_t torn;             /* The power loss in progress has damaged a write of these nodes. */
     uint32_t tie_count;
@@ -231,8 +230,6 @@ bool outage_possible(const struct policies *policies, const struct octo_world *w
 const char *outage_obstacle(const struct octo_world *world, enum target_family family);
 /* outages_window returns whether an outage lasts or is awaited. */
 bool outages_window(struct policies *policies, const struct run_view *view);
-/* recovery_awaited says whether a seed with brief outages waits until the cluster works again. */
-bool recovery_awaited(const struct policies *policies, const struct octo_world *world);
 void outage_wake(struct policies *policies, const struct run_view *view, uint64_t bits,
                  struct proposals *out);
 void moment_wake(const struct policies *policies, const struct run_view *view,

@@ -58,6 +58,13 @@ static void window_missed(struct octo_world *world, uint32_t family)
         plan_stale(world, &(struct plan_entry){.number = line->number}, "the fault had no effect");
 }
 
+static void operations_aim(struct octo_world *world)
+{
+    if (run_of(world)->policies.episode.clients > 0)
+        load_aim(world);
+    run_of(world)->policies.episode.wanted_count = 0;
+}
+
 static void wake(struct octo_world *world, uint32_t slot)
 {
     struct proposals proposals;
@@ -80,7 +87,7 @@ static void wake(struct octo_world *world, uint32_t slot)
     if (!applied && slot < TARGET_FAMILIES)
         window_missed(world, slot);
     if (slot >= SLOT_EPISODE && !world->over)
-        load_aim(world);
+        operations_aim(world);
     if (majority)
         crash_majority_count(world);
 }
@@ -196,7 +203,7 @@ void search_listen(struct octo_world *world, const struct node_event *event)
         moments_listen(policies, world, event);
     episode_listen(policies, world, event);
     if (policies->episode.wanted_count > 0)
-        load_aim(world);
+        operations_aim(world);
     wake_queue(world);
 }
 
@@ -215,7 +222,7 @@ void search_answered(struct octo_world *world, const struct episode_answer *answ
 {
     episode_answered(&run_of(world)->policies, world, answer);
     if (run_of(world)->policies.episode.wanted_count > 0)
-        load_aim(world);
+        operations_aim(world);
     wake_queue(world);
 }
 
@@ -310,7 +317,7 @@ void search_observe(const struct octo_world *world, struct observations *out)
     if (at_io && world->options.tuning.rates_ppm[OCTO_FAULT_CRASH_AT_IO] != 0)
         part_off(out, "aimed power losses", "there is a rate for", "crash-at-io");
     if (families != 0 && generates(world) && programs_value(world, PROGRAMS_AVAILABILITY) != 0)
-        part_off(out, "episodes", "their waits would count for", "availability");
+        part_off(out, "aimed operations", "their waits would count for", "availability");
     if (families != 0 && !run_of(world)->policies.aims && !drives_store(world))
         part_off(out, "outages and moments", "no client, and", "check-node");
     for (enum target_family family = 0; family < TARGET_DISK; family++) {

@@ -15,11 +15,11 @@
 enum extra {
     LOAD = 1u << 0,  /* With a workload, the disks work during outages. */
     TIES = 1u << 1,  /* They would disturb a long outage, and be lost among many moments. */
-    BRIEF = 1u << 2, /* A cluster has brief outages in place of the row's moments and outages, */
-    TEARS = 1u << 3, /* and power losses that tear writes. */
-    /* A cluster with a workload has episodes in place of the row's moments and outages: */
-    EPISODES = 1u << 4,
-    VARIED = 1u << 5, /* only if it varies its conditions, which makes them stronger */
+    TEARS = 1u << 2, /* With episodes or a store, power losses tear writes. */
+    /* A cluster has episodes in place of the row's moments and outages: */
+    ALWAYS = 1u << 3,
+    EPISODES = 1u << 4, /* only with a workload, whose operations they can aim */
+    VARIED = 1u << 5,   /* only if it also varies its conditions */
 };
 
 /* Those that find the most come first. The last one starts alone. */
@@ -37,12 +37,10 @@ static const struct {
     {{MOMENTS_NONE, OUTAGES_SERIES, TARGET_CRASH, VICTIM_ALL}, VARIED},
     {{MOMENTS_FEW, OUTAGES_LATE, TARGET_PAUSE, VICTIM_LEADER}, LOAD | VARIED},
     {{MOMENTS_FEW, OUTAGES_RELAY, TARGET_PARTITION, VICTIM_LEADER}, TIES | VARIED},
-    {{MOMENTS_MANY, OUTAGES_SERIES, TARGET_PARTITION, VICTIM_PAIR},
-     LOAD | TIES | BRIEF | TEARS | EPISODES},
-    {{.moments = MOMENTS_NONE, .family = TARGET_PAUSE}, LOAD | TIES | BRIEF | EPISODES},
+    {{MOMENTS_MANY, OUTAGES_SERIES, TARGET_PARTITION, VICTIM_PAIR}, LOAD | TIES | TEARS | ALWAYS},
+    {{.moments = MOMENTS_NONE, .family = TARGET_PAUSE}, LOAD | TIES | ALWAYS},
     {{MOMENTS_FEW, OUTAGES_LATE, TARGET_CRASH, VICTIM_LEADER}, TIES},
-    {{MOMENTS_MANY, OUTAGES_SERIES, TARGET_CRASH, VICTIM_LEADER},
-     LOAD | TIES | BRIEF | TEARS | EPISODES},
+    {{MOMENTS_MANY, OUTAGES_SERIES, TARGET_CRASH, VICTIM_LEADER}, LOAD | TIES | TEARS | ALWAYS},
     {{MOMENTS_FEW, OUTAGES_LONG, TARGET_PARTITION, VICTIM_FOLLOWER}, TIES | VARIED},
     {{.moments = MOMENTS_MANY}, 0},
 };
@@ -72,7 +70,7 @@ static bool time_may_grow(const struct octo_world *world)
 
 /* If the mix leaves the kinds to the seed, it must not draw none for its strategy. Only seeds that
  * share a start get one more, because plans of other seeds rely on their kinds. */
-static void kinds_ensure(struct octo_world *world, const struct strategy *strategy)
+static void kinds_ensure(struct octo_world *world, const struct strategy *strategy, bool tears)
 {
     static const enum octo_fault kinds[] = {[TARGET_CRASH] = OCTO_FAULT_KILL,
                                             [TARGET_PARTITION] = OCTO_FAULT_PARTITION_SYMMETRIC,
@@ -90,7 +88,7 @@ static void kinds_ensure(struct octo_world *world, const struct strategy *strate
         return;
     if (!can_have_outage(world, strategy->family) && tuning->kinds[kind] == OCTO_SIM_KIND_DRAWN)
         world->swarm.on[kind] = true;
-    if (strategy->outages == OUTAGES_BRIEF && strategy->family == TARGET_CRASH &&
+    if (tears && strategy->family == TARGET_CRASH &&
         tuning->kinds[OCTO_FAULT_CRASH_AT_IO] == OCTO_SIM_KIND_DRAWN &&
         tuning->kinds[OCTO_FAULT_POWER_LOSS] != OCTO_SIM_KIND_OFF)
         world->swarm.on[OCTO_FAULT_CRASH_AT_IO] =
@@ -164,12 +162,13 @@ static void errors_draw(struct octo_world *world)
         (tests_storage(world) ? 1 : SERVER_ERRORS);
 }
 
-/* If the mix leaves the kinds to the seed, episodes get those that they need. */
+/* Says whether episodes aim operations too. If the mix leaves the kinds to the seed, they then get
+ * those that they need. */
 static bool episodes_suit(const struct octo_world *world, uint32_t extras)
 {
     const struct octo_sim_options *const options = &world->options;
 
-    return (extras & (programs_vary_conditions(options) ? EPISODES | VARIED : EPISODES)) != 0 &&
+    return (extras & (ALWAYS | EPISODES | (programs_vary_conditions(options) ? VARIED : 0))) != 0 &&
            !has_quirk(options, QUIRK_CLUSTERS_HAVE_NO_EPISODES) &&
            programs_have_episodes(options) && programs_start_is_shared(options) &&
            run_of(world)->clients.count > 1 &&
@@ -182,7 +181,7 @@ static void episodes_draw(struct octo_world *world, uint32_t extras)
 
     policies->strategy = (struct strategy){.outages = OUTAGES_EPISODES};
     conditions_draw(world);
-    policies->tie_ppm = TIE_PPM / 4;
+    policies->tie_ppm = TIE_PPM / (policies->episode.is_quiet ? 8 : 4);
     policies->tears = policies->many_losses =
         (extras & TEARS) != 0 && world->swarm.on[OCTO_FAULT_CRASH_AT_IO];
     policies->disk_ppm = (uint32_t)swarm_scaled(world, ITEM_DISK, 40000, 319999) / 4;
@@ -205,21 +204,25 @@ octo_time_ns strategy_draw(struct octo_world *world)
                                  programs_have_clients(run_of(world)->programs) &&
                                  !has_quirk(&world->options, QUIRK_LONE_NODES_HAVE_NO_OUTAGES);
     errors_draw(world);
-    if ((extras & BRIEF) != 0 && policies->aims && world->options.node_count > 1) {
+    const bool always = (extras & ALWAYS) != 0 && policies->aims && world->options.node_count > 1;
+    if (always) { /* Earlier rules keep this series. */
         strategy->moments = MOMENTS_NONE;
-        strategy->outages = OUTAGES_BRIEF;
+        strategy->outages = OUTAGES_SERIES;
     }
     if (policies->aims && (strategy->outages != OUTAGES_NONE || strategy->moments != MOMENTS_NONE))
-        kinds_ensure(world, strategy);
+        kinds_ensure(world, strategy, always && (extras & TEARS) != 0);
     if (episodes_suit(world, extras)) {
         episodes_draw(world, extras);
         return 0;
     }
     strategy_adapt(world, strategy);
+    const bool chains = always && strategy->outages != OUTAGES_NONE;
+    if (chains && !has_quirk(&world->options, QUIRK_CLUSTERS_HAVE_NO_EPISODES))
+        strategy->outages = OUTAGES_EPISODES;
     policies->tie_ppm = (extras & TIES) != 0 ? TIE_PPM : 0;
     policies->disks_rest = (extras & LOAD) != 0 && load_is_disturbed(world);
-    policies->tears = (strategy->outages == OUTAGES_BRIEF || drives_store(world)) &&
-                      (extras & TEARS) != 0 && world->swarm.on[OCTO_FAULT_CRASH_AT_IO];
+    policies->tears = (chains || drives_store(world)) && (extras & TEARS) != 0 &&
+                      world->swarm.on[OCTO_FAULT_CRASH_AT_IO];
     policies->many_losses = strategy->moments == MOMENTS_MANY || policies->tears;
     if (strategy->moments != MOMENTS_NONE) {
         const uint32_t part = strategy->moments == MOMENTS_MANY ? 1 : 4;
