@@ -297,9 +297,10 @@ static void programs_shrink(const struct program *program, struct min_search *se
     min_programs(search);
     const bool stopped = min_stop;
     stop_after(program, FORMS_PERCENT);
-    min_stalls_shorten(search);
+    min_stalls_drop(search);
     min_preemptions_name(search);
     min_stalls_widen(search);
+    min_stalls_shorten(search);
     min_most_failing(search, clients);
     if (stopped)
         min_stop = 1;

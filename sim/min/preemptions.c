@@ -1,6 +1,9 @@
 /* A recording names a preemption by an address or a count, which the next build changes. This
  * replaces it by a line that names a function. The loosest forms come first: a line for every site
- * and every hit still holds when the function has been edited. */
+ * and every hit still holds when the function has been edited.
+ *
+ * A function deep in a standard library says little, and may serve every thread. So for such a
+ * place this first tries the program's own functions that the thread would have reached next. */
 #include "sim/plan/preemptions.h"
 #include "sim/min/follow.h"
 #include "sim/plan/tries.h"
@@ -10,12 +13,11 @@
 #define SCHEDULES       5u
 #define NTH_MOST        4u
 #define EFFORT_RUNS     10u /* for each pass */
+#define AHEAD_MOST      8u
 #define LINES_MOST      16u
 #define DELAY_NS        (10 * OCTO_MS)
 #define LATE_NS         OCTO_SECOND    /* A later line gets `from=`, */
 #define LEAD_NS         (20 * OCTO_MS) /* which is so much earlier. */
-
-enum { HOW_STALL = 0, HOW_STORE = 3 }; /* among the words of `how=` */
 
 enum pass {
     PASS_GUESS, /* The loosest form of one line replaces all preemptions. */
@@ -35,6 +37,8 @@ struct naming {
     /* where it began, where the thread stopped, and the caller of that function */
     struct code_place places[3];
     uint32_t place_count;
+    struct code_place ahead[AHEAD_MOST];
+    uint32_t ahead_count;
     struct octo_plan best, candidate;
     uint32_t failures, failing; /* of `best`; the number of a try that fails */
     uint32_t number;            /* of the candidate's next try */
@@ -48,15 +52,40 @@ static void place_take(void *context, const struct octo_key *key, const struct c
         naming->places[naming->place_count++] = *place;
 }
 
-static void places_find(struct naming *naming)
+/* Half of the entries are kept for calls, which follow the returns from a library's callers. */
+static void ahead_take(void *context, const struct octo_key *key, const struct code_place *place)
 {
-    const struct preemption_survey survey = {naming, place_take};
+    struct naming *const naming = context;
+    uint32_t alike = 0;
+
+    (void)key;
+    for (uint32_t i = 0; i < naming->ahead_count; i++) {
+        if (strcmp(naming->ahead[i].function, place->function) == 0)
+            return;
+        alike += naming->ahead[i].is_entry == place->is_entry;
+    }
+    if (alike < AHEAD_MOST / 2)
+        naming->ahead[naming->ahead_count++] = *place;
+}
+
+static void survey_make(const struct min_search *search, struct preemption_survey survey)
+{
     struct octo_sim_result result;
 
     preemption_survey = &survey;
-    (void)min_run(&naming->search->best, naming->search->machine, UINT64_MAX, NULL, &result);
+    (void)min_run(&search->best, search->machine, UINT64_MAX, NULL, &result);
     preemption_survey = NULL;
+}
+
+static void places_find(struct naming *naming)
+{
+    survey_make(naming->search, (struct preemption_survey){naming, place_take, NULL});
     memcpy(naming->places[2].function, naming->places[1].caller, PLAN_FUNCTION_BYTES);
+}
+
+static bool is_of_process(const struct octo_plan_line *line)
+{
+    return plan_line_has(line, VALUE_HOW) && plan_line_value(line, VALUE_HOW) == HOW_PROCESS;
 }
 
 /* If it is `alone`, the new line also replaces the other preemptions by number. */
@@ -74,7 +103,7 @@ static struct octo_plan candidate_make(const struct naming *naming, const struct
     min_text_set(&plan, &line, VALUE_IN, form->place->function);
     if (form->place->caller[0] != '\0')
         min_text_set(&plan, &line, VALUE_CALLER, form->place->caller);
-    plan_line_set(&line, VALUE_HOW, form->how);
+    plan_line_set(&line, VALUE_HOW, is_of_process(old) ? HOW_PROCESS : form->how);
     plan_line_set(&line, VALUE_STEPS, form->steps);
     plan_line_set(&line, VALUE_DELAY, octo_max_u64(plan_line_value(old, VALUE_DELAY), DELAY_NS));
     if (old->at_ns > LATE_NS && old->key.actor < OCTO_ACTOR_CLIENT)
@@ -162,18 +191,44 @@ static void forms_try(struct naming *naming, uint64_t nth, bool alone)
                  alone);
 }
 
+static bool is_named(const struct naming *naming)
+{
+    return 2 * naming->failures > SCHEDULES;
+}
+
+/* A function that the thread calls comes before one that it returns to. */
+static void ahead_try(struct naming *naming, bool alone)
+{
+    if (is_named(naming) || min_stop || min_effort_is_spent(naming->search))
+        return;
+    survey_make(naming->search, (struct preemption_survey){naming, ahead_take, &naming->line.key});
+    for (uint32_t i = 0; i < 2 * naming->ahead_count; i++) {
+        const struct code_place *const place = &naming->ahead[i % naming->ahead_count];
+        const struct form form = {.place = place,
+                                  .detail = place->is_entry ? PLAN_PREEMPTION_AT_CALL
+                                                            : PLAN_PREEMPTION_IN_FUNCTION};
+        if (place->is_entry == (i < naming->ahead_count))
+            form_try(naming, &form, alone);
+    }
+}
+
 static void line_name(struct min_search *search, const struct octo_plan_line *line, enum pass pass)
 {
     struct naming naming = {.search = search, .line = *line};
     const struct form loosest = {.place = naming.places, .detail = PLAN_PREEMPTION_IN_FUNCTION};
 
     places_find(&naming);
-    if (pass == PASS_GUESS)
+    const bool is_own = naming.places[0].is_own;
+    if (!is_own && naming.places[0].function[0] != '\0')
+        ahead_try(&naming, pass != PASS_EACH);
+    if (pass == PASS_GUESS && line->key.detail == PLAN_PREEMPTION_AT_SITE && !is_named(&naming))
         form_try(&naming, &loosest, true);
-    for (uint64_t nth = 0; pass >= PASS_ALONE && nth <= (pass == PASS_EACH ? NTH_MOST : 0) &&
-                           2 * naming.failures < SCHEDULES;
+    for (uint64_t nth = 0;
+         pass >= PASS_ALONE && nth <= (pass == PASS_EACH ? NTH_MOST : 0) && !is_named(&naming);
          nth++)
         forms_try(&naming, nth, pass == PASS_ALONE);
+    if (pass >= PASS_ALONE && is_own)
+        ahead_try(&naming, pass == PASS_ALONE);
     const uint64_t effort_ends = search->effort_ends;
     search->effort_ends = 0;
     naming.candidate = naming.best;
@@ -211,7 +266,9 @@ static void pass_make(struct min_search *search, enum pass pass)
     for (uint32_t i = 0; i < count && lines_list(&search->best, left) > 0 && !min_stop &&
                          !min_effort_is_spent(search);
          i++) {
-        if (pass >= PASS_ALONE || lines[i].key.detail == PLAN_PREEMPTION_AT_SITE)
+        /* Without any line, a lucky schedule may still fail a test, but cannot show its fix. */
+        if (pass >= PASS_ALONE || lines[i].key.detail == PLAN_PREEMPTION_AT_SITE ||
+            (i < FEW_PREEMPTIONS && programs_have_test(programs_of(&search->best.options))))
             line_name(search, &lines[i], pass);
     }
     search->effort_ends = 0;

@@ -37,11 +37,17 @@ static bool limit_try(struct min_search *search, octo_time_ns most)
     return min_try(search, &plan, 1, "shortening stalls");
 }
 
+void min_stalls_drop(struct min_search *search)
+{
+    if (has_test(&search->best) && plan_longest_stall(&search->best) != 0)
+        (void)limit_try(search, 0);
+}
+
 void min_stalls_shorten(struct min_search *search)
 {
     octo_time_ns passes = 0, length;
 
-    if (!has_test(&search->best) || plan_longest_stall(&search->best) == 0 || limit_try(search, 0))
+    if (!has_test(&search->best))
         return;
     for (uint32_t i = 0;
          i < HALVINGS && !min_stop &&
@@ -72,10 +78,8 @@ void min_stalls_widen(struct min_search *search)
         if (!plan_line_preempts_by_number(&line) || plan_line_stall(&line) == 0)
             continue;
         tries++;
-        if (pause_try(search, &line)) {
-            min_stalls_shorten(search);
+        if (pause_try(search, &line))
             return;
-        }
     }
 }
 
@@ -96,7 +100,7 @@ static struct code_place place_find(const struct min_search *search,
                                     const struct octo_plan_line *line)
 {
     struct place_search found = {.line = line};
-    const struct preemption_survey survey = {&found, place_take};
+    const struct preemption_survey survey = {.context = &found, .place = place_take};
     struct octo_sim_result result;
     char text[PLAN_PATTERN_BYTES];
 
@@ -127,8 +131,10 @@ void min_stalls_write(const struct min_search *search, const char *before, FILE 
     if (line == NULL)
         return;
     const struct code_place place = place_find(search, line);
-    fprintf(out, "\n%sThe test fails if stalled for %" PRIu64 " ms", before,
-            (uint64_t)((longest + OCTO_MS - 1) / OCTO_MS));
+    const bool is_process = line->key.purpose == OCTO_DECIDE_PREEMPTION &&
+                            plan_line_value(line, VALUE_HOW) == HOW_PROCESS;
+    fprintf(out, "\n%sThe test fails if %sstalled for %" PRIu64 " ms", before,
+            is_process ? "one process is " : "", (uint64_t)((longest + OCTO_MS - 1) / OCTO_MS));
     if (place.function[0] != '\0')
         fprintf(out, " in %s%s%s", place.function, place.caller[0] != '\0' ? ", called from " : "",
                 place.caller);
@@ -144,7 +150,6 @@ void min_test_describe(struct min_search *search)
     const struct run_request request = {.machine = search->machine, .plan = &search->best};
     static struct run_result result;
 
-    if ((has_test(&search->best) || test_of_signature(search->best.expect) != NULL) &&
-        run_make(&request, &result))
+    if (has_test(&search->best) && run_make(&request, &result))
         failed_tests_describe(&search->best, &result);
 }

@@ -10,8 +10,10 @@
 void min_test_choose(struct octo_plan *given, const struct octo_machine *machine,
                      const struct sim_known *known);
 
-/* min_stalls_shorten bisects the length of the stalls. min_stalls_write says what is left of them,
- * with `before` in front of that line. Both do nothing without a `test`. */
+/* min_stalls_drop tries the plan without stalls, and min_stalls_shorten bisects their length.
+ * min_stalls_write says what is left of them, with `before` in front of that line. They do nothing
+ * without a `test`. */
+void min_stalls_drop(struct min_search *search);
 void min_stalls_shorten(struct min_search *search);
 void min_stalls_write(const struct min_search *search, const char *before, FILE *out);
 

@@ -101,8 +101,6 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
     }
     if (values[PROGRAMS_TRACE_HASH] != 0)
         fprintf(file, "trace-hash %016" PRIx64 "\n", values[PROGRAMS_TRACE_HASH]);
-    if (values[PROGRAMS_TESTS_RAN] != 0)
-        fprintf(file, "tests-ran %" PRIu64 "\n", values[PROGRAMS_TESTS_RAN]);
     fprintf(file, "processor %016" PRIx64 "\n", programs_support()->processor());
     for (const char *line = programs->cache->inputs; line != NULL && *line != '\0';
          line = strchr(line, '\n') + 1) {
@@ -162,9 +160,6 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
     } else if (strncmp(text, "trace-hash ", 11) == 0) {
         if (!plan_number(value, 16, UINT64_MAX, &values[PROGRAMS_TRACE_HASH]))
             wants = "trace-hash needs a hexadecimal number";
-    } else if (strncmp(text, "tests-ran ", 10) == 0) {
-        if (!plan_number(value, 10, UINT32_MAX, &values[PROGRAMS_TESTS_RAN]))
-            wants = "tests-ran needs a whole number";
     } else if (strncmp(text, "folder ", 7) == 0) {
         plan_folder_recorded(plan, value);
     } else if (strncmp(text, "confirmed ", 10) == 0) {

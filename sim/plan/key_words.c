@@ -106,6 +106,7 @@ static const char *other_word(uint8_t purpose, uint8_t detail)
         {OCTO_DECIDE_PREEMPTION, PLAN_PREEMPTION_AT_SITE, "atomic"},
         {OCTO_DECIDE_PREEMPTION, PLAN_PREEMPTION_IN_FUNCTION, "function"},
         {OCTO_DECIDE_PREEMPTION, PLAN_PREEMPTION_AT_CALL, "call"},
+        {OCTO_DECIDE_PREEMPTION, PLAN_PREEMPTION_BEFORE_SYSCALL, "syscall"},
         {OCTO_DECIDE_CLOCK, CLOCK_OFFSET, "offset"},
         {OCTO_DECIDE_CLOCK, CLOCK_DRIFT, "drift"},
         {OCTO_DECIDE_CLOCK, CLOCK_STEP, "step"},

@@ -10,7 +10,13 @@
 #define PLAN_PREEMPTION_IN_FUNCTION 2u
 #define PLAN_PREEMPTION_AT_CALL     3u
 
+/* This has the identity of a preemption without a detail: a thread, and the count of its stops. */
+#define PLAN_PREEMPTION_BEFORE_SYSCALL 4u
+
 #define PLAN_FUNCTION_BYTES 128u
+
+/* These are the words of `how=`. */
+enum preemption_how { HOW_STALL, HOW_YIELD, HOW_LATE, HOW_STORE, HOW_PROCESS };
 
 static inline bool plan_key_names_function(const struct octo_key *key)
 {
@@ -30,14 +36,18 @@ struct code_place {
     char caller[PLAN_FUNCTION_BYTES]; /* of a library's function: the nearest that is not one */
     uint32_t site;                    /* 0: the instruction is no site */
     bool is_entry;
-    int file; /* a descriptor of the code's file, which the run owns; -1: it has none */
+    bool is_own; /* The function or its caller is outside of the language's standard library. */
+    int file;    /* a descriptor of the code's file, which the run owns; -1: it has none */
 };
 
 /* While this is not NULL, it is told where each preemption by number begins, and then where the
- * thread stops. It does not affect the run. */
+ * thread stops. That does not affect the run. */
 struct preemption_survey {
     void *context;
     void (*place)(void *context, const struct octo_key *key, const struct code_place *place);
+    /* Unless this is NULL, that preemption delays nothing. `place` is told only which functions
+     * outside of the standard library its thread enters or returns to next. */
+    const struct octo_key *followed;
 };
 extern _Thread_local const struct preemption_survey *preemption_survey;
 

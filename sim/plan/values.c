@@ -337,8 +337,8 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
     case OCTO_DECIDE_PREEMPTION:
         if (plan_key_names_function(&line->key))
             return (struct plan_form){V(HOW) | V(STEPS) | V(DELAY) | V(IN) | V(CALLER) | V(FROM),
-                                      V(IN) | V(DELAY), "stall yield late store", false};
-        return form(V(HOW) | V(STEPS) | V(DELAY), "stall yield late store");
+                                      V(IN) | V(DELAY), "stall yield late store process", false};
+        return form(V(HOW) | V(STEPS) | V(DELAY), "stall yield late store process");
     case OCTO_DECIDE_OPEN:
         return form(V(HOW), "refused unreadable");
     case OCTO_DECIDE_LOOK_UP:

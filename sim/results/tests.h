@@ -20,7 +20,6 @@ struct failed_test {
 struct test_results {
     uint32_t failed_count; /* 0 unless the end of the command has given the verdict */
     uint32_t passed_count;
-    uint32_t ran;     /* tests that passed or failed, by the summaries; 0: not known */
     bool has_unnamed; /* Something has failed besides the tests in `failed`. */
     bool none_ran;    /* The output says that no test ran, so the run is undecided. */
     bool unstarted;   /* The command could not be executed, so the run is undecided. */

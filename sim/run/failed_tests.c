@@ -31,7 +31,6 @@ static const struct failed_test *failed_find(const struct test_results *tests, c
     return NULL;
 }
 
-/* Output that names no passed test still shows it if as many tests have run as before. */
 static enum sought_test sought_find(const struct octo_plan *plan, const struct run_result *result)
 {
     const struct test_results *const tests = &result->failure.tests;
@@ -45,10 +44,7 @@ static enum sought_test sought_find(const struct octo_plan *plan, const struct r
         if (tests->passed[i] == test_name_hash(name))
             return SOUGHT_PASSES;
     }
-    const uint64_t before = plan->options.tuning.engine_values[PROGRAMS_TESTS_RAN];
-    if (tests->passed_count == 0)
-        return before != 0 && tests->ran >= before ? SOUGHT_PASSES : SOUGHT_UNLISTED;
-    return SOUGHT_ABSENT;
+    return tests->passed_count == 0 ? SOUGHT_UNLISTED : SOUGHT_ABSENT;
 }
 
 /* Returns NULL if the verdict keeps its name. */
@@ -137,7 +133,5 @@ void failed_tests_describe(struct octo_plan *plan, const struct run_result *resu
         return;
     char *const names = test_variables_named(programs, false);
     values[PROGRAMS_TRACE_HASH] = names[0] != '\0' && !result->stopped ? result->sim.hash : 0;
-    values[PROGRAMS_TESTS_RAN] =
-        test_of_signature(plan->expect) != NULL ? result->failure.tests.ran : 0;
     free(names);
 }

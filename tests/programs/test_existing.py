@@ -43,6 +43,8 @@ FORMATS = [
     ("1..3\nok 1 - starts\nnot ok 2 - stops; twice\n#   got: 1\n#   expected: 2\nnot ok 3 - later # TODO",
      {"stops, twice": "got: 1 expected: 2"}),
     ("=== RUN   TestA\n    " + "a" * 400 + ".go:3: x\n    a.go:4: got 1\n--- FAIL: TestA (0.00s)", {"TestA": "a.go:4: got 1"}),
+    ("--- FAIL: TestP (0.00s)\n    --- FAIL: TestP/a (0.00s)\n        p.go:3: got 1\n    p.go:9: leak\nFAIL",
+     {"TestP/a": "p.go:3: got 1", "TestP": "p.go:9: leak"}),
     ("something else\nis wrong", None),
 ]
 
@@ -63,6 +65,64 @@ int main(void)
             return puts("--- FAIL: TestLease (0.00s)\\n    lease_test.go:7: it has expired"), 1;
     }
     puts("--- PASS: TestLease (0.00s)");
+}
+"""
+
+# The parent watches its child's heartbeat. Neither a pause of both nor a stall of one of two THREADS stops that.
+PROCESSES = """#include <pthread.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <unistd.h>
+static volatile int *missed;
+static void beat(void) { *missed = 0; }
+static void *work(void *unused)
+{
+    for (;; usleep(2000))
+        beat();
+}
+int main(void)
+{
+    pthread_t thread;
+    missed = mmap(0, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    *missed = -1000;
+    if (fork() == 0) {
+        if (THREADS == 2)
+            pthread_create(&thread, 0, work, 0);
+        work(0);
+    }
+    for (int i = 0; i < 40; i++, usleep(2000)) {
+        if (++*missed > PATIENCE)
+            return puts("--- FAIL: TestChild (0.00s)"), 1;
+    }
+    puts("--- PASS: TestChild (0.00s)");
+}
+"""
+
+# The reader has no system call and no atomic instruction between its look at the flag and its read.
+CLOSING = """#include <pthread.h>
+#include <stdio.h>
+#include <unistd.h>
+static int ends[2], wakes[2];
+static volatile int stops;
+static void *reader(void *unused)
+{
+    char byte;
+    write(wakes[1], "", 1);
+    for (volatile int i = 0; i < 1000; i++) {
+    }
+    return !stops && read(ends[0], &byte, 1) < 0 ? ends : unused;
+}
+int main(void)
+{
+    pthread_t thread;
+    void *failed;
+    pipe(ends), pipe(wakes);
+    pthread_create(&thread, 0, reader, 0);
+    read(wakes[0], &failed, 1);
+    stops = 1;
+    close(ends[1]), close(ends[0]);
+    pthread_join(thread, &failed);
+    return failed != 0;
 }
 """
 
@@ -163,6 +223,11 @@ class Existing(Case):
                      "FAIL: TestA (m.C)\nERROR: runTest (m.D)\nRan 2 tests in 0.001s\nFAILED (failures=1, errors=1)",
                      "[  FAILED  ] S.TestA\n[  FAILED  ] U: SetUpTestSuite or TearDownTestSuite"):
             self.sim("--seeds", "2..2", *self.known("test: *TestA"), *self.suite(text), status=1)
+        many = "".join(f"=== RUN   TestP/{i}\n    p.go:5: fine\n" for i in range(99))
+        passes = "".join(f"    --- PASS: TestP/{i} (0.00s)\n" for i in range(98))
+        for parent, status in (("    p.go:2: leak\n=== PAUSE TestP\n=== CONT  TestP\n", 1), ("", 0)):
+            text = f"=== RUN   TestP\n{parent}{many}--- FAIL: TestP (0.00s)\n{passes}    --- FAIL: TestP/98 (0.00s)\nFAIL"
+            self.sim("--seeds", "2..2", *self.known("test: TestP/98"), *self.suite(text), status=status)
         subtests = "FAIL: TestA (m.C) (i=1)\nFAIL: TestA (m.C) (i=2)\nRan 1 test in 0.001s\nFAILED (failures=2)"
         self.sim("--seeds", "2..2", *self.known("test: *TestA"), *self.suite(subtests), status=0)
 
@@ -188,14 +253,44 @@ class Existing(Case):
             self.assertEqual(answer(text), "cannot_tell")
         quiet = self.suite("FAIL: test_a (m.C.test_a)\nRan 2 tests in 0.001s\n\nFAILED (failures=1)")
         self.sim("--seed", 2, "-q", "-o", "../bug.plan", *quiet, name="octo-min", status=0)
-        self.assertEqual(answer("Ran 2 tests in 0.001s\n\nOK"), "fixed")
-        self.assertEqual(answer("Ran 3 tests in 0.001s\n\nOK (skipped=1)"), "cannot_tell")
+        self.assertEqual(answer("test_a (m.C.test_a) ... ok\nRan 1 test in 0.001s\n\nOK"), "fixed")
+        self.assertEqual(answer("Ran 2 tests in 0.001s\n\nOK"), "cannot_tell")
+
+    def built(self, name, source, *flags):
+        self.needs("cc")
+        (self.folder / "test.c").write_text(source)
+        self.assertEqual(execute("cc", "-pthread", *flags, "-o", name, "test.c", cwd=self.folder).returncode, 0)
+        return "--", f"./{name}"
 
     def lease(self, name, ms):
-        self.needs("cc")
-        (self.folder / "lease.c").write_text(LEASE)
-        self.assertEqual(execute("cc", f"-DLEASE_MS={ms}", "-o", name, "lease.c", cwd=self.folder).returncode, 0)
-        return "--", f"./{name}"
+        return self.built(name, LEASE, f"-DLEASE_MS={ms}")
+
+    def test_one_process_is_stalled(self):
+        for threads in (2, 1):
+            words = self.built("racy", PROCESSES, f"-DTHREADS={threads}", "-DPATIENCE=10")
+            _, summary = self.search("--seeds", "1..15", *words, status=1)
+            story = self.sim(summary["tests"]["test: TestChild"]["plan"], "-o", "../bug.plan", name="octo-min", status=0).stdout
+            self.assertRegex(story, r"fails if one process is stalled for \d+ ms in \w")
+        self.sim("--seeds", "1..9", "--stall", 0, *words, status=0)
+        self.assertIn("still fails", self.sim("--verify", "../bug.plan", "--jobs", 1, *words, status=1).stdout)
+        fixed = self.built("fixed", PROCESSES, "-DTHREADS=1", "-DPATIENCE=100")
+        self.sim("--verify", "../bug.plan", "--no-search", "--jobs", 1, *fixed, status=0)
+
+    def test_preemption_before_a_system_call(self):
+        runs, _ = self.search("--seeds", "1..30", "--stall", 0, *self.built("closing", CLOSING), status=1)
+        with open(runs[-1]["plan"]) as plan:
+            self.assertIn("what=syscall", plan.read())
+        again = json.loads(self.sim(runs[-1]["plan"], "--json", "--strict", status=1).stdout)
+        self.assertEqual(again["hash"], runs[-1]["hash"])
+
+    def test_endless_spin_is_cheap(self):
+        run = json.loads(self.sim("--seed", 1, "--json", *self.built("spin", "int main(void) { for (;;); }"), status=1).stdout)
+        self.assertEqual(run["property"], "liveness")
+        self.assertLess(run["events"], 1000)
+
+    def test_stalls_do_not_add_up(self):
+        source = LEASE.replace("usleep(10000);", "for (int k = 0; k < 10; k++) usleep(1000);")
+        self.sim("--seeds", "1..12", *self.built("steps", source, "-DLEASE_MS=125"), status=0)
 
     def test_stalls(self):
         words = self.lease("lease", 50)
@@ -240,7 +335,11 @@ class Existing(Case):
         secret = {"API_TOKEN": "hunter2-4711"}
         (self.folder / ".env").write_text("A=1\n")
         words = "--", "sh", "-c", '. ./.env; test -e "/etc/$API_TOKEN"; echo "${#API_TOKEN}$OTHER"; exit 1'
-        packed = self.sim("--seed", 1, "--record", "../a.plan", "--pack", "../a.bundle", *words, env=secret, status=1)
+        packed = self.sim("--seed", 1, "--record", "../a.plan", "--pack", "../a.bundle", "--calls", "--trace", "../trace",
+                          *words, env=secret, status=1)
+        self.assertIn("hunter2", (self.home / "trace").read_text())
+        (self.home / "trace").unlink()
+        self.sim("../a.plan", "-o", "../short.plan", name="octo-min", env=secret, status=0)
         self.assertRegex(packed.stderr, r"bytes .*/project/\.env\n(.|\n)*leaves out .*API_TOKEN")
         self.sim("--seeds", "1..1", "--jobs", 1, "--db", "../farm.db", *words, name="octo-farm", env=secret, status=1)
         for path in self.home.rglob("*"):
@@ -252,6 +351,11 @@ class Existing(Case):
             other = self.sim(saved, status=1)
             self.assertEqual(other.stdout, "0\n")
             self.assertRegex(other.stderr, "differs from the recorded one.*not set: API_TOKEN")
+
+    def test_secret_is_no_name_of_a_thread(self):
+        script = 'for name in plain "db-$API_TOKEN"; do printf "$name" >/proc/self/comm; cat /proc/$$/task/$$/comm; done'
+        done = self.sim("--seed", 1, "--", "sh", "-c", script, env={"API_TOKEN": "hunter2-4711"}, status=0)
+        self.assertEqual(done.stdout, "plain\nplain\n")
 
     def test_real_unittest(self):
         (self.folder / "test_a.py").write_text("import socket, unittest\nclass A(unittest.TestCase):\n"

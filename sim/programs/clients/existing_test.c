@@ -69,6 +69,7 @@ void test_pause(struct octo_world *world, octo_time_ns length_ns)
                  ITEM_TEST_PAUSE, TEST_NODE, length_ns);
         return;
     }
+    length_ns = linux_stall_grant(run_of(world)->model, length_ns);
     (void)fault_inject(world, &(struct fault){.origin = FROM_POLICY,
                                               .action = OCTO_SIM_PAUSE,
                                               .kind = OCTO_FAULT_PAUSE,
@@ -122,7 +123,7 @@ bool tests_none_ran(struct octo_world *world)
     struct test_reader *const reader = &run_of(world)->test.reader;
     const bool skipped = reader->skipped && programs_have_test(run_of(world)->programs);
 
-    reader->some_ran |= reader->results.ran > 0;
+    reader->some_ran |= reader->ran > 0;
     test_reader_pass(reader);
     if (reader->some_ran || (!reader->says_none && !skipped))
         return false;

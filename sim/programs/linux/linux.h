@@ -248,6 +248,10 @@ octo_time_ns linux_stalled_until(const struct linux_model *model, uint32_t node)
 bool linux_pause_draw(struct linux_model *model, octo_time_ns *gap_ns, octo_time_ns *length_ns);
 void linux_test_begins(struct linux_model *model);
 
+/* linux_stall_grant returns how much of a stall that begins now fits within `stall`, and counts it.
+ */
+octo_time_ns linux_stall_grant(struct linux_model *model, octo_time_ns length_ns);
+
 /* linux_next_wake returns when a thread of that node runs next, or OCTO_NEVER if that is not known.
  */
 octo_time_ns linux_next_wake(const struct linux_model *model);

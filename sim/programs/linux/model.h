@@ -238,6 +238,7 @@ struct process {
     const struct inode *used_mount; /* Its latest operation on a file of its own was there. */
     int used_by;                    /* This thread has just made it, or 0. */
     uint64_t uses;                  /* so far */
+    octo_time_ns held_until;        /* None of its threads runs before. */
     bool has_cpu_timers;
     int next_timer;
     struct byte_string lines[2]; /* that it has begun to print, by `errors` of the file */
@@ -324,7 +325,13 @@ struct linux_model {
     struct test_stalls {
         uint64_t pauses;        /* so far */
         uint64_t recent, sends; /* pauses and sends since the latest test has begun */
+        octo_time_ns repaid_at; /* Earlier stalls shorten one that begins before. */
     } stalls;
+    struct followed_thread { /* for preemption_survey */
+        int id;
+        const struct computer *computer;
+        uint32_t steps_left;
+    } followed;
     struct computer *computers[LINUX_COMPUTERS]; /* NULL: there is none */
     struct thread *threads[THREADS_MAX];
     const struct thread *stepping; /* the latest to run, which may have been freed */

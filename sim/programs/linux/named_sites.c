@@ -1,14 +1,19 @@
 /* The lines of a plan that preempt threads in a function. They hold in every process that has
- * threads and that function. The names come from Octo's own reader of ELF files. */
+ * threads and that function, and those with `how=process` in any process of a test. The names come
+ * from Octo's own reader of ELF files. */
 #include "sim/decisions/table.h"
 #include "sim/plan/preemptions.h"
 #include "sim/plan/waits.h"
 #include "sim/programs/linux/threads.h"
 
-#define EVERY_HITS  64u   /* A line without `nth=` preempts at so many hits. */
-#define WHOLE_HITS  4u    /* The first ones get the whole delay. */
-#define PERIOD_HITS 1000u /* at one address, which may be a lock that other callers take too */
-#define FRAMES_MAX  16u
+#include <sys/syscall.h>
+
+#define EVERY_HITS        64u   /* A line without `nth=` preempts at so many hits. */
+#define WHOLE_HITS        4u    /* The first ones get the whole delay. */
+#define PERIOD_HITS       1000u /* at one address, which may be a lock that other callers take too */
+#define FRAMES_MAX        16u
+#define AHEAD_STEPS       3000u /* for which a thread is followed */
+#define INSTRUCTION_BYTES 15u   /* at most */
 
 static bool is_file_code(const struct map *map)
 {
@@ -28,7 +33,26 @@ static bool function_name(const struct process *process, uint64_t address,
                            PLAN_FUNCTION_BYTES);
 }
 
-static void caller_name(const struct thread *thread, char name[PLAN_FUNCTION_BYTES])
+/* This knows more libraries than place_is_library, on which the `caller=` of stored plans rests. */
+static bool is_own_code(const struct process *process, uint64_t address)
+{
+    static const char go_packages[] =
+        " bufio bytes container crypto database encoding errors fmt hash io log maps math net os"
+        " reflect regexp runtime slices sort strconv strings sync syscall testing time unicode ";
+    char name[PLAN_FUNCTION_BYTES], word[PLAN_FUNCTION_BYTES + 2], text[PLACE_BYTES];
+
+    if (!function_name(process, address, name) ||
+        place_is_library(place_name(process, address, text)) || strstr(text, "(ld-") != NULL)
+        return false;
+    if (!process->space->threads.is_go)
+        return strncmp(name, "alloc::", 7) != 0 && strncmp(name, "<alloc::", 8) != 0 &&
+               !place_is_library(name + (name[0] == '<'));
+    (void)snprintf(word, sizeof word, " %.*s ", (int)strcspn(name, "./"), name);
+    return strchr(name, '.') != NULL && strstr(go_packages, word) == NULL;
+}
+
+/* Returns the address in the function that it has named, or 0. */
+static uint64_t caller_name(const struct thread *thread, char name[PLAN_FUNCTION_BYTES])
 {
     struct stack_frame frames[FRAMES_MAX];
     const uint32_t count = stack_read(thread, frames, FRAMES_MAX);
@@ -37,8 +61,9 @@ static void caller_name(const struct thread *thread, char name[PLAN_FUNCTION_BYT
 
     while (i < count && place_is_library(place_name(thread->process, frames[i].address, text)))
         i++;
-    if (i > 0 && i < count)
-        (void)function_name(thread->process, frames[i].address, name);
+    return i > 0 && i < count && function_name(thread->process, frames[i].address, name)
+               ? frames[i].address
+               : 0;
 }
 
 static struct code_place place_of(const struct thread *thread)
@@ -47,7 +72,8 @@ static struct code_place place_of(const struct thread *thread)
     const struct map *const map = maps_find(thread->process->space, address);
     struct code_place place = {.file = is_file_code(map) ? map->inode->handle : -1};
 
-    caller_name(thread, place.caller);
+    const uint64_t caller = caller_name(thread, place.caller);
+    place.is_own = is_own_code(thread->process, caller != 0 ? caller : address);
     if (!function_name(thread->process, address, place.function))
         return place;
     const int handle = map->inode->handle;
@@ -67,10 +93,38 @@ static struct code_place place_of(const struct thread *thread)
 
 void named_place_tell(const struct thread *thread, const struct octo_key *key)
 {
-    if (preemption_survey == NULL)
+    if (preemption_survey == NULL || preemption_survey->followed != NULL)
         return;
     const struct code_place place = place_of(thread);
     preemption_survey->place(preemption_survey->context, key, &place);
+}
+
+bool named_follow_begins(const struct thread *thread, const struct octo_key *key)
+{
+    if (preemption_survey == NULL || preemption_survey->followed == NULL ||
+        octo_key_hash(0, key) != octo_key_hash(0, preemption_survey->followed))
+        return false;
+    model_of(thread)->followed =
+        (struct followed_thread){thread->id, thread->computer, AHEAD_STEPS};
+    return true;
+}
+
+void named_follow(struct thread *thread)
+{
+    struct followed_thread *const followed = &model_of(thread)->followed;
+
+    while (followed->steps_left > 0 && followed->id == thread->id &&
+           followed->computer == thread->computer) {
+        const uint64_t before = tracer_address(thread->tracee);
+        followed->steps_left--;
+        if (!thread_execute(thread))
+            return;
+        const uint64_t address = tracer_address(thread->tracee);
+        if (address - before <= INSTRUCTION_BYTES || !is_own_code(thread->process, address))
+            continue;
+        const struct code_place place = place_of(thread);
+        preemption_survey->place(preemption_survey->context, preemption_survey->followed, &place);
+    }
 }
 
 /* ---- Breakpoints ----------------------------------------------------------------------------- */
@@ -112,6 +166,12 @@ static void function_arm(const struct thread *thread, const struct map *map,
     }
 }
 
+static bool line_fits(const struct octo_plan_line *line, const struct process *process)
+{
+    return process->threads->next != NULL ||
+           (plan_line_has(line, VALUE_HOW) && plan_line_value(line, VALUE_HOW) == HOW_PROCESS);
+}
+
 void named_sites_arm(const struct thread *thread, octo_time_ns period_ns)
 {
     const struct octo_world *const world = model_of(thread)->world;
@@ -119,7 +179,8 @@ void named_sites_arm(const struct thread *thread, octo_time_ns period_ns)
     char name[PLAN_PATTERN_BYTES];
 
     for (uint32_t i = 0; i < plan->count; i++) {
-        if (!line_listens(world, &plan->lines[i], period_ns))
+        if (!line_listens(world, &plan->lines[i], period_ns) ||
+            !line_fits(&plan->lines[i], thread->process))
             continue;
         (void)plan_line_text(plan->data, &plan->lines[i], VALUE_IN, name);
         FOR_MAPS (map, thread->process->space, ALL_ADDRESSES) {
@@ -127,6 +188,19 @@ void named_sites_arm(const struct thread *thread, octo_time_ns period_ns)
                 function_arm(thread, map, &plan->lines[i].key, name);
         }
     }
+}
+
+/* Such a process has no periods, so this follows each call that may have mapped code. */
+void named_sites_arm_alone(const struct thread *thread)
+{
+    const struct stop *const call = &thread->call;
+
+    if (model_of(thread)->world->plan != NULL &&
+        (thread->steps == 0 ||
+         (call->kind == STOP_CALL &&
+          (call->number == SYS_execve || call->number == SYS_execveat ||
+           (call->number == SYS_mmap && (call->arguments[2] & PROT_EXEC) != 0)))))
+        named_sites_arm(thread, PLAN_TIME_MAX);
 }
 
 /* ---- Hits ------------------------------------------------------------------------------------ */
@@ -183,7 +257,7 @@ const struct octo_plan_line *named_site_hit(const struct thread *thread, struct 
     for (uint32_t i = 0; i < plan->count; i++) {
         const struct octo_plan_line *const line = &plan->lines[i];
         wanted |= line_listens(world, line, PLAN_TIME_MAX);
-        if (thread->process->threads->next == NULL || !line_listens(world, line, 0) ||
+        if (!line_fits(line, thread->process) || !line_listens(world, line, 0) ||
             !line_names(plan, line, &place))
             continue;
         struct plan_slot *const slot = plan_slot_of(world->plan, &line->key);

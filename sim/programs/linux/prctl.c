@@ -1,7 +1,11 @@
 /* prctl. An option that is not performed here is refused by its name. */
 #include "sim/programs/linux/calls.h"
+#include "sim/scenario/programs.h"
 
+#include <stdlib.h>
 #include <sys/prctl.h>
+
+#define TELLING_BYTES 8u /* A shorter part of a secret may be in any name by chance. */
 
 /* clang-format off */
 static const struct named_number privileged[] = {
@@ -25,14 +29,38 @@ static const struct named_number lacking[] = {
     {0, NULL}};
 /* clang-format on */
 
+/* The story in a minimized plan has the names of threads, and must not have a variable's value that
+ * the scenario leaves out. */
+static bool tells_secret(const struct programs *programs, const char *name, size_t size)
+{
+    for (char **item = programs->test.environment; item != NULL && *item != NULL; item++) {
+        const char *const value = strchr(*item, '=') == NULL ? getenv(*item) : NULL;
+        for (size_t at = 0; value != NULL && at + TELLING_BYTES <= size; at++) {
+            if (memmem(value, strlen(value), name + at, TELLING_BYTES) != NULL)
+                return true;
+        }
+    }
+    return false;
+}
+
+void thread_rename(struct thread *thread, const char *name)
+{
+    const struct programs *const programs = model_of(thread)->settings.inputs;
+    const size_t size = strnlen(name, NAME_BYTES - 1);
+
+    if (programs_have_test(programs) && tells_secret(programs, name, size))
+        return;
+    memset(thread->name, 0, sizeof thread->name);
+    memcpy(thread->name, name, size);
+}
+
 static int64_t name_set(struct thread *thread, guest_ptr address)
 {
     char name[NAME_BYTES] = "";
 
     if (guest_string(thread, address, name, sizeof name - 1) == -EFAULT)
         return -EFAULT;
-    memset(thread->name, 0, sizeof thread->name);
-    memcpy(thread->name, name, strlen(name));
+    thread_rename(thread, name);
     return 0;
 }
 

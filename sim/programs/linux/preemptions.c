@@ -8,6 +8,7 @@
  * earlier ones, and with how often the thread has been at the same place. */
 #include "sim/faults/exempt.h"
 #include "sim/faults/roles.h"
+#include "sim/plan/preemptions.h"
 #include "sim/programs/linux/threads.h"
 #include "sim/scenario/quirks.h"
 #include "sim/programs/linux/files.h"
@@ -26,12 +27,10 @@
 #define DELAYS_FREE_NS (200 * OCTO_MS) /* A process may lose this, and an eighth of its time. */
 #define CERTAIN_PPM    1000000u
 #define CALLER_WORDS   8u
-
-/* These are the words of `how=`. */
-enum how { HOW_STALL, HOW_YIELD, HOW_LATE, HOW_STORE };
+#define SYSCALL_BYTES  2u
 
 struct preemption {
-    enum how how;
+    enum preemption_how how;
     uint64_t steps;
     octo_time_ns delay;
 };
@@ -132,14 +131,15 @@ static bool goroutine_yields(const struct thread *thread, uint64_t bits)
 
 /* An atomic instruction is preempted most often just before or just after it. */
 static struct preemption preemption_draw(const struct thread *thread, enum point point,
-                                         uint64_t bits)
+                                         bool before_call, uint64_t bits)
 {
     const bool at_site = point != POINT_START;
     struct octo_world *const world = model_of(thread)->world;
     const uint64_t how = octo_mix(bits + 1), where = octo_mix(bits + 2), far = octo_mix(where);
     struct preemption drawn = {HOW_STALL, 0, delay_draw(thread->computer, octo_mix(bits + 3))};
 
-    if (thread->process->threads->next == NULL) /* Only its calls matter to other processes. */
+    /* Only its calls matter to other processes. */
+    if (thread->process->threads->next == NULL || before_call)
         drawn.steps = 0;
     else if (at_site && thread->process->space->threads.is_go && goroutine_yields(thread, how >> 8))
         drawn = (struct preemption){HOW_YIELD, 0, 0};
@@ -159,8 +159,10 @@ static struct preemption preemption_draw(const struct thread *thread, enum point
     if (stall_ns != 0)
         drawn = (struct preemption){drawn.how == HOW_STORE ? HOW_STORE : HOW_STALL, drawn.steps,
                                     stall_ns};
+    if (stall_ns != 0 && stall_takes_process(thread, octo_mix(bits + 5)))
+        drawn = (struct preemption){HOW_PROCESS, 0, stall_ns};
     drawn.delay = delay_allow(thread, point, &drawn);
-    drawn.how = (enum how)world_value(world, VALUE_HOW, drawn.how);
+    drawn.how = (enum preemption_how)world_value(world, VALUE_HOW, drawn.how);
     drawn.steps =
         world_value(world, VALUE_STEPS, sites_afford_steps(thread->computer, drawn.steps));
     drawn.delay = world_value(world, VALUE_DELAY, drawn.delay);
@@ -198,8 +200,9 @@ static void preemption_trace(const struct thread *thread, const struct preemptio
         return;
     if (preemption->how != HOW_YIELD)
         (void)snprintf(what, sizeof what, "%s %" PRIu64 ".%03" PRIu64 " ms",
-                       preemption->how == HOW_LATE ? "gets a low priority, and runs late by"
-                                                   : "is preempted for",
+                       preemption->how == HOW_LATE      ? "gets a low priority, and runs late by"
+                       : preemption->how == HOW_PROCESS ? "is stalled with its process for"
+                                                        : "is preempted for",
                        (uint64_t)(preemption->delay / OCTO_MS),
                        (uint64_t)(preemption->delay / US % 1000));
     thread_place(thread, where, sizeof where);
@@ -230,6 +233,8 @@ static void thread_preempt(struct thread *thread, struct preemption preemption)
     } else {
         preemption.delay = stall_record(thread->computer, preemption.delay);
     }
+    if (preemption.how == HOW_PROCESS)
+        thread->process->held_until = model_of(thread)->world->now + preemption.delay;
     preemption_trace(thread, &preemption);
     if (preemption.delay != 0)
         thread_delay(thread, preemption.delay);
@@ -240,9 +245,14 @@ static void thread_preempt(struct thread *thread, struct preemption preemption)
 static void preempt_by_key(struct thread *thread, enum point point, const struct octo_key *key,
                            uint64_t bits)
 {
-    const struct preemption preemption = preemption_draw(thread, point, bits);
+    const struct preemption preemption =
+        preemption_draw(thread, point, key->detail == PLAN_PREEMPTION_BEFORE_SYSCALL, bits);
 
     thread->process->space->threads.heat[point] += HEAT;
+    if (named_follow_begins(thread, key)) {
+        thread_preempt(thread, (struct preemption){HOW_STALL, preemption.steps, 0});
+        return;
+    }
     named_place_tell(thread, key);
     thread_preempt(thread, preemption);
     named_place_tell(thread, key);
@@ -256,7 +266,7 @@ static bool preempt_by_name(struct thread *thread, struct breakpoint *site)
     if (line == NULL)
         return false;
     if (plan_line_has(line, VALUE_HOW))
-        given.how = (enum how)plan_line_value(line, VALUE_HOW);
+        given.how = (enum preemption_how)plan_line_value(line, VALUE_HOW);
     if (plan_line_has(line, VALUE_STEPS))
         given.steps = plan_line_value(line, VALUE_STEPS);
     thread->held_at = site->address;
@@ -266,14 +276,20 @@ static bool preempt_by_name(struct thread *thread, struct breakpoint *site)
 
 /* ---- Where it happens ------------------------------------------------------------------------ */
 
+static struct octo_key stretch_key(const struct thread *thread, uint8_t detail)
+{
+    return (struct octo_key){.purpose = OCTO_DECIDE_PREEMPTION,
+                             .detail = detail,
+                             .actor = thread->computer->actor,
+                             .incarnation = thread->computer->incarnation,
+                             .identity = {(uint64_t)thread->id, thread->steps}};
+}
+
 bool preemption_at_start(struct thread *thread)
 {
     struct linux_model *const model = model_of(thread);
     uint32_t *const heat = thread->process->space->threads.heat;
-    const struct octo_key key = {.purpose = OCTO_DECIDE_PREEMPTION,
-                                 .actor = thread->computer->actor,
-                                 .incarnation = thread->computer->incarnation,
-                                 .identity = {(uint64_t)thread->id, thread->steps}};
+    const struct octo_key key = stretch_key(thread, 0);
     uint64_t bits;
 
     const bool alone = thread->process->threads->next == NULL;
@@ -282,6 +298,8 @@ bool preemption_at_start(struct thread *thread)
     if ((alone && !shares && !programs_have_test(model->settings.inputs)) ||
         thread->computer->starting)
         return false;
+    if (alone && programs_have_test(model->settings.inputs))
+        named_sites_arm_alone(thread);
     const bool began = !alone && sites_prepare(thread);
     for (uint32_t i = 0; began && i < POINTS; i++)
         heat[i] -= model->settings.tests_threads ? heat[i] / 2 : heat[i] / 16;
@@ -299,6 +317,19 @@ bool preemption_at_start(struct thread *thread)
         return false;
     preempt_by_key(thread, POINT_START, &key, bits);
     return true;
+}
+
+void preemption_before_call(struct thread *thread, uint64_t from)
+{
+    uint64_t bits;
+
+    if (!call_may_race(thread) || thread->call.address == from + SYSCALL_BYTES)
+        return;
+    const struct octo_key key = stretch_key(thread, PLAN_PREEMPTION_BEFORE_SYSCALL);
+    if (!world_chance(model_of(thread)->world, &key, call_chance_ppm(thread), false, &bits))
+        return;
+    tracer_repeat(thread->tracee, thread->call.number);
+    preempt_by_key(thread, POINT_START, &key, bits);
 }
 
 /* If the hit counted again, removing one line of a plan would renumber the later ones. */

@@ -1,5 +1,6 @@
 /* The files of /proc/PID and /proc/PID/task/TID, as proc(5) describes them. */
 #include "sim/programs/linux/proc.h"
+#include "sim/programs/linux/calls.h"
 #include "sim/programs/linux/maps.h"
 
 #include <sched.h>
@@ -304,8 +305,7 @@ static void comm_describe(struct proc_view *view)
 
 static int comm_store(const struct proc_view *view, const char *text)
 {
-    memset(view->thread->name, 0, NAME_BYTES);
-    memcpy(view->thread->name, text, strnlen(text, NAME_BYTES - 1));
+    thread_rename(view->thread, text);
     return 0;
 }
 

@@ -22,6 +22,8 @@
 #define STREAK_WRITES    1000u /* The same holds for so many writes to the terminal. */
 #define SPIN_NS          (500 * US) /* A thread that waits in a loop sleeps this much longer each time. */
 #define SPIN_MOST_NS     (20 * OCTO_MS)
+#define SPINS_LONG       64u /* In a test, further sleeps are about a twentieth of its wait. */
+#define SPINS_DOUBLING   16u
 #define POLLS_FREE       1000u /* After so many idle polls, each takes POLL_NS more than the last. */
 #define POLL_NS          25u
 #define POLL_MOST_NS     OCTO_MS
@@ -156,8 +158,10 @@ static void thread_pace(struct thread *thread, uint32_t polls)
 
 static void thread_spin(struct thread *thread)
 {
-    const uint64_t ns = octo_min_u64(++thread->spins * SPIN_NS, SPIN_MOST_NS);
+    uint64_t ns = octo_min_u64(++thread->spins * SPIN_NS, SPIN_MOST_NS);
 
+    if (thread->spins > SPINS_LONG && programs_have_test(model_of(thread)->settings.inputs))
+        ns <<= octo_min_u64((thread->spins - SPINS_LONG) / SPINS_DOUBLING, 16);
     stop_record(thread, "spins");
     thread_charge(thread, ns);
     thread_sleep(thread, ns);
@@ -190,16 +194,26 @@ static void counter_read(struct thread *thread)
     thread_pace(thread, 1);
 }
 
-/* Runs a thread through a stretch (threads.h). */
-static void thread_compute(struct thread *thread)
+/* Only another thread or a signal can end a loop that changes nothing, and each probe is slow. */
+static bool still_spins(const struct thread *thread)
+{
+    return thread->call.kind == STOP_SPIN && thread->loop == NULL &&
+           thread->call.address == tracer_address(thread->tracee) &&
+           programs_have_test(model_of(thread)->settings.inputs);
+}
+
+/* Runs a thread through a stretch (threads.h). `is_latest`: no other has run since its last. */
+static void thread_compute(struct thread *thread, bool is_latest)
 {
     struct stop *const stop = &thread->call;
     const bool continues = thread->logged;
 
     thread->logged = false;
-    if (!continues && preemption_at_start(thread))
+    if ((is_latest && still_spins(thread)) || (!continues && preemption_at_start(thread)))
         return;
     preemption_leave(thread);
+    named_follow(thread);
+    const uint64_t from = tracer_address(thread->tracee);
     for (loops_begin(thread);;) {
         breakpoints_watch(thread);
         tracer_run(thread->tracee, loop_may_wait(thread), stop);
@@ -225,10 +239,12 @@ static void thread_compute(struct thread *thread)
             (void)thread_execute(thread);
     }
     loops_end(thread);
+    if (stop->kind == STOP_CALL)
+        preemption_before_call(thread, from);
 }
 
 /* Runs a thread to its next stop. It returns false unless that is a system call. */
-static bool thread_advance(struct thread *thread)
+static bool thread_advance(struct thread *thread, bool is_latest)
 {
     struct computer *const computer = thread->computer;
     struct stop *const stop = &thread->call;
@@ -236,7 +252,7 @@ static bool thread_advance(struct thread *thread)
 
     pages_guard(thread);
     linux_moment_tell(thread, LINUX_STRETCH_BEGINS);
-    thread_compute(thread);
+    thread_compute(thread, is_latest);
     linux_moment_tell(thread, LINUX_STRETCH_ENDS);
     thread->spins = stop->kind == STOP_SPIN ? thread->spins : 0;
     processor_gap_report(thread);
@@ -306,10 +322,15 @@ static void call_finish(struct thread *thread, int64_t result)
         tracer_return(thread->tracee, result);
 }
 
+/* This is no line of a plan, so a failure that needs it can name no function. A test has enough
+ * preemptions without it. */
 static void thread_preempt_maybe(struct thread *thread)
 {
+    const struct linux_settings *const settings = &model_of(thread)->settings;
     const uint64_t bits = step_draw(thread, DRAW_PREEMPTION);
 
+    if (settings->preempts && programs_have_test(settings->inputs))
+        return;
     if (!thread->computer->starting && octo_strikes(bits, model_of(thread)->preemption_ppm))
         thread_sleep(thread, 1 + octo_range(octo_mix(bits), PREEMPTION_NS));
 }
@@ -345,7 +366,7 @@ static void call_pace(struct thread *thread, int64_t result, bool waited)
 static void thread_step(struct thread *thread)
 {
     struct process *const process = thread->process;
-    const bool waited = thread->retry;
+    const bool waited = thread->retry, is_latest = model_of(thread)->stepping == thread;
 
     octo_assert(!process->stopped);
     model_of(thread)->stepping = thread;
@@ -354,7 +375,7 @@ static void thread_step(struct thread *thread)
             timers_cpu_check(process);
         limits_cpu_check(process);
         signals_deliver(thread);
-        if (thread->process == NULL || process->stopped || !thread_advance(thread))
+        if (thread->process == NULL || process->stopped || !thread_advance(thread, is_latest))
             return;
     }
     thread->wait = WAIT_NONE;
@@ -439,7 +460,8 @@ void thread_item(struct linux_model *model, const struct octo_item *item)
     /* No pause delays an aligned start (starts.h). */
     const bool pauses = thread->process->owner != LINUX_VISITOR && !thread->computer->starting;
     const octo_time_ns resumes =
-        octo_max_u64(thread->computer->paused_until, thread->computer->held_until);
+        octo_max_u64(octo_max_u64(thread->computer->paused_until, thread->computer->held_until),
+                     thread->process->held_until);
     octo_assert(thread->slot == item->subject);
     thread->queued = OCTO_NEVER;
     if (thread->wake > world->now)

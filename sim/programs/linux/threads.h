@@ -93,8 +93,13 @@ void sites_forget(const struct thread *thread);
 void named_sites_arm(const struct thread *thread, octo_time_ns period_ns);
 const struct octo_plan_line *named_site_hit(const struct thread *thread, struct breakpoint *site,
                                             octo_time_ns *delay);
-/* named_place_tell serves preemption_survey. */
+/* named_sites_arm_alone precedes each stretch of a test's process that has one thread. */
+void named_sites_arm_alone(const struct thread *thread);
+/* These serve preemption_survey. named_follow_begins says whether it follows this preemption, and
+ * named_follow precedes each stretch. */
 void named_place_tell(const struct thread *thread, const struct octo_key *key);
+bool named_follow_begins(const struct thread *thread, const struct octo_key *key);
+void named_follow(struct thread *thread);
 
 /* ---- generated.c ----------------------------------------------------------------------------- */
 
@@ -114,6 +119,9 @@ bool preemptions_are_drawn(const struct linux_model *model);
 /* These return true if they have ended the stretch, with STOP_PREEMPTED. */
 bool preemption_at_start(struct thread *thread);
 bool preemption_at_site(struct thread *thread, struct breakpoint *site);
+/* preemption_before_call may turn the STOP_CALL of a stretch that began at `from` into
+ * STOP_PREEMPTED. The thread then makes the call later. */
+void preemption_before_call(struct thread *thread, uint64_t from);
 /* preemption_leave takes a thread past the site at which it was preempted, if it is still there. */
 void preemption_leave(struct thread *thread);
 
@@ -125,6 +133,12 @@ void preemption_leave(struct thread *thread);
 bool stalls_spare_sites(const struct linux_model *model);
 uint32_t stalls_chance_ppm(const struct thread *thread);
 octo_time_ns stall_draw(const struct thread *thread, enum point point, uint64_t bits);
+/* stall_takes_process says whether such a stall holds all threads of the process. */
+bool stall_takes_process(const struct thread *thread, uint64_t bits);
+/* call_may_race says whether a thread may be preempted before the call at which it has stopped, and
+ * call_chance_ppm how likely that is. */
+bool call_may_race(const struct thread *thread);
+uint32_t call_chance_ppm(const struct thread *thread);
 
 /* ---- stacks.c -------------------------------------------------------------------------------- */
 

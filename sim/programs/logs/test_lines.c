@@ -63,6 +63,24 @@ static struct tracked_test *test_find(struct test_reader *reader, const char *na
     return NULL;
 }
 
+static bool is_ancestor(const struct tracked_test *test, const char *name)
+{
+    const size_t size = strlen(test->test.name);
+
+    return test->format == GO && test->state != TEST_FREE &&
+           strncmp(name, test->test.name, size) == 0 && name[size] == '/';
+}
+
+/* A test that has said something may yet fail with that, so it keeps its place longer. */
+static uint32_t worth_of(const struct tracked_test *test, const char *newcomer)
+{
+    if (test->state == TEST_FREE || test->state == TEST_FAILED)
+        return test->state == TEST_FREE ? 0 : UINT32_MAX;
+    return test->state + TEST_FAILED * (is_ancestor(test, newcomer) ? 2u
+                                        : test->format == GO        ? test->rank != 0
+                                                                    : 0u);
+}
+
 /* A new test may take the place of one that has not failed. NULL: all have. */
 static struct tracked_test *test_get(struct test_reader *reader, enum format format,
                                      const char *name)
@@ -71,8 +89,8 @@ static struct tracked_test *test_get(struct test_reader *reader, enum format for
 
     if (found == NULL) {
         FOR_TESTS (test, reader) {
-            if (found == NULL || test->state < found->state ||
-                (test->state == found->state && test->order < found->order))
+            if (found == NULL || worth_of(test, name) < worth_of(found, name) ||
+                (worth_of(test, name) == worth_of(found, name) && test->order < found->order))
                 found = test;
         }
         if (found->state == TEST_FAILED)
@@ -148,12 +166,30 @@ static void draft_begin(struct test_reader *reader, enum rank rank, const char *
     message_add(reader->draft, text);
 }
 
+/* Without -test.v, only its indentation shows that a message after a subtest is the parent's. */
+static void speaker_find(struct test_reader *reader, size_t indent)
+{
+    const struct tracked_test *const latest = current_of(reader), *found = NULL;
+
+    if (latest->state != TEST_FAILED || indent > latest->indent)
+        return;
+    FOR_TESTS (test, reader) {
+        if (test->state == TEST_FAILED && test->indent < indent &&
+            is_ancestor(test, latest->test.name) && (found == NULL || test->indent > found->indent))
+            found = test;
+    }
+    draft_end(reader);
+    current_set(reader, found != NULL ? found : latest);
+}
+
 static void says(struct test_reader *reader, enum format format, const char *line, const char *text)
 {
     const struct tracked_test *const test = current_of(reader);
 
     if (test == NULL)
         return;
+    if (format == GO)
+        speaker_find(reader, strspn(line, " "));
     if (reader->draft_rank != 0 && format == test->format && (format == TAP || format == PYTEST)) {
         message_add(reader->draft, text);
     } else if (format == test->format) {
@@ -251,12 +287,12 @@ static void ends_well(struct test_reader *reader, enum event event, const char *
     reader->skipped |= event == SKIPS;
     reader->binary_is_idle |= event == SKIPS;
     if (test != NULL && test->state != TEST_FAILED)
-        test->state = TEST_FREE;
+        test->state = event == SUSPENDS ? TEST_MENTIONED : TEST_FREE;
     reader->current = 0;
 }
 
-static bool test_follow(struct test_reader *reader, const struct row *row, const char *given,
-                        const char *message)
+static bool test_follow(struct test_reader *reader, const struct row *row, size_t indent,
+                        const char *given, const char *message)
 {
     const struct tracked_test *const current = current_of(reader);
     char name[TEST_NAME_BYTES];
@@ -275,6 +311,8 @@ static bool test_follow(struct test_reader *reader, const struct row *row, const
         running_forget(reader);
     struct tracked_test *const test = test_get(reader, row->format, name);
     current_set(reader, test);
+    if (test != NULL)
+        test->indent = indent;
     if (row->event == FAILS)
         fails(reader, row->format, test, message);
     else if (row->event != SPEAKS && test != NULL && test->state != TEST_FAILED)
@@ -313,7 +351,6 @@ static uint32_t count_after(const char *line, const char *words)
 static void counts_follow(struct test_reader *reader, const struct row *row, const char *line)
 {
     const enum event event = row->event;
-    uint32_t *const ran = &reader->results.ran;
     const uint64_t failures =
         event == COUNTS_SKIPS
             ? (uint64_t)count_after(line, "(failures=") + count_after(line, "errors=")
@@ -321,13 +358,10 @@ static void counts_follow(struct test_reader *reader, const struct row *row, con
 
     reader->counted += failures;
     reader->ends_badly = failures > 0;
-    reader->leaves_out |= strstr(line, "expected failures=") != NULL ||
-                          count_before(line, " xfailed") + count_before(line, " xpassed") > 0;
     if (event == COUNTS_SKIPS) {
         const uint32_t skips = count_after(line, "skipped=");
         reader->skipped |= skips > 0;
-        *ran -=
-            (uint32_t)octo_min_u64(*ran, (uint64_t)skips + count_after(line, "expected failures="));
+        reader->ran -= octo_min_u64(reader->ran, skips);
         reader->some_ran |= strstr(line, "expected failures=") != NULL;
         return;
     }
@@ -335,7 +369,7 @@ static void counts_follow(struct test_reader *reader, const struct row *row, con
                                ? count_after(line, "Ran ")
                                : count_before(line, " passed") + count_before(line, " failed");
     const bool skips = count_before(line, " skipped") + count_before(line, " ignored") > 0;
-    *ran += count;
+    reader->ran += count;
     reader->some_ran |= count_before(line, " xfailed") > 0;
     reader->skipped |= skips;
     reader->says_none |= count == 0 && !skips && row->format != PYTEST; /* It never prints 0. */
@@ -353,7 +387,6 @@ static void suite_follow(struct test_reader *reader, const struct row *row, cons
         reader->ends_badly = event == BINARY_FAILS;
     reader->has_tap_failure |= event == FAILS_UNNAMED && row->format == TAP;
     reader->results.has_unnamed |= event == FAILS_UNNAMED;
-    reader->leaves_out |= event == STOPS_EARLY;
     reader->says_none |= event == FINDS_NONE;
     reader->some_ran |= event == SOME_RAN || (event == BINARY_PASSES && !reader->binary_is_idle);
     reader->has_tap_plan |= event == PLANS;
@@ -405,7 +438,7 @@ bool test_reader_line(struct test_reader *reader, const char *whole)
     if (row->event < SAYS || row->event > NOISE || row->event == THREAD_PANICS)
         draft_end(reader);
     if (row->event < SAYS)
-        return test_follow(reader, row, name, message);
+        return test_follow(reader, row, strspn(line, " "), name, message);
     if (row->event == THREAD_PANICS)
         thread_panics(reader, name, message);
     else if (row->event <= NOISE)
@@ -420,11 +453,8 @@ bool test_reader_line(struct test_reader *reader, const char *whole)
 /* A test of Go fails with each of its subtests. */
 static bool has_child(struct test_reader *reader, const struct tracked_test *parent)
 {
-    const size_t size = strlen(parent->test.name);
-
     FOR_TESTS (test, reader) {
-        if (parent->format == GO && test->state == parent->state &&
-            strncmp(test->test.name, parent->test.name, size) == 0 && test->test.name[size] == '/')
+        if (test->state == parent->state && is_ancestor(parent, test->test.name))
             return true;
     }
     return false;
@@ -478,8 +508,22 @@ void test_reader_pass(struct test_reader *reader)
                 results->passed[results->passed_count++] = results->passed[i];
         }
     }
-    if (reader->leaves_out || reader->skipped || reader->named > 0 || reader->counted > 0)
-        results->ran = 0;
+}
+
+/* Go prints logs like errors, so a parent that has said anything may have failed by itself too. */
+static void failures_list(struct test_reader *reader, bool parents)
+{
+    struct test_results *const results = &reader->results;
+
+    FOR_TESTS (test, reader) {
+        if (test->state != TEST_FAILED || has_child(reader, test) != parents ||
+            (parents && test->rank == 0))
+            continue;
+        if (results->failed_count < TESTS_FAILED_MAX)
+            results->failed[results->failed_count++] = test->test;
+        else
+            results->has_unnamed = true;
+    }
 }
 
 void test_reader_blame(struct test_reader *reader, const char *ending, bool crashed)
@@ -499,15 +543,7 @@ void test_reader_blame(struct test_reader *reader, const char *ending, bool cras
     }
     reader->current = 0;
     qsort(reader->tests, TESTS_TRACKED_MAX, sizeof *reader->tests, order_compare);
-    FOR_TESTS (test, reader) {
-        if (test->state != TEST_FAILED || (has_child(reader, test) && test->rank != RANK_ASSERTION))
-            continue;
-        if (results->failed_count < TESTS_FAILED_MAX)
-            results->failed[results->failed_count++] = test->test;
-        else
-            results->has_unnamed = true;
-    }
+    failures_list(reader, false);
+    failures_list(reader, true);
     results->has_unnamed |= reader->counted > reader->named || tap_is_cut(reader);
-    if (reader->leaves_out || reader->skipped)
-        results->ran = 0;
 }

@@ -14,6 +14,7 @@ struct test_reader {
         struct failed_test test;
         enum { TEST_FREE = 0, TEST_MENTIONED, TEST_RUNNING, TEST_FAILED } state;
         uint8_t format, rank; /* The latter is that of its message. */
+        size_t indent;        /* of the line of its failure */
         bool in_trace;        /* The stack trace of the crash names it. */
         uint64_t order;       /* of its failure, or else of its latest mention */
     } tests[TESTS_TRACKED_MAX];
@@ -27,7 +28,7 @@ struct test_reader {
 
     char crash[TEST_MESSAGE_BYTES]; /* a panic of Go outside of a test's own goroutine, or "" */
     bool recovered;                 /* A failed test has ended the process with its panic. */
-    bool leaves_out;                /* It has stopped early, or expects some tests to fail. */
+    uint64_t ran;                   /* tests that passed or failed, by the summaries */
     bool some_ran, says_none, skipped;
     bool binary_is_idle; /* The latest of Go has skipped a test, or found none. */
     bool ends_badly;     /* The latest summary reports a failure. */

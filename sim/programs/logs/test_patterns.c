@@ -60,7 +60,6 @@ static const struct row rows[] = {
     {PYTEST, SPEAKS, "_@ ERROR at @ of {*} _@"},
     {PYTEST, SPEAKS, "_@ {*} _@"},
     {PYTEST, SAYS, "E   ~<*>"},
-    {PYTEST, STOPS_EARLY, "!* stopping after % failures !*"},
     {PYTEST, FINDS_NONE, "*no tests ran in %.%s*"},
     {PYTEST, COUNTS, "*% passed* in %.%s*"},
     {PYTEST, COUNTS, "*% failed* in %.%s*"},

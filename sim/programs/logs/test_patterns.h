@@ -25,7 +25,6 @@ enum event {
     NOISE,
     /* These are about all tests. */
     FAILS_UNNAMED,
-    STOPS_EARLY,
     FINDS_NONE,
     BINARY_PASSES,
     BINARY_FAILS,
