@@ -219,9 +219,10 @@ static void line_name(struct min_search *search, const struct octo_plan_line *li
 
     places_find(&naming);
     const bool is_own = naming.places[0].is_own;
-    if (!is_own && naming.places[0].function[0] != '\0')
+    const bool in_library = !is_own && naming.places[0].function[0] != '\0';
+    if (in_library)
         ahead_try(&naming, pass != PASS_EACH);
-    if (pass == PASS_GUESS && line->key.detail == PLAN_PREEMPTION_AT_SITE && !is_named(&naming))
+    if (pass == PASS_GUESS && line->key.detail == PLAN_PREEMPTION_AT_SITE && !in_library)
         form_try(&naming, &loosest, true);
     for (uint64_t nth = 0;
          pass >= PASS_ALONE && nth <= (pass == PASS_EACH ? NTH_MOST : 0) && !is_named(&naming);
