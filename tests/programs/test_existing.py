@@ -126,6 +126,49 @@ int main(void)
 }
 """
 
+SPINNER = """#include <pthread.h>
+#include <unistd.h>
+static volatile int asked, answered;
+static void *spin(void *unused)
+{
+    for (;;)
+        answered = asked;
+}
+int main(void)
+{
+    pthread_t thread;
+    pthread_create(&thread, 0, spin, 0);
+    sleep(30);
+    asked = 1;
+    usleep(50000);
+    return !answered;
+}
+"""
+
+# The child inherits the name, and its crash puts that into the report.
+NAMED = """#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+static char name[16], seen[16];
+static void *child(void *unused)
+{
+    prctl(PR_GET_NAME, seen);
+    if (strcmp(seen, name) == 0)
+        abort();
+    return unused;
+}
+int main(void)
+{
+    pthread_t thread;
+    snprintf(name, sizeof name, "db-%s", getenv("API_TOKEN"));
+    prctl(PR_SET_NAME, name);
+    pthread_create(&thread, 0, child, 0);
+    pthread_join(thread, 0);
+}
+"""
+
 
 class Existing(Case):
     def setUp(self):
@@ -228,6 +271,10 @@ class Existing(Case):
         for parent, status in (("    p.go:2: leak\n=== PAUSE TestP\n=== CONT  TestP\n", 1), ("", 0)):
             text = f"=== RUN   TestP\n{parent}{many}--- FAIL: TestP (0.00s)\n{passes}    --- FAIL: TestP/98 (0.00s)\nFAIL"
             self.sim("--seeds", "2..2", *self.known("test: TestP/98"), *self.suite(text), status=status)
+        panic = ("--- FAIL: TestP (0.00s)\n    --- FAIL: TestP/a (0.00s)\npanic: boom [recovered]\n\tpanic: boom\n\n"
+                 "goroutine 6 [running]:\npanic({0x4f, 0x54})\n\t/go/src/runtime/panic.go:884 +0x212\n")
+        for frame, status in (("p.TestP(0x0?)", 1), ("p.TestP.func1(0x0?)", 0)):
+            self.sim("--seeds", "2..2", *self.known("test: TestP/a"), *self.suite(panic + frame, 2), status=status)
         subtests = "FAIL: TestA (m.C) (i=1)\nFAIL: TestA (m.C) (i=2)\nRan 1 test in 0.001s\nFAILED (failures=2)"
         self.sim("--seeds", "2..2", *self.known("test: *TestA"), *self.suite(subtests), status=0)
 
@@ -286,7 +333,10 @@ class Existing(Case):
     def test_endless_spin_is_cheap(self):
         run = json.loads(self.sim("--seed", 1, "--json", *self.built("spin", "int main(void) { for (;;); }"), status=1).stdout)
         self.assertEqual(run["property"], "liveness")
-        self.assertLess(run["events"], 1000)
+        self.assertLess(run["events"], 4000)  # One every 20 ms would be 180,000.
+
+    def test_spinning_thread_reacts_in_time(self):
+        self.sim("--seed", 1, "--stall", 0, *self.built("spinner", SPINNER), status=0)
 
     def test_stalls_do_not_add_up(self):
         source = LEASE.replace("usleep(10000);", "for (int k = 0; k < 10; k++) usleep(1000);")
@@ -352,10 +402,13 @@ class Existing(Case):
             self.assertEqual(other.stdout, "0\n")
             self.assertRegex(other.stderr, "differs from the recorded one.*not set: API_TOKEN")
 
-    def test_secret_is_no_name_of_a_thread(self):
+    def test_secret_in_a_thread_name_is_masked(self):
         script = 'for name in plain "db-$API_TOKEN"; do printf "$name" >/proc/self/comm; cat /proc/$$/task/$$/comm; done'
         done = self.sim("--seed", 1, "--", "sh", "-c", script, env={"API_TOKEN": "hunter2-4711"}, status=0)
-        self.assertEqual(done.stdout, "plain\nplain\n")
+        self.assertEqual(done.stdout, "plain\ndb-hunter2-4711\n")
+        words = self.built("named", NAMED)
+        for value, shown in (("hunter2-4711-and-more", "(db-************)"), ("s3cr3t", "(db-******)")):
+            self.assertIn(shown, self.sim("--seed", 1, *words, env={"API_TOKEN": value}, status=1).stderr)
 
     def test_real_unittest(self):
         (self.folder / "test_a.py").write_text("import socket, unittest\nclass A(unittest.TestCase):\n"

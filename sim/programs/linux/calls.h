@@ -13,7 +13,7 @@
 #define LACKS(name)
 #include "sim/programs/linux/calls.def"
 
-/* thread_rename (prctl.c) cuts a long name. It ignores one that has a secret of a test. */
+/* thread_rename (prctl.c) cuts a long name. It sets both `comm` and `name`. */
 void thread_rename(struct thread *thread, const char *name);
 
 #endif

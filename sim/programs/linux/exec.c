@@ -82,6 +82,7 @@ static void process_name(struct thread *thread, const char *path)
     const char *const slash = strrchr(path, '/');
 
     (void)snprintf(process->name, sizeof process->name, "%.15s", slash != NULL ? slash + 1 : path);
+    memcpy(thread->comm, process->name, sizeof thread->comm);
     memcpy(thread->name, process->name, sizeof thread->name);
 }
 

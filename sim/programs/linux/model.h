@@ -269,9 +269,10 @@ struct thread {
     struct tracee *tracee;
     int id;
     uint32_t slot;
-    char name[NAME_BYTES];
-    uint64_t steps;       /* its calls and other stops */
-    uint64_t clear_id_at; /* set_tid_address */
+    char comm[NAME_BYTES]; /* its name, as programs see it */
+    char name[NAME_BYTES]; /* the same for reports, without the secrets of a test */
+    uint64_t steps;        /* its calls and other stops */
+    uint64_t clear_id_at;  /* set_tid_address */
     guest_ptr robust_list;
     const struct loop *loop; /* Its latest stop was in this loop, or NULL. */
     uint64_t spins;          /* its latest stops in a row that were in a loop */

@@ -5,7 +5,8 @@
 #include <stdlib.h>
 #include <sys/prctl.h>
 
-#define TELLING_BYTES 8u /* A shorter part of a secret may be in any name by chance. */
+#define TELLING_BYTES      8u /* A shorter part of a secret may be in any name by chance. */
+#define SECRET_LEAST_BYTES 4u /* So may a shorter value. */
 
 /* clang-format off */
 static const struct named_number privileged[] = {
@@ -31,27 +32,30 @@ static const struct named_number lacking[] = {
 
 /* The story in a minimized plan has the names of threads, and must not have a variable's value that
  * the scenario leaves out. */
-static bool tells_secret(const struct programs *programs, const char *name, size_t size)
+static void secret_mask(struct thread *thread, const char *value)
 {
-    for (char **item = programs->test.environment; item != NULL && *item != NULL; item++) {
-        const char *const value = strchr(*item, '=') == NULL ? getenv(*item) : NULL;
-        for (size_t at = 0; value != NULL && at + TELLING_BYTES <= size; at++) {
-            if (memmem(value, strlen(value), name + at, TELLING_BYTES) != NULL)
-                return true;
-        }
+    const size_t size = strlen(value), part = octo_min_u64(size, TELLING_BYTES);
+
+    for (size_t at = 0; size >= SECRET_LEAST_BYTES && at + part < NAME_BYTES; at++) {
+        if (memmem(value, size, thread->comm + at, part) != NULL)
+            memset(thread->name + at, '*', part);
     }
-    return false;
 }
 
 void thread_rename(struct thread *thread, const char *name)
 {
     const struct programs *const programs = model_of(thread)->settings.inputs;
-    const size_t size = strnlen(name, NAME_BYTES - 1);
 
-    if (programs_have_test(programs) && tells_secret(programs, name, size))
+    memset(thread->comm, 0, sizeof thread->comm);
+    memcpy(thread->comm, name, strnlen(name, NAME_BYTES - 1));
+    memcpy(thread->name, thread->comm, sizeof thread->name);
+    if (!programs_have_test(programs))
         return;
-    memset(thread->name, 0, sizeof thread->name);
-    memcpy(thread->name, name, size);
+    for (char **item = programs->test.environment; item != NULL && *item != NULL; item++) {
+        const char *const value = strchr(*item, '=') == NULL ? getenv(*item) : NULL;
+        if (value != NULL)
+            secret_mask(thread, value);
+    }
 }
 
 static int64_t name_set(struct thread *thread, guest_ptr address)
@@ -110,7 +114,7 @@ int64_t call_prctl(struct thread *thread, uint32_t option, uint64_t value)
     case PR_SET_NAME:
         return name_set(thread, value);
     case PR_GET_NAME:
-        return guest_write(thread, value, thread->name, sizeof thread->name);
+        return guest_write(thread, value, thread->comm, sizeof thread->comm);
     case PR_SET_PDEATHSIG:
         if (value > SIGNALS)
             return -EINVAL;

@@ -21,7 +21,7 @@ static const struct thread *thread_of(const struct proc_view *view)
 
 static const char *name_of(const struct proc_view *view)
 {
-    return view->thread != NULL ? view->thread->name : view->process->name;
+    return view->thread != NULL ? view->thread->comm : view->process->name;
 }
 
 static int id_of(const struct proc_view *view)

@@ -58,6 +58,7 @@ static struct thread *thread_add(struct process *process, struct tracee *tracee,
     thread->tracee = tracee;
     thread->user = process->user;
     thread->id = id;
+    memcpy(thread->comm, process->name, sizeof thread->comm);
     memcpy(thread->name, process->name, sizeof thread->name);
     thread->slot = free_slot(model);
     thread->wake = thread->queued = OCTO_NEVER;
@@ -176,6 +177,7 @@ static struct thread *child_add(struct thread *thread, struct tracee *tracee, ui
     child->user = thread->user;
     child->options = thread->options;
     child->options.policy &= ~SCHED_RESET_ON_FORK;
+    memcpy(child->comm, thread->comm, sizeof child->comm);
     memcpy(child->name, thread->name, sizeof child->name);
     if (forks) {
         process->parent_thread = thread;

@@ -22,7 +22,7 @@
 #define STREAK_WRITES    1000u /* The same holds for so many writes to the terminal. */
 #define SPIN_NS          (500 * US) /* A thread that waits in a loop sleeps this much longer each time. */
 #define SPIN_MOST_NS     (20 * OCTO_MS)
-#define SPINS_LONG       64u /* In a test, further sleeps are about a twentieth of its wait. */
+#define SPINS_LONG       3000u /* In a test, its sleeps grow again after this minute. */
 #define SPINS_DOUBLING   16u
 #define POLLS_FREE       1000u /* After so many idle polls, each takes POLL_NS more than the last. */
 #define POLL_NS          25u

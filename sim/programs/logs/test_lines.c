@@ -210,6 +210,23 @@ static void trace_follow(struct test_reader *reader, const char *line)
     }
 }
 
+/* Go prints a test's panic after its failed subtests, so only the stack shows whose it is. */
+static void parent_blame(struct test_reader *reader, const struct tracked_test *latest,
+                         const char *line)
+{
+    char frame[TEST_NAME_BYTES + 2];
+
+    FOR_TESTS (test, reader) {
+        if (test->state != TEST_FAILED || !is_ancestor(test, latest->test.name))
+            continue;
+        (void)snprintf(frame, sizeof frame, ".%.*s(", (int)TEST_NAME_BYTES - 1, test->test.name);
+        if (strstr(line, frame) == NULL)
+            continue;
+        memcpy(test->test.message, latest->test.message, TEST_MESSAGE_BYTES);
+        test->rank = RANK_PANIC;
+    }
+}
+
 /* Takes a line that means nothing by itself. */
 static void text_follow(struct test_reader *reader, const char *line)
 {
@@ -220,6 +237,8 @@ static void text_follow(struct test_reader *reader, const char *line)
         trace_follow(reader, line);
     if (test == NULL)
         return;
+    if (test->rank == RANK_PANIC && reader->recovered)
+        parent_blame(reader, test, line);
     if (reader->in_traceback && indent == 0) {
         reader->in_traceback = false;
         draft_begin(reader, RANK_LOG, line);
