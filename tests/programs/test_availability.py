@@ -3,6 +3,7 @@
 
 usage: test_availability.py BUILD
 """
+import json
 import shutil
 import unittest
 
@@ -40,6 +41,14 @@ class Availability(Case):
     def test_each_client_must_be_answered(self):
         self.quorum("$((OCTO_CLIENT + 1))", "node-mute", clients=2)
         self.assertEqual(self.run_seed()["property"], "availability")
+
+    def test_a_link_that_holds_datagrams_is_not_sound(self):
+        self.quorum(3, node="$OCTO_FILES/quorum 3 >/dev/null & exec $OCTO_FILES/quorum", time="4s")
+        for hold, broken in ("", "availability"), ("network by=n1 to=n2 time=1s how=link-slow for=2s\n", None):
+            (self.folder / "hand.plan").write_text(
+                f"octo-plan 2\nscenario test.yaml\nrules 4\n\ncrash by=n3 time=1s fault=kill down=2s\n{hold}")
+            done = self.tool("octo-sim", "--replay", "hand.plan", "--strict", "--json")
+            self.assertEqual(json.loads(done.stdout)["property"], broken)
 
     def test_what_ends_a_wait(self):
         first = "echo 0 :invoke :read nil; sleep 0.1; echo 0 :ok :read nil"

@@ -1,5 +1,6 @@
 /* UDP. Between computers a datagram may be lost, duplicated or overtaken. One that finds the
  * receive buffer full is dropped. A multicast or a broadcast is a datagram to each computer. */
+#include "sim/faults/exempt.h"
 #include "sim/programs/linux/sockets.h"
 #include "sim/world/network.h"
 #include "sim/world/socket.h"
@@ -143,6 +144,8 @@ static void copy_launch(const struct datagram *datagram, struct octo_key *key)
         network_latency_of(world, key, model_draw(datagram->sender, DRAW_TRANSIT, name, 0));
     const octo_time_ns held = sockets_held_until(
         world, (struct socket_link){datagram->sender->actor, datagram->receiver->actor});
+    if (held > world->now)
+        harms_link(world, datagram->sender->node, datagram->receiver->node, held);
     world_at_named(world, octo_max_u64(world->now + late + latency, held), ITEM_DATAGRAM, 0,
                    (uintptr_t)copy, name | 1);
 }
