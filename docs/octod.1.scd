@@ -178,8 +178,7 @@ follows as the next argument or after *=*.
 	continuously up to date for ten election timeouts. This also applies to a
 	leader chosen with *octoctl transfer*, so such a choice lasts only that long.
 	A leader forgets a priority, or a refusal to lead, that a responding follower
-	has not repeated for four election timeouts. A node that has reported a full or
-	stalled disk may be passed over until the cluster has served another read.
+	has not repeated for four election timeouts.
 
 *--never-leads*
 	This node votes and stores the data, but leaves the lead to others, which

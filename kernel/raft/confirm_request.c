@@ -60,10 +60,13 @@ void octo_raft_confirm_heartbeat(struct octo_raft *raft, const struct octo_step 
 
     raft->confirm_lost =
         under_way && step->now - raft->confirm_at >= raft->config->heartbeat_ns / 2;
-    /* A peer that responds but has not reported in this term needs a confirm round. */
+    /* A peer that responds needs a confirm round if it has not reported in this term. So does one
+     * that has reported a bad disk, because nothing else shows that the disk has recovered. */
     for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
         struct octo_peer *peer = &raft->peers[i];
-        if (!peer->heard || peer->told.formats != 0)
+        const bool outdated =
+            octo_raft_disk_bad(peer) && !octo_raft_recent(raft, peer->told_at, step->now);
+        if (!peer->heard || (peer->told.formats != 0 && !outdated))
             continue;
         raft->confirm_due = true;
         if (peer->told_at == 0)

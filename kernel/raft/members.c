@@ -226,10 +226,7 @@ void octo_raft_members_leave(struct octo_raft *raft, struct octo_step *step)
 static bool responds(const struct octo_raft *raft, const struct octo_peer *peer, octo_time_ns now,
                      uint64_t round)
 {
-    const bool bad_disk =
-        peer->told.disk == OCTO_DISK_STATE_FULL || peer->told.disk == OCTO_DISK_STATE_FAILED;
-
-    if (bad_disk && octo_raft_recent(raft, peer->told_at, now))
+    if (octo_raft_disk_bad(peer) && octo_raft_recent(raft, peer->told_at, now))
         return false;
     return octo_raft_recent(raft, peer->heard_at, now) && peer->told.round >= round;
 }

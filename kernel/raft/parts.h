@@ -44,6 +44,12 @@ static inline bool octo_raft_recent(const struct octo_raft *raft, octo_time_ns t
     return time != 0 && now - time <= raft->config->election_timeout_ns;
 }
 
+/* octo_raft_disk_bad returns true if the peer's latest report is of a full or failed disk. */
+static inline bool octo_raft_disk_bad(const struct octo_peer *peer)
+{
+    return peer->told.disk == OCTO_DISK_STATE_FULL || peer->told.disk == OCTO_DISK_STATE_FAILED;
+}
+
 /* octo_raft_peer_heard records at a leader that a peer has responded. */
 static inline void octo_raft_peer_heard(struct octo_raft *raft, const struct octo_step *step,
                                         octo_node_id id)

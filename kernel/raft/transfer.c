@@ -24,8 +24,7 @@ static bool connected(const struct octo_raft *raft, uint32_t slot)
 
 static bool able(const struct octo_peer *peer)
 {
-    return !peer->unable && peer->told.disk != OCTO_DISK_STATE_FULL &&
-           peer->told.disk != OCTO_DISK_STATE_FAILED;
+    return !peer->unable && !octo_raft_disk_bad(peer);
 }
 
 static bool better(const struct octo_peer *a, const struct octo_peer *b)

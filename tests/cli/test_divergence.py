@@ -189,8 +189,7 @@ class Octod(FolderCase):
                     and metrics(port)["octo_digest_differing_nodes"] == 0)
 
         cluster.wait(lambda: client("SET", "k", "Qz7#"), "a write")
-        # Only a read tells the leader that the disk of node 1, which may have stalled in the start, works again.
-        cluster.wait(lambda: client("GET", "k") and cluster.leader() == 1 and agreed(), "node 1 leads, and all agree")
+        cluster.wait(lambda: cluster.leader() == 1 and agreed(), "node 1 leads, and all agree")
         self.assertGreater(memory_replace(cluster.processes[1].pid, b"Qz7#", b"Qz8#"), 0)
         cluster.wait(lambda: client("APPEND", "k", "!"), "a write")
         self.assertEqual(cluster.processes[1].wait(), 1)

@@ -415,6 +415,45 @@ Test(priority, the_higher_one_leads_after_ten_time_outs_in_a_row)
     bench_free(bench);
 }
 
+/* Node 2 has a higher priority, and answers every confirm round with this state of its disk, until
+ * it is handed the lead. Returns the number of rounds. */
+static uint32_t reports_disk(struct bench *bench, enum octo_disk_state disk, uint32_t timeouts)
+{
+    const octo_time_ns until = bench->now + timeouts * bench->config.election_timeout_ns;
+    struct octo_message request;
+    uint32_t rounds = 0;
+
+    while (bench->now < until && bench_count(bench, OCTO_MESSAGE_TIMEOUT_NOW, 2) == 0) {
+        (void)hands_over(bench, 1, bench->now + 1);
+        if (bench_sent(bench, OCTO_MESSAGE_CONFIRM_REQUEST, 2, &request) == 0)
+            continue;
+        rounds++;
+        bench_tell(bench, (struct octo_message){
+                              .type = OCTO_MESSAGE_CONFIRM_RESPONSE,
+                              .from = 2,
+                              .term = 1,
+                              .confirm_response = {.round = request.confirm_request.round,
+                                                   .formats = OCTO_FORMATS_CHUNKS,
+                                                   .disk = (uint8_t)disk}});
+    }
+    return rounds;
+}
+
+Test(priority, a_disk_that_has_recovered_is_noticed_without_a_read)
+{
+    static const enum octo_disk_state bad[] = {OCTO_DISK_STATE_FAILED, OCTO_DISK_STATE_FULL};
+
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+        struct bench *bench = leader();
+        cr_assert_leq(reports_disk(bench, bad[i], 20), 21, "it asks once in a timeout");
+        cr_assert_eq(bench_probe(bench, OCTO_MARK_TRANSFER_PREFERRED), 0);
+        const uint32_t rounds = reports_disk(bench, OCTO_DISK_STATE_GOOD, 13);
+        cr_assert_eq(bench_probe(bench, OCTO_MARK_TRANSFER_PREFERRED), 1);
+        cr_assert_eq(rounds, 1, "a good report ends the questions");
+        bench_free(bench);
+    }
+}
+
 /* Node 2 is restarted with the usual settings, and so has nothing to tell any more. */
 Test(priority, what_a_follower_no_longer_repeats_is_forgotten)
 {
