@@ -4,6 +4,10 @@
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/state.h"
 
+#define ROUND_MESSAGES 2u /* A round trip consists of an append and its acknowledgement, */
+#define ROUND_DISK_OPS 4u /* and of a write and a sync for each log copy. */
+#define ROUND_SLACK_NS (5 * OCTO_MS) /* The turns and writes of a round trip take this long. */
+
 /* ---- The bound ------------------------------------------------------------------------------- */
 
 octo_time_ns replicas_message_ns(const struct octo_world *world)
@@ -15,6 +19,22 @@ octo_time_ns replicas_message_ns(const struct octo_world *world)
             slowest = octo_max_u64(slowest, world->options.tuning.links[a][b].latency_ns);
     }
     return world->swarm.latency_base_ns + world->swarm.latency_jitter_ns + slowest;
+}
+
+octo_time_ns replicas_round_ns(const struct octo_world *world)
+{
+    const struct octo_swarm *swarm = &world->swarm;
+
+    return ROUND_MESSAGES * (swarm->latency_base_ns + swarm->latency_jitter_ns) +
+           ROUND_DISK_OPS * (swarm->disk_latency_ns + swarm->disk_jitter_ns) + ROUND_SLACK_NS;
+}
+
+uint32_t replicas_window(const struct octo_world *world, octo_time_ns within_ns)
+{
+    const uint32_t entries = ENTRIES_PER_CLIENT * world->swarm.client_count;
+    const uint64_t rounds = octo_max_u64(within_ns / replicas_round_ns(world), 1);
+
+    return (uint32_t)((entries + rounds - 1) / rounds);
 }
 
 /* The bound has a term only once a fault that can call for it has been injected. */

@@ -141,7 +141,8 @@ enum feature {
     FEATURE_VARIED_SETTINGS,
     FEATURE_OLD_CLUSTER,
     FEATURE_SECOND_MACHINE = 24,
-    FEATURE_OWN_RECOVERY, /* See replicas_recover. */
+    FEATURE_OWN_RECOVERY,  /* See replicas_recover. */
+    FEATURE_FITTED_WINDOW, /* The replication window is widened for the clients (swarm.c). */
 };
 
 /* This is where the strict phase stands (strict/strict.c). */
@@ -367,6 +368,11 @@ bool replicas_at_rest(const struct octo_world *world, char *why, size_t size);
 
 /* replicas_message_ns returns the longest time that a message takes without a fault. */
 octo_time_ns replicas_message_ns(const struct octo_world *world);
+/* replicas_round_ns bounds the time from an append message to its acknowledgement in a healthy
+ * cluster. replicas_window returns how many entries must be in flight, so that those of all clients
+ * commit within a time. */
+octo_time_ns replicas_round_ns(const struct octo_world *world);
+uint32_t replicas_window(const struct octo_world *world, octo_time_ns within_ns);
 /* These are the members of struct octo_engine_checks with the same names (availability.c). */
 void replicas_survey(struct octo_world *world, struct octo_quorums *quorums);
 octo_time_ns replicas_answer_bound(const struct octo_world *world);

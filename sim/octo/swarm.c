@@ -169,6 +169,23 @@ static void limits_grow(struct octo_world *world)
         *most = (uint32_t)octo_max_u64(*most, least);
 }
 
+/* A bare kernel has no admission control. If entries wait in its log for longer than clients do,
+ * the clients abandon them and append new ones, and some never hear an answer although every entry
+ * commits. The window is therefore widened until the queue takes half of their patience. Servers
+ * have such a rule of their own. */
+static void window_fit(struct octo_world *world, const struct octo_config *usual)
+{
+    struct octo_config *const config = &replicas_of(world)->config;
+    const struct octo_key key = {.purpose = OCTO_DECIDE_FEATURE, .detail = FEATURE_FITTED_WINDOW};
+    const uint32_t needed = replicas_window(world, world->swarm.give_up_ns / 2);
+    const uint64_t entries = octo_min_u64(
+        (needed + config->inflight_max - 1) / config->inflight_max, usual->append_entries_max);
+    uint64_t bits;
+
+    if (config->append_entries_max < entries && world_chance(world, &key, 1000000, false, &bits))
+        config->append_entries_max = (uint32_t)entries;
+}
+
 /* The seed decides, unless the scenario does. A runaway clock breaks any lease.
  * The permanent-fault phase of bare kernels also counts how often the leader changes. */
 static bool injects(struct octo_world *world, enum octo_decision purpose, enum octo_tune tune,
@@ -457,6 +474,8 @@ void replicas_draw(struct octo_world *world)
     log_fit(&replicas->config);
     tune_small(&world->options.tuning, OCTO_TUNE_READ_INDEX, &swarm->read_ppm);
     limits_grow(world);
+    if (!runs_servers(world))
+        window_fit(world, &usual);
     /* A client that crashes comes back with another session, which the table would not hold. */
     if (swarm->client_count >= replicas->config.sessions_max) {
         swarm->on[OCTO_FAULT_CLIENT_CRASH] = false;

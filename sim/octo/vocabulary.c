@@ -84,7 +84,8 @@ static const char *feature_detail(uint8_t detail)
                                         "varied-settings",
                                         "old-cluster",
                                         [24] = "second-machine",
-                                        "own-recovery"};
+                                        "own-recovery",
+                                        "fitted-window"};
 
     return detail < sizeof names / sizeof *names ? names[detail] : NULL;
 }

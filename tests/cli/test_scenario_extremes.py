@@ -13,14 +13,14 @@ PROGRAM, = take_paths(1)
 
 
 class Extremes(unittest.TestCase):
-    def holds(self, nodes, seeds, **sections):
-        text = f"name: mine\nsummary: A test\nnodes: {nodes}\noperations: 200\nmix: none\n"
+    def holds(self, nodes, seeds, operations=200, flags=(), **sections):
+        text = f"name: mine\nsummary: A test\nnodes: {nodes}\noperations: {operations}\nmix: none\n"
         for section, lines in sections.items():
             text += f"{section}:\n" + "".join(f"  {line}\n" for line in lines)
         with tempfile.TemporaryDirectory() as folder:
             path = pathlib.Path(folder) / "mine.yaml"
             path.write_text(text)
-            done = execute(PROGRAM, "--scenario", path, "--seeds", seeds, "-q")
+            done = execute(PROGRAM, "--scenario", path, "--seeds", seeds, "-q", *flags)
         self.assertEqual((done.returncode, done.stdout + done.stderr), (0, ""))
 
     def test_the_smallest_log_keeps_the_most_entries(self):
@@ -31,6 +31,15 @@ class Extremes(unittest.TestCase):
 
     def test_the_lead_stays_where_it_is_in_a_lull(self):
         self.holds(5, "1..4", schedule=["lull: 10%"], consensus=["transfer-each: 10ms", "campaign-each: 10ms"])
+
+    def test_many_clients_do_not_outwait_a_small_window(self):
+        """The seed draws a window of three entries, and clients that give up after 1.5 s."""
+        self.holds(5, "77000000001974..77000000001974", 1500, clients=["count: 64", "timeout: 15ms", "duration: 2s"],
+                   network=["latency: 30ms"])
+
+    def test_a_client_gives_up_before_any_answer_can_come(self):
+        self.holds(5, "1..4", 1500, ["--host", "kernel"], network=["latency: 30ms"],
+                   clients=["count: 1", "timeout: 15ms", "give-up: 100ms", "duration: 20s"])
 
     def test_faults_begin_after_an_hour(self):
         self.holds(5, "1..1", faults=["kill: on"], schedule=["from: 3600s", "window: 60s"],

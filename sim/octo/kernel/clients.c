@@ -7,6 +7,8 @@
 #define READ_ASIDE_PPM 500000u /* reads that also go to the previous leader */
 #define SESSIONS_SPARE 8u      /* reserved for crashes; a client that gives up does not use them */
 #define CLOSES_PPM     400000u
+/* A request takes a round trip to a follower, one to the leader, and two for its replication. */
+#define REQUEST_ROUNDS 4u
 
 /* Replaces or cancels the client's timer. A crash comes first. */
 static void client_timer(struct octo_world *world, uint32_t number, octo_time_ns time)
@@ -61,11 +63,21 @@ static void operation_end(struct octo_world *world, uint32_t number, uint32_t *c
     client_operation_end(world, number, count);
 }
 
+/* The wait goes on with the next operation, unless the client is so impatient that not even an idle
+ * and healthy cluster could have answered. */
+static void wait_abandon(struct octo_world *world, uint32_t number)
+{
+    if (world->swarm.give_up_ns < REQUEST_ROUNDS * replicas_round_ns(world))
+        availability_excused(world, number);
+    else
+        availability_unanswered(world, number);
+}
+
 /* The client will never learn the outcome: the command may take effect at any later time, or never.
  * After a read, it can keep its session. */
 static void operation_abandon(struct octo_world *world, uint32_t number)
 {
-    availability_unanswered(world, number);
+    wait_abandon(world, number);
     if (!world->clients->clients[number].reads)
         session_begin(world, number);
     operation_end(world, number, &world->clients->unknown);

@@ -8,12 +8,9 @@
 
 /* A server looks at its deadlines every 10 ms, and its host may be slow to write the reply. */
 #define LIMIT_SLACK_NS     (100 * OCTO_MS)
-#define ROUND_SLACK_NS     (5 * OCTO_MS) /* The turns and writes of a round trip take this long. */
 #define ATTEMPT_TIMEOUTS   2u /* A server repeats a request after this many election timeouts. */
 #define ROUNDS_PER_REQUEST 8u /* Each of these is forwarded, and waits for the batch before it. */
 #define ROUNDS_PER_LONG    2u /* A long command is forwarded, and then replicated or confirmed. */
-#define ROUND_MESSAGES     2u /* A round trip consists of an append and its acknowledgement, */
-#define ROUND_DISK_OPS     4u /* and of a write and a sync for each log copy. */
 /* For admission control (server/gateway/window.c), a latency is slow from this part of its horizon
  * on. The horizon is the request timeout, or at most so many election timeouts. */
 #define SLOW_SHARE         6u
@@ -72,23 +69,6 @@ static bool timed_out(struct octo_world *world, const struct sent *sent)
 
 /* ---- Timeouts under a steady leader ---------------------------------------------------------- */
 
-/* This bounds the time from an append message to its acknowledgement in a healthy cluster. */
-static octo_time_ns round_ns(const struct octo_world *world)
-{
-    const struct octo_swarm *swarm = &world->swarm;
-
-    return ROUND_MESSAGES * (swarm->latency_base_ns + swarm->latency_jitter_ns) +
-           ROUND_DISK_OPS * (swarm->disk_latency_ns + swarm->disk_jitter_ns) + ROUND_SLACK_NS;
-}
-
-uint32_t server_clients_window(const struct octo_world *world, octo_time_ns within_ns)
-{
-    const uint32_t entries = ENTRIES_PER_CLIENT * world->swarm.client_count;
-    const uint64_t rounds = octo_max_u64(within_ns / round_ns(world), 1);
-
-    return (uint32_t)((entries + rounds - 1) / rounds);
-}
-
 bool server_clients_crowd_leader(const struct octo_world *world)
 {
     /* A client may have left one more request behind, by a timeout or a crash. */
@@ -100,7 +80,7 @@ static octo_time_ns service_ns(const struct octo_world *world)
 {
     const uint32_t entries = ENTRIES_PER_CLIENT * world->clients->count;
 
-    return round_ns(world) *
+    return replicas_round_ns(world) *
            (ROUNDS_PER_REQUEST + entries / replicas_of(world)->config.append_entries_max);
 }
 
@@ -237,7 +217,7 @@ static bool long_ones_outlast(struct octo_world *world, const struct sent *sent)
     while (count < LONG_SEEN_MAX && seen[count] != 0 && seen[count] + timeout >= sent->at)
         count++;
     return count == LONG_SEEN_MAX ||
-           service_ns(world) + count * ROUNDS_PER_LONG * round_ns(world) >= timeout;
+           service_ns(world) + count * ROUNDS_PER_LONG * replicas_round_ns(world) >= timeout;
 }
 
 /* A few long commands or results fill the admission window even in a healthy cluster. If commands

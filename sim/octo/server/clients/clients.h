@@ -8,10 +8,6 @@
  * arena is full. */
 bool server_clients_create(struct octo_world *world) OCTO_MUST_USE;
 
-/* server_clients_window returns how many entries a leader must have in flight to serve one request
- * of every client within this time. It needs only the swarm configuration. */
-uint32_t server_clients_window(const struct octo_world *world, octo_time_ns within_ns);
-
 /* server_clients_crowd_leader returns true if the clients may fill a leader's table of requests. */
 bool server_clients_crowd_leader(const struct octo_world *world);
 
