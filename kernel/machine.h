@@ -36,7 +36,10 @@ OCTO_C_BEGIN
 
 #define OCTO_SNAPSHOT_RECORD_MAX 480u
 
-/* The kernel passes this context to every function of the state machine. */
+struct octo_machine;
+
+/* The kernel passes this context to every function of the state machine. Later releases may append
+ * members. */
 struct octo_machine_context {
     /* The allocator provides the state machine's memory and is valid as long as the node. */
     struct octo_allocator *allocator;
@@ -67,6 +70,19 @@ struct octo_machine_context {
     uint32_t version;
     /* This is the memory of the frozen version from freeze to thaw, and NULL at other times. */
     struct octo_arena *frozen;
+    /* This is the pointer that your program has given to Octo, from init on. To pass a path or a
+     * handle to init, embed struct octo_machine as the first member of a struct of your own, and
+     * cast this pointer back. Each node of a process may have its own; simulated nodes share one.
+     * What it leads to must not affect a result, the snapshot or the digest. */
+    const struct octo_machine *machine;
+    /* In apply, this is the index of the entry, which is the same on every node. A call for `due`
+     * has the index of the entry that follows it. Other functions must not use it. */
+    octo_index index;
+    /* apply sets this to an error if it has failed for a reason that concerns only this node, such
+     * as OCTO_ERR_IO. The state may then be inconsistent. The node halts with OCTO_ERR_APPLY, and
+     * gives no result, query, digest or snapshot of that state. A server destroys the state after a
+     * pause, rebuilds it from its snapshot and its log, and so applies the entry again. */
+    enum octo_err failure;
 };
 
 /* This is an output buffer for a result or a snapshot. The callee writes at most `capacity` bytes
@@ -98,8 +114,8 @@ struct octo_machine {
 
     /* apply executes one committed command and writes its result. If the command is invalid or does
      * not fit in memory, apply must leave the state unchanged and report the failure in the result
-     * (invariant K9). It must never abort. It must be deterministic, and its work must be bounded
-     * by the size of the command and of one value. */
+     * (invariant K9). It must never abort. It must be deterministic, except for context->failure,
+     * and its work must be bounded by the size of the command and of one value. */
     void (*apply)(struct octo_machine_context *context, const uint8_t *command, uint32_t size,
                   struct octo_buffer *result);
 
@@ -123,7 +139,9 @@ struct octo_machine {
     enum octo_err (*restore)(struct octo_machine_context *context, const uint8_t *bytes,
                              uint32_t size, bool last);
 
-    /* compact may rearrange memory, but must preserve the logical state. It may be NULL. */
+    /* compact may rearrange memory and change context->state, but must preserve the logical state.
+     * A node calls it just before it begins a regular snapshot, and never while one is written or
+     * restored. Nodes do that at different indexes, and serve nothing meanwhile. It may be NULL. */
     void (*compact)(struct octo_machine_context *context);
 
     /* digest returns a hash of the logical state. Equal states must have equal digests, regardless

@@ -43,7 +43,8 @@ OCTO_C_BEGIN
     T(COMMIT_CONFLICT, "commit-conflict", "leader", "index", "commit", "term")      \
     T(APPLY_CRASHED, "apply-crashed", "index", "term", "bytes", "times")            \
     T(APPLY_SAVED, "apply-saved", "index", "snapshot", "", "")                      \
-    T(APPLY_RETRY, "apply-retry", "index", "", "", "")
+    T(APPLY_RETRY, "apply-retry", "index", "", "", "")                              \
+    T(APPLY_FAILED, "apply-failed", "index", "error", "", "")
 
 enum octo_trace_kind {
     OCTO_TRACE_NONE = 0,
@@ -70,6 +71,8 @@ enum octo_trace_kind {
  *   octo_apply_record). `term` and `bytes` are 0 if the log lacks the entry.
  * - APPLY_SAVED: the newest snapshot holds the state that precedes that entry.
  * - APPLY_RETRY: the next step applies that entry again.
+ * - APPLY_FAILED: the state machine has reported a local failure, so the entry of the preceding
+ *   APPLY does not count as applied. The node halts.
  * - SLOW_APPLY: the entry, whose command has `bytes` bytes, took at least config.apply_ns_max. */
 
 struct octo_trace {

@@ -166,6 +166,7 @@ static void trace_find(struct findings *found, struct oracle_step *step,
     case OCTO_TRACE_APPLY_CRASHED:
     case OCTO_TRACE_APPLY_SAVED:
     case OCTO_TRACE_APPLY_RETRY:
+    case OCTO_TRACE_APPLY_FAILED:
     case OCTO_TRACE_ROLLED_BACK:
     case OCTO_TRACE_COMMIT_CONFLICT:
     case OCTO_TRACE_MEMBERS:
@@ -207,6 +208,8 @@ static void trace_look_closer(struct octo_oracles *oracles, const struct oracle_
     oracles->cases[OCTO_PROPERTY_DURABLE_ACK] += trace->kind == OCTO_TRACE_DURABLE;
     if (trace->kind == OCTO_TRACE_APPLY)
         oracle_apply(oracles, step, trace);
+    else if (trace->kind == OCTO_TRACE_APPLY_FAILED)
+        step->node->applied--;
     else if (trace->kind == OCTO_TRACE_DURABLE)
         oracle_durable(oracles, step, trace->words[0]);
     else if (trace->kind == OCTO_TRACE_SNAPSHOT_SAVED)

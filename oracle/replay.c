@@ -96,6 +96,7 @@ static bool machine_make(struct replay *replay, struct octo_arena *scratch)
     replay->context.allocator =
         octo_allocator_init(region, replay->oracles->limits.machine_memory_bytes);
     replay->context.version = oracle_version_at(replay->oracles, 0);
+    replay->context.machine = config->machine;
     if (config->machine->init(&replay->context) != OCTO_ERR_OK)
         return false;
     replay->outer_used = replay->oracles->replay_used;
@@ -367,6 +368,7 @@ static void commands_apply(struct replay *replay, const struct octo_arena *scrat
         const struct oracle_committed *command = oracle_committed_at(oracles, i);
         if (replay->model != NULL && replay->model->why[0] == '\0')
             replay->modelled = i;
+        replay->context.index = i;
         time_apply(replay, command);
         outcome_watches_observe(oracles, &replay->watches, &replay->context, 2 * i);
         if (!oracle_entry_commands(command->kind))

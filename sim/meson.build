@@ -179,6 +179,7 @@ sim_sources = elf_sources + files(
   'octo/server/clients/watcher.c',
   'octo/server/engine.c',
   'octo/server/host/apply_crash.c',
+  'octo/server/host/apply_failure.c',
   'octo/server/host/connection.c',
   'octo/server/host/datagrams.c',
   'octo/server/host/directory.c',

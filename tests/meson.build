@@ -38,6 +38,7 @@ unit_tests = {
   'text': common,
   'calls_history': [hook, oracle],
   'config': [hook, kernel],
+  'machine_context': [hook, vfs],
   'decision': sim,
   'swarm': sim,
   'engine': sim,

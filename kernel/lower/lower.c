@@ -35,8 +35,8 @@ enum octo_err octo_snapshot_measure(const uint8_t *file, uint64_t size, void *ro
                                     struct octo_allocator *allocator,
                                     struct octo_state_size *measured)
 {
-    struct octo_machine_context context = {.allocator = allocator,
-                                           .version = octo_machine_oldest(machine)};
+    struct octo_machine_context context = {
+        .allocator = allocator, .version = octo_machine_oldest(machine), .machine = machine};
     const struct octo_conversion conversion = {.machine = machine, .state = &context};
     struct octo_snapshot_facts facts;
 

@@ -45,6 +45,8 @@ static struct octo_outcome command_execute(struct octo_node *node, struct octo_s
     struct octo_buffer result = {.bytes = octo_step_bytes(step, capacity), .capacity = capacity};
 
     step->effects->machine->apply(&node->machine, entry->command, entry->size, &result);
+    if (node->machine.failure != OCTO_ERR_OK)
+        return (struct octo_outcome){.status = OCTO_ERR_APPLY};
     octo_assert(result.size <= capacity);
     octo_sessions_record(node->sessions, session, entry->sequence, result.bytes, result.size);
     return (struct octo_outcome){.result = result.bytes, .size = result.size};
@@ -131,7 +133,10 @@ static void entry_apply(struct octo_node *node, struct octo_step *step,
 
     octo_step_trace(step, OCTO_TRACE_APPLY, entry->index, entry->term, entry->client,
                     entry->sequence);
+    node->machine.index = entry->index;
     octo_node_time_apply(node, step, entry);
+    if (node->machine.failure != OCTO_ERR_OK)
+        return;
     node->newer = node->newer || entry->kind > OCTO_ENTRY_COMMAND;
     /* A no-op has no time, and neither has a table that was just read from a snapshot. */
     step->probes[OCTO_MARK_SESSION_EXPIRED] +=
@@ -146,7 +151,7 @@ static void entry_apply(struct octo_node *node, struct octo_step *step,
         const struct octo_outcome outcome = command_apply(node, step, entry);
         node->work.bytes += (uint64_t)entry->size + outcome.size;
         node->version.used = true;
-        if (awaited)
+        if (awaited && outcome.status != OCTO_ERR_APPLY)
             octo_step_reply(step, entry->client, entry->sequence, outcome.status, 0, outcome.result,
                             outcome.size);
         break;
@@ -253,6 +258,11 @@ enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
         clock = octo_max_u64(stopwatch_read(node, step), before);
         if (node->crash.record != NULL)
             node->crash.record->applying.index = 0;
+        if (node->machine.failure != OCTO_ERR_OK) {
+            octo_step_trace(step, OCTO_TRACE_APPLY_FAILED, entry.index,
+                            (uint64_t) - (int64_t)node->machine.failure, 0, 0);
+            return OCTO_ERR_APPLY;
+        }
         work_add(node, step, &entry, clock - before);
         node->applied++;
         count++;

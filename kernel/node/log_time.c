@@ -13,7 +13,7 @@ static void machine_call(struct octo_node *node, struct octo_step *step)
     if (node->machine.frozen != NULL)
         octo_step_probe(step, OCTO_MARK_FROZEN_EXPIRED);
     step->effects->machine->apply(&node->machine, NULL, 0, &result);
-    octo_assert(result.size <= capacity);
+    octo_assert(result.size <= capacity || node->machine.failure != OCTO_ERR_OK);
     step->effects->bytes_used = used;
 }
 

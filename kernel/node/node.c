@@ -35,7 +35,8 @@ size_t octo_node_bytes(const struct octo_config *config)
 
 static void limits(const struct octo_config *config, uint64_t *items, uint64_t *bytes)
 {
-    /* Each applied command is traced and answered; one retry may be answered in addition. */
+    /* Each applied command is traced, and answered or traced as failed; one retry may be answered
+     * in addition. */
     *items = WAL_ITEMS + NODE_ITEMS + 2 * (uint64_t)config->apply_max;
     *bytes = ((uint64_t)config->apply_max + 1) * config->result_bytes_max;
     octo_raft_limits(config, items, bytes);

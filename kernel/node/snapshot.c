@@ -199,6 +199,10 @@ void octo_node_snapshot_consider(struct octo_node *node, struct octo_step *step)
     node->snapshot_waits_until = 0;
     if (asked)
         octo_step_probe(step, OCTO_MARK_SNAPSHOT_ASKED);
+    octo_assert(!octo_snapshots_frozen(node->snapshots));
+    octo_assert(!octo_snapshots_restoring(node->snapshots));
+    if (machine->compact != NULL)
+        machine->compact(&node->machine);
     const struct octo_position position = octo_log_position(log, node->applied);
     octo_snapshots_take(node->snapshots, step, &position);
 }

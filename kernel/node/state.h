@@ -131,7 +131,7 @@ struct octo_outcome {
 
 /* octo_node_apply applies committed entries, a page at a time; only `applied` tracks its progress.
  * ROOM_SESSIONS, ROOM_RESULTS, ROOM_MEMORY: the limits rise above this node's capacity, and it must
- * halt. */
+ * halt. APPLY: the state machine has failed, with the same consequence. */
 enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step) OCTO_MUST_USE;
 
 /* octo_node_crash_boot takes the host's record, and octo_node_crash_start reads it once the log is

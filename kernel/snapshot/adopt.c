@@ -231,7 +231,8 @@ static enum octo_err rewind_begin(struct adopt *adopt, const struct octo_rewind 
                                   octo_time_ns from)
 {
     adopt->rewind = to;
-    adopt->store = (struct octo_machine_context){.allocator = to != NULL ? to->store : NULL};
+    adopt->store = (struct octo_machine_context){.allocator = to != NULL ? to->store : NULL,
+                                                 .machine = &octo_machine_kv};
     if (to != NULL && to->time > from)
         return OCTO_ERR_RANGE;
     if (adopt->store.allocator == NULL)

@@ -191,6 +191,7 @@ static enum octo_err state_clear(struct octo_snapshots *snapshots, const struct 
     octo_snapshots_state_destroy(snapshots, step->effects->machine);
     content->machine->allocator =
         octo_allocator_init(content->machine_memory, octo_limits_memory(limits));
+    content->machine->machine = step->effects->machine;
     content->machine->time = 0;
     content->machine->due = 0;
     content->machine->version = octo_machine_oldest(step->effects->machine);

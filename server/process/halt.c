@@ -81,6 +81,11 @@ static const struct {
       "Otherwise replace it: octoctl members remove, then add. To run it all the same, set "
       "digest-check to alarm.",
       false}},
+    {OCTO_ERR_APPLY,
+     {"the state machine could not apply an entry on this node",
+      "Remove the cause, which a running node logs as apply-failed. The node tries again by "
+      "itself.",
+      true}},
     {OCTO_ERR_IO,
      {"the disk does not answer, or answers with errors",
       "Look at the system's log (dmesg) and at the disk's health (smartctl). The node tries again "

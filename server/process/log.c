@@ -67,6 +67,7 @@ static const struct {
      " why=\"octoctl backup --before-crash can now save the state before that entry\""},
     {OCTO_TRACE_APPLY_RETRY, OCTO_SHIM_WARNING,
      " why=\"the entry in which the last process died is applied again now\""},
+    {OCTO_TRACE_APPLY_FAILED, OCTO_SHIM_ERROR, ""},
     {OCTO_TRACE_SLOW_APPLY, OCTO_SHIM_WARNING,
      " do=\"Split the command, or raise election-timeout: the node is silent while it applies.\""},
 };

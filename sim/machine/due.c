@@ -13,8 +13,9 @@
 void due_restored(struct due_notes *notes, octo_node_id node, uint64_t event, octo_time_ns saved,
                   const struct octo_machine_context *context)
 {
-    if (node == 0 || context->due == saved || notes->lost.node != 0)
+    if (context->due == saved || notes->lost.noted)
         return;
+    notes->lost.noted = true;
     notes->lost.node = node;
     notes->lost.event = event;
     notes->lost.saved = saved;
@@ -23,13 +24,17 @@ void due_restored(struct due_notes *notes, octo_node_id node, uint64_t event, oc
 
 static bool lost_cause(const struct due_notes *notes, char cause[CAUSE_BYTES])
 {
-    if (notes->lost.node == 0)
+    char who[32] = "a backup command";
+
+    if (!notes->lost.noted)
         return false;
+    if (notes->lost.node != 0)
+        (void)snprintf(who, sizeof who, SAY_NODE, notes->lost.node);
     (void)snprintf(cause, CAUSE_BYTES,
-                   ABOUT_RESTORE "restore does not set context->due as apply did; " SAY_NODE
+                   ABOUT_RESTORE "restore does not set context->due as apply did; %s"
                                  " restored a snapshot at event " SAY_EVENT " and had due %" PRIu64
                                  ", but the state that wrote it had due %" PRIu64,
-                   notes->lost.node, notes->lost.event, notes->lost.restored, notes->lost.saved);
+                   who, notes->lost.event, notes->lost.restored, notes->lost.saved);
     return true;
 }
 

@@ -10,18 +10,19 @@
 
 #include "sim/world/world.h"
 
-/* Replicas whose states differ violate one of these properties. */
+/* Replicas whose states differ violate one of these properties. A backup counts as a replica. */
 #define PROPERTY_BIT(name) (1u << OCTO_PROPERTY_##name)
 #define DIVERGENCE                                                                      \
     (PROPERTY_BIT(SNAPSHOT_EQUALS_PREFIX) | PROPERTY_BIT(CONVERGENCE) |                 \
      PROPERTY_BIT(NO_LOST_WRITE) | PROPERTY_BIT(EXACTLY_ONCE) | PROPERTY_BIT(REPLIES) | \
-     PROPERTY_BIT(LINEARIZABLE) | PROPERTY_BIT(RECOVERY_IDEMPOTENT))
+     PROPERTY_BIT(LINEARIZABLE) | PROPERTY_BIT(RECOVERY_IDEMPOTENT) | PROPERTY_BIT(BACKUP))
 
 /* Zero-initialized, it has no notes. */
 struct due_notes {
     /* The first restore that did not reproduce the `due` of the state that wrote the snapshot. */
     struct {
-        octo_node_id node; /* 0: none */
+        bool noted;
+        octo_node_id node; /* 0: the kernel of a command, such as backup */
         uint64_t event;
         octo_time_ns saved, restored;
     } lost;

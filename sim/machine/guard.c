@@ -177,6 +177,7 @@ uint64_t guard_node_digest(struct guard *guard, const struct octo_machine_contex
 
 static enum octo_err guarded_init(struct octo_machine_context *context)
 {
+    context->machine = place.world->guard->machine;
     states_begin(place.world, place.world->guard->machine, context);
     struct guard *guard = enter("init", NULL, 0);
     const enum octo_err err = guard->machine->init(context);
@@ -275,7 +276,7 @@ static void outcome_judge(struct guard *guard, const struct outcome *outcome)
     guard->hash = octo_mix(guard->hash ^ outcome->entry ^ octo_mix(outcome->after ^ place.node) ^
                            outcome->result_hash);
     /* Otherwise the oracles report replicas that have diverged, as the kernel's fault. */
-    if (guard->due.lost.node != 0 && place.command != NULL && outcome->entry > 1 &&
+    if (guard->due.lost.noted && place.command != NULL && outcome->entry > 1 &&
         first->entry == outcome->entry && first->before != outcome->before) {
         guard->diverged = true;
         guard_fail("the state of " SAY_NODE " before entry %" PRIu64
@@ -341,11 +342,18 @@ static void guarded_apply(struct octo_machine_context *context, const uint8_t *c
 
     (void)enter("apply", command, size);
     place.about = ABOUT_APPLY;
-    if (place.node != 0)
+    if (place.node != 0) {
         own_before(&guard->own, context);
+        if (replicas_of(world)->nodes[place.node].release != &octo_release_present)
+            context->index = entry_index(); /* The first release does not set it. */
+    }
     states_call(&guard->states, context);
     guard->machine->apply(context, command, size, result);
     states_returned(&guard->states, context);
+    if (context->failure != OCTO_ERR_OK)
+        guard_fail("apply reports a local failure (%s), although nothing has failed in this run; a "
+                   "command that is refused needs a result (command " SAY_DATA("%s") ")",
+                   octo_err_text(context->failure), command_text().text);
     guard_result_judge("apply", result);
     if (place.node != 0) {
         guard->known[place.node] = false;
@@ -405,14 +413,6 @@ void guard_answered(struct octo_world *world, octo_node_id id, const struct octo
 
 /* ---- The others --------------------------------------------------------------------------------
  */
-
-static void guarded_compact(struct octo_machine_context *context)
-{
-    const struct guard *guard = enter("compact", NULL, 0);
-
-    guard->machine->compact(context);
-    leave();
-}
 
 static void guarded_sample(const struct octo_workload *workload, uint64_t random, uint64_t choice,
                            struct octo_buffer *command)

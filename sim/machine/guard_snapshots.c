@@ -105,6 +105,21 @@ void guarded_thaw(struct octo_machine_context *context)
     states_returned(&guard->states, context);
 }
 
+void guarded_compact(struct octo_machine_context *context)
+{
+    struct guard *guard = guard_place()->world->guard;
+    const uint64_t digest = guarded_digest(context);
+    const octo_time_ns due = context->due;
+
+    guard_calls("compact");
+    states_call(&guard->states, context);
+    guard->machine->compact(context);
+    states_returned(&guard->states, context);
+    guard_returns();
+    if (guarded_digest(context) != digest || context->due != due)
+        guard_fail("compact changes the digest or the timer, on " SAY_NODE, guard_place()->node);
+}
+
 /* Where its bytes are known, so is the state that they are of. */
 static void restored_judge(struct guard *guard, const struct octo_machine_context *context)
 {

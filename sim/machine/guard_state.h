@@ -78,6 +78,7 @@ void guard_inherit(struct guard *guard, const struct octo_machine_context *conte
 uint64_t guarded_digest(const struct octo_machine_context *context);
 bool guarded_snapshot(const struct octo_machine_context *context, uint64_t *cursor,
                       struct octo_buffer *out);
+void guarded_compact(struct octo_machine_context *context);
 void guarded_freeze(struct octo_machine_context *context);
 void guarded_thaw(struct octo_machine_context *context);
 enum octo_err guarded_restore(struct octo_machine_context *context, const uint8_t *bytes,

@@ -82,6 +82,7 @@ static struct model *model_make(struct models *models, const struct model *named
         return NULL;
     *model = *named;
     model->context.allocator = models->memory;
+    model->context.machine = models->machine;
     guard_calls("init of " CALL);
     return models->machine->init(&model->context) == OCTO_ERR_OK ? model : NULL;
 }
@@ -158,8 +159,11 @@ static void due_note(struct models *models, const struct model *model)
         models->due = due;
 }
 
-static void models_due(struct models *models, uint64_t entry, octo_time_ns time)
+static void models_due(struct models *models, uint64_t entry,
+                       const struct octo_machine_context *context)
 {
+    const octo_time_ns time = context->time;
+
     if (models->due == 0 || models->due > time)
         return;
     models->due = 0;
@@ -167,6 +171,7 @@ static void models_due(struct models *models, uint64_t entry, octo_time_ns time)
         for (struct model *model = models->first[i]; model != NULL; model = model->next) {
             if (model->context.due != 0 && model->context.due <= time) {
                 model->context.time = time;
+                model->context.index = context->index;
                 model->context.version = models->version;
                 model->entry = entry;
                 models->expected.size = 0;
@@ -190,13 +195,14 @@ bool models_apply(struct models *models, uint64_t entry, const struct octo_appli
         return true;
     models->entry = entry;
     models->version = applied->context->version;
-    models_due(models, entry, applied->context->time);
+    models_due(models, entry, applied->context);
     if (applied->command == NULL)
         return true;
     struct model *model = model_of(models, command.bytes, command.size);
     if (model == NULL)
         return no_memory(why);
     model->context.time = applied->context->time;
+    model->context.index = applied->context->index;
     model->context.version = models->version;
     model->entry = entry;
     models->expected.size = 0;

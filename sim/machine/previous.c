@@ -75,6 +75,13 @@ static enum octo_err previous_restore(struct octo_machine_context *context, cons
     return err;
 }
 
+static void previous_compact(struct octo_machine_context *context)
+{
+    (void)switched();
+    guarded_compact(context);
+    guard_code(NULL);
+}
+
 static void previous_freeze(struct octo_machine_context *context)
 {
     (void)switched();
@@ -109,6 +116,7 @@ struct octo_machine previous_guarded(void)
     machine.query = machine.query != NULL ? previous_query : NULL;
     machine.snapshot = previous_snapshot;
     machine.restore = previous_restore;
+    machine.compact = machine.compact != NULL ? previous_compact : NULL;
     machine.digest = previous_digest;
     machine.destroy = states_destroy;
     return machine;

@@ -183,6 +183,8 @@ static uint32_t passing_causes(const struct octo_world *world, octo_node_id id,
     const struct replica *const replica = &replicas_of(world)->nodes[id];
     const bool given_up = replica->release->marks(replica->node)[OCTO_MARK_SECTOR_UNREADABLE] != 0;
 
+    if (reason == OCTO_ERR_APPLY)
+        return HARM_STATE;
     if (reason == OCTO_ERR_IO && !world->hosts[id].ready_seen)
         return HARM_DISK_ERROR | HARM_DISK_FULL;
     return given_up && stored_causes(world, reason) == HARM_DATA_LOST ? HARM_DISK_ERROR : 0;

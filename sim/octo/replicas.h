@@ -274,7 +274,8 @@ static inline octo_time_ns replicas_election_least_ns(const struct octo_world *w
 /* After these halts the node tries again by itself (docs/kernel/running.md). */
 static inline bool halt_may_pass(enum octo_err reason)
 {
-    return reason == OCTO_ERR_IO || reason == OCTO_ERR_NO_SPACE || reason == OCTO_ERR_NOT_FOUND;
+    return reason == OCTO_ERR_IO || reason == OCTO_ERR_NO_SPACE || reason == OCTO_ERR_NOT_FOUND ||
+           reason == OCTO_ERR_APPLY;
 }
 
 extern const struct octo_machine second_machine;

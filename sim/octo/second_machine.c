@@ -133,6 +133,22 @@ static enum octo_err restore(struct octo_machine_context *context, const uint8_t
     return last && state->restored != WORDS ? OCTO_ERR_MALFORMED : OCTO_ERR_OK;
 }
 
+/* The state moves to another block, and the old one is overwritten. */
+static void compact(struct octo_machine_context *context)
+{
+    struct state *const old = context->state;
+    struct state *const moved = octo_alloc(context->allocator, sizeof *moved);
+    const bool state_is_whole = old->restored == 0 || old->restored == WORDS;
+
+    octo_assert(state_is_whole);
+    if (moved == NULL)
+        return;
+    *moved = *old;
+    memset(old, 0xdd, sizeof *old);
+    octo_free(context->allocator, old, sizeof *old);
+    context->state = moved;
+}
+
 static uint64_t digest(const struct octo_machine_context *context)
 {
     return octo_hash(leases_of(context), sizeof(struct leases), 0);
@@ -160,6 +176,7 @@ const struct octo_machine second_machine = {
     .reads = reads,
     .snapshot = snapshot,
     .restore = restore,
+    .compact = compact,
     .digest = digest,
     .sample = sample,
 };

@@ -4,6 +4,7 @@
  *
  *     miscounts      the command "7" adds 8
  *     crashes        the command "0" kills the process
+ *     stores         apply fails while the file `broken-ID` exists
  *     stop, alarm    these set digest_check
  *     restore FILE   the node is first restored from this backup
  *
@@ -13,8 +14,14 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 static char **words;
+
+struct sum_machine {
+    struct octo_machine machine;
+    char broken[32];
+};
 
 static bool given(const char *word)
 {
@@ -43,6 +50,11 @@ static void sum_apply(struct octo_machine_context *context, const uint8_t *comma
     if (digit == 0 && given("crashes"))
         (void)raise(SIGKILL); /* No handler could help with this signal, and it leaves no core. */
     *sum += digit + (digit == 7 && given("miscounts"));
+    if (given("stores") &&
+        access(((const struct sum_machine *)context->machine)->broken, F_OK) == 0) {
+        *sum += 100;
+        context->failure = OCTO_ERR_IO;
+    }
     result->size = (uint32_t)sprintf((char *)result->bytes, "%llu", (unsigned long long)*sum);
 }
 
@@ -78,15 +90,15 @@ static void on_ended(void *context, enum octo_err reason, const char *why)
 
 int main(int argc, char **argv)
 {
-    static struct octo_machine machine = {.name = "sum",
-                                          .init = sum_init,
-                                          .apply = sum_apply,
-                                          .snapshot = sum_snapshot,
-                                          .restore = sum_restore,
-                                          .digest = sum_digest,
-                                          .version_oldest = 1};
+    static struct sum_machine sum_machine = {.machine = {.name = "sum",
+                                                         .init = sum_init,
+                                                         .apply = sum_apply,
+                                                         .snapshot = sum_snapshot,
+                                                         .restore = sum_restore,
+                                                         .digest = sum_digest,
+                                                         .version_oldest = 1}};
     static struct octo_shim_local local;
-    struct octo_shim_options options = {.machine = &machine,
+    struct octo_shim_options options = {.machine = &sum_machine.machine,
                                         .node_count = 3,
                                         .memory_bytes = 16u << 20,
                                         .election_timeout_ms = 100,
@@ -102,7 +114,8 @@ int main(int argc, char **argv)
     options.node_id = (octo_node_id)atoi(argv[1]);
     local.port = (uint16_t)atoi(argv[2]);
     local.folder = argv[3];
-    machine.version = (uint32_t)atoi(argv[4]);
+    sum_machine.machine.version = (uint32_t)atoi(argv[4]);
+    (void)snprintf(sum_machine.broken, sizeof sum_machine.broken, "broken-%u", options.node_id);
     options.digest_check = given("stop")    ? OCTO_DIGEST_STOP
                            : given("alarm") ? OCTO_DIGEST_ALARM
                                             : OCTO_DIGEST_DEFAULT;

@@ -151,6 +151,8 @@ static void expire(struct octo_machine_context *context, const uint8_t *command)
 static enum octo_err own_init(struct octo_machine_context *context)
 {
     die_in("init");
+    if (context->machine->init != own_init)
+        abort(); /* This is the program's own struct, not a wrapper of the simulator. */
     context->state =
         octo_alloc(context->allocator, fault("large") ? LARGE : (uint32_t)sizeof(struct sums));
     if (context->state == NULL)
@@ -203,6 +205,10 @@ static void own_apply(struct octo_machine_context *context, const uint8_t *comma
         (void)clock_gettime(CLOCK_MONOTONIC, &now);
         more = (uint32_t)now.tv_nsec;
     }
+    if (fault("indexes")) /* allowed */
+        more = (uint32_t)context->index;
+    if (fault("fails") && command[1] == 7)
+        context->failure = OCTO_ERR_RANGE;
     if (fault("global"))
         more = ++everywhere;
     if (fault("spills") && command[1] == 7)
@@ -210,6 +216,16 @@ static void own_apply(struct octo_machine_context *context, const uint8_t *comma
     sums->values[command[0]] += command[1] + more;
     octo_put_u32(result->bytes, sums->values[command[0]]);
     result->size = fault("long-result") ? result->capacity + 1 : 4;
+}
+
+static void own_compact(struct octo_machine_context *context)
+{
+    struct sums *const moved = octo_alloc(context->allocator, sizeof *moved);
+
+    *moved = *(struct sums *)context->state;
+    moved->commands += fault("compact-alters");
+    octo_free(context->allocator, context->state, sizeof *moved);
+    context->state = moved;
 }
 
 static void own_query(const struct octo_machine_context *context, const uint8_t *command,
@@ -448,6 +464,8 @@ int main(int argc, char **argv)
         octo_machine_tests_use(&apart);
     if (fault("alone") || fault("spills"))
         octo_machine_tests_use(&alone);
+    if (fault("indexes"))
+        octo_machine_tests_use(&alone);
     if (overdue != NULL)
         octo_machine_tests_use(&patient);
     if (chosen != NULL)
@@ -461,6 +479,7 @@ int main(int argc, char **argv)
         .reads = queries ? own_reads : NULL,
         .snapshot = own_snapshot,
         .restore = own_restore,
+        .compact = fault("indexes") || fault("compact-alters") ? own_compact : NULL,
         .digest = own_digest,
         .sample = own_sample,
     };

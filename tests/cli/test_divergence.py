@@ -100,6 +100,23 @@ class Service(Nodes):
         self.start(2)
         self.agree(7)
 
+    def test_a_local_failure_halts_one_node_until_it_has_passed(self):
+        for node in (1, 2, 3):
+            self.start(node, "stores")
+        self.version_recorded()
+        self.assertEqual(self.ask(1, "2"), "2")
+        self.wait(lambda: self.status(1).get("role") == "leader" or self.control("transfer", self.place(1), 1) is None,
+                  "node 1 leads")
+        (self.home / "broken-1").touch()
+        self.assertEqual(self.ask(2, "3"), "5")
+        self.logs(1, r'(?s)error apply-failed index=\d+ error="input/output error".*halted .*restart="by itself"')
+        self.assertEqual(self.ask(3, "4"), "9")
+        (self.home / "broken-1").unlink()
+        self.agree(9)
+        self.assertEqual(self.ask(1, "1"), "10")
+        self.assertNotIn("halted", self.log(2) + self.log(3))
+        self.assertNotIn("apply-crashed", self.log(1))
+
     def crash(self):
         """Sends the deadly command, and returns a node that died with it in its log, and the index."""
         for node in (1, 2, 3):

@@ -311,7 +311,10 @@ class Installed(unittest.TestCase):
         edit("kernel/machine.h", "OCTO_C_END", "void octo_new(void);\nOCTO_C_END")
         self.assertEqual(check().returncode, 1)
         self.assertEqual(check("--update").stdout, "new: octo_new\nthe soname ends in .so.7\n")
+        edit("kernel/machine.h", "enum octo_err failure;", "enum octo_err failure; int later;")
+        self.assertEqual(check("--update").stdout, "new: struct octo_machine_context\nthe soname ends in .so.7\n")
         for number, (name, *change) in enumerate((
+                ("struct octo_machine_context", "kernel/machine.h", "uint64_t keys;", "uint64_t keys; int among;"),
                 ("struct octo_buffer", "kernel/machine.h", "uint32_t capacity;", "uint64_t capacity;"),
                 ("struct octo_allocator", "kernel/memory.h", "CLASSES 24u", "CLASSES 25u"),
                 ("enum octo_kv_op", "kernel/machine.h", "OCTO_KV_SET = 1", "OCTO_KV_SET = 9"),

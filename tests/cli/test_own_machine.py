@@ -57,6 +57,17 @@ class OwnMachine(unittest.TestCase):
         self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
         self.assertEqual(run("", "--seed", "3", "--check-determinism").returncode, 0)
 
+    def test_uses_the_index_and_compacts(self):
+        """The nodes, the oracles and the model see the same index."""
+        done = run("indexes", "--seeds", "1..10", "--ops", "400")
+        self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
+
+    def test_compact_changes_the_state(self):
+        self.broken("compact-alters", "compact changes the digest")
+
+    def test_reports_a_refusal_as_a_local_failure(self):
+        self.broken("fails", "apply reports a local failure", "needs a result")
+
     def test_refuses_its_snapshot(self):
         self.broken("refuses", "refuses its own snapshot", "malformed input", "the last piece may be empty")
 
@@ -416,6 +427,16 @@ class FatalBugs(FolderCase):
         whys = re.findall(r"^  why +(.*?);", done.stdout, re.M)
         self.assertEqual(set(whys), {"restore does not set context->due as apply did"})
         self.verdict("due-forgotten", "restored a snapshot at event", 1, shlex.split(field("replay", done.stdout))[1:])
+
+    def test_due_of_a_backup(self):
+        """Only the kernel of the backup command restores a snapshot in these runs."""
+        with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
+            file.write("name: mine\nsummary: A test\nhost: server\nnodes: 3\noperations: 300\nmix: none\n"
+                       "faults:\n  operator-backup: on\n")
+            file.flush()
+            done = run("due-forgotten", "--scenario", file.name, "--seeds", "35..400", "-q")
+        self.assertRegex(field("why", done.stdout),
+                         "^restore does not set context->due as apply did; a backup command .*; then backup: ")
 
     def test_due_that_never_advances(self):
         words, why = ("--nodes", "1", "--ops", "5", "--faults", "none"), "^apply never moves context->due past log time;"

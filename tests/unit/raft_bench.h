@@ -26,6 +26,7 @@ struct bench {
     octo_time_ns wall; /* its wall clock when `now` was 0; 0: it has none */
     octo_time_ns deadline;
     bool format;
+    const struct octo_machine *machine;    /* for each boot */
     struct octo_apply_record *applying;    /* for each boot; may be NULL */
     struct octo_effect all[BENCH_EFFECTS]; /* since bench_forget, in order */
     uint32_t all_count;
@@ -43,6 +44,7 @@ static inline struct bench *bench_new(octo_node_id id, uint32_t count)
     node_disk_complaint = NULL;
     bench->now = OCTO_SECOND;
     bench->format = true;
+    bench->machine = &raft_machine;
     return bench;
 }
 
@@ -153,7 +155,7 @@ static inline void bench_boot(struct bench *bench)
                                            .capacity = items,
                                            .bytes = malloc(bytes),
                                            .bytes_capacity = bytes,
-                                           .machine = &raft_machine};
+                                           .machine = bench->machine};
     if (octo_node_init(bench->block, size, &bench->config, &bench->node) != OCTO_ERR_OK)
         abort();
     struct octo_event event = {.kind = OCTO_EVENT_BOOT};

@@ -6,8 +6,9 @@ usage: interface.py exports OUTPUT HEADER...                  writes the linker'
 
 `check` compares the headers with abi.txt, which holds the number in the soname and a hash of each declaration. If a
 declaration has changed or is gone, programs that were built earlier cannot use the new libraries, and --update raises
-the number. New declarations, and new members at the end of an enum, are only recorded. --unreleased keeps a number
-that no release has had yet. Without HEADER, it checks the headers that meson.build in this folder lists.
+the number. New declarations are only recorded, and so are new members at the end of an enum, or of a struct that
+Octo allocates and programs receive by pointer. --unreleased keeps a number that no release has had yet. Without HEADER,
+it checks the headers that meson.build in this folder lists.
 """
 import argparse
 import hashlib
@@ -24,6 +25,7 @@ VARIABLES = re.compile(r"\bextern\b[^;({]*;")
 VARIABLE = re.compile(r"\b(octo_\w+)\s*[,;[]")
 TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"|\w+|\S')
 TAGS = ("struct", "union", "enum")
+GROWING = ("struct octo_machine_context",)  # The built-in state machine, which programs may call, ignores later members.
 
 
 def version_script(headers: Sequence[pathlib.Path]) -> str:
@@ -85,11 +87,13 @@ def digest_of(words: Sequence[str]) -> str:
 
 
 def extends(name: str, now: dict[str, list[str]], digest: str) -> bool:
-    """Says whether an enum is the recorded one with more members at its end.
+    """Says whether an enum or a growing struct is the recorded one with more members at its end.
 
-    They may stand before a final *_COUNT, unless another declaration uses that, as in the size of an array.
+    In an enum they may stand before a final *_COUNT, unless another declaration uses that, as in the size of an array.
     """
     words = now.get(name, [])
+    if name in GROWING:
+        return any(digest_of([*words[:at + 1], "}", ";"]) == digest for at, word in enumerate(words) if word == ";")
     if words[:1] != ["enum"] or words[-3:] != [",", "}", ";"]:
         return False
     endings = [words[-2:]]

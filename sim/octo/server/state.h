@@ -21,23 +21,25 @@
 #include "sim/octo/server/host/varied.h"
 #include "vfs/pool/pool.h"
 
-#define OBSERVERS_MAX             4u
+#define OBSERVERS_MAX              4u
 /* The other details of SERVER decisions are in settings.c. */
-#define SERVER_DETAIL_INTRUDER    64u
-#define SERVER_DETAIL_LOG_ERASED  65u
-#define SERVER_DETAIL_DIRECTORY   104u
-#define SERVER_DETAIL_LATER       105u
-#define SERVER_DETAIL_DISPLACED   106u
-#define SERVER_DETAIL_CLONES      72u
-#define SERVER_DETAIL_CLONE       73u
-#define SERVER_DETAIL_TCP_ONLY    80u
-#define SERVER_DETAIL_SMALL_MTU   81u
-#define SERVER_DETAIL_DATAGRAM    98u /* This is the type of message in the keys of datagrams. */
-#define SERVER_DETAIL_DIGESTS     112u
-#define SERVER_DETAIL_CORRUPTED   113u
-#define SERVER_DETAIL_APPLY_CRASH 114u
-#define SERVER_DETAIL_SETTINGS    120u
-#define PEER_PORT                 7000u
+#define SERVER_DETAIL_INTRUDER     64u
+#define SERVER_DETAIL_LOG_ERASED   65u
+#define SERVER_DETAIL_DIRECTORY    104u
+#define SERVER_DETAIL_LATER        105u
+#define SERVER_DETAIL_DISPLACED    106u
+#define SERVER_DETAIL_CLONES       72u
+#define SERVER_DETAIL_CLONE        73u
+#define SERVER_DETAIL_TCP_ONLY     80u
+#define SERVER_DETAIL_SMALL_MTU    81u
+#define SERVER_DETAIL_DATAGRAM     98u /* This is the type of message in the keys of datagrams. */
+#define SERVER_DETAIL_DIGESTS      112u
+#define SERVER_DETAIL_CORRUPTED    113u
+#define SERVER_DETAIL_APPLY_CRASH  114u
+#define SERVER_DETAIL_APPLY_FAILS  115u
+#define SERVER_DETAIL_APPLY_FAILED 116u
+#define SERVER_DETAIL_SETTINGS     120u
+#define PEER_PORT                  7000u
 
 #define BULK_SILENCES 4u /* A connection for snapshots has this many times the idle timeout. */
 
@@ -146,6 +148,14 @@ struct apply_crash {
     bool named, announced, failed;
 };
 
+/* The state machine reports a local failure in its first call from the entry `target` on. */
+struct apply_failure {
+    octo_index target; /* This is 0 if no failure is due. */
+    octo_index failed; /* It has failed in this entry during the present step. */
+    const struct octo_machine *real;
+    struct octo_machine failing; /* This replaces the real one in a step. */
+};
+
 struct corruption {
     octo_node_id machine; /* This is 0 until a state has been corrupted. */
     uint32_t samples;     /* Its present process has computed this many wrong digests. */
@@ -184,6 +194,7 @@ struct machine {
         uint32_t bytes;
     } paths[OCTO_SIM_NODES_MAX + 1]; /* These limit the datagrams to each machine. */
     struct apply_crash crash;
+    struct apply_failure failure;
     struct connection **connections; /* The index is the number of a connection. */
     uint32_t connection_capacity;
     enum order order;     /* The operator's latest order takes effect when `ordered` fires. */
@@ -278,6 +289,13 @@ static inline bool machine_fault_on(const struct octo_world *world, enum octo_fa
     return world->swarm.on[fault] && (world->machine == &octo_machine_kv ||
                                       world->options.tuning.kinds[fault] == OCTO_SIM_KIND_ON);
 }
+
+/* ---- host/apply_failure.c -------------------------------------------------------------------- */
+
+/* These come before and after the step of a kernel. */
+void apply_failure_arm(struct machine *machine, const struct octo_event *event,
+                       struct octo_effects *effects);
+void apply_failure_stepped(struct machine *machine, struct octo_effects *effects);
 
 /* ---- settings.c ------------------------------------------------------------------------------ */
 

@@ -168,6 +168,9 @@ void watcher_stepped(struct octo_world *world, octo_node_id machine,
         if (effects->items[i].kind == OCTO_EFFECT_TRACE &&
             effects->items[i].trace.kind == OCTO_TRACE_APPLY)
             watcher->unchecked = true;
+        /* Nobody can query that state now. The bound for a node without a leader applies. */
+        if (effects->items[i].kind == OCTO_EFFECT_HALT)
+            watcher->unchecked = false;
     }
 }
 

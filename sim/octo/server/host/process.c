@@ -245,11 +245,13 @@ static void kernel_step(void *context, struct octo_node *node, struct octo_event
 
     if (event->kind == OCTO_EVENT_BOOT)
         event->boot.format = !machine->host->formatted;
+    apply_failure_arm(machine, event, effects);
     if (machine->rollback.active)
         rollback_kernel_step(machine->world, machine->id, node, event, effects);
     else if (!directory_kernel_step(machine, node, event, effects))
         replica_kernel_step(machine->host, node, event, effects);
     step_leave_if_ended(machine);
+    apply_failure_stepped(machine, effects);
     varied_settings_stepped(machine, node, effects);
     contract_kernel_stepped(machine, event, effects);
     OBSERVERS_NOTIFY(machine->world, kernel_stepped, machine->id, event, effects);
