@@ -20,6 +20,8 @@ octoctl - set up, inspect and administer the nodes of an Octo cluster
 
 *octoctl members* _DIR_ [*add* _ADDRESS_ _KEY_ [_CLIENTS_]|*promote* _N_|*demote* _N_|*remove* _N_]
 
+*octoctl members* _DIR_ *move* _N_ _ADDRESS_ [_CLIENTS_]
+
 *octoctl campaign* _DIR_
 
 *octoctl upgrade* _DIR_
@@ -96,6 +98,9 @@ directory, _DIR_.
 
 	*remove* removes a member permanently. Its ID is never reused. If the node is
 	running and connected, it logs _removed_ and exits.
+
+	*move* changes a member's addresses in the log, once every member runs a
+	release that can follow.
 
 	The leader refuses a change if the resulting voters would lack a responsive
 	majority or a node that may lead, and names the nodes concerned. *--force*

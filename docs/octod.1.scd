@@ -38,7 +38,7 @@ not lose any acknowledged write.
 
 SIGHUP makes the node read its configuration again. It applies the passwords,
 the TLS certificate, the peers' public keys, *log-level* and *log-format*; the
-other settings need a restart.
+other settings need a restart; _settings-ignored_ names those that have changed.
 If the configuration has an error, the node logs _not-reloaded_ and changes nothing.
 
 The node reports its start and its shutdown to a service manager that sets

@@ -326,6 +326,7 @@ struct octo_effect {
              * - NO_MAJORITY: too few of the resulting voters respond and can store entries.
              * - NO_CANDIDATE: none of the resulting voters that respond can lead.
              * - OLD_RELEASE: a member runs a release that could not read the entry.
+             * - NOT_CONNECTED: a member has not said whether it can follow a MOVE.
              * - ID_USED, NOT_FOUND, LAST_VOTER, RANGE: see octo_members_change. RANGE also means
              *   that membership changes are disabled (config.members_max).
              *
@@ -334,8 +335,8 @@ struct octo_effect {
             enum octo_err status;
             octo_node_id leader; /* With NOT_LEADER, this is a hint, or 0 if unknown. */
             octo_index index; /* With OK, the entry at this index established the new membership. */
-            /* With BEHIND, NO_MAJORITY and NO_CANDIDATE, this is the set of the members that are
-             * the cause (kernel/members.h). */
+            /* With BEHIND, NO_MAJORITY, NO_CANDIDATE and after a MOVE, this is the set of the
+             * members that are the cause (kernel/members.h). */
             uint32_t nodes;
         } members;
     };

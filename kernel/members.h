@@ -99,6 +99,11 @@ enum octo_members_change_kind {
     OCTO_MEMBERS_DEMOTE = 3,  /* This turns a voter into a learner. */
     OCTO_MEMBERS_REMOVE = 4,  /* This removes a voter or a learner. */
     OCTO_MEMBERS_SET = 5,     /* This sets the voters and learners, and removes all others. */
+    /* This replaces a member's metadata. The leader first asks all members whether they can follow
+     * that, which needs config.versions, and waits for up to an election timeout. A member that
+     * does not answer counts if it has said so earlier in this term, and with CHECK_NONE. The
+     * member that moves need not have reported at all. */
+    OCTO_MEMBERS_MOVE = 6,
 };
 
 /* A leader refuses a change of voters unless a majority of the resulting voters responds and one of
@@ -121,8 +126,8 @@ struct octo_members_change {
     octo_node_id id;
     uint32_t voters;      /* For SET, this is the set of voters. */
     uint32_t learners;    /* For SET, this is the set of learners. */
-    uint32_t about_size;  /* For ADD, this is the size of `about`. */
-    const uint8_t *about; /* For ADD, this metadata must be valid during the call. */
+    uint32_t about_size;  /* For ADD and MOVE, this is the size of `about`. */
+    const uint8_t *about; /* This metadata must be valid during the call. */
     /* This is NULL, or an array with one element per slot, indexed by slot - 1. It supplies the
      * metadata for members that have no `about`, such as the initial members. */
     const struct octo_member *known;

@@ -103,8 +103,8 @@ enum octo_err octo_shim_change(const char *directory, enum octo_members_change_k
 
 enum octo_shim_flag {
     /* This suppresses the errors BEHIND, NO_MAJORITY and NO_CANDIDATE. The cluster may be
-     * unavailable afterwards, until the missing nodes return. Only octo_shim_change_with takes it.
-     */
+     * unavailable afterwards, until the missing nodes return. octo_shim_change_with takes it, and
+     * so does octo_shim_move, where it suppresses NOT_CONNECTED. */
     OCTO_SHIM_FORCE = 1,
     /* A node that does not lead passes the request to the leader. The error is still NOT_LEADER if
      * it cannot reach one, or if either node runs an earlier release. It is TIMED_OUT if the
@@ -122,6 +122,18 @@ enum octo_err octo_shim_add_with(const char *directory, const struct octo_shim_n
 enum octo_err octo_shim_change_with(const char *directory, enum octo_members_change_kind kind,
                                     octo_node_id id, uint32_t flags, char *why,
                                     size_t why_bytes) OCTO_MUST_USE;
+
+/* octo_shim_move changes the address of member node->id in the log, and waits until that is
+ * committed. It changes the client address unless that is NULL, and ignores the key. The other
+ * members use the new address for their next connections, unless their options list a third one.
+ * The node itself needs a restart with the new address. The errors are those of octo_shim_change,
+ * and:
+ * - RANGE: an address is invalid, or the two have more than 80 bytes.
+ * - IDENTITY: another member has that address.
+ * - OLD_RELEASE: the members that `why` names run a release without this function.
+ * - NOT_CONNECTED: those members have not told this leader their release. */
+enum octo_err octo_shim_move(const char *directory, const struct octo_shim_node *node,
+                             uint32_t flags, char *why, size_t why_bytes) OCTO_MUST_USE;
 
 /* octo_shim_upgrade asks the cluster of the node running in `directory` to raise the state
  * machine's version in force to that of the members' code, and waits until that is committed. It is
@@ -251,6 +263,7 @@ enum octo_service_admin_kind {
     OCTO_SERVICE_SNAPSHOT = 6, /* octo_shim_snapshot */
     OCTO_SERVICE_BACKUP = 7,   /* octo_shim_backup */
     OCTO_SERVICE_STATUS = 8,   /* octo_shim_ask with "status" */
+    OCTO_SERVICE_MOVE = 9,     /* octo_shim_move */
 };
 
 /* The members are the arguments of that function. The others are ignored. */
@@ -259,7 +272,7 @@ struct octo_service_admin_request {
     octo_node_id node;                    /* This is `to` of a transfer, and `id` of a change. */
     enum octo_members_change_kind change; /* This is `kind` of a change. */
     uint32_t flags;                       /* This is a set of enum octo_shim_flag. */
-    const struct octo_shim_node *added;   /* This node is added. */
+    const struct octo_shim_node *added;   /* This node is added or moved. */
     const char *file;                     /* The backup is written here. */
 };
 
@@ -307,8 +320,9 @@ typedef bool octo_shim_reload(void *context, struct octo_shim_options *options, 
 
 /* octo_shim_serve is octo_shim_run with a reaction to SIGHUP: it calls `reader`, and applies the
  * options password, second_password, tls_certificate, tls_key, log_level and log_json, and the
- * peers' keys in `nodes`. If they are invalid, it logs the error and keeps the old ones. With a
- * `reader` of NULL, SIGHUP is only logged.
+ * peers' keys in `nodes`. If they are invalid, it logs the error and keeps the old ones. It also
+ * logs which other options have changed, and are ignored. With a `reader` of NULL, SIGHUP is only
+ * logged.
  *
  * Both functions report to a service manager that sets NOTIFY_SOCKET, as sd_notify(3) describes. */
 int octo_shim_serve(const struct octo_shim_options *options, octo_shim_reload *reader,

@@ -193,6 +193,7 @@ sim_sources = elf_sources + files(
   'octo/server/operator/exits.c',
   'octo/server/operator/machines.c',
   'octo/server/operator/mistakes.c',
+  'octo/server/operator/moves.c',
   'octo/server/operator/operator.c',
   'octo/server/operator/peers.c',
   'octo/server/operator/procedures.c',

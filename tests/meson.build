@@ -39,6 +39,7 @@ unit_tests = {
   'calls_history': [hook, oracle],
   'config': [hook, kernel],
   'machine_context': [hook, vfs],
+  'moves': [hook, vfs],
   'decision': sim,
   'swarm': sim,
   'engine': sim,

@@ -37,7 +37,7 @@ static const char usage[] =
     "  stop DIR...                   shut nodes down gracefully, and wait for them\n"
     "  transfer DIR [NODE]           move leadership to another node\n"
     "  campaign DIR                  start an election, if there is no leader\n"
-    "  members DIR [CHANGE]          list members, or add, promote, demote or remove one\n"
+    "  members DIR [CHANGE]          list, add, promote, demote, move or remove members\n"
     "  upgrade DIR                   complete a deferred upgrade of the state machine\n"
     "  snapshot DIR...               take snapshots now\n"
     "\n"

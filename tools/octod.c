@@ -34,12 +34,13 @@ struct invocation {
     const struct command *command;
     int argc;
     char **argv;
+    const char *sentinel_listen; /* as last read */
 };
 
 static bool reload(void *context, struct octo_shim_options *options, char *why, size_t why_bytes)
 {
     static struct settings settings;
-    const struct invocation *invocation = context;
+    struct invocation *invocation = context;
     struct command_given given = {.words = NULL};
 
     if (settings_read(invocation->command, invocation->argc, invocation->argv, &settings, &given) !=
@@ -48,6 +49,7 @@ static bool reload(void *context, struct octo_shim_options *options, char *why, 
         return false;
     }
     *options = settings.options;
+    invocation->sentinel_listen = settings.sentinel_listen;
     return true;
 }
 
@@ -79,6 +81,6 @@ int main(int argc, char **argv)
      * so memory use would grow long after the start, like a leak. */
     (void)mallopt(M_ARENA_MAX, 1);
 #endif
-    struct invocation invocation = {&command, argc, argv};
-    return octo_host_serve(&settings.options, settings.sentinel_listen, reload, &invocation);
+    struct invocation invocation = {&command, argc, argv, settings.sentinel_listen};
+    return octo_host_serve(&settings.options, &invocation.sentinel_listen, reload, &invocation);
 }

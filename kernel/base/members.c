@@ -110,6 +110,19 @@ static enum octo_err learner_add(struct octo_members *members,
     return OCTO_ERR_OK;
 }
 
+static enum octo_err member_move(struct octo_members *members,
+                                 const struct octo_members_change *change)
+{
+    if (octo_members_find(members, change->id) == 0)
+        return OCTO_ERR_NOT_FOUND;
+    if (change->about_size == 0 || change->about_size > OCTO_MEMBER_ABOUT_MAX)
+        return OCTO_ERR_RANGE;
+    struct octo_member *moved = &members->items[octo_slot(change->id) - 1];
+    *moved = (struct octo_member){.id = change->id, .about_size = change->about_size};
+    memcpy(moved->about, change->about, change->about_size);
+    return OCTO_ERR_OK;
+}
+
 static enum octo_err abouts_complete(struct octo_members *members, const struct octo_member *known)
 {
     for (uint32_t i = 0; i < OCTO_NODES_MAX; i++) {
@@ -153,6 +166,7 @@ static enum octo_err roles_change(const struct octo_members *members,
         *learners = change->learners;
         return OCTO_ERR_OK;
     case OCTO_MEMBERS_ADD:
+    case OCTO_MEMBERS_MOVE:
         break;
     }
     return OCTO_ERR_RANGE;
@@ -169,6 +183,8 @@ enum octo_err octo_members_change(const struct octo_members *members,
         return OCTO_ERR_RANGE;
     if (change->kind == OCTO_MEMBERS_ADD)
         return learner_add(next, change, slot_count);
+    if (change->kind == OCTO_MEMBERS_MOVE)
+        return member_move(next, change);
     const enum octo_err err = roles_change(members, change, &next->voters, &next->learners);
     if (err != OCTO_ERR_OK)
         return err;

@@ -107,6 +107,29 @@ static enum octo_err voters_judge(const struct octo_node *node, const struct oct
     return OCTO_ERR_OK;
 }
 
+/* Decides whether all members can follow the move that waits. A report from before the probe may be
+ * that of a release that has since been replaced, so it counts only once the time is up. The member
+ * that moves may be out of reach by then, and has no use for its own metadata. */
+static enum octo_err move_judge(const struct octo_node *node, bool late, uint32_t *nodes)
+{
+    const struct octo_change_probe *probe = &node->probe;
+    const uint32_t others = octo_members_all(&probe->next) & ~octo_members_bit(node->raft.slot);
+    uint32_t old = 0, silent = 0;
+
+    for (uint32_t set = others; set != 0; set &= set - 1) {
+        const uint32_t slot = (uint32_t)__builtin_ctz(set);
+        const struct octo_confirm_response *told = &node->raft.peers[slot - 1].told;
+        const bool able = told->formats >= OCTO_FORMATS_MOVES;
+        const bool exempt = told->formats == 0 && probe->moved == octo_members_bit(slot);
+        if (told->round >= probe->round)
+            old |= able ? 0 : octo_members_bit(slot);
+        else if (!late || !(able || exempt || probe->forced))
+            silent |= octo_members_bit(slot);
+    }
+    *nodes = old != 0 ? old : silent;
+    return old != 0 ? OCTO_ERR_OLD_RELEASE : silent != 0 ? OCTO_ERR_NOT_CONNECTED : OCTO_ERR_OK;
+}
+
 /* ---- Going on -------------------------------------------------------------------------------- */
 
 static enum octo_err members_propose(struct octo_node *node, struct octo_step *step,
@@ -169,8 +192,10 @@ __attribute__((noinline)) static void probe_follow(struct octo_node *node, struc
     const bool leads =
         node->raft.role == OCTO_ROLE_LEADER && octo_wal_term(node->wal) == probe->term;
     uint32_t nodes = 0;
-    const enum octo_err err =
-        leads ? voters_judge(node, &probe->next, probe->round, &nodes) : OCTO_ERR_NOT_LEADER;
+    const enum octo_err err = !leads ? OCTO_ERR_NOT_LEADER
+                              : probe->moved != 0
+                                  ? move_judge(node, step->now >= probe->until, &nodes)
+                                  : voters_judge(node, &probe->next, probe->round, &nodes);
 
     if (err != OCTO_ERR_OK && leads && step->now < probe->until) {
         if (step->now - probe->asked_at >= node->config.heartbeat_ns) { /* The probe may be lost. */
@@ -204,6 +229,12 @@ void octo_node_change(struct octo_node *node, struct octo_step *step,
         err = OCTO_ERR_CHANGING; /* it has removed itself, and keeps its slot until it hands over */
     if (err == OCTO_ERR_OK && (octo_node_outdated(node) & (next.voters | next.learners)) != 0)
         err = OCTO_ERR_OLD_RELEASE;
+    if (err == OCTO_ERR_OK && event->members.change->kind == OCTO_MEMBERS_MOVE) {
+        probe_begin(node, token, &next);
+        node->probe.moved = octo_members_find(&next, event->members.change->id);
+        node->probe.forced = check == OCTO_MEMBERS_CHECK_NONE;
+        return;
+    }
     /* The result is joint exactly if the voters change. */
     const bool checked =
         err == OCTO_ERR_OK && next.outgoing != 0 && check != OCTO_MEMBERS_CHECK_NONE;

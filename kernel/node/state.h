@@ -26,6 +26,8 @@ struct octo_change_probe {
     octo_term term;
     uint64_t round; /* The members must answer this confirm round or a later one. */
     octo_time_ns asked_at, until;
+    uint32_t moved; /* This is the set with the member of a MOVE, and otherwise empty. */
+    bool forced;
     struct octo_members next;
 };
 

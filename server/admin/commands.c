@@ -279,7 +279,7 @@ bool admin_execute(struct octo_server *server, struct admin_connection *connecti
         return true;
     answer_error(server, connection,
                  "requests are: status, snapshot, stop, transfer, campaign, add, promote, demote, "
-                 "remove, upgrade, can-stop");
+                 "remove, move, upgrade, can-stop");
     return true;
 }
 

@@ -26,8 +26,9 @@ enum admin_state {
 
 struct admin_change {
     enum octo_members_change_kind kind;
-    struct octo_shim_node node; /* ADD uses all but the ID. The other kinds use only the ID. */
-    bool force;                 /* The line ends with the word "force". */
+    struct octo_shim_node
+        node;   /* ADD uses all but the ID, MOVE all but the key, and the others the ID. */
+    bool force; /* The line ends with the word "force". */
 };
 
 struct admin_connection {

@@ -1,4 +1,4 @@
-/* The commands that change the members: add, promote, demote and remove. */
+/* The commands that change the members: add, promote, demote, remove and move. */
 #include "server/base/text.h"
 #include "server/process/state.h"
 #include "server/transport/transport.h"
@@ -27,6 +27,27 @@ static bool node_parse(char *words, struct octo_shim_node *node)
     return octo_key_parse(OCTO_KEY_PUBLIC, key, strlen(key), node->public_key, &error);
 }
 
+/* Parses "move N ADDRESS" or "move N ADDRESS CLIENT-ADDRESS" in the first `size` bytes. The line
+ * stays as it is unless it has that form. */
+static bool move_parse(char *line, size_t size, struct octo_shim_node *node)
+{
+    const size_t word = sizeof "move " - 1;
+    char *space = size > word ? memchr(line + word, ' ', size - word) : NULL;
+
+    if (space == NULL)
+        return false;
+    *space = '\0';
+    if (!octo_command_number(line, "move", &node->id)) {
+        *space = ' ';
+        return false;
+    }
+    char *words = space + 1;
+    line[size] = '\0';
+    node->address = word_take(&words);
+    node->client_address = words;
+    return true;
+}
+
 bool admin_change_parse(struct admin_connection *connection)
 {
     static const struct {
@@ -51,7 +72,8 @@ bool admin_change_parse(struct admin_connection *connection)
         if (octo_command_number(line, commands[i].word, &change->node.id))
             return true;
     }
-    return false;
+    change->kind = OCTO_MEMBERS_MOVE;
+    return move_parse(connection->line, strlen(line), &change->node);
 }
 
 /* Checks that the leader can add the node, and describes it in `member`. Returns false if the
@@ -106,6 +128,42 @@ static void known_fill(const struct octo_peer_table *table, const struct octo_me
     }
 }
 
+/* Describes the member at its new addresses in `member`. Returns false if the command has been
+ * refused. */
+static bool move_admit(struct octo_server *server, struct admin_connection *connection,
+                       const struct octo_members *members, const struct octo_member *known,
+                       struct octo_member *member)
+{
+    const struct octo_shim_node *node = &connection->change.node;
+    const uint32_t bit = octo_members_find(members, node->id);
+    char why[OCTO_SHIM_WHY_BYTES];
+
+    if (bit == 0) /* The kernel refuses that. */
+        return true;
+    const struct octo_member *logged = &members->items[octo_slot(node->id) - 1];
+    const struct octo_member *before =
+        logged->about_size != 0 ? logged : &known[octo_slot(node->id) - 1];
+    if (before->about_size == 0) {
+        admin_refuse(server, connection, OCTO_ERR_NOT_READY, 0,
+                     "the log has no address of that node: change it in the settings");
+        return false;
+    }
+    if (!octo_about_move(before, node, server->kernel.view.term, member)) {
+        (void)snprintf(why, sizeof why,
+                       "the addresses must be HOST:PORT, of up to %u bytes together",
+                       OCTO_MOVE_ADDRESSES_MAX - 1);
+        admin_refuse(server, connection, OCTO_ERR_RANGE, 0, why);
+        return false;
+    }
+    const octo_node_id twin = octo_peer_table_duplicate(&server->membership.table,
+                                                        octo_members_all(members) & ~bit, node);
+    if (twin == 0)
+        return true;
+    (void)snprintf(why, sizeof why, "node %u has that address", twin);
+    admin_refuse(server, connection, OCTO_ERR_IDENTITY, 0, why);
+    return false;
+}
+
 void admin_change_begin(struct octo_server *server, struct admin_connection *connection)
 {
     const struct admin_change *wanted = &connection->change;
@@ -127,6 +185,9 @@ void admin_change_begin(struct octo_server *server, struct admin_connection *con
         !newcomer_admit(server, connection, &members, &member))
         return;
     known_fill(&server->membership.table, &members, known);
+    if (wanted->kind == OCTO_MEMBERS_MOVE && server->kernel.view.role == OCTO_ROLE_LEADER &&
+        !move_admit(server, connection, &members, known, &member))
+        return;
     const struct octo_members_change change = {
         .kind = wanted->kind,
         .id = adds ? octo_members_next(&members, OCTO_NODES_MAX) : wanted->node.id,
@@ -166,7 +227,14 @@ void admin_change_refuse(struct octo_server *server, struct admin_connection *co
     octo_assert(effect->kind == OCTO_EFFECT_MEMBERS);
     octo_assert(status != OCTO_ERR_OK);
     octo_put(&out, "%s", octo_err_text(status));
-    if (effect->members.nodes != 0) {
+    if (effect->members.nodes != 0 && connection->change.kind == OCTO_MEMBERS_MOVE) {
+        out.size = 0;
+        octo_put(&out, "every member must be able to follow a move, but ");
+        admin_put_nodes(server, &out, effect->members.nodes);
+        octo_put(&out, status == OCTO_ERR_OLD_RELEASE
+                           ? " must be upgraded first"
+                           : " did not respond (--force overrides this check)");
+    } else if (effect->members.nodes != 0) {
         octo_put(&out, ": ");
         admin_put_nodes(server, &out, effect->members.nodes);
         octo_put(&out, " %s (--force overrides this check)",

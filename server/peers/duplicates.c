@@ -1,9 +1,13 @@
-/* Names a second process that runs with the key of a node, in the logs of both ends. */
+/* Names a process that is refused although it has the key of a node, in the logs of both ends. It
+ * may be a copy, or the node itself at a new address. Only the operator can tell. */
 #include "server/process/state.h"
 
 #include <stdio.h>
 
 #define LOG_PAUSE_NS (10 * OCTO_SECOND)
+#define ADVICE                                                                                  \
+    "do=\"If the node has moved, run octoctl members DIR move. If two processes run, stop the " \
+    "copy.\""
 
 static bool log_due(struct octo_server *server, octo_node_id node)
 {
@@ -30,8 +34,8 @@ void server_duplicate_of_peer(struct octo_server *server, octo_node_id node, con
 {
     if (node != 0 && log_due(server, node))
         server_log(server, OCTO_SHIM_ERROR, "node-duplicate",
-                   "node=%u address=%s serving=%s why=\"two processes run with this node's key, "
-                   "and the first address is refused\" do=\"Stop the copy, and delete its data.\"",
+                   "node=%u address=%s serving=%s why=\"a process with this node's key is "
+                   "refused, because the node is known at the other address\" " ADVICE,
                    node, *refused != '\0' ? refused : "unknown",
                    *serving != '\0' ? serving : "unknown");
 }
@@ -44,7 +48,6 @@ void server_duplicate_of_self(struct octo_server *server, octo_node_id peer, con
         server_log(
             server, OCTO_SHIM_ERROR, "node-duplicate",
             "node=%u address=%s peer=%u peer_address=%s why=\"the peer refuses this process, "
-            "because another one runs with the same key; its log has both addresses\" "
-            "do=\"Stop the copy, and delete its data.\"",
+            "because it knows this node at another address; its log has both\" " ADVICE,
             self, server->options.node_listen, peer, *remote != '\0' ? remote : "unknown");
 }

@@ -1,3 +1,4 @@
+#include "server/base/text.h"
 #include "server/process/state.h"
 
 #define REMOVED_BYTES  5u
@@ -136,6 +137,49 @@ void server_membership_follow_log(struct octo_server *server)
     }
 }
 
+/* An introduced move may have been truncated since. */
+static void moves_confirm(struct octo_server *server)
+{
+    const struct octo_node_view *view = &server->kernel.view;
+    struct octo_entry committed = {.term = view->base_term};
+
+    if (!server_kernel_runs(server) || !octo_node_readable(server->kernel.node) ||
+        view->commit == 0)
+        return;
+    if ((view->commit == view->base ||
+         octo_node_entry(server->kernel.node, view->commit, &committed)) &&
+        octo_peer_table_confirm(&server->membership.table, committed.term)) {
+        struct octo_members members;
+        octo_node_members(server->kernel.node, &members);
+        octo_peer_table_log(&server->membership.table, &members);
+        server->membership.table_changed = true;
+    }
+}
+
+static void moves_log(struct octo_server *server)
+{
+    struct octo_peer_table *table = &server->membership.table;
+
+    for (uint32_t set = table->news & table->present; set != 0; set &= set - 1) {
+        const struct octo_shim_node *node = &table->nodes[__builtin_ctz(set) - 1];
+        const struct octo_peer_moves *moves = &table->moves[__builtin_ctz(set) - 1];
+        char address[OCTO_LOG_QUOTE_BYTES], listed[OCTO_LOG_QUOTE_BYTES];
+        if (moves->hash == 0)
+            continue;
+        (void)octo_log_quote(moves->moved.address, strlen(moves->moved.address), address);
+        if (strcmp(node->address, moves->moved.address) == 0)
+            server_log(server, OCTO_SHIM_INFO, "node-moved", "node=%u address=%s", node->id,
+                       address);
+        else
+            server_log(
+                server, OCTO_SHIM_WARNING, "node-moved",
+                "node=%u address=%s listed=%s do=\"This node keeps to the listed address. If "
+                "that is obsolete, correct it under 'nodes' in the settings, and restart.\"",
+                node->id, address, octo_log_quote(node->address, strlen(node->address), listed));
+    }
+    table->news = 0;
+}
+
 /* A leader stops replicating to a node before its removal is committed, so the node may never learn
  * of that from its log. Returns true while its connection stays open for the notification. */
 static bool farewell(struct octo_server *server, uint32_t slot, octo_node_id id)
@@ -203,11 +247,14 @@ void server_membership_iteration(struct octo_server *server)
     if (server->kernel.node == NULL || server->lifecycle.stopping)
         return;
     server_founders_iteration(server);
+    if (membership->table.unconfirmed != 0)
+        moves_confirm(server);
     server_membership_follow_log(server);
     if (membership->changed_ever)
         removals_follow(server);
     if (membership->table_changed) {
         membership->table_changed = false;
+        moves_log(server);
         server_peers_renew(server);
         if (server->setup.redis)
             server_info_peers(server);

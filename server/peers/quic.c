@@ -169,11 +169,12 @@ static void carrier_note(struct octo_server *server, uint32_t slot,
     *carrier =
         (struct quic_carrier){.remote = event->remote, .foreign = event->transport.detail != 0};
     if (carrier->foreign)
-        server_log(server, OCTO_SHIM_WARNING, "node-unverified",
-                   "node=%u address=%s why=\"the node connects from another address than its "
-                   "listed one, so it is behind a NAT or is a copy\" do=\"If it is a copy, stop "
-                   "it, and replace the node.\"",
-                   server->peers.ids[slot], octo_udp_address_text(&event->remote, remote));
+        server_log(
+            server, OCTO_SHIM_WARNING, "node-unverified",
+            "node=%u address=%s why=\"the node connects from another address than its "
+            "listed one, so it has moved, is behind a NAT or is a copy\" do=\"If it has moved, "
+            "run octoctl members DIR move. If it is a copy, stop it.\"",
+            server->peers.ids[slot], octo_udp_address_text(&event->remote, remote));
 }
 
 uint32_t server_quic_unverified(const struct server_quic *quic)

@@ -1,66 +1,4 @@
 #include "server/peers/table.h"
-#include "server/base/address.h"
-
-#include <stdio.h>
-
-_Static_assert(OCTO_SHIM_KEY_BYTES + OCTO_SHIM_ADDRESSES_MAX == OCTO_MEMBER_ABOUT_MAX,
-               "key and addresses fill a member's about");
-
-/* ---- What is said of a member ---------------------------------------------------------------- */
-
-static bool address_ok(const char *text)
-{
-    struct octo_address address;
-
-    return text != NULL && octo_address_parse(text, &address) == OCTO_ERR_OK && address.port != 0;
-}
-
-static bool node_ok(const struct octo_shim_node *node)
-{
-    static const uint8_t none[OCTO_SHIM_KEY_BYTES];
-
-    return memcmp(node->public_key, none, sizeof none) != 0 && address_ok(node->address) &&
-           (node->client_address == NULL || address_ok(node->client_address));
-}
-
-bool octo_about_encode(const struct octo_shim_node *node, struct octo_member *member)
-{
-    const bool both = node->client_address != NULL;
-    char text[OCTO_SHIM_ADDRESSES_MAX + 1];
-
-    member->about_size = 0;
-    if (!node_ok(node))
-        return false;
-    const size_t size = (size_t)snprintf(text, sizeof text, "%s%s%s", node->address,
-                                         both ? " " : "", both ? node->client_address : "");
-    if (size >= sizeof text)
-        return false;
-    memcpy(member->about, node->public_key, OCTO_SHIM_KEY_BYTES);
-    memcpy(member->about + OCTO_SHIM_KEY_BYTES, text, size);
-    member->about_size = OCTO_SHIM_KEY_BYTES + (uint32_t)size;
-    return true;
-}
-
-bool octo_about_decode(const struct octo_member *member, struct octo_shim_node *node,
-                       char text[OCTO_SHIM_ADDRESSES_MAX + 1])
-{
-    octo_assert(member->about_size <= OCTO_MEMBER_ABOUT_MAX); /* The kernel accepts no more. */
-    if (member->about_size <= OCTO_SHIM_KEY_BYTES)
-        return false;
-    const uint32_t size = member->about_size - OCTO_SHIM_KEY_BYTES;
-    memcpy(text, member->about + OCTO_SHIM_KEY_BYTES, size);
-    text[size] = '\0';
-    if (strlen(text) != size)
-        return false;
-    char *space = strchr(text, ' ');
-    if (space != NULL)
-        *space++ = '\0';
-    *node = (struct octo_shim_node){.address = text, .client_address = space};
-    memcpy(node->public_key, member->about, OCTO_SHIM_KEY_BYTES);
-    return node_ok(node);
-}
-
-/* ---- The peer table -------------------------------------------------------------------------- */
 
 static bool same_key(const struct octo_shim_node *a, const struct octo_shim_node *b)
 {
@@ -101,13 +39,55 @@ static bool superseded(const struct octo_peer_table *peer_table, const struct oc
     return false;
 }
 
+/* Returns the move that counts for the node in a slot, or NULL. */
+static const struct octo_member *move_of(const struct octo_peer_table *peer_table, uint32_t slot)
+{
+    const struct octo_peer_moves *moves = &peer_table->moves[slot - 1];
+    const octo_node_id id = peer_table->nodes[slot - 1].id;
+
+    if (id != 0 && moves->introduced.id == id &&
+        (moves->logged.id != id || octo_about_later(&moves->introduced, &moves->logged)))
+        return &moves->introduced;
+    return id != 0 && moves->logged.id == id ? &moves->logged : NULL;
+}
+
+/* This node itself stays where its settings have put it. */
+static void addresses_find(struct octo_peer_table *peer_table, uint32_t slot)
+{
+    struct octo_peer_moves *moves = &peer_table->moves[slot - 1];
+    struct octo_shim_node *node = &peer_table->nodes[slot - 1];
+    const struct octo_member *move = move_of(peer_table, slot);
+    const uint64_t before = moves->hash;
+
+    node->address = moves->address;
+    node->client_address = moves->client_address;
+    moves->hash = 0;
+    if (move == NULL || !octo_about_decode(move, &moves->moved, moves->text))
+        return;
+    moves->hash = octo_hash(move->about, move->about_size, 0) | 1;
+    peer_table->news |= moves->hash != before ? octo_members_bit(slot) : 0;
+    if (node->id == peer_table->self)
+        return;
+    if (moves->listed != node->id || octo_about_replaces(move, node->address))
+        node->address = moves->moved.address;
+    if (moves->listed != node->id || octo_about_replaces(move, node->client_address))
+        node->client_address = moves->moved.client_address;
+}
+
 static void present_find(struct octo_peer_table *peer_table)
 {
     peer_table->present = 0;
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         if (known(peer_table, slot) && !superseded(peer_table, &peer_table->nodes[slot - 1]))
             peer_table->present |= octo_members_bit(slot);
+        addresses_find(peer_table, slot);
     }
+}
+
+static void source_note(struct octo_peer_table *peer_table, uint32_t slot)
+{
+    peer_table->moves[slot - 1].address = peer_table->nodes[slot - 1].address;
+    peer_table->moves[slot - 1].client_address = peer_table->nodes[slot - 1].client_address;
 }
 
 /* Copies the details of the `wanted` slots from `members`, unless a source of higher precedence has
@@ -134,6 +114,7 @@ static uint32_t take(struct octo_peer_table *peer_table, const struct octo_membe
         if (octo_about_decode(member, node, peer_table->texts[slot - 1]))
             taken |= bit;
         node->id = member->id;
+        source_note(peer_table, slot);
     }
     return taken;
 }
@@ -145,6 +126,8 @@ void octo_peer_table_init(struct octo_peer_table *peer_table,
     for (uint32_t i = 0; i < options->node_count; i++) {
         const uint32_t slot = octo_slot(options->nodes[i].id);
         peer_table->nodes[slot - 1] = options->nodes[i];
+        peer_table->moves[slot - 1].listed = options->nodes[i].id;
+        source_note(peer_table, slot);
         peer_table->configured |= octo_members_bit(slot);
     }
     peer_table->present = peer_table->configured;
@@ -160,8 +143,45 @@ void octo_peer_table_log(struct octo_peer_table *peer_table, const struct octo_m
         if (peer_table->nodes[slot - 1].id > members->id_last)
             peer_table->logged &= ~octo_members_bit(slot);
     }
+    for (uint32_t set = octo_members_all(members); set != 0; set &= set - 1) {
+        const int at = __builtin_ctz(set) - 1;
+        peer_table->moves[at].logged = octo_about_moved(&members->items[at])
+                                           ? members->items[at]
+                                           : (struct octo_member){.id = 0};
+    }
     peer_table->logged |= taken;
     present_find(peer_table);
+}
+
+static void moves_introduce(struct octo_peer_table *peer_table, const struct octo_members *members)
+{
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const struct octo_member *member = &members->items[slot - 1];
+        struct octo_member *introduced = &peer_table->moves[slot - 1].introduced;
+        if (!octo_about_moved(member) || member->id < introduced->id ||
+            (member->id == introduced->id && !octo_about_later(member, introduced)))
+            continue;
+        *introduced = *member;
+        peer_table->unconfirmed |= octo_members_bit(slot);
+    }
+}
+
+/* The details of a node may come from the same introduction as its move, so they go with it. */
+bool octo_peer_table_confirm(struct octo_peer_table *peer_table, octo_term term)
+{
+    const uint32_t before = peer_table->unconfirmed;
+
+    for (uint32_t set = before; set != 0; set &= set - 1) {
+        const uint32_t slot = (uint32_t)__builtin_ctz(set);
+        struct octo_member *introduced = &peer_table->moves[slot - 1].introduced;
+        if (!octo_about_precedes(introduced, term))
+            continue;
+        if (introduced->id == peer_table->nodes[slot - 1].id)
+            peer_table->introduced &= ~octo_members_bit(slot);
+        introduced->id = 0;
+        peer_table->unconfirmed &= ~octo_members_bit(slot);
+    }
+    return peer_table->unconfirmed != before;
 }
 
 /* The sender of an introduction may be behind this node's log. */
@@ -176,6 +196,7 @@ void octo_peer_table_introduce(struct octo_peer_table *peer_table,
     }
     const uint32_t taken = take(peer_table, members, wanted);
     peer_table->introduced |= taken;
+    moves_introduce(peer_table, members);
     present_find(peer_table);
 }
 

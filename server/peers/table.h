@@ -9,18 +9,36 @@
  * 3. The log, in each member's `about` field (docs/formats.md, "Members").
  *
  * An entry that adds a learner may be truncated, and its ID given to another host. A voter's
- * details are committed, because only one change is made at a time, and they never change.
+ * details are committed, because only one change is made at a time, and only a move changes them.
  * Introductions therefore need no order. If two nodes have the same slot, the newer one counts,
- * whatever the source: the older one has left permanently. */
+ * whatever the source: the older one has left permanently.
+ *
+ * A move overrides all three sources, but the settings only where they have a replaced address.
+ * Like a membership, it counts before it is committed, because the nodes may need each other to
+ * commit it. Of the move in the log and an introduced one, the later counts. */
 #ifndef OCTO_SERVER_PEERS_TABLE_H
 #define OCTO_SERVER_PEERS_TABLE_H
 
-#include "server/options.h"
+#include "server/peers/about.h"
+
+/* This is what the table knows of the moves of the node in one slot. */
+struct octo_peer_moves {
+    struct octo_member logged, introduced; /* An ID of 0 stands for no move. */
+    /* The source has given these addresses. `listed` is the node's ID if that was the settings. */
+    const char *address, *client_address;
+    octo_node_id listed;
+    uint64_t hash;               /* This identifies the move that counts, or is 0 without one. */
+    struct octo_shim_node moved; /* That move has these addresses, which point into `text`. */
+    char text[OCTO_SHIM_ADDRESSES_MAX + 1];
+};
 
 /* Sets of nodes have the bit 1 << slot. The struct points into itself, so it must not move. */
 struct octo_peer_table {
     uint32_t present;                            /* the peers, and this node */
     struct octo_shim_node nodes[OCTO_NODES_MAX]; /* [slot - 1], for the slots in `present` */
+    uint32_t news;        /* A move has begun to count for these nodes. The owner clears the set. */
+    uint32_t unconfirmed; /* These have an introduced move. */
+    struct octo_peer_moves moves[OCTO_NODES_MAX];
 
     /* Private fields. */
     octo_node_id self;
@@ -52,6 +70,11 @@ void octo_peer_table_introduce(struct octo_peer_table *peer_table,
                                const struct octo_members *members);
 void octo_peer_table_remove(struct octo_peer_table *peer_table, octo_node_id id);
 
+/* octo_peer_table_confirm reports that this node has committed an entry of `term`. Its log then has
+ * every earlier move that will ever commit, so introduced ones are dropped. If it returns true,
+ * call octo_peer_table_log. */
+bool octo_peer_table_confirm(struct octo_peer_table *peer_table, octo_term term) OCTO_MUST_USE;
+
 /* octo_peer_table_rekey takes a peer's key from new settings, and returns true if it has changed.
  * It ignores a node that is not a peer, and a key that another node has. */
 bool octo_peer_table_rekey(struct octo_peer_table *peer_table, const struct octo_shim_node *node);
@@ -60,15 +83,5 @@ bool octo_peer_table_rekey(struct octo_peer_table *peer_table, const struct octo
  * or 0. */
 octo_node_id octo_peer_table_duplicate(const struct octo_peer_table *peer_table, uint32_t among,
                                        const struct octo_shim_node *node);
-
-/* octo_about_encode writes a node's key and addresses into member->about. It returns false and
- * leaves that empty if the key is missing, an address is invalid, or the addresses are longer than
- * OCTO_SHIM_ADDRESSES_MAX. */
-bool octo_about_encode(const struct octo_shim_node *node, struct octo_member *member);
-
-/* octo_about_decode reads them into *node, whose strings then point into `text` and whose id is 0.
- * It returns false for data that octo_about_encode would not write. */
-bool octo_about_decode(const struct octo_member *member, struct octo_shim_node *node,
-                       char text[OCTO_SHIM_ADDRESSES_MAX + 1]) OCTO_MUST_USE;
 
 #endif

@@ -18,6 +18,14 @@ struct octo_shim_options octo_shim_filled(const struct octo_shim_options *option
 /* octo_shim_space returns options with exactly the capacity for `limits`. Nothing else is set. */
 struct octo_shim_options octo_shim_space(const struct octo_limits *limits);
 
+#define OCTO_IGNORED_BYTES 512u
+
+/* octo_shim_ignored lists the settings that differ between the options of a running node and those
+ * of a reload, and that only a restart applies. It appends their names as in octod's settings, each
+ * after a comma. All of them fit in OCTO_IGNORED_BYTES. Both lists of nodes must be valid. */
+void octo_shim_ignored(const struct octo_shim_options *running,
+                       const struct octo_shim_options *fresh, struct octo_buffer *names);
+
 /* octo_shim_machine returns the state machine that the node replicates. */
 const struct octo_machine *octo_shim_machine(const struct octo_shim_options *options);
 

@@ -65,6 +65,31 @@ enum octo_err octo_shim_add(const char *directory, const struct octo_shim_node *
     return octo_shim_add_with(directory, node, 0, id, why, why_bytes);
 }
 
+enum octo_err octo_shim_move(const char *directory, const struct octo_shim_node *node,
+                             uint32_t flags, char *why, size_t why_bytes)
+{
+    const struct octo_complaint complaint = {directory, why, why_bytes};
+    const struct octo_shim_node keyed = {node->id, node->address, {1}, node->client_address};
+    char request[OCTO_ADMIN_REQUEST_BYTES];
+    struct octo_member member;
+    octo_node_id last;
+
+    if (!octo_about_encode(&keyed, &member) ||
+        member.about_size > OCTO_SHIM_KEY_BYTES + OCTO_MOVE_ADDRESSES_MAX) {
+        (void)snprintf(why, why_bytes,
+                       "the addresses must be HOST:PORT, of up to %u bytes together",
+                       OCTO_MOVE_ADDRESSES_MAX - 1);
+        return OCTO_ERR_RANGE;
+    }
+    if (node->id > OCTO_NODE_ID_MAX)
+        return octo_complain(&complaint, OCTO_ERR_NOT_FOUND, NO_MEMBER);
+    (void)snprintf(request, sizeof request, "move %u %.*s%s", node->id,
+                   (int)(member.about_size - OCTO_SHIM_KEY_BYTES),
+                   (const char *)member.about + OCTO_SHIM_KEY_BYTES,
+                   (flags & OCTO_SHIM_FORCE) != 0 ? " force" : "");
+    return ask(&complaint, request, flags, &last);
+}
+
 static enum octo_err change(const struct octo_complaint *complaint,
                             enum octo_members_change_kind kind, octo_node_id id, uint32_t flags)
 {

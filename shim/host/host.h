@@ -94,8 +94,9 @@ void octo_host_iteration(struct octo_host *host);
 bool octo_host_knows(const struct octo_host *host, octo_node_id id);
 
 /* process.c. octo_host_serve is octo_shim_serve with a second port for clients, at which the node
- * plays a Sentinel's part. `sentinel_listen` is like client_listen, or NULL for no such port. */
-int octo_host_serve(const struct octo_shim_options *options, const char *sentinel_listen,
+ * plays a Sentinel's part. *sentinel_listen is like client_listen, or NULL for no such port. The
+ * reader stores its new value there. */
+int octo_host_serve(const struct octo_shim_options *options, const char *const *sentinel_listen,
                     octo_shim_reload *reader, void *context);
 
 /* disk.c. octo_host_disk_open executes OPEN and fills the event OPENED. octo_host_disk_poll

@@ -23,15 +23,35 @@ static void descriptors_raise(void)
 
 struct process {
     struct octo_host *host;
+    const struct octo_shim_options *options; /* The process has started with these. */
+    const char *const *sentinel_listen;
     octo_shim_reload *reload;
     void *context;
     uv_signal_t signals[3];
     uv_timer_t watchdog;
 };
 
+static void ignored_log(const struct process *process, const struct octo_shim_options *fresh)
+{
+    const char *const running = process->host->sentinel_listen, *wanted = *process->sentinel_listen;
+    const bool sentinel =
+        running == NULL || wanted == NULL ? running != wanted : strcmp(running, wanted) != 0;
+    char text[OCTO_IGNORED_BYTES] = "";
+    struct octo_buffer names = {.bytes = (uint8_t *)text, .capacity = sizeof text - 1};
+
+    octo_shim_ignored(process->options, fresh, &names);
+    if (sentinel)
+        (void)snprintf(text + names.size, sizeof text - names.size, ",sentinel-listen");
+    if (text[0] != '\0')
+        octo_log(OCTO_SHIM_WARNING, "settings-ignored",
+                 "settings=%s do=\"These take effect at the next start. To change the address of a "
+                 "peer without one, run octoctl members DIR move.\"",
+                 text + 1);
+}
+
 static void reload(const struct process *process)
 {
-    struct octo_shim_options fresh = process->host->options;
+    struct octo_shim_options fresh = *process->options;
     struct octo_shim_options merged = process->host->options;
     struct octo_server_event event = {.kind = OCTO_SERVER_RELOAD, .reload = &merged};
     char why[OCTO_SHIM_WHY_BYTES] = "this program has no settings to read again";
@@ -55,6 +75,7 @@ static void reload(const struct process *process)
     }
     octo_log_level(octo_shim_filled(&merged).log_level);
     octo_log_json(fresh.log_json);
+    ignored_log(process, &fresh);
     (void)octo_host_step(process->host, &event);
 }
 
@@ -133,10 +154,13 @@ static bool start(struct process *process, char *why, size_t why_bytes)
     return true;
 }
 
-int octo_host_serve(const struct octo_shim_options *options, const char *sentinel_listen,
+int octo_host_serve(const struct octo_shim_options *options, const char *const *sentinel_listen,
                     octo_shim_reload *reader, void *context)
 {
-    struct process process = {.reload = reader, .context = context};
+    struct process process = {.options = options,
+                              .sentinel_listen = sentinel_listen,
+                              .reload = reader,
+                              .context = context};
     char why[OCTO_SHIM_WHY_BYTES] = "";
     char quoted[OCTO_LOG_QUOTE_BYTES];
     enum octo_exit status = OCTO_EXIT_NOT_STARTED;
@@ -150,7 +174,7 @@ int octo_host_serve(const struct octo_shim_options *options, const char *sentine
     else
         process.host = octo_host_create(options, why, sizeof why);
     if (process.host != NULL)
-        process.host->sentinel_listen = sentinel_listen;
+        process.host->sentinel_listen = *sentinel_listen;
     if (process.host != NULL && start(&process, why, sizeof why)) {
         (void)uv_run(&process.host->loop, UV_RUN_DEFAULT);
         status = process.host->status;
@@ -171,7 +195,7 @@ int octo_host_serve(const struct octo_shim_options *options, const char *sentine
 int octo_shim_serve(const struct octo_shim_options *options, octo_shim_reload *reader,
                     void *context)
 {
-    return octo_host_serve(options, NULL, reader, context);
+    return octo_host_serve(options, &(const char *){NULL}, reader, context);
 }
 
 int octo_shim_run(const struct octo_shim_options *options)

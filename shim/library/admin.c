@@ -50,6 +50,8 @@ static enum octo_err execute(struct octo_admin_job *job)
     case OCTO_SERVICE_CHANGE:
         return octo_shim_change_with(directory, request->change, request->node, request->flags, why,
                                      bytes);
+    case OCTO_SERVICE_MOVE:
+        return octo_shim_move(directory, request->added, request->flags, why, bytes);
     case OCTO_SERVICE_UPGRADE:
         return octo_shim_upgrade(directory, &result->version, why, bytes);
     case OCTO_SERVICE_SNAPSHOT:
@@ -95,13 +97,18 @@ static bool text_keep(const char **text, char **copy)
     return *copy != NULL;
 }
 
+static bool has_node(const struct octo_service_admin_request *request)
+{
+    return request->kind == OCTO_SERVICE_ADD || request->kind == OCTO_SERVICE_MOVE;
+}
+
 static bool request_keep(struct octo_admin_job *job,
                          const struct octo_service_admin_request *request)
 {
     job->request = *request;
     if (request->kind == OCTO_SERVICE_BACKUP)
         return text_keep(&job->request.file, &job->texts[0]);
-    if (request->kind != OCTO_SERVICE_ADD)
+    if (!has_node(request))
         return true;
     job->added = *request->added;
     job->request.added = &job->added;
@@ -125,8 +132,8 @@ enum octo_err octo_admin_jobs_add(struct octo_admin_jobs *jobs,
                                   const struct octo_service_admin_request *request,
                                   octo_service_admin_done *done, void *context)
 {
-    if (request->kind < OCTO_SERVICE_TRANSFER || request->kind > OCTO_SERVICE_STATUS ||
-        (request->kind == OCTO_SERVICE_ADD && request->added == NULL) ||
+    if (request->kind < OCTO_SERVICE_TRANSFER || request->kind > OCTO_SERVICE_MOVE ||
+        (has_node(request) && request->added == NULL) ||
         (request->kind == OCTO_SERVICE_BACKUP && request->file == NULL))
         return OCTO_ERR_RANGE;
     struct octo_admin_job *job = calloc(1, sizeof *job);

@@ -179,8 +179,8 @@ static void servers_survey(struct octo_world *world, struct octo_quorums *quorum
             harms_add(world, id, HARM_HINDERED, world->now);
         for (octo_node_id other = 1; other < id; other++) {
             const uint32_t pair = 1u << id | 1u << other;
-            if (id > cluster_founders(world) && (quorums->members & pair) == pair &&
-                !operator_acquainted(world, id, other))
+            if ((id > cluster_founders(world) || (operator_moved(world) & pair) != 0) &&
+                (quorums->members & pair) == pair && !operator_acquainted(world, id, other))
                 harms_link(world, id, other, world->now);
         }
     }

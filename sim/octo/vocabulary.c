@@ -129,8 +129,8 @@ static const char *server_detail(uint8_t purpose, uint8_t detail)
     static const char *const states[] = {"digests", "state-corrupted", "apply-crash", "apply-fails",
                                          "apply-failed"};
     static const char *const actions[DETAILS_NAMED] = {
-        NULL,     "query",    "mistake",    "without-faults",    "init",
-        "backup", "can-stop", "stays-down", [12] = "trusts-old", "trust-old"};
+        NULL,       "query",      "mistake",           "without-faults", "init", "backup",
+        "can-stop", "stays-down", [12] = "trusts-old", "trust-old",      "moves"};
     static const char *const client[DETAILS_NAMED] = {NULL,
                                                       "habits",
                                                       "greeting",

@@ -11,6 +11,7 @@ foreach name, args : {
   'cluster-by-name': [files('test_by_name.py'), meson.project_build_root()],
   'cluster-members': [files('test_members.py'), meson.project_build_root()],
   'cluster-clones': [files('test_clones.py'), meson.project_build_root(), 'Clones'],
+  'cluster-moves': [files('test_moves.py'), meson.project_build_root(), 'TcpMoves'],
   'cluster-ready': [files('test_ready.py'), meson.project_build_root()],
   'cluster-restarts': [files('test_restarts.py'), meson.project_build_root()],
   'cluster-transfer': [files('test_transfer.py'), meson.project_build_root()],
@@ -25,6 +26,7 @@ test('octod-disk', python, args: [runner, files('test_disk.py'), meson.project_b
 foreach name, args : has_quic ? {
   'cluster-quic': [files('test_quic.py'), meson.project_build_root()],
   'cluster-quic-clones': [files('test_clones.py'), meson.project_build_root(), 'QuicClones'],
+  'cluster-quic-moves': [files('test_moves.py'), meson.project_build_root(), 'QuicMoves'],
   'cluster-quic-faults': [files('suite.py'), meson.project_build_root(), '--seconds', '10', '--transport', 'quic'],
 } : {}
   test(name, python, args: [runner, args], suite: ['cluster', 'timed'], depends: cluster_needs, kwargs: usual)

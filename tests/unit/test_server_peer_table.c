@@ -3,6 +3,7 @@
 #include "server/peers/table.h"
 
 #include <criterion/criterion.h>
+#include <stdio.h>
 
 #define BIT octo_members_bit
 
@@ -163,6 +164,101 @@ Test(server_peer_table, only_a_peer_gets_a_new_key_and_only_an_unused_one)
     }
 }
 
+static struct octo_members moved(struct octo_members members, octo_node_id id, const char *address,
+                                 octo_term term)
+{
+    struct octo_member *member = &members.items[octo_slot(id) - 1];
+    const struct octo_member before = *member;
+
+    cr_assert(octo_about_move(&before, &(struct octo_shim_node){.address = address}, term, member));
+    return members;
+}
+
+static struct octo_members described(void)
+{
+    return with(with(with(begin(), 1, true, "one:1", 1), 2, true, "two:2", 2), 3, true, "three:3",
+                3);
+}
+
+Test(server_peer_table, settings_override_a_move_except_with_a_replaced_address)
+{
+    struct octo_members members = moved(moved(described(), 2, "new:2", 5), 1, "new:1", 5);
+
+    octo_peer_table_log(&peer_table, &members);
+    cr_assert_str_eq(peer_table.nodes[1].address, "new:2");
+    cr_assert_str_eq(peer_table.nodes[0].address, "one:1", "this node listens where it did");
+    cr_assert_eq(peer_table.news, BIT(1) | BIT(2));
+
+    members = moved(members, 2, "newer:2", 5);
+    (void)begin(); /* The node restarts, and finds only the second move in a snapshot. */
+    octo_peer_table_log(&peer_table, &members);
+    cr_assert_str_eq(peer_table.nodes[1].address, "newer:2");
+
+    members = moved(with(begin(), 2, true, "far:2", 2), 2, "new:2", 5);
+    octo_peer_table_log(&peer_table, &members);
+    cr_assert_str_eq(peer_table.nodes[1].address, "two:2");
+}
+
+Test(server_peer_table, the_latest_move_counts_whatever_its_source)
+{
+    const struct octo_members first = described();
+    const struct octo_members second = moved(first, 3, "second:3", UINT32_MAX);
+    const struct octo_members third = moved(second, 3, "third:3", UINT32_MAX);
+    const struct octo_members rival = moved(first, 3, "rival:3", UINT32_MAX + 1ull);
+
+    octo_peer_table_introduce(&peer_table, &first);
+    octo_peer_table_log(&peer_table, &second);
+    cr_assert_str_eq(peer_table.nodes[2].address, "second:3");
+    octo_peer_table_introduce(&peer_table, &third);
+    octo_peer_table_introduce(&peer_table, &second);
+    octo_peer_table_introduce(&peer_table, &first);
+    cr_assert_str_eq(peer_table.nodes[2].address, "third:3");
+    octo_peer_table_log(&peer_table, &rival);
+    cr_assert_str_eq(peer_table.nodes[2].address, "rival:3");
+}
+
+Test(server_peer_table, a_move_that_is_truncated_is_taken_back)
+{
+    const struct octo_members first = described();
+    const struct octo_members lost = moved(moved(first, 2, "lost:2", 5), 3, "lost:3", 5);
+
+    octo_peer_table_log(&peer_table, &lost);
+    octo_peer_table_log(&peer_table, &first);
+    cr_assert_str_eq(peer_table.nodes[1].address, "two:2");
+    cr_assert_str_eq(peer_table.nodes[2].address, "three:3");
+
+    octo_peer_table_introduce(&peer_table, &lost);
+    cr_assert_not(octo_peer_table_confirm(&peer_table, 5), "it may still commit");
+    octo_peer_table_log(&peer_table, &first);
+    cr_assert_str_eq(peer_table.nodes[1].address, "lost:2");
+    cr_assert(octo_peer_table_confirm(&peer_table, 6));
+    octo_peer_table_log(&peer_table, &first);
+    cr_assert_str_eq(peer_table.nodes[1].address, "two:2");
+    cr_assert_str_eq(peer_table.nodes[2].address, "three:3");
+}
+
+Test(server_peer_table, a_member_remembers_the_latest_addresses_that_fit)
+{
+    struct octo_members members = described();
+    const struct octo_member *member = &members.items[2];
+    char address[OCTO_SHIM_ADDRESSES_MAX + 1];
+    struct octo_member after;
+
+    for (uint32_t port = 100; port < 130; port++) {
+        (void)snprintf(address, sizeof address, "host:%u", port);
+        members = moved(members, 3, address, 5);
+    }
+    cr_assert(octo_about_replaces(member, "host:128") && octo_about_replaces(member, "host:109"));
+    cr_assert_not(octo_about_replaces(member, "host:108") ||
+                  octo_about_replaces(member, "host:129"));
+    for (int size = OCTO_MOVE_ADDRESSES_MAX; size <= (int)OCTO_MOVE_ADDRESSES_MAX + 1; size++) {
+        (void)snprintf(address, sizeof address, "%0*d:1", size - 2, 0);
+        cr_assert_eq(
+            octo_about_move(member, &(struct octo_shim_node){.address = address}, 5, &after),
+            size == OCTO_MOVE_ADDRESSES_MAX);
+    }
+}
+
 Test(server_peer_table, whatever_is_read_is_written_alike)
 {
     const struct octo_shim_node whole = {
@@ -179,7 +275,7 @@ Test(server_peer_table, whatever_is_read_is_written_alike)
             member.about_size = draw_below(&seed, OCTO_MEMBER_ABOUT_MAX + 1);
         const uint32_t at = draw_below(&seed, 64);
         draw_bytes(&seed, member.about + at, draw_below(&seed, 3));
-        if (!octo_about_decode(&member, &node, text))
+        if (!octo_about_decode(&member, &node, text) || octo_about_moved(&member))
             continue;
         read++;
         cr_assert(octo_about_encode(&node, &again), "%u", i);

@@ -125,10 +125,12 @@ static void old_node_watch(const char *directory, struct verdict *verdict)
 static void unverified_warn(const json_t *nodes)
 {
     for (size_t i = 0; i < json_array_size(nodes); i++)
-        fprintf(stderr,
-                "octoctl can-stop: warning: node %lld connects from another address than its "
-                "listed one. Unless it is behind a NAT, it may be a copy, and writes may be lost\n",
-                (long long)json_integer_value(json_array_get(nodes, i)));
+        fprintf(
+            stderr,
+            "octoctl can-stop: warning: node %lld connects from another address than its "
+            "listed one. Unless it has moved or is behind a NAT, it may be a copy, and writes may "
+            "be lost\n",
+            (long long)json_integer_value(json_array_get(nodes, i)));
 }
 
 static void judge(const char *directory, bool trust_old, struct verdict *verdict)

@@ -76,6 +76,24 @@ static int add(const struct command *command, const char *const *words)
     return EXIT_DONE;
 }
 
+/* `words` are the directory, "move", the node, the address, and the client address or NULL. */
+static int move(const struct command *command, const char *const *words, octo_node_id id,
+                bool force)
+{
+    const struct octo_shim_node node = {.id = id, .address = words[3], .client_address = words[4]};
+    char why[OCTO_SHIM_WHY_BYTES];
+    const enum octo_err err = octo_shim_move(
+        words[0], &node, OCTO_SHIM_FORWARD | (force ? OCTO_SHIM_FORCE : 0), why, sizeof why);
+
+    if (err != OCTO_ERR_OK) {
+        command_complain(command, "%s", why);
+        return err == OCTO_ERR_RANGE ? EXIT_USAGE : EXIT_FAILED;
+    }
+    printf("%s: node %u is at %s: start it with that address in its own settings\n", words[0], id,
+           node.address);
+    return EXIT_DONE;
+}
+
 static int change(const struct command *command, const char *directory,
                   enum octo_members_change_kind kind, octo_node_id node, bool force)
 {
@@ -94,7 +112,7 @@ static int change(const struct command *command, const char *directory,
 static const struct command_flag force_flag = {
     .name = "force",
     .value = "",
-    .help = "promote, demote or remove even if the cluster may stop serving",
+    .help = "make the change even if the cluster may stop serving",
     .kind = COMMAND_SWITCH,
 };
 
@@ -108,7 +126,8 @@ int octoctl_members(int argc, char **argv)
                    {"remove", OCTO_MEMBERS_REMOVE}};
     const struct command command = {
         .name = "octoctl members",
-        .usage = "octoctl members DIR [add ADDRESS KEY [CLIENTS]|promote N|demote N|remove N]",
+        .usage = "octoctl members DIR [add ADDRESS KEY [CLIENTS]|promote N|demote N|remove N]\n"
+                 "       octoctl members DIR move N ADDRESS [CLIENTS]",
         .about =
             "Lists the members of a running cluster, or changes them. Any node accepts a change.\n"
             "  add      adds a learner, which gets all data but does not vote. It listens for\n"
@@ -116,6 +135,7 @@ int octoctl_members(int argc, char **argv)
             "  promote  makes a learner a voter, once it has caught up\n"
             "  demote   makes a voter a learner\n"
             "  remove   removes a member permanently; its ID is never reused\n"
+            "  move     changes a member's addresses; the other members need no restart\n"
             "The command returns when the change is done. A change is refused if the resulting\n"
             "voters would lack a responsive majority, or a node that may lead.\n",
         .flags = &force_flag,
@@ -134,12 +154,16 @@ int octoctl_members(int argc, char **argv)
         return show(&command, words[0]);
     if (given.word_count >= 4 && strcmp(words[1], "add") == 0)
         return add(&command, words);
+    if (given.word_count >= 4 && strcmp(words[1], "move") == 0 &&
+        command_number(words[2], 1, OCTO_NODE_ID_MAX, &node))
+        return move(&command, words, (octo_node_id)node, force);
     for (uint32_t i = 0; given.word_count == 3 && i < sizeof changes / sizeof *changes; i++) {
         if (strcmp(words[1], changes[i].verb) == 0 &&
             command_number(words[2], 1, OCTO_NODE_ID_MAX, &node))
             return change(&command, words[0], changes[i].kind, (octo_node_id)node, force);
     }
-    command_complain(&command, "needs 'add', an address and a key's file, or 'promote', 'demote' "
-                               "or 'remove' and a node; see --help");
+    command_complain(&command,
+                     "needs 'add', an address and a key's file, or 'promote', 'demote' "
+                     "or 'remove' and a node, or 'move', a node and an address; see --help");
     return EXIT_USAGE;
 }

@@ -2,6 +2,7 @@
 #include "sim/machine/guard.h"
 #include "sim/octo/server/backups/state.h"
 #include "sim/octo/server/clients/clients.h"
+#include "sim/octo/server/operator/operator.h"
 
 #include <inttypes.h>
 
@@ -242,9 +243,11 @@ static bool cluster_choose(struct backups *backups, struct wanted *wanted, uint6
     struct octo_world *world = backups->world;
     const uint64_t way = backups_bits(bits, CHOICE_WAY) % 4;
     const uint64_t subset = backups_bits(bits, CHOICE_SUBSET);
-    /* The manual requires another cluster-id for the second restore of a file. */
+    /* The manual requires another cluster-id for the second restore of a file. With one, the
+     * operator lists all nodes anew, which it has to do for those that have moved since the backup.
+     */
     const bool new_id = backups->origin != replicas_of(world)->oracles ||
-                        backups_bits(bits, CHOICE_NEW_ID) % 3 == 0;
+                        operator_moved(world) != 0 || backups_bits(bits, CHOICE_NEW_ID) % 3 == 0;
     uint32_t used = 0;
 
     backup_read(backups, wanted, bits);

@@ -107,6 +107,9 @@ bool change_shown(struct octo_world *world, const struct command *command,
 
     if (command->verb == VERB_ADD)
         return newcomer_find(world, &command->newcomer, members) != 0;
+    if (command->verb == VERB_MOVE)
+        return slot != 0 &&
+               member_has(world, &members->items[octo_slot(command->id) - 1], &command->newcomer);
     if (command->verb == VERB_PROMOTE)
         return (slot & members->voters) != 0;
     if (command->verb == VERB_DEMOTE)
@@ -319,18 +322,12 @@ static bool well_formed(const char *text)
 
 void answer_judge(struct octo_world *world, struct request *request, const char *text)
 {
-    static const char *const results[] = {[VERB_MALFORMED] = "error",
-                                          [VERB_STATUS] = "applied",
-                                          [VERB_SNAPSHOT] = "snapshot",
-                                          [VERB_STOP] = "stopping",
-                                          [VERB_TRANSFER] = "leader",
-                                          [VERB_CAMPAIGN] = "leader",
-                                          [VERB_ADD] = "last",
-                                          [VERB_PROMOTE] = "last",
-                                          [VERB_DEMOTE] = "last",
-                                          [VERB_REMOVE] = "last",
-                                          [VERB_UPGRADE] = "machine_version",
-                                          [VERB_CAN_STOP] = "ready"};
+    static const char *const results[] = {
+        [VERB_MALFORMED] = "error", [VERB_STATUS] = "applied",  [VERB_SNAPSHOT] = "snapshot",
+        [VERB_STOP] = "stopping",   [VERB_TRANSFER] = "leader", [VERB_CAMPAIGN] = "leader",
+        [VERB_ADD] = "last",        [VERB_PROMOTE] = "last",    [VERB_DEMOTE] = "last",
+        [VERB_REMOVE] = "last",     [VERB_MOVE] = "last",       [VERB_UPGRADE] = "machine_version",
+        [VERB_CAN_STOP] = "ready"};
     const enum verb verb = request->command.verb;
     struct answer *answer = &request->answer;
     const int64_t value = answer_number(text, results[verb], -1);

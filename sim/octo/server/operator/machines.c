@@ -111,7 +111,7 @@ struct newcomer newcomer_of(struct octo_world *world, octo_node_id machine)
 }
 
 /* A member's metadata is its key, its peer address, and optionally a space and its client address
- * (docs/formats.md, "Members"). */
+ * (docs/formats.md, "Members"). After a move, a zero byte and further fields follow. */
 static bool about_has_key(const struct octo_member *member, const struct octo_shim_node *node)
 {
     return member->about_size >= OCTO_SHIM_KEY_BYTES &&
@@ -124,7 +124,7 @@ static bool about_has_address(const struct octo_member *member, const struct oct
 
     return member->about_size >= end &&
            memcmp(member->about + OCTO_SHIM_KEY_BYTES, node->address, strlen(node->address)) == 0 &&
-           (member->about_size == end || member->about[end] == ' ');
+           (member->about_size == end || member->about[end] == ' ' || member->about[end] == 0);
 }
 
 static bool about_has_client_address(const struct octo_member *member,
@@ -138,12 +138,22 @@ static bool about_has_client_address(const struct octo_member *member,
            memcmp(member->about + end + 1, node->client_address, member->about_size - end - 1) == 0;
 }
 
+bool member_has(struct octo_world *world, const struct octo_member *member,
+                const struct newcomer *newcomer)
+{
+    const struct octo_shim_node node =
+        cluster_node(world, 0, newcomer->address_of, newcomer->key_of);
+
+    return about_has_key(member, &node) && about_has_address(member, &node);
+}
+
 bool member_is(struct octo_world *world, const struct octo_member *member, octo_node_id machine)
 {
     const struct newcomer own = newcomer_of(world, machine);
-    const struct octo_shim_node node = cluster_node(world, 0, own.address_of, own.key_of);
 
-    return about_has_key(member, &node) && about_has_address(member, &node);
+    return member_has(world, member, &own) ||
+           (machine == machine_moving(world) &&
+            member_has(world, member, &operator_of(world)->procedure.newcomer));
 }
 
 octo_node_id newcomer_find(struct octo_world *world, const struct newcomer *newcomer,
@@ -172,8 +182,9 @@ octo_node_id newcomer_conflict(struct octo_world *world, const struct newcomer *
         const struct octo_member *member = &members->items[i];
         const octo_node_id machine = octo_oracles_node(operator_oracles(world), member->id);
         /* Before the first change, only the settings describe the founders. */
+        const bool settings_lag = machine == machine_moving(world) && member->about_size != 0;
         const struct newcomer other =
-            machine == 0 ? (struct newcomer){0} : newcomer_of(world, machine);
+            machine == 0 || settings_lag ? (struct newcomer){0} : newcomer_of(world, machine);
         const bool same_key = about_has_key(member, &node) || other.key_of == newcomer->key_of;
         const bool same_address =
             newcomer->address_of != 0 &&
@@ -212,14 +223,15 @@ void machine_list(struct octo_world *world, octo_node_id machine, uint32_t other
     }
 }
 
-/* Settings take precedence over the log. */
+/* Settings take precedence over the log, except with an address that a move has replaced. */
 const char *machine_address(struct octo_world *world, octo_node_id machine, octo_node_id other)
 {
     const struct machine_settings *settings = cluster_settings(world, machine);
     const struct newcomer about = newcomer_of(world, other);
 
     for (uint32_t i = 0; i < settings->options.node_count; i++) {
-        if (settings->nodes[i].id == replicas_of(world)->ids[other])
+        if (settings->nodes[i].id == replicas_of(world)->ids[other] &&
+            !move_obsoletes(world, other, settings->nodes[i].address))
             return settings->nodes[i].address;
     }
     return cluster_node(world, 0, about.address_of, about.key_of).address;
@@ -304,8 +316,11 @@ static uint32_t machine_knows(struct octo_world *world, octo_node_id machine)
     struct octo_members members;
     uint32_t known = 0;
 
-    for (uint32_t i = 0; i < settings->options.node_count; i++)
-        known |= 1u << octo_oracles_node(oracles, settings->nodes[i].id);
+    for (uint32_t i = 0; i < settings->options.node_count; i++) {
+        const octo_node_id other = octo_oracles_node(oracles, settings->nodes[i].id);
+        if (other != 0 && !move_obsoletes(world, other, settings->nodes[i].address))
+            known |= 1u << other;
+    }
     if (kernel == NULL)
         return known & ~1u;
     octo_node_members(kernel, &members);
@@ -319,6 +334,8 @@ static uint32_t machine_knows(struct octo_world *world, octo_node_id machine)
 
 bool operator_acquainted(struct octo_world *world, octo_node_id a, octo_node_id b)
 {
+    if (operator_of(world) != NULL && (machine_moving(world) == a || machine_moving(world) == b))
+        return false;
     if (operator_of(world) == NULL || operator_members(world)->index == 0)
         return true;
     return (machine_knows(world, a) >> b & 1) != 0 && (machine_knows(world, b) >> a & 1) != 0;

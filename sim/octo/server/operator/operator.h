@@ -40,8 +40,11 @@ octo_time_ns operator_exit_handle(struct octo_world *world, octo_node_id id);
  * answer to a command that it has forwarded. */
 bool operator_delays_stop(const struct octo_world *world, octo_node_id machine);
 
-/* operator_acquainted returns true if each of two machines has the other's key from its own
- * settings or log. Other pairs can connect only after a third node has introduced them. */
+/* operator_acquainted returns true if each of two machines has the other's key and address from its
+ * own settings or log. Other pairs can connect only after a third node has introduced them. */
 bool operator_acquainted(struct octo_world *world, octo_node_id a, octo_node_id b);
+
+/* operator_moved returns the machines that have begun to move to another address in this run. */
+uint32_t operator_moved(const struct octo_world *world);
 
 #endif

@@ -249,6 +249,17 @@ static void rollout_plan(struct octo_world *world, struct procedure *procedure)
     }
 }
 
+/* The command comes while the member is down, or while it still runs at its old address. */
+static void move_plan(struct procedure *procedure)
+{
+    const bool runs = one_in(procedure, CHOICE_KEEPS_RUNNING, 2);
+
+    step(procedure, runs ? STEP_MOVE : STEP_STOP, procedure->moving);
+    step(procedure, runs ? STEP_STOP : STEP_MOVE, procedure->moving);
+    step(procedure, STEP_START, procedure->moving);
+    step(procedure, STEP_CATCH_UP, procedure->moving);
+}
+
 /* This is the rolling restart of an upgrade. Half of the time it is cut down to one machine. */
 static void restart_plan(struct octo_world *world, struct procedure *procedure)
 {
@@ -260,6 +271,10 @@ static void restart_plan(struct octo_world *world, struct procedure *procedure)
     procedure->careful = world_chance(world, &key, CAREFUL_PPM, false, &unused);
     if (rollout_due(world)) {
         rollout_plan(world, procedure);
+        return;
+    }
+    if (move_decide(world, procedure, pick_or_leader(world, procedure, machines))) {
+        move_plan(procedure);
         return;
     }
     if (one_in(procedure, CHOICE_VARIANT, 2))

@@ -85,7 +85,8 @@ static void line_write(struct octo_world *world, const struct command *command, 
     const struct newcomer *newcomer = &command->newcomer;
     char key[OCTO_KEY_TEXT_BYTES];
 
-    if (command->verb != VERB_ADD && command->verb != VERB_MALFORMED) {
+    if (command->verb != VERB_ADD && command->verb != VERB_MOVE &&
+        command->verb != VERB_MALFORMED) {
         if (command->id == 0)
             (void)snprintf(line, size, "%s%s", verbs[command->verb],
                            command->trusts_old ? " trust-old" : "");
@@ -101,6 +102,11 @@ static void line_write(struct octo_world *world, const struct command *command, 
     if (command->verb == VERB_ADD) {
         (void)snprintf(line, size, "add %s %s%s%s", key, node.address, both ? " " : "",
                        both ? node.client_address : "");
+        return;
+    }
+    if (command->verb == VERB_MOVE) {
+        (void)snprintf(line, size, "move %u %s%s%s%s", command->id, node.address, both ? " " : "",
+                       both ? node.client_address : "", command->force ? " force" : "");
         return;
     }
     const size_t before = strcspn(command->text, "@");

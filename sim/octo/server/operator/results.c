@@ -13,7 +13,8 @@ static bool change_matches(struct octo_world *world, const struct command *comma
     static const uint8_t kinds[] = {[VERB_ADD] = OCTO_MEMBERS_ADD,
                                     [VERB_PROMOTE] = OCTO_MEMBERS_PROMOTE,
                                     [VERB_DEMOTE] = OCTO_MEMBERS_DEMOTE,
-                                    [VERB_REMOVE] = OCTO_MEMBERS_REMOVE};
+                                    [VERB_REMOVE] = OCTO_MEMBERS_REMOVE,
+                                    [VERB_MOVE] = OCTO_MEMBERS_MOVE};
     struct octo_members added = {.items = {{.id = 1, .about_size = change->about_size}}};
 
     if (kinds[command->verb] != change->kind ||

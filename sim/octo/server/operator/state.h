@@ -15,6 +15,7 @@
  *     status.c       judges the answers to "status"
  *     readiness.c    judges the claims that a node is ready, or can be stopped
  *     trust.c        asks `can-stop --trust-old` while a member is silent
+ *     moves.c        gives a member another address
  *     rollout.c      rolls out a new release of the state machine, and judges its version
  *     peers.c        judges the servers' peer tables
  *
@@ -46,6 +47,7 @@ enum operator_decision {
     DECIDE_STAYS_DOWN = 7,  /* A node that has to be replaced is not started again. */
     DECIDE_TRUSTS = 12,     /* The operator of this run uses `can-stop --trust-old`. */
     DECIDE_TRUST_ASKS = 13, /* It does so in this election timeout. */
+    DECIDE_MOVES = 14,      /* The restart in this window is that of a member that moves. */
 };
 
 /* ---- Commands -------------------------------------------------------------------------------- */
@@ -63,6 +65,7 @@ enum verb {
     VERB_PROMOTE,
     VERB_DEMOTE,
     VERB_REMOVE,
+    VERB_MOVE,
 };
 
 /* A new member has the addresses and the key with these numbers; see cluster_node. */
@@ -73,9 +76,9 @@ struct newcomer {
 
 struct command {
     enum verb verb;
-    octo_node_id machine; /* The command goes to this machine. */
-    octo_node_id id;      /* This is the argument of TRANSFER, PROMOTE, DEMOTE and REMOVE. */
-    struct newcomer newcomer;
+    octo_node_id machine;     /* The command goes to this machine. */
+    octo_node_id id;          /* TRANSFER, PROMOTE, DEMOTE, REMOVE and MOVE have this argument. */
+    struct newcomer newcomer; /* MOVE uses only its address. */
     const char *text; /* This is the line of MALFORMED, in which "@" stands for a public key. */
     bool force;
     bool trusts_old; /* This CAN_STOP has that option, and goes beside the procedure. */
@@ -147,6 +150,7 @@ struct request {
     S(ADD, "add") /* add a learner, initialize it with --joins, and start it */                  \
     S(PROMOTE, "promote")                                                                        \
     S(DEMOTE, "demote")                                                                          \
+    S(MOVE, "move") /* change its address in the log, and then in its own settings */            \
     S(REMOVE, "remove")                                                                          \
     S(REMOVE_UNSAFELY, "remove unsafely") /* try to remove a voter that the majority needs */    \
     S(FILL, "fill")                       /* add absent members until the cluster refuses one */ \
@@ -196,7 +200,8 @@ struct procedure {
     uint64_t bits;   /* All of its choices derive from these. */
     struct step steps[OPERATOR_STEPS_MAX];
     uint32_t step_count, step;
-    struct newcomer newcomer; /* This is for STEP_ADD. */
+    struct newcomer newcomer; /* This is for STEP_ADD and STEP_MOVE. */
+    octo_node_id moving;      /* This machine has yet to start at its new address. */
     uint32_t survivors;       /* This is for STEP_RECOVER. */
     uint32_t held;            /* The procedure keeps these machines down. */
     bool careful;             /* It has the step CAN_STOP. */
@@ -257,6 +262,8 @@ struct operator_state {
     /* A machine's peer address has this second spelling, which only settings use. */
     char aliases[OCTO_SIM_NODES_MAX + 1][OPERATOR_ALIAS_BYTES];
     uint32_t use_aliases; /* The settings of these machines have used an alias. */
+    uint32_t moved;       /* These machines have begun to move, */
+    uint32_t moves;       /* and this counts their moves. */
     bool active;          /* Some of the operator's kinds are on. */
     bool faults_on;       /* Some other kinds are on. */
     bool tidy;            /* This is the latest result of machines_tidy. */
@@ -359,6 +366,25 @@ bool stray_corrected(struct octo_world *world);
  * server exits in its next turn. The kernel's own view does not show this halt. */
 bool stray_halting(const struct octo_world *world, octo_node_id machine);
 
+/* ---- moves.c --------------------------------------------------------------------------------- */
+
+/* move_decide returns true if the procedure moves this machine, and then chooses its address. */
+bool move_decide(struct octo_world *world, struct procedure *procedure, octo_node_id machine);
+
+/* move_finish writes the new address into the machine's own settings. All others keep theirs. */
+void move_finish(struct octo_world *world, const struct procedure *procedure);
+
+/* move_obsoletes returns true if the machine has moved away from an address in some settings. */
+bool move_obsoletes(struct octo_world *world, octo_node_id machine, const char *address);
+
+/* machine_moving returns the machine that is moving, or 0. */
+static inline octo_node_id machine_moving(const struct octo_world *world)
+{
+    const struct procedure *procedure = &operator_of(world)->procedure;
+
+    return procedure_runs(procedure) ? procedure->moving : 0;
+}
+
 /* ---- rollout.c ------------------------------------------------------------------------------- */
 
 /* rollout_configure decides whether the world has an upgrade, and rollout_create installs the
@@ -439,9 +465,12 @@ octo_node_id newcomer_conflict(struct octo_world *world, const struct newcomer *
                                const struct octo_members *members);
 
 /* newcomer_of describes a machine, and member_is returns true if a member's metadata has that
- * machine's key and peer address. */
+ * machine's key and peer address, or the one to which it is moving. member_has compares it with the
+ * key and the peer address of a newcomer. */
 struct newcomer newcomer_of(struct octo_world *world, octo_node_id machine);
 bool member_is(struct octo_world *world, const struct octo_member *member, octo_node_id machine);
+bool member_has(struct octo_world *world, const struct octo_member *member,
+                const struct newcomer *newcomer);
 
 /* member_absent returns an absent member of the committed membership, or 0. */
 octo_node_id member_absent(const struct octo_world *world);

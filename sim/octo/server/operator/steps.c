@@ -50,12 +50,13 @@ static void start(struct octo_world *world, struct procedure *procedure, uint32_
 }
 
 /* Returns the member through which the step's commands go to the leader, or 0. A forwarded command
- * may arrive long after the step. That must not undo a later promotion or demotion. */
+ * may arrive long after the step. That must not undo a later promotion, demotion or move. */
 static octo_node_id via(const struct octo_world *world, const struct procedure *procedure,
                         const struct command *command)
 {
     const uint64_t bits = operator_bits(procedure->bits + procedure->step, CHOICE_VIA);
-    const bool reversible = command->verb == VERB_PROMOTE || command->verb == VERB_DEMOTE;
+    const bool reversible =
+        command->verb == VERB_PROMOTE || command->verb == VERB_DEMOTE || command->verb == VERB_MOVE;
     const uint32_t running = machines_members(world) & ~procedure->held & ~world->budget.impaired;
 
     if (bits % 3 != 0 || command->unsafe || (reversible && operator_of(world)->faults_on))
@@ -166,6 +167,22 @@ static enum progress change(struct octo_world *world, struct procedure *procedur
         return PROGRESS_ABANDONED;
     state->may_vote |= promotes ? bit : 0;
     return ask(world, procedure, command);
+}
+
+/* The operator forces the move if members that are down or absent block it. */
+static enum progress move(struct octo_world *world, struct procedure *procedure,
+                          octo_node_id machine)
+{
+    const struct command command = {.verb = VERB_MOVE,
+                                    .id = id_of(world, machine),
+                                    .newcomer = procedure->newcomer,
+                                    .force = procedure->answered &&
+                                             procedure->answer.code == OCTO_ERR_NOT_CONNECTED};
+
+    if (!change_shown(world, &command, operator_members(world)))
+        return ask(world, procedure, command);
+    move_finish(world, procedure);
+    return PROGRESS_DONE;
 }
 
 static enum progress fill(struct octo_world *world, struct procedure *procedure)
@@ -385,6 +402,8 @@ static enum progress step_run(struct octo_world *world, struct procedure *proced
         return change(world, procedure, VERB_DEMOTE, machine);
     case STEP_REMOVE:
         return change(world, procedure, VERB_REMOVE, machine);
+    case STEP_MOVE:
+        return move(world, procedure, machine);
     case STEP_REMOVE_UNSAFELY:
         return ask_once(
             world, procedure,
@@ -422,6 +441,7 @@ static enum progress step_run(struct octo_world *world, struct procedure *proced
         machine_list(world, machine, machines_members(world));
         return PROGRESS_DONE;
     case STEP_START:
+        procedure->moving = 0;
         start(world, procedure, 1u << machine);
         return PROGRESS_DONE;
     case STEP_START_ALL:
