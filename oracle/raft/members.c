@@ -337,6 +337,8 @@ void oracle_members_followed(struct octo_oracles *oracles, const struct oracle_s
                      step->node->id);
     if (oracles->stopped || members->index <= oracles->inherited)
         return; /* a node that joined does not know the earlier members */
+    if (step->view.role == OCTO_ROLE_HALTED)
+        return; /* It may have halted between an append and adopting the members in it. */
     octo_node_members(step->seen->node, &own);
     const uint32_t present = (1u << ORACLE_RETIRED) - 1;
     if (nodes_of(oracles, own.items, own.voters) != (members->voters & present) ||
