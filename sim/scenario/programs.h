@@ -83,7 +83,6 @@ enum programs_value {
     PROGRAMS_STALL, /* the longest that a seed draws for `test`, whose limit is PROGRAMS_TIME */
     /* These describe a run, and affect none; see sim/run/failed_tests.h. */
     PROGRAMS_TRACE_HASH,     /* a plan's header `trace-hash`, or 0 */
-    PROGRAMS_TESTS_RAN,      /* its header `tests-ran`, or 0 */
     PROGRAMS_NAMED_BY_KNOWN, /* 1 if the failure would have another signature without --known */
 };
 
