@@ -23,8 +23,8 @@ meter = importlib.import_module("meter")
 MISTAKES = ["log-not-synced", "rename-not-synced", "torn-tail-kept", "lease-never-expires", "read-before-barrier",
             "unknown-as-refused", "id-reused", "members-from-flags"]
 SET_ASIDE = ["snapshot-not-isolated", "old-lease-ignored", "bootstrap-when-alone", "old-member-kept"]
-UNTUNED = ["heartbeat-commits", "term-forgotten", "truncation-not-stored", "snapshot-in-place", "stale-snapshot-installed",
-           "restore-merges", "sessions-not-saved", "transfer-not-aborted"]
+NEWER = ["heartbeat-commits", "term-forgotten", "truncation-not-stored", "snapshot-in-place", "stale-snapshot-installed",
+         "restore-merges", "sessions-not-saved", "transfer-not-aborted"]
 REBUILDS = ["logging", "slow-start", "flags"]
 ANSWERS = {0: "fixed", 1: "fails", 4: "cannot tell"}
 FAULT = re.compile(r"(?m)^(?:crash|crash-at-io|partition|pause|damage|action|release|client-fault|step) (?!.* none$)")
@@ -165,7 +165,7 @@ def main() -> None:
         parser.error("--cpu needs a positive number")
     if arguments.compiled and not searches:
         parser.error("--compiled needs --search or --cpu")
-    names = arguments.names or MISTAKES + (SET_ASIDE + UNTUNED if searches else [])
+    names = arguments.names or MISTAKES + (SET_ASIDE + NEWER if searches else [])
     for name in names:
         if arguments.compiled and not (arguments.folder / name / "store").exists():
             parser.error(f"{arguments.folder / name} has no compiled store")
@@ -178,7 +178,7 @@ def main() -> None:
     for name in names:
         subject = Subject(arguments.build.resolve() / "tools", arguments.folder.resolve(), name, arguments.compiled)
         if searches:
-            label = name + (" (set aside)" if name in SET_ASIDE else " (untuned)" if name in UNTUNED else "")
+            label = name + (" (set aside)" if name in SET_ASIDE else "")
             cells = [label, *(subject.search_within(arguments.cpu) if arguments.cpu else subject.search())]
         else:
             cells = subject.row(not arguments.no_verify)
