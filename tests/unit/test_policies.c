@@ -129,7 +129,7 @@ Test(policies, required_kinds_occur_despite_long_downtimes)
         OCTO_FAULT_TERMINATE, OCTO_FAULT_MAJORITY_CRASH, OCTO_FAULT_PARTITION_CLIENTS};
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        begin(seed, 1 + seed / 6 % 3, OCTO_FAULT_KILL,
+        begin(seed, (uint32_t)(1 + seed / 6 % 3), OCTO_FAULT_KILL,
               (struct strategy){.outages = seed % (OUTAGES_EPISODES + 1)});
         policies.tie_ppm = 500000;
         world.swarm.crash_ppm = world.swarm.pause_ppm = 900000;
@@ -278,7 +278,7 @@ Test(policies, each_kind_is_tied_to_each_point_of_a_partition_on_either_side)
                 continue;
             const char *const aim = seen.faults[0].aim;
             const uint32_t point =
-                (strstr(aim, "middle") != NULL) + 2 * (strstr(aim, "end") != NULL);
+                (uint32_t)((strstr(aim, "middle") != NULL) + 2 * (strstr(aim, "end") != NULL));
             const octo_time_ns ms = (seen.times[0] - FROM_NS) / OCTO_MS;
             cr_assert(seen.faults[0].kind == kinds[i] &&
                       strstr(aim, "partition-minority on n3") != NULL);
