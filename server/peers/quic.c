@@ -38,6 +38,18 @@ static bool peer_address(const struct octo_server *server, uint32_t slot,
                OCTO_ERR_OK;
 }
 
+/* The endpoint compares a connection with its latest dial, which may precede a move. */
+static bool at_peer_address(const struct octo_server *server, uint32_t slot,
+                            const struct octo_udp_address *remote)
+{
+    struct octo_address address;
+    struct octo_udp_address udp;
+
+    return peer_address(server, slot, &address) && octo_address_numeric(&address) &&
+           octo_udp_address_of(&address, &udp) && udp.port == remote->port &&
+           memcmp(udp.ip, remote->ip, sizeof udp.ip) == 0;
+}
+
 /* An attempt without an answer may mean that the peer uses TCP, so it must not change the address
  * that TCP tries next. */
 void server_quic_dial(struct octo_server *server, uint32_t slot)
@@ -142,6 +154,9 @@ void server_quic_allow(struct octo_server *server, const struct octo_transport_p
     octo_assert(err == OCTO_ERR_OK); /* The other transport has accepted the same list. */
     quic->listed = 0;
     for (uint32_t i = 0; i < count; i++) {
+        struct quic_carrier *carrier = &quic->carriers[peers[i].node_id];
+        if (carrier->foreign && at_peer_address(server, peers[i].node_id, &carrier->remote))
+            carrier->foreign = false;
         quic->listed |= 1u << peers[i].node_id;
         if ((before >> peers[i].node_id & 1) == 0)
             head_start(server, peers[i].node_id);
@@ -166,8 +181,9 @@ static void carrier_note(struct octo_server *server, uint32_t slot,
     struct quic_carrier *carrier = &server->peers.quic.carriers[slot];
     char remote[OCTO_END_BYTES];
 
-    *carrier =
-        (struct quic_carrier){.remote = event->remote, .foreign = event->transport.detail != 0};
+    *carrier = (struct quic_carrier){.remote = event->remote,
+                                     .foreign = event->transport.detail != 0 &&
+                                                !at_peer_address(server, slot, &event->remote)};
     if (carrier->foreign)
         server_log(
             server, OCTO_SHIM_WARNING, "node-unverified",

@@ -115,6 +115,19 @@ class TcpMoves(Moves):
 class QuicMoves(Moves):
     settings = "transport: quic\n"
 
+    def test_a_member_that_has_moved_is_not_taken_for_a_copy(self):
+        cluster = self.begin()
+        self.edit(3, self.address(3), self.address(3, 3))
+        cluster.restart(3)
+        cluster.restart(1)  # A new process accepts a node from another address.
+        self.logs(1, f"node-unverified node=3 address={self.address(3, 3)} ")
+        self.move(1, 3, 3)
+
+        def verified():
+            done = PROGRAMS.octoctl("can-stop", cluster.place(1))
+            return done.returncode == 0 and "warning" not in done.stderr
+        cluster.wait(verified, "can-stop without a warning")
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
