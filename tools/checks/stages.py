@@ -94,14 +94,14 @@ def python(scope: Scope) -> None:
     if scope.remaining:
         # Debian 13's mypy wants narrower codes in `type: ignore`, which that of Debian 12 does not know.
         lenient = ["--no-warn-unused-ignores"] if DEBIAN_13 else []
-        # One folder at a time, because modules in different folders may have the same name.
+        # One folder at a time: modules in different folders may have the same name, and then share a file of the cache.
         typed: dict[str, list[str]] = {}
         for name in names:
             if name not in UNTYPED and not name.startswith("tests/"):
                 typed.setdefault(os.path.dirname(name), []).append(name)
-        scope.report.in_parallel(
-            Check(f"types of {folder}/", ["mypy", "--strict", "--scripts-are-modules", *lenient, *files], part="mypy")
-            for folder, files in typed.items())
+        for folder, files in typed.items():
+            scope.report.check(Check(f"types of {folder}/", ["mypy", "--strict", "--scripts-are-modules", *lenient, *files],
+                                     part="mypy"))
 
 
 def tests_to_run(scope: Scope, build: Build, tests: list[Test]) -> list[Test]:
