@@ -297,6 +297,17 @@ class Running(FolderCase):
         self.serves(*self.machines[:3])
         self.assertEqual(third.get("/etc/octo/key.pub"), key)
 
+    def move(self):
+        """Node 3 moves to a second network, and back."""
+        first, _, third = machines = self.machines[:3]
+        for machine in machines:
+            machine.run(f"ip addr add 10.0.1.{machine.number}/24 dev {'br0' if machine is first else 'eth0'}")
+        for moves, (old, new) in enumerate((("10.0.0.3", "10.0.1.3"), ("10.0.1.3", "10.0.0.3")), 1):
+            self.succeeds(first, block("Moving a member").replace("10.0.1.3", new))
+            self.wait(lambda: first.get("/run/octod.log").count(b"node-moved") >= moves, "the move at node 1")
+            third.run(f"sed -i 's/{old}:/{new}:/' {SETTINGS}; systemctl restart octod")
+            self.serves(third, *machines[:2])
+
     def join(self, machine, node, member, member_node):
         """The machine becomes that node. Its settings list only itself and one member."""
         add, init, promote, _, _ = re.sub("#.*", "", block("Adding and removing members")).splitlines()
@@ -366,6 +377,7 @@ class Running(FolderCase):
             self.rotate_password(three, f"password{number}")
         for _ in TWICE:
             self.rotate_key()
+        self.move()
         self.change_members()
         for failed, node in ((3, 6), (6, 7)):
             self.replace(failed, node)
