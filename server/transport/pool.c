@@ -332,6 +332,10 @@ void link_up(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now
     octo_assert(link->state == (link->dialed ? LINK_WELCOME : LINK_THIRD));
     octo_assert(peer->known); /* A node that leaves the list loses its links at once. */
     octo_assert(link->in.used == 0);
+    /* Nothing is left of the previous connection on this link. */
+    octo_assert(link->refusal == OCTO_REFUSAL_NONE && link->detail == 0);
+    octo_assert(link->receiving_at == 0 && link->contest.last == 0);
+    octo_assert(!link->ping && !link->pong);
     link->state = LINK_UP;
     link->since = link->heard = now;
     link->ping_at = now + endpoint->silence_ns / SILENCE_SHARE;

@@ -141,8 +141,10 @@ enum feature {
     FEATURE_VARIED_SETTINGS,
     FEATURE_OLD_CLUSTER,
     FEATURE_SECOND_MACHINE = 24,
-    FEATURE_OWN_RECOVERY,  /* See replicas_recover. */
-    FEATURE_FITTED_WINDOW, /* The replication window is widened for the clients (swarm.c). */
+    FEATURE_OWN_RECOVERY,     /* See replicas_recover. */
+    FEATURE_FITTED_WINDOW,    /* The replication window is widened for the clients (swarm.c). */
+    FEATURE_PEER_DRILLS = 27, /* See sim/octo/server/drills/drills.h for these two. */
+    FEATURE_SETTING_DRILLS,
 };
 
 /* This is where the strict phase stands (strict/strict.c). */
@@ -218,11 +220,12 @@ struct octo_replicas {
     uint32_t snapshot_asks_ppm;    /* This share of the requests also asks for a snapshot. */
     uint32_t near_reads_ppm;       /* This share of the clients reads at a fixed node. */
     octo_time_ns lead_asked_ns[2]; /* These are the intervals of transfers and campaigns, or 0. */
-    uint32_t features;             /* This is a set of enum feature. */
-    uint64_t overload_bits;        /* These select the kind of overload (overload.c). */
-    uint64_t old_bits;             /* These select the first counters (old_cluster.c). */
-    uint32_t early_timer_every;    /* events */
-    octo_time_ns load_stall_ns;    /* Loading a received snapshot stalls for this long. */
+    uint64_t peer_drill_bits, setting_drill_bits;
+    uint32_t features;                 /* This is a set of enum feature. */
+    uint64_t overload_bits;            /* These select the kind of overload (overload.c). */
+    uint64_t old_bits;                 /* These select the first counters (old_cluster.c). */
+    uint32_t early_timer_every;        /* events */
+    octo_time_ns load_stall_ns;        /* Loading a received snapshot stalls for this long. */
     uint32_t shipments, node_requests; /* Bare kernels send each other this many. */
     uint32_t kv_keys, kv_value_bytes;  /* These are the limits of kv_workload.c. */
     struct octo_limits limits;         /* These are in force before the first entry. */

@@ -260,6 +260,8 @@ static void draw_own_workloads(struct octo_world *world)
         latency_prepare(world, bits);
     if (runs_servers(world)) {
         (void)feature_drawn(world, FEATURE_DIALOGS, 3, &bits);
+        (void)feature_drawn(world, FEATURE_PEER_DRILLS, 8, &replicas->peer_drill_bits);
+        (void)feature_drawn(world, FEATURE_SETTING_DRILLS, 3, &replicas->setting_drill_bits);
         return;
     }
     if (feature_drawn(world, FEATURE_EARLY_TIMERS, 2, &bits))

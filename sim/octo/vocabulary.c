@@ -85,7 +85,9 @@ static const char *feature_detail(uint8_t detail)
                                         "old-cluster",
                                         [24] = "second-machine",
                                         "own-recovery",
-                                        "fitted-window"};
+                                        "fitted-window",
+                                        [27] = "peer-drills",
+                                        "setting-drills"};
 
     return detail < sizeof names / sizeof *names ? names[detail] : NULL;
 }

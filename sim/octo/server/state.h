@@ -6,6 +6,7 @@
  *     host/        what the shim does for a real server: processes, connections, memory
  *     clients/     Redis clients, library calls, overloads, intruders and clones
  *     checks/      what a server promises its host, its peers and its clients
+ *     drills/      wrong settings and peers, for parts of the server outside of the world
  *     operator/    the procedures of the manual
  *     backups/     init, backup, restore and recover
  */
@@ -129,6 +130,8 @@ struct process {
 
     struct directory_state directory;
     struct contract contract;
+    uint64_t log_owed;     /* This sums up the lines that the present step has yet to log. */
+    const char *log_event; /* This event has last changed that sum. */
     struct monitor monitor;
     struct octo_quic_endpoint *quic;
     octo_time_ns quic_paid_until[OCTO_NODES_MAX + 1]; /* See monitor_dial_paid. */
@@ -214,6 +217,7 @@ struct server_engine {
     struct flow *flows;
     struct clone *clone; /* This is NULL in a run without clones. */
     bool redis, listens;
+    bool drilled;            /* The drills of the run, if any, are over. */
     bool directory_faults;   /* The run has the faults of host/directory.h. */
     bool names;              /* The addresses of peers are host names. */
     bool obsolete_addresses; /* Each name has an obsolete address before the right one. */
@@ -367,6 +371,14 @@ bool contract_waited(struct machine *machine);
 void contract_exited(struct machine *machine);
 void contract_freed(struct machine *machine, size_t leaked_bytes);
 bool contract_at_rest(const struct octo_world *world, char *why, size_t size);
+
+/* ---- log.c ----------------------------------------------------------------------------------- */
+
+/* These follow a step of the kernel, an effect LOG, and a step of the server. */
+void log_kernel_stepped(struct machine *machine, const struct octo_node *node,
+                        const struct octo_effects *effects);
+void log_judge(struct machine *machine, const struct octo_server_effect *effect);
+void log_stepped(struct machine *machine);
 
 /* ---- monitor.c, intruder.c ------------------------------------------------------------------- */
 

@@ -117,31 +117,6 @@ static void applied_judge(struct machine *machine, octo_index applied)
     machine->process.contract.applied = applied;
 }
 
-/* Returns what follows one `key=value` or `key="some words"`, or NULL if the text is neither. */
-static const char *field_skip(const char *at)
-{
-    const size_t key = strspn(at, "abcdefghijklmnopqrstuvwxyz0123456789-_");
-
-    if (key == 0 || at[key] != '=')
-        return NULL;
-    const char *const value = at + key + 1;
-    const bool quoted = *value == '"';
-    for (at = value + quoted; *at >= (quoted ? ' ' : '!') && *at <= '~' && *at != '"';)
-        at++;
-    return at == value || quoted != (*at == '"') ? NULL : at + quoted;
-}
-
-/* Programs parse the log. */
-static void log_judge(struct machine *machine, const char *event, const char *fields)
-{
-    const char *at = *fields == '\0' ? fields : field_skip(fields);
-
-    while (at != NULL && *at == ' ')
-        at = field_skip(at + 1);
-    if (at == NULL || *at != '\0')
-        BREACH(machine, ASSERT, SAY_NODE " logs '%s' with malformed fields", machine->id, event);
-}
-
 void contract_emitted(struct machine *machine, const struct octo_server_effect *effect)
 {
     struct process *const process = &machine->process;
@@ -161,7 +136,7 @@ void contract_emitted(struct machine *machine, const struct octo_server_effect *
     else if (effect->kind == OCTO_SERVER_APPLIED)
         applied_judge(machine, effect->applied);
     else if (effect->kind == OCTO_SERVER_LOG)
-        log_judge(machine, effect->log.event, effect->log.fields);
+        log_judge(machine, effect);
     else if (effect->kind == OCTO_SERVER_STOPPING)
         process->contract.stop_by =
             process->now + process->settings.options.stop_timeout_ms * OCTO_MS;

@@ -254,6 +254,7 @@ static void kernel_step(void *context, struct octo_node *node, struct octo_event
     apply_failure_stepped(machine, effects);
     varied_settings_stepped(machine, node, effects);
     contract_kernel_stepped(machine, event, effects);
+    log_kernel_stepped(machine, node, effects);
     OBSERVERS_NOTIFY(machine->world, kernel_stepped, machine->id, event, effects);
     step_leave_if_ended(machine);
     apply_crash_stepped(machine, node, effects);
@@ -291,6 +292,8 @@ bool process_step(struct machine *machine, struct octo_server_event *event)
     servers->stepping = machine;
     step_until_ended(process->server, event, &effects);
     servers->stepping = NULL;
+    if (process->server != NULL && !world->over)
+        log_stepped(machine);
     if (process->server == NULL || world->over)
         return false;
     if (process->exit.kind != 0) {
