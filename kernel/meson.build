@@ -96,6 +96,7 @@ kernel_sources = files(
   'snapshot/snapshots.c',
   'snapshot/write.c',
   'wal/boot.c',
+  'wal/check.c',
   'wal/end.c',
   'wal/fill.c',
   'wal/flush.c',

@@ -455,7 +455,9 @@ const uint32_t *octo_node_marks(const struct octo_node *node)
 
 void octo_node_check(const struct octo_node *node)
 {
-    octo_wal_check(node->wal);
+    octo_wal_deep_check(node->wal);
+    if (node->raft.role == OCTO_ROLE_STARTING)
+        octo_snapshots_check(node->snapshots);
     if (node->raft.role == OCTO_ROLE_STARTING || node->raft.role == OCTO_ROLE_HALTED)
         return;
     octo_raft_state_check(&node->raft, node->now);

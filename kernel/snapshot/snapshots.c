@@ -185,10 +185,64 @@ bool octo_snapshots_restoring(const struct octo_snapshots *snapshots)
            snapshots->preload.stage != OCTO_PRELOAD_NONE;
 }
 
+static void scan_check(const struct octo_snapshots *snapshots)
+{
+    const struct octo_snapshot_scan *scan = &snapshots->scan;
+
+    octo_assert(scan->headed ? scan->offset >= OCTO_SNAPSHOT_HEADER_BYTES : scan->offset == 0);
+    octo_assert(scan->failures > 0 || (!scan->probing && !scan->probes.answered));
+    octo_assert(scan->verdict == 0 || (snapshots->op != 0 && !scan->waiting));
+}
+
+static void reception_check(const struct octo_snapshots *snapshots)
+{
+    const struct octo_snapshot_job *job = &snapshots->job;
+    const struct octo_snapshot_reception *reception = &job->reception;
+    uint64_t end = reception->held;
+
+    octo_assert(job->offset + job->pending <= reception->held);
+    for (uint32_t i = 0; i < reception->piece_count; i++) {
+        octo_assert(end < reception->pieces[i].begin);
+        end = reception->pieces[i].end;
+        octo_assert(reception->pieces[i].begin < end);
+    }
+    octo_assert(end <= job->offset + octo_snapshot_buffer_bytes(snapshots->config));
+}
+
+/* Work that has ended leaves nothing behind. */
+static void work_check(const struct octo_snapshots *snapshots)
+{
+    const enum octo_snapshot_work work = snapshots->work;
+
+    if (snapshots->stage != OCTO_SNAPSHOTS_READY)
+        return;
+    octo_assert(snapshots->file_count == 0);
+    if (work >= OCTO_SNAPSHOT_WRITE && work <= OCTO_SNAPSHOT_RESTORE)
+        octo_assert(snapshots->job.active);
+    else if (work != OCTO_SNAPSHOT_CREATE && work != OCTO_SNAPSHOT_ALLOCATE)
+        octo_assert(!snapshots->job.active);
+    if (work >= OCTO_SNAPSHOT_ALLOCATE && work <= OCTO_SNAPSHOT_RENAME)
+        octo_assert(snapshots->spare);
+    else if (work != OCTO_SNAPSHOT_REST && work != OCTO_SNAPSHOT_DISCARD)
+        octo_assert(!snapshots->spare);
+    octo_assert(work != OCTO_SNAPSHOT_REST || (snapshots->retry_at == 0 && !snapshots->failures));
+    octo_assert(work == OCTO_SNAPSHOT_RESTORE ||
+                (snapshots->old != 0) == (work == OCTO_SNAPSHOT_RECYCLE));
+    octo_assert(!snapshots->preload.waiting || snapshots->preload.stage == OCTO_PRELOAD_LOADING);
+    octo_assert(octo_snapshots_frozen(snapshots) || snapshots->frozen.arena.used == 0);
+    octo_assert((snapshots->kept.number == 0) == (snapshots->kept.position.index == 0));
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++)
+        octo_assert(snapshots->sends[i].failures < OCTO_READ_FAILURES_MAX);
+    if (snapshots->job.active && snapshots->job.leader != 0)
+        reception_check(snapshots);
+}
+
 void octo_snapshots_check(const struct octo_snapshots *snapshots)
 {
     const struct octo_snapshot_job *job = &snapshots->job;
 
+    scan_check(snapshots);
+    work_check(snapshots);
     octo_assert(snapshots->newest.number <= snapshots->number_max);
     octo_assert((snapshots->newest.number == 0) == (snapshots->newest.position.index == 0));
     octo_assert(snapshots->op == 0 || snapshots->work != OCTO_SNAPSHOT_REST ||

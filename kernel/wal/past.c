@@ -312,6 +312,7 @@ bool octo_wal_past_seek(struct octo_wal *wal, octo_node_id reader, octo_index in
         past->from = past->later;
         past->later = past->now;
     }
+    octo_assert(past->later.next > settled || past->later.next == index); /* It keeps up. */
     return true;
 }
 

@@ -214,8 +214,9 @@ void octo_wal_promise_kept(struct octo_wal *wal);
 /* octo_wal_vote_saved says whether exactly the present term and vote are durable in both copies. */
 bool octo_wal_vote_saved(const struct octo_wal *wal);
 
-/* octo_wal_check asserts the invariants. */
+/* octo_wal_check asserts the cheap invariants. octo_wal_deep_check asserts all, between steps. */
 void octo_wal_check(const struct octo_wal *wal);
+void octo_wal_deep_check(const struct octo_wal *wal);
 
 /* octo_wal_directory_check asserts that a running log that holds the directory is using it. */
 void octo_wal_directory_check(const struct octo_wal *wal, octo_time_ns now);

@@ -18,6 +18,7 @@
  * - record.c: a record's encoding
  * - log.c: the log in memory
  * - past.c: reads entries dropped from memory back from the segments
+ * - check.c: the deep invariants
  *
  * Completions only change state; the *_drive functions emit all operations, at the end of a step.
  * READY and FAILED are reached in a completion, never while driving, so that the node sees them in

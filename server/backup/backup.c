@@ -133,6 +133,7 @@ static enum octo_err attempt(struct stopped *stopped, struct octo_limits *limits
     struct octo_runner runner;
     struct octo_members members;
 
+    stopped->log_full = false;
     options.directory = stopped->copy;
     options.machine = stopped->storage->machine;
     options.cluster_id = stopped->owner.cluster;

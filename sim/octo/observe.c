@@ -389,6 +389,7 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
     record_event(world, host, event, seen);
     oracles_look(host, event, seen);
     promises_look(world, host->id, event, seen);
+    disk_rules_look(world, host->id, event, seen);
     if (replica->probes[OCTO_MARK_MESSAGE_REFUSED] != refused ||
         (seen->count == 0 &&
          (event->kind == OCTO_EVENT_REQUEST || event->kind == OCTO_EVENT_SESSION)))

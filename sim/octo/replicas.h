@@ -18,6 +18,8 @@
 #include "oracle/cluster/cluster.h"
 #include "sim/world/world.h"
 
+#define REPLICA_OPERATIONS 32u
+
 /* A replica is the kernel on one host. */
 struct replica {
     const struct octo_release *release; /* All calls of the kernel go through this. */
@@ -85,6 +87,20 @@ struct replica {
         bool spare;                /* It has asked for the space of the next snapshot, */
         octo_time_ns spare_due_at; /* which it has had to since this time. */
     } writes;
+
+    /* These follow the incarnation's disk operations (disk_rules.c). */
+    struct replica_disk {
+        struct replica_operation {
+            uint64_t id;
+            uint32_t length;
+            uint8_t kind, file;
+            bool again;
+        } operations[REPLICA_OPERATIONS];   /* Each is at its ID, until a later one replaces it. */
+        uint64_t batches_end;               /* The latest batch ends at this place. */
+        octo_time_ns log_pause, vote_pause; /* After a failure, no write comes before this. */
+        bool failed;                        /* An operation has failed. */
+        bool surplus;                       /* The latest old segment was removed, not recycled. */
+    } disk;
 };
 
 /* These are the latest locks that clients were granted (locks.c). */
@@ -140,6 +156,8 @@ enum feature {
     FEATURE_BURST, /* This is a kind of FEATURE_OVERLOAD, which is then on as well. */
     FEATURE_VARIED_SETTINGS,
     FEATURE_OLD_CLUSTER,
+    FEATURE_FORGED_FILES, /* See forged/forged.h. */
+    FEATURE_BAD_RESTORES, /* See server/backups/mistakes.c. */
     FEATURE_SECOND_MACHINE = 24,
     FEATURE_OWN_RECOVERY,     /* See replicas_recover. */
     FEATURE_FITTED_WINDOW,    /* The replication window is widened for the clients (swarm.c). */
@@ -224,6 +242,7 @@ struct octo_replicas {
     uint32_t features;                 /* This is a set of enum feature. */
     uint64_t overload_bits;            /* These select the kind of overload (overload.c). */
     uint64_t old_bits;                 /* These select the first counters (old_cluster.c). */
+    uint64_t forged_bits;              /* These select the flaws (forged/). It is 0 afterwards. */
     uint32_t early_timer_every;        /* events */
     octo_time_ns load_stall_ns;        /* Loading a received snapshot stalls for this long. */
     uint32_t shipments, node_requests; /* Bare kernels send each other this many. */
@@ -445,6 +464,10 @@ void moments_look(struct octo_world *world, octo_node_id id);
 void promises_create(struct octo_world *world);
 void promises_look(struct octo_world *world, octo_node_id id, const struct octo_event *event,
                    const struct octo_effects *effects);
+
+/* disk_rules_look judges the disk operations of a step, and what it reports about them. */
+void disk_rules_look(struct octo_world *world, octo_node_id id, const struct octo_event *event,
+                     const struct octo_effects *effects);
 
 /* transfers_look follows a step of a kernel, and judges the snapshots that it sends. */
 void transfers_look(struct octo_world *world, octo_node_id id, const struct octo_event *event,

@@ -246,6 +246,8 @@ static void draw_own_workloads(struct octo_world *world)
     uint64_t bits;
 
     (void)feature_drawn(world, FEATURE_OLD_CLUSTER, 8, &replicas->old_bits);
+    (void)feature_drawn(world, FEATURE_FORGED_FILES, 12, &replicas->forged_bits);
+    (void)feature_drawn(world, FEATURE_BAD_RESTORES, 3, &bits);
     if (feature_drawn(world, FEATURE_ALL_COMMANDS, 3, &bits)) {
         world->swarm.sample = kv_workload_sample;
         replicas->kv_keys = 4u << bits % 8;

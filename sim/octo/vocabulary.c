@@ -83,6 +83,8 @@ static const char *feature_detail(uint8_t detail)
                                         "distant-burst",
                                         "varied-settings",
                                         "old-cluster",
+                                        "forged-files",
+                                        "bad-restores",
                                         [24] = "second-machine",
                                         "own-recovery",
                                         "fitted-window",

@@ -359,12 +359,13 @@ static void on_stepped(void *context, const struct octo_node *node)
     struct backups *backups = context;
     struct octo_node_view view;
 
-    if (files_place(backups, backups->open).machine == 0) {
+    if (files_place(backups, backups->open).machine == 0 && backups->trials != TRIALS_RUNNING) {
         octo_prefix_follow(replicas_of(backups->world)->oracles, &backups->logs[backups->locked],
                            node);
         return;
     }
     octo_node_members(node, &backups->members);
+    octo_node_limits(node, &backups->limits);
     octo_node_look(node, &view);
     if (view.applied == view.snapshot)
         backups->time = view.time;

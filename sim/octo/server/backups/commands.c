@@ -97,6 +97,10 @@ enum octo_err command_run(struct backups *backups, enum command_fault fault, uin
         (void)backups_break(backups, "a command keeps memory, a lock or a file (%s)", backups->why);
     if (err != OCTO_ERR_OK && !killed && backups->why[0] == '\0')
         (void)backups_break(backups, "a command fails without a message: %s", octo_err_text(err));
+    if (backups->faulted && !killed &&
+        (err == OCTO_ERR_OK ||
+         strstr(backups->why, err == OCTO_ERR_FULL ? "memory" : "injected error") == NULL))
+        (void)backups_break(backups, "a command hides an error of the system (%s)", backups->why);
     backups->held = 0;
     octo_simdisk_kill(backups->scratch);
     world->hash = record_chain(world->hash, (uint64_t)err, backups->now);

@@ -6,6 +6,7 @@
  *     take.c       backup and recover
  *     copy.c       copies a whole directory, and puts it back
  *     restore.c    chooses the new cluster, restores it, and begins a new history
+ *     mistakes.c   wrong arguments and failing calls, in a scratch directory
  *     stale.c      restores with whatever the settings of each machine list
  *
  * Machine n has the directory "/nN", which is a mount point. The files of a kernel lie on simulated
@@ -66,6 +67,7 @@ struct backups {
     uint64_t draws;                    /* This counts the random numbers of all commands. */
     struct octo_backup_claim latest;   /* This describes BACKUPS_FILE, unless its index is 0. */
     const struct octo_oracles *origin; /* These oracles have judged it. */
+    enum { TRIALS_AHEAD = 0, TRIALS_RUNNING, TRIALS_OVER } trials; /* See mistakes.c. */
 
     /* These describe the command that runs. */
     struct octo_storage storage;
@@ -86,6 +88,7 @@ struct backups {
     /* The kernel of a command has shown these. */
     struct octo_history_prefix logs[OCTO_SIM_NODES_MAX + 1];
     struct octo_members members;
+    struct octo_limits limits;
     octo_time_ns time; /* This is the log time of a restored state. */
 };
 
@@ -184,5 +187,10 @@ enum octo_err restore_command(const struct octo_storage *storage, void *argument
  * `saved` are the members in the backup, or NULL if it does not record them. */
 bool stale_check(struct backups *backups, uint32_t machines, const struct octo_members *saved,
                  uint64_t bits);
+
+/* ---- mistakes.c ------------------------------------------------------------------------------ */
+
+/* mistakes_try tries BACKUPS_FILE, which has just been taken of a machine. */
+void mistakes_try(struct backups *backups, octo_node_id machine);
 
 #endif

@@ -215,7 +215,12 @@ bool backups_take(struct octo_world *world, octo_node_id machine, octo_index lea
         case_exempted(world, CHECK_BACKUP);
         return false;
     }
-    return take(backups, machine, BACKUPS_FILE, bits, &backups->latest);
+    if (!take(backups, machine, BACKUPS_FILE, bits, &backups->latest))
+        return false;
+    if (feature_on(world, FEATURE_BAD_RESTORES) && backups->trials == TRIALS_AHEAD &&
+        !replicas_of(world)->rollout.on)
+        mistakes_try(backups, machine);
+    return !world->over;
 }
 
 bool backups_exist(const struct octo_world *world)
