@@ -15,10 +15,10 @@ static bool in_set(struct octo_kv_argument pattern, uint32_t *at, uint8_t byte)
 
     next += negated;
     while (next < pattern.size && pattern.bytes[next] != ']') {
-        if (pattern.bytes[next] == '\\' && next + 1 < pattern.size)
-            next++;
+        const bool escaped = pattern.bytes[next] == '\\' && next + 1 < pattern.size;
+        next += escaped;
         const uint8_t first = lower(pattern.bytes[next]);
-        const bool range = next + 2 < pattern.size && pattern.bytes[next + 1] == '-';
+        const bool range = !escaped && next + 2 < pattern.size && pattern.bytes[next + 1] == '-';
         const uint8_t last = range ? lower(pattern.bytes[next + 2]) : first;
         found = found || (byte >= first && byte <= last) || (byte >= last && byte <= first);
         next += range ? 3 : 1;
