@@ -21,4 +21,8 @@ bool octo_server_query_is_stale(const struct octo_server *server, const struct o
  * whose local end has this port. Call it before the first ACCEPTED. */
 void octo_server_sentinel_port(struct octo_server *server, uint16_t port);
 
+/* octo_server_clients_check asserts the invariants of all that serves clients and operators. It is
+ * for simulations, after an iteration. */
+void octo_server_clients_check(const struct octo_server *server);
+
 #endif

@@ -6,22 +6,6 @@
 #define WRITE_BYTES_MAX (1u << 30)
 #define TURN_WORK       (1u << 20) /* about 10 ms of commands that need no cluster */
 
-struct redis_client {
-    struct octo_resp *resp; /* NULL if the slot is free */
-    struct redis_client *next_free, *next_dirty;
-    octo_gateway_client gateway_client;
-    struct server_wait wait;
-    uint32_t position; /* of the request in flight */
-    octo_time_ns heard;
-    octo_time_ns linger_until; /* OCTO_NEVER unless the connection is closing */
-    bool waiting;              /* A request is in flight. */
-    bool writing, paused;
-    bool established; /* It has delivered a byte, so its TLS handshake is over. */
-    uint64_t round;   /* See share.h. */
-    bool ended;       /* The client has closed its side, but may still wait for replies. */
-    bool dirty;       /* The slot is in the list, where it stays even if the connection closes. */
-};
-
 static octo_connection connection_of(const struct octo_server *server,
                                      const struct redis_client *client)
 {

@@ -189,4 +189,8 @@ void octo_gateway_effect(struct octo_gateway *gateway, octo_time_ns now,
 
 const struct octo_gateway_counts *octo_gateway_counts(const struct octo_gateway *gateway);
 
+/* octo_gateway_check asserts the invariants, once octo_gateway_event has returned false. It takes
+ * time for each client and request. */
+void octo_gateway_check(const struct octo_gateway *gateway, octo_time_ns now);
+
 #endif

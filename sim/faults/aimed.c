@@ -73,6 +73,24 @@ bool aimed_decide(struct octo_world *world, const struct octo_key *key)
     return true;
 }
 
+bool aimed_restart(struct octo_world *world, const struct octo_key *key)
+{
+    const bool kills = world->swarm.on[OCTO_FAULT_KILL];
+    uint64_t bits;
+
+    if (world->schedule.aimed.target != 0 || world_faults_off(world) ||
+        !(kills || world->swarm.on[OCTO_FAULT_POWER_LOSS]) ||
+        !world_chance(world, key, AIMED_PPM, false, &bits))
+        return false;
+    const octo_time_ns drawn = 1 + octo_range(octo_mix(bits), world->swarm.election_ns / 2);
+    world->schedule.aimed = (struct octo_aimed){.source = key->actor,
+                                                .target = key->actor,
+                                                .how = kills ? KILL : POWER_LOSS,
+                                                .length_ns = world_value(world, VALUE_FOR, drawn)};
+    world_at(world, world->now + 1, OCTO_ITEM_SCHEDULE, 0, WHAT_AIMED);
+    return true;
+}
+
 /* A single link is cut: from the target to the node that reported the moment or, if that is the
  * target itself, to the next node. */
 static void links_set(const struct octo_world *world, const struct octo_aimed *aimed,

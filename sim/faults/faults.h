@@ -69,6 +69,8 @@ enum octo_fault schedule_missing(const struct octo_world *world);
 
 /* aimed_decide decides whether a fault follows the moment that the key's actor has just reached. */
 bool aimed_decide(struct octo_world *world, const struct octo_key *key);
+/* aimed_restart is like it, but the fault is a short crash of the key's actor, at once. */
+bool aimed_restart(struct octo_world *world, const struct octo_key *key);
 
 /* ---- Crashes (crashes.c) and partitions (partitions.c) --------------------------------------- */
 

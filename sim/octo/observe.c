@@ -369,7 +369,12 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
     const bool asked = event->kind == OCTO_EVENT_REQUEST || event->kind == OCTO_EVENT_SESSION ||
                        event->kind == OCTO_EVENT_READ;
     struct octo_node_view before;
+    struct held_delivery held;
 
+    if (event->kind == OCTO_EVENT_MESSAGE && feature_on(world, FEATURE_HELD_ANSWERS))
+        event = held_answer_exchange(world, host->id, event, &held);
+    if (replicas->client_drill_bits != 0)
+        client_drill_run(world);
     if (asked)
         replica->release->look(replica->node, &before);
     world->events++;

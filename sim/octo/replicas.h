@@ -21,6 +21,15 @@
 #define REPLICA_OPERATIONS 32u
 
 /* A replica is the kernel on one host. */
+#define HELD_ANSWER_BYTES 96u
+
+/* The incarnation that began at this time got this answer from its leader (held_answers.c). */
+struct held_answer {
+    octo_time_ns began;
+    uint32_t size;
+    uint8_t bytes[HELD_ANSWER_BYTES];
+};
+
 struct replica {
     const struct octo_release *release; /* All calls of the kernel go through this. */
     struct octo_node *node;             /* This is NULL while the host runs no kernel. */
@@ -34,6 +43,7 @@ struct replica {
     octo_time_ns intact_since;
     octo_time_ns asked_until;     /* By its clock, a request lets it hand over until then. */
     octo_time_ns disk_busy_until; /* See disk_bandwidth. */
+    struct held_answer held[2];
 
     /* The latest misdirected read was in segment `astray` - 1 (disk_budget.c). */
     uint32_t astray, astray_incarnation;
@@ -163,6 +173,8 @@ enum feature {
     FEATURE_FITTED_WINDOW,    /* The replication window is widened for the clients (swarm.c). */
     FEATURE_PEER_DRILLS = 27, /* See sim/octo/server/drills/drills.h for these two. */
     FEATURE_SETTING_DRILLS,
+    FEATURE_CLIENT_DRILLS, /* See sim/octo/drills/drills.h. */
+    FEATURE_HELD_ANSWERS,
 };
 
 /* This is where the strict phase stands (strict/strict.c). */
@@ -245,6 +257,8 @@ struct octo_replicas {
     uint64_t forged_bits;              /* These select the flaws (forged/). It is 0 afterwards. */
     uint32_t early_timer_every;        /* events */
     octo_time_ns load_stall_ns;        /* Loading a received snapshot stalls for this long. */
+    uint32_t held_restarts;            /* held_answers.c has caused this many. */
+    uint64_t client_drill_bits;        /* These select the drill, and are 0 once it has run. */
     uint32_t shipments, node_requests; /* Bare kernels send each other this many. */
     uint32_t kv_keys, kv_value_bytes;  /* These are the limits of kv_workload.c. */
     struct octo_limits limits;         /* These are in force before the first entry. */
@@ -365,6 +379,18 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
                                         struct octo_effects *effects);
 void replica_traced(struct octo_world *world, octo_node_id id, const struct octo_trace *trace);
 void replica_halted(struct octo_world *world, octo_node_id id, enum octo_err reason);
+
+/* client_drill_run runs the drill of FEATURE_CLIENT_DRILLS. */
+void client_drill_run(struct octo_world *world);
+
+/* held_answer_exchange returns a MESSAGE event, or an earlier answer in `delivery` in its place. */
+struct held_delivery {
+    struct octo_event event;
+    struct held_answer answer;
+};
+const struct octo_event *held_answer_exchange(struct octo_world *world, octo_node_id id,
+                                              const struct octo_event *event,
+                                              struct held_delivery *delivery);
 
 /* ---- Queries --------------------------------------------------------------------------------- */
 

@@ -248,6 +248,12 @@ static void draw_own_workloads(struct octo_world *world)
     (void)feature_drawn(world, FEATURE_OLD_CLUSTER, 8, &replicas->old_bits);
     (void)feature_drawn(world, FEATURE_FORGED_FILES, 12, &replicas->forged_bits);
     (void)feature_drawn(world, FEATURE_BAD_RESTORES, 3, &bits);
+    if (feature_drawn(world, FEATURE_CLIENT_DRILLS, 2, &bits))
+        replicas->client_drill_bits = bits | 1;
+    if ((world->swarm.on[OCTO_FAULT_KILL] || world->swarm.on[OCTO_FAULT_POWER_LOSS]) &&
+        !(world->permanent.drawn && world->permanent.fault == OCTO_FAULT_CLOCK_RUNS_AWAY) &&
+        feature_drawn(world, FEATURE_HELD_ANSWERS, 2, &bits))
+        replicas->near_reads_ppm = NEAR_READS_PPM;
     if (feature_drawn(world, FEATURE_ALL_COMMANDS, 3, &bits)) {
         world->swarm.sample = kv_workload_sample;
         replicas->kv_keys = 4u << bits % 8;

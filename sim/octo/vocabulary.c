@@ -89,7 +89,9 @@ static const char *feature_detail(uint8_t detail)
                                         "own-recovery",
                                         "fitted-window",
                                         [27] = "peer-drills",
-                                        "setting-drills"};
+                                        "setting-drills",
+                                        "client-drills",
+                                        "held-answers"};
 
     return detail < sizeof names / sizeof *names ? names[detail] : NULL;
 }

@@ -105,6 +105,13 @@ struct contract {
     octo_index applied;       /* The latest effect APPLIED named this entry. */
     uint32_t wakes;           /* This counts the times that the process has stopped waiting. */
     uint32_t idle_turns;      /* This many TURNs in a row had no effect and did not wait. */
+
+    /* The server's reports have to agree with these (operator/metrics.c). */
+    octo_time_ns began, halt_logged_at; /* The second is on the wall clock. */
+    bool halt_logged;
+    uint32_t clients_adopted, clients_refused;
+    uint32_t answers[OCTO_FATE_COUNT];
+    uint32_t iterations;
 };
 
 /* All of this is zeroed when a process starts. */

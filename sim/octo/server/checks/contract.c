@@ -1,6 +1,7 @@
 /* This checks what a server promises its host. The cluster survives most breaches of that: another
  * event makes up for a missed deadline, and a supervisor restarts a process that exits. So each is
  * judged where it happens. */
+#include "server/clients/clients.h"
 #include "sim/faults/exempt.h"
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/clients/clients.h"
@@ -9,6 +10,7 @@
 #include <stdio.h>
 
 #define PROBE_EVERY    16u   /* Every so many waits end with a TURN that nothing has asked for. */
+#define CHECK_EVERY    16u   /* The invariants are checked at every so many waits. */
 #define IDLE_TURNS_MAX 1000u /* No work takes this many TURNs in a row that have no effect. */
 
 /* ---- The loop -------------------------------------------------------------------------------- */
@@ -117,10 +119,31 @@ static void applied_judge(struct machine *machine, octo_index applied)
     machine->process.contract.applied = applied;
 }
 
+/* A server adopts a client that it refuses under the first number beyond its limit. */
+static void reported_note(struct process *process, const struct octo_server_effect *effect)
+{
+    struct contract *const contract = &process->contract;
+
+    if (process->effects == 1 && effect->kind == OCTO_SERVER_OPEN) {
+        contract->began = process->now;
+    } else if (effect->kind == OCTO_SERVER_ANSWER) {
+        contract->answers[effect->answer.fate]++;
+    } else if (effect->kind == OCTO_SERVER_LOG && strcmp(effect->log.event, "halted") == 0) {
+        contract->halt_logged = true;
+        contract->halt_logged_at = process->wall;
+    } else if (effect->kind == OCTO_SERVER_ADOPT &&
+               octo_connection_port(effect->connection) == OCTO_PORT_CLIENT) {
+        contract->clients_adopted++;
+        contract->clients_refused +=
+            effect->connection / OCTO_PORT_COUNT == process->settings.options.clients_max;
+    }
+}
+
 void contract_emitted(struct machine *machine, const struct octo_server_effect *effect)
 {
     struct process *const process = &machine->process;
 
+    reported_note(process, effect);
     if (effect->kind != OCTO_SERVER_WRITE && effect->kind != OCTO_SERVER_SEND &&
         effect->kind != OCTO_SERVER_DISK && effect->kind != OCTO_SERVER_ANSWER &&
         effect->kind != OCTO_SERVER_LOG && effect->kind != OCTO_SERVER_APPLIED)
@@ -186,6 +209,8 @@ void contract_turned(struct machine *machine, bool idle)
                SAY_NODE " spins: its deadline has passed, and its turns do nothing", machine->id);
     if (!waits)
         return;
+    if (++contract->iterations % CHECK_EVERY == 0)
+        octo_server_clients_check(process->server);
     monitor_waits(machine);
     if (process->stopping)
         shutdown_judge(machine);

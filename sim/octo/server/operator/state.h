@@ -508,6 +508,9 @@ int64_t answer_number(const char *text, const char *key, int64_t missing);
 /* answer_judge fills request->answer from the text that the server is writing, and judges it. */
 void answer_judge(struct octo_world *world, struct request *request, const char *text);
 void status_judge(struct octo_world *world, struct request *request, const char *text);
+/* metrics_judge compares that answer with the metrics. The node has a kernel, with this report. */
+void metrics_judge(struct octo_world *world, const struct request *request, const char *status,
+                   const struct octo_node_report *report);
 
 /* deadlines_judge judges how long the open requests and the shutdowns have taken. It returns false
  * if there are none. */

@@ -4,10 +4,9 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define ROW_BYTES     256u
-#define METRICS_BYTES 32768u
+#define METRICS_EVERY 2u /* Inspections are many, so only some also look at the metrics. */
 
 /* Returns true if the first value with this key is that string, or that word without quotes. */
 static bool says(const char *text, const char *key, const char *value)
@@ -84,95 +83,35 @@ static void rows_judge(struct octo_world *world, const struct request *request, 
         request_fail(world, request, "leaves out a member");
 }
 
-/* Returns the value of a metric without labels, or -1. */
-static int64_t metric_of(const char *page, const char *name)
-{
-    const size_t length = strlen(name);
-
-    for (const char *at = page; (at = strstr(at + 1, name)) != NULL;) {
-        if (at[-1] == '\n' && at[length] == ' ')
-            return strtoll(at + length, NULL, 10);
-    }
-    return -1;
-}
-
-/* These have no counterpart in the kernel, but monitoring depends on them. */
-static void presence_judge(struct octo_world *world, const struct request *request,
-                           const char *text, const char *page)
-{
-    static const char *const keys[] = {
-        "\"version\":",   "\"pid\":",     "\"cluster\":",    "\"machine\":", "\"uptime_ms\":",
-        "\"elections\":", "\"clients\":", "\"disk_syncs\":", "\"commits\":", "\"last_halt\":"};
-    static const char *const metrics[] = {"\nocto_role{",
-                                          "\nocto_recovering",
-                                          "\nocto_elections_started_total",
-                                          "\nocto_election_causes_total{",
-                                          "\nocto_elections_won_total",
-                                          "\nocto_leads_lost_total{",
-                                          "\nocto_requests_total{",
-                                          "\nocto_sessions_max",
-                                          "\nocto_disk_state{",
-                                          "\nocto_disk_sync_seconds_count",
-                                          "\nocto_commit_seconds_count",
-                                          "\nocto_build_info{"};
-    static const char *const twins[][2] = {{"restarts", "octo_restarts_total"},
-                                           {"machine_version", "octo_machine_version"},
-                                           {"machine_code_version", "octo_machine_code_version"},
-                                           {"disk_errors", "octo_disk_errors_total"},
-                                           {"disk_waiting", "octo_disk_operations_waiting"}};
-
-    for (uint32_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-        if (strstr(text, keys[i]) == NULL)
-            request_fail(world, request, "leaves out %s", keys[i]);
-    }
-    for (uint32_t i = 0; i < sizeof metrics / sizeof *metrics; i++) {
-        if (strstr(page, metrics[i]) == NULL)
-            request_fail(world, request, "has no metric %s", metrics[i] + 1);
-    }
-    for (uint32_t i = 0; i < sizeof twins / sizeof *twins; i++) {
-        if (answer_number(text, twins[i][0], -2) != metric_of(page, twins[i][1]))
-            request_fail(world, request, "disagrees with its metric %s", twins[i][1]);
-    }
-}
-
-/* The metrics have to say the same. They are left out of inspections, which are many. */
 static void numbers_judge(struct octo_world *world, const struct request *request, const char *text,
                           const struct octo_node_view *view, const struct octo_node_report *report)
 {
     const octo_node_id machine = request->command.machine;
     const struct {
-        const char *key, *metric;
+        const char *key;
         uint64_t value;
     } fields[] = {
-        {"node", NULL, replicas_of(world)->ids[machine]},
-        {"leader", "octo_leader_node", view->leader},
-        {"term", "octo_term", view->term},
-        {"last", "octo_log_last_index", view->last},
-        {"durable", "octo_log_durable_index", view->durable},
-        {"commit", "octo_commit_index", view->commit},
-        {"applied", "octo_applied_index", view->applied},
-        {"snapshot", "octo_snapshot_index", view->snapshot},
-        {"memory_max", NULL, cluster_settings(world, machine)->options.memory_bytes},
-        {"lost_below", NULL, view->floor_index},
-        {"sessions", "octo_sessions", report->sessions},
-        {"keys", "octo_keys", report->things},
-        {"memory", "octo_memory_used_bytes", report->things_bytes},
+        {"node", replicas_of(world)->ids[machine]},
+        {"leader", view->leader},
+        {"term", view->term},
+        {"last", view->last},
+        {"durable", view->durable},
+        {"commit", view->commit},
+        {"applied", view->applied},
+        {"snapshot", view->snapshot},
+        {"memory_max", cluster_settings(world, machine)->options.memory_bytes},
+        {"lost_below", view->floor_index},
+        {"sessions", report->sessions},
+        {"keys", report->things},
+        {"memory", report->things_bytes},
     };
-    char page[METRICS_BYTES];
-    struct octo_buffer out = {.bytes = (uint8_t *)page, .capacity = sizeof page};
 
-    if (!request->command.inspects) {
-        octo_server_metrics_page(cluster_server(world, machine), &out);
-        presence_judge(world, request, text, page);
-    }
     for (uint32_t i = 0; i < sizeof fields / sizeof *fields; i++) {
         const int64_t value = (int64_t)fields[i].value;
         const int64_t shown = answer_number(text, fields[i].key, -1);
         if (shown != value)
             request_fail(world, request, "shows %s %" PRId64 ", but its kernel has %" PRId64,
                          fields[i].key, shown, value);
-        if (out.size > 0 && fields[i].metric != NULL && metric_of(page, fields[i].metric) != value)
-            request_fail(world, request, "disagrees with its metric %s", fields[i].metric);
     }
 }
 
@@ -189,6 +128,8 @@ static void kernel_judge(struct octo_world *world, const struct request *request
     octo_server_look(cluster_server(world, machine), &server);
     report.sessions -= octo_node_sessions_expired(kernel, server.now);
     numbers_judge(world, request, text, &view, &report);
+    if (!request->command.inspects || world->events % METRICS_EVERY == 0)
+        metrics_judge(world, request, text, &report);
     if (!says(text, "role", octo_role_text(view.role)))
         request_fail(world, request, "does not show its role, %s", octo_role_text(view.role));
     if (!says(text, "disk", disk_text(report.disk)))
