@@ -77,6 +77,8 @@ static void trace_follow(struct octo_server *server, const struct octo_trace *tr
         server_diagnostics_role(server, trace);
     if (trace->kind == OCTO_TRACE_READY) /* The boot may have made repairs. */
         server->diagnostics.due = server->now;
+    if (trace->kind == OCTO_TRACE_READY) /* An earlier kernel may have applied more. */
+        server->admin.readiness.term = 0;
     if (trace->kind == OCTO_TRACE_SNAPSHOT_FAILED)
         admin_snapshots_failed(&server->admin.snapshots, (enum octo_err) - (int)trace->words[1]);
     if (trace->kind == OCTO_TRACE_COMMIT)
