@@ -354,8 +354,10 @@ void ship_receiving_done(struct octo_ship *ship, uint32_t job, bool good)
     while (receiving->oldest < receiving->base &&
            (receiving->busy & buffer_bit(ship, receiving->oldest)) == 0)
         receiving->oldest++;
-    /* A quarter of the window has opened, and the sender may be waiting for that. */
-    if (space_end(ship, receiving) >= receiving->told_limit + (ship->options.window_pieces + 3) / 4)
+    /* The sender may be waiting until a quarter of the window has opened, or all that is left. */
+    const uint64_t quarter = receiving->told_limit + (ship->options.window_pieces + 3) / 4;
+    const uint64_t end = space_end(ship, receiving);
+    if (end >= quarter || (end == receiving->count && end > receiving->told_limit))
         receiving->tell = true;
 }
 
