@@ -1,6 +1,5 @@
 /* These are the checks that the world asks of Octo's engines. Most of them call the oracles. */
 #include "oracle/raft/raft.h"
-#include "sim/octo/forged/forged.h"
 #include "sim/octo/server/cluster.h"
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/strict/strict.h"
@@ -158,19 +157,6 @@ static void probes(const struct octo_world *world, uint64_t counts[OCTO_MARK_COU
     }
 }
 
-/* This comes last, because a violation in the run itself is the more useful verdict. */
-static bool forgeries_judge(struct octo_world *world)
-{
-    const uint64_t bits = replicas_of(world)->forged_bits;
-    char why[OCTO_WHY_BYTES];
-
-    replicas_of(world)->forged_bits = 0;
-    if (bits == 0 || forged_round(bits, why, sizeof why))
-        return true;
-    world_break(world, OCTO_PROPERTY_ASSERT, "a forged directory has %s", why);
-    return false;
-}
-
 static bool check_end(struct octo_world *world, bool rests)
 {
     struct octo_replicas *const replicas = replicas_of(world);
@@ -190,7 +176,7 @@ static bool check_end(struct octo_world *world, bool rests)
     probes(world, counts);
     return latency_judge(world, counts) &&
            octo_oracles_finish(replicas->oracles, world->events, nodes, &replicas->images) &&
-           repairs_explained(world) && (!rests || forgeries_judge(world));
+           repairs_explained(world) && rules_kept(world) && (!rests || drills_pass(world));
 }
 
 static void healing_began(struct octo_world *world)

@@ -373,8 +373,6 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
 
     if (event->kind == OCTO_EVENT_MESSAGE && feature_on(world, FEATURE_HELD_ANSWERS))
         event = held_answer_exchange(world, host->id, event, &held);
-    if (replicas->client_drill_bits != 0)
-        client_drill_run(world);
     if (asked)
         replica->release->look(replica->node, &before);
     world->events++;
@@ -382,7 +380,7 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
     replicas->stepping = effects;
     const enum octo_sim_share share = world_share(world, OCTO_SHARE_KERNEL);
     guard_node(host->id);
-    replica->release->step(replica->node, event, effects);
+    rules_step(world, host->id, event, effects);
     guard_node(0);
     world_share(world, share);
     replicas->stepping = NULL;

@@ -20,7 +20,6 @@
 
 #define REPLICA_OPERATIONS 32u
 
-/* A replica is the kernel on one host. */
 #define HELD_ANSWER_BYTES 96u
 
 /* The incarnation that began at this time got this answer from its leader (held_answers.c). */
@@ -30,6 +29,7 @@ struct held_answer {
     uint8_t bytes[HELD_ANSWER_BYTES];
 };
 
+/* A replica is the kernel on one host. */
 struct replica {
     const struct octo_release *release; /* All calls of the kernel go through this. */
     struct octo_node *node;             /* This is NULL while the host runs no kernel. */
@@ -166,15 +166,13 @@ enum feature {
     FEATURE_BURST, /* This is a kind of FEATURE_OVERLOAD, which is then on as well. */
     FEATURE_VARIED_SETTINGS,
     FEATURE_OLD_CLUSTER,
-    FEATURE_FORGED_FILES, /* See forged/forged.h. */
-    FEATURE_BAD_RESTORES, /* See server/backups/mistakes.c. */
-    FEATURE_SECOND_MACHINE = 24,
-    FEATURE_OWN_RECOVERY,     /* See replicas_recover. */
-    FEATURE_FITTED_WINDOW,    /* The replication window is widened for the clients (swarm.c). */
-    FEATURE_PEER_DRILLS = 27, /* See sim/octo/server/drills/drills.h for these two. */
-    FEATURE_SETTING_DRILLS,
-    FEATURE_CLIENT_DRILLS, /* See sim/octo/drills/drills.h. */
+    FEATURE_DRILLS,        /* See drills/drills.h. */
+    FEATURE_BAD_RESTORES,  /* See server/backups/mistakes.c. */
+    FEATURE_INSTALL_WAITS, /* See transfers_attract. */
     FEATURE_HELD_ANSWERS,
+    FEATURE_SECOND_MACHINE = 24,
+    FEATURE_OWN_RECOVERY,  /* See replicas_recover. */
+    FEATURE_FITTED_WINDOW, /* The replication window is widened for the clients (swarm.c). */
 };
 
 /* This is where the strict phase stands (strict/strict.c). */
@@ -250,15 +248,12 @@ struct octo_replicas {
     uint32_t snapshot_asks_ppm;    /* This share of the requests also asks for a snapshot. */
     uint32_t near_reads_ppm;       /* This share of the clients reads at a fixed node. */
     octo_time_ns lead_asked_ns[2]; /* These are the intervals of transfers and campaigns, or 0. */
-    uint64_t peer_drill_bits, setting_drill_bits;
-    uint32_t features;                 /* This is a set of enum feature. */
-    uint64_t overload_bits;            /* These select the kind of overload (overload.c). */
-    uint64_t old_bits;                 /* These select the first counters (old_cluster.c). */
-    uint64_t forged_bits;              /* These select the flaws (forged/). It is 0 afterwards. */
-    uint32_t early_timer_every;        /* events */
-    octo_time_ns load_stall_ns;        /* Loading a received snapshot stalls for this long. */
-    uint32_t held_restarts;            /* held_answers.c has caused this many. */
-    uint64_t client_drill_bits;        /* These select the drill, and are 0 once it has run. */
+    uint32_t features;             /* This is a set of enum feature. */
+    uint64_t overload_bits;        /* These select the kind of overload (overload.c). */
+    uint64_t old_bits;             /* These select the first counters (old_cluster.c). */
+    uint32_t early_timer_every;    /* events */
+    octo_time_ns load_stall_ns;    /* Loading a received snapshot stalls for this long. */
+    uint32_t held_restarts;        /* held_answers.c has caused this many. */
     uint32_t shipments, node_requests; /* Bare kernels send each other this many. */
     uint32_t kv_keys, kv_value_bytes;  /* These are the limits of kv_workload.c. */
     struct octo_limits limits;         /* These are in force before the first entry. */
@@ -276,6 +271,13 @@ struct octo_replicas {
     enum octo_mark unexplained;
     uint64_t double_rot[4]; /* The latest double rot had this time, node, segment and sector. */
     octo_index catch_up_to; /* This was committed when the clients had finished, or it is 0. */
+    uint64_t drill_bits;    /* These select the drills, and are 0 once those have run. */
+    /* This is the first rule that a step has broken, unless `text` is NULL (rules.c). */
+    struct broken_rule {
+        const char *text;
+        octo_node_id node;
+        uint64_t event;
+    } broken_rule;
     struct client_locks locks;
     struct moments moments;
     struct latencies latencies;
@@ -380,8 +382,8 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
 void replica_traced(struct octo_world *world, octo_node_id id, const struct octo_trace *trace);
 void replica_halted(struct octo_world *world, octo_node_id id, enum octo_err reason);
 
-/* client_drill_run runs the drill of FEATURE_CLIENT_DRILLS. */
-void client_drill_run(struct octo_world *world);
+/* drills_pass runs the drills of FEATURE_DRILLS once. A failure is recorded as a violation. */
+bool drills_pass(struct octo_world *world);
 
 /* held_answer_exchange returns a MESSAGE event, or an earlier answer in `delivery` in its place. */
 struct held_delivery {
@@ -498,6 +500,18 @@ void disk_rules_look(struct octo_world *world, octo_node_id id, const struct oct
 /* transfers_look follows a step of a kernel, and judges the snapshots that it sends. */
 void transfers_look(struct octo_world *world, octo_node_id id, const struct octo_event *event,
                     const struct octo_effects *effects);
+
+/* With FEATURE_INSTALL_WAITS, transfers_awaited returns true for a follower that lacks entries
+ * which its leader has compacted. transfers_attract returns such a node for the first attempt of a
+ * client's operation, and otherwise 0. */
+bool transfers_awaited(const struct octo_world *world, octo_node_id id);
+octo_node_id transfers_attract(const struct octo_world *world, uint32_t number);
+
+/* rules_step steps a kernel, and may check that step. rules_kept returns false, and records a
+ * violation, if a step has broken a rule. */
+void rules_step(struct octo_world *world, octo_node_id id, const struct octo_event *event,
+                struct octo_effects *effects);
+bool rules_kept(struct octo_world *world);
 
 /* quorum_follow follows a step of a kernel, and judges a leader that hears no majority. */
 void quorum_follow(struct octo_world *world, octo_node_id id, const struct octo_event *event,

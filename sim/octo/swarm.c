@@ -246,10 +246,9 @@ static void draw_own_workloads(struct octo_world *world)
     uint64_t bits;
 
     (void)feature_drawn(world, FEATURE_OLD_CLUSTER, 8, &replicas->old_bits);
-    (void)feature_drawn(world, FEATURE_FORGED_FILES, 12, &replicas->forged_bits);
     (void)feature_drawn(world, FEATURE_BAD_RESTORES, 3, &bits);
-    if (feature_drawn(world, FEATURE_CLIENT_DRILLS, 2, &bits))
-        replicas->client_drill_bits = bits | 1;
+    if (feature_drawn(world, FEATURE_DRILLS, 2, &bits))
+        replicas->drill_bits = bits | 1;
     if ((world->swarm.on[OCTO_FAULT_KILL] || world->swarm.on[OCTO_FAULT_POWER_LOSS]) &&
         !(world->permanent.drawn && world->permanent.fault == OCTO_FAULT_CLOCK_RUNS_AWAY) &&
         feature_drawn(world, FEATURE_HELD_ANSWERS, 2, &bits))
@@ -268,8 +267,6 @@ static void draw_own_workloads(struct octo_world *world)
         latency_prepare(world, bits);
     if (runs_servers(world)) {
         (void)feature_drawn(world, FEATURE_DIALOGS, 3, &bits);
-        (void)feature_drawn(world, FEATURE_PEER_DRILLS, 8, &replicas->peer_drill_bits);
-        (void)feature_drawn(world, FEATURE_SETTING_DRILLS, 3, &replicas->setting_drill_bits);
         return;
     }
     if (feature_drawn(world, FEATURE_EARLY_TIMERS, 2, &bits))
@@ -327,6 +324,16 @@ static void draw_machine(struct octo_world *world)
         replicas_of(world)->features |= 1u << FEATURE_OWN_RECOVERY;
 }
 
+/* A read waits at a server that is behind only if followers serve reads. */
+static void draw_install_waits(struct octo_world *world)
+{
+    uint64_t bits;
+
+    if (feature_drawn(world, FEATURE_INSTALL_WAITS, runs_servers(world) ? 2 : 1, &bits) &&
+        runs_servers(world) && !world->permanent.drawn)
+        replicas_of(world)->near_reads_ppm = NEAR_READS_PPM;
+}
+
 static void draw_features(struct octo_world *world)
 {
     uint64_t bits;
@@ -340,6 +347,7 @@ static void draw_features(struct octo_world *world)
         feature_drawn(world, FEATURE_SLOW_INSTALLS, 2, &bits))
         replicas_of(world)->load_stall_ns =
             USUAL_ELECTION_NS + octo_range(bits, 5 * USUAL_ELECTION_NS);
+    draw_install_waits(world);
     if (feature_drawn(world, FEATURE_AIMED, 2, &bits))
         moments_draw(world, bits);
     world->swarm.nearly_full = world->swarm.on[OCTO_FAULT_DISK_FULL] &&

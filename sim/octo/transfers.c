@@ -2,6 +2,7 @@
  * dropped the log after the first, and with a large state the follower may never catch up. */
 #include "sim/faults/exempt.h"
 #include "sim/octo/replicas.h"
+#include "sim/workload/clients.h"
 
 static bool is_response(enum octo_message_type type)
 {
@@ -198,4 +199,27 @@ void transfers_look(struct octo_world *world, octo_node_id id, const struct octo
             octo_message_peek(effect->send.bytes, effect->send.size, &name))
             chunk_sent(world, id, event->now, effect, &name);
     }
+}
+
+bool transfers_awaited(const struct octo_world *world, octo_node_id id)
+{
+    struct octo_node_view view, leading;
+
+    if (!feature_on(world, FEATURE_INSTALL_WAITS) || world->strict || world->permanent.begun ||
+        !replica_look(world, id, &view) || view.role != OCTO_ROLE_FOLLOWER || view.leader == 0)
+        return false;
+    const octo_node_id leader = octo_oracles_node(replicas_of(world)->oracles, view.leader);
+    return leader != 0 && replica_look(world, leader, &leading) && view.last < leading.base;
+}
+
+/* An installation is short, and clients have left a node that was away. So they are sent there. */
+octo_node_id transfers_attract(const struct octo_world *world, uint32_t number)
+{
+    if (!feature_on(world, FEATURE_INSTALL_WAITS) || world->clients->clients[number].attempt != 1)
+        return 0;
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (!world->hosts[id].held && transfers_awaited(world, id))
+            return id;
+    }
+    return 0;
 }

@@ -83,15 +83,13 @@ static const char *feature_detail(uint8_t detail)
                                         "distant-burst",
                                         "varied-settings",
                                         "old-cluster",
-                                        "forged-files",
+                                        "drills",
                                         "bad-restores",
+                                        "install-waits",
+                                        "held-answers",
                                         [24] = "second-machine",
                                         "own-recovery",
-                                        "fitted-window",
-                                        [27] = "peer-drills",
-                                        "setting-drills",
-                                        "client-drills",
-                                        "held-answers"};
+                                        "fitted-window"};
 
     return detail < sizeof names / sizeof *names ? names[detail] : NULL;
 }

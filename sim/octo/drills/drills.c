@@ -1,44 +1,86 @@
 #include "sim/octo/drills/drills.h"
 
+#include "sim/base/host_memory.h"
+#include "sim/base/panic.h"
+#include "sim/octo/replicas.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
 #define DRILL_BYTES (4u << 20)
+
+/* The more a drill costs, the rarer it is. */
+static const struct kind {
+    const char *part;
+    uint32_t one_in;
+    void (*run)(struct drill *drill);
+} KINDS[] = {
+    {"messages", 2, drill_of_wire},        {"members", 2, drill_of_members},
+    {"shipping", 2, drill_of_shipping},    {"forged files", 6, drill_of_files},
+    {"settings", 3, drill_of_options},     {"texts", 3, drill_of_texts},
+    {"tables", 3, drill_of_tables},        {"the transport", 8, drill_of_transport},
+    {"peers", 8, drill_of_peers},          {"the store", 2, drill_of_store},
+    {"the workload", 6, drill_of_sampler}, {"Redis connections", 3, drill_of_protocol},
+};
+
+void *drill_alloc(struct drill *drill, size_t size)
+{
+    void *const block = octo_arena_alloc(&drill->arena, size);
+
+    octo_assert(block != NULL);
+    return block;
+}
 
 struct octo_buffer drill_buffer(struct drill *drill, uint32_t capacity)
 {
-    uint8_t *const bytes = octo_arena_alloc(&drill->arena, capacity);
-
-    octo_assert(bytes != NULL);
-    return (struct octo_buffer){.bytes = bytes, .capacity = capacity};
+    return (struct octo_buffer){.bytes = drill_alloc(drill, capacity), .capacity = capacity};
 }
 
-void drill_require(struct drill *drill, bool kept, const char *rule)
+/* This is not inlined, because a function that calls setjmp keeps little in registers. */
+__attribute__((noinline)) static bool passes(const struct kind *kind, struct drill *drill)
 {
-    if (kept || drill->world->over)
-        return;
-    world_break(drill->world, OCTO_PROPERTY_MACHINE, "the key-value store, tested by itself, %s",
-                rule);
-    drill->world->over = true;
+    jmp_buf jump;
+
+    if (setjmp(jump) != 0)
+        return false;
+    panic_arm(&jump);
+    kind->run(drill);
+    return true;
 }
 
-struct octo_machine_context drill_store_init(struct octo_buffer memory)
+static void report(struct octo_world *world, const struct kind *kind, const struct drill *drill)
 {
-    struct octo_machine_context context = {.allocator =
-                                               octo_allocator_init(memory.bytes, memory.capacity),
-                                           .version = octo_machine_kv.version,
-                                           .machine = &octo_machine_kv};
-    const enum octo_err err = octo_machine_kv.init(&context);
+    char which[OCTO_WHY_BYTES] = "";
 
-    octo_assert(err == OCTO_ERR_OK);
-    return context;
+    if (drill->what != NULL)
+        (void)snprintf(which, sizeof which, ", with %s (case %u)", drill->what, drill->row);
+    world_break(world, OCTO_PROPERTY_ASSERT, "a drill of %s fails: %s" SAY_DETAIL("%s"), kind->part,
+                panic_text(), which);
 }
 
-void client_drill_run(struct octo_world *world)
+/* A drill is no part of a world's state, and so takes no memory from it. */
+bool drills_pass(struct octo_world *world)
 {
-    static void (*const drills[])(struct drill *) = {drill_of_store,    drill_of_store,
-                                                     drill_of_store,    drill_of_protocol,
-                                                     drill_of_protocol, drill_of_sampler};
-    struct drill drill = {world, world->arena, replicas_of(world)->client_drill_bits};
+    const uint64_t bits = replicas_of(world)->drill_bits;
+    jmp_buf *const outer = panic_armed();
+    bool passed = true;
 
-    replicas_of(world)->client_drill_bits = 0;
-    if (drill.arena.size - drill.arena.used >= DRILL_BYTES)
-        PICK(&drill, drills)(&drill);
+    if (bits == 0)
+        return true;
+    replicas_of(world)->drill_bits = 0;
+    void *const memory = aligned_alloc(64, DRILL_BYTES);
+    host_memory_require(memory != NULL);
+    for (uint32_t i = 0; passed && i < LENGTH(KINDS); i++) {
+        struct drill drill = {.bits = octo_mix(bits + i)};
+        if (drill_draw(&drill, KINDS[i].one_in) != 0)
+            continue;
+        octo_arena_init(&drill.arena, memory, DRILL_BYTES);
+        passed = passes(&KINDS[i], &drill);
+        panic_arm(outer);
+        if (!passed)
+            report(world, &KINDS[i], &drill);
+        octo_memory_unpoison(memory, drill.arena.used);
+    }
+    free(memory);
+    return passed;
 }

@@ -102,6 +102,9 @@ static octo_node_id target_choose(struct octo_world *world, uint32_t number)
 
     if (world->strict && (client->attempt == 1 || client->hint == 0))
         return world->clients->probe.node;
+    const octo_node_id behind = client->reads ? transfers_attract(world, number) : 0;
+    if (behind != 0)
+        return behind;
     if (client->reads && client->attempt == 1 && leadership_follower_reads(world, number))
         return 1 + number % nodes;
     if (client->hint != 0)

@@ -260,7 +260,7 @@ static void read_arrives(struct octo_world *world, uint32_t slot)
     struct octo_event event = {
         .kind = OCTO_EVENT_READ,
         .read = {.id = packet->session << READ_SLOT_BITS | (slot + 1),
-                 .anywhere = world->strict ||
+                 .anywhere = world->strict || transfers_awaited(world, packet->node) ||
                              leadership_follower_reads(world, client_number(packet->session))},
     };
 

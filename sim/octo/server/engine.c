@@ -1,6 +1,5 @@
 /* This is the engine of whole servers: each node is a process that runs server/server.h. */
 #include "sim/octo/server/clients/clients.h"
-#include "sim/octo/server/drills/drills.h"
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/state.h"
 #include "sim/workload/clients.h"
@@ -97,23 +96,6 @@ void cluster_observe(struct octo_world *world, const struct cluster_observer *ob
     servers->observers[servers->observer_count++] = observer;
 }
 
-static void engine_start(struct octo_world *world, octo_node_id id)
-{
-    struct octo_replicas *const replicas = replicas_of(world);
-
-    if (!replicas->server->drilled && feature_on(world, FEATURE_SETTING_DRILLS)) {
-        options_drill(replicas->setting_drill_bits);
-        texts_drill(replicas->setting_drill_bits);
-        tables_drill(replicas->setting_drill_bits);
-    }
-    if (!replicas->server->drilled && feature_on(world, FEATURE_PEER_DRILLS)) {
-        transport_drill(replicas->peer_drill_bits);
-        peers_drill(replicas->peer_drill_bits);
-    }
-    replicas->server->drilled = true;
-    supervisor_start(world, id);
-}
-
 static uint64_t engine_item_identity(const struct octo_world *world, const struct octo_item *item)
 {
     (void)world;
@@ -135,7 +117,7 @@ const struct world_engine octo_engine_server = {
     .configure = engine_configure,
     .create = engine_create,
     .survives = engine_survives,
-    .start = engine_start,
+    .start = supervisor_start,
     .stop = supervisor_stop,
     .timer = process_timer,
     .disk_done = process_disk_done,

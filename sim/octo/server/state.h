@@ -6,7 +6,6 @@
  *     host/        what the shim does for a real server: processes, connections, memory
  *     clients/     Redis clients, library calls, overloads, intruders and clones
  *     checks/      what a server promises its host, its peers and its clients
- *     drills/      wrong settings and peers, for parts of the server outside of the world
  *     operator/    the procedures of the manual
  *     backups/     init, backup, restore and recover
  */
@@ -224,7 +223,6 @@ struct server_engine {
     struct flow *flows;
     struct clone *clone; /* This is NULL in a run without clones. */
     bool redis, listens;
-    bool drilled;            /* The drills of the run, if any, are over. */
     bool directory_faults;   /* The run has the faults of host/directory.h. */
     bool names;              /* The addresses of peers are host names. */
     bool obsolete_addresses; /* Each name has an obsolete address before the right one. */

@@ -175,6 +175,12 @@ bool client_machine_choose(struct octo_world *world, uint32_t number)
         client->target = world->clients->probe.node;
         return machine_serves(world, client->target);
     }
+    const octo_node_id receiver = transfers_attract(world, number);
+    if (receiver != 0 && machine_serves(world, receiver)) {
+        client->target = receiver;
+        state->moves = false;
+        return true;
+    }
     /* The list begins behind the previous choice, and omits that if it has failed the client. */
     for (uint32_t i = 0; i < nodes; i++) {
         const octo_node_id machine = 1 + (client->target + i) % nodes;
@@ -208,14 +214,14 @@ void client_postpone(struct octo_world *world, uint32_t number)
     client_back_off(world, number);
 }
 
-/* A probe does not use the connection or the node of the client's last operation. */
-static void probe_aim(struct octo_world *world, uint32_t number)
+/* The operation goes to this machine, and not over the connection of the client's last one. */
+static void operation_aim(struct octo_world *world, uint32_t number, octo_node_id machine)
 {
     struct server_clients *const clients = server_clients_of(world);
     struct redis_connection *const current = clients->current[number / clients->sharing];
 
     state_of(world, number)->moves = true;
-    if (current != NULL && current->machine != world->clients->probe.node)
+    if (current != NULL && current->machine != machine)
         redis_close(world, current, SOCKET_CLOSE);
 }
 
@@ -228,7 +234,10 @@ static void operation_send(struct octo_world *world, uint32_t number)
     client->state = CLIENT_WAITING;
     client_timer(world, number, OCTO_NEVER);
     if (world->strict)
-        probe_aim(world, number);
+        operation_aim(world, number, world->clients->probe.node);
+    const octo_node_id behind = transfers_attract(world, number);
+    if (behind != 0 && server_clients_of(world)->sharing == 1)
+        operation_aim(world, number, behind);
     /* If a user's service listens, every other client is remote. */
     if (cluster_speaks_redis(world) || (cluster_listens(world) && number % 2 == 0))
         redis_send(world, number);

@@ -84,7 +84,10 @@ void watcher_consider(struct octo_world *world, uint32_t number, const struct oc
 
     /* It must not take one of very few connections from the clients. */
     if (watcher->connection != NULL || options->clients_max <= 2 * world->clients->count + 2 ||
-        !client_decides(world, number, CONNECTION_WATCH, server_clients_of(world)->watch_ppm,
+        !client_decides(world, number, CONNECTION_WATCH,
+                        transfers_awaited(world, world->clients->clients[number].target)
+                            ? 1000000
+                            : server_clients_of(world)->watch_ppm,
                         &bits))
         return;
     watcher->connection = redis_open(world, number);
@@ -166,7 +169,8 @@ void watcher_stepped(struct octo_world *world, octo_node_id machine,
 
     for (uint32_t i = 0; watches(watcher, machine) && i < effects->count; i++) {
         if (effects->items[i].kind == OCTO_EFFECT_TRACE &&
-            effects->items[i].trace.kind == OCTO_TRACE_APPLY)
+            (effects->items[i].trace.kind == OCTO_TRACE_APPLY ||
+             effects->items[i].trace.kind == OCTO_TRACE_SNAPSHOT_INSTALLED))
             watcher->unchecked = true;
         /* Nobody can query that state now. The bound for a node without a leader applies. */
         if (effects->items[i].kind == OCTO_EFFECT_HALT)

@@ -1,6 +1,6 @@
 /* The options have the defaults and the ranges that server/options.h states. A complaint begins
  * with the name of the wrong one, and a reload names those that it ignores. */
-#include "sim/octo/server/drills/drills.h"
+#include "sim/octo/drills/server/bench.h"
 
 #include <stddef.h>
 
@@ -110,17 +110,18 @@ static void number_try(const struct number *number, uint64_t value)
             ignored_expect(options, ignored); \
     } while (0)
 
-static void nodes_drill(uint64_t bits)
+static void nodes_drill(struct drill *drill)
 {
     struct setup setup;
     struct octo_shim_options *const options = &setup.options;
-    struct octo_shim_node *const other = &setup.nodes[2 * roll(&bits, 2)], *own = &setup.nodes[1];
+    struct octo_shim_node *const other = &setup.nodes[2 * drill_draw(drill, 2)],
+                                 *own = &setup.nodes[1];
 
     TRY("directory", NULL, options->directory = NULL);
     TRY("directory", NULL, options->directory = "");
     TRY(NULL, "directory", options->directory = "e");
     TRY("cluster-id", NULL, options->cluster_id = 0);
-    TRY(NULL, "cluster-id", options->cluster_id = bits | 2);
+    TRY(NULL, "cluster-id", options->cluster_id = drill->bits | 2);
     TRY("node-id", NULL, options->node_id = 4);
     TRY("nodes: needed", NULL, options->nodes = NULL);
     TRY("nodes: needed", NULL, options->node_count = 0);
@@ -146,7 +147,7 @@ static void nodes_drill(uint64_t bits)
         options->node_count = 1, own->public_key[31] = 0);
 }
 
-static void others_drill(uint64_t bits)
+static void others_drill(struct drill *drill)
 {
     char longest[514] = "";
     struct setup setup;
@@ -177,11 +178,11 @@ static void others_drill(uint64_t bits)
 
     struct octo_machine *const machine = &setup.machine;
     const char *const wrong[] = {NULL, "", "A", longest + 513 - 65, octo_machine_kv.name};
-    for (uint32_t i = 0; i < COUNT_OF(wrong); i++)
+    for (uint32_t i = 0; i < LENGTH(wrong); i++)
         TRY("machine", NULL, options->machine = machine, machine->name = wrong[i]);
     TRY(NULL, NULL, options->machine = machine, machine->name = longest + 513 - 64);
     TRY("memory-bytes", NULL, options->machine = machine, options->memory_bytes = 16 * MIB - 1);
-    const uint32_t lacks = roll(&bits, 5);
+    const uint32_t lacks = drill_draw(drill, 5);
     TRY("machine: \"a\" lacks", NULL, options->machine = machine, machine->name = "a",
         machine->init = lacks == 0 ? NULL : machine->init,
         machine->apply = lacks == 1 ? NULL : machine->apply,
@@ -190,18 +191,18 @@ static void others_drill(uint64_t bits)
         machine->digest = lacks == 4 ? NULL : machine->digest);
 }
 
-void options_drill(uint64_t bits)
+void drill_of_options(struct drill *drill)
 {
-    for (const struct number *number = numbers; number < numbers + COUNT_OF(numbers); number++) {
+    for (const struct number *number = numbers; number < numbers + LENGTH(numbers); number++) {
         const uint64_t values[] = {0,
                                    number->usual,
                                    number->least - (number->least != 0),
                                    number->least,
                                    number->most,
                                    number->most + 1};
-        for (uint32_t i = 0; i < COUNT_OF(values); i++)
+        for (uint32_t i = 0; i < LENGTH(values); i++)
             number_try(number, values[i]);
     }
-    nodes_drill(bits);
-    others_drill(bits);
+    nodes_drill(drill);
+    others_drill(drill);
 }

@@ -1,4 +1,5 @@
-/* What the files of a round share.
+/* Kernels boot from small directories that the simulator has written itself, with flaws whose
+ * outcome docs/formats.md states. The drill tries each flaw once.
  *
  *     host.c       the directory in memory, and the kernel and the inspection that read it
  *     write.c      writes the formats, without the kernel's code
@@ -6,19 +7,17 @@
  *     headers.c    flaws of the identity, the vote and the file `commit`
  *     snapshots.c  flaws of snapshots and backups
  */
-#ifndef OCTO_SIM_OCTO_FORGED_STATE_H
-#define OCTO_SIM_OCTO_FORGED_STATE_H
+#ifndef OCTO_SIM_OCTO_DRILLS_FORGED_STATE_H
+#define OCTO_SIM_OCTO_DRILLS_FORGED_STATE_H
 
 #include "server/backup/backup.h"
-#include "sim/decision.h"
-#include "sim/octo/forged/forged.h"
+#include "sim/octo/drills/drills.h"
 
 #define GRAIN       512u  /* Every directory was formatted with this sector size. */
 #define FILE_BYTES  8192u /* This is the size of a segment, and no file is longer. */
 #define FILES_MAX   40u
 #define RECORDS_MAX 128u
 #define TOO_HIGH    (OCTO_FORMAT_NUMBER_MAX + 1)
-#define COUNT(a)    (sizeof(a) / sizeof *(a))
 
 struct forged_file {
     struct octo_file name; /* The kind is NONE if there is no such file. */
@@ -53,11 +52,7 @@ enum misreads {
 };
 
 struct forgery {
-    uint64_t bits;
-    char *why;
-    size_t why_bytes;
-    const char *what; /* This names the flaws that are being tried, */
-    uint32_t row;     /* and this one of them. */
+    struct drill *drill;
     uint8_t *block, *scratch;
 
     /* forge_begin resets the rest. */
@@ -82,16 +77,9 @@ struct forgery {
     struct forged_file files[FILES_MAX];
 };
 
-static inline uint64_t forged_draw(struct forgery *forgery, uint64_t range)
-{
-    forgery->bits = octo_mix(forgery->bits + 1);
-    return octo_range(forgery->bits, range);
-}
-
 static inline void flaw_put(uint8_t *item, struct flaw flaw)
 {
-    for (uint32_t i = 0; i < flaw.width; i++)
-        item[flaw.at + i] = (uint8_t)(flaw.value >> 8 * i);
+    drill_put(item + flaw.at, flaw.width, flaw.value);
 }
 
 /* ---- host.c ---------------------------------------------------------------------------------- */
@@ -100,10 +88,6 @@ static inline void flaw_put(uint8_t *item, struct flaw flaw)
 
 /* Its state is a hash of the bytes that it has restored. */
 extern const struct octo_machine forged_machine;
-
-/* EXPECT notes the first condition of a round that does not hold, and returns the condition. */
-#define EXPECT(forgery, condition) forged_expect((forgery), (condition), #condition)
-bool forged_expect(struct forgery *forgery, bool holds, const char *condition);
 
 /* forged_file returns the file with this name. If there is none, it creates an empty one. */
 struct forged_file *forged_file(struct forgery *forgery, uint32_t kind, uint32_t number);

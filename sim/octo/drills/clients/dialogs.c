@@ -14,7 +14,7 @@
  * the connection. A request shows its calls, and whether it is a transaction, reads, frees, is
  * stale or opens a session. In both columns, {n text} is n times the text, and {} the session's ID.
  */
-#include "sim/octo/drills/drills.h"
+#include "sim/octo/drills/clients/clients.h"
 
 const struct octo_resp_limits DIALOG_LIMITS = {.command_bytes_max = 6000,
                                                .calls_max = 4,

@@ -1,5 +1,5 @@
 /* The drills' side of Noise_XX_25519_ChaChaPoly_BLAKE2b, and of the records. */
-#include "sim/octo/server/drills/bench.h"
+#include "sim/octo/drills/server/bench.h"
 
 #include <sodium.h>
 
@@ -100,7 +100,7 @@ static void handshake_begin(struct bench *bench, struct wire *wire, const uint8_
     memcpy(wire->ck, name, sizeof name);
     hash_of(wire->h, name, sizeof name, (const uint8_t *)GREETING, 8);
     memcpy(wire->s, secret, sizeof wire->s);
-    roll_bytes(&bench->bits, wire->e, sizeof wire->e);
+    drill_draw_bytes(bench->drill, wire->e, sizeof wire->e);
 }
 
 /* The server has proved its key by now, with an ephemeral one that it uses only once. */

@@ -1,5 +1,5 @@
 /* This writes the files of a node as docs/formats.md specifies them. */
-#include "sim/octo/forged/state.h"
+#include "sim/octo/drills/forged/state.h"
 
 #define BATCH_BYTES_MAX (3u * GRAIN)
 #define COMMAND_MAX     200u /* Five such commands fit in a batch. */
@@ -58,7 +58,7 @@ uint8_t *forge_vote(struct forgery *forgery, uint32_t slot, uint64_t generation,
 
 static void segment_begin(struct forgery *forgery)
 {
-    forgery->segment += 1 + (uint32_t)forged_draw(forgery, 2);
+    forgery->segment += 1 + drill_draw(forgery->drill, 2);
     forgery->offset = 0;
     forged_file(forgery, OCTO_FILE_MAIN, forgery->segment)->size = FILE_BYTES;
     forged_file(forgery, OCTO_FILE_RECOVERY, forgery->segment)->size = FILE_BYTES;
@@ -70,19 +70,19 @@ void forge_begin(struct forgery *forgery, const char *what, uint32_t row)
 {
     struct octo_config *const config = &forgery->config;
 
-    forgery->what = what;
-    forgery->row = row;
+    forgery->drill->what = what;
+    forgery->drill->row = row;
     memset(config, 0, offsetof(struct forgery, files) - offsetof(struct forgery, config));
     for (uint32_t i = 0; i < FILES_MAX; i++)
         forgery->files[i].name.kind = OCTO_FILE_NONE;
-    octo_config_small(config, forgery->bits | 1ull << 40, 2, 3, 0);
-    config->sector_bytes = forged_draw(forgery, 4) == 0 ? 2 * GRAIN : GRAIN;
+    octo_config_small(config, forgery->drill->bits | 1ull << 40, 2, 3, 0);
+    config->sector_bytes = drill_draw(forgery->drill, 4) == 0 ? 2 * GRAIN : GRAIN;
     config->command_bytes_max = config->result_bytes_max = 256;
     config->flush_bytes_max = 3 * config->sector_bytes;
     config->read_bytes = 4 * config->sector_bytes;
     config->segment_bytes = config->snapshot_reserve_bytes = FILE_BYTES;
     config->snapshot_chunk_bytes = GRAIN;
-    config->snapshot_sync_bytes = (uint32_t)forged_draw(forgery, 2) * FILE_BYTES;
+    config->snapshot_sync_bytes = drill_draw(forgery->drill, 2) * FILE_BYTES;
     config->log_entries_max = RECORDS_MAX;
     config->log_bytes_max = RECORDS_MAX * COMMAND_MAX;
     config->machine_memory_bytes = FILE_BYTES;
@@ -90,7 +90,7 @@ void forge_begin(struct forgery *forgery, const char *what, uint32_t row)
     (void)forge_identity(forgery, (struct flaw){0});
     for (uint32_t slot = 0; slot < OCTO_VOTE_SLOTS; slot++)
         (void)forge_vote(forgery, slot, 2 + slot / 2, VOTE_TERM, (struct flaw){0});
-    forgery->segment = (uint32_t)forged_draw(forgery, 3);
+    forgery->segment = drill_draw(forgery->drill, 3);
     segment_begin(forgery);
 }
 
@@ -129,7 +129,7 @@ void forge_batch(struct forgery *forgery)
 {
     forgery->offset = (uint32_t)octo_align_up(forgery->offset, GRAIN);
     if (forgery->offset + BATCH_BYTES_MAX > FILE_BYTES ||
-        (forgery->offset > FILE_BYTES / 4 && forged_draw(forgery, 6) == 0))
+        (forgery->offset > FILE_BYTES / 4 && drill_draw(forgery->drill, 6) == 0))
         segment_begin(forgery);
     forge_head(forgery, OCTO_RECORD_MARKER, forgery->sequence);
 }
@@ -142,7 +142,7 @@ void forge_entry(struct forgery *forgery, enum octo_entry_kind kind, const uint8
     uint8_t chained[32 + COMMAND_MAX];
 
     end->index++;
-    end->term += end->term == 0 || forged_draw(forgery, 8) == 0;
+    end->term += end->term == 0 || drill_draw(forgery->drill, 8) == 0;
     octo_put_u64(at + 16, ++forgery->sequence);
     octo_put_u64(at + 24, end->index);
     octo_put_u64(at + 32, end->term);
@@ -152,7 +152,7 @@ void forge_entry(struct forgery *forgery, enum octo_entry_kind kind, const uint8
     octo_put_u32(at + 64, size);
     for (uint32_t i = 0; i < size; i++)
         at[OCTO_RECORD_HEADER_BYTES + i] =
-            (uint8_t)(payload != NULL ? payload[i] : forgery->bits >> i % 56 | 1);
+            (uint8_t)(payload != NULL ? payload[i] : forgery->drill->bits >> i % 56 | 1);
     octo_put_u64(chained, end->term);
     octo_put_u64(chained + 8, kind);
     memcpy(chained + 16, at + 48, 16);
@@ -166,9 +166,9 @@ void forge_batches(struct forgery *forgery, uint32_t count)
 {
     for (; count > 0; count--) {
         forge_batch(forgery);
-        for (uint64_t left = 1 + forged_draw(forgery, 5); left > 0; left--)
+        for (uint64_t left = 1 + drill_draw(forgery->drill, 5); left > 0; left--)
             forge_entry(forgery, OCTO_ENTRY_COMMAND, NULL,
-                        1 + (uint32_t)forged_draw(forgery, COMMAND_MAX), (struct flaw){0});
+                        1 + drill_draw(forgery->drill, COMMAND_MAX), (struct flaw){0});
     }
 }
 
@@ -176,7 +176,7 @@ const struct forged_record *forge_pick(struct forgery *forgery, octo_index index
 {
     for (;;) {
         const struct forged_record *record =
-            &forgery->records[forged_draw(forgery, forgery->record_count)];
+            &forgery->records[drill_draw(forgery->drill, forgery->record_count)];
         if (record->position.index > index)
             return record;
     }

@@ -2,7 +2,7 @@
  * and then, its snapshot replaces it. */
 #include "kernel/kv/kv.h"
 #include "oracle/kv/kv.h"
-#include "sim/octo/drills/drills.h"
+#include "sim/octo/drills/clients/clients.h"
 
 #include <stdio.h>
 
@@ -19,6 +19,18 @@ struct store_drill {
     struct octo_buffer memory, spare; /* The store is in the first, and a copy in the second. */
     struct octo_buffer words, command, result, image, again, frozen;
 };
+
+struct octo_machine_context drill_store_init(struct octo_buffer memory)
+{
+    struct octo_machine_context context = {.allocator =
+                                               octo_allocator_init(memory.bytes, memory.capacity),
+                                           .version = octo_machine_kv.version,
+                                           .machine = &octo_machine_kv};
+    const enum octo_err err = octo_machine_kv.init(&context);
+
+    octo_assert(err == OCTO_ERR_OK);
+    return context;
+}
 
 /* ---- Commands -------------------------------------------------------------------------------- */
 
@@ -119,8 +131,7 @@ static bool call_add(struct store_drill *test)
     command->capacity = command->size + (uint32_t)octo_kv_call_bytes(count, bytes) - 1;
     const enum octo_err tight = octo_kv_calls_add(command, info->call, words, count);
     command->capacity++;
-    drill_require(drill,
-                  tight == OCTO_ERR_FULL &&
+    drill_require(tight == OCTO_ERR_FULL &&
                       octo_kv_calls_add(command, info->call, words, count) == OCTO_ERR_OK &&
                       command->size == command->capacity,
                   "misjudges the space for a call");
@@ -146,8 +157,7 @@ static bool plain_make(struct store_drill *test)
     test->command.capacity =
         OCTO_KV_HEADER_BYTES + plain.key_size + plain.value_size + plain.expected_size - !fits;
     const enum octo_err err = octo_kv_encode(&plain, &test->command);
-    drill_require(drill,
-                  err == (!valid ? OCTO_ERR_RANGE
+    drill_require(err == (!valid ? OCTO_ERR_RANGE
                           : fits ? OCTO_ERR_OK
                                  : OCTO_ERR_FULL) &&
                       test->command.size == (valid && fits ? test->command.capacity : 0),
@@ -189,7 +199,7 @@ static void command_run(struct store_drill *test)
     if (spoiled)
         command_spoil(test);
     const struct octo_kv_argument command = {test->command.bytes, test->command.size};
-    drill_require(drill, octo_machine_kv.reads(command.bytes, command.size) == (reads && !spoiled),
+    drill_require(octo_machine_kv.reads(command.bytes, command.size) == (reads && !spoiled),
                   "misjudges whether a command only reads");
     result->capacity = drill_draw(drill, 16) == 0 ? drill_draw(drill, 4)
                                                   : OCTO_KV_RESULT_MIN - 1 + drill_draw(drill, 128);
@@ -202,10 +212,9 @@ static void command_run(struct store_drill *test)
         octo_machine_kv.apply(store, command.bytes, command.size, result);
         oracle_kv_applied(&test->model, command, result);
     }
-    drill_require(drill,
-                  result->size <= result->capacity && result->bytes[result->capacity] == 0xee,
+    drill_require(result->size <= result->capacity && result->bytes[result->capacity] == 0xee,
                   "writes beyond its result");
-    drill_require(drill, !spoiled || result->size == 0 || result->bytes[0] == OCTO_KV_MALFORMED,
+    drill_require(!spoiled || result->size == 0 || result->bytes[0] == OCTO_KV_MALFORMED,
                   "takes a malformed command");
 }
 
@@ -257,8 +266,7 @@ static enum octo_err snapshot_read(struct store_drill *test, struct octo_machine
         err = octo_machine_kv.restore(copy, image.bytes + at, size, false);
     }
     const enum octo_err last = octo_machine_kv.restore(copy, image.bytes, 0, true);
-    drill_require(test->drill, err == OCTO_ERR_OK || last != OCTO_ERR_OK,
-                  "completes a restore that has failed");
+    drill_require(err == OCTO_ERR_OK || last != OCTO_ERR_OK, "completes a restore that has failed");
     return last;
 }
 
@@ -280,16 +288,13 @@ static void snapshot_check(struct store_drill *test)
     const uint8_t bit = (uint8_t)(1u << drill_draw(drill, 10));
     damaged.size = bit == 0 ? at : damaged.size;
     damaged.bytes[at] ^= bit;
-    drill_require(drill, snapshot_read(test, &copy, damaged) != OCTO_ERR_OK,
+    drill_require(snapshot_read(test, &copy, damaged) != OCTO_ERR_OK,
                   "restores a damaged snapshot");
     damaged.bytes[at] ^= bit;
-    drill_require(drill,
-                  snapshot_read(test, &copy, test->image) == OCTO_ERR_OK &&
+    drill_require(snapshot_read(test, &copy, test->image) == OCTO_ERR_OK &&
                       octo_machine_kv.digest(&copy) == octo_machine_kv.digest(&test->store) &&
                       copy.due == test->store.due,
                   "does not restore its own snapshot");
-    if (drill->world->over)
-        return;
     copy.time = test->store.time;
     copy.version = test->store.version;
     test->store = copy;
@@ -305,7 +310,7 @@ static void snapshot_check(struct store_drill *test)
     for (uint32_t i = 0; i < SNAPSHOT_EVERY / 4; i++)
         command_run(test);
     snapshot_write(drill, &copy, &test->again);
-    drill_require(drill, images_equal(test), "lets a command change its frozen version");
+    drill_require(images_equal(test), "lets a command change its frozen version");
     octo_machine_kv.thaw(&test->store);
     test->store.frozen = NULL;
 }
@@ -327,7 +332,7 @@ void drill_of_store(struct drill *drill)
     test.store.version = octo_machine_kv.version_oldest;
     test.store.time = drill_draw(drill, 16) == 0 ? 0 : 1767225600 * OCTO_SECOND;
     oracle_kv_init(&test.model, &test.store, &drill->arena);
-    for (uint32_t i = 1; i <= COMMANDS && !drill->world->over; i++) {
+    for (uint32_t i = 1; i <= COMMANDS; i++) {
         time_pass(&test);
         command_run(&test);
         if (drill_draw(drill, 32) == 0)
@@ -336,12 +341,6 @@ void drill_of_store(struct drill *drill)
             octo_kv_check(&test.store);
         if (i % SNAPSHOT_EVERY == 0)
             snapshot_check(&test);
-        if (test.model.why[0] != '\0') {
-            world_break(
-                drill->world, OCTO_PROPERTY_REPLIES,
-                "the key-value store, tested by itself, differs from its model: " SAY_DATA("%s"),
-                test.model.why);
-            drill->world->over = true;
-        }
+        drill_require(test.model.why[0] == '\0', test.model.why);
     }
 }

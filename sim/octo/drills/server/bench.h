@@ -1,10 +1,11 @@
 /* A bench has one server with the production transport and timeouts, whose disk never answers. A
  * drill plays its peers. They speak the wire format of docs/kernel/transport.md with an
  * implementation of Noise that shares no code with the server's. */
-#ifndef OCTO_SIM_OCTO_SERVER_DRILLS_BENCH_H
-#define OCTO_SIM_OCTO_SERVER_DRILLS_BENCH_H
+#ifndef OCTO_SIM_OCTO_DRILLS_SERVER_BENCH_H
+#define OCTO_SIM_OCTO_DRILLS_SERVER_BENCH_H
 
-#include "sim/octo/server/drills/drills.h"
+#include "server/server.h"
+#include "sim/octo/drills/drills.h"
 
 #define BENCH_FOUNDERS 3u
 #define BENCH_TAG      (128u + BENCH_FOUNDERS)
@@ -51,7 +52,7 @@ struct hello {
 };
 
 struct bench {
-    uint64_t bits;
+    struct drill *drill;
     octo_node_id self, peer, third; /* These are the founders. */
     struct octo_shim_options options;
     struct octo_shim_node nodes[BENCH_FOUNDERS];
@@ -71,11 +72,14 @@ struct bench {
     bool exited;
 };
 
+/* member_put puts a node into its slot, as a voter or as a learner. */
+void member_put(struct octo_members *members, const struct octo_shim_node *node, bool votes);
+
 /* ---- bench.c --------------------------------------------------------------------------------- */
 
 /* bench_run runs a script on a new bench, which the script has to start. Afterwards the server must
  * have logged and counted nothing that the script did not expect. */
-void bench_run(uint64_t bits, void (*script)(struct bench *bench));
+void bench_run(struct drill *drill, void (*script)(struct bench *bench));
 /* bench_boot lets the server open its directory. bench_start also lets it listen. */
 void bench_boot(struct bench *bench);
 void bench_start(struct bench *bench);

@@ -1,7 +1,7 @@
 /* Peers that break the rules of docs/kernel/transport.md get the documented refusals, at the
  * documented times. */
 #include "server/transport/transport.h"
-#include "sim/octo/server/drills/bench.h"
+#include "sim/octo/drills/server/bench.h"
 
 #include <stdio.h>
 
@@ -55,7 +55,7 @@ static void first_is_wrong(struct bench *bench)
                  {40, 8, 32, OCTO_REFUSAL_MALFORMED}, {40, 0, 0, OCTO_REFUSAL_VERSION}};
 
     bench_start(bench);
-    for (uint32_t i = 0; i < COUNT_OF(cases); i++) {
+    for (uint32_t i = 0; i < LENGTH(cases); i++) {
         struct wire *const wire = wire_accept(bench, 9);
         const bool later = cases[i].refusal == OCTO_REFUSAL_VERSION;
         uint8_t body[RECORD_BYTES] = "octonet\1\x09";
@@ -76,7 +76,7 @@ static void third_is_wrong(struct bench *bench)
     enum { ALTERED, SHORT, LONG, STRANGER, OWN_KEY, SIZE, NUMBER, LANE, CLUSTER, FROM, TO, COUNT };
 
     bench_start(bench);
-    for (uint32_t how = roll(&bench->bits, 2); how < COUNT; how += 2) {
+    for (uint32_t how = drill_draw(bench->drill, 2); how < COUNT; how += 2) {
         struct wire *const wire = wire_accept(bench, 9);
         const octo_node_id owner = how == STRANGER  ? bench->third
                                    : how == OWN_KEY ? bench->self
@@ -89,7 +89,7 @@ static void third_is_wrong(struct bench *bench)
         hello.to = how == TO ? bench->third : hello.to;
         record_send(bench, wire, body, speak_first(bench, wire, bench->secrets[owner - 1], body));
         const uint32_t size = speak_third(bench, wire, &hello, HELLO_BYTES + (how == SIZE), body);
-        body[roll(&bench->bits, size)] ^= how == ALTERED;
+        body[drill_draw(bench->drill, size)] ^= how == ALTERED;
         record_send(bench, wire, body, how == SHORT ? 63 : how == LONG ? 127 : size);
         (void)snprintf(detail, sizeof detail, " says=%u", how == CLUSTER ? 6 : hello.from);
         if (how <= LONG)
@@ -118,7 +118,7 @@ static void flood(struct bench *bench)
 
     bench_start(bench);
     const struct wire *const member = peer_enters(bench, 9, &hello);
-    for (uint32_t i = 0; i < COUNT_OF(wires); i++) {
+    for (uint32_t i = 0; i < LENGTH(wires); i++) {
         bench_pass(bench, OCTO_MS);
         wires[i] = wire_accept(bench, i < 2 ? 8 : 9);
         if (i >= FLOOD_MOST)
@@ -130,10 +130,10 @@ static void flood(struct bench *bench)
 /* A message arrives in pieces, and the end of an earlier connection leaves nothing of its own. */
 static void message_arrives(struct bench *bench, struct wire *wire)
 {
-    const uint32_t size = 2 + roll(&bench->bits, 900), first = roll(&bench->bits, size);
+    const uint32_t size = 2 + drill_draw(bench->drill, 900), first = drill_draw(bench->drill, size);
     uint8_t text[RECORD_BYTES];
 
-    roll_bytes(&bench->bits, text, size);
+    drill_draw_bytes(bench->drill, text, size);
     if (first > 0)
         say(bench, wire, OCTO_LANE_RPC | TYPE_MORE, text, first);
     say(bench, wire, TYPE_PING, NULL, 0);
@@ -151,7 +151,7 @@ static void record_is_wrong(struct bench *bench)
     const struct hello hello = hello_of(bench, 2, INCARNATION);
 
     bench_start(bench);
-    for (uint32_t how = roll(&bench->bits, 2); how < COUNT; how += 2) {
+    for (uint32_t how = drill_draw(bench->drill, 2); how < COUNT; how += 2) {
         struct wire *const wire = peer_enters(bench, bench->peer, &hello);
         uint8_t body[RECORD_BYTES];
         message_arrives(bench, wire);
@@ -160,7 +160,7 @@ static void record_is_wrong(struct bench *bench)
         const uint32_t size =
             speak_sealed(wire, types[how] != 0 ? types[how] : OCTO_LANE_RPC | TYPE_MORE, text,
                          how != EMPTY, body);
-        body[roll(&bench->bits, size)] ^= how == ALTERED;
+        body[drill_draw(bench->drill, size)] ^= how == ALTERED;
         if (how == RECORD || how == CUT)
             wire_write(bench, wire, longest, how == CUT ? 1 : 2);
         else
@@ -184,7 +184,7 @@ static void record_is_wrong(struct bench *bench)
 /* A kernel message must name the nodes of its connection. Its progress is confirmed. */
 static void sender_is_wrong(struct bench *bench)
 {
-    const uint8_t bulk = (uint8_t)roll(&bench->bits, 2);
+    const uint8_t bulk = (uint8_t)drill_draw(bench->drill, 2);
     const uint8_t lane = bulk ? OCTO_LANE_BULK : OCTO_LANE_KERNEL;
     const struct hello hello = hello_of(bench, bulk, INCARNATION);
     uint8_t text[RECORD_BYTES];
@@ -224,8 +224,8 @@ static void put_off(struct bench *bench, struct wire *holder, uint32_t host,
 
 static void duplicates(struct bench *bench)
 {
-    const bool at_home = roll(&bench->bits, 2) == 0;
-    const uint32_t differs = roll(&bench->bits, 3), host = differs == 0 ? 9 : bench->peer;
+    const bool at_home = drill_draw(bench->drill, 2) == 0;
+    const uint32_t differs = drill_draw(bench->drill, 3), host = differs == 0 ? 9 : bench->peer;
     const struct hello first = hello_of(bench, 0, INCARNATION);
     struct hello copy = hello_of(bench, 0, INCARNATION + 1);
 
@@ -297,7 +297,8 @@ static void answer_is_wrong(struct bench *bench)
 
     bench_start(bench);
     struct wire *const first = peer_comes_up(bench, INCARNATION << 8);
-    for (uint32_t how = roll(&bench->bits, 2); how < COUNT; how += 1 + roll(&bench->bits, 2)) {
+    for (uint32_t how = drill_draw(bench->drill, 2); how < COUNT;
+         how += 1 + drill_draw(bench->drill, 2)) {
         uint8_t body[RECORD_BYTES];
         char detail[8 + OCTO_KEY_TEXT_BYTES];
         struct wire *const wire =
@@ -306,7 +307,7 @@ static void answer_is_wrong(struct bench *bench)
         if (how <= SECOND) {
             const octo_node_id owner = how == KEY ? bench->third : bench->peer;
             const uint32_t size = speak_second(bench, wire, bench->secrets[owner - 1], body);
-            body[roll(&bench->bits, size)] ^= how == SECOND;
+            body[drill_draw(bench->drill, size)] ^= how == SECOND;
             record_send(bench, wire, body, size);
             EXPECT(wire->in_size == 0); /* It has not revealed itself. */
         } else if (how == CLOSED) {
@@ -348,12 +349,12 @@ static enum octo_err send_to(struct bench *bench, octo_node_id to, enum octo_lan
 /* An optional lane exists only if both nodes have it. A connection lasts while it is answered. */
 static void lanes_come_and_go(struct bench *bench)
 {
-    const uint32_t lanes = 1u << OCTO_LANE_SHIP | roll(&bench->bits, 2) << OCTO_LANE_RPC;
+    const uint32_t lanes = 1u << OCTO_LANE_SHIP | drill_draw(bench->drill, 2) << OCTO_LANE_RPC;
     const octo_node_id peer = bench->peer;
     uint8_t text[RECORD_BYTES], heard[RECORD_BYTES];
 
     bench_start(bench);
-    roll_bytes(&bench->bits, text, PEER_MESSAGE_BYTES + 1);
+    drill_draw_bytes(bench->drill, text, PEER_MESSAGE_BYTES + 1);
     struct wire *const wire = peer_comes_up(bench, lanes | INCARNATION << 8);
     struct wire *const bulk = peer_answers(bench, 1);
     welcome_say(bench, bulk, 1, INCARNATION << 8);
@@ -366,7 +367,7 @@ static void lanes_come_and_go(struct bench *bench)
         EXPECT(send_to(bench, peer, OCTO_LANE_RPC, text, PEER_MESSAGE_BYTES) == OCTO_ERR_OK);
         EXPECT(hear(rpc, heard) == 1 + PEER_MESSAGE_BYTES && heard[0] == OCTO_LANE_RPC);
         EXPECT(memcmp(heard + 1, text, PEER_MESSAGE_BYTES) == 0);
-        say(bench, rpc, roll(&bench->bits, 2) == 0 ? TYPE_PING : OCTO_LANE_RPC, text, 1);
+        say(bench, rpc, drill_draw(bench->drill, 2) == 0 ? TYPE_PING : OCTO_LANE_RPC, text, 1);
         bench_refused(bench, rpc, OCTO_REFUSAL_MALFORMED, peer, "");
         EXPECT(bench_saw(bench, "lane %d to %u is down", OCTO_LANE_RPC, peer));
     }
@@ -384,7 +385,7 @@ static void lanes_come_and_go(struct bench *bench)
         EXPECT(hears(wire, TYPE_PING));
         say(bench, wire, TYPE_PONG, NULL, 0);
     }
-    if (roll(&bench->bits, 2) == 0) { /* The server's own pause is not the peer's silence. */
+    if (drill_draw(bench->drill, 2) == 0) { /* The server's own pause is not the peer's silence. */
         bench->now += 2 * SILENCE_NS;
         bench_deliver(bench, (struct octo_server_event){.kind = OCTO_SERVER_ITERATION});
         say(bench, wire, TYPE_PONG, NULL, 0);
@@ -396,17 +397,17 @@ static void lanes_come_and_go(struct bench *bench)
 
 /* ---- Configurations -------------------------------------------------------------------------- */
 
-static void limits_drill(uint64_t bits)
+static void limits_drill(struct drill *drill)
 {
     const struct octo_transport *const transport = &octo_transport_noise;
     struct octo_transport_peer peers[OCTO_TRANSPORT_PEERS_MAX + 1];
     struct octo_transport_config configs[16];
 
-    for (uint32_t i = 0; i < COUNT_OF(peers); i++) {
+    for (uint32_t i = 0; i < LENGTH(peers); i++) {
         peers[i].node_id = 1 + i % OCTO_NODES_MAX;
-        roll_bytes(&bits, peers[i].key, sizeof peers[i].key);
+        drill_draw_bytes(drill, peers[i].key, sizeof peers[i].key);
     }
-    for (uint32_t i = 0; i < COUNT_OF(configs); i++)
+    for (uint32_t i = 0; i < LENGTH(configs); i++)
         configs[i] = (struct octo_transport_config){
             .cluster_id = 1, .node_id = 1, .peers = peers, .message_bytes_max = 64};
     configs[0].queue_bytes = 68;
@@ -423,25 +424,26 @@ static void limits_drill(uint64_t bits)
     configs[11].lanes = 1u << OCTO_LANE_COUNT;
     configs[12].later = 1;
     configs[13].handshake_ns = configs[14].silence_ns = configs[15].redial_ns = OCTO_NEVER;
-    for (uint32_t i = 0; i < COUNT_OF(configs); i++)
+    for (uint32_t i = 0; i < LENGTH(configs); i++)
         EXPECT((transport->bytes(&configs[i]) != 0) == (i < 4));
-    const uint32_t at = 1 + roll(&bits, OCTO_TRANSPORT_PEERS_MAX - 1), how = roll(&bits, 4);
+    const uint32_t at = 1 + drill_draw(drill, OCTO_TRANSPORT_PEERS_MAX - 1),
+                   how = drill_draw(drill, 4);
     if (how < 2)
         peers[at].node_id = how * (OCTO_NODES_MAX + 1);
     else if (how == 2)
         memset(peers[at].key, 0, sizeof peers[at].key);
     else
-        memcpy(peers[at].key, peers[roll(&bits, at)].key, sizeof peers[at].key);
+        memcpy(peers[at].key, peers[drill_draw(drill, at)].key, sizeof peers[at].key);
     EXPECT(transport->bytes(&configs[3]) == 0);
 }
 
-void transport_drill(uint64_t bits)
+void drill_of_transport(struct drill *drill)
 {
     static void (*const scripts[])(struct bench *) = {
         first_is_wrong, third_is_wrong,   flood,           record_is_wrong,  sender_is_wrong,
         duplicates,     verdict_is_stuck, answer_is_wrong, lanes_come_and_go};
 
-    for (uint32_t i = 0; i < COUNT_OF(scripts); i++)
-        bench_run(octo_mix(bits + i), scripts[i]);
-    limits_drill(bits);
+    for (uint32_t i = 0; i < LENGTH(scripts); i++)
+        bench_run(drill, scripts[i]);
+    limits_drill(drill);
 }

@@ -2,7 +2,7 @@
  * their bytes split anywhere, and then once more while allocations fail. */
 #include "oracle/outcome/outcome.h"
 #include "server/resp/resp.h"
-#include "sim/octo/drills/drills.h"
+#include "sim/octo/drills/clients/clients.h"
 #include "vfs/pool/pool.h"
 
 #include <stdio.h>
@@ -41,14 +41,13 @@ static void *resize(void *context, void *block, size_t old_size, size_t size)
     return moved;
 }
 
-static void wrong(struct host *host, const char *input, const char *what)
+_Noreturn static void wrong(const char *input, const char *what)
 {
-    if (host->drill->world->over)
-        return;
-    world_break(host->drill->world, OCTO_PROPERTY_OUTCOME,
-                "a Redis connection, tested by itself, answers " SAY_DATA("'%.*s' with '%.200s'"),
-                (int)octo_min_u64(strcspn(input, "\r\n"), 60), input, what);
-    host->drill->world->over = true;
+    char text[320];
+
+    (void)snprintf(text, sizeof text, "it answers '%.*s' with '%.200s'",
+                   (int)octo_min_u64(strcspn(input, "\r\n"), 60), input, what);
+    octo_assert_failed(text, __FILE__, __LINE__);
 }
 
 static void append(struct octo_buffer *buffer, const void *bytes, size_t size)
@@ -135,10 +134,8 @@ static void events_judge(struct host *host, const char *input, const char *outpu
 
     for (uint32_t at = HEAD_BYTES, size; at < events->size; at += size, count++) {
         if (octo_reply_scan(events->bytes + at, events->size - at, host->protocol, &size) !=
-            OCTO_REPLY_COMPLETE) {
-            wrong(host, input, "a malformed reply");
-            return;
-        }
+            OCTO_REPLY_COMPLETE)
+            wrong(input, "a malformed reply");
     }
     (void)snprintf(head, sizeof head, "*%03u\r\n", count);
     memcpy(events->bytes, head, HEAD_BYTES);
@@ -149,7 +146,7 @@ static void events_judge(struct host *host, const char *input, const char *outpu
     append(&host->pattern, ")", 1);
     if (!octo_reply_matches(events->bytes, events->size, host->protocol,
                             (const char *)host->pattern.bytes, (char *)host->flat.bytes))
-        wrong(host, input, (const char *)host->flat.bytes);
+        wrong(input, (const char *)host->flat.bytes);
 }
 
 /* ---- What the host does ---------------------------------------------------------------------- */
@@ -162,7 +159,7 @@ static void connections_end(struct host *host)
         octo_resp_release(host->client);
     host->client = host->earlier = NULL;
     if (host->allocated != 0)
-        wrong(host, "its end", "a leak");
+        wrong("its end", "a leak");
 }
 
 static void connection_open(struct host *host, uint32_t protocol)
@@ -270,7 +267,7 @@ static void line_play(struct host *host, const struct dialog_line *line)
     if (!host->failed)
         events_judge(host, line->input, line->output);
     else if (octo_resp_closing(host->client) == OCTO_RESP_OPEN)
-        wrong(host, line->input, "an open connection, although an allocation has failed");
+        wrong(line->input, "an open connection, although an allocation has failed");
 }
 
 /* Each pattern is a part of a parameter's name, with some special characters. */
@@ -318,8 +315,7 @@ void drill_of_protocol(struct drill *drill)
     host.flat = drill_buffer(drill, TEXT_BYTES);
     globs_play(&host);
     for (uint32_t pass = 0; pass < 2; pass++, host.fails = true) {
-        for (const struct dialog_line *line = DIALOGS; line->input != NULL && !drill->world->over;
-             line++)
+        for (const struct dialog_line *line = DIALOGS; line->input != NULL; line++)
             line_play(&host, line);
     }
     connections_end(&host);

@@ -1,5 +1,5 @@
 /* The host of the server on a bench. */
-#include "sim/octo/server/drills/bench.h"
+#include "sim/octo/drills/server/bench.h"
 
 #include "server/transport/transport.h"
 
@@ -55,7 +55,7 @@ __attribute__((format(printf, 2, 3))) static void note(struct bench *bench, cons
 {
     va_list arguments;
 
-    octo_assert(bench->line_count < COUNT_OF(bench->lines));
+    octo_assert(bench->line_count < LENGTH(bench->lines));
     va_start(arguments, format);
     (void)vsnprintf(bench->lines[bench->line_count++], sizeof *bench->lines, format, arguments);
     va_end(arguments);
@@ -92,7 +92,7 @@ void bench_refused(struct bench *bench, const struct wire *wire, enum octo_refus
 
 static struct wire *wire_new(struct bench *bench)
 {
-    octo_assert(bench->wire_count < COUNT_OF(bench->wires));
+    octo_assert(bench->wire_count < LENGTH(bench->wires));
     return memset(&bench->wires[bench->wire_count++], 0, sizeof *bench->wires);
 }
 
@@ -172,7 +172,7 @@ static void writes_complete(struct bench *bench, struct wire *wire)
 {
     while (wire->open && !wire->stalled && wire->writing_size > 0) {
         const uint32_t size =
-            roll(&bench->bits, 3) == 0 ? (wire->writing_size + 1) / 2 : wire->writing_size;
+            drill_draw(bench->drill, 3) == 0 ? (wire->writing_size + 1) / 2 : wire->writing_size;
         octo_assert(wire->in_size + size <= sizeof wire->in);
         memcpy(wire->in + wire->in_size, wire->writing, size);
         wire->in_size += size;
@@ -233,7 +233,8 @@ struct wire *wire_dialled(struct bench *bench, octo_node_id node)
 void wire_write(struct bench *bench, struct wire *wire, const uint8_t *bytes, uint32_t size)
 {
     for (uint32_t at = 0; at < size && wire->open && !bench->exited;) {
-        const uint32_t most = roll(&bench->bits, 2) == 0 ? size : 1 + roll(&bench->bits, 3);
+        const uint32_t most =
+            drill_draw(bench->drill, 2) == 0 ? size : 1 + drill_draw(bench->drill, 3);
         const uint32_t part = (uint32_t)octo_min_u64(most, size - at);
         bench_deliver(bench, (struct octo_server_event){.kind = OCTO_SERVER_RECEIVED,
                                                         .connection = wire->number,
@@ -267,7 +268,7 @@ void bench_boot(struct bench *bench)
     kernel->log_entries_max = kernel->snapshot_entries = 1024;
     kernel->log_keep_entries = kernel->append_entries_max = 16;
     kernel->log_bytes_max = kernel->read_bytes;
-    roll_bytes(&bench->bits, setup.random, sizeof setup.random);
+    drill_draw_bytes(bench->drill, setup.random, sizeof setup.random);
     bench->server = octo_server_create(&setup);
     octo_assert(bench->server != NULL);
     bench_deliver(bench, (struct octo_server_event){.kind = OCTO_SERVER_START});
@@ -313,33 +314,33 @@ static void leftovers_judge(struct bench *bench)
     octo_assert(counters_are_true);
 }
 
-void bench_run(uint64_t bits, void (*script)(struct bench *bench))
+void bench_run(struct drill *drill, void (*script)(struct bench *bench))
 {
     static const char *const addresses[] = {"10.0.0.1:7000", "10.0.0.2:7000", "10.0.0.3:7000"};
     struct bench *const bench = calloc(1, sizeof *bench);
 
     octo_assert(bench != NULL);
-    bench->now = OCTO_SECOND + roll(&bits, UINT32_MAX);
-    bench->self = 1 + roll(&bits, BENCH_FOUNDERS);
-    bench->peer = 1 + (bench->self + roll(&bits, 2)) % BENCH_FOUNDERS;
+    bench->now = OCTO_SECOND + drill_draw(drill, UINT32_MAX);
+    bench->self = 1 + drill_draw(drill, BENCH_FOUNDERS);
+    bench->peer = 1 + (bench->self + drill_draw(drill, 2)) % BENCH_FOUNDERS;
     bench->third = 1 + 2 + 3 - bench->self - bench->peer;
     for (uint32_t i = 0; i < BENCH_FOUNDERS; i++) {
         bench->nodes[i] = (struct octo_shim_node){.id = i + 1, .address = addresses[i]};
-        roll_bytes(&bits, bench->secrets[i], sizeof bench->secrets[i]);
+        drill_draw_bytes(drill, bench->secrets[i], sizeof bench->secrets[i]);
         if (i + 1 == bench->third) /* It never speaks. */
-            roll_bytes(&bits, bench->nodes[i].public_key, OCTO_KEY_BYTES);
+            drill_draw_bytes(drill, bench->nodes[i].public_key, OCTO_KEY_BYTES);
         else
             octo_key_public(bench->secrets[i], bench->nodes[i].public_key);
     }
     bench->options = (struct octo_shim_options){.directory = "/data",
-                                                .cluster_id = bits | 1,
+                                                .cluster_id = drill->bits | 1,
                                                 .node_id = bench->self,
                                                 .nodes = bench->nodes,
                                                 .node_count = BENCH_FOUNDERS,
                                                 .memory_bytes = 1u << 20,
                                                 .sessions_max = 16,
                                                 .request_bytes_max = PAGE_BYTES};
-    bench->bits = bits;
+    bench->drill = drill;
     script(bench);
     leftovers_judge(bench);
     octo_server_free(bench->server);

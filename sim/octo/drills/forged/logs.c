@@ -1,5 +1,5 @@
 /* Flaws of the log: docs/formats.md, "Record" and "What the records mean". */
-#include "sim/octo/forged/state.h"
+#include "sim/octo/drills/forged/state.h"
 
 #define REPEATS      6u
 #define UNKNOWN_FROM (1ull << 60) /* A higher mark says that the extent of a loss is unknown. */
@@ -13,14 +13,12 @@ static void recovery_expect(struct forgery *forgery, octo_index last, struct for
     const struct octo_node_view *view = &forgery->view;
 
     for (uint32_t boots = 0; boots < 2; boots++) {
-        if (!EXPECT(forgery, forged_boot(forgery, false) == OCTO_ERR_OK))
-            return;
-        EXPECT(forgery, view->last == last && view->durable == last);
+        EXPECT(forged_boot(forgery, false) == OCTO_ERR_OK);
+        EXPECT(view->last == last && view->durable == last);
         if (boots > 0 && floor.index != 0 && view->floor_index >= UNKNOWN_FROM)
             return;
-        EXPECT(forgery, octo_min_u64(view->floor_index, UNKNOWN_FROM) == floor.index);
-        EXPECT(forgery,
-               view->floor_term == (floor.index == UNKNOWN_FROM ? view->term : floor.term));
+        EXPECT(octo_min_u64(view->floor_index, UNKNOWN_FROM) == floor.index);
+        EXPECT(view->floor_term == (floor.index == UNKNOWN_FROM ? view->term : floor.term));
     }
 }
 
@@ -31,9 +29,10 @@ static void whole_expect(struct forgery *forgery)
 
 static void bit_flip(struct forgery *forgery, uint8_t kind, const struct forged_record *record)
 {
-    const uint64_t at = record->offset + forged_draw(forgery, record->size);
+    const uint64_t at = record->offset + drill_draw(forgery->drill, record->size);
 
-    forged_file(forgery, kind, record->segment)->bytes[at] ^= (uint8_t)(1u << forgery->bits % 8);
+    forged_file(forgery, kind, record->segment)->bytes[at] ^=
+        (uint8_t)(1u << forgery->drill->bits % 8);
 }
 
 static void record_lose(struct forgery *forgery, const struct forged_record *record)
@@ -48,7 +47,7 @@ static void copy_damage(struct forgery *forgery, struct forged_file *file,
                         const struct forged_record *record)
 {
     const uint32_t grain = record->offset / GRAIN;
-    const uint64_t way = forged_draw(forgery, 8);
+    const uint64_t way = drill_draw(forgery->drill, 8);
 
     if (way < 4)
         bit_flip(forgery, file->name.kind, record);
@@ -68,7 +67,7 @@ static uint32_t padding_damage(struct forgery *forgery, struct forged_file *file
          record + 1 < forgery->records + forgery->record_count; record++) {
         const uint32_t end = record->offset + (uint32_t)octo_align_up(record->size, 8);
         if (record->segment == file->name.number && record[1].offset > end &&
-            forged_draw(forgery, 3) == 0) {
+            drill_draw(forgery->drill, 3) == 0) {
             file->bytes[end] = 1;
             bit_flip(forgery, OCTO_FILE_MAIN + OCTO_FILE_RECOVERY - file->name.kind, record);
             return end / forgery->config.sector_bytes;
@@ -82,11 +81,11 @@ static uint32_t padding_damage(struct forgery *forgery, struct forged_file *file
 static void repair_try(struct forgery *forgery)
 {
     const uint32_t sector = forgery->config.sector_bytes;
-    const uint8_t kind = (uint8_t)(OCTO_FILE_MAIN + forged_draw(forgery, 2));
+    const uint8_t kind = (uint8_t)(OCTO_FILE_MAIN + drill_draw(forgery->drill, 2));
 
     forge_batches(forgery, 6);
     const octo_index marked = forgery->end.index;
-    if (forged_draw(forgery, 2) == 0)
+    if (drill_draw(forgery->drill, 2) == 0)
         forge_batch(forgery);
     else
         forge_batches(forgery, 1);
@@ -96,7 +95,8 @@ static void repair_try(struct forgery *forgery)
         forged_file(forgery, OCTO_FILE_MAIN + OCTO_FILE_RECOVERY - kind, segment);
     uint32_t left = 0, used = 0; /* These are sets of sectors. */
     const struct forged_file intact = *other;
-    const uint32_t doubly = forged_draw(forgery, 3) == 0 ? padding_damage(forgery, other) : ~0u;
+    const uint32_t doubly =
+        drill_draw(forgery->drill, 3) == 0 ? padding_damage(forgery, other) : ~0u;
 
     for (const struct forged_record *record = forgery->records;
          record < forgery->records + forgery->record_count; record++) {
@@ -106,22 +106,22 @@ static void repair_try(struct forgery *forgery)
             (2u << (record->offset + record->size - 1) / sector) - (1u << record->offset / sector);
         used |= sectors;
         left |= record->position.index > marked ? sectors : 0;
-        if (forged_draw(forgery, 5) == 0)
+        if (drill_draw(forgery->drill, 5) == 0)
             copy_damage(forgery, file, record);
     }
-    const bool missing = forged_draw(forgery, 6) == 0;
+    const bool missing = drill_draw(forgery->drill, 6) == 0;
     if (missing)
         *file = (struct forged_file){.name.kind = OCTO_FILE_NONE};
     const struct forged_file damaged = *file, spared = *other;
-    EXPECT(forgery, forged_boot(forgery, false) == OCTO_ERR_OK);
+    EXPECT(forged_boot(forgery, false) == OCTO_ERR_OK);
     for (uint32_t i = 0; used >> i != 0; i++) {
         const uint8_t *expected =
             (left >> i & 1) != 0 || i == doubly ? damaged.bytes : intact.bytes;
         const uint8_t *repaired = forged_file(forgery, kind, segment)->bytes;
-        EXPECT(forgery, memcmp(repaired + i * sector, expected + i * sector, sector) == 0);
-        EXPECT(forgery, memcmp(other->bytes + i * sector, spared.bytes + i * sector, sector) == 0);
+        EXPECT(memcmp(repaired + i * sector, expected + i * sector, sector) == 0);
+        EXPECT(memcmp(other->bytes + i * sector, spared.bytes + i * sector, sector) == 0);
     }
-    EXPECT(forgery, forgery->view.last == forgery->end.index && forgery->view.floor_index == 0);
+    EXPECT(forgery->view.last == forgery->end.index && forgery->view.floor_index == 0);
 }
 
 /* ---- Damage to both copies ------------------------------------------------------------------- */
@@ -132,7 +132,8 @@ static void loss_try(struct forgery *forgery)
     forge_batches(forgery, 4);
     const octo_index marked = forgery->end.index;
     forge_batches(forgery, 1);
-    const struct forged_record *lost = forge_pick(forgery, forgery->row % 2 == 0 ? 0 : marked);
+    const struct forged_record *lost =
+        forge_pick(forgery, forgery->drill->row % 2 == 0 ? 0 : marked);
     record_lose(forgery, lost);
     recovery_expect(forgery, lost->position.index - 1,
                     lost->position.index <= marked ? forgery->end : (struct forged_position){0});
@@ -142,7 +143,7 @@ static void loss_try(struct forgery *forgery)
 static void dark_try(struct forgery *forgery)
 {
     const uint32_t sector = forgery->config.sector_bytes;
-    const uint32_t count = 1 + forgery->row % 2;
+    const uint32_t count = 1 + forgery->drill->row % 2;
 
     forge_batches(forgery, 2);
     for (uint32_t kind = OCTO_FILE_MAIN; kind <= OCTO_FILE_RECOVERY; kind++)
@@ -157,14 +158,14 @@ static void dark_try(struct forgery *forgery)
 static void misreads_try(struct forgery *forgery)
 {
     forge_batches(forgery, 3);
-    forgery->misreads = (enum misreads)(forgery->row % 4);
+    forgery->misreads = (enum misreads)(forgery->drill->row % 4);
     forgery->failing = OCTO_FILE_MAIN;
-    EXPECT(forgery, forged_boot(forgery, false) == OCTO_ERR_OK);
+    EXPECT(forged_boot(forgery, false) == OCTO_ERR_OK);
     const uint32_t *probes = octo_node_marks(forgery->node);
-    EXPECT(forgery, probes[OCTO_MARK_SECTOR_UNREADABLE] + probes[OCTO_MARK_RECORD_REWRITTEN] == 0);
-    EXPECT(forgery, forgery->misreads != READS_SOUND || forgery->rereads == 0);
-    EXPECT(forgery, forgery->misreads == READS_BLIND ? forgery->view.floor_index >= UNKNOWN_FROM
-                                                     : forgery->view.last == forgery->end.index);
+    EXPECT(probes[OCTO_MARK_SECTOR_UNREADABLE] + probes[OCTO_MARK_RECORD_REWRITTEN] == 0);
+    EXPECT(forgery->misreads != READS_SOUND || forgery->rereads == 0);
+    EXPECT(forgery->misreads == READS_BLIND ? forgery->view.floor_index >= UNKNOWN_FROM
+                                            : forgery->view.last == forgery->end.index);
 }
 
 /* ---- Records that do not count --------------------------------------------------------------- */
@@ -176,15 +177,15 @@ static void retry_try(struct forgery *forgery)
     const struct forged_position end = forgery->end;
     const octo_sequence sequence = forgery->sequence;
     forge_batch(forgery);
-    const uint64_t bits = forgery->bits;
+    const uint64_t bits = forgery->drill->bits;
     for (uint32_t attempt = 0; attempt < 2; attempt++) {
         forgery->end = end;
         forgery->sequence = sequence;
         forge_batch(forgery);
-        forgery->bits = bits;
+        forgery->drill->bits = bits;
         for (uint32_t i = 0; i < 4; i++)
             forge_entry(forgery, OCTO_ENTRY_COMMAND, NULL, 100, SOUND);
-        if (attempt == 0 && forgery->row % 2 == 0)
+        if (attempt == 0 && forgery->drill->row % 2 == 0)
             record_lose(forgery, forge_pick(forgery, end.index));
     }
     forgery->config.marker_lazy = true; /* A torn tail would then count as a loss. */
@@ -200,7 +201,7 @@ static void void_try(struct forgery *forgery)
     forge_batches(forgery, 2);
     const octo_sequence seen = forgery->sequence;
     const octo_term term = forgery->end.term;
-    if (forgery->row % 3 == 2) {
+    if (forgery->drill->row % 3 == 2) {
         forge_batch(forgery);
         forgery->end = (struct forged_position){end.index, term + 1, end.chain};
         forge_entry(forgery, OCTO_ENTRY_NOOP, NULL, 0, SOUND);
@@ -209,8 +210,8 @@ static void void_try(struct forgery *forgery)
         forgery->sequence = sequence;
         forge_batch(forgery);
         forge_head(forgery, OCTO_RECORD_CUT, sequence);
-        forgery->sequence = forgery->row % 3 == 0 ? sequence : seen;
-        if (forgery->row % 3 == 1)
+        forgery->sequence = forgery->drill->row % 3 == 0 ? sequence : seen;
+        if (forgery->drill->row % 3 == 1)
             forge_entry(forgery, OCTO_ENTRY_NOOP, NULL, 0, SOUND);
     }
     whole_expect(forgery);
@@ -223,9 +224,9 @@ static void unfounded_try(struct forgery *forgery)
     forge_batch(forgery);
     forgery->end = (struct forged_position){forgery->end.index + 9, forgery->end.term + 1, 7};
     forge_head(forgery, OCTO_RECORD_BASE, ++forgery->sequence);
-    forge_batches(forgery, forgery->row % 3);
-    EXPECT(forgery, forged_boot(forgery, false) == OCTO_ERR_OK);
-    EXPECT(forgery, forgery->assigned > forgery->sequence);
+    forge_batches(forgery, forgery->drill->row % 3);
+    EXPECT(forged_boot(forgery, false) == OCTO_ERR_OK);
+    EXPECT(forgery->assigned > forgery->sequence);
     recovery_expect(forgery, 0, forgery->end);
 }
 
@@ -237,21 +238,21 @@ static void limits_try(struct forgery *forgery)
     struct forged_position before = {0};
 
     forge_batches(forgery, 2);
-    for (uint32_t i = 0; i < 2 + forgery->row % 2; i++) {
+    for (uint32_t i = 0; i < 2 + forgery->drill->row % 2; i++) {
         before = i < 2 ? forgery->end : before;
         limits.result_bytes_max = i < 2 ? 100 + 100 * i : 150;
         octo_limits_encode(payload + OCTO_LOG_TIME_BYTES, &limits);
         forge_batch(forgery);
         forge_entry(forgery, OCTO_ENTRY_LIMITS, payload, sizeof payload, SOUND);
     }
-    if (forgery->row % 3 == 0) {
+    if (forgery->drill->row % 3 == 0) {
         forge_batch(forgery);
         forgery->end = before;
         forge_entry(forgery, OCTO_ENTRY_NOOP, NULL, 0, SOUND);
     }
     const struct octo_inspection found = forged_inspect(forgery, (struct octo_unknown_format){0});
-    EXPECT(forgery, found.limit_bytes == (forgery->row % 3 == 0 ? 100 : 200));
-    EXPECT(forgery, found.command_bytes == octo_max_u64(forgery->longest, OCTO_LIMITS_BYTES));
+    EXPECT(found.limit_bytes == (forgery->drill->row % 3 == 0 ? 100 : 200));
+    EXPECT(found.command_bytes == octo_max_u64(forgery->longest, OCTO_LIMITS_BYTES));
 }
 
 /* ---- Fields ---------------------------------------------------------------------------------- */
@@ -303,10 +304,9 @@ static void record_try(struct forgery *forgery, uint32_t row)
     forge_entry(forgery, RECORDS[row].kind, payload, RECORDS[row].size, RECORDS[row].flaw);
     (void)forged_inspect(forgery, unknown);
     const enum octo_err err = forged_boot(forgery, false);
-    if (unknown.field != NULL)
-        EXPECT(forgery, err == OCTO_ERR_VERSION);
-    else if (EXPECT(forgery, err == OCTO_ERR_OK))
-        EXPECT(forgery, forgery->view.last == forgery->end.index - (RECORDS[row].flaw.width != 0));
+    EXPECT(err == (unknown.field != NULL ? OCTO_ERR_VERSION : OCTO_ERR_OK));
+    if (err == OCTO_ERR_OK)
+        EXPECT(forgery->view.last == forgery->end.index - (RECORDS[row].flaw.width != 0));
 }
 
 void forged_logs(struct forgery *forgery)
@@ -326,13 +326,13 @@ void forged_logs(struct forgery *forgery)
         {"limits in the log", limits_try, REPEATS},
     };
 
-    for (size_t i = 0; i < COUNT(KINDS); i++) {
+    for (size_t i = 0; i < LENGTH(KINDS); i++) {
         for (uint32_t row = 0; row < KINDS[i].count; row++) {
             forge_begin(forgery, KINDS[i].what, row);
             KINDS[i].attempt(forgery);
         }
     }
-    for (uint32_t row = 0; row < COUNT(RECORDS); row++) {
+    for (uint32_t row = 0; row < LENGTH(RECORDS); row++) {
         forge_begin(forgery, "a field of a record", row);
         record_try(forgery, row);
     }

@@ -1,8 +1,5 @@
-/* The host of a round: a directory in memory, whose operations complete in any order. */
-#include "sim/octo/forged/state.h"
-
-#include <stdio.h>
-#include <stdlib.h>
+/* The host of the kernels: a directory in memory, whose operations complete in any order. */
+#include "sim/octo/drills/forged/state.h"
 
 #define BLOCK_BYTES  (384u << 10)
 #define EFFECTS_MAX  512u
@@ -16,14 +13,6 @@ struct boot {
     uint32_t count;
     uint32_t reads; /* This counts those of the failing kind of file. */
 };
-
-bool forged_expect(struct forgery *forgery, bool holds, const char *condition)
-{
-    if (!holds && forgery->why[0] == '\0')
-        (void)snprintf(forgery->why, forgery->why_bytes, "%s (case %u): expected %s", forgery->what,
-                       forgery->row, condition);
-    return holds;
-}
 
 /* ---- The state machine ----------------------------------------------------------------------- */
 
@@ -122,8 +111,8 @@ static enum octo_err read_execute(struct forgery *forgery, struct boot *boot,
     if (is_log(op->file) && op->length > forgery->config.flush_bytes_max &&
         (forgery->misreads == READS_BLIND || (forgery->misreads == READS_BLIND_ONCE && !op->again)))
         memset(forgery->scratch, 0, *length);
-    else if (*length > 1 && forgery->misreads == READS_SOUND && forged_draw(forgery, 8) == 0)
-        *length = 1 + (uint32_t)forged_draw(forgery, *length - 1);
+    else if (*length > 1 && forgery->misreads == READS_SOUND && drill_draw(forgery->drill, 8) == 0)
+        *length = 1 + drill_draw(forgery->drill, *length - 1);
     return (file_find(forgery, op->file)->unreadable & grains(op->offset, *length)) != 0
                ? OCTO_ERR_IO
                : OCTO_ERR_OK;
@@ -132,8 +121,7 @@ static enum octo_err read_execute(struct forgery *forgery, struct boot *boot,
 static void write_execute(struct forgery *forgery, const struct octo_disk_op *op,
                           struct forged_file *file)
 {
-    if (!EXPECT(forgery, op->offset + op->length <= FILE_BYTES))
-        return;
+    EXPECT(op->offset + op->length <= FILE_BYTES);
     file->size = (uint32_t)octo_max_u64(file->size, op->offset + op->length);
     if (op->kind != OCTO_DISK_WRITE)
         return;
@@ -187,7 +175,7 @@ static void event_next(struct forgery *forgery, struct boot *boot, octo_time_ns 
                                      .now = octo_max_u64(event->now, deadline)};
         return;
     }
-    struct octo_disk_op *op = &boot->pending[forged_draw(forgery, boot->count)];
+    struct octo_disk_op *op = &boot->pending[drill_draw(forgery->drill, boot->count)];
     *event = (struct octo_event){
         .kind = OCTO_EVENT_DISK, .now = event->now, .disk = {op->id, .data = forgery->scratch}};
     event->disk.result = execute(forgery, boot, op, &event->disk.length);
@@ -212,23 +200,24 @@ enum octo_err forged_boot(struct forgery *forgery, bool format)
     forgery->changes = forgery->rereads = 0;
     forgery->vote_written = OCTO_VOTE_SLOTS;
     forgery->assigned = 0;
-    for (uint32_t steps = 0; EXPECT(forgery, steps < STEPS_MAX); steps++) {
+    for (uint32_t steps = 0;; steps++) {
+        EXPECT(steps < STEPS_MAX);
         octo_node_step(forgery->node, &event, &effects);
         octo_node_check(forgery->node);
         octo_node_look(forgery->node, &forgery->view);
         for (const struct octo_effect *effect = items; effect < items + effects.count; effect++) {
             if (effect->kind == OCTO_EFFECT_HALT)
                 return effect->halt.reason;
-            if (effect->kind == OCTO_EFFECT_DISK && EXPECT(forgery, boot.count < PENDING_MAX))
+            if (effect->kind == OCTO_EFFECT_DISK) {
+                EXPECT(boot.count < PENDING_MAX);
                 boot.pending[boot.count++] = effect->disk;
+            }
         }
         if (forgery->view.role != OCTO_ROLE_STARTING)
             return OCTO_ERR_OK;
-        if (!EXPECT(forgery, boot.count > 0 || effects.deadline != OCTO_NEVER))
-            break;
+        EXPECT(boot.count > 0 || effects.deadline != OCTO_NEVER);
         event_next(forgery, &boot, effects.deadline, &event);
     }
-    return OCTO_ERR_TIMED_OUT;
 }
 
 struct octo_inspection forged_inspect(struct forgery *forgery, struct octo_unknown_format expected)
@@ -243,35 +232,26 @@ struct octo_inspection forged_inspect(struct forgery *forgery, struct octo_unkno
         for (uint32_t number = file_next(forgery, kind, 0); number != UINT32_MAX;
              number = file_next(forgery, kind, number + 1))
             octo_inspect_file(&inspection, (struct octo_file){(uint8_t)kind, number});
-    if (EXPECT(forgery, (found->field == NULL) == (expected.field == NULL)) &&
-        found->field != NULL && expected.field != NULL) {
-        EXPECT(forgery, strcmp(found->field, expected.field) == 0);
-        EXPECT(forgery, found->value == expected.value && found->offset == expected.offset);
-        EXPECT(forgery, found->file.kind == expected.file.kind &&
-                            found->file.number == expected.file.number);
+    EXPECT((found->field == NULL) == (expected.field == NULL));
+    if (found->field != NULL && expected.field != NULL) {
+        EXPECT(strcmp(found->field, expected.field) == 0);
+        EXPECT(found->value == expected.value && found->offset == expected.offset);
+        EXPECT(found->file.kind == expected.file.kind &&
+               found->file.number == expected.file.number);
     }
     return inspection;
 }
 
-/* A round is not part of a world's state, and so takes no memory from it. */
-bool forged_round(uint64_t bits, char *why, size_t why_bytes)
+void drill_of_files(struct drill *drill)
 {
-    const size_t size = BLOCK_BYTES + SCRATCH_BYTES + octo_align_up(sizeof(struct forgery), 64);
-    uint8_t *const memory = aligned_alloc(64, size);
-
-    octo_assert(memory != NULL);
-    memset(memory, (int)(bits % 255 + 1), size);
+    const size_t size = BLOCK_BYTES + SCRATCH_BYTES + sizeof(struct forgery);
+    uint8_t *const memory = memset(drill_alloc(drill, size), (int)(drill->bits % 255 + 1), size);
     struct forgery *const forgery = (void *)(memory + BLOCK_BYTES + SCRATCH_BYTES);
-    forgery->bits = bits;
-    forgery->why = why;
-    forgery->why_bytes = why_bytes;
+
+    forgery->drill = drill;
     forgery->block = memory;
     forgery->scratch = memory + BLOCK_BYTES;
-    why[0] = '\0';
     forged_headers(forgery);
     forged_logs(forgery);
     forged_snapshots(forgery);
-    octo_memory_unpoison(memory, size);
-    free(memory);
-    return why[0] == '\0';
 }

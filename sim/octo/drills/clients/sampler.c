@@ -1,6 +1,6 @@
 /* The store would answer a useless command correctly, so no oracle notices a workload that has
  * decayed into errors. This checks what kernel/kv/sample.h and struct octo_workload promise. */
-#include "sim/octo/drills/drills.h"
+#include "sim/octo/drills/clients/clients.h"
 
 #define SAMPLES       1400u /* The rarest command is missing from these in one of 10^10 drills. */
 #define COMMAND_BYTES 4096u
@@ -45,35 +45,29 @@ static struct octo_kv_command plain_sample(struct drill *drill,
 
     (void)drill_draw(drill, 1);
     octo_machine_kv.sample(workload, random, drill->bits, &out);
-    drill_require(drill,
-                  out.size <= out.capacity &&
+    drill_require(out.size <= out.capacity &&
                       octo_kv_decode(out.bytes, out.size, &command) == OCTO_ERR_OK,
                   "generates no valid command");
     return command;
 }
 
-static void plain_judge(struct drill *drill, const struct octo_workload *workload,
-                        const struct octo_kv_command *command)
+static void plain_judge(const struct octo_workload *workload, const struct octo_kv_command *command)
 {
     const bool sized = command->op == OCTO_KV_SET && workload->value_bytes != 0;
 
-    drill_require(drill,
-                  key_number(command->key, command->key_size) <
+    drill_require(key_number(command->key, command->key_size) <
                       (workload->keys - 1 < KEYS ? workload->keys : KEYS),
                   "generates a key outside of the workload");
-    drill_require(drill,
-                  recurs(command->value, command->value_size) ||
+    drill_require(recurs(command->value, command->value_size) ||
                       letters_within(command->value, command->value_size, 'a', 'p'),
                   "generates a value that is neither recurring nor unique");
-    drill_require(drill, !sized || command->value_size - 1 < workload->value_bytes,
+    drill_require(!sized || command->value_size - 1 < workload->value_bytes,
                   "generates a value of another size than the workload's");
-    drill_require(drill, command->op != OCTO_KV_APPEND || command->value_size > 0,
+    drill_require(command->op != OCTO_KV_APPEND || command->value_size > 0,
                   "generates an APPEND without an effect");
-    drill_require(drill,
-                  command->op != OCTO_KV_CAS || recurs(command->expected, command->expected_size),
+    drill_require(command->op != OCTO_KV_CAS || recurs(command->expected, command->expected_size),
                   "generates a CAS that expects no recurring value");
-    drill_require(drill,
-                  !workload->mixed || (command->op == OCTO_KV_GET) == (workload->reads_ppm != 0),
+    drill_require(!workload->mixed || (command->op == OCTO_KV_GET) == (workload->reads_ppm != 0),
                   "generates another share of reads than the workload's");
 }
 
@@ -82,7 +76,7 @@ static void plains_check(struct drill *drill, struct octo_buffer out, struct oct
     uint32_t keys[OCTO_KV_APPEND + 1] = {0};
     uint32_t recurring = 0, unique = 0;
 
-    for (uint32_t i = 0; i < SAMPLES && !drill->world->over; i++) {
+    for (uint32_t i = 0; i < SAMPLES; i++) {
         const struct octo_workload workload = {
             .mixed = i % 4 == 0,
             .reads_ppm = 1000000 * drill_draw(drill, 2),
@@ -92,23 +86,21 @@ static void plains_check(struct drill *drill, struct octo_buffer out, struct oct
         const uint64_t random = octo_mix(~drill->bits);
         const struct octo_kv_command one = plain_sample(drill, &workload, random, out);
         const struct octo_kv_command two = plain_sample(drill, &workload, random, small);
-        if (drill->world->over)
-            return;
-        plain_judge(drill, &workload, &one);
-        drill_require(drill, one.op == two.op && memcmp(one.key, two.key, one.key_size) == 0,
+        plain_judge(&workload, &one);
+        drill_require(one.op == two.op && memcmp(one.key, two.key, one.key_size) == 0,
                       "lets `choice` or the buffer select the operation or the key");
         keys[one.op] |= 1u << key_number(one.key, one.key_size);
         if (one.op == OCTO_KV_SET && one.value_size > 0 && workload.value_bytes == 0)
             *(recurs(one.value, one.value_size) ? &recurring : &unique) += 1;
     }
     for (uint32_t op = OCTO_KV_SET; op <= OCTO_KV_APPEND; op++)
-        drill_require(drill, __builtin_popcount(keys[op]) > (int)KEYS / 2,
+        drill_require(__builtin_popcount(keys[op]) > (int)KEYS / 2,
                       "generates an operation for few keys or none");
-    drill_require(drill, recurring > 0 && unique > 0, "generates only one kind of value");
+    drill_require(recurring > 0 && unique > 0, "generates only one kind of value");
 }
 
 /* Returns the set of the calls. */
-static uint64_t keys_judge(struct drill *drill, struct octo_kv_calls calls, uint32_t keys)
+static uint64_t keys_judge(struct octo_kv_calls calls, uint32_t keys)
 {
     uint64_t set = 0;
 
@@ -121,8 +113,7 @@ static uint64_t keys_judge(struct drill *drill, struct octo_kv_calls calls, uint
             const uint32_t key = key_number(word.bytes, word.size);
             if (at > 1 && (info->last_key > 0 || (at - 1) % info->key_step != 0))
                 continue;
-            drill_require(drill,
-                          (word.size == 4 && memcmp(word.bytes, "lock", 4) == 0) ||
+            drill_require((word.size == 4 && memcmp(word.bytes, "lock", 4) == 0) ||
                               (key < keys && ((call & REGISTER_CALLS) != 0 || key >= keys / 2)),
                           "generates a call for a key that it must leave alone");
         }
@@ -138,27 +129,23 @@ static void calls_check(struct drill *drill, struct octo_buffer out)
     uint64_t seen = 0, counted = 0;
     struct octo_kv_calls calls;
 
-    for (uint32_t i = 0; i < SAMPLES && !drill->world->over; i++) {
+    for (uint32_t i = 0; i < SAMPLES; i++) {
         store.time += 1 + drill_draw(drill, 100 * OCTO_MS);
         octo_machine_kv.sample(&workload, octo_mix(drill->bits), octo_mix(~drill->bits), &out);
-        if (octo_kv_calls_open(out.bytes, out.size, &calls) != OCTO_ERR_OK) {
-            drill_require(drill, false, "generates no valid command");
-            return;
-        }
-        const uint64_t set = keys_judge(drill, calls, workload.keys != 0 ? workload.keys : KEYS);
+        drill_require(octo_kv_calls_open(out.bytes, out.size, &calls) == OCTO_ERR_OK,
+                      "generates no valid command");
+        const uint64_t set = keys_judge(calls, workload.keys != 0 ? workload.keys : KEYS);
         octo_machine_kv.apply(&store, out.bytes, out.size, &result);
         bool failed = false;
         for (uint32_t at = OCTO_KV_REPLIES_AT; at + 4 < result.size; at++)
             failed = failed || memcmp(result.bytes + at, "-ERR", 4) == 0;
         /* Only a counter can fail, if another call has written text to its key. */
-        drill_require(drill, !failed || (set & COUNTING_CALLS) != 0,
-                      "generates a call that it refuses");
+        drill_require(!failed || (set & COUNTING_CALLS) != 0, "generates a call that it refuses");
         counted |= failed ? 0 : set;
         seen |= set;
     }
-    drill_require(drill, seen == (REGISTER_CALLS | OTHER_CALLS),
-                  "never generates one of its calls");
-    drill_require(drill, workload.keys - 1 < 3 || counted == seen, "generates a call in vain");
+    drill_require(seen == (REGISTER_CALLS | OTHER_CALLS), "never generates one of its calls");
+    drill_require(workload.keys - 1 < 3 || counted == seen, "generates a call in vain");
 }
 
 void drill_of_sampler(struct drill *drill)

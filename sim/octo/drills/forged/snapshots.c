@@ -1,5 +1,5 @@
 /* Flaws of snapshots and backups: docs/formats.md, "snapshot" and "Backup". */
-#include "sim/octo/forged/state.h"
+#include "sim/octo/drills/forged/state.h"
 
 #define RAW_BYTES_MAX       4096u
 #define SESSIONS_BYTES      32u /* This is an empty session table. */
@@ -86,7 +86,7 @@ static uint32_t content_write(struct forgery *forgery, const struct snapshot_cas
     octo_put_u64(raw, (uint64_t)(state - raw) - 8);
     octo_put_u64(state, 0x2564b434full); /* "OCKV", version 2 */
     for (uint32_t i = 8; i < STATE_BYTES; i++)
-        state[i] = (uint8_t)(forgery->bits >> i % 56);
+        state[i] = (uint8_t)(forgery->drill->bits >> i % 56);
     flaw_put(raw, flaw_in(which, CONTENT));
     flaw_put(state, flaw_in(which, STATE));
     return (uint32_t)(state - raw) + STATE_BYTES;
@@ -126,8 +126,9 @@ static struct written snapshot_write(struct forgery *forgery, uint32_t number,
     item_seal(file->bytes, file->size, octo_mix(forgery->config.cluster_id),
               flaw_in(which, HEADER));
     for (uint32_t at = 0, length; at < size; at += length, block++) {
-        length = block == 0 ? 2 + (uint32_t)forged_draw(forgery, 6)
-                            : (uint32_t)octo_min_u64(1 + forged_draw(forgery, 20 + at), size - at);
+        length = block == 0
+                     ? 2 + drill_draw(forgery->drill, 6)
+                     : (uint32_t)octo_min_u64(1 + drill_draw(forgery->drill, 20 + at), size - at);
         if (which->part == STATE ? at < size - STATE_BYTES + 8 : which->part == BLOCK && block == 0)
             written.unknown.offset = file->size;
         (void)block_append(file, block, raw + at, length, length,
@@ -160,50 +161,51 @@ static bool write_counts_down(void *context, const uint8_t *bytes, uint32_t size
 static void look_expect(struct forgery *forgery, const struct forged_file *file,
                         struct forged_position position, enum octo_err err)
 {
-    int32_t left = 1 + (int32_t)forged_draw(forgery, 12);
+    int32_t left = 1 + (int32_t)drill_draw(forgery->drill, 12);
     const struct octo_adoption adoption = {1, &left, write_counts_down, NULL};
     struct octo_snapshot_facts facts;
 
-    EXPECT(forgery, octo_snapshot_look(file->bytes, FILE_BYTES, forgery->scratch, &facts) == err);
+    EXPECT(octo_snapshot_look(file->bytes, FILE_BYTES, forgery->scratch, &facts) == err);
     if (err != OCTO_ERR_OK)
         return;
-    EXPECT(forgery, facts.index == position.index && facts.term == position.term);
-    EXPECT(forgery, facts.bytes == file->size && facts.time == octo_get_u64(file->bytes + 56));
-    EXPECT(forgery, facts.members.index == position.index && facts.members.voters != 0);
-    EXPECT(forgery, facts.limits.result_bytes_max == RESULT_BYTES);
-    EXPECT(forgery, octo_snapshot_look(file->bytes, forged_draw(forgery, file->size),
-                                       forgery->scratch, &facts) == OCTO_ERR_TRUNCATED);
+    EXPECT(facts.index == position.index && facts.term == position.term);
+    EXPECT(facts.bytes == file->size && facts.time == octo_get_u64(file->bytes + 56));
+    EXPECT(facts.members.index == position.index && facts.members.voters != 0);
+    EXPECT(facts.limits.result_bytes_max == RESULT_BYTES);
+    EXPECT(octo_snapshot_look(file->bytes, drill_draw(forgery->drill, file->size), forgery->scratch,
+                              &facts) == OCTO_ERR_TRUNCATED);
     err = octo_snapshot_adopt(file->bytes, file->size, forgery->scratch, &adoption);
-    EXPECT(forgery, left > 0 ? err == OCTO_ERR_OK : left == 0 && err == OCTO_ERR_IO);
+    EXPECT(left > 0 ? err == OCTO_ERR_OK : left == 0 && err == OCTO_ERR_IO);
 }
 
 /* The valid snapshot with the highest index is used, whatever its number. */
 static void snapshot_try(struct forgery *forgery, const struct snapshot_case *which)
 {
-    const uint32_t number = 1 + 2 * (uint32_t)forged_draw(forgery, 2);
+    const uint32_t number = 1 + 2 * drill_draw(forgery->drill, 2);
     struct forged_position older = {0};
     struct written other = {.digest = 0};
 
     forge_batches(forgery, 1);
-    if (forged_draw(forgery, 2) == 0)
+    if (drill_draw(forgery->drill, 2) == 0)
         other = snapshot_write(forgery, 2, older = forgery->end, SNAPSHOTS);
     forge_batches(forgery, 2);
     const struct forged_position position = forge_pick(forgery, older.index)->position;
     const struct written written = snapshot_write(forgery, number, position, which);
     look_expect(forgery, written.file, position, which->err);
     const uint32_t limit = forged_inspect(forgery, written.unknown).limit_bytes;
-    EXPECT(forgery, limit == RESULT_BYTES || which->err != OCTO_ERR_OK);
-    forgery->misreads = forged_draw(forgery, 4) == 0 ? READS_OUTAGES : READS_SOUND;
+    EXPECT(limit == RESULT_BYTES || which->err != OCTO_ERR_OK);
+    forgery->misreads = drill_draw(forgery->drill, 4) == 0 ? READS_OUTAGES : READS_SOUND;
     forgery->failing = OCTO_FILE_SNAPSHOT;
     const enum octo_err err = forged_boot(forgery, false);
     if (which->outcome == HALTS) {
-        EXPECT(forgery, err == (which->err != OCTO_ERR_OK ? which->err : OCTO_ERR_VERSION));
-    } else if (EXPECT(forgery, err == OCTO_ERR_OK)) {
+        EXPECT(err == (which->err != OCTO_ERR_OK ? which->err : OCTO_ERR_VERSION));
+    } else {
         const bool used = which->outcome == USED;
-        EXPECT(forgery, forgery->view.snapshot == (used ? position.index : older.index));
-        EXPECT(forgery, octo_node_digest(forgery->node, &forged_machine) ==
-                            (used ? written.digest : other.digest));
-        EXPECT(forgery, forgery->view.last == forgery->end.index);
+        EXPECT(err == OCTO_ERR_OK);
+        EXPECT(forgery->view.snapshot == (used ? position.index : older.index));
+        EXPECT(octo_node_digest(forgery->node, &forged_machine) ==
+               (used ? written.digest : other.digest));
+        EXPECT(forgery->view.last == forgery->end.index);
     }
 }
 
@@ -213,22 +215,22 @@ static void replaced_try(struct forgery *forgery)
 {
     forge_batches(forgery, 3);
     forge_batch(forgery);
-    const struct forged_position position = {1 + forged_draw(forgery, forgery->end.index + 2), 90,
-                                             7};
+    const struct forged_position position = {1 + drill_draw(forgery->drill, forgery->end.index + 2),
+                                             90, 7};
     (void)snapshot_write(forgery, 1, position, SNAPSHOTS);
     forgery->end = position;
-    if (forgery->row % 2 == 0) {
+    if (forgery->drill->row % 2 == 0) {
         forge_head(forgery, OCTO_RECORD_BASE, ++forgery->sequence);
-        forge_batches(forgery, forgery->row % 3);
+        forge_batches(forgery, forgery->drill->row % 3);
     }
-    EXPECT(forgery, forged_boot(forgery, false) == OCTO_ERR_OK);
-    EXPECT(forgery, forgery->view.last == forgery->end.index && forgery->view.floor_index == 0);
+    EXPECT(forged_boot(forgery, false) == OCTO_ERR_OK);
+    EXPECT(forgery->view.last == forgery->end.index && forgery->view.floor_index == 0);
     /* The log now vouches for the snapshot, whose loss is therefore noticed. */
     for (struct forged_file *file = forgery->files; file < forgery->files + FILES_MAX; file++)
         if (file->name.kind == OCTO_FILE_SNAPSHOT)
             file->size = 0;
-    EXPECT(forgery, forged_boot(forgery, false) == OCTO_ERR_OK);
-    EXPECT(forgery, forgery->view.floor_index == forgery->end.index);
+    EXPECT(forged_boot(forgery, false) == OCTO_ERR_OK);
+    EXPECT(forgery->view.floor_index == forgery->end.index);
 }
 
 /* ---- Backups --------------------------------------------------------------------------------- */
@@ -290,15 +292,15 @@ static void backup_try(struct forgery *forgery, const struct backup_case *which,
     const int64_t size = which->size >= ONLY(0)
                              ? which->size - ONLY(0)
                              : (int64_t)(BACKUP_HEADER_BYTES + file->size) + which->size;
-    EXPECT(forgery, octo_backup_verify(&storage, "f", bytes, (uint64_t)size, &told) == which->err);
-    EXPECT(forgery, strstr(why, which->says) != NULL);
-    EXPECT(forgery, which->err == OCTO_ERR_OK ? told.index == 9 && told.bytes == file->size
-                                              : strncmp(why, "f: ", 3) == 0);
+    EXPECT(octo_backup_verify(&storage, "f", bytes, (uint64_t)size, &told) == which->err);
+    EXPECT(strstr(why, which->says) != NULL);
+    EXPECT(which->err == OCTO_ERR_OK ? told.index == 9 && told.bytes == file->size
+                                     : strncmp(why, "f: ", 3) == 0);
 }
 
 void forged_snapshots(struct forgery *forgery)
 {
-    for (uint32_t row = 0; row < COUNT(SNAPSHOTS); row++) {
+    for (uint32_t row = 0; row < LENGTH(SNAPSHOTS); row++) {
         const struct snapshot_case *which = &SNAPSHOTS[row];
         forge_begin(forgery, "a field of a snapshot", row);
         snapshot_try(forgery, which);
@@ -315,7 +317,7 @@ void forged_snapshots(struct forgery *forgery)
         forge_begin(forgery, "a replaced log", row);
         replaced_try(forgery);
     }
-    for (uint32_t row = 0; row < COUNT(BACKUPS); row++) {
+    for (uint32_t row = 0; row < LENGTH(BACKUPS); row++) {
         forge_begin(forgery, "a field of a backup", row);
         backup_try(forgery, &BACKUPS[row], SNAPSHOTS);
     }

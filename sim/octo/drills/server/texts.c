@@ -1,6 +1,6 @@
 /* Addresses, keys and quoted text are read and written as their headers say. */
 #include "server/transport/transport.h"
-#include "sim/octo/server/drills/drills.h"
+#include "sim/octo/drills/server/bench.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -63,9 +63,9 @@ static void addresses_drill(void)
     memset(name, 'a', OCTO_HOST_BYTES);
     address_try(&(struct host){.text = name}, &ports[0]);
     address_try(&(struct host){.text = name + 1, .host = name + 1}, &ports[0]);
-    for (const struct port *port = ports; port < ports + COUNT_OF(ports); port++) {
+    for (const struct port *port = ports; port < ports + LENGTH(ports); port++) {
         struct octo_address address = {.port = 1};
-        for (uint32_t i = 0; i < COUNT_OF(hosts); i++)
+        for (uint32_t i = 0; i < LENGTH(hosts); i++)
             address_try(&hosts[i], port);
         EXPECT(octo_address_parse(port->text, &address) == OCTO_ERR_RANGE);
         EXPECT((octo_address_listen(port->text, &address) == OCTO_ERR_OK) == (port->value >= 0));
@@ -83,7 +83,7 @@ static bool key_refused(enum octo_key_kind kind, const char *text, size_t size, 
 }
 
 /* The format is that of docs/kernel/transport.md. */
-static void key_drill(uint64_t bits, enum octo_key_kind kind, enum octo_key_kind other)
+static void key_drill(struct drill *drill, enum octo_key_kind kind, enum octo_key_kind other)
 {
     const char *const prefix = kind == OCTO_KEY_PUBLIC ? "octo-public-" : "octo-private-";
     const size_t start = strlen(prefix), size = start + 73;
@@ -92,7 +92,7 @@ static void key_drill(uint64_t bits, enum octo_key_kind kind, enum octo_key_kind
     const char *error = "";
 
     memcpy(summed, prefix, start + 1);
-    roll_bytes(&bits, key, OCTO_KEY_BYTES);
+    drill_draw_bytes(drill, key, OCTO_KEY_BYTES);
     (void)crypto_generichash(sum, sizeof sum, summed, start + OCTO_KEY_BYTES, NULL, 0);
     (void)snprintf(wanted, sizeof wanted, "\t %s%s-%s\r\n", prefix,
                    sodium_bin2hex(digits, sizeof digits, key, OCTO_KEY_BYTES),
@@ -133,14 +133,14 @@ static void quotes_drill(void)
     EXPECT(strcmp(text, "# HELP name Help.\n# TYPE name gauge\nname 7\n2.000000030") == 0);
     EXPECT(octo_command_number("add  123456789", "add", &number) && number == 123456789);
     static const char *const wrong[] = {"add ", "add 1234567890", "add 1x", "sub 1"};
-    for (uint32_t i = 0; i < COUNT_OF(wrong); i++)
+    for (uint32_t i = 0; i < LENGTH(wrong); i++)
         EXPECT(!octo_command_number(wrong[i], "add", &number));
 }
 
-void texts_drill(uint64_t bits)
+void drill_of_texts(struct drill *drill)
 {
     addresses_drill();
-    key_drill(bits, OCTO_KEY_PUBLIC, OCTO_KEY_PRIVATE);
-    key_drill(bits, OCTO_KEY_PRIVATE, OCTO_KEY_PUBLIC);
+    key_drill(drill, OCTO_KEY_PUBLIC, OCTO_KEY_PRIVATE);
+    key_drill(drill, OCTO_KEY_PRIVATE, OCTO_KEY_PUBLIC);
     quotes_drill();
 }

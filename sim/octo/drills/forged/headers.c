@@ -1,5 +1,5 @@
 /* Flaws of the small files: docs/formats.md, "identity", "vote" and "commit". */
-#include "sim/octo/forged/state.h"
+#include "sim/octo/drills/forged/state.h"
 
 #define VOTE_CASES 24u
 #define TERM       200u
@@ -33,8 +33,8 @@ static const struct {
 /* A directory that has been in use is never formatted, even on request. */
 static void refusal_expect(struct forgery *forgery, enum octo_err err)
 {
-    EXPECT(forgery, forged_boot(forgery, forged_draw(forgery, 2) == 0) == err);
-    EXPECT(forgery, forgery->changes == 0);
+    EXPECT(forged_boot(forgery, drill_draw(forgery->drill, 2) == 0) == err);
+    EXPECT(forgery->changes == 0);
 }
 
 static void identity_try(struct forgery *forgery, struct flaw flaw, enum octo_err err)
@@ -53,22 +53,22 @@ static void identity_try(struct forgery *forgery, struct flaw flaw, enum octo_er
         refusal_expect(forgery, err);
         return;
     }
-    EXPECT(forgery, forged_boot(forgery, false) == OCTO_ERR_OK && forgery->view.last != 0);
+    EXPECT(forged_boot(forgery, false) == OCTO_ERR_OK && forgery->view.last != 0);
     const uint8_t *identity = forged_file(forgery, OCTO_FILE_IDENTITY, 0)->bytes;
-    EXPECT(forgery, memcmp(identity, migrated, sizeof migrated) == 0);
+    EXPECT(memcmp(identity, migrated, sizeof migrated) == 0);
 }
 
 static void identity_damage_try(struct forgery *forgery)
 {
     struct forged_file *const file = forged_file(forgery, OCTO_FILE_IDENTITY, 0);
 
-    if (forgery->row == 0)
+    if (forgery->drill->row == 0)
         file->unreadable = 1;
-    else if (forgery->row == 1)
-        file->bytes[8 + forged_draw(forgery, OCTO_IDENTITY_BYTES - 8)] ^= 1;
+    else if (forgery->drill->row == 1)
+        file->bytes[8 + drill_draw(forgery->drill, OCTO_IDENTITY_BYTES - 8)] ^= 1;
     else
-        file->size = (uint32_t)forged_draw(forgery, OCTO_IDENTITY_BYTES);
-    refusal_expect(forgery, forgery->row == 0 ? OCTO_ERR_IO : OCTO_ERR_UNFORMATTED);
+        file->size = drill_draw(forgery->drill, OCTO_IDENTITY_BYTES);
+    refusal_expect(forgery, forgery->drill->row == 0 ? OCTO_ERR_IO : OCTO_ERR_UNFORMATTED);
 }
 
 /* A node that was never ready writes its identity again, and formats no other file. */
@@ -78,8 +78,8 @@ static void unused_try(struct forgery *forgery)
     for (uint32_t slot = 0; slot < OCTO_VOTE_SLOTS; slot++)
         (void)forge_vote(forgery, slot, slot / 2, 0, SOUND);
     forged_file(forgery, OCTO_FILE_VOTE, 0)->bytes[FILE_BYTES - 1] = 1;
-    EXPECT(forgery, forged_boot(forgery, false) == OCTO_ERR_OK && forgery->view.floor_index == 0);
-    EXPECT(forgery, forged_file(forgery, OCTO_FILE_VOTE, 0)->bytes[FILE_BYTES - 1] == 1);
+    EXPECT(forged_boot(forgery, false) == OCTO_ERR_OK && forgery->view.floor_index == 0);
+    EXPECT(forged_file(forgery, OCTO_FILE_VOTE, 0)->bytes[FILE_BYTES - 1] == 1);
 }
 
 /* ---- The vote -------------------------------------------------------------------------------- */
@@ -93,7 +93,7 @@ static void slot_invalidate(struct forgery *forgery, uint32_t slot)
                                  {24, 8, TOO_HIGH},         {0},
                                  {4, 1, 2 + slot},          {6, 2, 1}};
     /* The last flaw in two slots would mean a later release. */
-    const struct flaw flaw = flaws[forged_draw(forgery, COUNT(flaws) - (slot != 0))];
+    const struct flaw flaw = flaws[drill_draw(forgery->drill, LENGTH(flaws) - (slot != 0))];
 
     forge_vote(forgery, slot, generation, 2 * TERM, flaw)[32] ^= flaw.width == 0;
 }
@@ -102,18 +102,18 @@ static void slot_invalidate(struct forgery *forgery, uint32_t slot)
  * copy of a pair (V1), and the newest value unless the other pair has it too (V2). */
 static void vote_try(struct forgery *forgery)
 {
-    const uint64_t newest = 4 + forged_draw(forgery, 2);
-    const bool same = forged_draw(forgery, 2) == 0;
+    const uint64_t newest = 4 + drill_draw(forgery->drill, 2);
+    const bool same = drill_draw(forgery->drill, 2) == 0;
     octo_term terms[2] = {0}, term = 0; /* These are the newest of each pair, and of all. */
     uint64_t generation = 0;
     uint32_t valid = 0;
 
     forge_batches(forgery, 1);
     for (uint32_t slot = 0; slot < OCTO_VOTE_SLOTS; slot++) {
-        const bool interrupted = slot == 2 * (newest % 2) + 1 && forged_draw(forgery, 3) == 0;
+        const bool interrupted = slot == 2 * (newest % 2) + 1 && drill_draw(forgery->drill, 3) == 0;
         const uint64_t own = slot / 2 != newest % 2 ? newest - 1 : newest - (interrupted ? 2 : 0);
         const octo_term own_term = TERM + own - (same && own == newest);
-        if (forged_draw(forgery, 4) == 0) {
+        if (drill_draw(forgery->drill, 4) == 0) {
             slot_invalidate(forgery, slot);
             continue;
         }
@@ -128,25 +128,25 @@ static void vote_try(struct forgery *forgery)
         refusal_expect(forgery, OCTO_ERR_VOTE_UNKNOWN);
         return;
     }
-    EXPECT(forgery, forged_boot(forgery, false) == OCTO_ERR_OK);
-    EXPECT(forgery, forgery->view.term == term && forgery->view.vote == term % 4);
+    EXPECT(forged_boot(forgery, false) == OCTO_ERR_OK);
+    EXPECT(forgery->view.term == term && forgery->view.vote == term % 4);
     const uint32_t first = forgery->vote_written;
     if (forgery->config.sector_bytes == GRAIN) {
-        EXPECT(forgery, (valid >> (first ^ 1) & 1) != 0);
-        EXPECT(forgery, first / 2 != generation % 2 || terms[0] == terms[1]);
+        EXPECT((valid >> (first ^ 1) & 1) != 0);
+        EXPECT(first / 2 != generation % 2 || terms[0] == terms[1]);
     }
-    EXPECT(forgery, forged_boot(forgery, false) == OCTO_ERR_OK && forgery->view.term == term);
+    EXPECT(forged_boot(forgery, false) == OCTO_ERR_OK && forgery->view.term == term);
 }
 
 static void later_vote_try(struct forgery *forgery)
 {
     static const struct flaw flaws[] = {{4, 1, 7}, {4, 1, 7}, {6, 2, 1}, {36, 4, 1}, {40, 8, 1}};
-    const struct flaw flaw = flaws[forgery->row];
+    const struct flaw flaw = flaws[forgery->drill->row];
     const uint32_t slot =
-        (uint32_t)forged_draw(forgery, OCTO_VOTE_SLOTS) & (forgery->row == 0 ? 2 : 3);
+        drill_draw(forgery->drill, OCTO_VOTE_SLOTS) & (forgery->drill->row == 0 ? 2 : 3);
     uint8_t *const at = forge_vote(forgery, slot, 2 + slot / 2, TERM, flaw);
 
-    if (forgery->row == 0)
+    if (forgery->drill->row == 0)
         (void)forge_vote(forgery, slot + 1, 2 + slot / 2, TERM, flaw);
     else if (flaw.at < 8)
         forge_seal(at, OCTO_VOTE_BYTES,
@@ -191,7 +191,7 @@ static void commit_try(struct forgery *forgery, struct flaw flaw, const char *fi
 
 void forged_headers(struct forgery *forgery)
 {
-    for (uint32_t row = 0; row < COUNT(IDENTITIES); row++) {
+    for (uint32_t row = 0; row < LENGTH(IDENTITIES); row++) {
         forge_begin(forgery, "a field of the identity", row);
         identity_try(forgery, IDENTITIES[row].flaw, IDENTITIES[row].err);
     }
@@ -209,7 +209,7 @@ void forged_headers(struct forgery *forgery)
         forge_begin(forgery, "a later release's vote", row);
         later_vote_try(forgery);
     }
-    for (uint32_t row = 0; row < COUNT(COMMITS); row++) {
+    for (uint32_t row = 0; row < LENGTH(COMMITS); row++) {
         forge_begin(forgery, "a field of the file commit", row);
         commit_try(forgery, COMMITS[row].flaw, COMMITS[row].field);
     }

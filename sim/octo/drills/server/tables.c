@@ -1,6 +1,6 @@
 /* The peer table keeps to the precedence of its sources (server/peers/table.h), and the meter
  * counts what it is told (server/process/meter.h). */
-#include "sim/octo/server/drills/drills.h"
+#include "sim/octo/drills/server/bench.h"
 
 #include <stdlib.h>
 
@@ -143,7 +143,7 @@ static void about_drill(void)
 
     memset(longest, 'a', sizeof longest);
     memcpy(longest + sizeof longest - sizeof ":1", ":1", sizeof ":1");
-    for (uint32_t i = 0; i < COUNT_OF(wrong); i++) {
+    for (uint32_t i = 0; i < LENGTH(wrong); i++) {
         EXPECT(octo_about_encode(&node, &member) && octo_about_decode(&member, &node, text));
         EXPECT(!octo_about_encode(&wrong[i], &member) && member.about_size == 0);
         EXPECT(!octo_about_decode(&member, &node, text));
@@ -172,10 +172,10 @@ static void trace_give(struct octo_meter *meter, octo_time_ns now, enum octo_tra
     octo_meter_trace(meter, now, &(struct octo_trace){.kind = kind, .words = {first, second, 1}});
 }
 
-static void meter_drill(struct octo_meter *meter, uint64_t bits)
+static void meter_drill(struct octo_meter *meter, struct drill *drill)
 {
-    const uint32_t bucket = roll(&bits, OCTO_METER_BOUNDS), count = 2 + roll(&bits, 20);
-    const octo_time_ns took = octo_meter_bounds[bucket], start = 1 + roll(&bits, UINT32_MAX);
+    const uint32_t bucket = drill_draw(drill, OCTO_METER_BOUNDS), count = 2 + drill_draw(drill, 20);
+    const octo_time_ns took = octo_meter_bounds[bucket], start = 1 + drill_draw(drill, UINT32_MAX);
 
     EXPECT(octo_histogram_reach(&meter->syncs, 50) == 0);
     for (uint32_t i = 0; i < 5; i++) { /* The first four make data durable, but one fails. */
@@ -206,24 +206,22 @@ static void meter_drill(struct octo_meter *meter, uint64_t bits)
     EXPECT(octo_histogram_reach(&meter->commits, 100) == took);
 }
 
-void tables_drill(uint64_t bits)
+void drill_of_tables(struct drill *drill)
 {
-    octo_node_id ids[4] = {1 + roll(&bits, OCTO_NODES_MAX)};
+    octo_node_id ids[4] = {1 + drill_draw(drill, OCTO_NODES_MAX)};
     struct {
         struct octo_peer_table table;
         struct octo_meter meter;
-    } *const tables = calloc(1, sizeof *tables);
+    } *const tables = memset(drill_alloc(drill, sizeof *tables), 0, sizeof *tables);
 
-    octo_assert(tables != NULL);
-    for (uint32_t i = 1; i < COUNT_OF(ids); i++)
-        ids[i] = octo_slot(ids[i - 1] + 1 + roll(&bits, 4));
+    for (uint32_t i = 1; i < LENGTH(ids); i++)
+        ids[i] = octo_slot(ids[i - 1] + 1 + drill_draw(drill, 4));
     const struct octo_shim_node nodes[] = {node_at(ids[0], "s:1"), node_at(ids[1], "a:1")};
     const struct octo_shim_options options = {.node_id = ids[0], .nodes = nodes, .node_count = 2};
     octo_peer_table_init(&tables->table, &options);
     sources_drill(&tables->table, ids[1], ids[2], ids[3]);
     octo_peer_table_init(&tables->table, &options);
-    moves_drill(&tables->table, ids[1], ids[2], roll(&bits, 2) == 0 ? 5 : UINT32_MAX);
+    moves_drill(&tables->table, ids[1], ids[2], drill_draw(drill, 2) == 0 ? 5 : UINT32_MAX);
     about_drill();
-    meter_drill(&tables->meter, bits);
-    free(tables);
+    meter_drill(&tables->meter, drill);
 }

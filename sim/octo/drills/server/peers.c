@@ -1,6 +1,6 @@
 /* Drills of what a server does above its transport: introductions, founders, names, its port, a
  * reload and a lost request. */
-#include "sim/octo/server/drills/bench.h"
+#include "sim/octo/drills/server/bench.h"
 
 #define INCARNATION 7u
 #define ELECTION_NS (500 * OCTO_MS)
@@ -101,7 +101,7 @@ static void successor(struct bench *bench)
 static void removal(struct bench *bench)
 {
     static const uint8_t wrong[] = {0, BENCH_FOUNDERS - 1, BENCH_FOUNDERS + 1};
-    const uint8_t founders = wrong[roll(&bench->bits, COUNT_OF(wrong))];
+    const uint8_t founders = wrong[drill_draw(bench->drill, LENGTH(wrong))];
     const uint8_t frame[6] = {FRAME_REMOVED, (uint8_t)bench->self};
     const uint8_t other[5] = {FRAME_REMOVED, (uint8_t)bench->third};
 
@@ -111,7 +111,7 @@ static void removal(struct bench *bench)
     say(bench, wire, OCTO_LANE_REQUEST, frame, 5);
     EXPECT(bench_saw(bench, "warning node-refused reason=founders node=%u says=%u own=%u ",
                      bench->peer, founders, BENCH_FOUNDERS));
-    wire = peer_enters(bench, roll(&bench->bits, 2) == 0 ? BENCH_TAG : 0);
+    wire = peer_enters(bench, drill_draw(bench->drill, 2) == 0 ? BENCH_TAG : 0);
     say(bench, wire, OCTO_LANE_REQUEST, other, sizeof other);
     say(bench, wire, OCTO_LANE_REQUEST, frame, sizeof frame);
     EXPECT(bench->line_count == 0);
@@ -174,7 +174,7 @@ static void resolve(struct bench *bench, const char *name, octo_node_id node, co
 {
     static const struct octo_address addresses[] = {
         {"127.0.1.1", 0}, {"10.0.1.1", 0}, {"10.0.1.2", 0}, {"10.0.1.3", 0}};
-    struct octo_address found[COUNT_OF(addresses)];
+    struct octo_address found[LENGTH(addresses)];
     const uint32_t count = (uint32_t)strlen(hosts);
 
     EXPECT(bench_saw(bench, "look-up %s of %u.", name, node));
@@ -222,7 +222,7 @@ static void peer_is_named(struct bench *bench)
 /* A node waits until its own name leads to its host. Any other failure to listen ends it. */
 static void port_is_named(struct bench *bench)
 {
-    const uint32_t how = roll(&bench->bits, 3);
+    const uint32_t how = drill_draw(bench->drill, 3);
     struct octo_server_event event = {.kind = OCTO_SERVER_LISTENING,
                                       .listening = {.why = "no address", .foreign = true}};
 
@@ -249,11 +249,11 @@ static void port_is_named(struct bench *bench)
                      how == 0 ? "no address" : "the private key does not belong"));
 }
 
-void peers_drill(uint64_t bits)
+void drill_of_peers(struct drill *drill)
 {
     static void (*const scripts[])(struct bench *) = {
         introductions, successor, removal, reload, request_lost, peer_is_named, port_is_named};
 
-    for (uint32_t i = 0; i < COUNT_OF(scripts); i++)
-        bench_run(octo_mix(~bits + i), scripts[i]);
+    for (uint32_t i = 0; i < LENGTH(scripts); i++)
+        bench_run(drill, scripts[i]);
 }

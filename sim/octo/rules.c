@@ -1,0 +1,36 @@
+/* This applies the rules of kernel/check/ to the steps of a run. The verdict waits for the end,
+ * because a consequence that clients see is the more useful one. */
+#include "kernel/check/check.h"
+#include "sim/octo/replicas.h"
+
+/* After this many events, only one in SAMPLE of the frequent ones is checked. */
+#define ALL_EVENTS 1024u
+#define SAMPLE     5u
+
+void rules_step(struct octo_world *world, octo_node_id id, const struct octo_event *event,
+                struct octo_effects *effects)
+{
+    struct octo_replicas *const replicas = replicas_of(world);
+    const struct replica *const replica = &replicas->nodes[id];
+    const bool frequent = event->kind <= OCTO_EVENT_SESSION;
+
+    if (replica->release != &octo_release_present ||
+        (frequent && world->events > ALL_EVENTS && world->events % SAMPLE != 0)) {
+        replica->release->step(replica->node, event, effects);
+        return;
+    }
+    const char *const broken = octo_node_step_checked(replica->node, event, effects);
+    if (broken != NULL && replicas->broken_rule.text == NULL)
+        replicas->broken_rule = (struct broken_rule){broken, id, world->events};
+}
+
+bool rules_kept(struct octo_world *world)
+{
+    const struct broken_rule *const rule = &replicas_of(world)->broken_rule;
+
+    if (rule->text != NULL)
+        world_break(world, OCTO_PROPERTY_ASSERT,
+                    SAY_NODE " has broken a rule at event " SAY_EVENT ": %s", rule->node,
+                    rule->event, rule->text);
+    return rule->text == NULL;
+}
