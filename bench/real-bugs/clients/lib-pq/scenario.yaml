@@ -1,0 +1,18 @@
+name: lib-pq
+summary: a sql.DB with lib/pq recovers from faults, and returns no wrong result
+host: programs
+edition: 2
+nodes: 1
+programs:
+  client-recovery: on
+  power-losses: off
+  disk-errors: off
+  setup-once: sh $OCTO_FILES/postgres-setup.sh
+  node: exec bin/postgres -D data
+  workload: register
+  invoke: $OCTO_FILES/bin/adapter
+  clients: 2
+  time: 3s
+  recovery: 10s
+network:
+  latency: 20ms
