@@ -1,0 +1,7 @@
+name: pogreb
+summary: Pogreb keeps its synced writes while it compacts
+edition: 2
+programs:
+  workload: store
+  node: exec $OCTO_FILES/bin/adapter
+  functions: put, get, delete, scan, compact
