@@ -7,7 +7,7 @@ import (
 	"github.com/tidwall/wal"
 )
 
-var log *wal.Log
+var journal *wal.Log
 
 func index(word string) uint64 {
 	number, _ := strconv.ParseUint(word, 10, 64)
@@ -15,15 +15,15 @@ func index(word string) uint64 {
 }
 
 func read() (string, error) {
-	first, err := log.FirstIndex()
+	first, err := journal.FirstIndex()
 	if err != nil {
 		return "", err
 	}
 	answer := "ok"
-	last, err := log.LastIndex()
+	last, err := journal.LastIndex()
 	for at := max(first, 1); at <= last && err == nil; at++ {
 		var value []byte
-		value, err = log.Read(at)
+		value, err = journal.Read(at)
 		answer += fmt.Sprintf(" %d %s", at, value)
 	}
 	return answer, err
@@ -32,24 +32,24 @@ func read() (string, error) {
 func handle(verb string, words []string) (answer string, err error) {
 	switch verb {
 	case "open":
-		log, err = wal.Open("store", &wal.Options{SegmentSize: 4096})
+		journal, err = wal.Open("store", &wal.Options{SegmentSize: 4096})
 	case "write":
 		if len(words) == 2 {
-			return "saved", log.Write(index(words[0]), []byte(words[1]))
+			return "saved", journal.Write(index(words[0]), []byte(words[1]))
 		}
 		var batch wal.Batch
 		for ; len(words) > 0; words = words[2:] {
 			batch.Write(index(words[0]), []byte(words[1]))
 		}
-		return "saved", log.WriteBatch(&batch)
+		return "saved", journal.WriteBatch(&batch)
 	case "front":
-		return "saved", log.TruncateFront(index(words[0]))
+		return "saved", journal.TruncateFront(index(words[0]))
 	case "back":
-		return "saved", log.TruncateBack(index(words[0]))
+		return "saved", journal.TruncateBack(index(words[0]))
 	case "read":
 		return read()
 	case "close":
-		err = log.Close()
+		err = journal.Close()
 	}
 	return "ok", err
 }
