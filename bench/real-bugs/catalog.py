@@ -11,6 +11,7 @@ Files = dict[str, pathlib.Path]  # by the path in the installed folder
 
 REGISTRIES = ("pypi", "npm", "go", "cargo", "maven", "conda")
 RELEASES = ("buggy", "fixed")
+NEWEST = "newest"  # a third release, which is searched for unknown defects
 SCENARIO = "scenario.yaml"
 MANIFEST = "test.toml"
 FLAKY = "flaky"  # the kind whose tests are those of the projects themselves
@@ -71,7 +72,7 @@ def bugs_read(root: pathlib.Path) -> list[Bug]:
         for name, entry in toml_read(path).items():
             if not isinstance(entry, dict) or not re.fullmatch(r"\w[\w.-]*", name) or name in bugs:
                 raise Problem(f"{path}: '{name}' must be a table with a plain name that no other bug has")
-            for key in "registry", "package", *RELEASES:
+            for key in "registry", "package", *RELEASES, *entry.keys() & {NEWEST}:
                 if not isinstance(entry.get(key), str):
                     raise Problem(f"{path}: {name} needs the string '{key}'")
             if entry["registry"] not in REGISTRIES:
@@ -117,6 +118,8 @@ def test_read(bug: Bug, release: str) -> Test:
     manifest = toml_read(folder / MANIFEST) if (folder / MANIFEST).exists() else {}
     manifest_check(manifest, folder / MANIFEST)
     overrides = manifest.pop("override", {})
+    if release == NEWEST:
+        manifest.pop("npm-before", None)
     manifest |= overrides.get(bug.name, {}) | overrides.get(version, {})
     sharing = manifest.pop("bugs", [])
     scenario = folder / f"{bug.name}.yaml" if (folder / f"{bug.name}.yaml").exists() else folder / SCENARIO

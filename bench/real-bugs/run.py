@@ -17,8 +17,8 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import TypeVar
 
-from cache import Cache, default_folder
-from catalog import FLAKY, RELEASES, Bug, Problem, bugs_read
+from cache import Cache, default_folder, locked
+from catalog import FLAKY, NEWEST, RELEASES, Bug, Problem, bugs_read
 from flaky import baselines, subject_make
 from install import install
 from score import Measurement, Score, Settings, judged
@@ -38,6 +38,7 @@ def arguments() -> tuple[argparse.Namespace, list[Bug]]:
     mode("--install", action="store_true", help="only install both releases; needs no BUILD")
     mode("--try", action="store_true", dest="tries", help="only run one seed without faults on both releases")
     mode("--aimed", action="store_true", help="only replay the plans KIND/aimed/NAME.plan on both releases")
+    mode("--newest", action="store_true", help="only search the newest release of each project, and list its failures")
     mode("--baselines", action="store_true",
          help="only search the flaky tests in two other ways: as the `check` of a scenario, and by native reruns")
     add("--only", action="append", metavar="NAME|KIND", help="this bug or this kind; may be repeated")
@@ -60,8 +61,11 @@ def arguments() -> tuple[argparse.Namespace, list[Bug]]:
         options.build = options.build.resolve()
     if not 0 <= options.first_seed <= LAST_SEED or not 0 < options.seconds < math.inf or options.jobs < 1:
         parser.error("--first-seed must be a seed, and --seconds and --jobs must be positive")
-    if options.set_aside and (options.install or options.tries or options.aimed or options.baselines):
-        parser.error("--set-aside gives only the total score, and takes no --install, --try, --aimed or --baselines")
+    modes = {installed: options.install, tried: options.tries, aimed: options.aimed, compared: options.baselines,
+             newest: options.newest}
+    options.work = next((work for work, is_chosen in modes.items() if is_chosen), None)
+    if options.set_aside and options.work:
+        parser.error("--set-aside gives only the total score, and takes no other mode than --loop")
     if any(options.cache.resolve().is_relative_to(folder) for folder in ("/var/tmp", "/dev/shm")):
         parser.error("simulated programs cannot see a cache in /var/tmp or /dev/shm")
     try:
@@ -71,7 +75,7 @@ def arguments() -> tuple[argparse.Namespace, list[Bug]]:
 
 
 def bugs_choose(options: argparse.Namespace, bugs: list[Bug]) -> list[Bug]:
-    if not options.install and not options.tries:
+    if not (options.install or options.tries or options.newest):
         bugs = [bug for bug in bugs if bug.is_set_aside == options.set_aside]
     for word in options.only or []:
         if options.set_aside and not any(word == bug.folder.name for bug in bugs):
@@ -83,9 +87,11 @@ def bugs_choose(options: argparse.Namespace, bugs: list[Bug]) -> list[Bug]:
         chosen = [bug for bug in chosen if aimed_plan(bug).exists() or bug.name in (options.only or [])]
     if options.baselines:
         chosen = [bug for bug in chosen if bug.is_flaky]
+    if options.newest:
+        chosen = [bug for bug in chosen if NEWEST in bug.entry]
     if not chosen:
         raise Problem("there are no such bugs" + " with an aimed plan" * options.aimed +
-                      " among the flaky tests" * options.baselines)
+                      " among the flaky tests" * options.baselines + " with a newest release" * options.newest)
     return chosen
 
 
@@ -139,6 +145,19 @@ def aimed(settings: Settings, bug: Bug) -> Report:
 def compared(settings: Settings, bug: Bug) -> Report:
     return True, baselines(bug, settings.build, install(settings.cache, bug, "buggy"), settings.first_seed,
                            settings.budget)
+
+
+def newest(settings: Settings, bug: Bug) -> Report:
+    """No failure is expected, so none ends the search."""
+    folder = settings.cache.folder / NEWEST / bug.name
+    with locked(folder):
+        subject = subject_make(bug, settings.build, install(settings.cache, bug, NEWEST), folder)
+        subject.start_check(None)
+        search = subject.search(Symptom({"property": "(?!)"}), settings.first_seed, settings.budget)
+    lines = [f"{bug.entry[NEWEST]}, {search.runs} runs, {search.undecided} undecided: {folder}"]
+    for signature, count in search.others.items():
+        lines += [f"runs {count}: {signature}", f"  {search.replays[signature]}"]
+    return not search.defects, lines + search.defects
 
 
 def aimed_plan(bug: Bug) -> pathlib.Path:
@@ -206,9 +225,8 @@ def main() -> bool:
         signal.signal(number, signal.SIG_DFL)
     options, bugs = arguments()
     settings = Settings(options.build, Cache(options.cache), options.first_seed, options.seconds, options.loop)
-    if options.install or options.tries or options.aimed or options.baselines:
-        work = installed if options.install else tried if options.tries else aimed if options.aimed else compared
-        return reports_print(bugs, options.jobs, lambda bug: work(settings, bug))
+    if options.work:
+        return reports_print(bugs, options.jobs, lambda bug: options.work(settings, bug))
     return scores_print(bugs, options, settings)
 
 

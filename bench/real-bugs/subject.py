@@ -28,6 +28,7 @@ class Search:
     runs: int = 0
     find: Table | None = None  # the first run with the symptom
     others: dict[str, int] = dataclasses.field(default_factory=dict)  # failures without it, by signature
+    replays: dict[str, str] = dataclasses.field(default_factory=dict)  # of the first of each
     undecided: int = 0
     defects: list[str] = dataclasses.field(default_factory=list)  # of Octo itself
 
@@ -147,6 +148,7 @@ class Subject:
             search.defects.append(f"a failure with the symptom does not repeat: {run['replay']}")
         elif run["verdict"] == "broken":
             search.others[run["signature"]] = search.others.get(run["signature"], 0) + 1
+            search.replays.setdefault(run["signature"], shlex.join(["octo-sim", *self.repeat_words(run)]))
         search.undecided += run["verdict"] == "undecided"
         return False
 
