@@ -129,6 +129,7 @@ sim_sources = elf_sources + files(
   'octo/drills/forged/snapshots.c',
   'octo/drills/forged/write.c',
   'octo/drills/kernel/members.c',
+  'octo/drills/kernel/rpc.c',
   'octo/drills/kernel/ship.c',
   'octo/drills/kernel/wire.c',
   'octo/drills/server/bench.c',

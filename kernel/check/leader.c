@@ -58,6 +58,22 @@ static void peer_check(const struct seen *seen, uint32_t slot)
         RULE(peer->next > log->last || seen->effects->deadline <= seen->now);
 }
 
+/* A learner's round ends when it has what the log held at the round's start, and no sooner. */
+static void learner_check(const struct seen *seen, uint32_t slot)
+{
+    const struct octo_peer *const peer = &seen->raft->peers[slot - 1];
+    const struct octo_peer *const was = &seen->was->peers[slot - 1];
+    const bool quick = was->chased != 0 && seen->now - was->chased_at <= seen->timeout;
+
+    if (peer->id != was->id || TRACED(ROLLED_BACK))
+        return;
+    if (peer->match >= was->chased)
+        RULE(peer->chased_at == seen->now && peer->near == quick && peer->chased >= peer->match);
+    else
+        RULE(peer->chased == was->chased && peer->chased_at == was->chased_at &&
+             peer->near == was->near);
+}
+
 static void answer_check(const struct seen *seen)
 {
     const struct octo_message *const in = &seen->in;
@@ -165,6 +181,9 @@ void octo_leader_check(const struct seen *seen)
 
     for (uint32_t set = others; set != 0; set &= set - 1)
         peer_check(seen, (uint32_t)__builtin_ctz(set));
+    for (uint32_t set = others & raft->members.learners; seen->led && !TRACED(MEMBERS) && set != 0;
+         set &= set - 1)
+        learner_check(seen, (uint32_t)__builtin_ctz(set));
     if (seen->led)
         timers_check(seen, others);
     else

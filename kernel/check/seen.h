@@ -15,7 +15,7 @@ struct before {
     uint32_t dropped, released; /* These are sums of coverage probes. */
     uint32_t reads, changes;    /* These requests await their answers. */
     bool handover, upgrade;     /* So may these. */
-    bool idle, sending, pressed;
+    bool idle, sending, pressed, lost;
 };
 
 struct seen {

@@ -1,6 +1,7 @@
 /* This observes a step. Its traces must tell every change, and each request gets one answer. */
 #include "kernel/check/check.h"
 #include "kernel/check/seen.h"
+#include "kernel/ship/frames.h"
 
 /* The node has not acted on a message that any of these probes counts. */
 #define DROPPED(node)                                                                     \
@@ -75,6 +76,7 @@ static void effects_check(const struct seen *seen)
     RULE(story.last == octo_wal_last(node->wal) ||
          octo_raft_log(seen->raft)->base.index != before->base);
     RULE(TRACED(DURABLE) == (seen->raft->durable > seen->was->durable));
+    RULE(TRACED(RECOVERED) == (before->lost && !octo_wal_has_lost(node->wal)));
     RULE(before->reads + EVENT(READ) == node->reads_count + counts[OCTO_EFFECT_READ]);
     RULE((uint32_t)before->handover + EVENT(TRANSFER) + EVENT(CAMPAIGN) ==
          (node->handover.id != 0) + counts[OCTO_EFFECT_LEAD]);
@@ -177,6 +179,7 @@ const char *octo_node_step_checked(struct octo_node *node, const struct octo_eve
                    .upgrade = node->upgrade.requested,
                    .idle = octo_snapshots_idle(node->snapshots, event->now),
                    .sending = octo_snapshots_sending(node->snapshots, event->now),
+                   .lost = octo_wal_has_lost(node->wal),
                    .pressed = octo_wal_pressed(node->wal, node->applied)},
         .event = event,
         .effects = effects,
@@ -189,4 +192,11 @@ const char *octo_node_step_checked(struct octo_node *node, const struct octo_eve
     octo_node_step(node, event, effects);
     step_check(node, &seen);
     return broken;
+}
+
+uint32_t octo_ship_frame_recode(const uint8_t *bytes, uint32_t size, uint8_t *out)
+{
+    struct frame frame;
+
+    return ship_frame_decode(bytes, size, &frame) ? ship_frame_encode(&frame, out) : 0;
 }

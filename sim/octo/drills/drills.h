@@ -2,7 +2,7 @@
  * settings, peers that break the protocol, or a valid checksum over a wrong field. Half of the
  * default seeds end with some drills. They take no virtual time, and leave no mark in the trace.
  *
- *     kernel/    the codec of messages, the members, and shipping
+ *     kernel/    the codec of messages, the members, shipping and RPC
  *     forged/    kernels that boot from files which the simulator has written
  *     server/    settings, texts, tables, the transport and peers
  *     clients/   the key-value store, its generator of commands, and Redis connections
@@ -61,6 +61,7 @@ struct octo_buffer drill_buffer(struct drill *drill, uint32_t capacity);
 void drill_of_wire(struct drill *drill);
 void drill_of_members(struct drill *drill);
 void drill_of_shipping(struct drill *drill);
+void drill_of_rpc(struct drill *drill);
 void drill_of_files(struct drill *drill);
 void drill_of_options(struct drill *drill);
 void drill_of_texts(struct drill *drill);

@@ -2,19 +2,21 @@
  * mishap, so its outcome, its duration and the number of its frames are known (kernel/ship/ship.h).
  */
 #include "kernel/ship/ship.h"
+#include "kernel/check/check.h"
 #include "sim/octo/drills/drills.h"
 
 #include <sodium.h>
 #include <stdlib.h>
 
 #define SHIPMENTS  12u
+#define FRAMES     400u
 #define DATA_BYTES 3000u
 #define JOBS_MAX   (OCTO_SHIP_WINDOW_MAX + 8u)
 #define EVENTS_MAX 2000u
 #define RATE_BYTES 100000u
 
 #define KIND_AT 9u /* This is the offset of the kind in a frame. */
-enum { FRAME_OFFER = 1, FRAME_PIECE = 2, FRAME_STATE = 4 };
+enum { FRAME_OFFER = 1, FRAME_PIECE, FRAME_STOP, FRAME_STATE, FRAME_OVER };
 
 enum { SENDER, RECEIVER };
 
@@ -102,6 +104,93 @@ static void options_judge(const struct side *side)
     bad[3].piece_bytes = OCTO_SHIP_PIECE_MAX;
     EXPECT(octo_ship_init(side->block, octo_ship_bytes(&bad[3]) - 1, &bad[3], 0, &ship) ==
            OCTO_ERR_FULL);
+}
+
+/* This is a frame as kernel/ship/frames.h describes it, with at most one defect. */
+struct draft {
+    struct drill *drill;
+    uint32_t size;
+    bool spoilt;
+    uint8_t bytes[OCTO_SHIP_FRAME_MIN];
+};
+
+static bool spoils(struct draft *draft)
+{
+    const bool now = !draft->spoilt && drill_draw(draft->drill, 12) == 0;
+
+    draft->spoilt = draft->spoilt || now;
+    return now;
+}
+
+/* Adds and returns a value at a limit of its range, or just beyond. */
+static uint64_t field(struct draft *draft, uint32_t width, uint64_t least, uint64_t most)
+{
+    uint64_t value = drill_among(draft->drill, least, most);
+
+    if (least > 0 && spoils(draft))
+        value = least - 1;
+    else if (most < UINT64_MAX >> (64 - 8 * width) && spoils(draft))
+        value = most + 1;
+    drill_put(draft->bytes + draft->size, width, value);
+    draft->size += width;
+    return value;
+}
+
+static void body_add(struct draft *draft, uint64_t kind)
+{
+    if (kind == FRAME_OFFER) {
+        field(draft, 8, 0, OCTO_SHIP_SIZE_MAX);
+        field(draft, 8, 0, UINT64_MAX);
+        field(draft, 8, 0, UINT64_MAX);
+        field(draft, 4, OCTO_SHIP_PIECE_MIN, OCTO_SHIP_PIECE_MAX);
+        field(draft, 4, 1, UINT32_MAX);
+        const bool hashed = field(draft, 1, 0, 1) != 0;
+        const uint32_t name_bytes = (uint32_t)field(draft, 1, 0, OCTO_SHIP_NAME_MAX);
+        field(draft, 2, 0, 0);
+        for (uint32_t i = 0; i < OCTO_SHIP_DIGEST_BYTES; i += 8)
+            field(draft, 8, 0, hashed ? UINT64_MAX : 0);
+        memset(draft->bytes + draft->size, 'n', name_bytes);
+        draft->size += name_bytes;
+    } else if (kind == FRAME_PIECE) {
+        field(draft, 8, 0, OCTO_SHIP_SIZE_MAX);
+        const uint64_t piece = field(draft, 4, OCTO_SHIP_PIECE_MIN, OCTO_SHIP_PIECE_MAX);
+        field(draft, 4, 0, 0);
+        draft->size +=
+            piece == OCTO_SHIP_PIECE_MIN ? OCTO_SHIP_PIECE_MIN + spoils(draft) : 1u - spoils(draft);
+        return;
+    } else if (kind == FRAME_STATE) {
+        const uint64_t begun = field(draft, 8, 0, UINT64_MAX); /* This serves as a mask. */
+        field(draft, 4, 1, UINT32_MAX);
+        field(draft, 4, begun & OCTO_SHIP_PIECE_MIN, begun & OCTO_SHIP_PIECE_MAX);
+        const uint64_t base = field(draft, 8, 0, OCTO_SHIP_SIZE_MAX);
+        field(draft, 8, base, base + OCTO_SHIP_WINDOW_MAX);
+        field(draft, 8, 0, UINT64_MAX);
+    }
+    if (spoils(draft))
+        draft->size = (uint32_t)drill_among(draft->drill, draft->size - 1, draft->size + 1);
+}
+
+static void frame_judge(struct drill *drill)
+{
+    struct draft draft = {.drill = drill, .size = 8};
+    const uint64_t kind = FRAME_OFFER + drill_draw(drill, FRAME_OVER);
+    const bool ends = kind == FRAME_STOP || kind == FRAME_OVER;
+    uint8_t again[sizeof draft.bytes];
+
+    memset(draft.bytes, 0xa5, sizeof draft.bytes);
+    memset(again, 0xa5, sizeof again);
+    field(&draft, 1, 1, 1);
+    draft.bytes[draft.size++] =
+        (uint8_t)(spoils(&draft) ? drill_among(drill, 0, FRAME_OVER + 1) : kind);
+    field(&draft, 1, 0, OCTO_SHIP_TABLE_MAX - 1);
+    field(&draft, 1, ends, ends ? OCTO_SHIP_END_COUNT - 1 : 0);
+    field(&draft, 4, 1, UINT32_MAX);
+    field(&draft, 8, 1, UINT64_MAX);
+    body_add(&draft, kind);
+    octo_put_u64(draft.bytes, octo_hash(draft.bytes + 8, draft.size - 8, 0) + spoils(&draft));
+    EXPECT(octo_ship_frame_recode(draft.bytes, draft.size, again) ==
+           (draft.spoilt ? 0 : draft.size));
+    EXPECT(draft.spoilt || memcmp(again, draft.bytes, draft.size) == 0);
 }
 
 static void side_start(struct pair *pair, uint32_t at)
@@ -375,6 +464,8 @@ void drill_of_shipping(struct drill *drill)
         side_start(&pair, at);
     }
     options_judge(&pair.sides[RECEIVER]);
+    for (uint32_t i = 0; i < FRAMES; i++)
+        frame_judge(drill);
     for (uint32_t i = 0; i < SHIPMENTS; i++)
         shipment_run(&pair);
 }
