@@ -15,9 +15,9 @@ static const struct kind {
     uint32_t one_in;
     void (*run)(struct drill *drill);
 } KINDS[] = {
-    {"messages", 2, drill_of_wire},
-    {"members", 2, drill_of_members},
-    {"shipping", 2, drill_of_shipping},
+    {"messages", 1, drill_of_wire},
+    {"members", 1, drill_of_members},
+    {"shipping", 1, drill_of_shipping},
     {"forged files", 6, drill_of_files},
     {"settings", 3, drill_of_options},
     {"texts", 3, drill_of_texts},
@@ -25,7 +25,7 @@ static const struct kind {
     {"the transport", 8, drill_of_transport},
     {"peers", 8, drill_of_peers},
     {"the store", 2, drill_of_store},
-    {"the workload", 6, drill_of_sampler},
+    {"the workload", 2, drill_of_sampler},
     {"Redis connections", 3, drill_of_protocol},
     {"RPC", 1, drill_of_rpc},
 };
