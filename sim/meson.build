@@ -135,6 +135,7 @@ sim_sources = elf_sources + files(
   'octo/drills/server/bench.c',
   'octo/drills/server/options.c',
   'octo/drills/server/peers.c',
+  'octo/drills/server/quic.c',
   'octo/drills/server/speaker.c',
   'octo/drills/server/tables.c',
   'octo/drills/server/texts.c',

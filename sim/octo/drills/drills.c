@@ -28,6 +28,7 @@ static const struct kind {
     {"the workload", 2, drill_of_sampler},
     {"Redis connections", 3, drill_of_protocol},
     {"RPC", 1, drill_of_rpc},
+    {"QUIC", 16, drill_of_quic},
 };
 
 void *drill_alloc(struct drill *drill, size_t size)

@@ -68,6 +68,7 @@ void drill_of_texts(struct drill *drill);
 void drill_of_tables(struct drill *drill);
 void drill_of_transport(struct drill *drill);
 void drill_of_peers(struct drill *drill);
+void drill_of_quic(struct drill *drill);
 void drill_of_store(struct drill *drill);
 void drill_of_sampler(struct drill *drill);
 void drill_of_protocol(struct drill *drill);

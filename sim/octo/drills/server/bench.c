@@ -2,6 +2,7 @@
 #include "sim/octo/drills/server/bench.h"
 
 #include "server/transport/transport.h"
+#include "sim/sim.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -148,6 +149,8 @@ static void emit(void *context, const struct octo_server_effect *effect)
         note(bench, "lane %d from %u has %u.", effect->lane.lane, effect->lane.node,
              effect->lane.size);
         memcpy(bench->message, effect->lane.bytes, octo_min_u64(effect->lane.size, RECORD_BYTES));
+    } else if (kind == OCTO_SERVER_SEND) {
+        link_send(bench->link, effect->datagram);
     } else if (kind == OCTO_SERVER_EXIT) {
         note(bench, "exit %d: %s", effect->exit.status, effect->exit.why);
         bench->exited = true;
@@ -259,6 +262,7 @@ void bench_boot(struct bench *bench)
     struct octo_server_setup setup = {.options = &bench->options,
                                       .sizes = &sizes,
                                       .allocator = {bench, resize, reserve, release, NULL},
+                                      .quic = octo_sim_quic(),
                                       .calls_max = 1,
                                       .lanes = 1u << OCTO_LANE_RPC};
     struct octo_config *const kernel = &sizes.kernel;

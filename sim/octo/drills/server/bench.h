@@ -60,6 +60,7 @@ struct bench {
     struct octo_server *server;
     octo_time_ns now, deadline;
     void *transport_block;
+    struct link *link; /* This carries the datagrams of a server with QUIC. */
 
     struct wire wires[96];
     uint32_t wire_count;
@@ -103,6 +104,9 @@ struct wire *wire_accept(struct bench *bench, uint32_t host);
 struct wire *wire_dialled(struct bench *bench, octo_node_id node);
 void wire_write(struct bench *bench, struct wire *wire, const uint8_t *bytes, uint32_t size);
 void wire_break(struct bench *bench, struct wire *wire);
+
+/* link_send, of quic.c, takes a datagram from the server. */
+void link_send(struct link *link, const struct octo_datagram *datagram);
 
 /* ---- speaker.c ------------------------------------------------------------------------------- */
 
