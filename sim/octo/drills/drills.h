@@ -4,7 +4,7 @@
  *
  *     kernel/    the codec of messages, the members, shipping and RPC
  *     forged/    kernels that boot from files which the simulator has written
- *     server/    settings, texts, tables, the transport and peers
+ *     server/    settings, texts, tables, both transports and peers
  *     clients/   the key-value store, its generator of commands, and Redis connections
  */
 #ifndef OCTO_SIM_OCTO_DRILLS_DRILLS_H

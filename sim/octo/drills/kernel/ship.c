@@ -8,7 +8,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#define SHIPMENTS  12u
+#define SHIPMENTS  36u
 #define FRAMES     400u
 #define DATA_BYTES 3000u
 #define JOBS_MAX   (OCTO_SHIP_WINDOW_MAX + 8u)
