@@ -395,12 +395,8 @@ static void noise_sent(struct octo_endpoint *endpoint, octo_time_ns now, octo_st
 
 static bool noise_up(const struct octo_endpoint *endpoint, octo_node_id node, enum octo_lane lane)
 {
-    if (node < 1 || node > OCTO_NODES_MAX || !endpoint->peers[node].known ||
-        lane < OCTO_LANE_KERNEL || lane >= OCTO_LANE_COUNT || (endpoint->lanes >> lane & 1) == 0)
-        return false;
-    const octo_stream stream = endpoint->peers[node].dialed[lane_kind(lane)];
-    octo_assert(stream < endpoint->dialed_count);
-    return endpoint->links[stream].state == LINK_UP;
+    return node <= OCTO_NODES_MAX && lane >= OCTO_LANE_KERNEL && lane < OCTO_LANE_COUNT &&
+           (endpoint->lanes >> lane & 1) != 0 && (endpoint->up[lane_kind(lane)] >> node & 1) != 0;
 }
 
 octo_time_ns transport_untagged_probe(struct octo_endpoint *endpoint, octo_node_id node)

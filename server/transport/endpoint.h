@@ -150,9 +150,10 @@ struct octo_endpoint {
     uint32_t record_bytes_max; /* header included */
     uint32_t unproven_max;
     octo_time_ns handshake_ns, silence_ns, redial_ns, receiving_ns;
-    uint32_t lanes;   /* bit mask of this node's lanes */
-    uint16_t standby; /* These nodes are not dialled. */
-    uint16_t placed;  /* nodes that have memory and links, whether or not they are listed */
+    uint32_t lanes;          /* bit mask of this node's lanes */
+    uint16_t up[LINK_KINDS]; /* bit id: the link that this node has dialled is up */
+    uint16_t standby;        /* These nodes are not dialled. */
+    uint16_t placed;         /* nodes that have memory and links, whether or not they are listed */
 
     octo_time_ns due; /* no link has work before this time */
     struct peer peers[OCTO_NODES_MAX + 1];

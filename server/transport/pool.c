@@ -196,6 +196,7 @@ static void forget_dialed(struct octo_endpoint *endpoint, struct link *link, oct
     const bool was_up = link->state == LINK_UP;
     octo_assert(peer->dialed[link->kind] == link_stream(endpoint, link));
     octo_assert(was_up || (endpoint->gained[link->kind] & bit) == 0);
+    endpoint->up[link->kind] &= (uint16_t)~bit;
     for (uint32_t lane = 1; lane <= LANES; lane++) {
         if (lane_kind((enum octo_lane)lane) == link->kind)
             endpoint->counts.messages_dropped += queue_clear(&peer->queues[lane - 1]);
@@ -344,6 +345,7 @@ void link_up(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now
     if (link->dialed) {
         /* Nothing is queued while the link is down. */
         octo_assert(peer_queue(peer, kind_lane(link->kind))->used == 0);
+        endpoint->up[link->kind] |= (uint16_t)(1u << link->node);
         if (link->kind != LINK_BULK)
             endpoint->gained[link->kind] |= (uint16_t)(1u << link->node);
         return;
