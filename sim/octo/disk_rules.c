@@ -11,10 +11,6 @@
 
 #define SLOT_BYTES 64u /* The identity and a vote have no more. */
 
-#define BROKEN(world, id, text)                                                      \
-    (world_break((world), OCTO_PROPERTY_ASSERT, ABOUT_DISK SAY_NODE " " text, (id)), \
-     (world)->over = true)
-
 static bool is_log(uint8_t file)
 {
     return file == OCTO_FILE_MAIN || file == OCTO_FILE_RECOVERY;
@@ -48,18 +44,19 @@ static void write_judge(struct octo_world *world, octo_node_id id, const struct 
 
     if (op->file.kind == OCTO_FILE_MAIN && replicas_of(world)->nodes[id].writes.ready) {
         if (place < disk->batches_end)
-            BROKEN(world, id, "writes a batch to space that it has written before");
+            rule_break(world, id, "it writes a batch to space that it has written before");
         else if (now < disk->log_pause)
-            BROKEN(world, id, "repeats a failed batch without a pause");
+            rule_break(world, id, "it repeats a failed batch without a pause");
         disk->batches_end = place + op->length;
     } else if (op->file.kind == OCTO_FILE_VOTE || op->file.kind == OCTO_FILE_IDENTITY) {
         if (op->file.kind == OCTO_FILE_VOTE && now < disk->vote_pause)
-            BROKEN(world, id, "repeats a failed write of its vote without a pause");
+            rule_break(world, id, "it repeats a failed write of its vote without a pause");
         for (uint32_t at = 0; at < op->length; at += sector)
             if (op->data[at + SLOT_BYTES] != 0 ||
                 memcmp(op->data + at + SLOT_BYTES, op->data + at + SLOT_BYTES + 1,
                        sector - SLOT_BYTES - 1) != 0)
-                BROKEN(world, id, "pads its identity or its vote with other bytes than zeros");
+                rule_break(world, id,
+                           "it pads its identity or its vote with other bytes than zeros");
     }
 }
 
@@ -75,7 +72,7 @@ static void operation_judge(struct octo_world *world, octo_node_id id,
     } else if (op->file.kind == OCTO_FILE_MAIN && !disk->failed &&
                replicas_of(world)->nodes[id].writes.ready) {
         if (op->kind == OCTO_DISK_CREATE && disk->surplus)
-            BROKEN(world, id, "creates a segment, although it has old ones to recycle");
+            rule_break(world, id, "it creates a segment, although it has old ones to recycle");
         if (op->kind == OCTO_DISK_UNLINK || op->kind == OCTO_DISK_RENAME)
             disk->surplus = op->kind == OCTO_DISK_UNLINK;
     }
@@ -117,7 +114,7 @@ void disk_rules_look(struct octo_world *world, octo_node_id id, const struct oct
     struct octo_node_view view;
     bool traced = false;
 
-    if (replica->release != &octo_release_present)
+    if (!rules_apply(world, id))
         return;
     if (event->kind == OCTO_EVENT_BOOT)
         replica->disk = (struct replica_disk){.failed = false};
@@ -133,13 +130,13 @@ void disk_rules_look(struct octo_world *world, octo_node_id id, const struct oct
                    effect->trace.kind == OCTO_TRACE_DISK_ERROR) {
             if (event->kind != OCTO_EVENT_DISK ||
                 (done.id != 0 && (traced || !describes(&effect->trace, &done, result))))
-                BROKEN(world, id, "reports another disk error than it has got");
+                rule_break(world, id, "it reports another disk error than it has got");
             traced = true;
         }
     }
     if (done.id != 0 && !traced && must_trace(&done, result) && replica_look(world, id, &view) &&
         view.role != OCTO_ROLE_HALTED)
-        BROKEN(world, id, "does not report a disk error");
+        rule_break(world, id, "it does not report a disk error");
     /* Few steps are part of a boot or follow a failure, so a periodic check would miss them. */
     if (!replica->writes.ready || (result != OCTO_ERR_OK && event->disk.id % 4 == 0))
         replica->release->check(replica->node);

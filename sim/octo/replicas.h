@@ -272,6 +272,7 @@ struct octo_replicas {
     uint64_t double_rot[4]; /* The latest double rot had this time, node, segment and sector. */
     octo_index catch_up_to; /* This was committed when the clients had finished, or it is 0. */
     uint64_t drill_bits;    /* These select the drills, and are 0 once those have run. */
+    bool rules_skipped;
     /* This is the first rule that a step has broken, unless `text` is NULL (rules.c). */
     struct broken_rule {
         const char *text;
@@ -507,8 +508,17 @@ void transfers_look(struct octo_world *world, octo_node_id id, const struct octo
 bool transfers_awaited(const struct octo_world *world, octo_node_id id);
 octo_node_id transfers_attract(const struct octo_world *world, uint32_t number);
 
-/* rules_step steps a kernel, and may check that step. rules_kept returns false, and records a
- * violation, if a step has broken a rule. */
+/* Among default seeds, only those with drills pay for the rules of rules.c and disk_rules.c. */
+static inline bool rules_apply(const struct octo_world *world, octo_node_id id)
+{
+    const struct octo_replicas *const replicas = replicas_of(world);
+
+    return !replicas->rules_skipped && replicas->nodes[id].release == &octo_release_present;
+}
+
+/* rules_step steps a kernel, and may check that step. rule_break notes a broken rule, with a
+ * static text. rules_kept returns false, and records a violation, if there was one. */
+void rule_break(struct octo_world *world, octo_node_id id, const char *text);
 void rules_step(struct octo_world *world, octo_node_id id, const struct octo_event *event,
                 struct octo_effects *effects);
 bool rules_kept(struct octo_world *world);

@@ -7,6 +7,14 @@
 #define ALL_EVENTS 1024u
 #define SAMPLE     5u
 
+void rule_break(struct octo_world *world, octo_node_id id, const char *text)
+{
+    struct broken_rule *const rule = &replicas_of(world)->broken_rule;
+
+    if (rule->text == NULL)
+        *rule = (struct broken_rule){text, id, world->events};
+}
+
 void rules_step(struct octo_world *world, octo_node_id id, const struct octo_event *event,
                 struct octo_effects *effects)
 {
@@ -14,14 +22,14 @@ void rules_step(struct octo_world *world, octo_node_id id, const struct octo_eve
     const struct replica *const replica = &replicas->nodes[id];
     const bool frequent = event->kind <= OCTO_EVENT_SESSION;
 
-    if (replica->release != &octo_release_present ||
+    if (!rules_apply(world, id) ||
         (frequent && world->events > ALL_EVENTS && world->events % SAMPLE != 0)) {
         replica->release->step(replica->node, event, effects);
         return;
     }
     const char *const broken = octo_node_step_checked(replica->node, event, effects);
-    if (broken != NULL && replicas->broken_rule.text == NULL)
-        replicas->broken_rule = (struct broken_rule){broken, id, world->events};
+    if (broken != NULL)
+        rule_break(world, id, broken);
 }
 
 bool rules_kept(struct octo_world *world)

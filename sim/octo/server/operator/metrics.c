@@ -17,7 +17,8 @@ struct reports {
     const struct request *request;
     const struct machine *machine;
     const char *status, *page;
-    uint32_t unread; /* The page has this many samples that have not been judged. */
+    const char *latest; /* Samples are mostly judged in the order of the page. */
+    uint32_t unread;    /* The page has this many samples that have not been judged. */
 };
 
 /* A path has the keys of nested objects, with dots between them. */
@@ -51,7 +52,8 @@ static int64_t expect(struct reports *reports, const char *metric, const char *p
 
     if (metric != NULL) {
         const int size = snprintf(line, sizeof line, "\n%s ", metric);
-        const char *const at = strstr(reports->page, line);
+        const char *at = reports->latest != NULL ? strstr(reports->latest, line) : NULL;
+        reports->latest = at = at != NULL ? at : strstr(reports->page, line);
         const uint32_t decimals = strstr(line, "_seconds ") || strstr(line, "_sum ") ? 9 : 0;
         const int64_t shown = at != NULL ? decimal_read(at + size, decimals) : ABSENT;
         reports->unread -= at != NULL;
@@ -334,8 +336,8 @@ void metrics_judge(struct octo_world *world, const struct request *request, cons
                    const struct octo_node_report *report)
 {
     char page[PAGE_BYTES];
-    struct reports reports = {world,  request, machine_of(world, request->command.machine),
-                              status, page,    0};
+    struct reports reports = {
+        world, request, machine_of(world, request->command.machine), status, page, NULL, 0};
     struct octo_server_view view;
 
     octo_server_look(reports.machine->process.server, &view);
