@@ -126,7 +126,7 @@ static struct octo_members_change change_draw(struct drill *drill,
     const octo_node_id fresh = members->id_last + drill_draw(drill, 17);
     struct octo_members_change change = {.about = about};
 
-    change.kind = drill_among(drill, 1, 1, 1, 2, 2, 3, 4, 5, 6, 7);
+    change.kind = (enum octo_members_change_kind)drill_among(drill, 1, 1, 1, 2, 2, 3, 4, 5, 6, 7);
     change.id = change.kind == OCTO_MEMBERS_ADD || member == 0 ? fresh : member;
     if (drill_draw(drill, 2 * CHANGES) == 0)
         change.id = OCTO_NODE_ID_MAX - drill_draw(drill, 3) + 1;

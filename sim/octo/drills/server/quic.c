@@ -1,7 +1,6 @@
 /* QUIC endpoints on a link in memory keep the promises of server/quic/quic.h and of
  * docs/kernel/transport.md. No check depends on the bytes of a datagram, which GnuTLS draws, or on
  * how a version of ngtcp2 fills its packets. */
-#include "server/transport/duplicates.h"
 #include "server/transport/transport.h"
 #include "sim/octo/drills/server/bench.h"
 #include "sim/sim.h"
@@ -12,6 +11,10 @@
 #define LINK_PACKETS  256u
 #define CONNECT_NS    (100 * OCTO_MS) /* This is enough for both connections of a pair. */
 #define ALL_LANES     (1u << OCTO_LANE_RPC | 1u << OCTO_LANE_SHIP)
+
+/* These are the details of the refusal IDENTITY. */
+#define PEER_IS_COPY (1ull << 32)
+#define SELF_IS_COPY (1ull << 33)
 
 /* This runs the link until a condition holds, which must be within a time. */
 #define AWAIT(link, span, condition)                                       \
@@ -383,8 +386,8 @@ static void breaks(struct link *link)
 
 static bool copy_is_named(const struct link *link)
 {
-    return has_refused(link->a, OCTO_REFUSAL_IDENTITY, TRANSPORT_PEER_IS_DUPLICATE) &&
-           has_refused(link->copy, OCTO_REFUSAL_IDENTITY, TRANSPORT_SELF_IS_DUPLICATE) &&
+    return has_refused(link->a, OCTO_REFUSAL_IDENTITY, PEER_IS_COPY) &&
+           has_refused(link->copy, OCTO_REFUSAL_IDENTITY, SELF_IS_COPY) &&
            same(&link->a->seen.refusal.remote, &link->copy->address);
 }
 
