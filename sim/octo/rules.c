@@ -1,5 +1,5 @@
-/* This applies the rules of kernel/check/ to the steps of a run. The verdict waits for the end,
- * because a consequence that clients see is the more useful one. */
+/* This applies the rules of kernel/check/ to the steps of a run. The verdict waits until the
+ * cluster rests, because a consequence that clients see is the more useful one. */
 #include "kernel/check/check.h"
 #include "sim/octo/replicas.h"
 
@@ -13,6 +13,8 @@ void rule_break(struct octo_world *world, octo_node_id id, const char *text)
 
     if (rule->text == NULL)
         *rule = (struct broken_rule){text, id, world->events};
+    if (world->options.unbounded && !world->over) /* Such a run may never come to rest. */
+        world->over = !rules_kept(world);
 }
 
 void rules_step(struct octo_world *world, octo_node_id id, const struct octo_event *event,

@@ -249,8 +249,6 @@ static void draw_own_workloads(struct octo_world *world)
     (void)feature_drawn(world, FEATURE_BAD_RESTORES, 3, &bits);
     if (feature_drawn(world, FEATURE_DRILLS, 2, &bits))
         replicas->drill_bits = bits | 1;
-    else
-        replicas->rules_skipped = churn_usual(&world->options);
     if ((world->swarm.on[OCTO_FAULT_KILL] || world->swarm.on[OCTO_FAULT_POWER_LOSS]) &&
         !(world->permanent.drawn && world->permanent.fault == OCTO_FAULT_CLOCK_RUNS_AWAY) &&
         feature_drawn(world, FEATURE_HELD_ANSWERS, 2, &bits))
@@ -508,4 +506,6 @@ void replicas_draw(struct octo_world *world)
         draw_guards(world);
     draw_leadership(world);
     draw_features(world);
+    replicas_of(world)->rules_skipped =
+        churn_usual(&world->options) && !feature_on(world, FEATURE_DRILLS);
 }

@@ -1,6 +1,6 @@
 /* A drill exercises one pure part by itself, with input that no cluster gives it: limits, wrong
  * settings, peers that break the protocol, or a valid checksum over a wrong field. Half of the
- * default seeds end with some drills. They take no virtual time, and leave no mark in the trace.
+ * default seeds include some drills. They take no virtual time, and leave no mark in the trace.
  *
  *     kernel/    the codec of messages, the members, shipping and RPC
  *     forged/    kernels that boot from files which the simulator has written
