@@ -5,6 +5,7 @@ The exit status is 1 if something could not be installed or run, or if fewer bug
 It is 2 for bad usage.
 """
 import argparse
+import functools
 import math
 import os
 import pathlib
@@ -226,7 +227,7 @@ def main() -> bool:
     options, bugs = arguments()
     settings = Settings(options.build, Cache(options.cache), options.first_seed, options.seconds, options.loop)
     if options.work:
-        return reports_print(bugs, options.jobs, lambda bug: options.work(settings, bug))
+        return reports_print(bugs, options.jobs, functools.partial(options.work, settings))
     return scores_print(bugs, options, settings)
 
 

@@ -265,7 +265,8 @@ class Parts(FolderCase):
 
         own = {"name", "summary", "host", "nodes", "node", "invoke", "workload", "functions", "network", "setup-once"}
         queue, cluster = {"client-recovery", "recovery"}, {"time", "recovery", "latency", "load", "client-nodes", "consistency"}
-        departures = {"asynq": queue, "dramatiq": queue, "rq": queue, "jgroups-raft": cluster | {"edition"},
+        departures = {"asynq": queue, "bullmq": queue, "dramatiq": queue, "rq": queue,
+                      "jgroups-raft": cluster | {"edition"},
                       "redis": cluster | {"edition", "setup-cluster", "ready"}}
         for kind, template, usual in ("storage", "store", set()), ("clients", "client", set()), ("replicated", "server", cluster):
             first = settings(ROOT / "examples/programs/first" / template / "octo.yaml")
