@@ -14,7 +14,8 @@ const char *octo_node_step_checked(struct octo_node *node, const struct octo_eve
                                    struct octo_effects *effects);
 
 /* octo_ship_frame_recode decodes a frame of kernel/ship/ and encodes it to `out`, except for the
- * bytes of a piece. It returns the size, or 0 if the frame is invalid. */
+ * bytes of a piece. `out` must have room for `size` bytes. It returns the size, or 0 if the frame
+ * is invalid. */
 uint32_t octo_ship_frame_recode(const uint8_t *bytes, uint32_t size, uint8_t *out);
 
 #endif

@@ -6,7 +6,6 @@
 #include "sim/octo/drills/drills.h"
 
 #include <sodium.h>
-#include <stdlib.h>
 
 #define SHIPMENTS  36u
 #define FRAMES     400u

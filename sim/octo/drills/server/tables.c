@@ -2,8 +2,6 @@
  * counts what it is told (server/process/meter.h). */
 #include "sim/octo/drills/server/bench.h"
 
-#include <stdlib.h>
-
 void member_put(struct octo_members *members, const struct octo_shim_node *node, bool votes)
 {
     const uint32_t bit = octo_members_bit(octo_slot(node->id));
