@@ -49,13 +49,13 @@ static bool load_read(const struct apply *apply, octo_time_ns *gap_ns)
     return true;
 }
 
-static bool long_outage_read(const struct apply *apply, octo_time_ns *length_ns)
+static bool long_outage_read(const struct apply *apply, struct programs *programs)
 {
-    bool on = true;
-
-    *length_ns = 0;
-    return (command_switch(apply->entry->value, &on) && !on) ||
-           value_number(apply, UNIT_NS, 60 * OCTO_SECOND, 1800 * OCTO_SECOND, length_ns);
+    programs->has_long_outages = true;
+    programs->long_outage_ns = 0;
+    return command_switch(apply->entry->value, &programs->has_long_outages) ||
+           value_number(apply, UNIT_NS, 60 * OCTO_SECOND, 1800 * OCTO_SECOND,
+                        &programs->long_outage_ns);
 }
 
 bool demand_key_read(const struct apply *apply, enum programs_text key)
@@ -78,7 +78,7 @@ bool demand_key_read(const struct apply *apply, enum programs_text key)
     case PROGRAMS_LOAD:
         return load_read(apply, &programs->load_gap_ns);
     case PROGRAMS_LONG_OUTAGE:
-        return long_outage_read(apply, &programs->long_outage_ns);
+        return long_outage_read(apply, programs);
     case PROGRAMS_CONDITIONS:
         return choice_read(apply, "fixed", "varied", &programs->conditions_vary);
     case PROGRAMS_CHECK_EPISODES:

@@ -16,7 +16,7 @@ static const struct {
     {"disk-errors", "on"},
     {"hangs", "fail"},
     {"health-recovery", "on"},
-    {"long-outage", "5m"},
+    {"long-outage", "on"},
     {"conditions", "varied"},
     {"survives", "connection-lost, connection-cut, link-slow"}, /* A stated list adds to it. */
 };

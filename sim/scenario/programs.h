@@ -252,10 +252,10 @@ struct programs {
     bool power_losses, disk_errors; /* if their keys are given */
     bool store_continues;           /* This is `after-error: continues`. */
     bool checks_on_copy, hangs_fail, checks_episodes;
-    bool conditions_vary;
+    bool conditions_vary, has_long_outages;
     enum client_recovery client_recovery;
     octo_time_ns load_gap_ns;    /* between operations, on average; 0: `load` is not given */
-    octo_time_ns long_outage_ns; /* 0: there are none */
+    octo_time_ns long_outage_ns; /* the most that one adds; 0: the search decides */
     bool is_trial;               /* The run is that of --try. */
     uint32_t rot_kinds;          /* bits of enum rot_how; 0: the usual ones */
     char **images_paths;         /* This is `images`, as a list of service.h. */

@@ -117,22 +117,25 @@ static bool failure_follow(size_t got, bool ended, bool writes, bool broken[2])
     return ended || !makes("keeps-a-late-reply");
 }
 
+static int connection = -1;
+
 static bool exchange(struct message *message)
 {
-    static int peer = -1;
     static bool broken[2];
     static time_t answered;
     const bool writes = message->value >= 0;
     size_t got = 0;
     ssize_t last = 0;
+    const time_t silence = answered != 0 ? time(NULL) - answered : 0;
 
-    if (makes("gives-up-after-100-s") && answered != 0 && time(NULL) > answered + 100)
+    if ((makes("gives-up-after-100-s") && silence > 100) ||
+        (makes("gives-up-after-10-min") && silence > 600))
         return false;
-    if (broken[writes] || (peer < 0 && (peer = dial()) < 0))
+    if (broken[writes] || (connection < 0 && (connection = dial()) < 0))
         return false;
-    if (write(peer, message, sizeof *message) == sizeof *message) {
+    if (write(connection, message, sizeof *message) == sizeof *message) {
         while (got < sizeof *message &&
-               (last = read(peer, (char *)message + got, sizeof *message - got)) > 0)
+               (last = read(connection, (char *)message + got, sizeof *message - got)) > 0)
             got += (size_t)last;
     }
     if (got == sizeof *message) {
@@ -140,10 +143,20 @@ static bool exchange(struct message *message)
         return true;
     }
     if (failure_follow(got, last == 0, writes, broken)) {
-        (void)close(peer);
-        peer = -1;
+        (void)close(connection);
+        connection = -1;
     }
     return false;
+}
+
+/* Waits for the next operation. The mistake needs a connection that ends after 5 s without one. */
+static void operation_await(void)
+{
+    struct pollfd waits[] = {{.fd = 0, .events = POLLIN}, {.fd = connection, .events = POLLIN}};
+
+    if (makes("hangs-if-idle") && poll(waits, 2, 5000) == 0 && poll(waits, 2, -1) > 0 &&
+        waits[1].revents != 0)
+        pause();
 }
 
 static long number_after(const char *line, const char *key)
@@ -170,6 +183,7 @@ int main(int argc, char **argv)
                                       : "{\"type\":\"ok\",\"value\":null}\n",
                    message.value);
         (void)fflush(stdout);
+        operation_await();
     }
     return 0;
 }

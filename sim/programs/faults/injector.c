@@ -320,7 +320,7 @@ const char *fault_inject(struct octo_world *world, const struct fault *fault)
         line_record(world, fault);
     if (fault->aim[0] != '\0')
         output_trace(world, fault->node, "aim", "%s", fault->aim);
-    if (run_of(world)->programs->long_outage_ns != 0 && fault->length_ns >= LONG_NS)
+    if (run_of(world)->programs->has_long_outages && fault->length_ns >= LONG_NS)
         run_of(world)->phases.outage_ns =
             octo_max_u64(run_of(world)->phases.outage_ns, fault->length_ns);
     if (fault->client != 0 && fault->action != OCTO_SIM_NETWORK)

@@ -9,6 +9,9 @@
 #define SHORT_DOWN_NS (200 * OCTO_MS)
 
 #define LONG_LEAST_NS (120 * OCTO_SECOND)
+#define LONG_MOST_NS  (300 * OCTO_SECOND)
+#define DOWN_MOST_NS  (1200 * OCTO_SECOND) /* The only node costs nothing while it is down. */
+#define LULL_NS       (10 * OCTO_SECOND)
 #define SERVER_ERRORS 4u /* A server has fewer aimed errors, as each may end its part in a run. */
 
 /* Plans with rules before 3 have none of these. */
@@ -136,18 +139,28 @@ static bool load_is_disturbed(const struct octo_world *world)
            programs_value(world, PROGRAMS_AVAILABILITY) == 0;
 }
 
-/* Minutes of a cluster cost much, so its groups take the partition and the crash in turn. */
-static octo_time_ns long_outage_draw(struct octo_world *world, const struct strategy *row)
+/* Minutes of a cluster cost much, so its groups take the partition and the crash in turn. Every
+ * second outage of a family follows a lull, because idle programs wait in other code than busy
+ * ones. */
+static void long_outage_draw(struct octo_world *world, const struct strategy *row)
 {
-    const octo_time_ns most = run_of(world)->programs->long_outage_ns;
+    struct programs_run *const run = run_of(world);
+    const bool crashes = row->family == TARGET_CRASH;
+    const bool is_cluster = host_count(programs_serving(&world->options)) > 1;
+    const uint64_t group = programs_start_group(world->options.seed);
+    const bool all_is_down =
+        run->policies.strategy.family == TARGET_CRASH && world->options.node_count == 1;
+    const octo_time_ns usual = all_is_down ? DOWN_MOST_NS : LONG_MOST_NS;
+    const octo_time_ns most =
+        run->programs->long_outage_ns != 0 ? run->programs->long_outage_ns : usual;
     const octo_time_ns least = octo_min_u64(most, octo_max_u64(LONG_LEAST_NS, most / 2));
-    const enum target_family turn =
-        programs_start_group(world->options.seed) % 2 == 0 ? TARGET_PARTITION : TARGET_CRASH;
 
-    if (most == 0 || !time_may_grow(world) || row->family == TARGET_PAUSE ||
-        (world->options.node_count > 1 && row->family != turn))
-        return 0;
-    return least + octo_range(swarm_bits(world, ITEM_LONG_OUTAGE, 0), most - least + 1);
+    if (!run->programs->has_long_outages || !time_may_grow(world) || row->family == TARGET_PAUSE ||
+        (is_cluster && group % 2 != crashes))
+        return;
+    run->policies.long_ns =
+        least + octo_range(swarm_bits(world, ITEM_LONG_OUTAGE, 0), most - least + 1);
+    run->policies.lull_ns = (is_cluster ? group / 2 : group) % 2 != crashes ? LULL_NS : 0;
 }
 
 static void errors_draw(struct octo_world *world)
@@ -233,7 +246,7 @@ octo_time_ns strategy_draw(struct octo_world *world)
     }
     if (strategy->outages != OUTAGES_LATE)
         return 0;
-    policies->long_ns = long_outage_draw(world, &STRATEGIES[place].strategy);
+    long_outage_draw(world, &STRATEGIES[place].strategy);
     return policies->long_ns +
            (time_may_grow(world) && !run_of(world)->programs->time_is_stated ? OVERTIME_NS : 0);
 }
@@ -247,6 +260,8 @@ void strategy_rates(struct octo_world *world)
 
     if (!policies->aims)
         return;
+    if (policies->long_ns != 0) /* A restart would cure a program that the outage has left stuck. */
+        swarm->terminate_ppm = 0;
     if (policies->strategy.moments == MOMENTS_NONE) {
         if (policies->strategy.outages != OUTAGES_NONE)
             swarm->crash_ppm = swarm->partition_ppm = swarm->pause_ppm = 0;
