@@ -96,6 +96,16 @@ class Programs(Hosted):
         self.check("exec ./hosts fault32")
         self.assertIn("32-bit code", self.run_seed(status=4)["why"])
 
+    def test_a_32_bit_program_is_undecided_but_its_loader_is_refused(self):
+        for name, status, why in ("program", 4, "32-bit program"), ("ld-linux.so.2", 1, "Exec format error"):
+            (self.folder / name).write_bytes(b"\x7fELF\x01".ljust(52, b"\0"))
+            (self.folder / name).chmod(0o755)
+            self.check(f"exec $OCTO_FILES/{name}")
+            self.assertIn(why, self.run_seed(status=status)["why"])
+        self.check("ldd /bin/sh")
+        self.run_seed(status=0)
+        self.assertIn("libc.so.6", self.output())
+
     def test_a_patched_vdso_makes_no_call_on_the_host(self):
         self.check("exec ./hosts patched")
         self.run_seed(status=0)

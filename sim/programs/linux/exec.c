@@ -51,7 +51,8 @@ static int64_t program_find(struct thread *thread, struct place *place, struct c
         if (elf && head[EI_CLASS] == ELFCLASS64)
             return 0;
         inode_close(model_of(thread), inode);
-        if (elf)
+        /* ldd tries the 32-bit loader first, and goes on if the kernel refuses it. */
+        if (elf && strcmp(place->name, "ld-linux.so.2") != 0)
             return model_undecided(thread, "executes a 32-bit program, which is not simulated");
         if (memcmp(head, "#!", 2) != 0)
             return -ENOEXEC;
