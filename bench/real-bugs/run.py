@@ -40,6 +40,7 @@ def arguments() -> tuple[argparse.Namespace, list[Bug]]:
     mode("--try", action="store_true", dest="tries", help="only run one seed without faults on both releases")
     mode("--aimed", action="store_true", help="only replay the plans KIND/aimed/NAME.plan on both releases")
     mode("--newest", action="store_true", help="only search the newest release of each project, and list its failures")
+    mode("--findings", action="store_true", help="only replay the plans KIND/findings/NAME-*.plan on the newest release")
     mode("--baselines", action="store_true",
          help="only search the flaky tests in two other ways: as the `check` of a scenario, and by native reruns")
     add("--only", action="append", metavar="NAME|KIND", help="this bug or this kind; may be repeated")
@@ -63,7 +64,7 @@ def arguments() -> tuple[argparse.Namespace, list[Bug]]:
     if not 0 <= options.first_seed <= LAST_SEED or not 0 < options.seconds < math.inf or options.jobs < 1:
         parser.error("--first-seed must be a seed, and --seconds and --jobs must be positive")
     modes = {installed: options.install, tried: options.tries, aimed: options.aimed, compared: options.baselines,
-             newest: options.newest}
+             newest: options.newest, findings: options.findings}
     options.work = next((work for work, is_chosen in modes.items() if is_chosen), None)
     if options.set_aside and options.work:
         parser.error("--set-aside gives only the total score, and takes no other mode than --loop")
@@ -76,7 +77,7 @@ def arguments() -> tuple[argparse.Namespace, list[Bug]]:
 
 
 def bugs_choose(options: argparse.Namespace, bugs: list[Bug]) -> list[Bug]:
-    if not (options.install or options.tries or options.newest):
+    if not (options.install or options.tries or options.newest or options.findings):
         bugs = [bug for bug in bugs if bug.is_set_aside == options.set_aside]
     for word in options.only or []:
         if options.set_aside and not any(word == bug.folder.name for bug in bugs):
@@ -88,11 +89,12 @@ def bugs_choose(options: argparse.Namespace, bugs: list[Bug]) -> list[Bug]:
         chosen = [bug for bug in chosen if aimed_plan(bug).exists() or bug.name in (options.only or [])]
     if options.baselines:
         chosen = [bug for bug in chosen if bug.is_flaky]
-    if options.newest:
-        chosen = [bug for bug in chosen if NEWEST in bug.entry]
+    if options.newest or options.findings:
+        chosen = [bug for bug in chosen if NEWEST in bug.entry and (options.newest or finding_plans(bug))]
     if not chosen:
         raise Problem("there are no such bugs" + " with an aimed plan" * options.aimed +
-                      " among the flaky tests" * options.baselines + " with a newest release" * options.newest)
+                      " among the flaky tests" * options.baselines + " with a newest release" * options.newest +
+                      " with a finding" * options.findings)
     return chosen
 
 
@@ -159,6 +161,23 @@ def newest(settings: Settings, bug: Bug) -> Report:
     for signature, count in search.others.items():
         lines += [f"runs {count}: {signature}", f"  {search.replays[signature]}"]
     return not search.defects, lines + search.defects
+
+
+def findings(settings: Settings, bug: Bug) -> Report:
+    """Each plan has to fail as its header `expect` says."""
+    folder, passed = settings.cache.folder / NEWEST / bug.name, True
+    lines = [f"{bug.entry[NEWEST]}: {folder}"]
+    with locked(folder):
+        subject = subject_make(bug, settings.build, install(settings.cache, bug, NEWEST), folder)
+        for plan in finding_plans(bug):
+            run = subject.run("--replay", subject.plan_adopt(plan))
+            passed &= f"expect {run['signature']}" in plan.read_text().splitlines()
+            lines.append(f"{plan.name}: {run['why'] or run['verdict']}")
+    return passed, lines
+
+
+def finding_plans(bug: Bug) -> list[pathlib.Path]:
+    return sorted(bug.folder.glob(f"findings/{bug.name}-*.plan"))
 
 
 def aimed_plan(bug: Bug) -> pathlib.Path:

@@ -155,5 +155,6 @@ class Subject:
     def plan_adopt(self, plan: pathlib.Path) -> str:
         """Copies a plan that was made anywhere, so that it runs this release. Returns the name of the copy."""
         text = re.sub(r"(?m)^(folder|input) .*\n", "", plan.read_text())
-        (self.folder / "adopted.plan").write_text(re.sub(r"(?m)^scenario .*", f"scenario {LINK}/{SCENARIO}", text))
-        return "adopted.plan"
+        name = f"adopted-{plan.name}"
+        (self.folder / name).write_text(re.sub(r"(?m)^scenario .*", f"scenario {LINK}/{SCENARIO}", text))
+        return name

@@ -98,14 +98,20 @@ class Runner(FolderCase):
     def results(self):
         return sorted(path for path in self.home.glob("cache/results/*") if path.is_dir())
 
-    def test_the_failures_of_a_newest_release_are_listed_with_their_commands(self):
+    def test_the_failures_of_a_newest_release_are_listed_and_replayed(self):
         self.bugs(more='newest = "4"')
         text = self.score("--newest")
         self.assertNotIn("hidden", text)
         replays = re.findall(r"runs \d+: .*damaged.*\n +octo-sim (.*)", text)
         self.assertEqual(len(replays), 1, text)
-        done = execute(f"{BUILD}/tools/octo-sim", *replays[0].split(), cwd=self.home / "cache/newest/unsynced", status=1)
+        self.assertIn("no such bugs with a finding", self.score("--findings", status=2))
+        plan = self.write("bugs/storage/findings/unsynced-empty.plan", "")
+        done = execute(f"{BUILD}/tools/octo-sim", *replays[0].split(), "--record", plan,
+                       cwd=self.home / "cache/newest/unsynced", status=1)
         self.assertIn("the file is damaged", done.stdout)
+        self.assertRegex(self.score("--findings"), "unsynced-empty.plan: .*the file is damaged")
+        self.bugs(more='newest = "2"')
+        self.assertIn("unsynced-empty.plan: ok", self.score("--findings", status=1))
 
     def test_a_find_is_verified_kept_and_resumed(self):
         self.bugs(match='{why = "missing", output = "^looked for it", faults = "crash-at-io|power-loss"}')
