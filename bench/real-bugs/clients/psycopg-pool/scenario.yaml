@@ -8,7 +8,7 @@ programs:
   power-losses: off
   disk-errors: off
   setup-once: sh $OCTO_FILES/postgres-setup.sh
-  node: exec bin/postgres -D data
+  node: rm -f data/postmaster.pid; exec bin/postgres -D data  # A kill can leave that file empty.
   workload: register
   invoke: PYTHONPATH=$OCTO_FILES/python python3 $OCTO_FILES/adapter.py
   clients: 2

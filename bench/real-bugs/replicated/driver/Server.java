@@ -76,8 +76,14 @@ abstract class Server {
     private void serve(Socket socket) {
         try (socket) {
             BufferedReader in = new BufferedReader(new InputStreamReader(socket.getInputStream()));
-            for (String request; (request = in.readLine()) != null;) {
-                socket.getOutputStream().write((answer(request) + "\n").getBytes());
+            StringBuilder request = new StringBuilder();
+            for (int next; (next = in.read()) >= 0;) {
+                if (next != '\n') {
+                    request.append((char) next);
+                    continue;
+                }
+                socket.getOutputStream().write((answer(request.toString()) + "\n").getBytes());
+                request.setLength(0);
             }
         } catch (IOException error) {
             // The client has gone.

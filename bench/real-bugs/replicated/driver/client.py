@@ -7,6 +7,7 @@ With `lines`, each node runs a small server around a Raft library, on port 7000.
     append COMMAND    ok; with this, a follower forwards an entry to the leader, if the library does not
 
 The other answers are `fail TEXT` if the request certainly had no effect, and `info TEXT` if its outcome is unknown.
+A broken connection can cut a request short, so a server must ignore a line without its newline.
 """
 import json
 import socket

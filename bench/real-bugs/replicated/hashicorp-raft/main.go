@@ -124,14 +124,19 @@ func (s server) read() string {
 
 func (s server) serve(connection net.Conn) {
 	defer connection.Close()
-	for requests := bufio.NewScanner(connection); requests.Scan(); {
-		switch verb, argument, _ := strings.Cut(requests.Text(), " "); verb {
+	for requests := bufio.NewReader(connection); ; {
+		line, err := requests.ReadString('\n')
+		if err != nil {
+			return
+		}
+		request := strings.TrimSuffix(line, "\n")
+		switch verb, argument, _ := strings.Cut(request, " "); verb {
 		case "read":
 			fmt.Fprintln(connection, s.read())
 		case "append":
 			fmt.Fprintln(connection, s.appendEntry(argument))
 		default:
-			fmt.Fprintln(connection, s.submit(requests.Text()))
+			fmt.Fprintln(connection, s.submit(request))
 		}
 	}
 }

@@ -34,7 +34,7 @@ def answer(words: list[str]) -> str:
 class Handler(socketserver.StreamRequestHandler):
     def handle(self) -> None:
         try:
-            for request in self.rfile:
+            while (request := self.rfile.readline()).endswith(b"\n"):
                 self.wfile.write(f"{answer(request.decode().split())}\n".encode())
         except ConnectionError:
             pass  # The client has gone.

@@ -2,7 +2,6 @@
 // client.py. n3 passes its users on to n1, so that this replica has several at once.
 const fs = require('fs');
 const net = require('net');
-const readline = require('readline');
 const {pipeline} = require('stream');
 const {promisify} = require('util');
 const WebSocket = require('ws');
@@ -108,8 +107,11 @@ async function replica() {
     });
   }
   net.createServer((user) => {
-    readline.createInterface({input: user.on('error', log)}).on('error', () => {}).on('line', async (request) => {
-      user.write(await new Promise((answer) => perform(request, answer)) + '\n');
+    let rest = ''; // A request that a broken connection cuts short must not run, as it would with readline.
+    user.on('error', log).on('data', async (data) => {
+      const requests = (rest + data).split('\n');
+      rest = requests.pop();
+      for (const request of requests) user.write(await new Promise((answer) => perform(request, answer)) + '\n');
     });
   }).listen(PORT);
 }
