@@ -65,6 +65,12 @@ class Clients(ClientCase):
             replay = self.tool("octo-sim", "--replay", "plan", "--strict", "--json", status=0)
             self.assertEqual(json.loads(replay.stdout)["hash"], run["hash"], kind)
 
+    def test_the_shortest_long_outage_extends_the_recovery_after_an_idle_period_too(self):
+        slow = "test ! -e data || sleep 30; exec $OCTO_FILES/client serve"
+        self.client(node=slow, recovery="10s", **{"long-outage": "1m"})
+        for seed in 13, 29:
+            self.run_seed(seed=seed, status=0)
+
     def test_a_stated_length_limits_the_outages(self):
         self.client("MISTAKE=gives-up-after-100-s", more="edition: 2\nschedule: {down: 5s, cut: 5s, pause: 5s}\n")
         self.search(13, status=0)

@@ -327,7 +327,7 @@ static bool outage_is_early(const struct policies *policies, const struct run_vi
 bool long_outage_lasts(const struct policies *policies, octo_time_ns now)
 {
     if (policies->outage_count == 0)
-        return policies->lull_ns != 0 && policies->intents[SLOT_OUTAGE].at_ns != 0;
+        return policies->idle_ns != 0 && policies->intents[SLOT_OUTAGE].at_ns != 0;
     return policies->long_ns != 0 && policies->outage_count == 1 &&
            now + LONG_MARGIN_NS < policies->outage_ends_ns;
 }
@@ -348,7 +348,7 @@ bool outages_window(struct policies *policies, const struct run_view *view)
         policies_decide(policies, key, &next->bits) &&
         (policies->outage_count == 0 || octo_strikes(next->bits, NEXT_OUTAGE_PPM)))
         next->at_ns = world->now + 1 + schedule_offset(world, next->bits) / 4 +
-                      (policies->outage_count == 0 ? policies->lull_ns : 0);
+                      (policies->outage_count == 0 ? policies->idle_ns : 0);
     return next->at_ns != 0 || world->now < policies->outage_ends_ns;
 }
 
@@ -385,7 +385,7 @@ void outage_wake(struct policies *policies, const struct run_view *view, uint64_
     const uint32_t victims = victims_of(policies, view, aimed.kind, bits);
     const octo_time_ns length =
         outage_length(policies, view, aimed.kind, schedule_part(bits, PART_LENGTH)) +
-        (policies->outage_count == 0 ? policies->long_ns - policies->lull_ns : 0);
+        (policies->outage_count == 0 ? policies->long_ns - policies->idle_ns : 0);
     aimed.node = victim == VICTIM_FOLLOWER || relay
                      ? follower_pick(policies, view, victims, whom)
                      : node_pick(victims, leader_guess(policies, view), LEADER_PPM, whom);

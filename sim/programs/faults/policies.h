@@ -118,8 +118,8 @@ struct policies {
     uint32_t error_slot;                  /* in `counts`, of the latest such operation */
     uint32_t network_attempts;            /* in this window */
     bool alone_has_outage;                /* A lone server may get one. */
-    octo_time_ns long_ns;                 /* The first outage lasts so much longer, */
-    octo_time_ns lull_ns;                 /* of which the clients rest so long before it. */
+    octo_time_ns long_ns;                 /* The first outage adds this to the run, */
+    octo_time_ns idle_ns;                 /* including this idle period before it. */
     struct intent intents[SLOT_COUNT];
     uint32_t turn;     /* This counts the crashes for `crash-target: turn`. */
     bool rolling_back; /* The operator has begun a rollback. */
@@ -243,7 +243,7 @@ void aims_at(const struct policies *policies, const struct run_view *view, enum 
              const struct intent *intent, struct proposals *out);
 /* faults_span returns for how long faults may begin, without a long outage. */
 octo_time_ns faults_span(const struct policies *policies, const struct octo_world *world);
-/* long_outage_lasts says whether the run waits out an outage of minutes, or its lull. */
+/* long_outage_lasts says whether the run waits out an outage of minutes, or is idle before. */
 bool long_outage_lasts(const struct policies *policies, octo_time_ns now);
 
 /* leader_guess returns 0 if nothing points to a leader. node_hit returns the node that a fault

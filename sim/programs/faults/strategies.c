@@ -11,7 +11,7 @@
 #define LONG_LEAST_NS (120 * OCTO_SECOND)
 #define LONG_MOST_NS  (300 * OCTO_SECOND)
 #define DOWN_MOST_NS  (1200 * OCTO_SECOND) /* The only node costs nothing while it is down. */
-#define LULL_NS       (10 * OCTO_SECOND)
+#define IDLE_NS       (10 * OCTO_SECOND)
 #define SERVER_ERRORS 4u /* A server has fewer aimed errors, as each may end its part in a run. */
 
 /* Plans with rules before 3 have none of these. */
@@ -140,8 +140,8 @@ static bool load_is_disturbed(const struct octo_world *world)
 }
 
 /* Minutes of a cluster cost much, so its groups take the partition and the crash in turn. Every
- * second outage of a family follows a lull, because idle programs wait in other code than busy
- * ones. */
+ * second outage of a family follows an idle period, because idle programs wait in other code than
+ * busy ones. */
 static void long_outage_draw(struct octo_world *world, const struct strategy *row)
 {
     struct programs_run *const run = run_of(world);
@@ -158,9 +158,9 @@ static void long_outage_draw(struct octo_world *world, const struct strategy *ro
     if (!run->programs->has_long_outages || !time_may_grow(world) || row->family == TARGET_PAUSE ||
         (is_cluster && group % 2 != crashes))
         return;
-    run->policies.long_ns =
-        least + octo_range(swarm_bits(world, ITEM_LONG_OUTAGE, 0), most - least + 1);
-    run->policies.lull_ns = (is_cluster ? group / 2 : group) % 2 != crashes ? LULL_NS : 0;
+    run->policies.idle_ns = (is_cluster ? group / 2 : group) % 2 != crashes ? IDLE_NS : 0;
+    run->policies.long_ns = run->policies.idle_ns + least +
+                            octo_range(swarm_bits(world, ITEM_LONG_OUTAGE, 0), most - least + 1);
 }
 
 static void errors_draw(struct octo_world *world)
