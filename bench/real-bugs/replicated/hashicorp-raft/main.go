@@ -18,7 +18,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
 const (
@@ -159,7 +158,7 @@ func main() {
 	config.SnapshotThreshold = 50
 	config.TrailingLogs = 20
 
-	store := must(raftboltdb.NewBoltStore("raft.db"))
+	store := must(openStore())
 	snapshots := must(raft.NewFileSnapshotStore(".", 2, os.Stderr))
 	transport := must(raft.NewTCPTransport(address+raftPort, nil, 3, timeout, os.Stderr))
 	if !must(raft.HasExistingState(store, store, snapshots)) {
