@@ -74,7 +74,7 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	Run seeds for this long, for example 90s, 10m or 2h: from 1 upwards, or those of
 	*--seeds*. Seeds that a baseline has tried are left out. Named scenarios get
 	equal shares of the time, and each shard starts at a different one. By default, and
-	with _all_, three quarters of the time go to _short-servers_, _short-swarm_,
+	with _all_, most of the time goes to _short-servers_, _short-swarm_,
 	_any-size_, _servers_ and _swarm_. The others get more of the rest while they hit rare
 	coverage probes. A scenario without a run is reported as skipped.
 

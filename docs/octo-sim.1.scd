@@ -95,7 +95,7 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	signature, and with the entries that matched none.
 
 	For programs, a line *avoid* _PLAN_ names a minimized plan, from the folder of _FILE_. Its failure is expected,
-	and seven seeds in eight leave out the loss or the fault that it needs. The report counts that, and JSON does in _avoided_.
+	and most seeds leave out the loss or the fault that it needs. The report counts that, and JSON does in _avoided_.
 	With *--seed* or one plan, the flag only selects that run.
 
 *--scenario* _NAME|FILE_
@@ -121,7 +121,7 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	- *server*: the whole server of *octod*(1) and libocto, with its client
 	  connections, peers, administration commands and restarts.
 	- *kernel*: the bare replica, which the simulator drives directly.
-	- *any*: each seed chooses, and a little over half of the seeds choose *server*.
+	- *any*: each seed chooses one of the two.
 
 	The default is *any*, or the engine that the scenario names. If only one supports a
 	flag or a setting of the scenario, *any* selects that engine, and naming the other
@@ -138,7 +138,7 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	Select the kinds of fault to inject. _MIX_ is one of:
 
 	- *swarm* (the default): each seed chooses which kinds are enabled and at what
-	  rates. One seed in five enables none.
+	  rates. Some seeds enable none.
 	- *none*: no faults are injected.
 	- *all*: most kinds are enabled at once.
 	- *disk*: only crashes and disk faults are enabled. Disk faults are failed and
