@@ -236,6 +236,7 @@ void octo_wal_scan_start(struct octo_wal *wal)
     octo_wal_recovery_start(wal);
     wal->scan.lacked = OCTO_NEVER;
     wal->scan.segment = 0;
+    wal->scan.repair = (struct wal_repair){0};
     if (wal->segments.count > 0)
         octo_wal_window_first(wal);
 }
@@ -251,6 +252,7 @@ static bool segment_next(struct octo_wal *wal)
                                UINT32_MAX - wal->config.sector_bytes);
     segment->bytes -= segment->bytes % wal->config.sector_bytes;
     segment->sequence = scan->accepted;
+    scan->repair = (struct wal_repair){0};
     scan->segment++;
     if (scan->segment == wal->segments.count)
         return true;

@@ -55,7 +55,6 @@ void octo_wal_window_first(struct octo_wal *wal)
     for (uint32_t log_copy = 0; log_copy < WAL_COPIES; log_copy++)
         scan->ends[log_copy] = (segment->log_copies & 1u << log_copy) != 0 ? OCTO_NEVER : 0;
     scan->at = 0;
-    scan->repair = (struct wal_repair){0};
     window_start(wal, 0, 0, 0);
 }
 
