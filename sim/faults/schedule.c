@@ -102,10 +102,16 @@ static uint8_t kind_pick(const struct octo_world *world, const struct family *fa
     return count == 0 ? OCTO_FAULT_COUNT : found[octo_range(schedule_part(bits, PART_KIND), count)];
 }
 
+/* Returns true if the faults go on only because `crash_cycles` has not been reached. */
+static bool crashes_are_overdue(const struct octo_world *world)
+{
+    return world->now >= world->swarm.faults_end_ns && !schedule_cycles_over(world);
+}
+
 static uint32_t family_ppm(const struct octo_world *world, const struct family *family)
 {
     if (family->purpose == OCTO_DECIDE_CRASH)
-        return world->swarm.crash_ppm;
+        return crashes_are_overdue(world) ? 1000000 : world->swarm.crash_ppm;
     if (family->purpose == OCTO_DECIDE_DAMAGE)
         return world->swarm.damage_ppm;
     return family->purpose == OCTO_DECIDE_PARTITION ? world->swarm.partition_ppm

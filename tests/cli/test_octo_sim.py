@@ -263,6 +263,11 @@ class Runs(unittest.TestCase):
         self.assertGreaterEqual(run["crashes"], 3 * 3)
         self.assertGreaterEqual(run["restarts"], 3 * 3)
 
+    def test_crash_cycles_are_reached_at_a_low_rate_of_crashes(self):
+        _, run = run_json("--seed", 1, "--nodes", 5, "--ops", 100, "--faults", "none", "--crash-cycles", 100)
+        self.assertEqual(run["verdict"], "ok")
+        self.assertGreaterEqual(run["crashes"], 5 * 100)
+
     def test_io_errors_strike_reads_writes_and_syncs(self):
         _, run = run_json("--seed", 2, *SMALL, "--io-errors", 10)
         for name in ("disk-read-error", "disk-write-error", "disk-sync-error"):
