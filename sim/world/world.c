@@ -26,9 +26,8 @@
 
 /* The number of queue items after which a run counts as endless. */
 #define ITEMS_BASE          2000000ull
-#define ITEMS_PER_OPERATION 100ull   /* and 40 for each node */
-#define ITEMS_PER_CRASH     10000ull /* that `crash_cycles` demands, for each node */
-#define ITEMS_PER_SECOND    5000ull  /* while faults last, for each node */
+#define ITEMS_PER_OPERATION 100ull  /* and 40 for each node */
+#define ITEMS_PER_SECOND    5000ull /* while faults last, for each node */
 
 void octo_sim_options_seed(struct octo_sim_options *options, uint64_t seed)
 {
@@ -114,8 +113,7 @@ struct octo_world *world_create(void *block, size_t size, const struct world_eng
     world->options.seed = world->start.seed;
     world->hash = octo_mix(world->start.seed);
     world->items_max =
-        ITEMS_BASE + options->operations * (ITEMS_PER_OPERATION + 40ull * options->node_count) +
-        options->crash_cycles * ITEMS_PER_CRASH * options->node_count * options->node_count;
+        ITEMS_BASE + options->operations * (ITEMS_PER_OPERATION + 40ull * options->node_count);
     const size_t before_plan = world->arena.used;
     if (plan != NULL && !plan_install(world, plan))
         return NULL;
