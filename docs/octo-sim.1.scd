@@ -155,7 +155,7 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 
 *--crash-cycles* _N_
 	Crash and restart every node at least _N_ times, extending the run as needed:
-	1 to 100.
+	1 to 100. A node is exempt if its disk was wiped or swapped, or it is out of service.
 
 *--file-system* _PROFILE_
 	Select what a power loss may do to the files of engines and programs: *posix*,

@@ -16,6 +16,7 @@
 #define WINDOWS_MAX          120u /* any possible kind is forced within about 20 windows */
 /* A scenario may require several procedures in a row, and faults delay each of them. */
 #define REQUIRED_WINDOWS_MAX (4 * WINDOWS_MAX)
+#define WINDOWS_PER_CRASH    4u /* that `crash_cycles` demands */
 
 /* An election takes this many messages, and as many writes and syncs. */
 #define ELECTION_STEPS 4u
@@ -211,6 +212,17 @@ static void look_fault_free(struct octo_world *world)
         world->over = true;
 }
 
+/* Each window now has a crash, unless no node may crash. A node may be down for many windows, so
+ * the run also goes on while it has half of its items. */
+static bool cycles_given_up(const struct octo_world *world, octo_time_ns waits_from)
+{
+    const uint64_t crashes = (uint64_t)world->options.crash_cycles * world->options.node_count;
+    const uint64_t windows = WINDOWS_MAX + crashes * WINDOWS_PER_CRASH;
+
+    return world->now >= waits_from + windows * world->swarm.window_ns &&
+           world->items > world->items_max / 2;
+}
+
 /* Returns true if the faults may end. The run waits a limited time for kinds that have not
  * occurred, and for the scenario's requirements. That wait begins after the fault-free interval,
  * which lasts as long as the operator's procedures do. */
@@ -226,8 +238,8 @@ static bool faults_over(const struct octo_world *world)
         return false;
     if (world->now >= world->swarm.faults_to_ns)
         return true;
-    if (!schedule_cycles_over(world)) /* half of the run's items are reserved for its end */
-        return world->items > world->items_max / 2;
+    if (!schedule_cycles_over(world))
+        return cycles_given_up(world, waits_from);
     if (world->now >= waits_from + WINDOWS_MAX * world->swarm.window_ns)
         return world->now >= waits_from + REQUIRED_WINDOWS_MAX * world->swarm.window_ns ||
                world->items > world->items_max / 2 || world->permanent.drawn ||

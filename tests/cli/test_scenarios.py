@@ -517,6 +517,11 @@ class Files(FolderCase):
         self.assertNotIn("expect", plan.read_text())
         self.assertEqual(run_json("--replay", plan)["verdict"], "ok")
 
+    def test_crash_cycles_are_awaited_through_long_windows(self):
+        run = self.run_file("crash-cycles: 20\nmix: none\nschedule:\n  window: 60s\n",
+                            "--nodes", 3, "--host", "server")
+        self.assertEqual((run["verdict"], run["crashes"]), ("ok", 3 * 20))
+
     def test_crash_cycles_that_cannot_end_are_vacuous(self):
         run = self.run_file("crash-cycles: 3\nmix: none\nschedule:\n  to: 2s\n")
         self.assertEqual(run["property"], "non-vacuous")
