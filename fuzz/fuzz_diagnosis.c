@@ -1,7 +1,7 @@
 /* The attributes of a program's request for a list of sockets. A filter ends, stays within its
  * bytes, and has one of three results. */
 #include "fuzz/replay.h"
-#include "sim/programs/linux/diagnosis_filter.h"
+#include "sim/programs/linux/network/diagnosis_filter.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* A program's bytes, as the simulated DNS server reads them. The answer has the query's ID and
  * question, has a record only for a host that exists, and gets no answer itself. */
 #include "fuzz/replay.h"
-#include "sim/programs/linux/dns_message.h"
+#include "sim/programs/linux/network/dns_message.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@ wal_host = files('wal_host.c')
 fuzzers = {
   'answer': files('fuzz_answer.c', 'replay.c', '../tools/load/answer.c'),
   'calls': files('fuzz_calls.c', 'replay.c'),
-  'dns': files('fuzz_dns.c', 'replay.c', '../sim/programs/linux/dns_message.c'),
+  'dns': files('fuzz_dns.c', 'replay.c', '../sim/programs/linux/network/dns_message.c'),
   'gdb': files('fuzz_gdb.c', 'replay.c', '../sim/programs/gdb/conditions.c', '../sim/programs/gdb/packets.c'),
   'history': files('fuzz_history.c', 'replay.c'),
   'frames': files('fuzz_frames.c', 'replay.c'),
@@ -30,7 +30,7 @@ if shim_sources.length() > 0
   fuzz_needs += [shim, common]
 endif
 if host_machine.system() == 'linux'
-  fuzzers += {'diagnosis': files('fuzz_diagnosis.c', 'replay.c', '../sim/programs/linux/diagnosis_filter.c')}
+  fuzzers += {'diagnosis': files('fuzz_diagnosis.c', 'replay.c', '../sim/programs/linux/network/diagnosis_filter.c')}
 endif
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   fuzzers += {'bundle': files('fuzz_bundle.c', 'replay.c'), 'code': files('fuzz_code.c', 'replay.c'),

@@ -1,4 +1,4 @@
-/* A copy of the simulator repeats a run from its start, for linux/loops.c. */
+/* A copy of the simulator repeats a run from its start, for linux/threads/loops.c. */
 #include "sim/decisions/table.h"
 #include "sim/programs/state.h"
 #include "sim/world/sampler.h"

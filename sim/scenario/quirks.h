@@ -29,7 +29,7 @@ enum { PROGRAMS_NEWEST_RULES = 5 };
     Q(DNS_ORDER_IS_GLOBAL, 1, 2)          /* It depends on what other computers have done. */ \
     Q(LOOPS_ARE_NOT_SHARED, 1, 2)         /* between processes with the same code */ \
     Q(EVERY_RDTSC_STOPS, 1, 2) \
-    Q(CLIENT_STARTS_ARE_ALIGNED, 3, 3)    /* See sim/programs/linux/starts.h. */ \
+    Q(CLIENT_STARTS_ARE_ALIGNED, 3, 3)    /* See sim/programs/linux/processes/starts.h. */ \
     Q(CENSUS_ENDS_AT_FIRST_FAULT, 1, 3)   /* A node that first serves later need not recover. */ \
     Q(HEALTH_ENDS_WITH_THE_START, 1, 3)   /* `health-recovery` has no effect. */ \
     Q(BINDS_DO_NOT_NEST, 1, 3)            /* A source within another is a separate copy. */ \

@@ -193,7 +193,7 @@ class Simulated(Peers, Case):
 
     def test_the_manual_lists_the_options_without_effect(self):
         top = HERE.parent.parent
-        inert = re.findall(r"^INERT_\w+\(\w+, (\w+)", (top / "sim/programs/linux/options.def").read_text(), re.M)
+        inert = re.findall(r"^INERT_\w+\(\w+, (\w+)", (top / "sim/programs/linux/network/options.def").read_text(), re.M)
         section = (top / "docs/programs/network.md").read_text().split("### Options without effect")[1].split("\n#")[0]
         self.assertGreater(len(inert), 10)
         self.assertEqual(sorted(re.findall(r"`((?:SO|IP|IPV6|TCP|NETLINK)_\w+)`", section)), sorted(inert))

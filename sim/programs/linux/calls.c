@@ -2,7 +2,7 @@
 #include "sim/programs/linux/calls.h"
 
 #include "sim/programs/linux/clues.h"
-#include "sim/programs/linux/stand_ins.h"
+#include "sim/programs/linux/sdk/stand_ins.h"
 
 #include <inttypes.h>
 #include <sys/syscall.h>

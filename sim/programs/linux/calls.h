@@ -3,7 +3,7 @@
 #ifndef OCTO_SIM_PROGRAMS_LINUX_CALLS_H
 #define OCTO_SIM_PROGRAMS_LINUX_CALLS_H
 
-#include "sim/programs/linux/files.h"
+#include "sim/programs/linux/files/files.h"
 
 #define CALL(name, ...)            int64_t call_##name(struct thread *thread, __VA_ARGS__);
 #define BARE(name)                 int64_t call_##name(struct thread *thread);

@@ -3,7 +3,7 @@
 #ifndef OCTO_SIM_PROGRAMS_LINUX_CLUES_H
 #define OCTO_SIM_PROGRAMS_LINUX_CLUES_H
 
-#include "sim/programs/linux/sockets.h"
+#include "sim/programs/linux/network/sockets.h"
 
 /* clue_tell is for a kind that has no address. clue_address ignores the DNS server. */
 void clue_tell(const struct computer *computer, enum linux_clue_kind kind, const char *text);

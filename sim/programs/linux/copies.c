@@ -1,5 +1,5 @@
 /* The model's state comes with a fork of the simulator. This says when that is not enough. */
-#include "sim/programs/linux/maps.h"
+#include "sim/programs/linux/memory/maps.h"
 
 static const char *process_obstacle(const struct process *process)
 {

@@ -1,6 +1,6 @@
 #include "sim/programs/linux/debug.h"
 
-#include "sim/programs/linux/threads.h"
+#include "sim/programs/linux/threads/threads.h"
 #include "sim/programs/tracer/storage.h"
 
 _Static_assert(sizeof((struct linux_code *)NULL)->name == PLACE_BYTES, "a place fits");

@@ -1,5 +1,5 @@
 /* What the user can see of a computer: its processes, its files and its memory. */
-#include "sim/programs/linux/sockets.h"
+#include "sim/programs/linux/network/sockets.h"
 
 #include <inttypes.h>
 

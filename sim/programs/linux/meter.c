@@ -1,6 +1,6 @@
 /* Reading a CPU clock is a system call, so the clocks are read for each turn, not for each stop. */
 #include "sim/programs/linux/meter.h"
-#include "sim/programs/linux/threads.h"
+#include "sim/programs/linux/threads/threads.h"
 #include "sim/programs/tracer/spin.h"
 #include "sim/results/cost.h"
 

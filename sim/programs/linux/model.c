@@ -1,9 +1,9 @@
 /* This creates the model and its computers, and has the services that all calls use. */
 #include "sim/decisions/table.h"
-#include "sim/programs/linux/launch.h"
-#include "sim/programs/linux/sockets.h"
-#include "sim/programs/linux/starts.h"
-#include "sim/programs/linux/threads.h"
+#include "sim/programs/linux/processes/launch.h"
+#include "sim/programs/linux/network/sockets.h"
+#include "sim/programs/linux/processes/starts.h"
+#include "sim/programs/linux/threads/threads.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/programs/tracer/spin.h"
 #include "sim/scenario/programs.h"

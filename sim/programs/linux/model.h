@@ -7,7 +7,7 @@
 #ifndef OCTO_SIM_PROGRAMS_LINUX_MODEL_H
 #define OCTO_SIM_PROGRAMS_LINUX_MODEL_H
 
-#include "sim/programs/linux/credentials.h"
+#include "sim/programs/linux/processes/credentials.h"
 #include "sim/programs/linux/linux.h"
 #include "sim/programs/tracer/tracer.h"
 

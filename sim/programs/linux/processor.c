@@ -1,6 +1,6 @@
 /* What Linux tells of the simulated processor, which the tracer defines. */
 #include "sim/programs/linux/calls.h"
-#include "sim/programs/linux/proc.h"
+#include "sim/programs/linux/proc/proc.h"
 
 #include <stdarg.h>
 

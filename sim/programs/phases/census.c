@@ -1,4 +1,4 @@
-#include "sim/programs/linux/shared_disks.h"
+#include "sim/programs/linux/disk/shared_disks.h"
 #include "sim/programs/phases/supervisor.h"
 #include "sim/workload/clients.h"
 #include "sim/scenario/quirks.h"

@@ -1,0 +1,78 @@
+/* This gives the file operations of programs the errors and kills of sim/files/aimed.c. */
+#include "sim/programs/linux/disk/disk.h"
+
+#include <errno.h>
+
+static enum io_fault fault_at(struct disk *disk, const struct fs_site *site)
+{
+    struct computer *const computer = disk->computer;
+    const uint32_t lasting = disk->volume.lasting_count;
+
+    if (computer->spared || computer->powerless)
+        return IO_FAULTS;
+    const enum io_fault fault = simfs_fault_at(&disk->volume, site);
+    if (fault == IO_FAULTS)
+        return fault;
+    computer->powerless = fault == IO_KILL;
+    computer->disk_failed |= fault != IO_KILL;
+    if (disk->volume.lasting_count + 1 != lasting)
+        computer->model->settings.observer->io_fault(disk->volume.world, computer->node,
+                                                     fault == IO_KILL);
+    return fault;
+}
+
+int64_t disk_perform(struct disk *disk, const struct fs_operation *operation, uint64_t horizon)
+{
+    enum io_fault fault = IO_FAULTS;
+
+    if (disk->volume.error_guide != NULL) {
+        const struct fs_site site = simfs_site_of(&disk->volume, operation);
+        fault = fault_at(disk, &site);
+    }
+    if (fault == IO_KILL || fault == IO_OPEN_FAILED)
+        return fault == IO_KILL ? -ESHUTDOWN : -EMFILE;
+    disk->volume.forced = fault != IO_FAULTS ? 1 + fault : 0;
+    const int64_t result = simfs_perform(&disk->volume, operation, horizon);
+    disk->volume.forced = 0;
+    return result;
+}
+
+static bool use_fails(const struct inode *inode, uint32_t detail, enum io_fault fault)
+{
+    return inode != NULL && inode->disk != NULL && inode->node != NULL && !inode->uncopied &&
+           inode->input == NULL && inode->disk->computer->model->settings.disks_fail &&
+           fault_at(inode->disk, &(struct fs_site){detail, inode->node->path, 0, 1u << fault}) ==
+               fault;
+}
+
+int disk_read_error(const struct inode *inode)
+{
+    return use_fails(inode, FS_DETAIL + OCTO_FS_READ, IO_READ_FAILED) ? -EIO : 0;
+}
+
+int disk_open_error(const struct inode *inode)
+{
+    return use_fails(inode, FS_DETAIL + OCTO_FS_OPEN, IO_OPEN_FAILED) ? -EMFILE : 0;
+}
+
+int disk_map_error(const struct inode *inode)
+{
+    return use_fails(inode, FS_DETAIL_MAP, IO_MAP_FAILED) ? -ENOMEM : 0;
+}
+
+void disk_faults_end(struct computer *computer)
+{
+    computer->disk_failed = false;
+    FOR_DISKS (disk, computer)
+        disk->volume.lasting_count = 0;
+}
+
+void linux_release(struct linux_model *model, uint32_t node)
+{
+    model->computers[node]->powerless = false;
+}
+
+bool linux_disk_failed(const struct linux_model *model, uint32_t computer)
+{
+    return model->computers[computer]->disk_failed;
+}

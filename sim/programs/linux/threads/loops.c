@@ -1,0 +1,294 @@
+/* A thread may wait in a loop that changes its state, such as `while not stop: turns += 1`. Alone
+ * it never ends, which real time discovers. The thread is then put back to the start of its
+ * stretch, and from there on a breakpoint in the loop counts its turns. So real time does not
+ * choose where it stops.
+ *
+ * A computation that is only long would never end at that pace. So it runs on, up to a far higher
+ * limit (tracer_run). Beyond that it counts as a loop too, and a run in which it has not ended is
+ * undecided.
+ *
+ * A discovery costs seconds, and a repetition of the run. So a loop that only waits is *shared*:
+ * all processes with its code get the breakpoint, and a thread that keeps passing it is examined at
+ * once. If that thread does other work, as in an interpreter, the loop is shared no longer. */
+#include "sim/programs/linux/containers/container.h"
+#include "sim/programs/linux/threads/threads.h"
+#include "sim/programs/tracer/storage.h"
+#include "sim/scenario/programs.h"
+#include "sim/scenario/quirks.h"
+
+#define LOOPS_MAX       16u /* Each costs seconds. */
+#define TURNS           16u /* of a loop in one stretch */
+/* A stretch may pass the address of a loop so often for other work. Then it runs unwatched. */
+#define MISSES          64u
+#define MISSES_FIRST    100000u /* in the stretch that has shown the loop */
+#define RECOGNIZED_KEPT 64u
+#define CODE_BYTES      256u /* by which the code of a loop is known in another process */
+
+struct known_loop {
+    struct loop loop;
+    uint64_t space; /* its ID */
+    uint64_t event; /* The stretch after this event of the world has shown it. */
+    uint64_t code;  /* as code_hash gives it; 0: it has never been shared */
+};
+
+struct loops {
+    struct known_loop items[LOOPS_MAX];
+    uint32_t count, known; /* A run that repeats another has the loops before it knows them. */
+    bool repeats;
+    uint32_t turns, misses_left;                   /* in the present stretch */
+    uint32_t withdrawn;                            /* These items, as bits, are shared no longer. */
+    struct known_loop recognized[RECOGNIZED_KEPT]; /* a ring of shared loops with other registers */
+    uint32_t recognized_count;
+};
+
+static struct loops *loops_of(struct linux_model *model)
+{
+    if (model->loops == NULL)
+        model->loops = model_alloc(model, sizeof *model->loops);
+    return model->loops;
+}
+
+void linux_repeats(struct linux_model *model, const struct linux_model *original)
+{
+    *loops_of(model) = *original->loops;
+    model->loops->known = model->loops->withdrawn = model->loops->recognized_count = 0;
+    model->loops->repeats = true;
+    model->answers = original->answers;
+}
+
+/* ---- Shared loops ---------------------------------------------------------------------------- */
+
+/* Returns 0 unless the address is in the code of a file. Unlike memory, that has no breakpoints. */
+static uint64_t code_hash(const struct address_space *space, uint64_t address)
+{
+    const struct map *const map = maps_find(space, address);
+    uint8_t code[CODE_BYTES] = {0};
+
+    if (map == NULL || map->inode == NULL || map->shared ||
+        (map->protection & (PROT_EXEC | PROT_WRITE)) != PROT_EXEC)
+        return 0;
+    const uint64_t offset = map->offset + (address - map->start);
+    return storage_read(map->inode->handle, offset, code, sizeof code) > 0
+               ? octo_hash(code, sizeof code, offset)
+               : 0;
+}
+
+static bool is_shared(const struct loops *loops, uint32_t number)
+{
+    return loops->items[number].code != 0 && (loops->withdrawn >> number & 1) == 0;
+}
+
+static void shared_arm(const struct thread *thread, const struct known_loop *known)
+{
+    struct address_space *const space = thread->process->space;
+    const struct breakpoint *const armed = breakpoint_find(space, known->loop.address);
+
+    if ((armed == NULL || (armed->owners & FOR_LOOP) == 0) && loop_may_wait(thread) &&
+        code_hash(space, known->loop.address) == known->code)
+        breakpoint_arm(thread, breakpoint_add(space, known->loop.address), FOR_LOOP);
+}
+
+/* Returns false unless the thread is at a shared loop. Otherwise it has moved, and its stretch
+ * ends: a rewind would not undo what this has learnt. */
+static bool shared_examine(struct thread *thread, struct loops *loops)
+{
+    for (uint32_t i = 0; i < loops->known; i++) {
+        struct known_loop found = {.space = thread->process->space->id};
+        if (!is_shared(loops, i) || loops->items[i].loop.address != tracer_address(thread->tracee))
+            continue;
+        sites_forget(thread);
+        if (tracer_loop_recognize(thread->tracee, &loops->items[i].loop, &found.loop))
+            loops->recognized[loops->recognized_count++ % RECOGNIZED_KEPT] = found;
+        else
+            loops->withdrawn |= 1u << i;
+        thread->call.address = tracer_address(thread->tracee);
+        return true;
+    }
+    return false;
+}
+
+/* ---- Stretches ------------------------------------------------------------------------------- */
+
+/* Generated code cannot hold a breakpoint, because the program may write it at any time. There the
+ * processor watches the latest loop, while its code is there or is about to be generated. */
+static void loops_arm(const struct thread *thread, const struct loops *loops)
+{
+    struct address_space *const space = thread->process->space;
+
+    for (const struct known_loop *known = loops->items; known < loops->items + loops->known;
+         known++) {
+        const struct loop *const loop = &known->loop;
+        const struct map *const map = maps_find(space, loop->address);
+        uint8_t code[sizeof loop->code];
+        if (is_shared(loops, (uint32_t)(known - loops->items)))
+            shared_arm(thread, known);
+        if (known->space != space->id || map == NULL)
+            continue;
+        if (map->inode != NULL && !map->shared)
+            breakpoint_arm(thread, breakpoint_add(space, loop->address), FOR_LOOP);
+        else if (known->event == model_of(thread)->world->events ||
+                 (guest_read(thread, loop->address, code, sizeof code) == 0 &&
+                  memcmp(code, loop->code, sizeof code) == 0))
+            tracer_watch(thread->tracee, WATCH_OF_LOOPS, loop->address);
+    }
+}
+
+static void loops_disarm(const struct thread *thread, bool shared_too)
+{
+    const struct loops *const loops = model_of(thread)->loops;
+
+    tracer_watch(thread->tracee, WATCH_OF_LOOPS, 0);
+    for (uint32_t i = 0; loops != NULL && i < loops->known; i++) {
+        struct breakpoint *const breakpoint =
+            breakpoint_find(thread->process->space, loops->items[i].loop.address);
+        if (breakpoint != NULL && (shared_too || !is_shared(loops, i)))
+            breakpoint_disarm(thread, breakpoint, FOR_LOOP);
+    }
+}
+
+void loops_end(struct thread *thread)
+{
+    loops_disarm(thread, false);
+}
+
+/* A run that repeats another goes on only if that has found one more loop. */
+static void next_loop_await(const struct thread *thread, struct loops *loops)
+{
+    struct known_loop next;
+
+    tracer_hand_over(thread->tracee, model_of(thread)->world->hash, &next, sizeof next);
+    octo_assert(loops->count < LOOPS_MAX);
+    loops->items[loops->count++] = next;
+}
+
+void loops_begin(struct thread *thread)
+{
+    struct linux_model *const model = model_of(thread);
+    struct loops *const loops = model->loops;
+
+    thread->loop = NULL;
+    if (loops == NULL)
+        return;
+    loops->turns = 0;
+    loops->misses_left = MISSES;
+    if (loops->known < loops->count && loops->items[loops->known].event == model->world->events) {
+        loops->misses_left = MISSES_FIRST;
+        sites_forget(thread);
+        if (++loops->known == loops->count && loops->repeats)
+            next_loop_await(thread, loops);
+    }
+    loops_arm(thread, loops);
+}
+
+bool loop_may_wait(const struct thread *thread)
+{
+    const struct process *const process = thread->process;
+
+    return process->threads->next != NULL || process->space->storing_count > 0;
+}
+
+static const struct loop *loop_among(const struct thread *thread, const struct known_loop *items,
+                                     uint64_t count)
+{
+    for (const struct known_loop *known = items; known < items + count; known++) {
+        if (known->space == thread->process->space->id &&
+            tracer_in_loop(thread->tracee, &known->loop))
+            return &known->loop;
+    }
+    return NULL;
+}
+
+bool loop_reached(struct thread *thread)
+{
+    struct loops *const loops = model_of(thread)->loops;
+    const struct loop *loop = loop_among(thread, loops->items, loops->known);
+
+    if (loop == NULL)
+        loop = loop_among(thread, loops->recognized,
+                          octo_min_u64(loops->recognized_count, RECOGNIZED_KEPT));
+    if (loop != NULL) {
+        thread->loop = ++loops->turns > TURNS ? loop : NULL;
+        return thread->loop != NULL;
+    }
+    if (--loops->misses_left != 0)
+        return false;
+    loops_disarm(thread, true);
+    return shared_examine(thread, loops);
+}
+
+static void repeat(void *context)
+{
+    const struct linux_model *const model = context;
+
+    model->settings.observer->repeat(model->world);
+}
+
+static void rewind_report(const struct thread *thread)
+{
+    const char *const changed = input_changed(model_of(thread));
+    char place[PLACE_BYTES];
+
+    (void)model_undecided(thread,
+                          "computes without a system call in %s, and the run cannot be repeated up "
+                          "to that loop: %.160s%s",
+                          place_name(thread->process, thread->call.loop.address, place),
+                          changed != NULL ? changed : "",
+                          changed != NULL ? " has changed meanwhile; run it again"
+                                          : "the host lacks resources, the program has a "
+                                            "sanitizer, or the run is not deterministic");
+}
+
+bool loop_learn(struct thread *thread)
+{
+    struct linux_model *const model = model_of(thread);
+    struct loops *const loops = loops_of(model);
+    const uint64_t event = model->world->events;
+
+    if (thread->call.loop.address == 0 || loops->repeats || loops->count == LOOPS_MAX ||
+        (loops->count > 0 && loops->items[loops->count - 1].event == event))
+        return false;
+    loops_end(thread);
+    sites_forget(thread);
+    struct known_loop *const found = &loops->items[loops->count++];
+    *found = (struct known_loop){thread->call.loop, thread->process->space->id, event, 0};
+    if (found->loop.only_waits && !has_quirk(&model->world->options, QUIRK_LOOPS_ARE_NOT_SHARED))
+        found->code = code_hash(thread->process->space, found->loop.address);
+    if (!tracer_rewind(thread->tracee,
+                       &(struct rewind){model->world->hash, repeat, model, found, sizeof *found})) {
+        rewind_report(thread);
+        return false;
+    }
+    loops_begin(thread);
+    return true;
+}
+
+/* ---- Verdicts -------------------------------------------------------------------------------- */
+
+void loop_report(const struct thread *thread, uint64_t address)
+{
+    char place[PLACE_BYTES];
+
+    (void)model_undecided(thread,
+                          "computes without a system call in %s, and nothing ends that; "
+                          "the limit is %u s, so "
+                          "give it less work, or let the loop sleep or call sched_yield",
+                          place_name(thread->process, address, place), tracer_endless_seconds());
+}
+
+void loops_judge(const struct process *process, bool all)
+{
+    for (const struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
+        if (thread->loop != NULL && (all || !thread->loop->only_waits))
+            loop_report(thread, thread->loop->address);
+    }
+}
+
+void linux_loops_judge(const struct linux_model *model, bool all)
+{
+    for (uint32_t i = 0; model->loops != NULL && i < LINUX_COMPUTERS; i++) {
+        for (const struct process *process =
+                 model->computers[i] != NULL ? model->computers[i]->processes : NULL;
+             process != NULL; process = process->next)
+            loops_judge(process, all);
+    }
+}

@@ -1,0 +1,234 @@
+/* This tells the user where threads are, and what they wait for. */
+#include "sim/programs/linux/threads/threads.h"
+
+#include <inttypes.h>
+
+#define FRAMES_MAX 16u
+#define INDENT     "    " /* of the lines below the reason in a report */
+
+const char *place_name(const struct process *process, uint64_t address, char text[PLACE_BYTES])
+{
+    const struct map *const map = maps_find(process->space, address);
+    char path[PATH_BYTES], function[PLACE_BYTES - 48];
+
+    if (map == NULL || map->inode == NULL || !inode_path(map->inode, path)) {
+        (void)snprintf(text, PLACE_BYTES, "%s at %#" PRIx64,
+                       map == NULL                   ? "no code"
+                       : map->kind == KIND_SIMULATOR ? "the vDSO"
+                                                     : "generated code",
+                       address);
+        return text;
+    }
+    const uint64_t offset = map->offset + (address - map->start);
+    const char *const file = strrchr(path, '/') + 1;
+    if (tracer_function(map->inode->handle, offset, function, sizeof function))
+        (void)snprintf(text, PLACE_BYTES, "%s (%.40s)", function, file);
+    else
+        (void)snprintf(text, PLACE_BYTES, "%.40s+%#" PRIx64, file, offset);
+    return text;
+}
+
+/* ---- Stacks ---------------------------------------------------------------------------------- */
+
+static bool is_code(const struct map *map)
+{
+    return map != NULL && (map->protection & PROT_EXEC) != 0;
+}
+
+uint32_t stack_read(const struct thread *thread, struct stack_frame *frames, uint32_t most)
+{
+    struct stack_frame frame = tracer_frame(thread->tracee);
+    uint32_t count = 0;
+
+    for (bool more = true; more && count < most;) {
+        const bool calls = count > 0 && !tracer_unwind_signal(thread->tracee, &frame);
+        frame.address -= calls || (count == 0 && thread->retry);
+        const struct map *const map = maps_find(thread->process->space, frame.address);
+        if (calls && !is_code(map))
+            break;
+        frames[count++] = frame;
+        if (is_code(map)) {
+            more =
+                tracer_unwind(thread->tracee, map->inode != NULL ? map->inode->handle : NO_HANDLE,
+                              map->offset + (frame.address - map->start), &frame);
+        } else { /* A call through a bad pointer has only pushed its return address. */
+            more = tracer_read(thread->tracee, frame.stack, &frame.address, sizeof frame.address);
+            frame.stack += sizeof frame.address;
+        }
+    }
+    return count;
+}
+
+void names_clean(char *text)
+{
+    for (; *text != '\0'; text++) {
+        if (*text != '\n' && (*text < ' ' || *text > '~'))
+            *text = '?';
+    }
+}
+
+bool place_is_library(const char *place)
+{
+    static const char *const prefixes[] = {"std::",    "core::",    "__gthread", "__gnu_cxx::",
+                                           "runtime.", "internal/", "sync.",     "context."};
+
+    for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
+        if (strncmp(place, prefixes[i], strlen(prefixes[i])) == 0)
+            return true;
+    }
+    return strstr(place, "libc.so") != NULL || strstr(place, "libstdc++") != NULL ||
+           strstr(place, "libpthread") != NULL;
+}
+
+void thread_place(const struct thread *thread, char *text, size_t size)
+{
+    struct stack_frame frames[FRAMES_MAX];
+    const uint32_t count = stack_read(thread, frames, FRAMES_MAX);
+    char inner[PLACE_BYTES], outer[PLACE_BYTES];
+    const bool in_library = place_is_library(place_name(thread->process, frames[0].address, inner));
+
+    (void)snprintf(text, size, "%s", inner);
+    for (uint32_t i = 1; in_library && i < count; i++) {
+        if (!place_is_library(place_name(thread->process, frames[i].address, outer))) {
+            (void)snprintf(text, size, "%s, called from %s", inner, outer);
+            return;
+        }
+    }
+}
+
+/* ---- Waits ----------------------------------------------------------------------------------- */
+
+static bool waits_for_ever(const struct thread *thread)
+{
+    return thread->retry && thread->wait == WAIT_FUTEX && !thread->futex.woken &&
+           thread->deadline == OCTO_NEVER;
+}
+
+/* Returns the thread that holds the lock for which a thread waits, or whose end it awaits, or NULL.
+ * A contended mutex of glibc has the value 2, and its owner in its third word. */
+static const struct thread *thread_awaited(const struct thread *thread, bool *joins)
+{
+    int32_t words[3] = {0};
+
+    *joins = false;
+    if (!thread->retry || thread->wait != WAIT_FUTEX)
+        return NULL;
+    for (const struct thread *other = thread->process->threads; other != NULL;
+         other = other->next) {
+        if (other->clear_id_at == thread->futex.address) {
+            *joins = true;
+            return other;
+        }
+    }
+    (void)guest_read(thread, thread->futex.address, words, sizeof words);
+    const int owner = thread->futex.owner != 0 ? thread->futex.owner : words[0] == 2 ? words[2] : 0;
+    return owner > 0 ? thread_find(thread->computer, owner) : NULL;
+}
+
+static bool is_in_cycle(const struct thread *thread)
+{
+    const struct thread *at = thread;
+    bool joins;
+
+    for (uint32_t i = 0; i < thread->computer->thread_count; i++) {
+        at = waits_for_ever(at) ? thread_awaited(at, &joins) : NULL;
+        if (at == NULL || at == thread)
+            break;
+    }
+    return at == thread;
+}
+
+void thread_state_add(struct byte_string *text, const struct thread *thread)
+{
+    struct linux_model *const model = model_of(thread);
+    bool joins;
+    const struct thread *const other = thread_awaited(thread, &joins);
+
+    if (joins)
+        string_add(model, text, "waits for thread %d to end", other->id);
+    else if (other != NULL)
+        string_add(model, text, "waits for the lock at %#" PRIx64 ", which thread %d holds",
+                   thread->futex.address, other->id);
+    else if (thread->retry && thread->wait == WAIT_FUTEX)
+        string_add(model, text, "waits for the futex at %#" PRIx64, thread->futex.address);
+    else if (thread->retry)
+        string_add(model, text, "waits in %s", tracer_call_name(thread->call.number));
+    else
+        string_add(model, text, thread->spins > 0 ? "spins" : "runs");
+    if (thread->retry && thread->deadline != OCTO_NEVER)
+        string_add(model, text, ", with a timeout");
+}
+
+/* False: the process has no deadlock. */
+static bool deadlock_add(struct byte_string *text, const struct process *process)
+{
+    struct linux_model *const model = process->computer->model;
+    const size_t before = text->size;
+    bool all = process->threads != NULL;
+
+    for (const struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
+        all &= waits_for_ever(thread);
+        if (!is_in_cycle(thread))
+            continue;
+        string_add(model, text, "%s thread %d ", text->size == before ? ":" : ", and", thread->id);
+        thread_state_add(text, thread);
+    }
+    if (all && text->size == before)
+        string_add(model, text, ": every thread waits for a futex, without a timeout");
+    return text->size > before;
+}
+
+bool linux_deadlock(struct linux_model *model, uint32_t computer, char *text, size_t size)
+{
+    struct byte_string found = {NULL, 0, 0};
+    const struct process *process = model->computers[computer]->processes;
+
+    while (process != NULL && !deadlock_add(&found, process))
+        process = process->next;
+    if (process != NULL)
+        (void)snprintf(text, size, "%s on %s has a deadlock%s", process->name,
+                       process->computer->name, found.bytes);
+    model_free(model, found.bytes);
+    return process != NULL;
+}
+
+static void stacks_add(struct byte_string *text, const struct process *process, size_t most)
+{
+    struct linux_model *const model = process->computer->model;
+    uint64_t addresses[FRAMES_MAX], before[FRAMES_MAX] = {0};
+    struct stack_frame frames[FRAMES_MAX];
+    char place[PLACE_BYTES];
+
+    for (const struct thread *thread = process->threads; thread != NULL && text->size < most;
+         thread = thread->next) {
+        memset(addresses, 0, sizeof addresses);
+        const uint32_t count = stack_read(thread, frames, FRAMES_MAX);
+        for (uint32_t i = 0; i < count; i++)
+            addresses[i] = frames[i].address;
+        const bool same = memcmp(addresses, before, sizeof before) == 0;
+        string_add(model, text, INDENT "%s thread %d (%s) ", process->computer->name, thread->id,
+                   thread->name);
+        thread_state_add(text, thread);
+        string_add(model, text, same ? "; it has the same stack\n" : "\n");
+        for (uint32_t i = 0; !same && i < count; i++)
+            string_add(model, text, INDENT "  %s\n", place_name(process, addresses[i], place));
+        memcpy(before, addresses, sizeof before);
+    }
+}
+
+void linux_stacks(struct linux_model *model, uint32_t computer, char *text, size_t size)
+{
+    static const char cut[] = "\n" INDENT "...\n";
+    struct byte_string all = {NULL, 0, 0};
+
+    octo_assert(size > sizeof cut);
+    string_append(model, &all, "", 0);
+    for (const struct process *process = model->computers[computer]->processes; process != NULL;
+         process = process->next)
+        stacks_add(&all, process, size);
+    names_clean(all.bytes);
+    (void)snprintf(text, size, "%s", all.bytes);
+    if (all.size >= size)
+        memcpy(text + size - sizeof cut, cut, sizeof cut);
+    model_free(model, all.bytes);
+}
