@@ -1,5 +1,5 @@
 project('octo', 'c',
-  version: '0.6.0',
+  version: '0.7.0',
   license: 'Apache-2.0',
   meson_version: '>=0.61.0',
   default_options: ['c_std=c11', 'warning_level=2', 'buildtype=debugoptimized', 'b_ndebug=false'])
@@ -21,6 +21,8 @@ if cc.get_id() == 'gcc' and get_option('b_lto') and cc.get_linker_id() == 'ld.ll
   warning('ld.lld links what gcc compiled without optimizing over all files: configure with CC_LD=bfd')
 endif
 root = include_directories('.')
+# It defines OCTO_VERSION. As a flag of the compiler, a new version would change every object file's command.
+configure_file(output: 'octo_version.h', configuration: {'OCTO_VERSION': '"@0@"'.format(meson.project_version())})
 python = import('python').find_installation('python3')
 xxhash = dependency('libxxhash')
 lz4 = dependency('liblz4')

@@ -5,5 +5,5 @@ common_sources = files('command/anchors.c', 'command/command.c', 'command/entrie
 json_sources = files('json/json.c')
 common_lib = static_library('octo-common', common_sources, json_sources, 'cluster_id/cluster_id.c',
   include_directories: root,
-  dependencies: yaml, c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())])
+  dependencies: yaml, c_args: strict + ['-D_GNU_SOURCE'])
 common = declare_dependency(link_with: common_lib, include_directories: root, dependencies: yaml)

@@ -91,7 +91,7 @@ server_sources = files(
   'transport/suite_sodium.c',
 )
 server_lib = static_library('octo-server', server_sources, json_sources, include_directories: root,
-  c_args: simulation_args + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())], dependencies: kernel)
+  c_args: simulation_args + ['-D_GNU_SOURCE'], dependencies: kernel)
 server = declare_dependency(link_with: server_lib, dependencies: kernel)
 
 # QUIC does no I/O either, but its libraries use the heap, so it is an archive apart.

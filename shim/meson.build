@@ -52,7 +52,7 @@ if posixdisk_sources.length() > 0
   tls = dependency('gnutls', required: get_option('tls'))
   shim_sources += files(tls.found() ? 'host/tls.c' : 'host/tls_absent.c')
   shim_lib = static_library('octo-shim', shim_sources, include_directories: root,
-    c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
+    c_args: strict + ['-D_GNU_SOURCE'],
     dependencies: [libuv, tls, posixdisk])
   shim = declare_dependency(link_with: shim_lib, dependencies: [quic, server, posixdisk, libuv, tls])
 endif

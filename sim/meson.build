@@ -419,8 +419,7 @@ subdir('release')
 # One archive that a user's program links to become a simulator (octo_sim_main).
 sim_lib = static_library('octo-sim', sim_sources, min_sources, common_sources, view_sources, scenario_builtin,
   scenario_templates, objects: first_objects, dependencies: [yaml, lz4], include_directories: root,
-  c_args: simulation_args + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version()),
-    '-DOCTO_MANUAL="@0@"'.format(manual)])
+  c_args: simulation_args + ['-D_GNU_SOURCE', '-DOCTO_MANUAL="@0@"'.format(manual)])
 sim = declare_dependency(link_with: sim_lib, dependencies: [oracle, vfs, server, kernel, yaml, lz4])
 subdir('foreign')
 subdir('programs')

@@ -214,7 +214,7 @@ if posixdisk_sources.length() > 0 and get_option('b_sanitize') == 'none'
     args: meson.current_build_dir() / 'posixdisk_threads.directory', kwargs: usual)
   service_threads = executable('service_threads', 'threads/service_threads.c', shim_sources, posixdisk_sources,
     include_directories: root, dependencies: [quic, server, vfs, libuv, tls, threads],
-    c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="0"', '-fsanitize=thread'], link_args: '-fsanitize=thread',
+    c_args: strict + ['-D_GNU_SOURCE', '-fsanitize=thread'], link_args: '-fsanitize=thread',
     override_options: ['b_lto=false'])
   test('service-threads', python, args: [files('cli/on_free_ports.py'), service_threads],
     suite: ['unit', 'timed'], kwargs: usual)

@@ -17,7 +17,7 @@ octo_view = executable('octo-view', 'octo-view.c', dependencies: [view, common],
   c_args: strict + ['-D_GNU_SOURCE'], kwargs: optional_lto, install: true)
 
 octo_check = executable('octo-check', 'octo-check.c', dependencies: [sim, history],
-  c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
+  c_args: strict + ['-D_GNU_SOURCE'],
   kwargs: optional_lto, install: true)
 
 wal_tool_sources = files(
@@ -40,7 +40,7 @@ wal_tool_sources = files(
 )
 wal_tool_lib = static_library('octo-wal-tool', wal_tool_sources, include_directories: root,
   dependencies: [kernel, common, dependency('liblz4'), xxhash.partial_dependency(compile_args: true, includes: true)],
-  c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())])
+  c_args: strict + ['-D_GNU_SOURCE'])
 wal_tool = declare_dependency(link_with: wal_tool_lib, dependencies: [kernel, common, dependency('liblz4')])
 octo_wal = executable('octo-wal', 'octo-wal.c', dependencies: wal_tool,
   c_args: strict + ['-D_GNU_SOURCE'], kwargs: optional_lto, install: true)
@@ -56,7 +56,7 @@ sweep_sources = files(
   'sweep/world.c',
 )
 octo_sweep = executable('octo-sweep', sweep_sources, dependencies: [vfs, server, common],
-  c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
+  c_args: strict + ['-D_GNU_SOURCE'],
   install: true)
 
 octo_farm = executable('octo-farm', 'octo-farm.c', dependencies: [programs_engine, farm, quic], c_args: strict, kwargs: optional_fixed,
@@ -65,13 +65,13 @@ octo_farm = executable('octo-farm', 'octo-farm.c', dependencies: [programs_engin
 # A node of a real cluster, and what people do to it.
 if shim_sources.length() > 0
   octod = executable('octod', 'octod.c', 'octod/settings.c', dependencies: [shim, common],
-    c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
+    c_args: strict + ['-D_GNU_SOURCE'],
     install: true)
   octoctl = executable('octoctl', 'octoctl.c', 'octoctl/backup.c', 'octoctl/can_stop.c',
     'octoctl/members.c', 'octoctl/transfer.c',
     'octoctl/upgrade.c', 'octod/settings.c',
     'octod/status.c', dependencies: [shim, common, wal_tool, dependency('jansson')],
-    c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
+    c_args: strict + ['-D_GNU_SOURCE'],
     kwargs: optional_lto, install: true)
 
   load_sources = files(
@@ -89,7 +89,7 @@ if shim_sources.length() > 0
   )
   octo_load = executable('octo-load', 'octo-load.c', load_sources, include_directories: root,
     dependencies: [shim, common, history],
-    c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
+    c_args: strict + ['-D_GNU_SOURCE'],
     kwargs: optional_lto, install: true)
   # systemd looks in lib, whatever libdir is.
   systemd_dir = get_option('prefix') / 'lib'

@@ -5,6 +5,7 @@
 #include "tools/octod/status.h"
 #include "tools/wal/wal.h"
 
+#include <octo_version.h>
 #include <stdlib.h>
 #include <time.h>
 #include <unistd.h>

@@ -3,6 +3,7 @@
 #include "common/command/line.h"
 #include "common/signals/signals.h"
 
+#include <octo_version.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

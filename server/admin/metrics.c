@@ -1,6 +1,7 @@
 /* The metrics for Prometheus. docs/kernel/monitoring.md explains them. */
 #include "server/process/state.h"
 
+#include <octo_version.h>
 #include <inttypes.h>
 
 /* ---- Lines ----------------------------------------------------------------------------------- */

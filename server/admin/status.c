@@ -2,6 +2,8 @@
 #include "common/json/json.h"
 #include "server/process/state.h"
 
+#include <octo_version.h>
+
 static void put(void *sink, const char *bytes, size_t size)
 {
     struct octo_buffer *out = sink;

@@ -11,6 +11,7 @@
 #include "sim/scenario/programs.h"
 #include "sim/scenario/schema.h"
 
+#include <octo_version.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdlib.h>

@@ -2,6 +2,7 @@
 #include "sim/run/world_memory.h"
 #include "sim/min/program.h"
 
+#include <octo_version.h>
 #include <inttypes.h>
 
 /* Without a terminal, a slow search writes a line now and then, and ever less often. */

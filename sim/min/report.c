@@ -6,6 +6,7 @@
 #include "sim/plan/preemptions.h"
 #include "sim/plan/tries.h"
 
+#include <octo_version.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 #include "sim/plan/bundle.h"
 #include "sim/plan/parse.h"
 
+#include <octo_version.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdlib.h>

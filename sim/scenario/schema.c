@@ -4,6 +4,7 @@
 #include "sim/scenario/accepted.h"
 #include "sim/scenario/values.h"
 
+#include <octo_version.h>
 #include <string.h>
 
 #define NUMBER  "^[0-9]+([.][0-9]+)?"
