@@ -321,6 +321,7 @@ sim_sources = elf_sources + files(
   'scenario/table.c',
   'scenario/targets.c',
   'scenario/test.c',
+  'scenario/test_kinds.c',
   'scenario/trigger.c',
   'scenario/values.c',
   'scenario/environment.c',
