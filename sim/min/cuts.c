@@ -19,10 +19,10 @@
 #define CHANCE_LEAST  PERCENT(10) /* No candidate with a lower chance is tried. */
 
 /* The risk and the worth of a kind are divided among the lines that it has left. */
-enum kind { KIND_LARGE, KIND_SMALL, KIND_EARLY, KIND_CITED, KIND_OPERATION, KIND_COUNT };
+enum kind { KIND_LARGE, KIND_SMALL, KIND_EARLY, KIND_CITED, KIND_OPERATION, CUT_KINDS };
 static const struct {
     uint64_t risk, worth;
-} kinds[KIND_COUNT] = {
+} kinds[CUT_KINDS] = {
     [KIND_LARGE] = {PERCENT(150), 3 * ONE}, [KIND_SMALL] = {PERCENT(25), 2 * ONE},
     [KIND_EARLY] = {PERCENT(60), ONE}, /* Without these, the cluster may have another leader. */
     [KIND_CITED] = {PERCENT(300), 3 * ONE}, [KIND_OPERATION] = {PERCENT(120), 3 * ONE},
@@ -51,7 +51,7 @@ struct cuts {
     bool with_operations;
     struct loss *losses;
     uint32_t loss_count;
-    uint32_t surprises[KIND_COUNT]; /* Each adds half to the risk of its kind. */
+    uint32_t surprises[CUT_KINDS]; /* Each adds half to the risk of its kind. */
     bool *chosen, *taken;           /* by number */
     octo_u128 value;                /* of `chosen` */
 };
@@ -143,7 +143,7 @@ static struct suspect suspect_of(const struct min_search *search, const struct o
 /* Operations are worth less once they are few and the faults are not, and the other way round. */
 static void suspects_weigh(struct cuts *cuts)
 {
-    uint64_t nearness[KIND_COUNT] = {0}, counts[KIND_COUNT] = {0};
+    uint64_t nearness[CUT_KINDS] = {0}, counts[KIND_COUNT] = {0};
 
     for (const struct suspect *one = cuts->suspects; one < cuts->suspects + cuts->count; one++) {
         nearness[one->kind] += one->nearness;
@@ -334,12 +334,12 @@ static bool chosen_try(const struct cuts *cuts)
 /* If a kind keeps losing the failure, more of its lines are needed than usual. */
 static void surprise_note(struct cuts *cuts, bool taken)
 {
-    uint64_t risks[KIND_COUNT] = {0};
+    uint64_t risks[CUT_KINDS] = {0};
     enum kind riskiest = KIND_LARGE;
 
     for (uint32_t i = 0; i < cuts->count; i++)
         risks[cuts->suspects[i].kind] += cuts->chosen[i] ? cuts->suspects[i].risk : 0;
-    for (enum kind kind = KIND_LARGE; kind < KIND_COUNT; kind++)
+    for (enum kind kind = KIND_LARGE; kind < CUT_KINDS; kind++)
         riskiest = risks[kind] > risks[riskiest] ? kind : riskiest;
     if (taken)
         cuts->surprises[riskiest] /= 2;
