@@ -31,6 +31,7 @@ runner = [files('run.py')]
 hook_source = files('unit/assert_hook.c')
 hook = declare_dependency(link_whole: static_library('assert-hook', hook_source, include_directories: root,
   override_options: ['b_lto=false']))
+subdir('drills')
 unit_tests = {
   'adopt': [hook, vfs],
   'availability': [hook, vfs],
@@ -41,6 +42,11 @@ unit_tests = {
   'machine_context': [hook, vfs],
   'moves': [hook, vfs],
   'decision': sim,
+  'drill_run': drills,
+  'drills_clients': drills,
+  'drills_forged': drills,
+  'drills_kernel': drills,
+  'drills_server': drills,
   'swarm': sim,
   'engine': sim,
   'farm_schedule': farm,
@@ -181,6 +187,7 @@ optimized_units = ['history', 'image', 'limits', 'oracles_end', 'pile_model', 's
 sanitized_units = ['command', 'fatal_line', 'files', 'generated', 'history', 'history_bank', 'history_ops',
   'history_redelivery', 'judge', 'linearizable', 'list_append', 'plan', 'plan_programs', 'policies', 'scenario',
   'sites', 'text', 'verdict', 'verify', 'view']
+sanitized_units += ['drills_clients', 'drills_forged', 'drills_kernel', 'drills_server'] # Their input is malformed.
 foreach name, needs : unit_tests
   suites = ['unit'] + (name in timed_units ? ['timed'] : []) + (name in timed_units + optimized_units ? [] : ['short'])
   test(name,

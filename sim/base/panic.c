@@ -24,11 +24,6 @@ void panic_arm(jmp_buf *jump)
         errno = 0;
 }
 
-jmp_buf *panic_armed(void)
-{
-    return armed;
-}
-
 const char *panic_text(void)
 {
     return text;

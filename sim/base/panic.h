@@ -8,7 +8,6 @@
 /* After panic_arm, a failed assertion jumps to `jump`, and panic_text returns its expression and
  * place. NULL disarms it. */
 void panic_arm(jmp_buf *jump);
-jmp_buf *panic_armed(void);
 const char *panic_text(void);
 /* panic_lacked_memory says whether the last call that failed before it had found no memory. */
 bool panic_lacked_memory(void);

@@ -176,7 +176,7 @@ static bool check_end(struct octo_world *world, bool rests)
     probes(world, counts);
     return latency_judge(world, counts) &&
            octo_oracles_finish(replicas->oracles, world->events, nodes, &replicas->images) &&
-           repairs_explained(world) && rules_kept(world) && (!rests || drills_pass(world));
+           repairs_explained(world) && rules_kept(world);
 }
 
 static void healing_began(struct octo_world *world)

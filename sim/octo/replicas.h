@@ -166,7 +166,7 @@ enum feature {
     FEATURE_BURST, /* This is a kind of FEATURE_OVERLOAD, which is then on as well. */
     FEATURE_VARIED_SETTINGS,
     FEATURE_OLD_CLUSTER,
-    FEATURE_DRILLS,        /* See drills/drills.h. */
+    FEATURE_DRILLS,        /* The name is a released one. It only turns on rules_apply. */
     FEATURE_BAD_RESTORES,  /* See server/backups/mistakes.c. */
     FEATURE_INSTALL_WAITS, /* See transfers_attract. */
     FEATURE_HELD_ANSWERS,
@@ -271,7 +271,6 @@ struct octo_replicas {
     enum octo_mark unexplained;
     uint64_t double_rot[4]; /* The latest double rot had this time, node, segment and sector. */
     octo_index catch_up_to; /* This was committed when the clients had finished, or it is 0. */
-    uint64_t drill_bits;    /* These select the drills, and are 0 once those have run. */
     bool rules_skipped;
     /* This is the first rule that a step has broken, unless `text` is NULL (rules.c). */
     struct broken_rule {
@@ -382,9 +381,6 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
                                         struct octo_effects *effects);
 void replica_traced(struct octo_world *world, octo_node_id id, const struct octo_trace *trace);
 void replica_halted(struct octo_world *world, octo_node_id id, enum octo_err reason);
-
-/* drills_pass runs the drills of FEATURE_DRILLS once. A failure is recorded as a violation. */
-bool drills_pass(struct octo_world *world);
 
 /* held_answer_exchange returns a MESSAGE event, or an earlier answer in `delivery` in its place. */
 struct held_delivery {
@@ -508,7 +504,7 @@ void transfers_look(struct octo_world *world, octo_node_id id, const struct octo
 bool transfers_awaited(const struct octo_world *world, octo_node_id id);
 octo_node_id transfers_attract(const struct octo_world *world, uint32_t number);
 
-/* Among default seeds, only those with drills pay for the rules of rules.c and disk_rules.c. */
+/* Among default seeds, only those with FEATURE_DRILLS pay for rules.c and disk_rules.c. */
 static inline bool rules_apply(const struct octo_world *world, octo_node_id id)
 {
     const struct octo_replicas *const replicas = replicas_of(world);

@@ -247,8 +247,7 @@ static void draw_own_workloads(struct octo_world *world)
 
     (void)feature_drawn(world, FEATURE_OLD_CLUSTER, 8, &replicas->old_bits);
     (void)feature_drawn(world, FEATURE_BAD_RESTORES, 3, &bits);
-    if (feature_drawn(world, FEATURE_DRILLS, 2, &bits))
-        replicas->drill_bits = bits | 1;
+    (void)feature_drawn(world, FEATURE_DRILLS, 2, &bits);
     if ((world->swarm.on[OCTO_FAULT_KILL] || world->swarm.on[OCTO_FAULT_POWER_LOSS]) &&
         !(world->permanent.drawn && world->permanent.fault == OCTO_FAULT_CLOCK_RUNS_AWAY) &&
         feature_drawn(world, FEATURE_HELD_ANSWERS, 2, &bits))

@@ -177,6 +177,11 @@ class Writing(Case):
                                       ("2000", "n1", "disk-full")])
             self.assertRegex(done.stdout, r" 400000\.000 n2 .* boot ")
 
+    def test_the_feature_drills_of_released_plans_is_not_stale(self):
+        text = 'octo-plan 2\nnodes 3\nfeature what=drills seed=1d21b3c37d1c322e\nop command="set a 1"\n'
+        status, run = self.replay(None, "--strict", text=text)
+        self.assertEqual((status, run["verdict"], run["acked"]), (0, "ok", 1))
+
     def test_the_example_in_the_manual(self):
         example = re.search(r"```\n(octo-plan 2\nnodes 3\n.*?)```", (ROOT / "docs/plans.md").read_text(), re.S)[1]
         status, run = self.replay(None, "--strict", text=example)

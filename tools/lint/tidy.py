@@ -18,7 +18,7 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-CHECKED = re.compile(r"(common|kernel|server|vfs|oracle|sim|shim|tests/unit|tools/(load|octod|octoctl))/|"
+CHECKED = re.compile(r"(common|kernel|server|vfs|oracle|sim|shim|tests/(drills|unit)|tools/(load|octod|octoctl))/|"
                      r"fuzz/(fuzz_(compose|gdb|layer|plan)|scenarios)\.c|tests/cli/min_machine\.c")
 # These files, and the other folders, are older than this check.
 OLDER = {
