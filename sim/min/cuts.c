@@ -143,7 +143,7 @@ static struct suspect suspect_of(const struct min_search *search, const struct o
 /* Operations are worth less once they are few and the faults are not, and the other way round. */
 static void suspects_weigh(struct cuts *cuts)
 {
-    uint64_t nearness[CUT_KINDS] = {0}, counts[KIND_COUNT] = {0};
+    uint64_t nearness[CUT_KINDS] = {0}, counts[CUT_KINDS] = {0};
 
     for (const struct suspect *one = cuts->suspects; one < cuts->suspects + cuts->count; one++) {
         nearness[one->kind] += one->nearness;
