@@ -1,6 +1,6 @@
 /* A drill exercises one pure part by itself, with input that no cluster gives it: limits, wrong
- * settings, peers that break the protocol, or a valid checksum over a wrong field. The unit test
- * tests/unit/test_drills_FOLDER.c runs the drills of a folder, each with many seeds.
+ * settings, peers that break the protocol, or a valid checksum over a wrong field. Each folder has
+ * a unit test, such as tests/unit/test_drills_kernel.c, which runs its drills with many seeds.
  *
  *     kernel/    the codec of messages, the members, shipping and RPC
  *     forged/    kernels that boot from files which the drill has written
