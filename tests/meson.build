@@ -272,7 +272,8 @@ endif
 if shim_sources.length() > 0
   released = [executable('released-1b6dbea-counter', 'released/1b6dbea/counter.c', dependencies: sim, c_args: '-w',
     kwargs: plain)]
-  # An example is here only if it uses something that those of earlier releases do not. None of caebf15 does.
+  # An example is here only if it uses something that those of earlier releases do not. None of caebf15 or f15df81
+  # does.
   samples = {
     'd4d2257': {'bank': [], 'counter': [], 'lease': [], 'log': [], 'node': [], 'requests': [], 'ship': []},
     'f426765': {'bank': [], 'bank2': [], 'blocks': [], 'queue': [], 'engines/primary-backup': []} +

@@ -24,7 +24,7 @@ from octo_cluster import Cluster
 SAMPLES = pathlib.Path(__file__).resolve().parent.parent / "released"
 PROGRAMS = SAMPLES / "f426765/programs"
 # These have the same kinds of samples; 1b6dbea has fewer.
-RELEASES = ("d4d2257", "f426765", "2c0fe5b", "caebf15", "8219142")
+RELEASES = ("d4d2257", "f426765", "2c0fe5b", "caebf15", "8219142", "f15df81")
 BUILD = pathlib.Path()
 YEAR_2099_S = 129 * 365 * 86400
 
@@ -52,7 +52,7 @@ class Files(Released):
     def test_scenarios(self):
         """Each is read, and its first events run. The scenarios that are built in run to their end elsewhere."""
         scenarios = {}  # Most have the same text in several releases.
-        for release, count in zip(RELEASES, (97, 122, 127, 128, 128), strict=True):
+        for release, count in zip(RELEASES, (97, 122, 127, 128, 128, 128), strict=True):
             with tarfile.open(SAMPLES / release / "scenarios.tar.xz") as archive:
                 archive.extractall(self.path / release)
             paths = sorted((self.path / release).glob("scenarios/*.yaml"))
@@ -81,6 +81,10 @@ class Files(Released):
             with self.subTest(release):
                 self.assertIn(": linearizable (kv, 200 operations)",
                               self.execute("tools/octo-check", SAMPLES / release / "history").stdout)
+
+    def test_history_of_a_store(self):
+        done = self.execute("tools/octo-check", SAMPLES / "f15df81/store/history.edn", status=1)
+        self.assertRegex(done.stdout, r"the key \d is missing after a restart")
 
     def test_traces(self):
         for release in RELEASES:
@@ -213,6 +217,9 @@ class Nodes(Released):
     def test_directories_of_8219142(self):
         self.assert_starts("8219142")
 
+    def test_directories_of_f15df81(self):
+        self.assert_starts("f15df81")
+
     def test_backup_of_d4d2257(self):
         self.assert_restores("d4d2257")
 
@@ -227,6 +234,9 @@ class Nodes(Released):
 
     def test_backup_of_8219142(self):
         self.assert_restores("8219142")
+
+    def test_backup_of_f15df81(self):
+        self.assert_restores("f15df81")
 
     def test_backup_with_watched_keys(self):
         """A client was watching key:1 and an absent key, so the key-value snapshot has version 3."""

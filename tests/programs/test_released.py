@@ -4,9 +4,9 @@
 usage: test_released.py BUILD [CASE]...
 
 Each tests/released/*/examples.tar.xz has the examples of a release. That release also recorded the plans in its folder
-plans/, and NAME.trace has the lines of its trace that show the faults, or also the requests of clients.
-8219142/shop-compose.json is what `docker compose config` makes of that release's compose file. bundles/kept.py replays
-the released bundles.
+plans/, and NAME.trace has the lines of its trace that show the faults, or also requests and preemptions.
+8219142/shop-compose.json is what `docker compose config` makes of the compose file of that release and the next.
+bundles/kept.py replays the released bundles.
 """
 import collections
 import json
@@ -19,7 +19,8 @@ from layouts import ImageCase, Layout, base
 from scenario import HERE, Case
 
 SAMPLES = HERE.parent / "released"
-COUNTS = {"2c0fe5b": (24, 12), "caebf15": (54, 41), "8219142": (61, 48)}  # of scenarios and plans
+# How many scenarios and plans the examples of each release have.
+COUNTS = {"2c0fe5b": (24, 12), "caebf15": (54, 41), "8219142": (61, 48), "f15df81": (67, 48)}
 WITHDRAWN = {("caebf15", "disks-3"), ("8219142", "disks-3")}  # A lone append leaves zeros on btrfs.
 TOLERANCE_MS = 10  # A fault at a file operation moves with the cost of the calls before it.
 
@@ -28,7 +29,8 @@ def faults_of(trace):
     """Returns the times of each kind of fault on each node, and of each client's requests, in milliseconds."""
     times = collections.defaultdict(list)
     for time, node, kind, detail in re.findall(
-            r"(?m)^ *\d+ +([\d.]+) (\S+) \S +\S+ +(fault|boot|release|client|action|request) +(.*)", trace.read_text()):
+            r"(?m)^ *\d+ +([\d.]+) (\S+) \S +\S+ +(fault|boot|release|client|action|request|preempt) +(.*)",
+            trace.read_text()):
         words = detail.split()[:1 if kind in ("fault", "boot", "request") else 3]
         times[" ".join([node, kind, *words, *re.findall(r"cut=\S+", detail)])].append(float(time) / 1000)
     return times
@@ -80,6 +82,14 @@ class Recorded(Released):
         script.write_text(script.read_text().replace("true", "sync ."))
         self.assertIn("saved.plan: fixed", self.tool("octo-sim", "--verify", "saved.plan", status=0).stdout)
 
+    def test_a_plan_of_a_store_verifies_a_fix(self):
+        self.needs("/usr/bin/python3")
+        shutil.copytree(SAMPLES / "f15df81/store", self.folder, dirs_exist_ok=True)
+        self.assertIn("saved.plan: still fails", self.tool("octo-sim", "--verify", "saved.plan", status=1).stdout)
+        adapter = self.folder / "store.py"
+        adapter.write_text(adapter.read_text().replace("SYNC = False", "SYNC = True"))
+        self.assertIn("saved.plan: fixed", self.tool("octo-sim", "--verify", "saved.plan", status=0).stdout)
+
 
 class Examples(Released, ImageCase):
     def shop_install(self, folder):
@@ -107,13 +117,21 @@ class Examples(Released, ImageCase):
 
     def test_each_file_of_known_failures_opens(self):
         """Their `avoid` lines name plans."""
-        top = self.unpack("8219142")
-        files = sorted(top.glob("examples/**/*.known"))
-        self.assertEqual(len(files), 8)
         self.scenario(check="true")
-        for path in files:
-            with self.subTest(path.name):
-                self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--known", path, status=0)
+        for release in "8219142", "f15df81":
+            files = sorted(self.unpack(release).glob("examples/**/*.known"))
+            self.assertEqual(len(files), 8)
+            for path in files:
+                with self.subTest(f"{release}: {path.name}"):
+                    self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--known", path, status=0)
+
+    def test_the_templates_pass(self):
+        """They have `edition: 2`, and the adapters of a server, a store and a client."""
+        self.needs("python3")
+        top = self.unpack("f15df81") / "examples/programs/first"
+        for kind in "server", "store", "client":
+            with self.subTest(kind):
+                self.tool("octo-sim", "--scenario", top / kind / "octo.yaml", "--seed", 1, status=0)
 
     def test_the_example_of_ci_passes(self):
         self.needs("redis-server")
