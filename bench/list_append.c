@@ -3,9 +3,9 @@
  * usage: octo-bench-list-append
  */
 #include "bench/append_store.h"
-#include "bench/usage.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 #define TRANSACTIONS  100000u
@@ -58,8 +58,14 @@ int main(int argc, char **argv)
         {.clients = 4, .keys = 3, .key_appends = 1000},
     };
 
-    if (argc > 1)
-        return usage_print(argv, "Times the checker of list-append histories.");
+    if (argc > 1) {
+        const bool help = strcmp(argv[1], "--help") == 0;
+        fprintf(
+            help ? stdout : stderr,
+            "usage: %s\n\nTimes the checker of list-append histories.\nIt takes no arguments.\n",
+            argv[0]);
+        return help ? 0 : 2;
+    }
     printf("%u transactions, checked for strict serializability\n", TRANSACTIONS);
     printf("%-20s %7s %5s %7s %9s %6s  %s\n", "store", "clients", "keys", "appends", "committed",
            "CPU ms", "verdict");

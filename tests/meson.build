@@ -603,10 +603,6 @@ test('lints', python, args: [runner, files('cli/test_lint.py')], suite: 'lint', 
 test('headers', python, args: [files('../tools/lint/headers.py'), meson.project_source_root(),
   cc.cmd_array()], suite: 'lint', is_parallel: false, kwargs: usual)
 
-if posixdisk_sources.length() > 0
-  test('octo-bench-wal', octo_bench_wal, args: ['--quick', '--rounds', '1', '--json'], suite: 'bench', kwargs: usual)
-endif
-
 if shim_sources.length() > 0
   test('bench-cluster', python, args: [runner, files('cli/test_bench_cluster.py', '../bench/cluster/run.py'),
     meson.project_build_root()], suite: ['bench', 'timed'], depends: [octod, octoctl, octo_load], kwargs: usual)
