@@ -460,6 +460,10 @@ test('octo-check', python, args: [runner, files('cli/test_octo_check.py'), octo_
   kwargs: usual)
 test('octo-view', python, args: [runner, files('cli/test_octo_view.py'), octo_view, octo_sim, octo_check, octo_farm],
   suite: ['cli', 'sanitized'], kwargs: usual)
+if shim_sources.length() > 0 and not meson.is_cross_build()
+  test('completions', python, args: [runner, files('cli/test_completions.py'), meson.project_build_root()],
+    depends: completions, suite: 'cli', kwargs: usual)
+endif
 test('octo-min', python, args: [runner, files('cli/test_octo_min.py'), octo_min], suite: 'cli', kwargs: usual)
 min_machine = executable('octo-min-machine', 'cli/min_machine.c', dependencies: sim, kwargs: plain, c_args: strict)
 test('plans', python, args: [runner, files('cli/test_plans.py'), min_machine, octo_sim],

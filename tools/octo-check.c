@@ -34,12 +34,12 @@ static const struct command_flag flags[] = {
      "list of its balances",
      COMMAND_TEXT, COMMAND_INTO(struct options, history.initial)},
     {"failed-cas", 0, "MEANING",
-     "different: the key held a different value; nothing: it may have failed for any reason; the "
-     "default depends on the format",
+     "different (the key held a different value) or nothing (it may have failed for any reason); "
+     "the default depends on the format",
      COMMAND_TEXT, COMMAND_INTO(struct options, refusal)},
     {"nil-read", 0, "MEANING",
-     "absent: the key held nil (default for logs); unwritten: it held nil or had not been written "
-     "(default for EDN); nothing: the value is unknown, as in Knossos",
+     "absent (the key held nil; default for logs), unwritten (it held nil or had not been "
+     "written; default for EDN) or nothing (the value is unknown, as in Knossos)",
      COMMAND_TEXT, COMMAND_INTO(struct options, nil_read)},
 
     COMMAND_HEADING("What to check"),
@@ -52,8 +52,8 @@ static const struct command_flag flags[] = {
      "(default)",
      COMMAND_TEXT, COMMAND_INTO(struct options, isolation)},
     {"consistency", 0, "LEVEL",
-     "for a set: eventual (default) counts stale reads; linearizable forbids them", COMMAND_TEXT,
-     COMMAND_INTO(struct options, consistency)},
+     "for a set: eventual (default; counts stale reads) or linearizable (forbids them)",
+     COMMAND_TEXT, COMMAND_INTO(struct options, consistency)},
     {"negative-balances", 0, "", "for a bank: allow overdrawn accounts", COMMAND_SWITCH,
      COMMAND_INTO(struct options, checks.negative_balances)},
     {"duplicates", 0, "", "for a log or a queue: allow at-least-once delivery", COMMAND_SWITCH,

@@ -61,10 +61,10 @@ static const struct command_flag flags[] = {
      .take = only_take, .wants = "fail, crash, twice, damage or mend"},
     {"point", 0, "N", "with --only, run only this point, and print its trace", COMMAND_NUMBER,
      INTO(options.point), 1, UINT64_MAX, .wants = "a number from 1 on"},
-    {"nodes", 0, "N", "run only the workload for 1 node, or for 3", COMMAND_CUSTOM,
+    {"nodes", 0, "N", "run only the workload for this number of nodes: 1 or 3", COMMAND_CUSTOM,
      INTO(options.nodes), .take = nodes_take, .wants = "1 or 3"},
     {"config", 0, "NAME",
-     "run only with the settings of octod (production), or only without them (basic)",
+     "run only one configuration: production (with the settings of octod) or basic (without)",
      COMMAND_CUSTOM, INTO(options.config), .take = config_take, .wants = "basic or production"},
 
     COMMAND_HEADING("How thoroughly"),

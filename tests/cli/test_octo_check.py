@@ -371,16 +371,11 @@ class OctoCheck(unittest.TestCase):
                 self.assertEqual(done.stderr.count(b"\n"), 1)
                 self.assertEqual(done.stdout, b"")
 
-    def test_help_manual_and_completions_know_the_same_flags(self):
+    def test_help_and_manual_know_the_same_flags(self):
         flags = set(re.findall(r"^  .*?(--[a-z-]+)", run("--help").stdout.decode(), re.M))
         self.assertGreater(len(flags), 8)
         manual = (ROOT / "docs/octo-check.1.scd").read_text()
         self.assertEqual(set(re.findall(r"^\*.*(--[a-z-]+)\*", manual, re.M)), flags)
-        for name in ["octo-check.bash", "_octo-check"]:
-            text = (ROOT / "completions" / name).read_text()
-            self.assertEqual(set(re.findall(r"--[a-z][a-z-]*", text)), flags, name)
-        fish = re.findall(r" -l ([a-z-]+)", (ROOT / "completions/octo-check.fish").read_text())
-        self.assertEqual({"--" + flag for flag in fish}, flags)
 
     def test_histories(self):
         for name, text, status, mention in HISTORIES:

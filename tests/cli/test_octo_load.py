@@ -65,15 +65,11 @@ class History:
 
 
 class Usage(FolderCase):
-    def test_help_manual_and_completions_know_the_same_flags(self):
+    def test_help_and_manual_know_the_same_flags(self):
         flags = set(re.findall(r"^  (?:-\w, )?(--[a-z-]+)", octo_load("--help").stdout, re.M))
         self.assertGreater(len(flags), 10)
         manual = (ROOT / "docs/octo-load.1.scd").read_text()
         self.assertEqual(set(re.findall(r"^(?:\*-\w\*, )?\*(--[a-z-]+)\*", manual, re.M)), flags)
-        for name in ("octo-load.bash", "_octo-load", "octo-load.fish"):
-            text = (ROOT / "completions" / name).read_text()
-            for flag in flags:
-                self.assertIn(flag if name != "octo-load.fish" else f"-l {flag[2:]}", text)
 
     def test_a_line_that_is_wrong_is_refused(self):
         for words, mention in (

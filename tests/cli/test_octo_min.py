@@ -51,17 +51,11 @@ class Usage(unittest.TestCase):
             self.assertIn(wants, done.stderr, words)
             self.assertEqual(done.stderr.count("\n"), 1, words)
 
-    def test_manual_and_completions_know_the_same_flags(self):
+    def test_help_and_manual_know_the_same_flags(self):
         flags = help_flags()
         self.assertIn("--same-seed", flags)
         manual = set(re.findall(r"\*(--[a-z-]+)\*", (ROOT / "docs/octo-min.1.scd").read_text()))
         self.assertEqual(manual, flags)
-        bash = set(re.findall(r"--[a-z-]+", (ROOT / "completions/octo-min.bash").read_text()))
-        self.assertEqual(bash - {"--"}, flags)
-        zsh = set(re.findall(r"--[a-z-]+", (ROOT / "completions/_octo-min").read_text()))
-        self.assertEqual(zsh, flags)
-        fish = set(re.findall(r" -l ([a-z-]+)", (ROOT / "completions/octo-min.fish").read_text()))
-        self.assertEqual({f"--{flag}" for flag in fish}, flags)
 
     def test_a_run_that_breaks_nothing(self):
         done = octo_min("--seed", 1, "--nodes", 3, "--ops", 20)

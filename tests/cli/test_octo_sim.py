@@ -175,20 +175,12 @@ class Usage(unittest.TestCase):
         self.assertEqual(done.returncode, 0)
         self.assertRegex(done.stdout, r"\Aocto-sim \d+\.\d+\.\d+ [^\n]+\n\Z")
 
-    def test_manual_and_completions_know_the_same_flags(self):
+    def test_help_and_manual_know_the_same_flags(self):
         flags = help_flags()
         manual = (ROOT / "docs" / "octo-sim.1.scd").read_text()
         section = manual.split("# FLAGS")[1].split("\n# ")[0]
         self.assertEqual(set(re.findall(r"^\*?.*?\*(--[a-z-]+)\*", section, re.M)) & flags, flags)
         self.assertEqual(set(re.findall(r"\*(--[a-z-]+)\*", manual)), flags)
-        folder = ROOT / "completions"
-        bash = set(re.findall(r"(?<![\w-])--[a-z-]+", (folder / "octo-sim.bash").read_text()))
-        self.assertEqual(bash, flags)
-        zsh = set(re.findall(r"(?<![\w-])--[a-z-]+", (folder / "_octo-sim").read_text()))
-        self.assertEqual(zsh, flags)
-        fish = {"--" + name for name in
-                re.findall(r" -l ([a-z-]+)", (folder / "octo-sim.fish").read_text())}
-        self.assertEqual(fish, flags)
 
 
 class Runs(unittest.TestCase):

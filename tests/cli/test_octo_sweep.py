@@ -46,10 +46,8 @@ class Usage(unittest.TestCase):
                 self.assertEqual(done.stderr.count("\n"), 1)
                 self.assertEqual(done.stdout, "")
 
-    def test_help_manual_and_completions_name_every_flag(self):
+    def test_help_and_manual_name_every_flag(self):
         texts = [run("--help").stdout, (ROOT / "docs/octo-sweep.1.scd").read_text()]
-        texts += [(ROOT / "completions" / name).read_text()
-                  for name in ["octo-sweep.bash", "octo-sweep.fish", "_octo-sweep"]]
         for text in texts:
             for word in FLAGS + SWEEPS:
                 self.assertIn(word, text)

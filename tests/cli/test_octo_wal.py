@@ -144,15 +144,11 @@ class Usage(Directory):
             self.assertLessEqual(len(line), 96)
         self.assertRegex(run("--version").stdout, r"^octo-wal \d+\.\d+\.\d+\n$")
 
-    def test_help_manual_and_completions_know_the_same_flags(self):
+    def test_help_and_manual_know_the_same_flags(self):
         flags = set(re.findall(r"^  (?:-\w, )?(--[a-z-]+)", run("--help").stdout, re.M))
         self.assertGreater(len(flags), 8)
         manual = (ROOT / "docs/octo-wal.1.scd").read_text()
         self.assertEqual(set(re.findall(r"^(?:\*-\w\*, )?\*(--[a-z-]+)\*", manual, re.M)), flags)
-        for name in ("octo-wal.bash", "_octo-wal", "octo-wal.fish"):
-            text = (ROOT / "completions" / name).read_text()
-            for flag in flags:
-                self.assertIn(flag if name != "octo-wal.fish" else f"-l {flag[2:]}", text)
 
     def test_output_that_cannot_be_written(self):
         self.made(SMALL)

@@ -21,15 +21,12 @@ class Usage(FolderCase):
         self.assertIn(mention, done.stderr)
         self.assertEqual(done.stderr.count("\n"), 1, done.stderr)
 
-    def test_help_manual_and_completions_name_every_flag(self):
+    def test_help_and_manual_name_every_flag(self):
         flags = set(re.findall(r"^  (?:-\w, )?--([a-z-]+)", execute(OCTOD, "--help").stdout, re.M))
         self.assertGreater(len(flags), 15)
-        texts = [(ROOT / "docs/octod.1.scd").read_text()]
-        texts += [(ROOT / "completions" / name).read_text()
-                  for name in ("octod.bash", "octod.fish", "_octod")]
-        for text in texts:
-            for flag in flags:
-                self.assertIn(flag, text)
+        manual = (ROOT / "docs/octod.1.scd").read_text()
+        for flag in flags:
+            self.assertIn(flag, manual)
 
     def test_settings_that_are_wrong_are_told_with_their_line(self):
         for text, mention in (
