@@ -67,7 +67,11 @@ static void append(struct disk *disk, const void *bytes, size_t size, const char
         memcpy(copy, bytes, size);
     *slot_of(log, log->end) = (struct record){copy, size};
     world->hash = record_chain(world->hash, RECORD_EFFECT | log->end, octo_hash(copy, size, 0));
-    text_request(world, disk->at->id, what, "record %" PRIu64 " length=%zu", log->end, size);
+    if (text_watched(world)) {
+        struct text_line line = {.event = {.operation = "record", .file = simfs_tag(RECORDS_PATH)}};
+        text_add(&line, "record %" PRIu64 " length=%zu", log->end, size);
+        text_operation(world, disk->at->id, what, &line);
+    }
     log->end++;
 }
 

@@ -123,7 +123,8 @@ bool simfs_crashes_at(struct fs_volume *volume, const struct fs_operation *opera
         crash->result = simfs_perform(volume, operation, UINT64_MAX);
     } else {
         simfs_describe(operation, &line);
-        text_request(volume->world, volume->host->id, "  file", "%s interrupted", line.text);
+        text_add(&line, " interrupted");
+        text_operation(volume->world, volume->host->id, "  file", &line);
     }
     return true;
 }

@@ -97,7 +97,9 @@ void simfs_describe(const struct fs_operation *operation, struct text_line *line
     const char *const word = op <= OCTO_FS_READLINK ? simfs_detail_text(FS_DETAIL + op) : NULL;
 
     line->size = 0;
-    text_add(line, "%s %s", word != NULL ? word : "?", simfs_path(operation));
+    line->event.operation = word != NULL ? word : "?";
+    line->event.file = simfs_tag(simfs_path(operation));
+    text_add(line, "%s %s", line->event.operation, simfs_path(operation));
     if (op == OCTO_FS_READ || op == OCTO_FS_WRITE || op == OCTO_FS_ALLOCATE || op == OCTO_FS_PUNCH)
         text_add(line, " offset=%" PRIu64 " length=%zu", simfs_offset(operation), request->size);
     if (op == OCTO_FS_TRUNCATE)
@@ -182,7 +184,7 @@ int64_t simfs_perform(struct fs_volume *volume, const struct fs_operation *asked
         text_add(&line, " done=%" PRId64, result);
     else if (request->op == OCTO_FS_OPEN && (fs->inodes_made != inodes || asked->inode != NULL))
         text_add(&line, " created");
-    text_request(world, volume->host->id, "  file", "%s", line.text);
+    text_operation(world, volume->host->id, "  file", &line);
     if (fs->written_back != written_back)
         text_request(world, volume->host->id, "  note",
                      "has %" PRIu64 " changes made durable by the simulator's limit",

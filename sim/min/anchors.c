@@ -425,7 +425,7 @@ static void errors_write(const struct anchors *anchors, const struct min_event *
         if (site == NULL || site->events_before < events_before || plan_line_floats(&line))
             continue;
         min_error_float(&line, anchors->events, one->at, events_before);
-        memmove(plan->lines + i, plan->lines + i + 1, (--plan->count - i) * sizeof line);
+        min_lines_remove(plan, i, i + 1);
         min_line_insert(plan, &line);
     }
 }

@@ -4,7 +4,6 @@
  * as the run fails in the same way. */
 #include "sim/min/min.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #define CLIENTS 1000u /* spacing of one client's session IDs; see sim/workload/clients.h */
@@ -76,25 +75,18 @@ static uint32_t client_of(struct commands *commands, uint64_t id)
     return client;
 }
 
-/* A read has no sequence in the trace: it is the client's next one. */
-static void take_line(void *context, uint64_t event, const char *text)
+/* A read has no sequence of its own: it is the client's next one. */
+static void command_take(void *context, const struct trace_event *event)
 {
     struct commands *commands = context;
-    unsigned long long id = 0, number = 0;
-    int columns = 0; /* These hold the event, the time, the node, its role and its term. */
 
-    (void)event;
-    (void)sscanf(text, "%*s %*s %*s %*s %*s%n", &columns);
-    const char *what = text + columns;
-    if (sscanf(what, "  session token=%llu client=%llu", &number, &id) == 2 && number != 0) {
-        commands->clients[(number - 1) % CLIENTS].session = number;
-        commands->clients[(number - 1) % CLIENTS].opened = id;
-    } else if (sscanf(what, "  trace apply index=%*u term=%*u client=%llu sequence=%llu", &id,
-                      &number) == 2 &&
-               id != 0) {
-        command_add(commands, client_of(commands, id), number, false);
-    } else if (sscanf(what, "  answer client=%llu", &id) == 1) {
-        const uint32_t client = client_of(commands, id);
+    if (event->token != 0) {
+        commands->clients[(event->token - 1) % CLIENTS].session = event->token;
+        commands->clients[(event->token - 1) % CLIENTS].opened = event->client;
+    } else if (trace_is(event, "apply") && event->client != 0) {
+        command_add(commands, client_of(commands, event->client), event->sequence, false);
+    } else if (trace_is(event, "answer")) {
+        const uint32_t client = client_of(commands, event->client);
         command_add(commands, client, commands->clients[client].sequence + 1, true);
     }
 }
@@ -104,13 +96,13 @@ static void take_line(void *context, uint64_t event, const char *text)
 static bool commands_make(struct commands *commands, const struct min_search *search,
                           const struct octo_plan *plan)
 {
-    const struct octo_watch watch = {.context = commands, .line = take_line};
+    const struct run_survey survey = {.context = commands, .traced = command_take};
     struct octo_sim_result result;
 
     *commands = (struct commands){.plan = plan, .capacity = plan->options.operations};
     commands->items = malloc(commands->capacity * sizeof *commands->items);
-    return commands->items != NULL && min_run(plan, search->machine, UINT64_MAX, &watch, &result) &&
-           !commands->full;
+    return commands->items != NULL &&
+           min_run(plan, search->machine, UINT64_MAX, &survey, &result) && !commands->full;
 }
 
 /* Builds the candidate that omits `size` commands, starting at `from + number * size`. */

@@ -1,12 +1,10 @@
 /* Removes crashes on which later lines depend only through their incarnation and operation numbers,
  * and moves the remaining crashes to earlier operations. */
 #include "sim/plan/file_words.h"
-#include "sim/plan/vocabulary.h"
 #include "sim/min/min.h"
 
 #include <stdlib.h>
 
-#define TRACE_WHAT  37u /* the column of a trace line that says what happens */
 #define NEAR_TRIES  49u
 #define SMALL_TRIES 32u
 #define SHIFTS      3u
@@ -60,7 +58,7 @@ struct merge {
     uint32_t node, incarnation;
     octo_time_ns time; /* of the crash; if `incarnation` is 0, it is the incarnation at this time */
     octo_time_ns starts[2]; /* start times of that incarnation and the next one */
-    uint32_t watched;       /* The trace has reached this incarnation. */
+    uint32_t watched;       /* the incarnation that the run has reached */
     uint32_t next; /* line of the next incarnation's last fault at an operation, or UINT32_MAX */
     /* For each line of the next incarnation, the number of matching operations in `incarnation`. */
     uint64_t *counts;
@@ -71,64 +69,46 @@ static bool in_next_incarnation(const struct merge *merge, const struct octo_pla
     return line->key.actor == merge->node && line->key.incarnation == merge->incarnation + 1;
 }
 
-static bool is_like(const struct octo_key *key, const char *op, const char *path)
+static bool is_like(const struct octo_key *key, const struct trace_event *event)
 {
-    if (!has_path(key)) {
-        const uint8_t kind = key->purpose == OCTO_DECIDE_DISK ? key->target : key->detail;
-        const uint32_t number = (uint32_t)key->identity[0];
-        char file[OCTO_FS_PATH_BYTES];
-        (void)snprintf(file, sizeof file, number == 0 ? "%s" : "%s.%u",
-                       vocabulary_file((uint32_t)(key->identity[0] >> 32)), number);
-        return strcmp(op, octo_disk_kind_text((enum octo_disk_kind)kind)) == 0 &&
-               (key->identity[0] == 0 || strcmp(path, file) == 0);
-    }
-    if (key->purpose == OCTO_DECIDE_DISK)
-        return strcmp(op, octo_disk_kind_text((enum octo_disk_kind)key->target)) == 0 &&
-               simfs_tag(path) == key->identity[0];
-    const char *const word = key->detail >= FS_DETAIL
-                                 ? simfs_detail_text(key->detail)
-                                 : octo_disk_kind_text((enum octo_disk_kind)key->detail);
-    return word != NULL && strcmp(op, word) == 0 &&
-           (key->detail == FS_DETAIL_RECORD || simfs_tag(path) == key->identity[0]);
+    const uint8_t kind = key->purpose == OCTO_DECIDE_DISK ? key->target : key->detail;
+    const char *const word = kind >= FS_DETAIL ? simfs_detail_text(kind)
+                                               : octo_disk_kind_text((enum octo_disk_kind)kind);
+    const bool any_file = has_path(key) ? kind == FS_DETAIL_RECORD : key->identity[0] == 0;
+
+    return trace_is(event, has_path(key) ? "file" : "disk") && word != NULL &&
+           strcmp(event->operation, word) == 0 && (any_file || event->file == key->identity[0]);
 }
 
-/* Scans the trace (docs/formats.md) for starts and file operations. An asynchronous operation
- * counts when it takes effect. The counts are only a starting point for the search. */
-static void merge_watch(void *context, uint64_t event, const char *text)
+/* An asynchronous operation counts when it takes effect. The counts are only a starting point for
+ * the search. */
+static void merge_follow(void *context, const struct trace_event *event)
 {
     struct merge *const merge = context;
     const struct octo_plan *const best = &merge->search->best;
-    const char *const what = strlen(text) > TRACE_WHAT ? text + TRACE_WHAT : "";
-    char op[16], path[OCTO_FS_PATH_BYTES] = "";
-    unsigned long long us, ns;
-    unsigned node, incarnation = 0;
+    const bool boots = trace_is(event, "boot");
 
-    (void)event;
-    if (sscanf(text, "%*u %llu.%llu n%u", &us, &ns, &node) != 3 || node != merge->node)
+    if (event->node != merge->node)
         return;
-    if (sscanf(what, " boot incarnation=%u", &incarnation) == 1 &&
-        (merge->incarnation != 0 || us * 1000 + ns <= merge->time))
-        merge->watched = incarnation;
-    if (incarnation != 0 && incarnation - merge->incarnation < 2)
-        merge->starts[incarnation - merge->incarnation] = us * 1000 + ns;
-    if (merge->incarnation == 0 || merge->watched != merge->incarnation)
-        return;
-    const bool file = sscanf(what, " file %15s %191s", op, path) == 2;
-    if (!file && (what[0] != ' ' || sscanf(what, " disk #%*u %15s %191s", op, path) < 1))
+    if (boots && (merge->incarnation != 0 || event->at <= merge->time))
+        merge->watched = event->incarnation;
+    if (boots && event->incarnation - merge->incarnation < 2)
+        merge->starts[event->incarnation - merge->incarnation] = event->at;
+    if (merge->incarnation == 0 || merge->watched != merge->incarnation || event->operation == NULL)
         return;
     for (uint32_t i = 0; i < best->count; i++)
-        merge->counts[i] +=
-            in_next_incarnation(merge, &best->lines[i]) && counts_operations(&best->lines[i]) &&
-            has_path(&best->lines[i].key) == file && is_like(&best->lines[i].key, op, path);
+        merge->counts[i] += in_next_incarnation(merge, &best->lines[i]) &&
+                            counts_operations(&best->lines[i]) &&
+                            is_like(&best->lines[i].key, event);
 }
 
 static bool merge_survey(struct merge *merge)
 {
-    const struct octo_watch watch = {.context = merge, .line = merge_watch};
+    const struct run_survey survey = {.context = merge, .traced = merge_follow};
     struct octo_sim_result result;
 
     return min_run(&merge->search->best, merge->search->machine, min_bound(merge->search).events,
-                   &watch, &result);
+                   &survey, &result);
 }
 
 /* Without the recovery in between, the next crash may have to come slightly earlier or later.

@@ -1,7 +1,6 @@
 /* Keeps what a run of programs does, as typed events. */
 #include "sim/min/follow.h"
 #include "sim/min/replay.h"
-#include "sim/world/survey.h"
 
 #include <stdlib.h>
 
@@ -84,6 +83,11 @@ static void failure_take(void *context)
         events->sites[events->site_count - 1].failed = true;
 }
 
+static void time_take(void *context, const struct trace_event *event)
+{
+    min_times_take(((struct min_events *)context)->times, event);
+}
+
 void min_events_free(struct min_events *events)
 {
     for (size_t i = 0; i < events->count; i++)
@@ -94,19 +98,27 @@ void min_events_free(struct min_events *events)
 }
 
 bool min_events_record(struct min_search *search, const struct octo_plan *from,
-                       const struct octo_watch *watch, struct octo_plan *plan,
-                       struct min_replay *replay)
+                       struct min_times *times, struct octo_plan *plan, struct min_replay *replay)
 {
     const struct run_survey survey = {.context = search->events,
+                                      .traced = times != NULL ? time_take : NULL,
                                       .event = event_take,
                                       .cited = citation_take,
                                       .lost = loss_take,
                                       .may_fail = site_take,
                                       .fails = failure_take};
+    const struct run_request request = {
+        .machine = search->machine, .plan = from, .recording = plan, .survey = &survey};
+    struct run_result result;
 
     min_events_free(search->events);
     search->events->cited.keys = search->cited.keys;
-    const bool ran = min_record_watched(from, search->machine, watch, &survey, plan, replay);
+    search->events->times = times;
+    if (times != NULL)
+        min_times_begin(times, from);
+    const bool ran = min_replay_make(request, &result);
+    if (ran)
+        min_replay_take(&result, replay);
     search->cited = search->events->cited;
     return ran;
 }
@@ -134,13 +146,13 @@ octo_time_ns min_time_recorded(const struct octo_plan *recording, const struct o
 }
 
 /* A plan without operations has them generated. So it gets none, and another keeps at least one. */
-bool min_programs_confirm(struct min_search *search, const struct octo_watch *watch)
+bool min_programs_confirm(struct min_search *search, struct min_times *times)
 {
     struct octo_plan plan = {.form = OCTO_PLAN_READABLE};
     struct min_replay replay;
     const struct octo_plan *const best = &search->best;
     const bool alike =
-        min_events_record(search, best, watch, &plan, &replay) && min_alike(search, &replay);
+        min_events_record(search, best, times, &plan, &replay) && min_alike(search, &replay);
 
     min_plan_header(&plan, best);
     plan.quiet_ns = min_time_recorded(&plan, best, best->quiet_ns);

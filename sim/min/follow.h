@@ -39,14 +39,15 @@ struct min_events {
     struct min_site *sites; /* likewise */
     size_t site_count, site_capacity;
     struct min_citations cited;
+    struct min_times *times; /* only during min_events_record */
     uint64_t loose; /* Bit n: the nth fault from the last needs no event (min_anchors_probe). */
     uint64_t name;  /* of the plan that has the times and the nodes of these events */
 };
 
-/* min_events_record is min_record_watched, and also replaces search->events and search->cited. */
+/* min_events_record is min_record, and also replaces search->events and search->cited. It fills
+ * *times, unless that is NULL. */
 bool min_events_record(struct min_search *search, const struct octo_plan *from,
-                       const struct octo_watch *watch, struct octo_plan *plan,
-                       struct min_replay *replay);
+                       struct min_times *times, struct octo_plan *plan, struct min_replay *replay);
 /* min_events_update makes them those of the best plan, unless they are. False: its failure is gone,
  * or the search is stopped. */
 bool min_events_update(struct min_search *search);

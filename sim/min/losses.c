@@ -30,11 +30,7 @@ struct chunk {
 
 static uint32_t losses_of(const struct octo_plan *plan)
 {
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < plan->count; i++)
-        count += plan->lines[i].key.purpose == OCTO_DECIDE_FILE_LOST;
-    return count;
+    return min_purpose_count(plan, OCTO_DECIDE_FILE_LOST);
 }
 
 static bool without_losses(void *context, uint32_t number, struct octo_plan *plan)
@@ -221,7 +217,7 @@ static void survivors_cut(struct min_search *search)
             search->best.lines[i].key.detail == FS_DETAIL_OTHERS)
             continue;
         struct octo_plan plan = min_plan_copy(&search->best);
-        memmove(plan.lines + i, plan.lines + i + 1, (--plan.count - i) * sizeof *plan.lines);
+        min_lines_remove(&plan, i, i + 1);
         (void)min_try(search, &plan, 1, "fewer losses");
     }
 }
@@ -230,10 +226,8 @@ static void survivors_cut(struct min_search *search)
 static void crashes_time(struct min_search *search)
 {
     struct octo_plan plan = min_plan_copy(&search->best);
-    bool any = false;
+    const bool any = min_purpose_count(&plan, OCTO_DECIDE_CRASH_AT_IO) > 0;
 
-    for (uint32_t i = 0; i < plan.count; i++)
-        any |= plan.lines[i].key.purpose == OCTO_DECIDE_CRASH_AT_IO;
     min_anchors_set(&plan, search->events, ANCHOR_RARE | ANCHOR_EARLIER);
     (void)min_try(search, &plan, any, "anchoring");
 }
@@ -311,11 +305,6 @@ static bool named_are_needed(const struct min_search *search)
     }
 }
 
-static bool is_loss(const struct octo_plan_line *line)
-{
-    return line->key.purpose == OCTO_DECIDE_FILE_LOST;
-}
-
 /* This is for a power loss without a list, such as the last one of a crash test. It has to be the
  * only one that loses anything. */
 static bool all_are_needed(const struct min_search *search)
@@ -327,7 +316,7 @@ static bool all_are_needed(const struct min_search *search)
     simfs_record_losses = true;
     const bool alike = min_programs_confirm(&listed, NULL) && listed.best.count <= MIN_LINES_MAX;
     simfs_record_losses = false;
-    if (alike && min_lines_drop(&listed.best, is_loss))
+    if (alike && min_purpose_drop(&listed.best, OCTO_DECIDE_FILE_LOST))
         return !min_fails(search, &listed.best);
     octo_plan_free(&listed.best);
     return false;

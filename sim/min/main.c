@@ -337,13 +337,6 @@ static int search_run(struct program *program, struct min_search *search, struct
     return EXIT_OK;
 }
 
-static bool programs_confirm(struct min_search *search, struct min_times *times)
-{
-    const struct octo_watch watch = min_times_begin(times, &search->best);
-
-    return min_programs_confirm(search, &watch);
-}
-
 static bool engine_confirm(struct min_search *search)
 {
     struct min_replay replay;
@@ -382,7 +375,7 @@ static int plan_finish(const struct program *program, struct min_search *search,
 
     min_progress_clear(program);
     const bool confirmed =
-        of_programs(&search->best) ? programs_confirm(search, &times) : engine_confirm(search);
+        of_programs(&search->best) ? min_programs_confirm(search, &times) : engine_confirm(search);
     if (confirmed) {
         stop_after(program, 100);
         if (of_programs(&search->best))

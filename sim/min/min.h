@@ -33,8 +33,11 @@
 #include "sim/scenario/vary.h"
 #include "sim/sim.h"
 #include "sim/view/view.h"
+#include "sim/world/survey.h"
+#include "sim/world/trace.h"
 
-struct run_survey;
+struct min_search;
+struct min_times;
 
 struct min_cost {
     uint64_t events, deliveries;
@@ -52,10 +55,9 @@ struct min_replay {
     uint64_t overhead;         /* the work of the workers that it has ended, as events */
 };
 
-#define MIN_LOST       "consistency: lost"
-#define MIN_TRACE_WHAT 37u        /* the column of a trace line that says what happens */
-#define MIN_LINES_MAX  (1u << 22) /* most lines in a plan */
-#define MIN_DATA_MAX   (1u << 26) /* most bytes of a plan's commands */
+#define MIN_LOST      "consistency: lost"
+#define MIN_LINES_MAX (1u << 22) /* most lines in a plan */
+#define MIN_DATA_MAX  (1u << 26) /* most bytes of a plan's commands */
 
 /* The operations of programs that the verdict of the given run cites. */
 #define MIN_CITED_MAX 64u
@@ -126,13 +128,9 @@ extern volatile sig_atomic_t min_stop; /* set by a signal, or when a limit is re
 extern const char *min_simulator;
 
 /* min_record replays `from` in this process and records it, on the calm base, into *plan. It
- * returns false if memory is exhausted. min_record_watched also takes a watcher and a survey, or
- * NULL. */
+ * returns false if memory is exhausted. */
 bool min_record(const struct octo_plan *from, const struct octo_machine *machine,
                 struct octo_plan *plan, struct min_replay *replay);
-bool min_record_watched(const struct octo_plan *from, const struct octo_machine *machine,
-                        const struct octo_watch *watch, const struct run_survey *survey,
-                        struct octo_plan *plan, struct min_replay *replay);
 
 /* min_normalize replays the plan in this process. It keeps only the lines that the run used and
  * that differ from the calm base, each with the time at which it took effect. *replay receives the
@@ -144,10 +142,12 @@ bool min_normalize(struct octo_plan *plan, const struct octo_machine *machine, u
  * CPU time, not only the search's short one. It returns true for every other failure. */
 bool min_confirm(const struct octo_plan *plan, const struct octo_machine *machine);
 
-/* min_run replays a plan in this process. `watch` may be NULL. It returns false if memory is
+/* min_run replays a plan in this process. `survey` may be NULL. It returns false if memory is
  * exhausted. */
 bool min_run(const struct octo_plan *plan, const struct octo_machine *machine, uint64_t events,
-             const struct octo_watch *watch, struct octo_sim_result *result);
+             const struct run_survey *survey, struct octo_sim_result *result);
+/* min_survey replays search->best to its end for a survey, and fails likewise. */
+bool min_survey(const struct min_search *search, struct run_survey survey);
 
 /* ---- Shrinking ------------------------------------------------------------------------------- */
 
@@ -186,6 +186,12 @@ void min_plan_arrange(struct octo_plan *plan);
 uint32_t min_lines(const struct octo_plan *plan);
 uint32_t min_operations(const struct octo_plan *plan);
 void min_plan_header(struct octo_plan *plan, const struct octo_plan *from);
+
+/* min_purpose_count counts the lines of a purpose. min_purpose_drop removes them, and returns
+ * whether there were any. min_lines_remove removes the lines from one index up to another. */
+uint32_t min_purpose_count(const struct octo_plan *plan, uint8_t purpose);
+bool min_purpose_drop(struct octo_plan *plan, uint8_t purpose);
+void min_lines_remove(struct octo_plan *plan, uint32_t from, uint32_t to);
 
 /* min_machine_fails returns true if the failure is in the state machine. min_alike returns true if
  * the replay has the same failure. min_bound returns the usual limit on a candidate's cost. */
@@ -277,8 +283,8 @@ void min_programs_losses(struct min_search *search);
 bool min_losses_are_needed(const struct min_search *search);
 
 /* min_programs_confirm runs the plan of programs from the start, and replaces it by its recording.
- * It returns false if the failure is gone. `watch` may be NULL. */
-bool min_programs_confirm(struct min_search *search, const struct octo_watch *watch);
+ * It returns false if the failure is gone. It also fills *times, unless that is NULL. */
+bool min_programs_confirm(struct min_search *search, struct min_times *times);
 
 /* min_shrink makes best as short as it can. min_programs does so for a readable recording of
  * unmodified programs. */
@@ -363,9 +369,10 @@ struct min_times {
     bool ended;         /* until the final reads begin. */
 };
 
-/* min_times_begin returns a watcher that fills *times from a run of the plan. min_no_return_find
- * makes that run itself unless *times has been filled. */
-struct octo_watch min_times_begin(struct min_times *times, const struct octo_plan *plan);
+/* min_times_begin prepares *times for a run of the plan, and min_times_take is its survey's
+ * `traced`. min_no_return_find makes that run itself unless *times has been filled. */
+void min_times_begin(struct min_times *times, const struct octo_plan *plan);
+void min_times_take(void *times, const struct trace_event *event);
 struct min_no_return min_no_return_find(const struct min_search *search, struct min_times *times);
 
 /* min_no_return_mark gives the plan the point, unless it is only known within a wide interval. It

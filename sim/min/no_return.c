@@ -32,32 +32,24 @@ static void time_add(struct min_times *times, octo_time_ns time)
     times->items[times->count++] = time;
 }
 
-/* Reads the second column of the trace (docs/formats.md). */
-static void times_watch(void *context, uint64_t event, const char *text)
+void min_times_take(void *context, const struct trace_event *event)
 {
     struct min_times *const times = context;
-    const char *const what = strlen(text) > MIN_TRACE_WHAT ? text + MIN_TRACE_WHAT : "";
-    unsigned long long us, ns;
-    char word[8] = "";
 
-    (void)event;
-    if (sscanf(text, "%*u %llu.%llu", &us, &ns) != 2)
+    times->ended |= times->coarse && trace_is(event, "final");
+    if (times->ended || event->at < times->first)
         return;
-    times->ended |= times->coarse && sscanf(what, "%7s", word) == 1 && strcmp(word, "final") == 0;
     /* Only the instant before a fault shows that the fault itself is the point. */
-    if (times->coarse && !times->ended && us * 1000 + ns > times->first &&
-        strcmp(word, "fault") == 0)
-        time_add(times, us * 1000 + ns - 1);
-    if (!times->coarse ||
-        (us * 1000 + ns >= times->first && !times->ended &&
-         (strcmp(word, "fault") == 0 || strcmp(word, "request") == 0 ||
-          strcmp(word, "reply") == 0 || strcmp(word, "boot") == 0 || strcmp(word, "calm") == 0)))
-        time_add(times, us * 1000 + ns);
+    if (times->coarse && event->at > times->first && trace_is(event, "fault"))
+        time_add(times, event->at - 1);
+    if (!times->coarse || trace_is(event, "fault") || trace_is(event, "request") ||
+        trace_is(event, "reply") || trace_is(event, "boot") || trace_is(event, "calm"))
+        time_add(times, event->at);
 }
 
 /* Programs have many events, and few steps. Nothing before their plan's first line is likely to
  * matter, unless a failure needs no line at all. */
-struct octo_watch min_times_begin(struct min_times *times, const struct octo_plan *plan)
+void min_times_begin(struct min_times *times, const struct octo_plan *plan)
 {
     *times = (struct min_times){.coarse = plan->options.host == OCTO_SIM_HOST_PROGRAMS,
                                 .first = OCTO_NEVER};
@@ -69,7 +61,6 @@ struct octo_watch min_times_begin(struct min_times *times, const struct octo_pla
     times->first = times->first == OCTO_NEVER ? 0 : times->first;
     if (times->first > 0)
         time_add(times, times->first - 1);
-    return (struct octo_watch){.context = times, .line = times_watch};
 }
 
 struct futures {
@@ -169,8 +160,9 @@ struct min_no_return min_no_return_find(const struct min_search *search, struct 
     if (min_stop)
         return unknown;
     if (times->count == 0) {
-        const struct octo_watch watch = min_times_begin(times, &search->best);
-        if (!min_run(&search->best, search->machine, UINT64_MAX, &watch, &result))
+        const struct run_survey survey = {.context = times, .traced = min_times_take};
+        min_times_begin(times, &search->best);
+        if (!min_run(&search->best, search->machine, UINT64_MAX, &survey, &result))
             return unknown;
     }
     time_add(times, result.virtual_ns);

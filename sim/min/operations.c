@@ -78,24 +78,14 @@ static void sequence_take(struct sequence *sequence, uint64_t client, uint64_t n
     next->at_ns = sequence->count == 1 ? time : octo_max_u64(time, next[-1].at_ns + GAP_NS);
 }
 
-/* Scans the trace (docs/formats.md) for lines that apply an entry or answer a read. */
-static void sequence_watch(void *context, uint64_t event, const char *text)
+/* A refused command has not returned. Neither has the one at which the state machine failed. */
+static void sequence_follow(void *context, const struct trace_event *event)
 {
     struct sequence *sequence = context;
-    const char *what = strlen(text) > MIN_TRACE_WHAT ? text + MIN_TRACE_WHAT : "";
-    unsigned long long us, ns, client, number = 0;
 
-    if (sscanf(what, " trace apply index=%*u term=%*u client=%llu sequence=%llu", &client,
-               &number) == 2) {
-        /* A refused entry has no `state=`. Neither does the entry at which the state machine
-         * failed. */
-        if (number == 0 || (strstr(what, " state=") == NULL && event != sequence->last_event))
-            return;
-    } else if (sscanf(what, " answer client=%llu", &client) != 1) {
-        return;
-    }
-    if (sscanf(text, "%*u %llu.%llu", &us, &ns) == 2)
-        sequence_take(sequence, client, number, us * 1000 + ns);
+    if (trace_is(event, "answer") || (trace_is(event, "apply") && event->sequence != 0 &&
+                                      (event->returned || event->number == sequence->last_event)))
+        sequence_take(sequence, event->client, event->sequence, event->at);
 }
 
 static int by_start(const void *left, const void *right)
@@ -110,7 +100,7 @@ static int by_start(const void *left, const void *right)
 
 static bool sequence_make(const struct min_search *search, struct sequence *sequence)
 {
-    const struct octo_watch watch = {.context = sequence, .line = sequence_watch};
+    const struct run_survey survey = {.context = sequence, .traced = sequence_follow};
     struct octo_plan *script = &sequence->script;
     struct octo_sim_result result;
 
@@ -122,9 +112,9 @@ static bool sequence_make(const struct min_search *search, struct sequence *sequ
     sequence->order = malloc(script->count * sizeof *sequence->order);
     sequence->taken = calloc(script->count, sizeof *sequence->taken);
     if (sequence->order == NULL || sequence->taken == NULL ||
-        !min_run(&search->best, search->machine, UINT64_MAX, &watch, &result))
+        !min_run(&search->best, search->machine, UINT64_MAX, &survey, &result))
         return false;
-    /* A read that failed has no answer in the trace, so it is among the lines not yet taken. */
+    /* A read that failed has no answer, so it is among the lines not yet taken. */
     for (uint32_t i = script->count; i-- > sequence->first;) {
         if (sequence->taken[i] || !plan_line_has(&script->lines[i], VALUE_READ))
             continue;

@@ -68,21 +68,6 @@ static void ahead_take(void *context, const struct octo_key *key, const struct c
         naming->ahead[naming->ahead_count++] = *place;
 }
 
-static void survey_make(const struct min_search *search, struct preemption_survey survey)
-{
-    struct octo_sim_result result;
-
-    preemption_survey = &survey;
-    (void)min_run(&search->best, search->machine, UINT64_MAX, NULL, &result);
-    preemption_survey = NULL;
-}
-
-static void places_find(struct naming *naming)
-{
-    survey_make(naming->search, (struct preemption_survey){naming, place_take, NULL});
-    memcpy(naming->places[2].function, naming->places[1].caller, PLAN_FUNCTION_BYTES);
-}
-
 static bool is_of_process(const struct octo_plan_line *line)
 {
     return plan_line_has(line, VALUE_HOW) && plan_line_value(line, VALUE_HOW) == HOW_PROCESS;
@@ -201,7 +186,9 @@ static void ahead_try(struct naming *naming, bool alone)
 {
     if (is_named(naming) || min_stop || min_effort_is_spent(naming->search))
         return;
-    survey_make(naming->search, (struct preemption_survey){naming, ahead_take, &naming->line.key});
+    (void)min_survey(
+        naming->search,
+        (struct run_survey){.context = naming, .place = ahead_take, .followed = &naming->line.key});
     for (uint32_t i = 0; i < 2 * naming->ahead_count; i++) {
         const struct code_place *const place = &naming->ahead[i % naming->ahead_count];
         const struct form form = {.place = place,
@@ -217,7 +204,8 @@ static void line_name(struct min_search *search, const struct octo_plan_line *li
     struct naming naming = {.search = search, .line = *line};
     const struct form loosest = {.place = naming.places, .detail = PLAN_PREEMPTION_IN_FUNCTION};
 
-    places_find(&naming);
+    (void)min_survey(search, (struct run_survey){.context = &naming, .place = place_take});
+    memcpy(naming.places[2].function, naming.places[1].caller, PLAN_FUNCTION_BYTES);
     const bool is_own = naming.places[0].is_own;
     const bool in_library = !is_own && naming.places[0].function[0] != '\0';
     if (in_library)
@@ -275,11 +263,6 @@ static void pass_make(struct min_search *search, enum pass pass)
     search->effort_ends = 0;
 }
 
-static bool is_preemption(const struct octo_plan_line *line)
-{
-    return line->key.purpose == OCTO_DECIDE_PREEMPTION;
-}
-
 /* A long stall of a node's thread mostly harms as a pause of that node would. Returns whether there
  * was one. */
 static bool stalls_replace(struct octo_plan *plan)
@@ -307,8 +290,9 @@ void min_preemptions_drop(struct min_search *search)
     search->tries = MIN_ORDERS;
     for (uint32_t pauses = 0; pauses < 2 && !taken; pauses++) {
         struct octo_plan plan = min_plan_copy(&search->best);
-        const bool changed = pauses ? stalls_replace(&plan) : min_lines_drop(&plan, is_preemption);
-        (void)min_lines_drop(&plan, is_preemption);
+        const bool changed =
+            pauses ? stalls_replace(&plan) : min_purpose_drop(&plan, OCTO_DECIDE_PREEMPTION);
+        (void)min_purpose_drop(&plan, OCTO_DECIDE_PREEMPTION);
         taken = min_try(search, &plan, changed ? MIN_ORDERS : 0, "deleting");
     }
     search->tries = tries;

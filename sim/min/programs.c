@@ -77,18 +77,6 @@ octo_time_ns min_start_end(const struct min_search *search)
     return faults_from(&options->tuning);
 }
 
-static bool without_purpose(const struct change *change, struct octo_plan *plan)
-{
-    const uint32_t count = plan->count;
-
-    plan->count = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        if (plan->lines[i].key.purpose != change->value)
-            plan->lines[plan->count++] = plan->lines[i];
-    }
-    return plan->count < count;
-}
-
 /* Of the preemptions, this keeps the two with the numbers `from` and `to`, which may be equal.
  * With a `value`, it moves them to the period before, in which another thread may be at the site.
  */
@@ -111,10 +99,8 @@ static bool with_preemptions(const struct change *change, struct octo_plan *plan
 /* Preemptions often cancel each other, so that none of them can be removed alone. */
 static void preemptions_isolate(struct min_search *search)
 {
-    uint32_t count = 0;
+    const uint32_t count = min_purpose_count(&search->best, OCTO_DECIDE_PREEMPTION);
 
-    for (uint32_t i = 0; i < search->best.count; i++)
-        count += search->best.lines[i].key.purpose == OCTO_DECIDE_PREEMPTION;
     for (uint32_t apart = 0; count > 2 && count <= FEW_PREEMPTIONS && apart < count; apart++) {
         for (uint32_t to = count; to-- > apart;) {
             const struct change kept = {.apply = with_preemptions, .from = to - apart, .to = to};
@@ -223,10 +209,8 @@ static bool permanent_at(const struct change *change, struct octo_plan *plan)
 
 static void permanent_sooner(struct min_search *search)
 {
-    bool has_permanent_phase = false;
+    const bool has_permanent_phase = min_purpose_count(&search->best, OCTO_DECIDE_STAGE) > 0;
 
-    for (uint32_t i = 0; i < search->best.count; i++)
-        has_permanent_phase |= search->best.lines[i].key.purpose == OCTO_DECIDE_STAGE;
     for (octo_time_ns at = FIRST_FAULT_NS; has_permanent_phase && at < search->best.stage_ns;
          at *= 2)
         (void)try(search, (struct change){.apply = permanent_at, .value = at}, "shortening");
@@ -311,12 +295,8 @@ static void faults_cut(struct min_search *search)
  * while the plan is long, or if the failure is a race anyway. */
 static bool needs_orders(const struct min_search *search)
 {
-    const struct octo_plan *const best = &search->best;
-    bool races = min_lines(best) == 0;
-
-    for (uint32_t i = 0; i < best->count; i++)
-        races |= best->lines[i].key.purpose == OCTO_DECIDE_PREEMPTION;
-    return races || !min_is_short(search);
+    return min_lines(&search->best) == 0 || !min_is_short(search) ||
+           min_purpose_count(&search->best, OCTO_DECIDE_PREEMPTION) > 0;
 }
 
 static void small_changes(struct min_search *search)
@@ -333,8 +313,9 @@ static void small_changes(struct min_search *search)
         (void)try(search, (struct change){.apply = with_clients, .value = clients},
                   "fewer clients");
     preemptions_isolate(search);
-    (void)try(search, (struct change){.apply = without_purpose, .value = OCTO_DECIDE_BRANCH},
-              "deleting");
+    struct octo_plan plan = min_plan_copy(&search->best);
+    (void)min_try(search, &plan, min_purpose_drop(&plan, OCTO_DECIDE_BRANCH) ? MIN_ORDERS : 0,
+                  "deleting");
 }
 
 void min_programs(struct min_search *search)

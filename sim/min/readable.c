@@ -15,10 +15,8 @@ bool min_make_readable(struct min_search *search)
     struct octo_sim_result result;
     bool alike = min_record(&search->best, search->machine, &plan, &replay);
 
-    if (alike) {
-        min_plan_header(&plan, &search->best);
-        alike = min_run(&plan, search->machine, min_bound(search).events, NULL, &result);
-    }
+    min_plan_header(&plan, &search->best);
+    alike = alike && min_run(&plan, search->machine, min_bound(search).events, NULL, &result);
     if (alike) {
         octo_sim_signature(&result.verdict, replay.signature);
         replay.symptom = result.symptom;

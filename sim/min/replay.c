@@ -64,18 +64,11 @@ void min_replay_take(const struct run_result *result, struct min_replay *replay)
     octo_sim_signature(&sim->verdict, replay->signature);
 }
 
-static void line_ignore(void *context, uint64_t event, const char *text)
-{
-    (void)context;
-    (void)event;
-    (void)text;
-}
-
 /* Watching and recording make additional calls of `text`, so the probe does both too. */
 static void probe_run(void *context)
 {
     struct run_request request = *(const struct run_request *)context;
-    const struct octo_watch watch = {.line = line_ignore};
+    const struct octo_watch watch = {.line = NULL};
     struct run_result result;
 
     request.watch = request.watch != NULL ? &watch : NULL;
@@ -110,7 +103,7 @@ static void traps_find(struct run_request *request)
         isolation.limit_ns = octo_min_u64(isolation.limit_ns, LOOP_NS + LOOP_TIMES * longest_ns);
 }
 
-static bool replay_make(struct run_request request, struct run_result *result)
+bool min_replay_make(struct run_request request, struct run_result *result)
 {
     const struct octo_plan *const plan = request.plan;
     const size_t bytes = octo_world_bytes(&plan->options) + octo_plan_room(plan->count);
@@ -126,33 +119,32 @@ static bool replay_make(struct run_request request, struct run_result *result)
 }
 
 bool min_run(const struct octo_plan *plan, const struct octo_machine *machine, uint64_t events,
-             const struct octo_watch *watch, struct octo_sim_result *result)
+             const struct run_survey *survey, struct octo_sim_result *result)
 {
     const struct run_request request = {
-        .machine = machine, .plan = plan, .limited = true, .max_events = events, .watch = watch};
+        .machine = machine, .plan = plan, .limited = true, .max_events = events, .survey = survey};
     struct run_result whole;
 
-    if (!replay_make(request, &whole))
+    if (!min_replay_make(request, &whole))
         return false;
     *result = whole.sim;
     return true;
 }
 
+bool min_survey(const struct min_search *search, struct run_survey survey)
+{
+    struct octo_sim_result result;
+
+    return min_run(&search->best, search->machine, UINT64_MAX, &survey, &result);
+}
+
 bool min_record(const struct octo_plan *from, const struct octo_machine *machine,
                 struct octo_plan *plan, struct min_replay *replay)
 {
-    return min_record_watched(from, machine, NULL, NULL, plan, replay);
-}
-
-bool min_record_watched(const struct octo_plan *from, const struct octo_machine *machine,
-                        const struct octo_watch *watch, const struct run_survey *survey,
-                        struct octo_plan *plan, struct min_replay *replay)
-{
-    const struct run_request request = {
-        .machine = machine, .plan = from, .recording = plan, .watch = watch, .survey = survey};
+    const struct run_request request = {.machine = machine, .plan = from, .recording = plan};
     struct run_result result;
 
-    if (!replay_make(request, &result))
+    if (!min_replay_make(request, &result))
         return false;
     min_replay_take(&result, replay);
     return true;
@@ -170,7 +162,7 @@ bool min_normalize(struct octo_plan *plan, const struct octo_machine *machine, u
                                         .records_only_lines = true};
     struct run_result result;
 
-    const bool ran = replay_make(request, &result);
+    const bool ran = min_replay_make(request, &result);
     if (ran)
         min_replay_take(&result, replay);
     if (!ran || asked.count > plan->count) {

@@ -7,6 +7,8 @@
 
 /* min_block_map reserves address space for a world, or returns NULL. */
 void *min_block_map(size_t bytes);
+/* min_replay_make is run_make, for a plan whose callbacks may crash or loop. */
+bool min_replay_make(struct run_request request, struct run_result *result) OCTO_MUST_USE;
 void min_replay_take(const struct run_result *result, struct min_replay *replay);
 
 /* min_plan_name hashes a plan and a bound on its events. The result is not 0. */

@@ -29,6 +29,33 @@ uint32_t min_operations(const struct octo_plan *plan)
                                                                : plan->options.operations;
 }
 
+uint32_t min_purpose_count(const struct octo_plan *plan, uint8_t purpose)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < plan->count; i++)
+        count += plan->lines[i].key.purpose == purpose;
+    return count;
+}
+
+bool min_purpose_drop(struct octo_plan *plan, uint8_t purpose)
+{
+    const uint32_t count = plan->count;
+
+    plan->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (plan->lines[i].key.purpose != purpose)
+            plan->lines[plan->count++] = plan->lines[i];
+    }
+    return plan->count < count;
+}
+
+void min_lines_remove(struct octo_plan *plan, uint32_t from, uint32_t to)
+{
+    memmove(plan->lines + from, plan->lines + to, (plan->count - to) * sizeof *plan->lines);
+    plan->count -= to - from;
+}
+
 void min_plan_arrange(struct octo_plan *plan)
 {
     const uint32_t operations = plan_commands(plan);

@@ -23,27 +23,12 @@ struct list {
     uint32_t line;
 };
 
-/* Adopts the first candidate that has the same failure within `bound`. Returns its number, or
- * UINT32_MAX. */
-static uint32_t take_first(struct min_search *search, min_candidate candidate, struct list *list,
-                           struct min_cost bound)
-{
-    list->search = search;
-    return min_take_first(search, candidate, list, bound);
-}
-
 static bool try_list(struct min_search *search, min_candidate candidate, struct list *list)
 {
-    return take_first(search, candidate, list, min_bound(search)) != UINT32_MAX;
+    return min_take_first(search, candidate, list, min_bound(search)) != UINT32_MAX;
 }
 
 /* ---- Deleting -------------------------------------------------------------------------------- */
-
-static void lines_remove(struct octo_plan *plan, uint32_t from, uint32_t to)
-{
-    memmove(plan->lines + from, plan->lines + to, (plan->count - to) * sizeof *plan->lines);
-    plan->count -= to - from;
-}
 
 /* Candidate n omits the lines of purpose n. Candidate 0 omits all lines that are not faults. */
 static bool without_purpose(void *context, uint32_t number, struct octo_plan *plan)
@@ -59,7 +44,8 @@ static bool without_purpose(void *context, uint32_t number, struct octo_plan *pl
         if (number == 0 ? octo_key_strikes(&line->key) : line->key.purpose != number)
             plan->lines[kept++] = *line;
     }
-    lines_remove(plan, kept == lines ? 0 : kept, lines); /* if it has none, try without any line */
+    min_lines_remove(plan, kept == lines ? 0 : kept,
+                     lines); /* if it has none, try without any line */
     return true;
 }
 
@@ -71,7 +57,7 @@ static bool without_chunk(void *context, uint32_t number, struct octo_plan *plan
 
     if (from >= lines || !octo_plan_copy(plan, &list->search->best))
         return false;
-    lines_remove(plan, (uint32_t)from, (uint32_t)octo_min_u64(from + list->size, lines));
+    min_lines_remove(plan, (uint32_t)from, (uint32_t)octo_min_u64(from + list->size, lines));
     return true;
 }
 
@@ -79,13 +65,12 @@ static bool without_chunk(void *context, uint32_t number, struct octo_plan *plan
  * any. */
 static bool delete_chunks(struct min_search *search, uint32_t size)
 {
-    struct list list = {.size = size};
+    struct list list = {.search = search, .size = size};
     bool any = false;
 
-    while (!min_stop) {
-        const uint32_t number = take_first(search, without_chunk, &list, min_bound(search));
-        if (number == UINT32_MAX)
-            return any;
+    for (uint32_t number;
+         !min_stop && (number = min_take_first(search, without_chunk, &list, min_bound(search))) !=
+                          UINT32_MAX;) {
         any = true;
         list.from += number * size; /* the following lines have moved up to here */
         min_progress(search, "deleting");
@@ -95,7 +80,7 @@ static bool delete_chunks(struct min_search *search, uint32_t size)
 
 static void delete_kinds(struct min_search *search)
 {
-    struct list list = {0};
+    struct list list = {.search = search};
 
     while (!min_stop && try_list(search, without_purpose, &list))
         min_progress(search, "deleting kinds");
@@ -298,7 +283,7 @@ static bool simpler_bits(void *context, uint32_t number, struct octo_plan *plan)
 static bool simplify_lines(struct min_search *search)
 {
     bool any = false;
-    struct list list = {0};
+    struct list list = {.search = search};
 
     for (list.line = 0; list.line < min_lines(&search->best) && !min_stop; list.line++) {
         any = try_list(search, sooner_window, &list) || any;
@@ -322,13 +307,13 @@ static bool other_bits(void *context, uint32_t number, struct octo_plan *plan)
 static bool sooner_injections(struct min_search *search)
 {
     bool any = false;
-    struct list list = {0};
+    struct list list = {.search = search};
 
     for (; list.line < min_lines(&search->best) && search->cost.deliveries > 0 && !min_stop;
          list.line++) {
         const struct min_cost bound = {.events = min_bound(search).events,
                                        .deliveries = search->cost.deliveries - 1};
-        any = take_first(search, other_bits, &list, bound) != UINT32_MAX || any;
+        any = min_take_first(search, other_bits, &list, bound) != UINT32_MAX || any;
     }
     return any;
 }
@@ -338,7 +323,7 @@ static void rounds_run(struct min_search *search)
     struct min_replay replay;
 
     for (uint32_t round = 0; round < ROUNDS_MAX && !min_stop; round++) {
-        struct list list = {0};
+        struct list list = {.search = search};
         const uint32_t lines = search->best.count;
         bool any = false;
 

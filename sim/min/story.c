@@ -1,6 +1,6 @@
 /* The story of a plan: its run is replayed into a view, which finds the causes of the violation
- * (sim/view/story.h). */
-#include "sim/min/min.h"
+ * (sim/view/story.h). A view reads a trace, whether that comes from a run or from a file. */
+#include "sim/min/replay.h"
 
 #include "sim/plan/routine.h"
 #include "sim/plan/tries.h"
@@ -28,23 +28,24 @@ static void take_line(void *context, uint64_t event, const char *text)
 
 /* Returns false if the replay ran out of memory. If only the view did, it sets reader->failed. */
 static bool replay_read(const struct octo_plan *plan, const struct octo_machine *machine,
-                        struct reader *reader, struct octo_sim_result *result)
+                        struct reader *reader, struct run_result *result)
 {
     const struct octo_watch watch = {.context = reader, .line = take_line};
+    const struct run_request request = {.machine = machine, .plan = plan, .watch = &watch};
 
     reader->view = view_create();
-    if (reader->view == NULL || !min_run(plan, machine, UINT64_MAX, &watch, result))
+    if (reader->view == NULL || !min_replay_make(request, result))
         return false;
     if (plan_rate_of(plan) != NULL && plan_rate_of(plan)->needs_losses)
         view_losses_are_needed(reader->view);
-    octo_sim_last_lines(result, reader->command, &watch);
+    octo_sim_last_lines(&result->sim, reader->command, &watch);
     return true;
 }
 
-static void routine_watch(void *context, uint64_t event, const char *text)
+static void routine_take(void *context, const struct trace_event *event)
 {
-    (void)event;
-    view_routine_add(context, text);
+    if (trace_is(event, "log"))
+        view_routine_add(context, event->node, event->text);
 }
 
 /* Returns what the programs print without faults, or NULL. Without its failure, a run may go on for
@@ -64,10 +65,10 @@ static struct view_routine *routine_find(const struct min_search *search)
             calm.lines[calm.count++] = plan->lines[i];
     }
     struct view_routine *routine = calloc(1, sizeof *routine);
-    const struct octo_watch watch = {.context = routine, .line = routine_watch};
+    const struct run_survey survey = {.context = routine, .traced = routine_take};
     /* If that run fails too, what it prints is not routine. */
     if (routine != NULL &&
-        (!min_run(&calm, search->machine, 2 * search->cost.events, &watch, &result) ||
+        (!min_run(&calm, search->machine, 2 * search->cost.events, &survey, &result) ||
          (result.verdict.property != OCTO_PROPERTY_NONE &&
           result.verdict.property != OCTO_PROPERTY_NON_VACUOUS))) {
         free(routine);
@@ -95,13 +96,13 @@ struct view *min_view(struct min_search *search, const char *path)
 {
     char command[COMMAND_BYTES];
     struct reader reader = {.command = command};
-    struct octo_sim_result result;
+    struct run_result result;
 
     command_write(path != NULL ? path : "PLAN", command);
     bool read = replay_read(&search->best, search->machine, &reader, &result);
-    if (read && reader.failed && result.events > TAIL_EVENTS) {
+    if (read && reader.failed && result.sim.events > TAIL_EVENTS) {
         view_destroy(reader.view);
-        reader = (struct reader){.from = result.events - TAIL_EVENTS, .command = command};
+        reader = (struct reader){.from = result.sim.events - TAIL_EVENTS, .command = command};
         read = replay_read(&search->best, search->machine, &reader, &result);
     }
     struct view_routine *const routine = read ? routine_find(search) : NULL;

@@ -100,8 +100,6 @@ static struct code_place place_find(const struct min_search *search,
                                     const struct octo_plan_line *line)
 {
     struct place_search found = {.line = line};
-    const struct preemption_survey survey = {.context = &found, .place = place_take};
-    struct octo_sim_result result;
     char text[PLAN_PATTERN_BYTES];
 
     if (plan_key_names_function(&line->key)) {
@@ -110,9 +108,7 @@ static struct code_place place_find(const struct min_search *search,
         (void)snprintf(found.place.caller, PLAN_FUNCTION_BYTES, "%.127s",
                        plan_line_text(search->best.data, line, VALUE_CALLER, text));
     } else if (line->key.purpose == OCTO_DECIDE_PREEMPTION) {
-        preemption_survey = &survey;
-        (void)min_run(&search->best, search->machine, UINT64_MAX, NULL, &result);
-        preemption_survey = NULL;
+        (void)min_survey(search, (struct run_survey){.context = &found, .place = place_take});
     }
     return found.place;
 }

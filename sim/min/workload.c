@@ -27,12 +27,6 @@ static struct generated_op op_at(const struct octo_plan *plan, uint32_t index)
     return op;
 }
 
-static void lines_remove(struct octo_plan *plan, uint32_t from, uint32_t to)
-{
-    memmove(plan->lines + from, plan->lines + to, (plan->count - to) * sizeof *plan->lines);
-    plan->count -= to - from;
-}
-
 /* This frees the plan. One without operations would have them generated again. */
 static bool try(struct min_search *search, struct octo_plan *plan, uint32_t count)
 {
@@ -194,7 +188,7 @@ static bool transactions_merge(struct min_search *search)
         memcpy(op.parts + op.count, more.parts, more.count * sizeof *op.parts);
         op.count += more.count;
         const bool written = op_line_write(&plan, &plan.lines[kept], &op);
-        lines_remove(&plan, written ? other : 0, written ? other + 1 : plan.count);
+        min_lines_remove(&plan, written ? other : 0, written ? other + 1 : plan.count);
         if (try(search, &plan, 2))
             return true;
     }
@@ -230,7 +224,7 @@ void min_workload_sooner(struct min_search *search)
     if (search->best.count == 0 || min_lines(&search->best) > 0 ||
         !octo_plan_copy(&plan, &search->best))
         return;
-    lines_remove(&plan, 0, first_op(&plan));
+    min_lines_remove(&plan, 0, first_op(&plan));
     const octo_time_ns shift = plan.lines[0].at_ns - octo_min_u64(plan.lines[0].at_ns, start);
     for (uint32_t i = 0; i < plan.count; i++)
         plan.lines[i].at_ns -= octo_min_u64(shift, plan.lines[i].at_ns);

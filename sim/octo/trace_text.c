@@ -56,14 +56,21 @@ static void add_trace(const struct octo_world *world, struct text_line *line,
         else
             text_add(line, " %s=%" PRIu64, name, trace->words[i]);
     }
-    if (kind == OCTO_TRACE_APPLY)
-        text_add(line, "%s", guard_applied(world, trace->words[0]));
+    if (kind != OCTO_TRACE_APPLY)
+        return;
+    const char *const applied = guard_applied(world, trace->words[0]);
+    text_add(line, "%s", applied);
+    line->event.kind = "apply";
+    line->event.client = trace->words[2];
+    line->event.sequence = trace->words[3];
+    line->event.returned = applied[0] != '\0';
 }
 
 /* The ID of a read holds the client in its upper half. */
 static void add_read(struct text_line *line, uint64_t id)
 {
-    text_add(line, "client=%" PRIu64 " read=%u", id >> 32, (uint32_t)id);
+    line->event.client = id >> 32;
+    text_add(line, "client=%" PRIu64 " read=%u", line->event.client, (uint32_t)id);
 }
 
 /* In the words of a machine of one's own. */
@@ -222,6 +229,8 @@ static void line_effect(const struct octo_world *world, octo_node_id id,
         break;
     case OCTO_EFFECT_SESSION:
         text_begin(world, id, "  session", &line);
+        line.event.token = effect->session.token;
+        line.event.client = effect->session.client;
         text_add(&line, "token=%" PRIu64 " client=%" PRIu64 " %s", effect->session.token,
                  effect->session.client, octo_err_text(effect->session.status));
         break;

@@ -40,15 +40,4 @@ struct code_place {
     int file;    /* a descriptor of the code's file, which the run owns; -1: it has none */
 };
 
-/* While this is not NULL, it is told where each preemption by number begins, and then where the
- * thread stops. That does not affect the run. */
-struct preemption_survey {
-    void *context;
-    void (*place)(void *context, const struct octo_key *key, const struct code_place *place);
-    /* Unless this is NULL, that preemption delays nothing. `place` is told only which functions
-     * outside of the standard library its thread enters or returns to next. */
-    const struct octo_key *followed;
-};
-extern _Thread_local const struct preemption_survey *preemption_survey;
-
 #endif

@@ -22,12 +22,15 @@ static void hooks_remove(struct run *run)
 
 bool run_open(struct run *run, const struct run_request *request)
 {
+    static const struct octo_watch without_text = {.line = NULL};
     const struct octo_plan *const plan = request->plan;
     const struct octo_sim_options *const options = plan != NULL ? &plan->options : request->options;
     const struct sim_block *const block = request->block != NULL ? request->block : &run->own_block;
 
     *run = (struct run){.request = *request, .began_ns = sim_clock_ns()};
     run->request.options = options;
+    if (request->watch == NULL && request->survey != NULL && request->survey->traced != NULL)
+        run->request.watch = &without_text;
     if (request->block == NULL &&
         !sim_block_map(&run->own_block, options, plan != NULL ? plan->count : 0, NULL))
         return false;
@@ -39,8 +42,8 @@ bool run_open(struct run *run, const struct run_request *request)
                      : octo_world_create(block->base, block->size, options, request->machine);
     if (run->world == NULL)
         run_close(run);
-    else if (request->watch != NULL)
-        octo_world_watch(run->world, request->watch);
+    else if (run->request.watch != NULL)
+        octo_world_watch(run->world, run->request.watch);
     return run->world != NULL;
 }
 

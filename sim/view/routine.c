@@ -29,14 +29,12 @@ uint32_t routine_kind(const char *output)
     return (uint32_t)(kind >> 32 ^ kind) % (8 * VIEW_ROUTINE_BYTES);
 }
 
-void view_routine_add(struct view_routine *routine, const char *line)
+void view_routine_add(struct view_routine *routine, uint32_t node, const char *text)
 {
-    struct parts parts;
     char brief[OUTPUT_BYTES];
 
-    if (!line_parse((struct text){line, strlen(line)}, &parts) || !text_is(parts.word, "log"))
-        return;
-    output_brief(parts, brief);
+    text += strspn(text, " ");
+    output_brief((struct parts){.node = (uint8_t)node, .detail = {text, strlen(text)}}, brief);
     const uint32_t kind = routine_kind(brief);
     routine->bits[kind / 8] |= (uint8_t)(1u << kind % 8);
 }

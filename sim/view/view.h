@@ -63,7 +63,7 @@ bool view_perfetto(struct view *view, FILE *out) __attribute__((warn_unused_resu
 bool view_shiviz(struct view *view, FILE *out) __attribute__((warn_unused_result));
 
 /* This is the set of the kinds of line that programs print in a run without faults. A zeroed one is
- * empty. view_routine_add takes each line of that run's trace.
+ * empty. view_routine_add takes the node and the text of each `log` event of that run.
  *
  * After view_routine_learn, the view accepts no more lines, and its story leaves such output out.
  * It returns the kinds that made a difference, as hexadecimal words in the view's memory. A trace
@@ -73,7 +73,7 @@ bool view_shiviz(struct view *view, FILE *out) __attribute__((warn_unused_result
 struct view_routine {
     uint8_t bits[VIEW_ROUTINE_BYTES];
 };
-void view_routine_add(struct view_routine *routine, const char *line);
+void view_routine_add(struct view_routine *routine, uint32_t node, const char *text);
 const char *view_routine_learn(struct view *view, const struct view_routine *routine);
 
 /* After view_losses_are_needed, or a line `needed` in the trace, the story of programs takes it

@@ -1,17 +1,21 @@
-/* What a run of programs does, as data, for the commands that study it. Private to sim/. */
+/* What a run does, as data, for the commands that study it. Private to sim/. */
 #ifndef OCTO_SIM_WORLD_SURVEY_H
 #define OCTO_SIM_WORLD_SURVEY_H
 
 #include "sim/scenario/trigger.h"
 
+struct code_place;
 struct fs_volume;
 struct octo_key;
 struct run_result;
+struct trace_event;
 
 /* Any function may be NULL. The texts are valid only during the call. */
 struct run_survey {
     void *context;
     size_t context_bytes; /* A run from a checkpoint gets a copy of so many, and sends it back. */
+    /* A trace has a line for this (trace.h). Not for a run from a checkpoint. */
+    void (*traced)(void *context, const struct trace_event *event);
     /* A trigger could fire at this event. `leader` may be 0, and `number` is as in a trace. */
     void (*event)(void *context, octo_time_ns now, const struct node_event *event,
                   octo_node_id leader, uint64_t number);
@@ -29,6 +33,11 @@ struct run_survey {
     /* It makes an IO_FAULT decision, with the bits of the possible enum io_fault. */
     void (*may_fail)(void *context, octo_time_ns now, const struct octo_key *key, uint32_t faults);
     void (*fails)(void *context); /* The latest of those decisions injects its fault. */
+    /* A preemption by number begins here, and then the thread stops here. The `followed` one, if
+     * any, delays nothing: `place` gets only the program's own functions that its thread reaches
+     * next. */
+    void (*place)(void *context, const struct octo_key *key, const struct code_place *place);
+    const struct octo_key *followed;
     void (*begins)(void *context, struct octo_world *world); /* before the first of the others */
     /* The world has been destroyed, but its tables can still be read. */
     void (*ends)(void *context, struct octo_world *world, const struct run_result *result);

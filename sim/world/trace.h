@@ -31,9 +31,33 @@ void record_answer(struct octo_world *world, const uint8_t *answer, uint32_t siz
 
 #define TEXT_LINE_BYTES 512u
 
+/* A line of the trace as data, for a survey (survey.h). Members that do not apply are 0. */
+struct trace_event {
+    uint64_t number; /* of the world's event */
+    octo_time_ns at;
+    octo_node_id node;
+    uint32_t incarnation; /* of the node */
+    const char *kind;     /* a word of docs/formats.md, or "apply" for a command in the log */
+    const char *text;     /* the words after the kind, for people */
+
+    /* Of "file" and "disk": such as "write", and its file as in the key of a decision. */
+    const char *operation;
+    uint64_t file;
+
+    /* Of "apply", of the "answer" to a read, and of the "session" that a node has opened. */
+    uint64_t client, sequence, token;
+    bool returned; /* The state machine has run the command to its end. */
+};
+
+static inline bool trace_is(const struct trace_event *event, const char *kind)
+{
+    return strcmp(event->kind, kind) == 0;
+}
+
 struct text_line {
     char text[TEXT_LINE_BYTES];
     uint32_t size;
+    struct trace_event event;
 };
 
 /* text_watched returns true if the world has a watcher. It is cheap. */
@@ -45,14 +69,18 @@ __attribute__((format(printf, 4, 5))) void text_request(const struct octo_world 
                                                         octo_node_id id, const char *what,
                                                         const char *format, ...);
 
-/* These build a line in pieces, and need a watcher. text_begin writes the fixed columns. Text that
- * does not fit is cut off. */
+/* These build a line in pieces, and need a watcher. text_begin writes the fixed columns, and begins
+ * line->event. Text that does not fit is cut off. */
 void text_begin(const struct octo_world *world, octo_node_id id, const char *what,
                 struct text_line *line);
 __attribute__((format(printf, 2, 3))) void text_add(struct text_line *line, const char *format,
                                                     ...);
 void text_add_disk(struct text_line *line, const struct octo_disk_op *op);
 void text_end(const struct octo_world *world, struct text_line *line);
+
+/* text_operation is text_request for `details`, which has a text, an operation and a file. */
+void text_operation(const struct octo_world *world, octo_node_id id, const char *what,
+                    const struct text_line *details);
 
 /* text_dump writes one line of octo_world_dump, and empties it. */
 void text_dump(const struct octo_world *world, const struct octo_watch *watch,

@@ -2,6 +2,7 @@
  * and the state of one node. */
 #include "sim/plan/vocabulary.h"
 #include "sim/world/network.h"
+#include "sim/world/survey.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -59,13 +60,22 @@ void text_begin(const struct octo_world *world, octo_node_id id, const char *wha
     if (id >= 10 && line->text[label + 1] == ' ' && line->text[label + 2] == ' ')
         memmove(line->text + label + 1, line->text + label + 2, --line->size - label);
     text_add(line, " %-8s ", what);
+    line->event = (struct trace_event){.number = world->events,
+                                       .at = world->now,
+                                       .node = id,
+                                       .incarnation = world->hosts[id].incarnation,
+                                       .kind = what + strspn(what, " "),
+                                       .text = line->text + line->size};
 }
 
 void text_end(const struct octo_world *world, struct text_line *line)
 {
     verdict_text_clean(line->text);
     octo_wrap_suspended = true;
-    watcher.line(watcher.context, world->events, line->text);
+    if (watcher.line != NULL)
+        watcher.line(watcher.context, world->events, line->text);
+    if (run_survey != NULL && run_survey->traced != NULL)
+        run_survey->traced(run_survey->context, &line->event);
     octo_wrap_suspended = false;
 }
 
@@ -85,8 +95,9 @@ void text_add_name(struct text_line *line, struct network_name name)
 
 void text_add_disk(struct text_line *line, const struct octo_disk_op *op)
 {
-    text_add(line, "#%-5" PRIu64 " %-7s ", op->id,
-             octo_disk_kind_text((enum octo_disk_kind)op->kind));
+    line->event.operation = octo_disk_kind_text((enum octo_disk_kind)op->kind);
+    line->event.file = (uint64_t)op->file.kind << 32 | op->file.number;
+    text_add(line, "#%-5" PRIu64 " %-7s ", op->id, line->event.operation);
     if (op->kind != OCTO_DISK_DIR_SYNC)
         add_file(line, op->file);
     if (op->kind == OCTO_DISK_READ || op->kind == OCTO_DISK_WRITE || op->kind == OCTO_DISK_ALLOCATE)
@@ -186,12 +197,7 @@ void text_interrupted(struct octo_world *world, octo_node_id id)
 
 void text_faults_end(const struct octo_world *world)
 {
-    struct text_line line;
-    if (!text_watched(world))
-        return;
-    text_begin(world, 0, "calm", &line);
-    text_add(&line, "nothing strikes any more, and every link is open");
-    text_end(world, &line);
+    text_request(world, 0, "calm", "nothing strikes any more, and every link is open");
 }
 
 void text_request(const struct octo_world *world, octo_node_id id, const char *what,
@@ -205,6 +211,19 @@ void text_request(const struct octo_world *world, octo_node_id id, const char *w
     va_start(list, format);
     (void)vsnprintf(line.text + line.size, TEXT_LINE_BYTES - line.size, format, list);
     va_end(list);
+    text_end(world, &line);
+}
+
+void text_operation(const struct octo_world *world, octo_node_id id, const char *what,
+                    const struct text_line *details)
+{
+    struct text_line line;
+    if (!text_watched(world))
+        return;
+    text_begin(world, id, what, &line);
+    text_add(&line, "%s", details->text);
+    line.event.operation = details->event.operation;
+    line.event.file = details->event.file;
     text_end(world, &line);
 }
 

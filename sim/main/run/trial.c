@@ -4,9 +4,10 @@
 #include "sim/main/report/observations.h"
 #include "sim/main/run/outcome.h"
 #include "sim/scenario/programs.h"
+#include "sim/world/survey.h"
+#include "sim/world/trace.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 #define TIME_NS (3600 * OCTO_SECOND) /* The engine ends it when it has done its steps. */
 
@@ -77,56 +78,48 @@ static void options_calm(struct octo_sim_options *options)
 
 struct transcript {
     const struct sim_program *program;
-    bool has_started[OCTO_SIM_NODES_MAX + 1];
     uint64_t health[OCTO_SIM_NODES_MAX + 1]; /* the hash of a node's latest line of that kind */
 };
 
-/* Returns the words for a line of the trace, or NULL if it is not shown. */
-static const char *step_text(struct transcript *transcript, octo_node_id id, const char *kind,
-                             const char *text)
+/* Returns the words for an event, or NULL if it is not shown. */
+static const char *step_text(struct transcript *transcript, const struct trace_event *event)
 {
-    if (strcmp(kind, "boot") == 0) {
-        const bool again = transcript->has_started[id];
-        transcript->has_started[id] = true;
-        transcript->health[id] = 0;
-        return again ? "starts again" : "starts";
+    const char *const text = event->text;
+    uint64_t *const health = &transcript->health[event->node];
+
+    if (trace_is(event, "boot")) {
+        *health = 0;
+        return event->incarnation > 1 ? "starts again" : "starts";
     }
-    if (strcmp(kind, "health") == 0) {
-        const uint64_t before = transcript->health[id];
-        transcript->health[id] = octo_hash(text, strlen(text), 0);
-        return transcript->health[id] == before        ? NULL
+    if (trace_is(event, "health")) {
+        const uint64_t before = *health;
+        *health = octo_hash(text, strlen(text), 0);
+        return *health == before                       ? NULL
                : strcmp(text, "the check passes") == 0 ? "is healthy"
                                                        : text;
     }
-    if (strcmp(kind, "check") == 0)
+    if (trace_is(event, "check"))
         return "the command 'check' starts";
-    if (strcmp(kind, "try") != 0 && strcmp(kind, "exit") != 0 && strcmp(kind, "close") != 0 &&
-        strcmp(kind, "serves") != 0 && strcmp(kind, "leader") != 0)
+    if (!trace_is(event, "try") && !trace_is(event, "exit") && !trace_is(event, "close") &&
+        !trace_is(event, "serves") && !trace_is(event, "leader"))
         return NULL;
     return strncmp(text, "it ", 3) == 0 ? text + 3 : text;
 }
 
-/* A line has the event, the time in microseconds, the node, two words of its state, a kind and a
- * text. */
-static void step_print(void *context, uint64_t event, const char *line)
+static void step_print(void *context, const struct trace_event *event)
 {
     struct transcript *const transcript = context;
     const struct sim_program *const program = transcript->program;
-    char time[32], node[8], kind[16], name[SERVICE_HOST_BYTES];
-    int size = 0;
+    const char *const text = step_text(transcript, event);
+    const uint64_t ms = event->at / OCTO_MS;
+    char name[SERVICE_HOST_BYTES];
 
-    (void)event;
-    if (sscanf(line, "%*s %31s %7s %*s %*s %15s %n", time, node, kind, &size) != 3 || size == 0)
-        return;
-    const octo_node_id id = node[0] == 'n' ? (octo_node_id)strtoul(node + 1, NULL, 10) : 0;
-    const uint64_t ms = strtoull(time, NULL, 10) / 1000;
-    const char *const text = step_text(transcript, id, kind, line + size);
     if (text == NULL)
         return;
     fprintf(program->out, "%4" PRIu64 ".%03" PRIu64 " s  ", ms / 1000, ms % 1000);
-    if (id != 0)
+    if (event->node != 0)
         fprintf(program->out, "%s%s ",
-                programs_host(programs_of(&program->arguments.options), id, name),
+                programs_host(programs_of(&program->arguments.options), event->node, name),
                 strncmp(text, "the ", 4) == 0 || strncmp(text, "its ", 4) == 0 ? ":" : "");
     fprintf(program->out, "%s\n", text);
     (void)fflush(program->out);
@@ -181,13 +174,13 @@ static void verdict_print(const struct sim_program *program, const struct run_re
 enum sim_exit sim_trial(struct sim_program *program)
 {
     struct transcript transcript = {.program = program};
-    const struct octo_watch watch = {.context = &transcript, .line = step_print};
+    const struct run_survey survey = {.context = &transcript, .traced = step_print};
     struct judge_search search = sim_search(program, JUDGE_SINGLE);
     struct run_result outcome;
 
     options_calm(&program->arguments.options);
     struct run_request request = sim_request(program);
-    request.watch = program->arguments.quiet ? NULL : &watch;
+    request.survey = program->arguments.quiet ? NULL : &survey;
     if (!run_make(&request, &outcome)) {
         sim_complain(program, "cannot create a world of %u nodes",
                      program->arguments.options.node_count);

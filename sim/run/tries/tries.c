@@ -307,16 +307,14 @@ static void end_take(void *context, struct octo_world *world, const struct run_r
 
 struct run_survey try_watch(const struct octo_plan *plan, struct try_report **report)
 {
-    static const struct preemption_survey places = {.place = place_take};
-
     watched = (struct trial){.plan = plan};
-    preemption_survey = plan != NULL ? &places : NULL;
     if (plan != NULL)
         named_losses_follow(&watched.losses, plan);
     return (struct run_survey){.context = report,
                                .context_bytes = sizeof *report,
                                .changed = changes_take,
                                .loses_power = power_loss_take,
+                               .place = plan != NULL ? place_take : NULL,
                                .ends = end_take};
 }
 

@@ -5,6 +5,7 @@
 #include "sim/plan/preemptions.h"
 #include "sim/plan/waits.h"
 #include "sim/programs/linux/threads/threads.h"
+#include "sim/world/survey.h"
 
 #include <sys/syscall.h>
 
@@ -93,16 +94,16 @@ static struct code_place place_of(const struct thread *thread)
 
 void named_place_tell(const struct thread *thread, const struct octo_key *key)
 {
-    if (preemption_survey == NULL || preemption_survey->followed != NULL)
+    if (run_survey == NULL || run_survey->place == NULL || run_survey->followed != NULL)
         return;
     const struct code_place place = place_of(thread);
-    preemption_survey->place(preemption_survey->context, key, &place);
+    run_survey->place(run_survey->context, key, &place);
 }
 
 bool named_follow_begins(const struct thread *thread, const struct octo_key *key)
 {
-    if (preemption_survey == NULL || preemption_survey->followed == NULL ||
-        octo_key_hash(0, key) != octo_key_hash(0, preemption_survey->followed))
+    if (run_survey == NULL || run_survey->followed == NULL ||
+        octo_key_hash(0, key) != octo_key_hash(0, run_survey->followed))
         return false;
     model_of(thread)->followed =
         (struct followed_thread){thread->id, thread->computer, AHEAD_STEPS};
@@ -123,7 +124,7 @@ void named_follow(struct thread *thread)
         if (address - before <= INSTRUCTION_BYTES || !is_own_code(thread->process, address))
             continue;
         const struct code_place place = place_of(thread);
-        preemption_survey->place(preemption_survey->context, preemption_survey->followed, &place);
+        run_survey->place(run_survey->context, run_survey->followed, &place);
     }
 }
 
