@@ -1,6 +1,6 @@
 /* This lets a fork of the simulator go on with a copy of a world of programs. */
 #include "sim/base/clock.h"
-#include "sim/programs/state.h"
+#include "sim/programs/phases/phases.h"
 #include "sim/programs/tracer/copies.h"
 
 #include <limits.h>
@@ -69,10 +69,10 @@ static void plan_changed(struct octo_world *world, const struct octo_world_plan 
 {
     struct programs_run *const run = run_of(world);
 
-    if (!run->clients.driver.planned)
+    if (!run->clients->planned)
         return;
-    op_lines_move(&run->clients.driver.lines, world, former);
-    lines_moved(world);
+    op_lines_move(&run->clients->lines, world, former);
+    adapter_moved(world);
 }
 
 const struct world_copier programs_copier = {freeze, split, adopt, plan_changed};

@@ -8,7 +8,7 @@
 #include "sim/programs/inputs/sources.h"
 #include "sim/programs/debug/debug.h"
 #include "sim/programs/faults/avoid.h"
-#include "sim/programs/state.h"
+#include "sim/programs/phases/phases.h"
 #include "sim/programs/tracer/tracer.h"
 #include "sim/workload/clients.h"
 #include "sim/world/socket.h"
@@ -19,56 +19,30 @@
 #define ITEMS_MAX  (1ull << 40) /* The model limits the number of system calls instead. */
 #define POOL_BYTES (2ull << 30) /* The disks of all nodes share this much address space. */
 
+static const struct kind_hooks *const HOOKS[KIND_COUNT] = {
+    [KIND_EXISTING] = &existing_test_hooks, [KIND_STORE] = &store_hooks,
+    [KIND_WORKLOAD] = &workload_hooks,      [KIND_CLIENTS] = &own_clients_hooks,
+    [KIND_CRASH] = &crash_test_hooks,       [KIND_SERVICES] = &services_hooks};
+
+/* The state of a run, with that of each folder. */
+struct parts {
+    struct programs_run run;
+    struct judgement judgement;
+    struct census census;
+    struct clues clues;
+    struct cluster_run cluster;
+    struct node nodes[OCTO_SIM_NODES_MAX + 1];
+    struct policies policies;
+    struct client_side clients;
+    struct phases phases;
+    max_align_t kind_state[];
+};
+
 /* ---- Verdicts -------------------------------------------------------------------------------- */
 
 static const struct octo_verdict *verdict(const struct octo_world *world)
 {
-    return &run_of(world)->judgement.verdict;
-}
-
-/* Plans and JSON quote the reason, and it may hold the text of a program. */
-static void reason_copy(char to[OCTO_WHY_BYTES], const char *why)
-{
-    (void)snprintf(to, OCTO_WHY_BYTES, "%s", why);
-    verdict_text_clean(to);
-    for (; *to != '\0'; to++) {
-        if (*to == '"' || *to == '\\' || (unsigned char)*to < ' ')
-            *to = *to == '"' ? '\'' : ' ';
-    }
-}
-
-/* After a limit of the simulator has been reached, nothing that follows counts. */
-static void violated(struct octo_world *world, enum octo_property property, const char *why)
-{
-    struct octo_verdict *const first = &run_of(world)->judgement.verdict;
-
-    /* No code of a user runs in this process, so that allocation was the simulator's own. */
-    if (property == OCTO_PROPERTY_ASSERT && panic_lacked_memory()) {
-        char text[OCTO_WHY_BYTES];
-        (void)snprintf(text, sizeof text, "the simulator lacks memory: %s", why);
-        world->engine->checks->undecided(world, text);
-        return;
-    }
-    if (run_of(world)->model != NULL && run_of(world)->judgement.stall[0] == '\0')
-        linux_loops_judge(run_of(world)->model, property == OCTO_PROPERTY_LIVENESS);
-    world->over = true;
-    if (first->property != OCTO_PROPERTY_NONE || first->undecided)
-        return;
-    first->event = world->events;
-    verdict_set(first, property, why, true);
-}
-
-static void undecided(struct octo_world *world, const char *why)
-{
-    struct octo_verdict *const first = &run_of(world)->judgement.verdict;
-
-    if (run_of(world)->judgement.stall[0] != '\0') /* That came before the limit. */
-        violated(world, OCTO_PROPERTY_LIVENESS, run_of(world)->judgement.stall);
-    world->over = true;
-    if (first->property != OCTO_PROPERTY_NONE || first->undecided)
-        return;
-    first->undecided = true;
-    reason_copy(first->undecided_why, why);
+    return &run_of(world)->judgement->verdict;
 }
 
 static bool check_end(struct octo_world *world, bool rests)
@@ -107,7 +81,7 @@ static void result(const struct octo_world *world, struct octo_sim_result *out)
 {
     cluster_result(world, out);
     memcpy(out->own_marks, run_of(world)->probes, sizeof out->own_marks);
-    out->engine_checks = run_of(world)->judgement.checks | drawn_notice(world) |
+    out->engine_checks = run_of(world)->judgement->checks | drawn_notice(world) |
                          (uint32_t)claim_was_judged(world) << PROGRAMS_CHECKED_AVAILABILITY;
 }
 
@@ -126,16 +100,17 @@ static void failure(const struct octo_world *world, struct programs_failure *out
 {
     const struct programs_run *const run = run_of(world);
 
-    out->missing = run->judgement.missing;
+    out->missing = run->judgement->missing;
     out->assertion = run->reached.assertions.first_false;
-    out->tests = run->test.reader.results;
+    out->tests = run->judgement->tests.results;
     out->evidence[0] = '\0';
-    if (run->judgement.verdict.property == OCTO_PROPERTY_NONE && !run->judgement.verdict.undecided)
+    if (run->judgement->verdict.property == OCTO_PROPERTY_NONE &&
+        !run->judgement->verdict.undecided)
         return;
     FILE *const lines = fmemopen(out->evidence, sizeof out->evidence - 1, "w");
     octo_assert(lines != NULL);
-    (has(world, PROGRAMS_TEST) ? test_explain : start_explain)(world, lines);
-    fputs(run->judgement.evidence, lines);
+    KIND_OR(start_explain(world, lines), explain, world, lines);
+    fputs(run->judgement->evidence, lines);
     notes_write(world, lines);
     trial_tails_write(world, lines);
     (void)fclose(lines);
@@ -146,9 +121,16 @@ static void failure(const struct octo_world *world, struct programs_failure *out
 
 /* ---- The world's calls ----------------------------------------------------------------------- */
 
+static size_t parts_bytes(const struct octo_sim_options *options)
+{
+    const struct kind_hooks *const hooks = HOOKS[options_kind(options)->id];
+
+    return sizeof(struct parts) + (hooks != NULL ? hooks->bytes : 0);
+}
+
 static size_t bytes(const struct octo_sim_options *options)
 {
-    return sizeof(struct programs_run) + ((size_t)LINUX_STREAMS_MIB << 20) +
+    return parts_bytes(options) + ((size_t)LINUX_STREAMS_MIB << 20) +
            (programs_have_disks(options) ? POOL_BYTES : 0) + trial_bytes(options);
 }
 
@@ -158,24 +140,43 @@ static void input(struct octo_world *world, const char *path)
         programs_add_line(&run_of(world)->programs->cache->inputs, path);
 }
 
+static void received(struct octo_world *world, uint32_t computer, uint32_t sender)
+{
+    service_received(world, computer, sender);
+    if (sender <= LINUX_CLIENT)
+        search_sent(world, sender, computer);
+}
+
+static void line_unfinished(struct octo_world *world, uint32_t computer)
+{
+    KIND_CALL(line_unfinished, world, computer);
+}
+
+static void clue(struct octo_world *world, const struct linux_clue *told)
+{
+    if (told->kind == CLUE_LISTENS)
+        trial_listens(world, told->computer, told->text);
+    clues_take(world, told);
+}
+
 static bool create(struct octo_world *world)
 {
     static const struct linux_observer observer = {
-        output_line,     command_exited,      input,           node_power_fails, service_received,
-        service_refused, service_unwatched,   assertions_line, run_repeat,       events_heard,
-        event_tell,      promises_unfinished, node_io_fault,   network_severed,  clues_take};
+        output_line,     command_exited,    input,           node_power_fails, received,
+        service_refused, service_unwatched, assertions_line, run_repeat,       events_heard,
+        event_tell,      line_unfinished,   node_io_fault,   network_severed,  clue};
     struct programs_run *const run = run_of(world);
     struct linux_settings settings = {.observer = &observer,
                                       .inputs = run->programs,
                                       .shown = run->shown,
-                                      .clients = run->clients.count,
+                                      .clients = run->client_count,
                                       .traces_calls = programs_inspection.wanted.calls,
                                       .hashes_memory = programs_inspection.wanted.memory};
 
     settings.environment[0] = PROGRAMS_SDK_FILE_VARIABLE "=" LINUX_SDK_FILE;
     settings.environment[1] = PROGRAMS_SDK_FOLDER_VARIABLE "=" LINUX_SDK_FOLDER;
     settings.cores = programs_inspection.wanted.keep;
-    settings.keeps_output = has(world, PROGRAMS_CHECK_NODE) || drives_store(world);
+    settings.keeps_output = has(world, PROGRAMS_CHECK_NODE) || run->kind->drives_node;
     settings.actions = run->programs->cluster.action_count;
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         (void)programs_host(run->programs, id, settings.hosts[id]);
@@ -188,7 +189,7 @@ static bool create(struct octo_world *world)
     settings.logs_draw = has_quirk(&world->options, QUIRK_LOGS_ARE_SCHEDULED);
     settings.preempts =
         run->programs->texts[PROGRAMS_PREEMPTION] == NULL || run->programs->preempts;
-    settings.tests_threads = !programs_have_clients(run->programs) && !tests_storage(world) &&
+    settings.tests_threads = !run->kind->has_clients && !kind_of_run(world)->tests_storage &&
                              programs_check_data(run->programs);
     run->file_system = "none";
     if (programs_have_disks(&world->options)) {
@@ -199,7 +200,7 @@ static bool create(struct octo_world *world)
         settings.disk_guide = programs_aim(&world->options) ? search_guide : NULL;
         settings.disks_fail = programs_disks_fail(&world->options);
         settings.error_guide =
-            settings.disks_fail || tests_storage(world) ? search_error_guide : NULL;
+            settings.disks_fail || kind_of_run(world)->tests_storage ? search_error_guide : NULL;
     }
     world->items_max = ITEMS_MAX;
     inputs_shown(run->programs, run->shown);
@@ -226,7 +227,8 @@ static void destroy(struct octo_world *world)
     output_keep(world);
     operations_end(world);
     assertions_end(world);
-    driver_destroy(world);
+    KIND_CALL(destroy, world);
+    answer_free(&run->clients->answer);
     linux_destroy(run->model);
     run->model = NULL;
 }
@@ -263,7 +265,7 @@ static octo_node_id leader(const struct octo_world *world)
 static bool at_rest(const struct octo_world *world, char *why, size_t size)
 {
     (void)snprintf(why, size, "the clients have not ended");
-    return run_of(world)->phases.current == PHASE_DONE;
+    return run_of(world)->phase == PHASE_DONE;
 }
 
 static bool label(const struct octo_world *world, octo_node_id id, struct text_line *line)
@@ -281,9 +283,9 @@ static void dump(const struct octo_world *world, octo_node_id id, const struct o
     linux_dump(run_of(world)->model, id, watch);
 }
 
-#define CHECKS_MEMBERS                                                                        \
-    .verdict = verdict, .violated = violated, .undecided = undecided, .check_end = check_end, \
-    .healing_began = sockets_retry, .result = result, .cases = cases
+#define CHECKS_MEMBERS                                                        \
+    .verdict = verdict, .violated = run_violated, .undecided = run_undecided, \
+    .check_end = check_end, .healing_began = sockets_retry, .result = result, .cases = cases
 
 static const struct octo_engine_checks checks = {CHECKS_MEMBERS};
 static const struct octo_engine_checks claim_checks = {
@@ -304,10 +306,32 @@ static bool configure(struct octo_world *world)
     static const struct world_engine plain = {ENGINE_MEMBERS, .checks = &claim_checks},
                                      led = {ENGINE_MEMBERS, .checks = &claim_checks,
                                             .leader = leader};
+    const struct test_kind *const kind = options_kind(&world->options);
+    struct parts *const parts = octo_arena_alloc(&world->arena, parts_bytes(&world->options));
 
     if (world->options.tuning.engine_values[PROGRAMS_AVAILABILITY] != 0)
         world->engine = world->engine->leader != NULL ? &led : &plain;
-    return programs_configure(world);
+    if (parts == NULL)
+        return false;
+    memset(parts, 0, parts_bytes(&world->options));
+    parts->run = (struct programs_run){
+        .programs = programs_of(&world->options),
+        .kind = kind,
+        .hooks = HOOKS[kind->id],
+        .client_count = kind->has_clients ? programs_client_count(&world->options) : 1,
+        .judgement = &parts->judgement,
+        .census = &parts->census,
+        .clues = &parts->clues,
+        .cluster = &parts->cluster,
+        .nodes = parts->nodes,
+        .policies = &parts->policies,
+        .clients = &parts->clients,
+        .kind_state = parts->kind_state,
+        .phases = &parts->phases};
+    world->engine_state = &parts->run;
+    cluster_create(world);
+    programs_draw(world);
+    return true;
 }
 
 void programs_use(void)
@@ -321,7 +345,7 @@ void programs_use(void)
         .digest = inputs_digest,
         .processor = tracer_processor,
         .prepare = setup_prepare,
-        .observe = service_observe,
+        .observe = warnings_observe,
         .failure = failure,
         .bundles = &bundle_support,
         .fact_digest = inputs_fact_digest,

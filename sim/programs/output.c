@@ -1,47 +1,14 @@
 /* This reads the lines that programs print, and keeps their output and files for the user. */
-#include "sim/programs/phases/supervisor.h"
+#include "sim/programs/phases/phases.h"
 #include "sim/scenario/quirks.h"
 
 #include <errno.h>
 #include <limits.h>
-#include <stdarg.h>
 
 #define OUTPUT_MIB_MAX 256u /* in a run */
 #define ESCAPE         '\033'
 
-const char *computer_name(const struct programs_run *run, uint32_t computer,
-                          char name[SERVICE_HOST_BYTES])
-{
-    if (computer <= LINUX_CLIENT)
-        return programs_host(run->programs, computer, name);
-    (void)snprintf(name, SERVICE_HOST_BYTES, "c%u", computer - LINUX_CLIENT);
-    return name;
-}
-
-void output_trace(const struct octo_world *world, uint32_t computer, const char *what,
-                  const char *format, ...)
-{
-    const bool node = computer <= LINUX_CLIENT;
-    char text[TEXT_LINE_BYTES];
-    va_list list;
-
-    if (!text_watched(world))
-        return;
-    va_start(list, format);
-    (void)vsnprintf(text, sizeof text, format, list);
-    va_end(list);
-    text_request(world, node ? computer : 0, what, "%s%s%s",
-                 node ? "" : linux_name(run_of(world)->model, computer), node ? "" : " ", text);
-}
-
 /* ---- Keeping --------------------------------------------------------------------------------- */
-
-void inspection_fail(const char *path, int error)
-{
-    if (error != 0 && programs_inspection.error[0] == '\0')
-        (void)snprintf(programs_inspection.error, sizeof programs_inspection.error,
-                       "cannot write '%.160s': %s", path, strerror(error));
-}
 
 static const char *kept_path(const char *name, const char *suffix, char path[PATH_MAX])
 {
@@ -106,18 +73,6 @@ static size_t line_clean(char *text, size_t size)
     return kept;
 }
 
-void probe_count(struct programs_run *run, const char *name)
-{
-    const size_t size = strcspn(name, " ");
-    char word[OBSERVATION_NAME_BYTES];
-
-    (void)snprintf(word, sizeof word, "%.*s", (int)size, name);
-    observations_add(&run->reached, OBSERVED_PROBE, word, 1);
-    for (uint32_t i = 0; octo_own_mark_text(i) != NULL; i++)
-        run->probes[i] +=
-            strncmp(octo_own_mark_text(i), name, size) == 0 && octo_own_mark_text(i)[size] == '\0';
-}
-
 static void leader_follow(struct octo_world *world, uint32_t computer, const char *text)
 {
     struct programs_run *const run = run_of(world);
@@ -154,13 +109,12 @@ static bool operation_follow(struct octo_world *world, uint32_t computer, const 
                              size_t size, bool errors)
 {
     if (command_answers(world, run_of(world)->computers[computer].command)) {
-        const bool answers = !errors && (drives_store(world) ? store_line : driver_line)(
-                                            world, computer, text, size);
+        const bool answers = !errors && KIND_ASK(answer, world, computer, text, size);
         clues_line(world, computer, text, errors, answers);
         if (answers)
             return true;
     }
-    if (has_workload(world) || has(world, PROGRAMS_TEST) ||
+    if (kind_of_run(world)->generates_operations || kind_of_run(world)->reports_tests ||
         !operations_take(world, computer, 0, text))
         return false;
     trial_printed(world, computer, text);
@@ -175,14 +129,11 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
         return;
     }
     struct programs_run *const run = run_of(world);
-    const char *const name = linux_name(run->model, computer);
-    char why[OCTO_WHY_BYTES];
 
     if ((run->output_bytes += size + 1) > (uint64_t)OUTPUT_MIB_MAX << 20) {
-        (void)snprintf(why, sizeof why,
-                       "the programs exceed the limit of %u MiB of output; %s printed last",
-                       OUTPUT_MIB_MAX, name);
-        world->engine->checks->undecided(world, why);
+        (void)operations_refuse(
+            world, "the programs exceed the limit of %u MiB of output; %s printed last",
+            OUTPUT_MIB_MAX, linux_name(run->model, computer));
         return;
     }
     if (programs_inspection.wanted.keep != NULL)
@@ -190,14 +141,15 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
     if (computer <= LINUX_CLIENT && node_has(world, computer, PROGRAMS_CHECK_NODE) &&
         run->computers[computer].command == PROGRAMS_NODE)
         linux_output_add(run->model, computer, text, size);
-    if (programs_inspection.wanted.output != NULL && has(world, PROGRAMS_TEST)) {
+    if (programs_inspection.wanted.output != NULL && run->kind->reports_tests) {
         (void)fwrite(text, 1, size, programs_inspection.wanted.output);
         (void)fputc('\n', programs_inspection.wanted.output);
     }
-    promises_line(world, computer);
     size = line_clean(text, size);
     trial_line(world, computer, text);
-    tests_line(world, computer, text);
+    if (run->computers[computer].command == PROGRAMS_CHECK)
+        (void)tests_line(world, text);
+    KIND_CALL(line, world, computer, text);
     if (size == 0 || operation_follow(world, computer, text, size, errors)) {
         assertions_printed(world, computer, text);
         return;

@@ -1,6 +1,6 @@
 /* A copy of the simulator repeats a run from its start, for linux/threads/loops.c. */
 #include "sim/decisions/table.h"
-#include "sim/programs/state.h"
+#include "sim/programs/phases/phases.h"
 #include "sim/world/sampler.h"
 
 #include <sys/mman.h>

@@ -1,25 +1,36 @@
-/* The state of a world that runs programs. Private to sim/programs/. */
+/* The state that all parts of a world of programs share. Private to sim/programs/.
+ *
+ *     phases/ --> kinds/ --> clients/ --> faults/ --> verdict/ --> this file and kind.h
+ *
+ * A folder may call those to its right, and read their state. Only the folder itself changes that
+ * state. Calls to the left are the hooks of kind.h, and the three events at the end of this file.
+ * tools/lint/headers.py enforces this. */
 #ifndef OCTO_SIM_PROGRAMS_STATE_H
 #define OCTO_SIM_PROGRAMS_STATE_H
 
 #include "sim/faults/exempt.h"
-#include "sim/programs/clients/clients.h"
-#include "sim/programs/clients/existing_test.h"
-#include "sim/programs/faults/node.h"
-#include "sim/programs/faults/policies.h"
 #include "sim/programs/linux/linux.h"
 #include "sim/programs/logs/fatal_line.h"
 #include "sim/programs/logs/sanitizers.h"
-#include "sim/programs/phases/phases.h"
-#include "sim/programs/phases/trial.h"
-#include "sim/programs/verdict/clues.h"
-#include "sim/programs/verdict/verdict.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/test_kinds.h"
 
 _Static_assert(PROGRAMS_CLIENTS_MAX <= LINUX_CLIENTS_MAX, "every client has a computer");
 
 #define LAST_LINE_BYTES 280u
 #define FIRST_CLIENT    (LINUX_CLIENT + 1) /* This is its computer. */
+#define FIRST_ACTION    (LINUX_ACTION + 1)
+
+enum phase {
+    PHASE_SETUP,    /* Nodes run `setup`. No fault is injected, and no client runs. */
+    PHASE_STARTING, /* The run waits until the cluster serves; see serving_awaited. */
+    PHASE_WORK,     /* Clients work, through the faults and then until the cluster has recovered. */
+    PHASE_FINAL,    /* The clients of a workload show that it has recovered. */
+    PHASE_STOPPING, /* Clients have been asked to end. */
+    PHASE_HEALTH,   /* The services have to be healthy again; see supervisor.h. */
+    PHASE_CHECK,
+    PHASE_DONE,
+};
 
 enum programs_item {
     ITEM_LOOK = OCTO_ITEM_ENGINE + LINUX_ITEMS,
@@ -40,30 +51,34 @@ struct computer_state {
     octo_time_ns last_line_at;
     struct fatal_line fatal;
     struct sanitizer_report sanitizer;
-    bool operates;        /* It is a client that has been started to make operations. */
-    bool served;          /* It has made or answered an operation that succeeded. */
-    bool connected;       /* It has exchanged data with another computer. */
-    octo_node_id heard;   /* The latest data from a node came from this one, */
-    uint64_t heard_event; /* at this event. */
-    uint32_t senders;     /* Its present command has got data from these nodes. */
-    bool changes_node;    /* A process of `invoke` has got data from several. */
-    FILE *log;            /* for programs_inspection.wanted.keep */
+    bool operates;              /* It is a client that has been started to make operations. */
+    bool served;                /* It has made or answered an operation that succeeded. */
+    bool connected;             /* It has exchanged data with another computer. */
+    octo_node_id heard;         /* The latest data from a node came from this one, */
+    uint64_t heard_event;       /* at this event. */
+    uint32_t senders;           /* Its present command has got data from these nodes. */
+    bool changes_node;          /* A process of `invoke` has got data from several. */
+    bool is_lost;               /* Its adapter has exited or been killed in its latest operation. */
+    octo_time_ns power_lost_at; /* most recently; 0: never */
+    FILE *log;                  /* for programs_inspection.wanted.keep */
 };
 
 struct programs_run {
     const struct programs *programs;
+    const struct test_kind *kind;
+    const struct kind_hooks *hooks;
     struct linux_model *model; /* NULL: it has been destroyed, or could not be made */
     struct computer_state computers[LINUX_COMPUTERS];
     struct block_pool pool;         /* for the disks */
     const char *file_system;        /* the name of their profile, or "none" */
     char shown[INPUTS_SHOWN_BYTES]; /* as in struct linux_settings */
 
-    struct phases phases;
-    struct client_side clients;
-    struct existing_test test;
-    struct judgement judgement;
-    struct clues clues;
-    struct trial trial;
+    uint32_t client_count; /* of the clients' computers */
+    uint64_t start_stops;  /* A process of `invoke` has needed so many for its first answer. */
+
+    enum phase phase;
+    octo_time_ns phase_since;
+    octo_time_ns time_ns; /* This is `time`, or more: see strategy_draw. */
 
     /* output.c */
     octo_node_id leader;
@@ -72,14 +87,16 @@ struct programs_run {
     uint64_t probes[OCTO_OWN_MARKS_MAX]; /* those that the scenario requires */
     struct observations reached;         /* what is noted while it runs */
 
-    /* faults/ */
-    struct cluster_run cluster;
-    struct node nodes[OCTO_SIM_NODES_MAX + 1];
-    struct link_faults links[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
-    struct step_run steps[OCTO_SIM_STEPS_MAX];
-    struct policies policies;
-    struct avoid_run *avoid;        /* NULL: no known defect is avoided */
-    octo_time_ns wakes[SLOT_COUNT]; /* Items are queued for the intents of these times. */
+    struct judgement *judgement; /* verdict/ */
+    struct census *census;
+    struct clues *clues;
+    struct cluster_run *cluster; /* faults/ */
+    struct node *nodes;
+    struct policies *policies;
+    struct avoid_run *avoid;     /* NULL: no known defect is avoided */
+    struct client_side *clients; /* clients/ */
+    void *kind_state;            /* kinds/ */
+    struct phases *phases;       /* phases/ */
 };
 
 static inline struct programs_run *run_of(const struct octo_world *world)
@@ -87,42 +104,19 @@ static inline struct programs_run *run_of(const struct octo_world *world)
     return world->engine_state;
 }
 
-static inline struct node *node_of(const struct octo_world *world, octo_node_id id)
+static inline const struct test_kind *kind_of_run(const struct octo_world *world)
 {
-    octo_assert(id <= OCTO_SIM_NODES_MAX);
-    return &run_of(world)->nodes[id];
+    return run_of(world)->kind;
 }
 
-static inline bool node_is_set_up(const struct octo_world *world, octo_node_id id)
+static inline const struct service *service_of(const struct octo_world *world, octo_node_id id)
 {
-    return node_of(world, id)->set_up;
+    return programs_service(run_of(world)->programs, id);
 }
 
 static inline uint64_t programs_value(const struct octo_world *world, enum programs_value value)
 {
     return world->options.tuning.engine_values[value];
-}
-
-static inline bool has_workload(const struct octo_world *world)
-{
-    return run_of(world)->programs->workload != GENERATED_NONE;
-}
-
-static inline bool drives_store(const struct octo_world *world)
-{
-    return run_of(world)->programs->workload == GENERATED_STORE;
-}
-
-/* The operations of the workload go to the command `invoke`. */
-static inline bool generates(const struct octo_world *world)
-{
-    return has_workload(world) && !drives_store(world);
-}
-
-/* Programs may have backed off for as long as an outage has lasted. */
-static inline octo_time_ns recovery_time(const struct octo_world *world)
-{
-    return programs_value(world, PROGRAMS_RECOVERY) + run_of(world)->phases.outage_ns;
 }
 
 static inline bool liveness_is_on(const struct octo_world *world)
@@ -141,20 +135,6 @@ static inline bool node_has(const struct octo_world *world, octo_node_id id,
     return programs_text(run_of(world)->programs, id, command) != NULL;
 }
 
-/* The node does some work by itself, and `check-node` judges it. */
-static inline bool works_alone(const struct octo_world *world, octo_node_id id)
-{
-    return node_has(world, id, PROGRAMS_CHECK_NODE) &&
-           !programs_have_clients(run_of(world)->programs);
-}
-
-/* The nodes need no other computer, so only their disks and their ends matter. */
-static inline bool tests_storage(const struct octo_world *world)
-{
-    return drives_store(world) ||
-           (has(world, PROGRAMS_CHECK_NODE) && !programs_have_clients(run_of(world)->programs));
-}
-
 /* A sector of the node's disk has rotted or become unreadable. */
 static inline bool is_rotten(const struct octo_world *world, octo_node_id id)
 {
@@ -163,23 +143,29 @@ static inline bool is_rotten(const struct octo_world *world, octo_node_id id)
 
 static inline void phase_begin(struct octo_world *world, enum phase phase)
 {
-    run_of(world)->phases.current = phase;
-    run_of(world)->phases.since = world->now;
+    run_of(world)->phase = phase;
+    run_of(world)->phase_since = world->now;
 }
 
-/* programs_configure is `configure` of the engine (swarm.c). It calls programs_draw, which fills a
- * zeroed world->swarm, and runs again at the end of a shared start. */
-bool programs_configure(struct octo_world *world);
-void programs_draw(struct octo_world *world);
+/* A reserve client is one of those that programs_client_count adds. They count from 0. */
+static inline bool client_is_reserve(const struct octo_world *world, uint32_t client)
+{
+    return client >= programs_value(world, PROGRAMS_CLIENTS);
+}
 
-extern const struct world_copier programs_copier; /* copier.c */
+/* Says whether a command gets operations on its input. */
+static inline bool command_answers(const struct octo_world *world, enum programs_text command)
+{
+    return command == (kind_of_run(world)->drives_node ? PROGRAMS_NODE : PROGRAMS_INVOKE);
+}
 
-/* run_repeat (repeat.c) is the observer's `repeat`. */
-void run_repeat(const struct octo_world *original);
+/* ---- state.c ---- */
 
-/* ---- output.c -------------------------------------------------------------------------------- */
-
-void output_line(struct octo_world *world, uint32_t computer, char *text, size_t size, bool errors);
+/* Sockets and the keys of decisions name a computer by its actor. */
+uint8_t network_actor(uint32_t computer);
+uint32_t network_computer(uint8_t actor);
+/* has_had_faults ignores the offsets and drifts of clocks, which differ from the start of a run. */
+bool has_had_faults(const struct octo_world *world);
 /* computer_name is linux_name for a node or a client, but needs no model. */
 const char *computer_name(const struct programs_run *run, uint32_t computer,
                           char name[SERVICE_HOST_BYTES]);
@@ -189,9 +175,17 @@ void probe_count(struct programs_run *run, const char *name);
 __attribute__((format(printf, 4, 5))) void output_trace(const struct octo_world *world,
                                                         uint32_t computer, const char *what,
                                                         const char *format, ...);
-/* output_keep writes the directories and the core files of programs_inspection, and closes the
- * logs. */
-void output_keep(struct octo_world *world);
+/* inspection_fail notes that a diagnostic file cannot be written, unless `error` is 0. */
 void inspection_fail(const char *path, int error);
+
+/* ---- Events, which any folder may announce ---- */
+
+/* event_tell (faults/events.c) passes an event to its listeners, and ignores computers that are no
+ * nodes. It may be called during a system call. */
+void event_tell(struct octo_world *world, const struct node_event *event);
+/* work_begin_maybe (phases/phases.c) ends PHASE_SETUP if all nodes are set up. serving_begin
+ * (phases/serving.c) ends PHASE_STARTING, because the cluster serves. */
+void work_begin_maybe(struct octo_world *world);
+void serving_begin(struct octo_world *world);
 
 #endif

@@ -1,7 +1,7 @@
 /* This draws the swarm configuration for programs. Real systems take seconds to notice a failure,
  * so faults last longer and are further apart than for Octo's own nodes. */
 #include "sim/faults/claim.h"
-#include "sim/programs/state.h"
+#include "sim/programs/phases/phases.h"
 #include "sim/scenario/quirks.h"
 
 #define US             1000ull
@@ -54,7 +54,7 @@ static octo_time_ns window_most(const struct octo_world *world)
         if (tuning->kinds[damages[i]] == OCTO_SIM_KIND_ON)
             damage_windows += world_required(world, damages[i]);
     }
-    if (run_of(world)->policies.strategy.outages != OUTAGES_NONE)
+    if (run_of(world)->policies->strategy.outages != OUTAGES_NONE)
         windows = octo_max_u64(2 * windows, OUTAGE_WINDOWS);
     windows = octo_max_u64(octo_max_u64(windows, damage_windows), cluster_windows(world));
     return (world->swarm.faults_to_ns - world->swarm.faults_from_ns) / windows + 1;
@@ -123,7 +123,7 @@ static void error_kinds_draw(struct octo_world *world)
     static const enum octo_fault common[] = {OCTO_FAULT_DISK_WRITE_ERROR, OCTO_FAULT_DISK_FULL,
                                              OCTO_FAULT_DISK_SYNC_ERROR};
     const bool has_errors =
-        place_is_in(world, tests_storage(world) ? STORAGE_ERROR_PLACES : ERROR_PLACES);
+        place_is_in(world, kind_of_run(world)->tests_storage ? STORAGE_ERROR_PLACES : ERROR_PLACES);
     const uint64_t bits = swarm_bits(world, ITEM_ERROR_KINDS, 0);
 
     for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++) {
@@ -152,7 +152,7 @@ static void kinds_share(struct octo_world *world)
         return;
     if (programs_disks_fail(&world->options) && world->options.io_error_ppm == 0)
         error_kinds_draw(world);
-    if (!run_of(world)->programs->power_losses || tests_storage(world))
+    if (!run_of(world)->programs->power_losses || kind_of_run(world)->tests_storage)
         return;
     if (is_drawn(world, OCTO_FAULT_POWER_LOSS))
         on[OCTO_FAULT_POWER_LOSS] = place_is_in(world, POWER_PLACES);
@@ -169,27 +169,6 @@ static void kinds_limit(struct octo_world *world)
         programs_enable(&world->options, OCTO_FAULT_POWER_LOSS);
     world->swarm.on[OCTO_FAULT_CRASH_AT_IO] &=
         programs_enable(&world->options, OCTO_FAULT_CRASH_AT_IO);
-}
-
-/* A run of a store lasts for some milliseconds of each operation, and has no network. */
-static void store_draw(struct octo_world *world)
-{
-    struct octo_swarm *const swarm = &world->swarm;
-    const uint32_t length = store_load_length(world->options.seed);
-
-    for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++) {
-        if (world->options.tuning.kinds[kind] == OCTO_SIM_KIND_DRAWN &&
-            (family_of(kind) == TARGET_PARTITION || kind == OCTO_FAULT_TERMINATE ||
-             kind == OCTO_FAULT_MAJORITY_CRASH))
-            swarm->on[kind] = false;
-    }
-    swarm->window_ns = length * OCTO_MS;
-    swarm->down_ns = swarm->pause_ns = 20 * OCTO_MS;
-    swarm->damage_ns = swarm->window_ns / 2;
-    swarm->crash_at_io_ppm = swarm->crash_at_io_ppm * 50 / (uint32_t)octo_max_u64(length, 50);
-    for (enum octo_disk_chance_kind kind = OCTO_CHANCE_WRITE_ERROR;
-         kind <= OCTO_CHANCE_SYNC_ERROR && world->options.io_error_ppm == 0; kind++)
-        swarm->disk_ppm[kind] /= 8; /* Most are aimed. */
 }
 
 /* ---- The whole ---- */
@@ -210,27 +189,26 @@ void programs_draw(struct octo_world *world)
         swarm->on[OCTO_FAULT_MAJORITY_CRASH] &= swarm->on[OCTO_FAULT_KILL];
     }
     swarm_draw_load(world);
-    const octo_time_ns time = run->phases.time_ns =
+    const octo_time_ns time = run->time_ns =
         tuning->engine_values[PROGRAMS_TIME] + strategy_draw(world);
     rates_draw(world);
     strategy_rates(world);
-    swarm->faults_from_ns = has(world, PROGRAMS_TEST) ? 0 : octo_min_u64(FAULTS_FROM_NS, time / 4);
+    swarm->faults_from_ns = octo_min_u64(FAULTS_FROM_NS, time / 4);
     swarm->faults_to_ns = time;
     if (programs_have_disks(&world->options))
-        disks_draw(world, tests_storage(world));
-    if (drives_store(world))
-        store_draw(world);
+        disks_draw(world, kind_of_run(world)->tests_storage);
+    KIND_CALL(draw, world);
     kinds_limit(world);
     tuning_apply(world);
     swarm_rates_off(swarm);
     swarm->faults_to_ns = octo_min_u64(swarm->faults_to_ns, time);
     swarm->faults_from_ns = octo_min_u64(swarm->faults_from_ns, swarm->faults_to_ns - 1);
-    if (!tuning_has(tuning, OCTO_TUNE_WINDOW) && !drives_store(world))
+    if (!tuning_has(tuning, OCTO_TUNE_WINDOW) && !run->kind->ends_with_operations)
         swarm->window_ns = octo_min_u64(
             swarm_scaled(world, ITEM_WINDOW, OCTO_SECOND, 4 * OCTO_SECOND), window_most(world));
     swarm->faults_end_ns = time;
     swarm->heal_ns = OCTO_NEVER / 2; /* phases.c has the limits. */
-    swarm->client_count = claim_made(world) ? run->clients.count : 1;
+    swarm->client_count = claim_made(world) ? run->client_count : 1;
     swarm->clockless = false;
     swarm->whole_pauses = true;
     swarm->aimed_lines = !has_quirk(&world->options, QUIRK_LINES_ARE_NOT_AIMED);
@@ -238,19 +216,4 @@ void programs_draw(struct octo_world *world)
     if (claim_made(world) && !world->start.shared)
         permanent_draw(world);
     serving_configure(world);
-}
-
-bool programs_configure(struct octo_world *world)
-{
-    struct programs_run *const run = octo_arena_alloc(&world->arena, sizeof *run);
-
-    if (run == NULL)
-        return false;
-    world->engine_state = memset(run, 0, sizeof *run);
-    run->programs = programs_of(&world->options);
-    run->clients.count =
-        programs_have_clients(run->programs) ? programs_client_count(&world->options) : 1;
-    cluster_create(world);
-    programs_draw(world);
-    return true;
 }

@@ -1,7 +1,7 @@
 /* The kinds of test that a scenario of programs can be, and their properties. Private to sim/.
  *
  * Code asks for the property that it needs, and not for the kind. What a kind does during a run is
- * in sim/programs/. */
+ * in sim/programs/kinds/. */
 #ifndef OCTO_SIM_SCENARIO_TEST_KINDS_H
 #define OCTO_SIM_SCENARIO_TEST_KINDS_H
 
@@ -28,11 +28,13 @@ struct test_kind {
     bool has_one_node;
     bool has_clients;          /* Commands on the clients' computers make operations. */
     bool generates_operations; /* Octo chooses the operations, and a plan has a line for each. */
-    bool drives_node;          /* The command `node` takes those operations on its input. */
+    bool drives_clients;       /* The command `invoke` takes those operations on its input. */
+    bool drives_node;          /* The command `node` does. */
 
     /* Its faults */
     bool needs_disks;   /* Its nodes always have simulated disks. */
     bool tests_storage; /* Its nodes have no peers, so only their disks and their ends matter. */
+    bool tears_writes;  /* Its power losses tear writes in seeds without episodes too. */
     bool has_stalls;    /* Its only faults are stalls and pauses, of at most `stall`. */
 
     /* Its length. With neither of these, faults last for `time`. */

@@ -1,41 +1,56 @@
-/* What drives the programs, and what its operations reach. Private to sim/programs/. */
+/* What several kinds of test share to make operations, and to end them. Private to sim/programs/.
+ */
 #ifndef OCTO_SIM_PROGRAMS_CLIENTS_CLIENTS_H
 #define OCTO_SIM_PROGRAMS_CLIENTS_CLIENTS_H
 
-#include "sim/programs/clients/deliveries.h"
-#include "sim/programs/clients/driver.h"
-#include "sim/results/observations.h"
-#include "sim/programs/clients/store.h"
+#include "sim/programs/clients/trial.h"
+#include "sim/programs/faults/faults.h"
+#include "sim/workload/generated/op_lines.h"
 
-#define COMPLAINT_BYTES 224u
-
-struct client_side {
-    uint32_t count;       /* of the clients' computers */
-    struct driver driver; /* with `workload` */
-    struct store_run store;
-    struct deliveries deliveries;
-    char last_error[COMPLAINT_BYTES]; /* of an operation, as service_complaint returns it */
-    octo_time_ns last_error_at;
+/* How the calls of one function have gone wrong. */
+struct adapter_function {
+    uint32_t exits;                /* Its process has exited in so many of them, */
+    bool exits_without_fault;      /* one of which came before any fault. */
+    char error[ANSWER_TEXT_BYTES]; /* the latest, or "" */
 };
 
-/* ---- participation.c: which clients and nodes take part -------------------------------------- */
+struct client_side {
+    bool planned; /* `lines` replaces the operations of the seed. */
+    struct op_lines lines;
+    struct answer answer; /* the latest that an adapter has printed */
+    struct adapter_function functions[FUNCTION_COUNT];
+    struct trial trial;
+};
 
-/* An operation of a computer has succeeded at `node`, which is 0 if it is not known. Or it has not,
- * and `error` is one clean line that says why, or "". */
-void service_succeeded(struct octo_world *world, uint32_t computer, octo_node_id node);
-void service_failed(struct octo_world *world, uint32_t computer, const char *error);
-/* service_received is the observer's `received`. service_heard returns the node from which a
- * computer has last got data, or 0 if that was not after the event `since`. */
-void service_received(struct octo_world *world, uint32_t computer, uint32_t sender);
-octo_node_id service_heard(const struct octo_world *world, uint32_t computer, uint64_t since);
-/* These are the observer's `refused` and `unwatched`. */
-void service_refused(struct octo_world *world, const char *what, const char *program);
-void service_unwatched(struct octo_world *world, const char *program);
-/* service_complaint returns a clause for the end of a reason, "; the last error, of c1 ...", or
- * "". */
-const char *service_complaint(const struct octo_world *world, char text[COMPLAINT_BYTES]);
-/* service_fault_missed says whether the scenario asks for a kind that has not occurred. */
-bool service_fault_missed(const struct octo_world *world, enum octo_fault fault);
-void service_observe(const struct octo_world *world, struct observations *out);
+/* ---- clients.c: the end of the clients' work ---- */
+
+bool clients_run(const struct programs_run *run);
+void clients_stop(struct octo_world *world);
+/* clients_look is the hook `look` of a kind whose operations Octo does not generate. It waits for
+ * progress after the faults, and then stops the clients. */
+void clients_look(struct octo_world *world);
+/* commands_stalled reports a violation of liveness, with the clients' last error. The run goes on
+ * until `check` has ended, because that may say what is lost. */
+void commands_stalled(struct octo_world *world, const char *why);
+
+/* ---- adapter.c: the commands that take generated operations on their input ---- */
+
+/* adapter_create finds the operations of a plan. adapter_moved is the hook `moved`. */
+void adapter_create(struct octo_world *world);
+void adapter_moved(struct octo_world *world);
+/* adapter_backoff counts a setback, and returns the pause that follows it: at most `most`. */
+octo_time_ns adapter_backoff(uint32_t *setbacks, octo_time_ns most);
+/* adapter_history_add adds an operation of a client to the history: its completion, or without an
+ * answer its invocation. `value` replaces that of the answer, unless it is NULL. */
+void adapter_history_add(struct octo_world *world, uint32_t number, const struct generated_op *op,
+                         const struct answer *answer, const char *value);
+/* adapter_read reads a line into `answer`. One that does not fit `op`, which may be NULL, makes the
+ * run undecided. */
+enum answer_result adapter_read(struct octo_world *world, uint32_t computer,
+                                const struct generated_op *op, const char *text, size_t size);
+/* adapter_failed notes a call that has not succeeded. Its process `exits` in it, and `is_work` if
+ * the call is a line of the plan. */
+void adapter_failed(struct octo_world *world, enum generated_function called, const char *error,
+                    bool exits, bool is_work);
 
 #endif

@@ -2,7 +2,7 @@
  * begins or heals, and nothing is judged. So this also works after a verdict. */
 #include "common/command/command.h"
 #include "sim/programs/debug/debug.h"
-#include "sim/programs/state.h"
+#include "sim/programs/faults/faults.h"
 #include "sim/scenario/values.h"
 
 #include <stdlib.h>

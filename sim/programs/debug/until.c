@@ -2,7 +2,7 @@
  * process, that is the last mark at which it lives. For an anomaly in the history, it is the first
  * mark after the wrong operation. */
 #include "sim/programs/debug/debug.h"
-#include "sim/programs/state.h"
+#include "sim/programs/verdict/verdict.h"
 
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -104,7 +104,7 @@ static void event_match(const struct node_event *event, uint32_t rank)
 
 static bool has_failed(const struct octo_world *world)
 {
-    const struct octo_verdict *const verdict = &run_of(world)->judgement.verdict;
+    const struct octo_verdict *const verdict = &run_of(world)->judgement->verdict;
 
     return verdict->property != OCTO_PROPERTY_NONE || verdict->undecided;
 }
@@ -114,7 +114,7 @@ static void mark_judge(void)
 {
     struct octo_world *const world = followed.world;
     const uint32_t computer = own.exited;
-    const size_t lines = run_of(world)->judgement.history.event_count;
+    const size_t lines = run_of(world)->judgement->history.event_count;
 
     own.exited = 0;
     panic_note(&followed.mark);
@@ -151,7 +151,7 @@ bool until_follow(struct octo_world *world, struct until *until, struct mark *st
     *stop = own.stop;
     if (own.blamed != 0) {
         const struct history_event *const line =
-            &run_of(world)->judgement.history.events[own.blamed - 1];
+            &run_of(world)->judgement->history.events[own.blamed - 1];
         *stop = own.lines[own.blamed - 1];
         *until = (struct until){UNTIL_LINE, own.blamed, .line_event = line->event,
                                 .line_time = line->time};

@@ -1,6 +1,6 @@
 /* This runs the actions of the operator, each on its own computer or on its target. */
 #include "sim/programs/linux/meter.h"
-#include "sim/programs/state.h"
+#include "sim/programs/faults/faults.h"
 
 #include <stdlib.h>
 
@@ -14,7 +14,7 @@ static const struct programs_action *action_of(const struct octo_world *world, u
 
 static struct action_state *state_of(const struct octo_world *world, uint32_t number)
 {
-    return &run_of(world)->cluster.actions[number];
+    return &run_of(world)->cluster->actions[number];
 }
 
 static uint32_t action_count(const struct octo_world *world)
@@ -52,15 +52,13 @@ static bool is_settled(const struct octo_world *world, octo_time_ns since)
 {
     const struct programs_run *const run = run_of(world);
     const octo_time_ns from = since - octo_min_u64(since, programs_value(world, PROGRAMS_SETTLE));
-    bool settled = run->policies.harmed_until <= from &&
+    bool settled = run->policies->harmed_until <= from &&
                    !harmed(world, roles_in_service(world), HARM_ANY, from);
 
     for (uint32_t rest = roles_in_service(world); rest != 0; rest &= rest - 1)
         settled &= node_works(world, nodes_nth(rest, 0)) &&
                    run->computers[nodes_nth(rest, 0)].started <= from;
-    for (uint32_t i = 0; i < run->clients.count; i++)
-        settled &=
-            !run->clients.driver.clients[i].busy && run->clients.driver.clients[i].ended <= since;
+    settled &= KIND_ASK(idle_since, world) <= since;
     for (uint32_t i = 0; i < action_count(world); i++)
         settled &= action_of(world, i)->effect == ACTION_CHECKS ||
                    run->computers[FIRST_ACTION + i].started <= from;

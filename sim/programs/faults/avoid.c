@@ -3,7 +3,7 @@
 #include "sim/files/volume.h"
 #include "sim/plan/avoidance.h"
 #include "sim/plan/waits.h"
-#include "sim/programs/state.h"
+#include "sim/programs/faults/faults.h"
 #include "sim/results/avoided.h"
 #include "sim/results/signatures.h"
 
@@ -142,7 +142,7 @@ static bool completes(const struct octo_world *world, const struct avoidance *ru
         if (own->begun[family] < rule->begun[family] || lasting < rule->lasting[family])
             return false;
     }
-    return !rule->early || run_of(world)->phases.current < PHASE_WORK;
+    return !rule->early || run_of(world)->phase < PHASE_WORK;
 }
 
 static bool names(const struct programs *programs, const struct avoidance *rule,
@@ -273,7 +273,7 @@ void avoid_observe(const struct octo_world *world, struct observations *out)
 
     if (own == NULL)
         return;
-    octo_sim_signature(&run_of(world)->judgement.verdict, signature);
+    octo_sim_signature(&run_of(world)->judgement->verdict, signature);
     observations_add(out, OBSERVED_AVOIDED, avoids ? OBSERVED_AVOIDING : "(runs that do not)", 1);
     for (uint32_t i = 0; i < own->all->count; i++) {
         const struct avoidance *const rule = rule_at(world, i);

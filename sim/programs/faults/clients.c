@@ -1,13 +1,13 @@
 /* This kills, pauses and cuts off single clients, for the injector. */
-#include "sim/programs/state.h"
+#include "sim/programs/faults/faults.h"
 #include "sim/world/socket.h"
 
 #include <inttypes.h>
 
 static struct client_harms *client_of(const struct octo_world *world, uint32_t client)
 {
-    octo_assert(client < run_of(world)->clients.count);
-    return &run_of(world)->cluster.clients[client];
+    octo_assert(client < run_of(world)->client_count);
+    return &run_of(world)->cluster->clients[client];
 }
 
 bool client_is_harmed(const struct octo_world *world, uint32_t client)
@@ -31,8 +31,8 @@ static void client_kill(struct octo_world *world, uint32_t client)
 
     client_of(world, client)->paused_until = 0;
     linux_pause(run->model, FIRST_CLIENT + client, 0);
-    if (generates(world)) {
-        driver_kill(world, client);
+    if (run->hooks->client_kill != NULL) {
+        run->hooks->client_kill(world, client);
         return;
     }
     client_of(world, client)->pending |= linux_runs(run->model, FIRST_CLIENT + client);
@@ -49,7 +49,7 @@ static bool client_survey(struct octo_world *world, uint32_t client)
     bool down = world->now < state->down_until;
 
     for (uint32_t i = 0; i < world->options.tuning.step_count; i++) {
-        const struct held_clients *const step = &run_of(world)->cluster.held[i];
+        const struct held_clients *const step = &run_of(world)->cluster->held[i];
         const uint8_t action = world->options.tuning.steps[i].action;
         const uint32_t sent = (step->clients >> client & 1) != 0 ? world->steps.from[i] : 0;
         const uint32_t heard = (step->from_clients >> client & 1) != 0 ? world->steps.whom[i] : 0;
@@ -68,29 +68,29 @@ void client_faults_look(struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
 
-    for (uint32_t i = 0; i < run->clients.count && !world->over; i++) {
+    for (uint32_t i = 0; i < run->client_count && !world->over; i++) {
         struct client_harms *const state = client_of(world, i);
         const bool was_down = state->down;
         state->down = client_survey(world, i);
         if (state->down && !was_down)
             client_kill(world, i);
-        if (state->down || !was_down || run->phases.current != PHASE_WORK)
+        if (state->down || !was_down || run->phase != PHASE_WORK)
             continue;
         output_trace(world, FIRST_CLIENT + i, "client", "may start again");
-        if (generates(world))
-            driver_wake(world);
-        else if (state->pending)
+        if (state->pending)
             client_start(world, i);
+        else
+            KIND_CALL(wake, world);
     }
 }
 
 /* A pause lasts for its whole time, because the client's threads are due at its end. */
 void client_faults_heal(struct octo_world *world)
 {
-    struct cluster_run *const own = &run_of(world)->cluster;
+    struct cluster_run *const own = run_of(world)->cluster;
 
     memset(own->held, 0, sizeof own->held);
-    for (uint32_t i = 0; i < run_of(world)->clients.count; i++)
+    for (uint32_t i = 0; i < run_of(world)->client_count; i++)
         own->clients[i].down_until = own->clients[i].cut_until = 0;
     client_faults_look(world);
 }
@@ -118,13 +118,13 @@ void client_fault_apply(struct octo_world *world, const struct fault *injected)
     cluster_count(world, fault);
     if (injected->kind != OCTO_FAULT_COUNT) {
         world->faults[injected->kind]++;
-        run_of(world)->cluster.taken[injected->kind]++;
+        run_of(world)->cluster->taken[injected->kind]++;
     }
     world->faults[OCTO_FAULT_CLIENT_CRASH] += fault == PROGRAMS_CLIENT_CRASH;
     world->hash = record_chain(world->hash, RECORD_FAULT | (uint64_t)client << 32 | fault, until);
     if (fault == PROGRAMS_CLIENT_PAUSE) {
-        if (generates(world))
-            driver_pause(world, client, octo_max_u64(world->now, state->paused_until), until);
+        KIND_CALL(client_pause, world, client, octo_max_u64(world->now, state->paused_until),
+                  until);
         state->paused_until = octo_max_u64(state->paused_until, until);
         linux_pause(run_of(world)->model, FIRST_CLIENT + client, state->paused_until);
     } else if (length != 0) {
@@ -140,15 +140,15 @@ bool client_can_suffer(const struct octo_world *world, uint32_t client)
 {
     const struct programs_run *const run = run_of(world);
 
-    return client < run->clients.count && run->phases.current == PHASE_WORK &&
+    return client < run->client_count && run->phase == PHASE_WORK &&
            !client_is_harmed(world, client) &&
-           ((generates(world) && !client_is_reserve(world, client)) ||
+           ((kind_of_run(world)->drives_clients && !client_is_reserve(world, client)) ||
             linux_runs(run->model, FIRST_CLIENT + client));
 }
 
 uint64_t clients_exposed(const struct octo_world *world)
 {
-    const struct printed_history *const history = &run_of(world)->judgement.history;
+    const struct printed_history *const history = &run_of(world)->judgement->history;
     uint64_t holders = 0, busy = 0;
 
     for (size_t i = 0; i < history->process_count; i++) {
@@ -167,7 +167,7 @@ uint64_t clients_exposed(const struct octo_world *world)
 static void steps_release(struct octo_world *world, bool starts, uint64_t clients)
 {
     for (uint32_t i = 0; i < world->options.tuning.step_count; i++) {
-        struct held_clients *const step = &run_of(world)->cluster.held[i];
+        struct held_clients *const step = &run_of(world)->cluster->held[i];
         if (starts != (world->options.tuning.steps[i].action == OCTO_SIM_STOP))
             continue;
         step->clients &= ~clients;
@@ -185,5 +185,5 @@ void clients_hold(struct octo_world *world, uint32_t number)
         steps_release(world, step->action == OCTO_SIM_START,
                       (step->whom & OCTO_SIM_ALL) != 0 ? UINT64_MAX : named->clients);
     else if (steps_last(step->action))
-        run->cluster.held[number] = (struct held_clients){named->clients, named->from_clients};
+        run->cluster->held[number] = (struct held_clients){named->clients, named->from_clients};
 }

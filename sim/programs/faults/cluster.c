@@ -1,5 +1,5 @@
 /* This tells the world the roles, draws how often an operator acts, and counts what it does. */
-#include "sim/programs/state.h"
+#include "sim/programs/faults/faults.h"
 
 #define ACTION_PPM   750000u /* This share of the seeds has a given action. */
 #define SURVIVED_PPM 500000u
@@ -55,7 +55,7 @@ void cluster_draw(struct octo_world *world)
                                                             OCTO_FAULT_PARTITION_CLIENTS};
     const struct programs_cluster *const cluster = &run_of(world)->programs->cluster;
     const struct octo_sim_tuning *const tuning = &world->options.tuning;
-    struct cluster_run *const own = &run_of(world)->cluster;
+    struct cluster_run *const own = run_of(world)->cluster;
 
     for (enum programs_fault fault = 0; fault < PROGRAMS_FAULT_COUNT; fault++) {
         struct programs_request request = cluster->faults[fault];
@@ -107,14 +107,14 @@ uint32_t cluster_windows(const struct octo_world *world)
 
 void cluster_count(struct octo_world *world, enum programs_fault fault)
 {
-    run_of(world)->cluster.counts[fault]++;
+    run_of(world)->cluster->counts[fault]++;
     if (fault != PROGRAMS_CLIENT_CRASH) /* The world counts that kind. */
         probe_count(run_of(world), programs_fault_text(fault));
 }
 
 void cluster_result(const struct octo_world *world, struct octo_sim_result *result)
 {
-    const struct cluster_run *const own = &run_of(world)->cluster;
+    const struct cluster_run *const own = run_of(world)->cluster;
 
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
         result->faults[fault] = world->faults[fault] - own->taken[fault];
@@ -131,10 +131,10 @@ void cluster_result(const struct octo_world *world, struct octo_sim_result *resu
 bool cluster_busy(const struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
-    bool busy = actions_run(world) || run->cluster.rolling != 0 ||
-                (run->cluster.to_upgrade | run->cluster.to_roll_back) != 0;
+    bool busy = actions_run(world) || run->cluster->rolling != 0 ||
+                (run->cluster->to_upgrade | run->cluster->to_roll_back) != 0;
 
-    for (uint32_t i = 0; i < run->clients.count; i++)
+    for (uint32_t i = 0; i < run->client_count; i++)
         busy |= client_is_harmed(world, i);
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         busy |= node_is_restarting(world, id);
@@ -144,7 +144,24 @@ bool cluster_busy(const struct octo_world *world)
 void cluster_look(struct octo_world *world)
 {
     if (cluster_busy(world))
-        run_of(world)->cluster.busy_at = world->now;
+        run_of(world)->cluster->busy_at = world->now;
     actions_look(world);
     release_look(world);
+}
+
+bool nodes_are_back(const struct octo_world *world)
+{
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (world->hosts[id].held ? world->hosts[id].up : !node_works(world, id))
+            return false;
+    }
+    return !cluster_busy(world);
+}
+
+octo_time_ns healed_at(const struct octo_world *world)
+{
+    const struct programs_run *const run = run_of(world);
+
+    return octo_max_u64(octo_max_u64(world->quiet_since, run->judgement->rescued_at),
+                        octo_max_u64(host_late(world), run->cluster->busy_at));
 }

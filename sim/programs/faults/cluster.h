@@ -10,8 +10,6 @@ _Static_assert(PROGRAMS_ACTIONS_MAX <= LINUX_ACTIONS_MAX, "every action has a co
 _Static_assert(PROGRAMS_CLIENTS_MAX <= NETWORK_CLIENTS_MAX, "every client can be cut off");
 _Static_assert(PROGRAMS_NAME_BYTES <= LINUX_HOST_BYTES, "every host name fits");
 
-#define FIRST_ACTION (LINUX_ACTION + 1) /* This is its computer. */
-
 struct action_state {
     uint32_t ppm; /* Seeds draw it at this rate in each window. */
     uint32_t runs, successes;
@@ -38,8 +36,13 @@ struct cluster_run {
     } held[OCTO_SIM_STEPS_MAX];        /* the clients that each step affects now */
     uint32_t erased;                   /* These nodes have lost their disks. */
     uint32_t to_upgrade, to_roll_back; /* Steps have yet to change these nodes. */
-    octo_node_id rolling; /* This node has been restarted for that, and has not settled. */
-    octo_time_ns busy_at; /* cluster_busy was last true then. */
+    octo_node_id rolling;   /* This node has been restarted for that, and has not settled. */
+    octo_time_ns busy_at;   /* cluster_busy was last true then. */
+    octo_time_ns outage_ns; /* of the longest fault that lasted a minute, if `long-outage` is on */
+    bool services_up;       /* All nodes have started and are healthy, and all jobs have ended. */
+    bool last_check;        /* The nodes have been stopped for their last `check-node`. */
+    struct link_faults links[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
+    struct step_run steps[OCTO_SIM_STEPS_MAX];
 };
 
 /* ---- cluster.c ------------------------------------------------------------------------------- */
@@ -54,6 +57,10 @@ uint32_t cluster_windows(const struct octo_world *world);
  * of a client or the restart by a supervisor is still in progress. */
 void cluster_look(struct octo_world *world);
 bool cluster_busy(const struct octo_world *world);
+/* nodes_are_back says whether all nodes in service work, and the cluster is not busy. healed_at
+ * returns when the last fault has ended, in the healing phase. Recovery counts from then. */
+bool nodes_are_back(const struct octo_world *world);
+octo_time_ns healed_at(const struct octo_world *world);
 /* cluster_count counts a kind as a probe. cluster_lacks says whether the scenario turns it on, and
  * it has not occurred. */
 void cluster_count(struct octo_world *world, enum programs_fault fault);

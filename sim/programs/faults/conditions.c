@@ -5,7 +5,7 @@
  * remove it. Every run asks for them at the same ticks, whether it has episodes or follows a plan.
  */
 #include "sim/plan/key_words.h"
-#include "sim/programs/state.h"
+#include "sim/programs/faults/faults.h"
 #include "sim/scenario/quirks.h"
 
 #define STEP_MOST_NS    (100 * OCTO_SECOND) /* as for the offsets that seeds draw */
@@ -77,7 +77,7 @@ static bool network_is_demanded(const struct programs_cluster *cluster)
 void conditions_draw(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
-    struct episode *const episode = &run->policies.episode;
+    struct episode *const episode = &run->policies->episode;
     const uint64_t regular = programs_value(world, PROGRAMS_CLIENTS);
     const uint64_t each = CLIENTS_EACH >> condition_draw(world, CONDITION_CLIENTS, 4) / 3;
     const struct programs_request *const slow = &run->programs->cluster.faults[PROGRAMS_LINK_SLOW];
@@ -86,7 +86,7 @@ void conditions_draw(struct octo_world *world)
     kinds_draw(world);
     episode->clients = (uint32_t)octo_min_u64(
         octo_max_u64(each * host_count(programs_serving(&world->options)), regular),
-        run->clients.count);
+        run->client_count);
     episode->loaders = (uint32_t)(episode->clients >= 3 * regular &&
                                           condition_draw(world, CONDITION_LOADERS, 3) == 0
                                       ? regular
@@ -94,8 +94,8 @@ void conditions_draw(struct octo_world *world)
     episode->is_quiet = !noisy && !network_is_demanded(&run->programs->cluster);
     if (episode->is_quiet && world->options.faults == OCTO_SIM_FAULTS_SWARM && slow->survived &&
         slow->kind == OCTO_SIM_KIND_DRAWN)
-        run->cluster.ppm[PROGRAMS_LINK_SLOW] = CERTAIN_PPM; /* Only episodes use it. */
-    run->policies.disks_rest = !noisy;
+        run->cluster->ppm[PROGRAMS_LINK_SLOW] = CERTAIN_PPM; /* Only episodes use it. */
+    run->policies->disks_rest = !noisy;
     episode->step_most_ns = world->swarm.on[OCTO_FAULT_CLOCK_OFFSET] ? step_most(world) : 0;
     if (run->model != NULL && run->programs->texts[PROGRAMS_PREEMPTION] == NULL &&
         condition_draw(world, CONDITION_PREEMPTION, 4) != 0)
@@ -107,7 +107,7 @@ void conditions_rates(struct octo_world *world)
 {
     if (!programs_vary_conditions(&world->options))
         return;
-    if (run_of(world)->policies.episode.is_quiet)
+    if (run_of(world)->policies->episode.is_quiet)
         world->swarm.terminate_ppm = 0;
     world->swarm.latency_base_ns *= 1 + condition_draw(world, CONDITION_LINKS, LATENCY_TIMES);
     world->swarm.disk_latency_ns *= 1 + condition_draw(world, CONDITION_DISKS, LATENCY_TIMES);
@@ -117,13 +117,13 @@ void conditions_rates(struct octo_world *world)
 static void clients_afford(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
-    struct episode *const episode = &run->policies.episode;
+    struct episode *const episode = &run->policies->episode;
     const uint64_t regular = programs_value(world, PROGRAMS_CLIENTS);
 
-    if (run->clients.driver.start_stops == 0)
+    if (run->start_stops == 0)
         return;
-    episode->clients = (uint32_t)octo_min_u64(
-        episode->clients, regular + START_STOPS_MAX / run->clients.driver.start_stops);
+    episode->clients =
+        (uint32_t)octo_min_u64(episode->clients, regular + START_STOPS_MAX / run->start_stops);
     if (episode->clients < 3 * episode->loaders)
         episode->loaders = (uint32_t)octo_max_u64(regular / 3, 1);
 }
@@ -134,12 +134,12 @@ static void lag_decide(struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
     const uint64_t bits = swarm_bits(world, ITEM_CONDITIONS, CONDITION_LAG);
-    const octo_time_ns failover = episode_guess(&run->policies, world);
+    const octo_time_ns failover = episode_guess(run->policies, world);
     const uint32_t nodes = roles_allowed(world, TARGET_PARTITION);
     const octo_node_id from = nodes_pick(nodes, bits);
-    const bool drawn = run->policies.strategy.outages == OUTAGES_EPISODES &&
+    const bool drawn = run->policies->strategy.outages == OUTAGES_EPISODES &&
                        programs_vary_conditions(&world->options) &&
-                       run->cluster.ppm[PROGRAMS_LINK_SLOW] != 0 && from != 0 &&
+                       run->cluster->ppm[PROGRAMS_LINK_SLOW] != 0 && from != 0 &&
                        !run->programs->checks_episodes && octo_mix(~bits) % 2 != 0;
     const octo_node_id to =
         drawn ? nodes_pick(nodes & roles_peers(world, from) & ~(1u << from), octo_mix(bits)) : 0;
@@ -184,7 +184,7 @@ static int64_t step_within_bounds(const struct octo_world *world, octo_node_id i
 
 static void steps_decide(struct octo_world *world, uint64_t tick)
 {
-    struct episode *const episode = &run_of(world)->policies.episode;
+    struct episode *const episode = &run_of(world)->policies->episode;
     const int64_t most = (int64_t)step_most(world);
 
     for (uint32_t rest = roles_in_service(world) & ~(uint32_t)world->roles.spared; rest != 0;
@@ -211,7 +211,7 @@ static void steps_decide(struct octo_world *world, uint64_t tick)
 
 void conditions_tick(struct octo_world *world, uint64_t tick)
 {
-    struct policies *const policies = &run_of(world)->policies;
+    struct policies *const policies = run_of(world)->policies;
 
     if (!programs_have_episodes(&world->options) ||
         has_quirk(&world->options, QUIRK_CLUSTERS_HAVE_NO_EPISODES))

@@ -1,7 +1,7 @@
 /* Damage to the synced files of nodes: random rot, and the steps `corrupt` and `truncate`. */
 #include "sim/faults/exempt.h"
 #include "sim/files/volume.h"
-#include "sim/programs/state.h"
+#include "sim/programs/faults/faults.h"
 
 /* A node gets a new volume whenever its disk is emptied, so the aim is set at each use. */
 static struct fs_volume *volume_of(const struct octo_world *world, uint64_t node)
@@ -16,7 +16,7 @@ static struct fs_volume *volume_of(const struct octo_world *world, uint64_t node
 
 bool damage_allowed(const struct octo_world *world, uint32_t nodes)
 {
-    uint32_t damaged = run_of(world)->cluster.erased;
+    uint32_t damaged = run_of(world)->cluster->erased;
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         damaged |= (uint32_t)harmed(world, 1u << id, HARM_DAMAGE, 0) << id;
@@ -31,7 +31,7 @@ const char *damage_draw(struct octo_world *world, const struct fault *fault)
     const uint64_t before = world->hash;
     const bool shared = programs_steps_have(&world->options, OCTO_SIM_DAMAGE) ||
                         programs_steps_have(&world->options, OCTO_SIM_ERASE_LOG) ||
-                        run_of(world)->cluster.erased != 0;
+                        run_of(world)->cluster->erased != 0;
     const bool targeted = world->options.tuning.disk_target != OCTO_SIM_TARGET_DRAWN ||
                           world->roles.listed[TARGET_DISK];
 

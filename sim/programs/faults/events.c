@@ -2,7 +2,7 @@
 #include "sim/faults/timed.h"
 #include "sim/programs/debug/debug.h"
 #include "sim/programs/faults/avoid.h"
-#include "sim/programs/state.h"
+#include "sim/programs/faults/faults.h"
 #include "sim/world/survey.h"
 
 static bool survey_hears(void)
@@ -13,10 +13,10 @@ static bool survey_hears(void)
 static bool run_hears(const struct octo_world *world, enum event_kind kind, bool before)
 {
     const struct programs_run *const run = run_of(world);
-    const uint32_t aimed = run->policies.aims && !before ? MOMENT_EVENTS : 0;
+    const uint32_t aimed = run->policies->aims && !before ? MOMENT_EVENTS : 0;
 
     return ((run->programs->cluster.awaited | aimed) >> kind & 1) != 0 ||
-           episode_awaits(&run->policies, kind) || timed_awaits(world, kind) || survey_hears();
+           episode_awaits(run->policies, kind) || timed_awaits(world, kind) || survey_hears();
 }
 
 bool events_heard(const struct octo_world *world, enum event_kind kind, bool before)

@@ -1,6 +1,6 @@
 /* This judges how the processes of a node end. The report of a sanitizer is a crash by itself. */
 #include "common/command/command.h"
-#include "sim/programs/phases/supervisor.h"
+#include "sim/programs/faults/faults.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -91,19 +91,20 @@ static enum exit_context context_of(const struct octo_world *world, octo_node_id
     const bool supervised =
         !world->quiet ||
         world->now < octo_max_u64(world->quiet_since, host_late(world)) + recovery_time(world);
+    const struct node_status status = node_status(world, id);
     const bool explained = ending == ENDS_IN_PANIC && is_rotten(world, id);
 
     if (service_of(world, id)->job && node->state == NODE_RUNNING && ending == ENDS_CLEANLY)
         return EXIT_JOB_DONE;
     if (node->announced_at != 0 && supervised)
         return EXIT_ANNOUNCED;
-    if (node->set_up && linux_disk_failed(run_of(world)->model, id) && !store_has_to_go_on(world))
+    if (node->set_up && linux_disk_failed(run_of(world)->model, id) && !status.has_to_go_on)
         return EXIT_DISK_ERROR;
     if (node->state == NODE_SETTING_UP)
         return EXIT_IN_SETUP;
     if (node->state == NODE_STOPPING && !explained)
         return EXIT_IN_SHUTDOWN;
-    if (run_of(world)->clients.store.closes && !explained)
+    if (status.closes && !explained)
         return EXIT_IN_CLOSE;
     if (node->state == NODE_CHECKING)
         return EXIT_IN_CHECK;
@@ -158,7 +159,8 @@ static bool ends_command(const struct octo_world *world, const struct linux_exit
         return last;
     if (run_of(world)->computers[exit->computer].command != PROGRAMS_NODE)
         return exit->first;
-    return failed || (last && (context <= EXIT_DISK_ERROR || !works_alone(world, exit->computer)));
+    return failed || (last && (context <= EXIT_DISK_ERROR ||
+                               !node_status(world, exit->computer).works_alone));
 }
 
 static const char *command_name(const struct octo_world *world, octo_node_id id)
@@ -169,8 +171,8 @@ static const char *command_name(const struct octo_world *world, octo_node_id id)
         return run->programs->makes_images ? "the command 'setup-once'" : "the command 'setup'";
     if (run->computers[id].command != PROGRAMS_NODE)
         return "the command 'check-node'";
-    if (drives_store(world))
-        return store_name(world);
+    if (node_status(world, id).name != NULL)
+        return node_status(world, id).name;
     if (service_of(world, id)->job)
         return "the job";
     return node_has(world, id, PROGRAMS_NODE) ? "the command 'node'" : "the service";
@@ -185,8 +187,9 @@ bool node_exited(struct octo_world *world, const struct linux_exit *exit)
         node->panicked_at = octo_max_u64(world->now, 1);
     const bool stops = node->state == NODE_STOPPING ||
                        (node->state == NODE_RUNNING && world->now < node->leaves_until);
-    const bool expected = stops || node->state != NODE_RUNNING || works_alone(world, id) ||
-                          run_of(world)->clients.store.closes;
+    const struct node_status status = node_status(world, id);
+    const bool expected =
+        stops || node->state != NODE_RUNNING || status.works_alone || status.closes;
     const enum ending ending = ending_of(world, exit, expected);
     const enum exit_context context = context_of(world, id, ending);
     const bool fatal = ending >= ENDS_BY_ABORT || (stops && ending == ENDS_IN_PANIC);
@@ -199,14 +202,13 @@ bool node_exited(struct octo_world *world, const struct linux_exit *exit)
         case_judged(world, CHECK_EXIT);
     if (ruling == CRASH || ruling == FAILED) {
         if (ending == ENDS_CLEANLY && service_of(world, id)->stated)
-            (void)snprintf(
-                run_of(world)->judgement.evidence, PROGRAMS_EVIDENCE_BYTES,
-                "  hint      if it is meant to end, give the role '%s' the key 'job: on'\n",
+            evidence_set(
+                world, "  hint      if it is meant to end, give the role '%s' the key 'job: on'\n",
                 programs_role(run_of(world)->programs, id)->name);
         else if (restarts_are_spent(world, id))
-            (void)snprintf(run_of(world)->judgement.evidence, PROGRAMS_EVIDENCE_BYTES,
-                           "  hint      it has reached the limit of 'restart: on-failure:%u'\n",
-                           node->restarts);
+            evidence_set(world,
+                         "  hint      it has reached the limit of 'restart: on-failure:%u'\n",
+                         node->restarts);
         exit_break(world, exit, ruling == CRASH ? OCTO_PROPERTY_CRASH : OCTO_PROPERTY_ALWAYS,
                    ending >= ENDS_BY_ABORT ? exit->name : command_name(world, id));
         return false;

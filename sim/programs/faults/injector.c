@@ -1,7 +1,7 @@
 /* This checks, records, counts and applies each fault of programs (injector.h). */
 #include "sim/faults/schedule.h"
 #include "sim/programs/faults/avoid.h"
-#include "sim/programs/state.h"
+#include "sim/programs/faults/faults.h"
 #include "sim/world/network.h"
 #include "sim/scenario/quirks.h"
 
@@ -73,10 +73,8 @@ const char *fault_obstacle(const struct octo_world *world, const struct fault *f
     octo_assert(id <= world->options.node_count);
     if (fault->origin == FROM_POLICY && fault_is_used_up(world, fault->kind))
         return "'require' allows no more";
-    if (fault->origin == FROM_POLICY && store_is_silent(world)) /* A restart would hide a hang. */
-        return "the store has not answered lately";
-    if (fault->origin == FROM_POLICY && store_is_spared(world))
-        return "the store is being created";
+    if (fault->origin == FROM_POLICY && node_status(world, id).obstacle != NULL)
+        return node_status(world, id).obstacle;
     if (fault->action == OCTO_SIM_NETWORK)
         return network_obstacle(world, fault);
     if (fault->client != 0)
@@ -85,8 +83,7 @@ const char *fault_obstacle(const struct octo_world *world, const struct fault *f
                    : "the scenario lacks the client, or that was not ready";
     if ((of_disks >> fault->action & 1) != 0 && !programs_have_disks(&world->options))
         return "the nodes have no simulated disks; add the line 'file-system any'";
-    if ((of_operator >> fault->action & 1) != 0 && !step &&
-        run_of(world)->phases.current != PHASE_WORK)
+    if ((of_operator >> fault->action & 1) != 0 && !step && run_of(world)->phase != PHASE_WORK)
         return "the cluster did not serve yet";
     switch (fault->action) {
     case OCTO_SIM_STOP:
@@ -150,7 +147,7 @@ void links_update(struct octo_world *world)
         const uint32_t before = schedule->links[from];
         schedule->links[from] = 0;
         for (octo_node_id to = 0; to <= world->options.node_count; to++) {
-            const bool cut = link_is_cut(&run_of(world)->links[from][to], world->now);
+            const bool cut = link_is_cut(&run_of(world)->cluster->links[from][to], world->now);
             schedule->links[from] |= (uint16_t)((uint32_t)cut << to);
             if (cut || (before >> to & 1) != 0)
                 network_cut(world, from, to, cut || (world->steps.cuts[from] >> to & 1) != 0);
@@ -162,7 +159,7 @@ void links_update(struct octo_world *world)
 
 static void links_restore(struct octo_world *world)
 {
-    memset(run_of(world)->links, 0, sizeof run_of(world)->links);
+    memset(run_of(world)->cluster->links, 0, sizeof run_of(world)->cluster->links);
     links_update(world);
 }
 
@@ -177,7 +174,8 @@ static void partition_apply(struct octo_world *world, const struct fault *fault)
         links_restore(world);
     for (octo_node_id from = 0; from <= world->options.node_count; from++) {
         for (uint32_t rest = fault->links[from]; rest != 0; rest &= rest - 1) {
-            struct link_faults *const link = &run_of(world)->links[from][__builtin_ctz(rest)];
+            struct link_faults *const link =
+                &run_of(world)->cluster->links[from][__builtin_ctz(rest)];
             if (flaps)
                 *link = (struct link_faults){octo_max_u64(link->until, link->flaps_until),
                                              world->now, until, period};
@@ -321,8 +319,8 @@ const char *fault_inject(struct octo_world *world, const struct fault *fault)
     if (fault->aim[0] != '\0')
         output_trace(world, fault->node, "aim", "%s", fault->aim);
     if (run_of(world)->programs->has_long_outages && fault->length_ns >= LONG_NS)
-        run_of(world)->phases.outage_ns =
-            octo_max_u64(run_of(world)->phases.outage_ns, fault->length_ns);
+        run_of(world)->cluster->outage_ns =
+            octo_max_u64(run_of(world)->cluster->outage_ns, fault->length_ns);
     if (fault->client != 0 && fault->action != OCTO_SIM_NETWORK)
         client_fault_apply(world, fault);
     else

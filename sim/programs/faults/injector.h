@@ -93,10 +93,6 @@ void injector_heal(struct octo_world *world, uint32_t nodes);
 
 /* ---- network.c: lost and cut connections, slow links and new addresses ---- */
 
-/* Sockets and the keys of decisions name a computer by its actor. */
-uint8_t network_actor(uint32_t computer);
-uint32_t network_computer(uint8_t actor);
-
 const char *network_obstacle(const struct octo_world *world, const struct fault *fault);
 void network_apply(struct octo_world *world, const struct fault *fault);
 
@@ -142,10 +138,8 @@ uint64_t steps_ahead(const struct octo_world *world, enum octo_fault kind);
 
 /* ---- events.c -------------------------------------------------------------------------------- */
 
-/* events_heard says whether a kind has a listener. event_tell passes an event to its listeners, and
- * ignores computers that are no nodes. It may be called during a system call. */
+/* events_heard says whether a kind has a listener, to which event_tell would pass it. */
 bool events_heard(const struct octo_world *world, enum event_kind kind, bool before);
-void event_tell(struct octo_world *world, const struct node_event *event);
 
 /* ---- search.c: the policies in a run --------------------------------------------------------- */
 

@@ -1,7 +1,7 @@
 /* This turns the timed lines of a plan into faults, and faults into such lines. */
 #include "sim/engine/registry.h"
 #include "sim/decisions/table.h"
-#include "sim/programs/state.h"
+#include "sim/programs/faults/faults.h"
 
 #define NO_KIND OCTO_FAULT_COUNT
 
@@ -123,8 +123,7 @@ const char *line_inject(struct octo_world *world, const struct octo_plan_line *l
 
 void lines_moved(struct octo_world *world)
 {
-    if (run_of(world)->clients.driver.planned && run_of(world)->phases.current == PHASE_WORK)
-        driver_wake(world);
+    KIND_CALL(moved, world);
 }
 
 /* The node and the downtime follow from the line's random bits. */

@@ -1,22 +1,11 @@
 /* This applies the faults of deployed networks, for the injector. The streams of the world have
  * their effects (sim/world/middlebox.c). */
 #include "sim/faults/exempt.h"
-#include "sim/programs/state.h"
+#include "sim/programs/faults/faults.h"
 #include "sim/world/network.h"
 #include "sim/world/socket.h"
 
 #include <inttypes.h>
-
-uint8_t network_actor(uint32_t computer)
-{
-    return (uint8_t)(computer <= LINUX_CLIENT ? computer
-                                              : OCTO_ACTOR_CLIENT + computer - FIRST_CLIENT);
-}
-
-uint32_t network_computer(uint8_t actor)
-{
-    return actor < OCTO_ACTOR_CLIENT ? actor : FIRST_CLIENT + actor - OCTO_ACTOR_CLIENT;
-}
 
 static uint32_t source_of(const struct fault *fault)
 {
@@ -38,8 +27,7 @@ static struct socket_link link_of(const struct fault *fault)
 
 const char *network_obstacle(const struct octo_world *world, const struct fault *fault)
 {
-    if (octo_max_u64(source_of(fault), peer_of(fault)) >
-        LINUX_CLIENT + run_of(world)->clients.count)
+    if (octo_max_u64(source_of(fault), peer_of(fault)) > LINUX_CLIENT + run_of(world)->client_count)
         return "the scenario lacks the client";
     if (fault->network.kind == PROGRAMS_ADDRESS_CHANGE)
         return fault->node == 0                 ? "only a node changes its address"
@@ -54,7 +42,7 @@ const char *network_obstacle(const struct octo_world *world, const struct fault 
 static void effect_count(struct octo_world *world, enum programs_fault kind, uint32_t computer)
 {
     cluster_count(world, kind);
-    run_of(world)->phases.census.closed = true;
+    census_close(world);
     world->hash =
         record_chain(world->hash, RECORD_FAULT | (uint64_t)computer << 32 | kind, world->now);
 }

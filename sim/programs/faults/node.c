@@ -1,11 +1,11 @@
 /* This leads a node through its states (node.h). */
 #include "sim/programs/faults/avoid.h"
-#include "sim/programs/phases/supervisor.h"
+#include "sim/programs/faults/faults.h"
 #include "sim/scenario/quirks.h"
 
 #define NODE_STOP_NS     (10 * OCTO_SECOND) /* from SIGTERM to SIGKILL */
 #define EXCUSED_NS       (500 * OCTO_MS)    /* after a disk error or a text of `excused-exits` */
-#define REOPEN_NS        (10 * OCTO_MS)     /* for a store that has ended by itself */
+#define REOPEN_NS        (10 * OCTO_MS)     /* for an adapter that has ended by itself */
 #define BACK_OFF_NS      (100 * OCTO_MS)    /* A supervisor doubles this at each restart, */
 #define BACK_OFF_MOST_NS (5 * OCTO_SECOND)
 #define STABLE_NS        (10 * OCTO_SECOND) /* unless the command has run for this long. */
@@ -17,11 +17,11 @@ static bool directory_prepare(struct octo_world *world, octo_node_id id)
 {
     struct programs_run *const run = run_of(world);
 
-    if (run->phases.current == PHASE_SETUP)
+    if (run->phase == PHASE_SETUP)
         world->swarm.faults_from_ns = world->swarm.faults_to_ns;
     linux_wipe(run->model, id); /* A step may have interrupted an earlier attempt. */
     avoid_disk_watch(world, id);
-    if (node_has(world, id, PROGRAMS_SETUP_ONCE) && !setup_load(world, id))
+    if (node_has(world, id, PROGRAMS_SETUP_ONCE) && !image_load(world, id))
         return false;
     if (!node_has(world, id, PROGRAMS_SETUP)) {
         node_of(world, id)->set_up = true;
@@ -44,11 +44,10 @@ static void first_line_trace(const struct octo_world *world)
         else
             text_add(&roles, "%s:%u", role->name, role->count);
     }
-    text_request(
-        world, 0, "programs", "nodes=%u clients=%u file-system=%s%s", world->options.node_count,
-        programs_have_clients(run->programs) ? (uint32_t)programs_value(world, PROGRAMS_CLIENTS)
-                                             : 1,
-        run->file_system, roles.text);
+    text_request(world, 0, "programs", "nodes=%u clients=%u file-system=%s%s",
+                 world->options.node_count,
+                 run->kind->has_clients ? (uint32_t)programs_value(world, PROGRAMS_CLIENTS) : 1,
+                 run->file_system, roles.text);
 }
 
 static void command_begin(struct octo_world *world, octo_node_id id, enum node_state state)
@@ -72,11 +71,11 @@ static void command_begin(struct octo_world *world, octo_node_id id, enum node_s
         (void)operations_refuse(world, "the host lacks memory or open files for 'check-on-copy'");
     if (state != NODE_FINISHED && state != NODE_WAITING)
         command_start(world, id, commands[state]);
-    if (state == NODE_RUNNING && drives_store(world))
-        store_started(world);
-    if (state == NODE_RUNNING)
+    if (state == NODE_RUNNING) {
+        KIND_CALL(node_started, world);
         event_tell(world, &(struct node_event){.kind = EVENT_START, .node = id});
-    if (run_of(world)->phases.current == PHASE_SETUP)
+    }
+    if (run_of(world)->phase == PHASE_SETUP)
         work_begin_maybe(world);
 }
 
@@ -98,10 +97,7 @@ void node_start(struct octo_world *world, octo_node_id id)
         first_line_trace(world);
     world->hosts[id].ready_seen = true;
     output_trace(world, id, "boot", "incarnation=%u", world->hosts[id].incarnation);
-    /* A node that has lost its power resets no connection, so its clients would wait out their
-     * timeout. Seeds with many faults have no time for that. */
-    if (node->set_up && run_of(world)->policies.many_losses && generates(world))
-        driver_give_up(world, id, node->power_lost_at);
+    KIND_CALL(node_boots, world, id);
     if (node->moves)
         network_move(world, id);
     node->computer = COMPUTER_ON;
@@ -137,12 +133,11 @@ void node_stop(struct octo_world *world, octo_node_id id, bool power_loss)
     if (power_loss || node->computer == COMPUTER_FAILING) {
         linux_unplug(run_of(world)->model, id);
         node->computer = COMPUTER_OFF;
-        node->power_lost_at = world->now;
+        run_of(world)->computers[id].power_lost_at = world->now;
     }
     processes_end(world, id);
     operations_holder_ended(world, id);
-    if (drives_store(world))
-        store_ended(world);
+    KIND_CALL(node_ended, world);
     if (node->computer == COMPUTER_OFF)
         linux_power_off(run_of(world)->model, id);
 }
@@ -208,8 +203,15 @@ void node_unplug(struct octo_world *world, octo_node_id id)
     end_inject(world, id, OCTO_FAULT_POWER_LOSS, 1);
 }
 
+void node_finish(struct octo_world *world, octo_node_id id)
+{
+    linux_kill(run_of(world)->model, id);
+    node_of(world, id)->state = NODE_FINISHED;
+}
+
 void node_check_last(struct octo_world *world, octo_node_id id)
 {
+    run_of(world)->cluster->last_check = true;
     if (world->options.tuning.kinds[OCTO_FAULT_POWER_LOSS] == OCTO_SIM_KIND_ON &&
         host_may_crash(world, id)) {
         node_unplug(world, id);
@@ -277,7 +279,7 @@ void nodes_look(struct octo_world *world)
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         struct node *const node = node_of(world, id);
-        if (run->phases.services_up) /* A step has held it back during the start. */
+        if (run->cluster->services_up) /* A step has held it back during the start. */
             node_proceed(world, id);
         /* A node cannot stop while it is paused. */
         if (host_is_paused(world, id) &&
@@ -311,7 +313,7 @@ static void setup_ended(struct octo_world *world, octo_node_id id)
 {
     node_of(world, id)->set_up = true;
     if (run_of(world)->programs->makes_images) {
-        setup_save(world, id);
+        image_save(world, id);
         return;
     }
     linux_sync(run_of(world)->model, id);
@@ -324,7 +326,7 @@ static void check_ended(struct octo_world *world, octo_node_id id)
     check_passed(world, PROGRAMS_CHECKED_NODE);
     run_of(world)->computers[id].command = PROGRAMS_NODE;
     node_of(world, id)->state = NODE_FINISHED;
-    if (!run_of(world)->phases.last_check || has(world, PROGRAMS_CHECK) ||
+    if (!run_of(world)->cluster->last_check || has(world, PROGRAMS_CHECK) ||
         health_is_demanded(world))
         command_begin(world, id, NODE_RUNNING);
 }
@@ -382,7 +384,7 @@ void node_command_ended(struct octo_world *world, octo_node_id id)
     } else if (node->excuse == EXIT_IN_CLOSE) {
         node_stopped(world, id, REOPEN_NS, "it has closed the store");
     } else if (node->excuse == EXIT_DISK_ERROR || node->excuse == EXIT_ROTTEN_DISK) {
-        node_stopped(world, id, drives_store(world) ? REOPEN_NS : EXCUSED_NS,
+        node_stopped(world, id, command_answers(world, PROGRAMS_NODE) ? REOPEN_NS : EXCUSED_NS,
                      "it has ended after a disk error");
     } else {
         supervisor_restart(world, id);

@@ -45,12 +45,11 @@ enum exit_context {
 struct node {
     enum node_computer computer;
     enum node_state state;
-    octo_time_ns down_until;    /* DOWN: faults keep it so until then, */
-    octo_time_ns waits_until;   /* and its supervisor until then. */
-    octo_time_ns stop_by;       /* STOPPING: it is killed then. */
-    octo_time_ns down_ns;       /* STOPPING or FAILING: it will be down for this long. */
-    octo_time_ns leaves_until;  /* An action takes it out of service. 0: none has tried. */
-    octo_time_ns power_lost_at; /* most recently */
+    octo_time_ns down_until;   /* DOWN: faults keep it so until then, */
+    octo_time_ns waits_until;  /* and its supervisor until then. */
+    octo_time_ns stop_by;      /* STOPPING: it is killed then. */
+    octo_time_ns down_ns;      /* STOPPING or FAILING: it will be down for this long. */
+    octo_time_ns leaves_until; /* An action takes it out of service. 0: none has tried. */
 
     bool set_up;    /* Its disk has been through `setup`, or needs none. */
     bool joins;     /* It has got that disk after the start of the run. */
@@ -96,6 +95,8 @@ void node_unplug(struct octo_world *world, octo_node_id id);
 
 /* node_check_last ends a node that works alone, for its last `check-node`. */
 void node_check_last(struct octo_world *world, octo_node_id id);
+/* node_finish ends the processes of a node for good, because its command has passed. */
+void node_finish(struct octo_world *world, octo_node_id id);
 /* node_command_ended follows node_exited in an item. */
 void node_command_ended(struct octo_world *world, octo_node_id id);
 

@@ -121,8 +121,9 @@ struct policies {
     octo_time_ns long_ns;                 /* The first outage adds this to the run, */
     octo_time_ns idle_ns;                 /* including this idle period before it. */
     struct intent intents[SLOT_COUNT];
-    uint32_t turn;     /* This counts the crashes for `crash-target: turn`. */
-    bool rolling_back; /* The operator has begun a rollback. */
+    octo_time_ns wakes[SLOT_COUNT]; /* search.c has queued items for the intents of these times. */
+    uint32_t turn;                  /* This counts the crashes for `crash-target: turn`. */
+    bool rolling_back;              /* The operator has begun a rollback. */
 
     octo_node_id server; /* This node has answered the latest operation that succeeded. */
     struct watched_node {

@@ -1,5 +1,5 @@
 /* This replaces what a node runs or has: its release, its disk, or the node itself by a spare. */
-#include "sim/programs/state.h"
+#include "sim/programs/faults/faults.h"
 #include "sim/scenario/quirks.h"
 
 /* ---- Releases -------------------------------------------------------------------------------- */
@@ -15,7 +15,7 @@ void release_change(struct octo_world *world, octo_node_id id, bool upgrades, oc
                  1 + upgrades);
     if (!world->hosts[id].up)
         return;
-    run->cluster.rolling = id;
+    run->cluster->rolling = id;
     harms_add(world, id, HARM_STOP, world->now);
     node_terminate(world, id, down);
 }
@@ -31,7 +31,7 @@ static bool has_settled(const struct octo_world *world, octo_node_id id)
 
 void release_roll(struct octo_world *world, uint32_t nodes, bool upgrades)
 {
-    struct cluster_run *const own = &run_of(world)->cluster;
+    struct cluster_run *const own = run_of(world)->cluster;
     const uint32_t later = nodes & (nodes - 1);
 
     own->to_upgrade = (own->to_upgrade & ~nodes) | (upgrades ? later : 0);
@@ -46,7 +46,7 @@ void release_roll(struct octo_world *world, uint32_t nodes, bool upgrades)
 
 void release_look(struct octo_world *world)
 {
-    struct cluster_run *const own = &run_of(world)->cluster;
+    struct cluster_run *const own = run_of(world)->cluster;
 
     if (own->rolling != 0 && has_settled(world, own->rolling))
         own->rolling = 0;
@@ -74,7 +74,7 @@ bool release_may_change(const struct octo_world *world, octo_node_id id)
 /* The simulator cannot see when a node has caught up, so it counts for the rest of the run. */
 bool erase_allowed(const struct octo_world *world, uint32_t nodes)
 {
-    const uint32_t erased = run_of(world)->cluster.erased | nodes;
+    const uint32_t erased = run_of(world)->cluster->erased | nodes;
     bool allowed = true;
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
@@ -94,7 +94,7 @@ void node_erase(struct octo_world *world, octo_node_id id, octo_time_ns down)
 {
     struct programs_run *const run = run_of(world);
 
-    run->cluster.erased |= 1u << id;
+    run->cluster->erased |= 1u << id;
     harms_add(world, id, HARM_STOP, world->now);
     if (world->hosts[id].up)
         node_stopped(world, id, down, "it is killed, and its disk is replaced by an empty one");

@@ -1,6 +1,6 @@
 /* This shows a run to the policies, and takes what they propose to the injector. */
 #include "sim/decisions/table.h"
-#include "sim/programs/state.h"
+#include "sim/programs/faults/faults.h"
 
 static void view_take(const struct octo_world *world, struct run_view *view)
 {
@@ -9,10 +9,11 @@ static void view_take(const struct octo_world *world, struct run_view *view)
     *view = (struct run_view){
         .world = world,
         .scenario = &run->programs->cluster,
-        .cluster = &run->cluster,
-        .serves = run->phases.current == PHASE_WORK,
+        .cluster = run->cluster,
+        .serves = run->phase == PHASE_WORK,
         .serving = programs_serving(&world->options) & roles_in_service(world),
-        .timeout_ns = generates(world) ? programs_value(world, PROGRAMS_TIMEOUT) : 0,
+        .timeout_ns =
+            kind_of_run(world)->drives_clients ? programs_value(world, PROGRAMS_TIMEOUT) : 0,
         .exposed = clients_exposed(world)};
     for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
         view->on[kind] = world->swarm.on[kind] && !fault_is_used_up(world, kind);
@@ -28,7 +29,7 @@ static void view_take(const struct octo_world *world, struct run_view *view)
     }
     for (uint32_t i = 0; i < view->scenario->action_count; i++)
         view->action_targets[i] = action_targets(world, i, 0, true);
-    for (uint32_t i = 0; i < run->clients.count; i++)
+    for (uint32_t i = 0; i < run->client_count; i++)
         view->clients |= (uint64_t)client_can_suffer(world, i) << i;
 }
 
@@ -38,10 +39,10 @@ static void wake_queue(struct octo_world *world)
     struct programs_run *const run = run_of(world);
 
     for (uint32_t slot = 0; slot < SLOT_COUNT; slot++) {
-        const octo_time_ns at = run->policies.intents[slot].at_ns;
-        if (at != 0 && at != run->wakes[slot])
+        const octo_time_ns at = run->policies->intents[slot].at_ns;
+        if (at != 0 && at != run->policies->wakes[slot])
             world_at(world, at, OCTO_ITEM_SCHEDULE, 0, WHAT_AIMED);
-        run->wakes[slot] = at;
+        run->policies->wakes[slot] = at;
     }
 }
 
@@ -60,9 +61,9 @@ static void window_missed(struct octo_world *world, uint32_t family)
 
 static void operations_aim(struct octo_world *world)
 {
-    if (run_of(world)->policies.episode.clients > 0)
-        load_aim(world);
-    run_of(world)->policies.episode.wanted_count = 0;
+    if (run_of(world)->policies->episode.clients > 0)
+        KIND_CALL(aim, world);
+    run_of(world)->policies->episode.wanted_count = 0;
 }
 
 static void wake(struct octo_world *world, uint32_t slot)
@@ -72,7 +73,7 @@ static void wake(struct octo_world *world, uint32_t slot)
     bool majority = false, applied = false;
 
     view_take(world, &view);
-    policies_wake(&run_of(world)->policies, &view, slot, &proposals);
+    policies_wake(run_of(world)->policies, &view, slot, &proposals);
     for (uint32_t i = 0; i < proposals.count && !world->over; i++) {
         const struct fault *const fault = &proposals.faults[i];
         const char *const obstacle = fault->action == OCTO_SIM_DAMAGE ? damage_draw(world, fault)
@@ -103,19 +104,19 @@ static void window_begin(struct octo_world *world, uint32_t number)
     if (world_faults_off(world))
         return;
     view_take(world, &view);
-    policies_window(&run_of(world)->policies, &view);
+    policies_window(run_of(world)->policies, &view);
     for (uint32_t family = 0; family < TARGET_FAMILIES; family++) {
-        if (run_of(world)->policies.intents[family].at_ns == 0)
+        if (run_of(world)->policies->intents[family].at_ns == 0)
             window_missed(world, family);
     }
     if (view.serves)
-        places_await(&run_of(world)->policies, world);
+        places_await(run_of(world)->policies, world);
 }
 
 /* The world has decided this at time 0, for the first directory entries (crash_format_begin). */
 static void early_loss_inject(struct octo_world *world, octo_node_id id)
 {
-    if (world->hosts[id].up && !world_faults_off(world) && !store_is_spared(world))
+    if (world->hosts[id].up && !world_faults_off(world) && !node_status(world, id).is_spared)
         (void)fault_inject(world, &(struct fault){.origin = FROM_DECISION,
                                                   .action = OCTO_SIM_POWER_LOSS,
                                                   .kind = OCTO_FAULT_POWER_LOSS,
@@ -139,7 +140,7 @@ static void item_handle(struct octo_world *world, const struct octo_item *item)
     } else {
         schedule_timed_inject(world);
         for (uint32_t slot = 0; slot < SLOT_COUNT; slot++) {
-            if (run_of(world)->policies.intents[slot].at_ns == world->now && world->now != 0)
+            if (run_of(world)->policies->intents[slot].at_ns == world->now && world->now != 0)
                 wake(world, slot);
         }
     }
@@ -151,7 +152,7 @@ static void item_handle(struct octo_world *world, const struct octo_item *item)
  */
 static bool kind_is_forced(const struct octo_world *world, enum octo_fault kind, uint32_t actor)
 {
-    const struct intent *const armed = &run_of(world)->policies.armed;
+    const struct intent *const armed = &run_of(world)->policies->armed;
 
     if (world->now < armed->at_ns && armed->kind == kind && armed->node == actor)
         return true;
@@ -163,7 +164,7 @@ static bool kind_is_forced(const struct octo_world *world, enum octo_fault kind,
 /* The world injects small faults by itself, and many of them. Only the first few can get a tie. */
 static void fault_counted(struct octo_world *world, enum octo_fault kind, uint32_t actor)
 {
-    struct policies *const policies = &run_of(world)->policies;
+    struct policies *const policies = run_of(world)->policies;
     const uint32_t nodes = world->options.node_count;
 
     if (policies->armed.kind == kind)
@@ -186,18 +187,18 @@ void search_tick(struct octo_world *world, uint64_t tick)
     line_terminate(world, tick);
     if (world_faults_off(world) || world->start.shared)
         return;
-    windows_tick(&run_of(world)->policies, world, tick);
-    if (run_of(world)->phases.current == PHASE_WORK) {
-        places_await(&run_of(world)->policies, world);
+    windows_tick(run_of(world)->policies, world, tick);
+    if (run_of(world)->phase == PHASE_WORK) {
+        places_await(run_of(world)->policies, world);
         conditions_tick(world, tick);
-        episodes_tick(&run_of(world)->policies, world);
+        episodes_tick(run_of(world)->policies, world);
     }
     wake_queue(world);
 }
 
 void search_listen(struct octo_world *world, const struct node_event *event)
 {
-    struct policies *const policies = &run_of(world)->policies;
+    struct policies *const policies = run_of(world)->policies;
 
     if (!event->before)
         moments_listen(policies, world, event);
@@ -209,7 +210,7 @@ void search_listen(struct octo_world *world, const struct node_event *event)
 
 void search_sent(struct octo_world *world, octo_node_id id, uint32_t receiver)
 {
-    struct policies *const policies = &run_of(world)->policies;
+    struct policies *const policies = run_of(world)->policies;
 
     aims_sent(policies, id);
     if (policies->episode.count == 0 || receiver > LINUX_CLIENT)
@@ -220,8 +221,8 @@ void search_sent(struct octo_world *world, octo_node_id id, uint32_t receiver)
 
 void search_answered(struct octo_world *world, const struct episode_answer *answer)
 {
-    episode_answered(&run_of(world)->policies, world, answer);
-    if (run_of(world)->policies.episode.wanted_count > 0)
+    episode_answered(run_of(world)->policies, world, answer);
+    if (run_of(world)->policies->episode.wanted_count > 0)
         operations_aim(world);
     wake_queue(world);
 }
@@ -230,55 +231,61 @@ void search_follow(struct octo_world *world, const struct fault *fault)
 {
     struct run_view view;
 
-    if (!run_of(world)->policies.aims || world->over)
+    if (!run_of(world)->policies->aims || world->over)
         return;
     view_take(world, &view);
-    policies_follow(&run_of(world)->policies, &view, fault);
+    policies_follow(run_of(world)->policies, &view, fault);
     wake_queue(world);
 }
 
 void search_action_ended(struct octo_world *world, octo_node_id id)
 {
-    ties_reach(&run_of(world)->policies, world, id, TIE_END);
+    ties_reach(run_of(world)->policies, world, id, TIE_END);
     wake_queue(world);
+}
+
+static bool has_had_enough(struct node_status status, uint64_t faults)
+{
+    return status.is_spared || (status.faults_limit != 0 && faults >= status.faults_limit);
 }
 
 uint32_t search_guide(struct fs_volume *volume, uint32_t detail, const char *path, uint32_t ppm)
 {
     if (fault_is_used_up(volume->world, OCTO_FAULT_CRASH_AT_IO) ||
-        store_has_had_enough(volume->world, volume->world->faults[OCTO_FAULT_CRASH_AT_IO]))
+        has_had_enough(node_status(volume->world, volume->host->id),
+                       volume->world->faults[OCTO_FAULT_CRASH_AT_IO]))
         return 0;
-    volume->tears = run_of(volume->world)->policies.tears;
-    return moment_on_disk(&run_of(volume->world)->policies, volume, detail, path, ppm);
+    volume->tears = run_of(volume->world)->policies->tears;
+    return moment_on_disk(run_of(volume->world)->policies, volume, detail, path, ppm);
 }
 
 /* Other programs get kills after their moments. */
 uint32_t search_error_guide(struct fs_volume *volume, struct fs_site *site)
 {
     struct octo_world *const world = volume->world;
-    struct policies *const policies = &run_of(world)->policies;
+    struct policies *const policies = run_of(world)->policies;
 
     for (enum io_fault fault = 0; fault < IO_FAULTS; fault++) {
         if (fault_is_used_up(world, io_fault_kind(fault)) ||
             (fault == IO_KILL &&
-             (!tests_storage(world) || !host_may_crash(world, volume->host->id) ||
+             (!kind_of_run(world)->tests_storage || !host_may_crash(world, volume->host->id) ||
               run_of(world)->avoid != NULL)))
             site->faults &= ~(1u << fault);
     }
     /* An opening has a limit of its own. */
-    const bool opens = store_opens(world);
-    const uint64_t errors = opens ? 0 : policies->error_count - policies->opening_errors;
-    return site->faults != 0 && policies->error_ppm != 0 && !store_has_had_enough(world, errors)
-               ? moment_of_error(policies, volume, site, opens)
+    const struct node_status status = node_status(world, volume->host->id);
+    const uint64_t errors = status.opens ? 0 : policies->error_count - policies->opening_errors;
+    return site->faults != 0 && policies->error_ppm != 0 && !has_had_enough(status, errors)
+               ? moment_of_error(policies, volume, site, status.opens)
                : 0;
 }
 
 void search_io_fault(struct octo_world *world, octo_node_id id, bool kills)
 {
-    struct policies *const policies = &run_of(world)->policies;
+    struct policies *const policies = run_of(world)->policies;
 
-    moment_of_error_struck(policies, store_opens(world));
-    if (kills || !tests_storage(world) || policies->error_ppm == 0)
+    moment_of_error_struck(policies, node_status(world, id).opens);
+    if (kills || !kind_of_run(world)->tests_storage || policies->error_ppm == 0)
         return;
     ties_error(policies, world, id);
     wake_queue(world);
@@ -316,9 +323,10 @@ void search_observe(const struct octo_world *world, struct observations *out)
     }
     if (at_io && world->options.tuning.rates_ppm[OCTO_FAULT_CRASH_AT_IO] != 0)
         part_off(out, "aimed power losses", "there is a rate for", "crash-at-io");
-    if (families != 0 && generates(world) && programs_value(world, PROGRAMS_AVAILABILITY) != 0)
+    if (families != 0 && kind_of_run(world)->drives_clients &&
+        programs_value(world, PROGRAMS_AVAILABILITY) != 0)
         part_off(out, "aimed operations", "their waits would count for", "availability");
-    if (families != 0 && !run_of(world)->policies.aims && !drives_store(world))
+    if (families != 0 && !run_of(world)->policies->aims && has(world, PROGRAMS_CHECK_NODE))
         part_off(out, "outages and moments", "no client, and", "check-node");
     for (enum target_family family = 0; family < TARGET_DISK; family++) {
         if ((families >> family & 1) != 0 && outage_obstacle(world, family) != NULL)

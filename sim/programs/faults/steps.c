@@ -1,6 +1,6 @@
 /* This turns the steps of a scenario into faults, at their times or when their triggers fire. */
 #include "sim/decisions/table.h"
-#include "sim/programs/state.h"
+#include "sim/programs/faults/faults.h"
 #include "sim/scenario/quirks.h"
 
 #include <inttypes.h>
@@ -48,7 +48,8 @@ uint64_t steps_ahead(const struct octo_world *world, enum octo_fault kind)
 
     for (uint32_t i = 0; i < world->options.tuning.step_count; i++) {
         const uint32_t whom = step_of(world, i)->whom & ~STEP_OF_ENGINE;
-        if (run_of(world)->steps[i].state != STEP_DONE && kind_of(step_of(world, i)) == kind)
+        if (run_of(world)->cluster->steps[i].state != STEP_DONE &&
+            kind_of(step_of(world, i)) == kind)
             count += (whom & OCTO_SIM_ALL) != 0 ? world->options.node_count : host_count(whom);
     }
     return count;
@@ -61,7 +62,7 @@ void steps_listen(struct octo_world *world, const struct node_event *event, uint
 {
     for (uint32_t i = 0; i < world->options.tuning.step_count; i++) {
         const struct trigger *const trigger = &details_of(world, i)->trigger;
-        struct step_run *const own = &run_of(world)->steps[i];
+        struct step_run *const own = &run_of(world)->cluster->steps[i];
         if (own->state != STEP_AWAITED || !trigger_fires(trigger, event, rank, &own->matches))
             continue;
         own->state = STEP_DUE;
@@ -91,7 +92,7 @@ static void step_warn(struct octo_world *world, uint32_t number, const char *why
 static octo_time_ns end_of(const struct octo_world *world, uint32_t number)
 {
     const struct octo_sim_step *const step = step_of(world, number);
-    const octo_time_ns due = run_of(world)->steps[number].due;
+    const octo_time_ns due = run_of(world)->cluster->steps[number].due;
 
     if (step->until != 0)
         return due + step->until - step->at;
@@ -126,7 +127,7 @@ static const char *targets_find(struct octo_world *world, uint32_t number, uint1
                                 uint16_t *from)
 {
     struct octo_sim_step step = *step_of(world, number);
-    const octo_node_id it = run_of(world)->steps[number].it;
+    const octo_node_id it = run_of(world)->cluster->steps[number].it;
 
     step.whom |= (step.whom & STEP_IT) != 0 ? OCTO_SIM_NODE(it) : 0;
     step.from |= (step.from & STEP_IT) != 0 ? OCTO_SIM_NODE(it) : 0;
@@ -157,7 +158,7 @@ static bool step_decide(struct octo_world *world, uint32_t number, uint32_t whom
     plan_describe(world, VALUE_HOW, step->action - 1u);
     plan_describe(world, VALUE_NODES, whom != 0 ? whom : VALUE_ABSENT);
     plan_describe(world, VALUE_FOR, step->until != 0 ? step->until - step->at : VALUE_ABSENT);
-    line_aim_record(run_of(world)->steps[number].aim);
+    line_aim_record(run_of(world)->cluster->steps[number].aim);
     return true;
 }
 
@@ -172,7 +173,7 @@ static bool ends_something(const struct octo_world *world, uint32_t number, uint
         if (starts ? !world->hosts[id].up || world->hosts[id].held : world->steps.cuts[id] != 0)
             harmed |= 1u << id | (starts ? 0 : world->steps.cuts[id]);
     }
-    for (uint32_t i = 0; i < run_of(world)->clients.count; i++) {
+    for (uint32_t i = 0; i < run_of(world)->client_count; i++) {
         if (client_is_harmed(world, i) &&
             (all || (details_of(world, number)->clients >> i & 1) != 0))
             return true;
@@ -208,7 +209,7 @@ static void step_begin(struct octo_world *world, uint32_t number, uint16_t whom,
     steps_hold(world, number, whom, from);
     holds_trace(world, number);
     clients_hold(world, number);
-    for (uint32_t i = 0; i < run_of(world)->clients.count && !ends; i++) {
+    for (uint32_t i = 0; i < run_of(world)->client_count && !ends; i++) {
         struct fault fault = fault_of(world, number, 0);
         fault.client = i + 1;
         fault.kind = OCTO_FAULT_COUNT;
@@ -239,7 +240,7 @@ static void step_end(struct octo_world *world, uint32_t number)
 
     steps_hold(world, number, 0, 0);
     holds_trace(world, number);
-    run_of(world)->cluster.held[number] = (struct held_clients){0, 0};
+    run_of(world)->cluster->held[number] = (struct held_clients){0, 0};
     client_faults_look(world);
     for (uint32_t rest = stopped & ~(uint32_t)world->steps.affected[OCTO_SIM_STOP]; rest != 0;
          rest &= rest - 1)
@@ -257,7 +258,7 @@ static bool pause_waits(const struct octo_world *world, uint32_t number, uint32_
 static void step_try(struct octo_world *world, uint32_t number)
 {
     const struct octo_sim_step *const step = step_of(world, number);
-    struct step_run *const own = &run_of(world)->steps[number];
+    struct step_run *const own = &run_of(world)->cluster->steps[number];
     const octo_time_ns latest = step->until != 0 ? end_of(world, number) : own->due + STEP_WAIT_NS;
     uint16_t whom = 0, from = 0;
 
@@ -285,7 +286,8 @@ void step_item(struct octo_world *world, const struct octo_item *item)
     if (item->token == STEP_BEGINS && !is_timed(world, number))
         return;
     if (item->token == STEP_BEGINS)
-        run_of(world)->steps[number] = (struct step_run){.state = STEP_DUE, .due = world->now};
+        run_of(world)->cluster->steps[number] =
+            (struct step_run){.state = STEP_DUE, .due = world->now};
     if (item->token == STEP_ENDS)
         step_end(world, number);
     else if (!world_healed(world))
@@ -296,7 +298,7 @@ void step_item(struct octo_world *world, const struct octo_item *item)
 void steps_judge(struct octo_world *world)
 {
     for (uint32_t i = 0; i < world->options.tuning.step_count && !world->over; i++) {
-        const struct step_run *const own = &run_of(world)->steps[i];
+        const struct step_run *const own = &run_of(world)->cluster->steps[i];
         if (step_of(world, i)->action == OCTO_SIM_DAMAGE && is_timed(world, i) &&
             own->obstacle != NULL && own->obstacle != NO_TARGET)
             world_break(world, OCTO_PROPERTY_NON_VACUOUS,
@@ -315,7 +317,7 @@ void steps_judge(struct octo_world *world)
 void steps_observe(const struct octo_world *world, struct observations *out)
 {
     for (uint32_t i = 0; i < world->options.tuning.step_count && !plan_calm(world); i++) {
-        if (run_of(world)->steps[i].state == STEP_AWAITED && !is_timed(world, i))
+        if (run_of(world)->cluster->steps[i].state == STEP_AWAITED && !is_timed(world, i))
             observations_add(out, OBSERVED_MISSED_TRIGGER, details_of(world, i)->name, 1);
     }
 }

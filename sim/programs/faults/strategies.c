@@ -1,6 +1,6 @@
 /* This gives each seed its strategy (docs/programs/search.md). Independent draws would leave some
  * of them out for dozens of seeds, so consecutive seeds take them in turn. */
-#include "sim/programs/state.h"
+#include "sim/programs/faults/faults.h"
 #include "sim/scenario/quirks.h"
 
 #define OVERTIME_NS   (30 * OCTO_SECOND)
@@ -60,7 +60,7 @@ uint32_t strategy_place(const struct octo_world *world)
 
 static bool can_have_outage(const struct octo_world *world, enum target_family family)
 {
-    return outage_possible(&run_of(world)->policies, world, family);
+    return outage_possible(run_of(world)->policies, world, family);
 }
 
 static bool time_may_grow(const struct octo_world *world)
@@ -86,7 +86,7 @@ static void kinds_ensure(struct octo_world *world, const struct strategy *strate
                                      : kinds[strategy->family];
 
     if (world->options.faults != OCTO_SIM_FAULTS_SWARM ||
-        (lone && !run_of(world)->policies.alone_has_outage) ||
+        (lone && !run_of(world)->policies->alone_has_outage) ||
         !programs_start_is_shared(&world->options))
         return;
     if (!can_have_outage(world, strategy->family) && tuning->kinds[kind] == OCTO_SIM_KIND_DRAWN)
@@ -129,13 +129,13 @@ static bool load_is_disturbed(const struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
     bool disturbed =
-        world->options.tuning.step_count > 0 || run->cluster.ppm[PROGRAMS_UPGRADE] != 0;
+        world->options.tuning.step_count > 0 || run->cluster->ppm[PROGRAMS_UPGRADE] != 0;
 
     for (uint32_t i = 0; i < PROGRAMS_ACTIONS_MAX; i++)
-        disturbed |= run->cluster.actions[i].ppm != 0;
+        disturbed |= run->cluster->actions[i].ppm != 0;
     for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
         disturbed |= world->swarm.on[kind] && family_of(kind) < TARGET_DISK;
-    return disturbed && generates(world) && run->clients.count > 1 &&
+    return disturbed && kind_of_run(world)->drives_clients && run->client_count > 1 &&
            programs_value(world, PROGRAMS_AVAILABILITY) == 0;
 }
 
@@ -149,7 +149,7 @@ static void long_outage_draw(struct octo_world *world, const struct strategy *ro
     const bool is_cluster = host_count(programs_serving(&world->options)) > 1;
     const uint64_t group = programs_start_group(world->options.seed);
     const bool all_is_down =
-        run->policies.strategy.family == TARGET_CRASH && world->options.node_count == 1;
+        run->policies->strategy.family == TARGET_CRASH && world->options.node_count == 1;
     const octo_time_ns usual = all_is_down ? DOWN_MOST_NS : LONG_MOST_NS;
     const octo_time_ns most =
         run->programs->long_outage_ns != 0 ? run->programs->long_outage_ns : usual;
@@ -158,21 +158,21 @@ static void long_outage_draw(struct octo_world *world, const struct strategy *ro
     if (!run->programs->has_long_outages || !time_may_grow(world) || row->family == TARGET_PAUSE ||
         (is_cluster && group % 2 != crashes))
         return;
-    run->policies.idle_ns = (is_cluster ? group / 2 : group) % 2 != crashes ? IDLE_NS : 0;
-    run->policies.long_ns = run->policies.idle_ns + least +
-                            octo_range(swarm_bits(world, ITEM_LONG_OUTAGE, 0), most - least + 1);
+    run->policies->idle_ns = (is_cluster ? group / 2 : group) % 2 != crashes ? IDLE_NS : 0;
+    run->policies->long_ns = run->policies->idle_ns + least +
+                             octo_range(swarm_bits(world, ITEM_LONG_OUTAGE, 0), most - least + 1);
 }
 
 static void errors_draw(struct octo_world *world)
 {
-    struct policies *const policies = &run_of(world)->policies;
+    struct policies *const policies = run_of(world)->policies;
 
     if (has_quirk(&world->options, QUIRK_ERRORS_ARE_NOT_AIMED))
         return;
     policies->error_selection = swarm_bits(world, ITEM_ERRORS, 0);
     policies->error_ppm =
         (150000 + (uint32_t)octo_range(octo_mix(policies->error_selection), 450000)) /
-        (tests_storage(world) ? 1 : SERVER_ERRORS);
+        (kind_of_run(world)->tests_storage ? 1 : SERVER_ERRORS);
 }
 
 /* Says whether episodes aim operations too. If the mix leaves the kinds to the seed, they then get
@@ -184,13 +184,13 @@ static bool episodes_suit(const struct octo_world *world, uint32_t extras)
     return (extras & (ALWAYS | EPISODES | (programs_vary_conditions(options) ? VARIED : 0))) != 0 &&
            !has_quirk(options, QUIRK_CLUSTERS_HAVE_NO_EPISODES) &&
            programs_have_episodes(options) && programs_start_is_shared(options) &&
-           run_of(world)->clients.count > 1 &&
+           run_of(world)->client_count > 1 &&
            (options->faults == OCTO_SIM_FAULTS_SWARM || load_is_disturbed(world));
 }
 
 static void episodes_draw(struct octo_world *world, uint32_t extras)
 {
-    struct policies *const policies = &run_of(world)->policies;
+    struct policies *const policies = run_of(world)->policies;
 
     policies->strategy = (struct strategy){.outages = OUTAGES_EPISODES};
     conditions_draw(world);
@@ -202,19 +202,19 @@ static void episodes_draw(struct octo_world *world, uint32_t extras)
 
 octo_time_ns strategy_draw(struct octo_world *world)
 {
-    struct policies *const policies = &run_of(world)->policies;
+    struct policies *const policies = run_of(world)->policies;
     struct strategy *const strategy = &policies->strategy;
     const uint32_t place = strategy_place(world);
     const uint32_t extras =
         !has_quirk(&world->options, QUIRK_STRATEGIES_HAVE_NO_EXTRAS) ? STRATEGIES[place].extras : 0;
 
     policies->decider = world;
-    policies->aims = programs_aim(&world->options) && !tests_storage(world);
+    policies->aims = programs_aim(&world->options) && !kind_of_run(world)->tests_storage;
     if (!programs_aim(&world->options) || world->start.shared)
         return 0;
     *strategy = STRATEGIES[place].strategy;
     policies->alone_has_outage = strategy->outages == OUTAGES_LATE &&
-                                 programs_have_clients(run_of(world)->programs) &&
+                                 kind_of_run(world)->has_clients &&
                                  !has_quirk(&world->options, QUIRK_LONE_NODES_HAVE_NO_OUTAGES);
     errors_draw(world);
     const bool always = (extras & ALWAYS) != 0 && policies->aims && world->options.node_count > 1;
@@ -234,7 +234,7 @@ octo_time_ns strategy_draw(struct octo_world *world)
         strategy->outages = OUTAGES_EPISODES;
     policies->tie_ppm = (extras & TIES) != 0 ? TIE_PPM : 0;
     policies->disks_rest = (extras & LOAD) != 0 && load_is_disturbed(world);
-    policies->tears = (chains || drives_store(world)) && (extras & TEARS) != 0 &&
+    policies->tears = (chains || kind_of_run(world)->tears_writes) && (extras & TEARS) != 0 &&
                       world->swarm.on[OCTO_FAULT_CRASH_AT_IO];
     policies->many_losses = strategy->moments == MOMENTS_MANY || policies->tears;
     if (strategy->moments != MOMENTS_NONE) {
@@ -255,7 +255,7 @@ octo_time_ns strategy_draw(struct octo_world *world)
  * Nothing notices that a single node is down, and its moments come from its work. */
 void strategy_rates(struct octo_world *world)
 {
-    const struct policies *const policies = &run_of(world)->policies;
+    const struct policies *const policies = run_of(world)->policies;
     struct octo_swarm *const swarm = &world->swarm;
 
     if (!policies->aims)

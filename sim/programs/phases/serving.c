@@ -1,7 +1,7 @@
 /* With `workload`, `ready` or an ordered start, the times of a scenario count from when the cluster
  * serves. This waits for the services, then for `setup-cluster`, and then for `ready` or a first
  * operation. Then it moves the faults and the steps there. */
-#include "sim/programs/phases/supervisor.h"
+#include "sim/programs/phases/phases.h"
 
 #include <inttypes.h>
 
@@ -30,8 +30,8 @@ static bool awaits_setup(const struct programs_run *run)
 
 bool serving_awaited(const struct octo_world *world)
 {
-    return generates(world) || run_of(world)->programs->texts[PROGRAMS_READY] != NULL ||
-           supervisor_orders(world);
+    return kind_of_run(world)->drives_clients ||
+           run_of(world)->programs->texts[PROGRAMS_READY] != NULL || supervisor_orders(world);
 }
 
 static bool early_faults_drawn(struct octo_world *world)
@@ -58,14 +58,14 @@ void serving_configure(struct octo_world *world)
     struct programs_run *const run = run_of(world);
     struct octo_swarm *const swarm = &world->swarm;
 
-    run->phases.faults_from_ns = swarm->faults_from_ns;
-    run->phases.faults_to_ns = swarm->faults_to_ns;
+    run->phases->faults_from_ns = swarm->faults_from_ns;
+    run->phases->faults_to_ns = swarm->faults_to_ns;
     if (!serving_awaited(world))
         return;
     if (world->options.faults != OCTO_SIM_FAULTS_NONE && !disks_may_fail(world) &&
         !tuning_has(&world->options.tuning, OCTO_TUNE_FAULTS_FROM) && !awaits_setup(run) &&
         !programs_start_is_calm(run->programs) && early_faults_drawn(world))
-        run->phases.early_ns = octo_min_u64(EARLY_NS, swarm->faults_to_ns);
+        run->phases->early_ns = octo_min_u64(EARLY_NS, swarm->faults_to_ns);
     /* A window has to begin among the faults, wherever they come to lie. */
     swarm->window_ns = octo_min_u64(swarm->window_ns, swarm->faults_to_ns - swarm->faults_from_ns);
     swarm->origin_ns = OCTO_NEVER;
@@ -74,8 +74,8 @@ void serving_configure(struct octo_world *world)
 
 bool serving_is_prepared(const struct octo_world *world)
 {
-    return run_of(world)->phases.services_up &&
-           (run_of(world)->phases.cluster_set_up || !has(world, PROGRAMS_SETUP_CLUSTER));
+    return run_of(world)->cluster->services_up &&
+           (run_of(world)->phases->cluster_set_up || !has(world, PROGRAMS_SETUP_CLUSTER));
 }
 
 /* Begins what follows the services or `setup-cluster`. */
@@ -83,19 +83,20 @@ static void stage_begin(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
 
-    run->phases.awaited_since = octo_max_u64(run->phases.awaited_since, world->now);
+    run->phases->awaited_since = octo_max_u64(run->phases->awaited_since, world->now);
     if (!serving_is_prepared(world)) {
         command_start(world, FIRST_CLIENT, PROGRAMS_SETUP_CLUSTER);
     } else if (awaits_setup(run)) {
-        if (!generates(world)) /* Often it is a client that finds the system ready. */
-            clients_start(world);
+        if (!kind_of_run(world)
+                 ->drives_clients) /* Often it is a client that finds the system ready. */
+            KIND_CALL(clients_start, world);
     } else if (has(world, PROGRAMS_READY)) {
         command_start(world, FIRST_CLIENT, PROGRAMS_READY);
-    } else if (generates(world)) {
-        driver_wake(world);
+    } else if (kind_of_run(world)->drives_clients) {
+        KIND_CALL(wake, world);
     } else {
         serving_begin(world);
-        clients_start(world);
+        KIND_CALL(clients_start, world);
     }
 }
 
@@ -104,11 +105,11 @@ void serving_await(struct octo_world *world)
     struct programs_run *const run = run_of(world);
 
     phase_begin(world, PHASE_STARTING);
-    run->phases.awaited_since = world->now + run->phases.early_ns;
-    faults_between(world, run->phases.early_ns != 0 ? world->now : FAR_NS,
-                   run->phases.early_ns != 0 ? world->now + run->phases.early_ns : FAR_NS);
-    run->phases.services_up = !supervisor_orders(world);
-    if (run->phases.services_up)
+    run->phases->awaited_since = world->now + run->phases->early_ns;
+    faults_between(world, run->phases->early_ns != 0 ? world->now : FAR_NS,
+                   run->phases->early_ns != 0 ? world->now + run->phases->early_ns : FAR_NS);
+    supervisor_begin(world);
+    if (run->cluster->services_up)
         stage_begin(world);
 }
 
@@ -116,7 +117,7 @@ void serving_begin(struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
 
-    octo_assert(run->phases.current == PHASE_STARTING);
+    octo_assert(run->phase == PHASE_STARTING);
     text_request(world, 0, "serves", "the cluster serves");
     /* Few entry points sync what their first start has written. */
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
@@ -126,9 +127,9 @@ void serving_begin(struct octo_world *world)
     }
     phase_begin(world, PHASE_WORK);
     world->swarm.origin_ns = world->now;
-    world->swarm.faults_end_ns = world->now + run->phases.time_ns;
-    faults_between(world, world->now + run->phases.faults_from_ns,
-                   world->now + run->phases.faults_to_ns);
+    world->swarm.faults_end_ns = world->now + run->time_ns;
+    faults_between(world, world->now + run->phases->faults_from_ns,
+                   world->now + run->phases->faults_to_ns);
     steps_begin(world);
     event_tell(world, &(struct node_event){.kind = EVENT_SERVING,
                                            .node = run->leader != 0 ? run->leader : 1});
@@ -138,8 +139,8 @@ void serving_begin(struct octo_world *world)
  * nothing about the cluster. Partitions and pauses can outlast the time in which faults begin. */
 static bool ready_began_in_faults(const struct programs_run *run)
 {
-    return run->phases.early_ns != 0 && run->computers[FIRST_CLIENT].started <
-                                            run->phases.since + run->phases.early_ns + EARLY_NS;
+    return run->phases->early_ns != 0 && run->computers[FIRST_CLIENT].started <
+                                             run->phase_since + run->phases->early_ns + EARLY_NS;
 }
 
 void serving_ready_exited(struct octo_world *world, const struct linux_exit *exit)
@@ -147,11 +148,11 @@ void serving_ready_exited(struct octo_world *world, const struct linux_exit *exi
     struct programs_run *const run = run_of(world);
     char why[COMPLAINT_BYTES];
 
-    run->phases.ready = exit->status == 0;
-    if (run->phases.ready)
+    run->phases->ready = exit->status == 0;
+    if (run->phases->ready)
         return;
     if (ready_began_in_faults(run))
-        run->phases.awaited_since = octo_max_u64(run->phases.awaited_since, world->now);
+        run->phases->awaited_since = octo_max_u64(run->phases->awaited_since, world->now);
     exit_describe(world, exit,
                   serving_is_prepared(world) ? "the command 'ready'"
                                              : "the command 'setup-cluster'",
@@ -163,14 +164,14 @@ void serving_ready_ended(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
 
-    if (!run->phases.ready || run->phases.current != PHASE_STARTING)
+    if (!run->phases->ready || run->phase != PHASE_STARTING)
         return;
     if (serving_is_prepared(world)) {
         serving_begin(world);
-        clients_start(world);
+        KIND_CALL(clients_start, world);
     } else {
-        run->phases.cluster_set_up = true;
-        run->phases.ready = false;
+        run->phases->cluster_set_up = true;
+        run->phases->ready = false;
         stage_begin(world);
     }
 }
@@ -187,11 +188,11 @@ static const char *stage_text(const struct octo_world *world)
 
 static void serving_fail(struct octo_world *world)
 {
-    const uint64_t seconds = (world->now - run_of(world)->phases.since) / (uint64_t)OCTO_SECOND;
+    const uint64_t seconds = (world->now - run_of(world)->phase_since) / (uint64_t)OCTO_SECOND;
     char why[OCTO_WHY_BYTES] = "the cluster does not serve; ", complaint[COMPLAINT_BYTES];
     const size_t used = strlen(why);
 
-    if (run_of(world)->phases.services_up)
+    if (run_of(world)->cluster->services_up)
         (void)snprintf(why + used, sizeof why - used, "%s within %" PRIu64 " s", stage_text(world),
                        seconds);
     else
@@ -209,26 +210,26 @@ void serving_look(struct octo_world *world)
     struct programs_run *const run = run_of(world);
     const bool prepared = serving_is_prepared(world);
     const bool asks = !prepared || (has(world, PROGRAMS_READY) && !awaits_setup(run));
-    const octo_time_ns lasted = world->now - run->phases.since;
+    const octo_time_ns lasted = world->now - run->phase_since;
     const octo_time_ns limit = octo_max_u64(START_NS, programs_value(world, PROGRAMS_RECOVERY));
-    const bool overdue = world->now >= run->phases.awaited_since + limit;
+    const bool overdue = world->now >= run->phases->awaited_since + limit;
 
-    if (run->judgement.sdk.set_up && !asks) {
+    if (run->judgement->sdk.set_up && !asks) {
         serving_begin(world);
-        if (generates(world))
-            driver_wake(world);
+        KIND_CALL(wake, world);
     } else if (overdue && asks && linux_runs(run->model, FIRST_CLIENT) &&
                ready_began_in_faults(run)) {
-        run->phases.awaited_since = world->now;
+        run->phases->awaited_since = world->now;
         linux_kill(run->model, FIRST_CLIENT);
         command_start(world, FIRST_CLIENT, PROGRAMS_READY);
-    } else if (overdue || (!run->phases.services_up && supervisor_gives_up(world))) {
+    } else if (overdue || (!run->cluster->services_up && supervisor_gives_up(world))) {
         serving_fail(world);
-    } else if (!run->phases.services_up) {
-        supervisor_look(world);
-        if (run->phases.services_up)
+    } else if (!run->cluster->services_up) {
+        if (supervisor_look(world))
+            run->phases->awaited_since = world->now;
+        if (run->cluster->services_up)
             stage_begin(world);
-    } else if (asks && !linux_runs(run->model, FIRST_CLIENT) && !run->phases.ready &&
+    } else if (asks && !linux_runs(run->model, FIRST_CLIENT) && !run->phases->ready &&
                world->now >= run->computers[FIRST_CLIENT].started + READY_PAUSE_NS + lasted / 8) {
         command_start(world, FIRST_CLIENT, prepared ? PROGRAMS_READY : PROGRAMS_SETUP_CLUSTER);
     }

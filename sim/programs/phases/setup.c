@@ -6,7 +6,7 @@
  * with a header and then the image of each node. */
 #include "sim/base/child.h"
 #include "sim/plan.h"
-#include "sim/programs/state.h"
+#include "sim/programs/phases/phases.h"
 #include "sim/programs/tracer/storage.h"
 
 #include <errno.h>
@@ -15,8 +15,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#define IMAGE_BYTES (1ull << 36)
-#define REGIONS     (1ull << 22) /* All of them fit into 62 bits. */
+#define REGIONS (1ull << 22) /* With their images, all of them fit into 62 bits. */
 
 struct header {
     uint64_t owner; /* the combination that has claimed the region; 0: none */
@@ -26,15 +25,10 @@ struct header {
     uint64_t inputs_size; /* The lines of programs->cache->inputs follow. */
 };
 
-static uint64_t offset_of(const struct octo_world *world, octo_node_id id)
-{
-    return (run_of(world)->programs->cache->region * (OCTO_SIM_NODES_MAX + 1) + id) * IMAGE_BYTES;
-}
-
 /* The clues follow the inputs, and in a trial the last lines of each program follow those. */
 static uint64_t clues_offset(const struct octo_world *world, const struct header *header)
 {
-    return offset_of(world, 0) + sizeof *header + header->inputs_size;
+    return image_offset(world, 0) + sizeof *header + header->inputs_size;
 }
 
 uint64_t setup_combination(const struct octo_world *world)
@@ -46,30 +40,12 @@ uint64_t setup_combination(const struct octo_world *world)
     return hash | 1ull << 63;
 }
 
-static void host_lacks(struct octo_world *world)
-{
-    world->engine->checks->undecided(
-        world, "the host lacks processes, memory or open files for the command 'setup-once'");
-}
-
 bool setup_prepare(struct programs_cache *cache)
 {
     return (cache->images = storage_create()) >= 0;
 }
 
 /* ---- Making the images ----------------------------------------------------------------------- */
-
-void setup_save(struct octo_world *world, octo_node_id id)
-{
-    const struct programs_run *const run = run_of(world);
-    bool all = true;
-
-    if (!linux_image_save(run->model, id, run->programs->cache->images, offset_of(world, id)))
-        host_lacks(world);
-    for (octo_node_id other = 1; other <= world->options.node_count; other++)
-        all &= run->nodes[other].set_up;
-    world->over |= all;
-}
 
 static void texts_for_images(char *texts[PROGRAMS_TEXT_COUNT])
 {
@@ -118,17 +94,17 @@ static void images_make(const struct octo_world *asker)
     octo_world_run(world, UINT64_MAX);
     (void)assertions_judge(world);
     octo_world_destroy(world);
-    const struct header header = {setup_combination(asker), true, run_of(world)->judgement.verdict,
+    const struct header header = {setup_combination(asker), true, run_of(world)->judgement->verdict,
                                   run_of(world)->reached.assertions,
                                   programs->cache->inputs != NULL ? strlen(programs->cache->inputs)
                                                                   : 0};
-    const uint64_t at = offset_of(world, 0);
+    const uint64_t at = image_offset(world, 0);
     const uint64_t clues_at = clues_offset(world, &header);
-    (void)storage_write(programs->cache->images, clues_at, &run_of(world)->clues,
+    (void)storage_write(programs->cache->images, clues_at, run_of(world)->clues,
                         sizeof(struct clues));
     if (programs->is_trial)
         (void)storage_write(programs->cache->images, clues_at + sizeof(struct clues),
-                            run_of(world)->trial.tails, trial_bytes(&options));
+                            run_of(world)->clients->trial.tails, trial_bytes(&options));
     if (storage_write(programs->cache->images, at + sizeof header, programs->cache->inputs,
                       header.inputs_size) == (int64_t)header.inputs_size)
         (void)storage_write(programs->cache->images, at, &header, sizeof header);
@@ -136,7 +112,7 @@ static void images_make(const struct octo_world *asker)
 
 static bool header_read(const struct octo_world *world, struct header *header)
 {
-    return storage_read(run_of(world)->programs->cache->images, offset_of(world, 0), header,
+    return storage_read(run_of(world)->programs->cache->images, image_offset(world, 0), header,
                         sizeof *header) == (int64_t)sizeof *header &&
            header->written;
 }
@@ -144,7 +120,7 @@ static bool header_read(const struct octo_world *world, struct header *header)
 static void region_lock(const struct octo_world *world)
 {
     const struct flock lock = {
-        .l_type = F_WRLCK, .l_start = (off_t)offset_of(world, 0), .l_len = 1};
+        .l_type = F_WRLCK, .l_start = (off_t)image_offset(world, 0), .l_len = 1};
 
     while (fcntl(run_of(world)->programs->cache->images, F_SETLKW, &lock) != 0 && errno == EINTR) {
     }
@@ -171,9 +147,9 @@ static bool inputs_take(const struct octo_world *world, const struct header *hea
 {
     const struct programs *const programs = run_of(world)->programs;
     char *const lines = calloc(1, header->inputs_size + 1), *rest = lines;
-    const bool read =
-        lines != NULL && storage_read(programs->cache->images, offset_of(world, 0) + sizeof *header,
-                                      lines, header->inputs_size) == (int64_t)header->inputs_size;
+    const bool read = lines != NULL &&
+                      storage_read(programs->cache->images, image_offset(world, 0) + sizeof *header,
+                                   lines, header->inputs_size) == (int64_t)header->inputs_size;
 
     for (const char *line; read && (line = strsep(&rest, "\n"))[0] != '\0';)
         programs_add_line(&programs->cache->inputs, line);
@@ -186,10 +162,10 @@ static void explanation_take(struct octo_world *world, const struct header *head
     struct programs_run *const run = run_of(world);
     const uint64_t at = clues_offset(world, header);
 
-    (void)storage_read(run->programs->cache->images, at, &run->clues, sizeof run->clues);
+    (void)storage_read(run->programs->cache->images, at, run->clues, sizeof *run->clues);
     if (run->programs->is_trial)
-        (void)storage_read(run->programs->cache->images, at + sizeof run->clues, run->trial.tails,
-                           trial_bytes(&world->options));
+        (void)storage_read(run->programs->cache->images, at + sizeof *run->clues,
+                           run->clients->trial.tails, trial_bytes(&world->options));
 }
 
 void setup_begin(struct octo_world *world)
@@ -206,23 +182,12 @@ void setup_begin(struct octo_world *world)
             break;
     }
     if (!header_read(world, &header) || !inputs_take(world, &header)) {
-        host_lacks(world);
+        image_refuse(world);
         return;
     }
     run_of(world)->reached.assertions = header.assertions;
     if (header.verdict.property != OCTO_PROPERTY_NONE || header.verdict.undecided) {
         explanation_take(world, &header);
-        header.verdict.event = 0;
-        run_of(world)->judgement.verdict = header.verdict;
-        world->over = true;
+        verdict_adopt(world, &header.verdict);
     }
-}
-
-bool setup_load(struct octo_world *world, octo_node_id id)
-{
-    const struct programs_run *const run = run_of(world);
-
-    if (!linux_image_load(run->model, id, run->programs->cache->images, offset_of(world, id)))
-        host_lacks(world);
-    return !world->over;
 }

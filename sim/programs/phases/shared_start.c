@@ -2,7 +2,7 @@
  * finds the end of that shared start, and lets the run's own seed take over there.
  *
  * Nothing here depends on whether a checkpoint is made at that moment. */
-#include "sim/programs/state.h"
+#include "sim/programs/phases/phases.h"
 #include "sim/workload/clients.h"
 
 /* The end waits for a moment at which the processes can be copied, but not for long. */
@@ -25,8 +25,8 @@ static octo_time_ns first_step(const struct octo_world *world)
  * as the cluster serves. */
 static octo_time_ns end_due(const struct octo_world *world)
 {
-    const bool works = programs_have_clients(run_of(world)->programs)
-                           ? !generates(world) && world->clients->acked > 0
+    const bool works = kind_of_run(world)->has_clients
+                           ? !kind_of_run(world)->generates_operations && world->clients->acked > 0
                            : serving_awaited(world);
     const octo_time_ns faults = octo_min_u64(world->swarm.faults_from_ns, first_step(world));
 
@@ -41,8 +41,8 @@ static void end_at(struct octo_world *world, octo_time_ns time, uint64_t put_off
 
 void start_look(struct octo_world *world)
 {
-    if (!world->start.shared || run_of(world)->phases.current < PHASE_WORK ||
-        run_of(world)->phases.start_is_late)
+    if (!world->start.shared || run_of(world)->phase < PHASE_WORK ||
+        run_of(world)->phases->start_is_late)
         return;
     const octo_time_ns due = end_due(world);
     if (due < world->start.ends_ns)
@@ -54,20 +54,20 @@ static void own_draw(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
     const struct octo_swarm shared = world->swarm;
+    octo_time_ns added_ns = 0;
 
     linux_reseed(run->model);
     if (!world->quiet) {
         world->swarm = (struct octo_swarm){.founders = 0};
         programs_draw(world);
-        const octo_time_ns overtime = run->phases.time_ns - programs_value(world, PROGRAMS_TIME);
+        const octo_time_ns overtime = run->time_ns - programs_value(world, PROGRAMS_TIME);
         world->swarm.origin_ns = shared.origin_ns;
         world->swarm.faults_from_ns = shared.faults_from_ns;
         world->swarm.faults_to_ns = shared.faults_to_ns + overtime;
         world->swarm.faults_end_ns = shared.faults_end_ns + overtime;
-        run->clients.driver.generator.settings.time_ns += overtime - run->policies.long_ns;
+        added_ns = overtime - run->policies->long_ns;
     }
-    if (generates(world))
-        generator_redraw(&run->clients.driver.generator, world);
+    KIND_CALL(redraw, world, added_ns);
 }
 
 void start_item(struct octo_world *world, const struct octo_item *item)
@@ -76,9 +76,9 @@ void start_item(struct octo_world *world, const struct octo_item *item)
 
     if (!world->start.shared || world->now != world->start.ends_ns)
         return;
-    run->phases.start_is_late =
+    run->phases->start_is_late =
         item->token < PUT_OFFS_MAX && linux_copy_obstacle(run->model) != NULL;
-    if (run->phases.start_is_late)
+    if (run->phases->start_is_late)
         end_at(world, world->now + PUT_OFF_NS, item->token + 1);
     else
         world_start_end(world, own_draw);

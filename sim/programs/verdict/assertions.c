@@ -1,6 +1,6 @@
 /* This makes properties of the assertions that programs print, or write with Antithesis's SDKs. */
 #include "sim/programs/logs/sdk_lines.h"
-#include "sim/programs/state.h"
+#include "sim/programs/verdict/verdict.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -86,7 +86,7 @@ static void violation_report(const struct writer *writer, const struct sdk_recor
         *to++ = *at;
     }
     *to = '\0';
-    if (record->kind == SDK_ALWAYS && run->judgement.verdict.property == OCTO_PROPERTY_NONE)
+    if (record->kind == SDK_ALWAYS && run->judgement->verdict.property == OCTO_PROPERTY_NONE)
         run->reached.assertions.first_false = assertion_hash(record->name);
     output_trace(writer->world, writer->computer, "cites", "output");
     world_break(writer->world, OCTO_PROPERTY_ALWAYS, "%s; %s %s%s", name,
@@ -101,12 +101,12 @@ static void client_credit(const struct writer *writer)
 {
     struct programs_run *const run = run_of(writer->world);
 
-    if (run->judgement.history.event_count > 0)
+    if (run->judgement->history.event_count > 0)
         return;
-    run->phases.census.asserted = true;
+    run->census->asserted = true;
     run->computers[writer->computer].served = true;
-    if (writer->world->quiet && run->phases.recovered_at == 0)
-        run->phases.recovered_at = writer->world->now;
+    if (writer->world->quiet && run->census->recovered_at == 0)
+        run->census->recovered_at = writer->world->now;
 }
 
 static void assertion_take(const struct writer *writer, const struct sdk_record *record)
@@ -145,9 +145,9 @@ static void setup_take(const struct writer *writer)
     struct programs_run *const run = run_of(world);
     bool faults = false;
 
-    if (run->judgement.sdk.set_up)
+    if (run->judgement->sdk.set_up)
         return;
-    run->judgement.sdk.set_up = true;
+    run->judgement->sdk.set_up = true;
     output_trace(world, writer->computer, "assert", "setup");
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
         faults |= world->faults[fault] > 0 && fault != OCTO_FAULT_CLOCK_OFFSET &&
@@ -193,7 +193,7 @@ static void record_count(void *context, const struct sdk_record *record)
 void assertions_line(struct octo_world *world, uint32_t computer, const char *text, size_t size,
                      bool ended)
 {
-    struct sdk_state *const sdk = &run_of(world)->judgement.sdk;
+    struct sdk_state *const sdk = &run_of(world)->judgement->sdk;
     struct sdk_piece *const piece = &sdk->pieces[computer];
     struct writer writer = {world, computer};
     const uint32_t incarnation = run_of(world)->computers[computer].incarnation;
@@ -229,7 +229,7 @@ void assertions_line(struct octo_world *world, uint32_t computer, const char *te
 
 bool assertions_judge(struct octo_world *world)
 {
-    const char *const unreadable = run_of(world)->judgement.sdk.unreadable;
+    const char *const unreadable = run_of(world)->judgement->sdk.unreadable;
 
     if (unreadable[0] != '\0')
         world->engine->checks->undecided(world, unreadable);
@@ -239,5 +239,5 @@ bool assertions_judge(struct octo_world *world)
 void assertions_end(struct octo_world *world)
 {
     for (uint32_t i = 0; i < LINUX_COMPUTERS; i++)
-        piece_drop(&run_of(world)->judgement.sdk.pieces[i]);
+        piece_drop(&run_of(world)->judgement->sdk.pieces[i]);
 }

@@ -1,7 +1,7 @@
 /* A test that has never worked is no finding. This turns the clues of such a run into its cause and
  * a remedy. Programs try much in vain without harm, so a file or a name counts only if the command
  * that wanted it has ended. */
-#include "sim/programs/phases/supervisor.h"
+#include "sim/programs/verdict/verdict.h"
 
 #include <ctype.h>
 #include <limits.h>
@@ -371,7 +371,7 @@ static bool end_blame(struct suspect *suspect)
         return say(&suspect->cause, "%s ended without an answer", suspect->name) &&
                say(&suspect->remedy,
                    "read operations from standard input until it ends, and answer each");
-    return run_of(suspect->world)->clues.culprit == suspect->computer &&
+    return run_of(suspect->world)->clues->culprit == suspect->computer &&
            !service_of(suspect->world, suspect->computer)->stated &&
            say(&suspect->cause, "the command 'node' on %s ended by itself", suspect->name) &&
            say(&suspect->remedy, "keep the server running in the foreground, and move a "
@@ -387,7 +387,7 @@ static bool cause_find(const struct octo_world *world, bool is_last_resort, stru
         connection_blame, name_blame, file_blame,   program_blame,  version_blame,
         read_only_blame,  bind_blame, answer_blame, variable_blame, end_blame};
     const struct programs_run *const run = run_of(world);
-    const uint32_t clients = run->clients.count;
+    const uint32_t clients = run->client_count;
 
     for (size_t i = 0; i < sizeof blames / sizeof blames[0]; i++) {
         for (uint32_t at = 0; at < clients + world->options.node_count; at++) {
@@ -397,22 +397,11 @@ static bool cause_find(const struct octo_world *world, bool is_last_resort, stru
                                         .exit = clues_next(world, CLUE_EXITS, computer, NULL),
                                         .is_last_resort = is_last_resort};
             (void)computer_name(run_of(world), computer, suspect->name);
-            if ((run->clues.culprit == 0 || run->clues.culprit == computer) && blames[i](suspect))
+            if ((run->clues->culprit == 0 || run->clues->culprit == computer) && blames[i](suspect))
                 return true;
         }
     }
     return false;
-}
-
-/* Clocks differ from the start of a run. */
-static bool has_had_faults(const struct octo_world *world)
-{
-    bool had = false;
-
-    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
-        had |= world->faults[fault] > 0 && fault != OCTO_FAULT_CLOCK_OFFSET &&
-               fault != OCTO_FAULT_CLOCK_DRIFT;
-    return had;
 }
 
 /* Without operations, or if a check fails, a run may have found a bug without any success. After a
@@ -420,13 +409,13 @@ static bool has_had_faults(const struct octo_world *world)
 void start_explain(const struct octo_world *world, FILE *out)
 {
     const struct programs_run *const run = run_of(world);
-    const enum octo_property property = run->judgement.verdict.property;
-    const bool operates = programs_have_clients(run->programs) || drives_store(world);
+    const enum octo_property property = run->judgement->verdict.property;
+    const bool operates = run->kind->has_clients || run->kind->generates_operations;
     const bool stalls = property == OCTO_PROPERTY_LIVENESS || property == OCTO_PROPERTY_NON_VACUOUS;
     const bool faulted = has_had_faults(world);
     const bool is_certain =
-        !faulted && (operates || run->phases.current <= PHASE_STARTING) &&
-        (stalls || property == OCTO_PROPERTY_CRASH || run->judgement.verdict.undecided);
+        !faulted && (operates || run->phase <= PHASE_STARTING) &&
+        (stalls || property == OCTO_PROPERTY_CRASH || run->judgement->verdict.undecided);
     struct suspect suspect;
 
     if (test_has_started(world) || (faulted && !(operates && stalls)))
@@ -446,21 +435,21 @@ void start_explain(const struct octo_world *world, FILE *out)
 void notes_write(const struct octo_world *world, FILE *out)
 {
     const struct programs_run *const run = run_of(world);
-    const enum octo_property property = run->judgement.verdict.property;
+    const enum octo_property property = run->judgement->verdict.property;
     char name[SERVICE_HOST_BYTES];
 
-    if (run->clues.hasty_client != 0) {
+    if (run->clues->hasty_client != 0) {
         fprintf(out,
                 "  note      %s answered 'fail', but its connection broke or timed out after the "
                 "request was sent; that may need 'info'\n",
-                computer_name(run, run->clues.hasty_client, name));
+                computer_name(run, run->clues->hasty_client, name));
         return;
     }
     if (property != OCTO_PROPERTY_CONSISTENCY && property != OCTO_PROPERTY_LINEARIZABLE &&
         property != OCTO_PROPERTY_ALWAYS)
         return;
     FOR_CLUES (clue, world, CLUE_SYNCS_MEMORY, 0) {
-        if (node_of(world, clue->computer)->power_lost_at <= clue->first_at)
+        if (run_of(world)->computers[clue->computer].power_lost_at <= clue->first_at)
             continue;
         fprintf(out,
                 "  note      a power loss emptied %s, where %s had synced files; keep data in the "

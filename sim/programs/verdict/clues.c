@@ -1,17 +1,17 @@
-#include "sim/programs/state.h"
+#include "sim/programs/verdict/verdict.h"
 #include "sim/workload/clients.h"
 
 _Static_assert(LINUX_COMPUTERS <= UINT8_MAX, "a clue has a byte for a computer");
 
 bool test_has_started(const struct octo_world *world)
 {
-    return world->clients->acked > 0 || run_of(world)->phases.census.asserted;
+    return world->clients->acked > 0 || run_of(world)->census->asserted;
 }
 
 const struct clue *clues_next(const struct octo_world *world, uint32_t kind, uint32_t computer,
                               const struct clue *after)
 {
-    const struct clue *const kept = run_of(world)->clues.kept[kind], *found = NULL;
+    const struct clue *const kept = run_of(world)->clues->kept[kind], *found = NULL;
 
     for (const struct clue *clue = kept; clue < kept + CLUES_KEPT; clue++) {
         if (clue->order > (found != NULL ? found->order : 0) &&
@@ -26,7 +26,7 @@ const struct clue *clues_next(const struct octo_world *world, uint32_t kind, uin
 static struct clue *clue_note(struct octo_world *world, uint32_t kind, uint32_t computer,
                               const char *text)
 {
-    struct clues *const clues = &run_of(world)->clues;
+    struct clues *const clues = run_of(world)->clues;
     struct clue fresh = {.first_at = world->now, .computer = (uint8_t)computer};
     struct clue *const kept = clues->kept[kind], *clue = kept, *oldest = kept;
 
@@ -49,7 +49,7 @@ static struct clue *clue_note(struct octo_world *world, uint32_t kind, uint32_t 
 /* A program that has made the file itself does not miss it. */
 static void miss_forget(struct octo_world *world, const struct linux_clue *told)
 {
-    struct clue *const kept = run_of(world)->clues.kept[CLUE_MISSES];
+    struct clue *const kept = run_of(world)->clues->kept[CLUE_MISSES];
 
     for (struct clue *clue = kept; clue < kept + CLUES_KEPT; clue++) {
         if (clue->computer == told->computer && strcmp(clue->text, told->text) == 0)
@@ -57,16 +57,14 @@ static void miss_forget(struct octo_world *world, const struct linux_clue *told)
     }
 }
 
+/* The operations of an adapter on a node count as those of the first client. */
 static bool owes_answer(const struct programs_run *run, uint32_t computer)
 {
-    return computer <= LINUX_CLIENT ? run->clients.store.purpose != STORE_IDLE
-                                    : run->clients.driver.clients[computer - FIRST_CLIENT].busy;
+    return run->judgement->deliveries.computers[octo_max_u64(computer, FIRST_CLIENT)].pending > 0;
 }
 
 void clues_take(struct octo_world *world, const struct linux_clue *told)
 {
-    if (told->kind == CLUE_LISTENS)
-        trial_listens(world, told->computer, told->text);
     if (told->kind != CLUE_SYNCS_MEMORY && test_has_started(world))
         return;
     if (told->kind == CLUE_READS_AGAIN && !owes_answer(run_of(world), told->computer))

@@ -43,8 +43,8 @@ struct clues {
 
 /* ---- clues.c ---- */
 
-/* clues_take is the observer's `clue`. clues_line follows a line of a command that gets operations,
- * and clues_exited each exit of a process on a computer. */
+/* clues_take keeps a clue of the model. clues_line follows a line of a command that gets
+ * operations, and clues_exited each exit of a process on a computer. */
 void clues_take(struct octo_world *world, const struct linux_clue *told);
 void clues_line(struct octo_world *world, uint32_t computer, const char *text, bool errors,
                 bool is_answer);

@@ -1,6 +1,6 @@
 /* This names the end of a command that is not allowed: by its signal and the function that got it,
  * and by the line with which the program has said why. */
-#include "sim/programs/state.h"
+#include "sim/programs/verdict/verdict.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -213,7 +213,7 @@ static void crash_keep(struct programs_run *run, const struct linux_crash *crash
     const bool kept = crash->core[0] != '\0' && crash->core_error == 0;
 
     inspection_fail(crash->core, crash->core_error);
-    (void)snprintf(run->judgement.evidence, sizeof run->judgement.evidence,
+    (void)snprintf(run->judgement->evidence, sizeof run->judgement->evidence,
                    kept ? "%s  core      %s\n" : "%s", crash->stack, crash->core);
 }
 
@@ -227,7 +227,7 @@ void exit_break(struct octo_world *world, const struct linux_exit *exit,
     char how[STATUS_BYTES], why[VERDICT_REPORT_BYTES] = "";
     struct linux_lack lack;
 
-    run->clues.culprit = world->over ? run->clues.culprit : exit->computer;
+    run->clues->culprit = world->over ? run->clues->culprit : exit->computer;
     status_describe(exit, how);
     output_trace(world, exit->computer, "exit", "%s %s", who, how);
     output_trace(world, exit->computer, "cites", "output");
@@ -250,8 +250,8 @@ void exit_break(struct octo_world *world, const struct linux_exit *exit,
     if (state->last_line[0] == '\0')
         fputs("; it has printed nothing", out);
     (void)fclose(out);
-    if (run->judgement.stall[0] != '\0' && exit->computer == FIRST_CLIENT)
-        world_break(world, OCTO_PROPERTY_LIVENESS, "%s; %s %s%s", run->judgement.stall, who, how,
+    if (run->judgement->stall[0] != '\0' && exit->computer == FIRST_CLIENT)
+        world_break(world, OCTO_PROPERTY_LIVENESS, "%s; %s %s%s", run->judgement->stall, who, how,
                     why);
     else
         world_break(world, property, "%s on %s %s%s", who, name, how, why);

@@ -3,7 +3,8 @@
 #include "sim/history/finding.h"
 #include "sim/history/lost_append.h"
 #include "sim/programs/debug/debug.h"
-#include "sim/programs/state.h"
+#include "sim/programs/verdict/verdict.h"
+#include "sim/workload/generated/op_lines.h"
 #include "sim/world/survey.h"
 
 #include <inttypes.h>
@@ -33,8 +34,8 @@ static const struct history_event *event_at(const struct printed_history *histor
 static const char *operation_say(const struct programs_run *run,
                                  const struct history_source *source, char text[SHOWN_BYTES + 48])
 {
-    const struct history_event *const event = event_at(&run->judgement.history, source->answered);
-    const char *const line = run->judgement.history.text + event->at;
+    const struct history_event *const event = event_at(&run->judgement->history, source->answered);
+    const char *const line = run->judgement->history.text + event->at;
     const char *const function = strchr(strchr(line, ':') + 1, ':') + 1;
 
     (void)snprintf(text, SHOWN_BYTES + 48, "'%.*s' of %s at %" PRIu64 " ms",
@@ -48,7 +49,7 @@ static void operation_cite_as(const struct octo_world *world, const struct histo
                               const char *role)
 {
     const struct history_event *const event =
-        event_at(&run_of(world)->judgement.history, source->called);
+        event_at(&run_of(world)->judgement->history, source->called);
 
     if (run_survey != NULL && run_survey->cited != NULL)
         run_survey->cited(run_survey->context, operations_lane(event->computer) - 1, event->time);
@@ -65,7 +66,7 @@ static void operation_cite(const struct octo_world *world, const struct history_
 /* `answered` is the offset of the completion at which --until failure stops. */
 static void answer_blame(const struct octo_world *world, uint32_t answered)
 {
-    const struct printed_history *const history = &run_of(world)->judgement.history;
+    const struct printed_history *const history = &run_of(world)->judgement->history;
 
     until_blame(world, (size_t)(event_at(history, answered) - history->events) + 1);
 }
@@ -175,16 +176,16 @@ static void history_search(struct octo_world *world, const struct history *histo
             "the search for an order of the %u operations ran out of steps or memory; "
             "use more keys",
             history->count);
-    else if (run->judgement.history.keyless_read && run->judgement.history.keyed_write)
+    else if (run->judgement->history.keyless_read && run->judgement->history.keyed_write)
         (void)operations_refuse(
             world, "the history is not linearizable, but its writes seem to have keys; a "
                    "client then has to invoke each read with [KEY nil]");
-    else if (run->judgement.history.prompt > 0)
+    else if (run->judgement->history.prompt > 0)
         (void)operations_refuse(
             world,
             "the history is not linearizable, but %u operations were printed together with their "
             "completions; a client has to flush each :invoke before it sends the request",
-            run->judgement.history.prompt);
+            run->judgement->history.prompt);
     else
         violation_report(world, history, &judgement);
     history_judgement_free(&judgement);
@@ -208,7 +209,7 @@ static void operation_locate(const void *context, const struct history_source *s
                              char text[HISTORY_LOCATION_BYTES])
 {
     const struct programs_run *const run = context;
-    const struct history_event *const event = event_at(&run->judgement.history, source->called);
+    const struct history_event *const event = event_at(&run->judgement->history, source->called);
     char node[8 + LINUX_HOST_BYTES] = "";
 
     if (event->node != 0)
@@ -236,8 +237,8 @@ static void evidence_keep(struct programs_run *run, const struct history *histor
     size_t kept = octo_min_u64(size, FINDING_BYTES - sizeof cut);
     while (kept > 0 && text[kept - 1] != '\n')
         kept--;
-    memcpy(run->judgement.evidence, text, kept);
-    (void)snprintf(run->judgement.evidence + kept, sizeof run->judgement.evidence - kept, "%s",
+    memcpy(run->judgement->evidence, text, kept);
+    (void)snprintf(run->judgement->evidence + kept, sizeof run->judgement->evidence - kept, "%s",
                    kept < size ? cut : "");
     free(text);
 }
@@ -246,7 +247,7 @@ static void evidence_keep(struct programs_run *run, const struct history *histor
 static void anomaly_blame(const struct octo_world *world, const struct history *history,
                           const struct octo_ops_finding *finding)
 {
-    const struct printed_history *const printed = &run_of(world)->judgement.history;
+    const struct printed_history *const printed = &run_of(world)->judgement->history;
     uint32_t last = 0;
 
     for (uint32_t i = 0; i < finding->citation_count; i++) {
@@ -262,7 +263,7 @@ static void anomaly_blame(const struct octo_world *world, const struct history *
 static void anomaly_report(struct octo_world *world, const struct history *history,
                            const struct octo_ops_finding *finding)
 {
-    const uint32_t prompt = run_of(world)->judgement.history.prompt;
+    const uint32_t prompt = run_of(world)->judgement->history.prompt;
     char role[OCTO_CITATION_BYTES + 64];
 
     for (uint32_t i = 0; i < finding->citation_count && i < CITED_MAX; i++) {
@@ -276,13 +277,13 @@ static void anomaly_report(struct octo_world *world, const struct history *histo
         (void)snprintf(role + size, sizeof role - (size_t)size, " | %s", citation->text);
         operation_cite_as(world, &history->sources[citation->op], role);
         const struct history_event *const answer =
-            event_at(&run_of(world)->judgement.history, history->sources[citation->op].answered);
+            event_at(&run_of(world)->judgement->history, history->sources[citation->op].answered);
         if (answer->lacks_reply && strcmp(finding->anomaly, "failed-but-present") == 0)
-            run_of(world)->clues.hasty_client = answer->computer;
+            run_of(world)->clues->hasty_client = answer->computer;
     }
     check_judged(world, PROGRAMS_CHECKED_CONSISTENCY, octo_max_u64(finding->checked, 1));
     evidence_keep(run_of(world), history, finding);
-    run_of(world)->judgement.missing = finding->missing;
+    run_of(world)->judgement->missing = finding->missing;
     anomaly_blame(world, history, finding);
     world_break(
         world, OCTO_PROPERTY_CONSISTENCY, SAY_NAME("%s") "; %s%s", finding->anomaly, finding->why,
@@ -309,24 +310,24 @@ static void anomalies_search(struct octo_world *world, const struct history *his
     struct octo_ops_finding finding;
 
     history_find(history, &options, SEARCH_BYTES, &finding);
-    if (finding.excused > 0 && !run->judgement.history.counted)
+    if (finding.excused > 0 && !run->judgement->history.counted)
         observations_add(&run->reached, OBSERVED_EXCUSE, history_excuse_text(history->model),
                          finding.excused);
-    if (finding.stale_reads > 0 && !run->judgement.history.counted)
+    if (finding.stale_reads > 0 && !run->judgement->history.counted)
         observations_add(&run->reached, OBSERVED_PROBE, "stale-reads", finding.stale_reads);
-    if (finding.redelivered > 0 && !run->judgement.history.counted)
+    if (finding.redelivered > 0 && !run->judgement->history.counted)
         observations_add(&run->reached, OBSERVED_PROBE, "redeliveries", finding.redelivered);
     else if ((run->programs->functions >> FUNCTION_ABANDON & 1) != 0 &&
-             finding.verdict == OCTO_OPS_VALID && !run->judgement.history.counted)
+             finding.verdict == OCTO_OPS_VALID && !run->judgement->history.counted)
         observations_add(&run->reached, OBSERVED_MISSING_EVIDENCE, "a redelivery", 1);
-    run->judgement.history.counted = true;
+    run->judgement->history.counted = true;
     if (finding.verdict == OCTO_OPS_VIOLATED)
         anomaly_report(world, history, &finding);
     else if (finding.verdict == OCTO_OPS_VALID)
         check_judged(world, PROGRAMS_CHECKED_CONSISTENCY,
-                     run->phases.recovery.gap == HISTORY_WHOLE ? finding.checked : 0);
-    else if (run->phases.current == PHASE_DONE && !run->judgement.history.unread &&
-             run->phases.recovery.gap == HISTORY_WHOLE)
+                     run->judgement->gap == HISTORY_WHOLE ? finding.checked : 0);
+    else if (run->phase == PHASE_DONE && !run->judgement->history.unread &&
+             run->judgement->gap == HISTORY_WHOLE)
         (void)operations_refuse(world, "the history cannot be checked: %s", finding.why);
     history_finding_free(&finding);
 }
@@ -339,8 +340,8 @@ const char *operations_model(const struct octo_world *world)
 
     if (programs->workload == GENERATED_REGISTER)
         return "cas-register";
-    return has_workload(world) ? generated_kind_names[programs->workload]
-                               : programs->texts[PROGRAMS_MODEL];
+    return kind_of_run(world)->generates_operations ? generated_kind_names[programs->workload]
+                                                    : programs->texts[PROGRAMS_MODEL];
 }
 
 const char *operations_initial(const struct octo_world *world)
@@ -357,21 +358,23 @@ static bool history_read(struct octo_world *world, struct history *history)
     const struct history_options options = {
         .format = HISTORY_FORMAT_LOG,
         .model = (enum history_model)name_number(history_model_names, operations_model(world)),
-        .refusal = has_workload(world) ? HISTORY_REFUSAL_NOTHING : HISTORY_REFUSAL_SEEN,
+        .refusal = kind_of_run(world)->generates_operations ? HISTORY_REFUSAL_NOTHING
+                                                            : HISTORY_REFUSAL_SEEN,
         .initial = operations_initial(world)};
-    char *const copy = malloc(run->judgement.history.size + 1);
+    char *const copy = malloc(run->judgement->history.size + 1);
 
     octo_assert(copy != NULL);
     if (history_take(history,
-                     memcpy(copy, run->judgement.history.text, run->judgement.history.size),
-                     run->judgement.history.size) &&
+                     memcpy(copy, run->judgement->history.text, run->judgement->history.size),
+                     run->judgement->history.size) &&
         history_parse(history, &options))
         return true;
     const struct history_event *const event =
-        &run->judgement.history.events[history->error_line - 1 < run->judgement.history.event_count
-                                           ? history->error_line - 1
-                                           : 0];
-    const char *const line = strchr(run->judgement.history.text + event->at, ':');
+        &run->judgement->history
+             .events[history->error_line - 1 < run->judgement->history.event_count
+                         ? history->error_line - 1
+                         : 0];
+    const char *const line = strchr(run->judgement->history.text + event->at, ':');
     return operations_refuse(world, "the history cannot be checked: %s prints '%.*s': %s",
                              linux_name(run->model, event->computer),
                              (int)octo_min_u64(strcspn(line, "\n"), SHOWN_BYTES), line,
@@ -380,7 +383,7 @@ static bool history_read(struct octo_world *world, struct history *history)
 
 static bool is_checked(const struct octo_world *world)
 {
-    return run_of(world)->judgement.history.event_count > 0 &&
+    return run_of(world)->judgement->history.event_count > 0 &&
            (world->options.tuning.unjudged >> OCTO_PROPERTY_LINEARIZABLE & 1) == 0;
 }
 
@@ -407,7 +410,7 @@ void check_judged(struct octo_world *world, enum programs_check check, uint64_t 
     static const enum octo_property properties[] = {PROGRAMS_CHECKS(CHECK_PROPERTY)};
 #undef CHECK_PROPERTY
 
-    run_of(world)->judgement.checks |= (uint32_t)(cases > 0) << check;
+    run_of(world)->judgement->checks |= (uint32_t)(cases > 0) << check;
     property_judged(world, properties[check], cases);
 }
 

@@ -2,8 +2,9 @@
  *
  * The order of the lines is the order of the history, because one thread runs at a time. */
 #include "common/output/output.h"
+#include "sim/faults/claim.h"
 #include "sim/history/edn.h"
-#include "sim/programs/state.h"
+#include "sim/programs/verdict/verdict.h"
 #include "sim/workload/clients.h"
 #include "sim/workload/kinds.h"
 
@@ -73,7 +74,7 @@ bool operations_refuse(struct octo_world *world, const char *format, ...)
 static struct history_process *process_of(struct programs_run *run, uint32_t computer,
                                           uint64_t printed)
 {
-    struct printed_history *const history = &run->judgement.history;
+    struct printed_history *const history = &run->judgement->history;
     const uint32_t incarnation = run->computers[computer].incarnation;
 
     for (size_t i = history->process_count; i-- > 0;) {
@@ -92,7 +93,7 @@ static struct history_process *process_of(struct programs_run *run, uint32_t com
 static void event_add(struct octo_world *world, const struct history_process *process,
                       octo_node_id node, const struct printed *printed)
 {
-    struct printed_history *const history = &run_of(world)->judgement.history;
+    struct printed_history *const history = &run_of(world)->judgement->history;
     const size_t most = strlen(printed->function) + 32;
 
     history->events = grown(history->events, &history->event_capacity, history->event_count + 1,
@@ -115,7 +116,7 @@ static void event_add(struct octo_world *world, const struct history_process *pr
 static void unanswered_add(struct octo_world *world, struct history_process *process,
                            const char *function)
 {
-    process->pending = (uint32_t)run_of(world)->judgement.history.event_count + 1;
+    process->pending = (uint32_t)run_of(world)->judgement->history.event_count + 1;
     event_add(world, process, 0, &(struct printed){.type = TYPE_INVOKE, .function = function});
 }
 
@@ -189,20 +190,20 @@ static void event_credit(struct octo_world *world, const struct printed *printed
     const octo_node_id heard = service_heard(world, invocation->computer, invocation->event);
     const bool dequeues = function_is(printed, ":dequeue") || function_is(printed, ":drain");
 
-    run->judgement.history.has_final |= tail.final;
+    run->judgement->history.has_final |= tail.final;
     if (printed->type == TYPE_INVOKE) {
-        run->clients.deliveries.computers[invocation->computer].pending++;
+        run->judgement->deliveries.computers[invocation->computer].pending++;
         return;
     }
-    run->clients.deliveries.computers[invocation->computer].pending--;
-    run->judgement.history.events[run->judgement.history.event_count - 1].lacks_reply =
+    run->judgement->deliveries.computers[invocation->computer].pending--;
+    run->judgement->history.events[run->judgement->history.event_count - 1].lacks_reply =
         printed->type == TYPE_FAIL && run->computers[invocation->computer].connected &&
-        (heard == 0 || run->clues.awaits_reply[invocation->computer]);
+        (heard == 0 || run->clues->awaits_reply[invocation->computer]);
     census_note(world, &(struct census_operation){
-                           .node = generates(world) ? invocation->node : heard,
+                           .node = invocation->node != 0 ? invocation->node : heard,
                            .began = invocation->time,
                            .ok = printed->type == TYPE_OK,
-                           .writes = is_write(&run->judgement.history, printed, invocation)});
+                           .writes = is_write(&run->judgement->history, printed, invocation)});
     if (dequeues && printed->type == TYPE_OK)
         deliveries_dequeued(world);
     if (dequeues && printed->type == TYPE_INFO)
@@ -211,8 +212,8 @@ static void event_credit(struct octo_world *world, const struct printed *printed
         service_succeeded(world, invocation->computer, heard);
     else
         service_failed(world, invocation->computer, tail.error);
-    run->judgement.history.failed_cas |=
-        printed->type == TYPE_FAIL && !has_workload(world) &&
+    run->judgement->history.failed_cas |=
+        printed->type == TYPE_FAIL && !kind_of_run(world)->generates_operations &&
         (function_is(printed, ":cas") || function_is(printed, ":compare-and-set"));
 }
 
@@ -231,13 +232,13 @@ static void event_count(struct octo_world *world, const struct printed *printed,
     clients->unknown += printed->type == TYPE_INFO;
     clients->slowest = octo_max_u64(clients->slowest, world->now - invocation->time);
     if (printed->type == TYPE_OK && world->quiet && invocation->time >= world->quiet_since &&
-        run->phases.recovered_at == 0)
-        run->phases.recovered_at = world->now;
+        run->census->recovered_at == 0)
+        run->census->recovered_at = world->now;
     if (printed->type == TYPE_INVOKE)
-        run->judgement.history.invoked_event = world->events;
+        run->judgement->history.invoked_event = world->events;
     else
-        run->judgement.history.prompt +=
-            run->judgement.history.invoked_event == world->events && !has_workload(world);
+        run->judgement->history.prompt += run->judgement->history.invoked_event == world->events &&
+                                          !kind_of_run(world)->generates_operations;
     (void)snprintf(name, sizeof name, "%.*s", printed->function_size - 1, printed->function + 1);
     verdict_text_clean(name);
     kinds_note(name, printed->type == TYPE_OK);
@@ -267,6 +268,37 @@ static bool is_answer(const struct printed *printed)
             printed->function[strlen(printed->function) - 1] == ']');
 }
 
+/* Before the faults, a workload asks the nodes without a client whether they serve at all. */
+static bool is_visiting(const struct octo_world *world, octo_node_id node)
+{
+    const struct programs_run *const run = run_of(world);
+
+    return node != 0 && !run->census->closed && run->census->operated &&
+           run->client_count < host_count(programs_serving(&world->options)) &&
+           run->census->served_event[node] == 0;
+}
+
+/* For `availability`, a client waits from an invocation until one of its operations is answered. */
+static void wait_follow(struct octo_world *world, uint32_t computer, octo_node_id node,
+                        bool answered)
+{
+    const struct programs_run *const run = run_of(world);
+    const uint32_t waiter = computer - FIRST_CLIENT;
+    bool pending = false;
+
+    if (!claim_made(world) || computer < FIRST_CLIENT || run->phase != PHASE_WORK)
+        return;
+    if (answered)
+        availability_answered(world, waiter);
+    for (size_t i = 0; i < run->judgement->history.process_count; i++)
+        pending |= run->judgement->history.processes[i].computer == computer &&
+                   run->judgement->history.processes[i].incarnation ==
+                       run->computers[computer].incarnation &&
+                   run->judgement->history.processes[i].pending != 0;
+    if (pending && !availability_waits(world, waiter) && !is_visiting(world, node))
+        availability_asks(world, waiter, 0);
+}
+
 bool operations_take(struct octo_world *world, uint32_t computer, octo_node_id node,
                      const char *text)
 {
@@ -288,14 +320,14 @@ bool operations_take(struct octo_world *world, uint32_t computer, octo_node_id n
         return true;
     }
     if (invokes) {
-        process->pending = (uint32_t)run->judgement.history.event_count + 1;
-        keys_see(&run->judgement.history, &printed);
+        process->pending = (uint32_t)run->judgement->history.event_count + 1;
+        keys_see(&run->judgement->history, &printed);
     }
     event_add(world, process, node, &printed);
     if (node != 0)
         (void)snprintf(target, sizeof target, " node=n%u", node);
-    event_count(world, &printed, &run->judgement.history.events[process->pending - 1]);
-    event_credit(world, &printed, &run->judgement.history.events[process->pending - 1]);
+    event_count(world, &printed, &run->judgement->history.events[process->pending - 1]);
+    event_credit(world, &printed, &run->judgement->history.events[process->pending - 1]);
     text_request(world, computer <= LINUX_CLIENT ? computer : 0, invokes ? "request" : "  reply",
                  "client=%u sequence=%u %sprocess=%u%s | %s", operations_lane(computer),
                  process->pending, outcomes[printed.type], process->number, target,
@@ -305,14 +337,14 @@ bool operations_take(struct octo_world *world, uint32_t computer, octo_node_id n
     if (printed.type == TYPE_OK || printed.type == TYPE_INFO)
         process->holds = printed.type == TYPE_OK && strncmp(printed.function, ":acquire", 8) == 0;
     if (printed.type == TYPE_INFO) /* In Jepsen's histories, such a process does not go on. */
-        process->number = run->judgement.history.next_number++;
-    programs_client_printed(world, computer, is_answer(&printed));
+        process->number = run->judgement->history.next_number++;
+    wait_follow(world, computer, node, is_answer(&printed));
     return true;
 }
 
 void operations_holder_ended(struct octo_world *world, uint32_t computer)
 {
-    struct printed_history *const history = &run_of(world)->judgement.history;
+    struct printed_history *const history = &run_of(world)->judgement->history;
 
     for (size_t i = 0; i < history->process_count; i++) {
         struct history_process *const process = &history->processes[i];
@@ -323,9 +355,14 @@ void operations_holder_ended(struct octo_world *world, uint32_t computer)
     }
 }
 
+void operations_gap_set(struct octo_world *world, enum history_gap gap)
+{
+    run_of(world)->judgement->gap = gap;
+}
+
 void operations_mark(struct octo_world *world, uint32_t event, const char *mark)
 {
-    struct printed_history *const history = &run_of(world)->judgement.history;
+    struct printed_history *const history = &run_of(world)->judgement->history;
     struct printed printed;
     char words[32];
 
@@ -362,9 +399,10 @@ void operations_seal(struct octo_world *world)
     const char *const read = reads[run->programs->workload];
 
     deliveries_mark(world);
-    if (read == NULL || run->judgement.history.has_final || run->judgement.history.event_count == 0)
+    if (read == NULL || run->judgement->history.has_final ||
+        run->judgement->history.event_count == 0)
         return;
-    run->judgement.history.has_final = run->judgement.history.unread = true;
+    run->judgement->history.has_final = run->judgement->history.unread = true;
     unanswered_add(world, process_of(run, FIRST_CLIENT, 1), read);
 }
 
@@ -405,15 +443,16 @@ static void settings_write(const struct octo_world *world, FILE *file)
     const struct programs_run *const run = run_of(world);
     const struct programs *const programs = run->programs;
     const char *const settings[][2] = {
-        {":model :",
-         generates(world) && run->phases.census.writes ? NULL : operations_model(world)},
+        {":model :", kind_of_run(world)->drives_clients && run->census->writes
+                         ? NULL
+                         : operations_model(world)},
         {":isolation :", programs->texts[PROGRAMS_ISOLATION]},
         {":consistency :", programs->linearizable ? "linearizable" : NULL},
         {":duplicates ", programs->duplicates ? "true" : NULL},
         {":durable :", (programs->functions >> FUNCTION_SYNC & 1) != 0 ? "at-sync" : NULL},
         {":initial ", operations_initial(world)},
-        {":failed-cas :", run->judgement.history.failed_cas ? "different" : NULL},
-        {":lacks :", gaps[run->phases.recovery.gap]},
+        {":failed-cas :", run->judgement->history.failed_cas ? "different" : NULL},
+        {":lacks :", gaps[run->judgement->gap]},
     };
     bool begun = false;
 
@@ -429,8 +468,8 @@ static void settings_write(const struct octo_world *world, FILE *file)
 static void history_edn_write(struct octo_world *world, FILE *file)
 {
     operations_seal(world);
-    for (size_t i = 0; i < run_of(world)->judgement.history.event_count; i++) {
-        event_write(&run_of(world)->judgement.history, i, file);
+    for (size_t i = 0; i < run_of(world)->judgement->history.event_count; i++) {
+        event_write(&run_of(world)->judgement->history, i, file);
         if (i == 0)
             settings_write(world, file);
         fputs("}\n", file);
@@ -453,7 +492,7 @@ void operations_offer(struct octo_world *world, uint32_t computer)
 
 void operations_end(struct octo_world *world)
 {
-    struct printed_history *const history = &run_of(world)->judgement.history;
+    struct printed_history *const history = &run_of(world)->judgement->history;
     const char *const path = programs_inspection.wanted.history;
     FILE *const file = path != NULL ? command_output_open(path) : NULL;
 

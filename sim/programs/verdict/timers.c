@@ -1,5 +1,5 @@
 /* A program that Linux's own timers would rescue is not stuck for ever. */
-#include "sim/programs/state.h"
+#include "sim/programs/verdict/verdict.h"
 #include "sim/world/socket.h"
 
 #include <inttypes.h>
@@ -34,7 +34,7 @@ bool timers_are_pending(const struct octo_world *world)
 bool timers_await(struct octo_world *world, uint32_t computer)
 {
     const struct socket *const socket = rescue_of(world, computer);
-    struct phases *const phases = &run_of(world)->phases;
+    struct judgement *const judgement = run_of(world)->judgement;
 
     if (socket == NULL)
         return false;
@@ -43,7 +43,7 @@ bool timers_await(struct octo_world *world, uint32_t computer)
             undecided(world, socket, "the programs have not recovered");
         return true;
     }
-    phases->rescued_at = octo_max_u64(phases->rescued_at, socket->tcp.timer.due);
+    judgement->rescued_at = octo_max_u64(judgement->rescued_at, socket->tcp.timer.due);
     text_request(world, 0, "recover",
                  "waits for a TCP keep-alive of %s, which fires at %" PRIu64 " ms",
                  owner_name(world, socket), socket->tcp.timer.due / (uint64_t)OCTO_MS);

@@ -3,9 +3,14 @@
 #ifndef OCTO_SIM_PROGRAMS_VERDICT_VERDICT_H
 #define OCTO_SIM_PROGRAMS_VERDICT_VERDICT_H
 
-#include "sim/programs/linux/linux.h"
-#include "sim/programs/verdict/promises.h"
-#include "sim/scenario/programs.h"
+#include "sim/history/read.h"
+#include "sim/programs/kind.h"
+#include "sim/programs/logs/test_lines.h"
+#include "sim/programs/verdict/census.h"
+#include "sim/programs/verdict/clues.h"
+#include "sim/programs/verdict/deliveries.h"
+
+#define COMPLAINT_BYTES 224u
 
 /* A line that a client has printed about an operation. */
 struct history_event {
@@ -56,42 +61,76 @@ struct sdk_state {
     } pieces[LINUX_COMPUTERS];
 };
 
-/* A crash test whose command `node` may hang after a disk error. */
-struct hang {
-    enum { HANG_UNSEEN = 0, HANG_AWAITED, HANG_IN_CONTROL, HANG_JUDGED } stage;
-    octo_node_id node;
-    octo_time_ns since; /* The stage began then, */
-    uint64_t changes;   /* when the node's disk had had so many. */
-    bool control_passed;
-    char why[OCTO_WHY_BYTES];
-};
-
 struct judgement {
     struct octo_verdict verdict;
     uint32_t checks;            /* bits of enum programs_check */
     char stall[OCTO_WHY_BYTES]; /* Liveness is violated for this reason, once `check` has run. */
     struct printed_history history;
-    struct promises promises;
-    struct hang hang;
+    enum history_gap gap; /* what the final reads have left out */
+    struct deliveries deliveries;
+    struct test_reader tests;         /* of `test` or `check` */
+    char last_error[COMPLAINT_BYTES]; /* of an operation, as service_complaint returns it */
+    octo_time_ns last_error_at;
+    octo_time_ns rescued_at; /* A keep-alive that the run has waited for fires then, or 0. */
     struct sdk_state sdk;
     uint64_t missing;                       /* as in struct programs_failure */
     char evidence[PROGRAMS_EVIDENCE_BYTES]; /* lines about the operations that show an anomaly */
 };
 
-/* ---- availability.c: the first three are members of the engine's checks ---------------------- */
+/* ---- verdict.c ---- */
 
-void programs_survey(struct octo_world *world, struct octo_quorums *quorums);
-octo_time_ns programs_answer_bound(const struct octo_world *world);
-bool programs_check_waited(struct octo_world *world, octo_time_ns waited);
-/* programs_client_printed follows each line about an operation, once the history has it. */
-void programs_client_printed(struct octo_world *world, uint32_t computer, bool answered);
+/* These two are members of the engine's checks. verdict_adopt ends the run with the verdict of
+ * `setup-once`. */
+void run_violated(struct octo_world *world, enum octo_property property, const char *why);
+void run_undecided(struct octo_world *world, const char *why);
+void verdict_adopt(struct octo_world *world, const struct octo_verdict *verdict);
+/* check_passed is check_judged for a command that has passed. */
+void check_passed(struct octo_world *world, enum programs_check check);
+/* stall_note keeps a violation of liveness in `stall`, with its cause or the clients' last error.
+ * It returns false if a violation in the history, which says more, has ended the run. */
+bool stall_note(struct octo_world *world, const char *why);
+/* evidence_set replaces the indented lines that follow the verdict in a report. */
+__attribute__((format(printf, 2, 3))) void evidence_set(struct octo_world *world,
+                                                        const char *format, ...);
+/* deadlock_clause keeps the stacks of a computer's threads as evidence, and writes a clause about
+ * its deadlock, or "". last_line_clause writes one about its last line, or "". */
+const char *deadlock_clause(const struct octo_world *world, uint32_t computer,
+                            char text[OCTO_WHY_BYTES]);
+const char *last_line_clause(const struct octo_world *world, uint32_t computer,
+                             char text[OCTO_WHY_BYTES]);
 
-/* ---- hangs.c ---- */
+/* ---- tests.c: the tests that `test` or `check` runs ---- */
 
-/* hangs_look is called periodically in the healing phase, and returns true while the last check of
- * the nodes has to wait. hangs_control_exited follows each exit of the command PROGRAMS_HANGS. */
-bool hangs_look(struct octo_world *world);
-void hangs_control_exited(struct octo_world *world, const struct linux_exit *exit);
+/* tests_begin follows the start of `test`. tests_line reads a clean line, and returns true if a
+ * test begins with it. tests_break is exit_break for the command. tests_none_ran is asked when the
+ * command has passed, and returns true if it has made the run undecided. */
+void tests_begin(struct octo_world *world);
+bool tests_line(struct octo_world *world, const char *text);
+void tests_break(struct octo_world *world, const struct linux_exit *exit, const char *who);
+bool tests_none_ran(struct octo_world *world, bool may_skip);
+/* check_reach_note warns, when `check` has passed, if only idle nodes have had the faults. */
+void check_reach_note(struct octo_world *world);
+
+/* ---- participation.c: which clients and nodes take part -------------------------------------- */
+
+/* An operation of a computer has succeeded at `node`, which is 0 if it is not known. Or it has not,
+ * and `error` is one clean line that says why, or "". */
+void service_succeeded(struct octo_world *world, uint32_t computer, octo_node_id node);
+void service_failed(struct octo_world *world, uint32_t computer, const char *error);
+/* service_received follows the arrival of data. service_heard returns the node from which a
+ * computer has last got data, or 0 if that was not after the event `since`. */
+void service_received(struct octo_world *world, uint32_t computer, uint32_t sender);
+octo_node_id service_heard(const struct octo_world *world, uint32_t computer, uint64_t since);
+/* These are the observer's `refused` and `unwatched`. */
+void service_refused(struct octo_world *world, const char *what, const char *program);
+void service_unwatched(struct octo_world *world, const char *program);
+/* service_complaint returns a clause for the end of a reason, "; the last error, of c1 ...", or
+ * "". */
+const char *service_complaint(const struct octo_world *world, char text[COMPLAINT_BYTES]);
+/* printable replaces each character of a name that is not printable ASCII, and returns it. */
+const char *printable(char *name);
+/* service_fault_missed says whether the scenario asks for a kind that has not occurred. */
+bool service_fault_missed(const struct octo_world *world, enum octo_fault fault);
 
 /* ---- timers.c: a keep-alive of Linux ends a connection that a middlebox has forgotten ---- */
 
@@ -134,6 +173,8 @@ bool operations_take(struct octo_world *world, uint32_t computer, octo_node_id n
 void operations_holder_ended(struct octo_world *world, uint32_t computer);
 /* operations_mark adds a word such as ":final" behind the value of an event. */
 void operations_mark(struct octo_world *world, uint32_t event, const char *mark);
+/* operations_gap_set says what the final reads have left out of the history. */
+void operations_gap_set(struct octo_world *world, enum history_gap gap);
 /* operations_seal is called before the history is read. */
 void operations_seal(struct octo_world *world);
 /* operations_lane returns the number of a computer's lane in the trace. */

@@ -1,15 +1,10 @@
 /* What a container engine does for the services of a scenario (docs/programs/compose.md): it finds
  * their commands, checks their health, and orders their first starts. It also judges their health
  * after the faults. Private to sim/programs/. */
-#ifndef OCTO_SIM_PROGRAMS_PHASES_SUPERVISOR_H
-#define OCTO_SIM_PROGRAMS_PHASES_SUPERVISOR_H
+#ifndef OCTO_SIM_PROGRAMS_FAULTS_SUPERVISOR_H
+#define OCTO_SIM_PROGRAMS_FAULTS_SUPERVISOR_H
 
-#include "sim/programs/state.h"
-
-static inline const struct service *service_of(const struct octo_world *world, octo_node_id id)
-{
-    return programs_service(run_of(world)->programs, id);
-}
+#include "sim/programs/linux/linux.h"
 
 /* supervisor_prepare gives a node its variables, before each of its commands. supervisor_launch
  * starts the entry point and the command of a node that has no `node`. */
@@ -22,9 +17,11 @@ int supervisor_stop_signal(const struct octo_world *world, octo_node_id id);
  * met yet. */
 bool supervisor_orders(const struct octo_world *world);
 bool supervisor_holds(const struct octo_world *world, octo_node_id id);
-/* supervisor_look is called periodically until it has set `services_up`. Until then,
- * supervisor_explain writes what it waits for. */
-void supervisor_look(struct octo_world *world);
+/* supervisor_begin sets `services_up` if the start has no stages. Until that is set,
+ * supervisor_look is called periodically, and supervisor_explain writes what it waits for.
+ * supervisor_look returns true while the settings of a health check give the start more time. */
+void supervisor_begin(struct octo_world *world);
+bool supervisor_look(struct octo_world *world);
 void supervisor_explain(const struct octo_world *world, char *text, size_t size);
 /* supervisor_gives_up says whether a node waits for one that has used up its `health-retries`. */
 bool supervisor_gives_up(const struct octo_world *world);
@@ -32,12 +29,12 @@ bool supervisor_gives_up(const struct octo_world *world);
 /* health_watch is called periodically, and runs the checks that follow the start.
  * health_is_demanded says whether the run has PHASE_HEALTH. health_awaited says whether that has to
  * go on, and otherwise writes why liveness is violated, or "". health_judge then counts its cases.
- * health_observe adds what a run without clients has left unchecked. */
+ * has_health says whether a node has a health check. */
 void health_watch(struct octo_world *world);
 bool health_is_demanded(const struct octo_world *world);
 bool health_awaited(const struct octo_world *world, char why[OCTO_WHY_BYTES]);
 void health_judge(struct octo_world *world);
-void health_observe(const struct octo_world *world, struct observations *out);
+bool has_health(const struct octo_world *world, octo_node_id id);
 
 /* These take the lines and the exits of owners above LINUX_HEALTH. */
 void health_line(struct octo_world *world, uint32_t owner, const char *text);

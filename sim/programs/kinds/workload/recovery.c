@@ -1,4 +1,4 @@
-#include "sim/programs/state.h"
+#include "sim/programs/kinds/workload/driver.h"
 #include "sim/workload/clients.h"
 
 #include <inttypes.h>
@@ -12,12 +12,12 @@
 
 static struct recovery *recovery_of(const struct octo_world *world)
 {
-    return &run_of(world)->phases.recovery;
+    return &driver_of(world)->recovery;
 }
 
 static struct generator *generator_of(const struct octo_world *world)
 {
-    return &run_of(world)->clients.driver.generator;
+    return &driver_of(world)->generator;
 }
 
 static octo_time_ns stage_end(const struct octo_world *world)
@@ -27,7 +27,8 @@ static octo_time_ns stage_end(const struct octo_world *world)
     const octo_time_ns gained =
         octo_min_u64(extends ? recovery->gained_at : 0, recovery->since + BACKLOG_NS);
 
-    return octo_max_u64(octo_max_u64(recovery->since, gained), run_of(world)->phases.rescued_at) +
+    return octo_max_u64(octo_max_u64(recovery->since, gained),
+                        run_of(world)->judgement->rescued_at) +
            recovery_time(world);
 }
 
@@ -196,7 +197,7 @@ bool recovery_take(struct octo_world *world, const struct generated_op *op, octo
     node->busy = false;
     if (step.progress != FINAL_FAILED)
         node->lacking = step.progress == FINAL_LACKS
-                            ? (uint32_t)run_of(world)->judgement.history.event_count + 1
+                            ? (uint32_t)run_of(world)->judgement->history.event_count + 1
                             : 0;
     recovery->answered |= (uint32_t)(answer->type == ANSWER_OK) << op->node;
     recovery->complete |= (uint32_t)(step.progress == FINAL_COMPLETE) << op->node;
@@ -209,7 +210,7 @@ bool recovery_take(struct octo_world *world, const struct generated_op *op, octo
     if (step.progress == FINAL_CONTINUES)
         node->setbacks = 0;
     else
-        node->due = octo_min_u64(world->now + driver_backoff(&node->setbacks, PAUSE_MAX_NS),
+        node->due = octo_min_u64(world->now + adapter_backoff(&node->setbacks, PAUSE_MAX_NS),
                                  stage_end(world));
     return step.binds;
 }
@@ -235,7 +236,7 @@ static void stage_begin(struct octo_world *world, enum recovery_stage stage)
         *node = (struct recovery_node){
             .position = recovery->reads.kind == GENERATED_LOG ? node->position : 0,
             .ended = ((serving & ~recovery->complete) >> id & 1) == 0};
-        if (stage == STAGE_WRITE && id != run_of(world)->phases.census.writer)
+        if (stage == STAGE_WRITE && id != run_of(world)->census->writer)
             node->due = world->now;
         if (stage == STAGE_READ_BACK && (recovery->read >> id & 1) == 0)
             node->due = octo_min_u64(world->now + STANDBY_WAIT_NS, stage_end(world));
@@ -258,7 +259,7 @@ void recovery_begin(struct octo_world *world)
 static void last_answers_bind(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
-    struct recovery *const recovery = &run->phases.recovery;
+    struct recovery *const recovery = &driver_of(world)->recovery;
     const octo_time_ns middle = recovery->since + recovery_time(world) / 2;
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
@@ -267,7 +268,7 @@ static void last_answers_bind(struct octo_world *world)
         if (lacking == 0 || !recovery->nodes[id].ended)
             continue;
         recovery->answered &= ~(1u << id);
-        if (run->judgement.history.events[lacking - 1].time < middle &&
+        if (run->judgement->history.events[lacking - 1].time < middle &&
             host_count(others) >= census_required(world, others))
             observations_add(&run->reached, OBSERVED_EXCUSE,
                              "stale answers of nodes that became standbys", 1);
@@ -311,16 +312,16 @@ static bool reads_judge(struct octo_world *world, char why[OCTO_WHY_BYTES])
 
     recovery->read = recovery->complete;
     if (!demand(world, recovery->read != 0,
-                run->phases.recovered_at == 0 ? "no operation succeeds after healing"
-                                              : "no node completes the final reads",
+                run->census->recovered_at == 0 ? "no operation succeeds after healing"
+                                               : "no node completes the final reads",
                 why)) {
         if (why[0] != '\0' || !liveness_is_on(world))
-            recovery->gap = HISTORY_LACKS_FINAL_READS;
+            operations_gap_set(world, HISTORY_LACKS_FINAL_READS);
         return false;
     }
     return generator_writes(generator_of(world)) &&
-           (liveness_is_on(world) || !run->phases.census.wrote) &&
-           !operations_show_anomaly(world) && nodes_demand(world, recovery->answered, why);
+           (liveness_is_on(world) || !run->census->wrote) && !operations_show_anomaly(world) &&
+           nodes_demand(world, recovery->answered, why);
 }
 
 /* If no write has ever succeeded, the faults are not to blame: the run is vacuous. */
@@ -328,7 +329,7 @@ static bool write_judge(struct octo_world *world, char why[OCTO_WHY_BYTES])
 {
     const struct recovery *const recovery = recovery_of(world);
 
-    return run_of(world)->phases.census.wrote &&
+    return run_of(world)->census->wrote &&
            demand(world, recovery->complete != 0, "no write succeeds after healing", why) &&
            nodes_demand(world, recovery->complete, why) && recovery->reads.kind != GENERATED_LOCK;
 }
@@ -376,13 +377,13 @@ bool recovery_advance(struct octo_world *world, char why[OCTO_WHY_BYTES])
         break;
     }
     if (why[0] != '\0' && timers_await(world, 0)) {
-        recovery->gap = HISTORY_WHOLE;
+        operations_gap_set(world, HISTORY_WHOLE);
         stage_begin(world, recovery->stage);
         return true;
     }
     if (continues)
         stage_begin(world, recovery->stage == STAGE_WRITE ? STAGE_READ_BACK : STAGE_WRITE);
-    else if (generator_writes(generator_of(world)) && !run_of(world)->phases.census.wrote)
-        recovery->gap = HISTORY_LACKS_WRITES;
+    else if (generator_writes(generator_of(world)) && !run_of(world)->census->wrote)
+        operations_gap_set(world, HISTORY_LACKS_WRITES);
     return continues;
 }

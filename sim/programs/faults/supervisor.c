@@ -1,5 +1,5 @@
 /* The keys of a role replace the settings of its image, as those of a compose file do. */
-#include "sim/programs/phases/supervisor.h"
+#include "sim/programs/faults/faults.h"
 #include "sim/programs/linux/meter.h"
 #include "sim/programs/inputs/image_config.h"
 #include "sim/scenario/quirks.h"
@@ -110,18 +110,15 @@ void supervisor_launch(struct octo_world *world, octo_node_id id)
     const struct service *const service = service_of(world, id);
     const struct image_config *const image = image_of(world, id);
     struct words words = {.count = 0};
-    char why[OCTO_WHY_BYTES];
 
     words_add(&words, service->entrypoint, image->entry_point);
     words_add(&words, service->command, service->entrypoint == NULL ? image->command : NULL);
-    if (words.count > 0) {
+    if (words.count > 0)
         linux_start_program(run_of(world)->model, id, id, words.items);
-    } else {
-        (void)snprintf(why, sizeof why,
-                       "%s cannot start: neither its role nor its image has a command",
-                       linux_name(run_of(world)->model, id));
-        world->engine->checks->undecided(world, why);
-    }
+    else
+        (void)operations_refuse(world,
+                                "%s cannot start: neither its role nor its image has a command",
+                                linux_name(run_of(world)->model, id));
     words_release(&words);
 }
 
@@ -138,7 +135,7 @@ int supervisor_stop_signal(const struct octo_world *world, octo_node_id id)
 /* ---- Health ---------------------------------------------------------------------------------- */
 
 /* A job often shares the image of a server, with its health check. */
-static bool has_health(const struct octo_world *world, octo_node_id id)
+bool has_health(const struct octo_world *world, octo_node_id id)
 {
     const struct service *const service = service_of(world, id);
     const char *const *const test = image_of(world, id)->health_test;
@@ -274,7 +271,7 @@ static void health_poll(struct octo_world *world, octo_node_id id, bool wanted)
         return;
     linux_kill_guests(run_of(world)->model, id, LINUX_HEALTH + id);
     octo_time_ns pause = health_interval(world, id, since);
-    if (run_of(world)->phases.current == PHASE_HEALTH)
+    if (run_of(world)->phase == PHASE_HEALTH)
         pause = octo_min_u64(pause, RECHECK_NS);
     if (node->health_runs)
         health_ended(world, id, "times out");
@@ -310,7 +307,7 @@ bool supervisor_holds(const struct octo_world *world, octo_node_id id)
         for (uint32_t rest = service_of(world, id)->awaited[condition]; rest != 0; rest &= rest - 1)
             holds |= is_pending(world, nodes_nth(rest, 0), condition);
     }
-    return holds && !run_of(world)->phases.services_up;
+    return holds && !run_of(world)->cluster->services_up;
 }
 
 /* Returns the last condition that the start needs of a node. */
@@ -325,35 +322,36 @@ static enum service_condition goal_of(const struct octo_world *world, octo_node_
 static void dependencies_check(struct octo_world *world, octo_node_id id)
 {
     const struct linux_model *const model = run_of(world)->model;
-    char why[OCTO_WHY_BYTES];
 
     for (uint32_t rest = service_of(world, id)->awaited[SERVICE_HEALTHY]; rest != 0;
          rest &= rest - 1) {
-        if (has_health(world, nodes_nth(rest, 0)))
-            continue;
-        (void)snprintf(why, sizeof why, "%s waits until %s is healthy, which has no health check",
-                       linux_name(model, id), linux_name(model, nodes_nth(rest, 0)));
-        world->engine->checks->undecided(world, why);
+        if (!has_health(world, nodes_nth(rest, 0)))
+            (void)operations_refuse(world,
+                                    "%s waits until %s is healthy, which has no health check",
+                                    linux_name(model, id), linux_name(model, nodes_nth(rest, 0)));
     }
 }
 
-/* The time that the cluster has to serve counts from when no health check gives more. */
-void supervisor_look(struct octo_world *world)
+void supervisor_begin(struct octo_world *world)
 {
-    struct programs_run *const run = run_of(world);
-    bool up = true;
+    run_of(world)->cluster->services_up = !supervisor_orders(world);
+}
+
+bool supervisor_look(struct octo_world *world)
+{
+    bool up = true, is_patient = false;
 
     for (octo_node_id id = 1; id <= world->options.node_count && !world->over; id++) {
         const struct node *const node = node_of(world, id);
         const bool waited = node->state == NODE_WAITING;
         dependencies_check(world, id);
         node_proceed(world, id);
-        if (node->state == NODE_RUNNING && (waited || health_is_patient(world, id)))
-            run->phases.awaited_since = world->now;
+        is_patient |= node->state == NODE_RUNNING && (waited || health_is_patient(world, id));
         health_poll(world, id, !node->reached[SERVICE_HEALTHY]);
         up &= !is_pending(world, id, goal_of(world, id));
     }
-    run->phases.services_up = up && !world->over;
+    run_of(world)->cluster->services_up = up && !world->over;
+    return is_patient;
 }
 
 /* Returns a node that has used up its retries while another waits for its health, or 0. */
@@ -448,25 +446,24 @@ static uint32_t nodes_unhealthy(const struct octo_world *world)
 /* Any service may have to wait for the one that starts most slowly. */
 static bool health_is_overdue(const struct octo_world *world)
 {
-    const struct phases *const phases = &run_of(world)->phases;
+    const struct programs_run *const run = run_of(world);
     octo_time_ns slowest = 0;
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         slowest = octo_max_u64(
             slowest, octo_max_u64(node_of(world, id)->health_took, start_period(world, id)));
-    return world->now >= octo_max_u64(phases->since, phases->rescued_at) + recovery_time(world) +
-                             slowest + RECHECK_NS;
+    return world->now >= octo_max_u64(run->phase_since, run->judgement->rescued_at) +
+                             recovery_time(world) + slowest + RECHECK_NS;
 }
 
 /* Without clients, the checks are the only requests that meet the faults. */
 void health_watch(struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
-    const enum phase phase = run->phases.current;
+    const enum phase phase = run->phase;
 
     if (phase < PHASE_WORK || phase > PHASE_HEALTH ||
-        (phase != PHASE_HEALTH && programs_have_clients(run->programs)) ||
-        !health_is_demanded(world))
+        (phase != PHASE_HEALTH && run->kind->has_clients) || !health_is_demanded(world))
         return;
     for (uint32_t rest = nodes_obliged(world); rest != 0 && !world->over; rest &= rest - 1) {
         if (!host_is_paused(world, nodes_nth(rest, 0)))
@@ -545,20 +542,4 @@ void health_judge(struct octo_world *world)
         observations_add(&run_of(world)->reached, OBSERVED_EXCUSE,
                          "unhealthy services after damage to a disk", host_count(excused));
     check_judged(world, PROGRAMS_CHECKED_HEALTH, host_count(nodes_obliged(world) & ~excused));
-}
-
-void health_observe(const struct octo_world *world, struct observations *out)
-{
-    const struct programs *const programs = run_of(world)->programs;
-    char name[OBSERVATION_NAME_BYTES];
-
-    if (programs_check_data(programs))
-        return;
-    observations_add(out, OBSERVED_MISSING_EVIDENCE, "no data was checked", 1);
-    for (uint32_t i = 0; i < programs->cluster.role_count; i++) {
-        const struct programs_role *const role = &programs->cluster.roles[i];
-        (void)snprintf(name, sizeof name, "no health check of %s", role->name);
-        if (!role->service.job && !has_health(world, nodes_nth(role->nodes, 0)))
-            observations_add(out, OBSERVED_MISSING_EVIDENCE, name, 1);
-    }
 }

@@ -1,16 +1,18 @@
 /* This counts the nodes that serve together, compares them with those that do after the faults,
  * and says whether a run has the evidence to pass. Private to sim/programs/. */
-#ifndef OCTO_SIM_PROGRAMS_PHASES_CENSUS_H
-#define OCTO_SIM_PROGRAMS_PHASES_CENSUS_H
+#ifndef OCTO_SIM_PROGRAMS_VERDICT_CENSUS_H
+#define OCTO_SIM_PROGRAMS_VERDICT_CENSUS_H
 
-#include "sim/programs/phases/streaks.h"
+#include "sim/programs/verdict/streaks.h"
 #include "sim/scenario/programs.h"
+#include "sim/workload/generated/generator.h"
 
 /* A set of nodes has bit n for node n. A zeroed census is empty. */
 struct census {
-    bool closed;     /* A fault or an action has occurred. */
-    uint32_t before; /* the most nodes that have served at one time */
-    uint32_t prompt; /* These have served before they refused anything. */
+    const struct generator *generator; /* It says which operations are probes. NULL: all are. */
+    bool closed;                       /* A fault or an action has occurred. */
+    uint32_t before;                   /* the most nodes that have served at one time */
+    uint32_t prompt;                   /* These have served before they refused anything. */
     uint32_t refused;
     uint32_t steady; /* These have refused nothing since they last served, */
     uint64_t served_event[OCTO_SIM_NODES_MAX + 1]; /* which was at this event. */
@@ -21,7 +23,8 @@ struct census {
     octo_node_id writer;              /* It has taken the latest one; 0: not known. */
     bool operated;                    /* An operation has succeeded. */
     bool asserted;                    /* An assertion of a `client` has held. */
-    struct streaks streaks;           /* once it is closed */
+    octo_time_ns recovered_at; /* An operation that began after healing succeeded then. 0: none. */
+    struct streaks streaks;    /* once it is closed */
 };
 
 /* An operation that has ended. */
@@ -32,6 +35,10 @@ struct census_operation {
     bool writes; /* An acquire does, and a dequeue does not. */
 };
 
+/* census_begin names the generator of a workload. census_close follows a fault that the world does
+ * not count. */
+void census_begin(struct octo_world *world, const struct generator *generator);
+void census_close(struct octo_world *world);
 void census_note(struct octo_world *world, const struct census_operation *operation);
 /* census_answered also follows each generated operation. */
 void census_answered(struct octo_world *world, const struct generated_op *op, octo_time_ns began,

@@ -1,123 +1,12 @@
-/* This follows which clients and nodes take part in a run, and why operations fail, so that a
- * report can say what a run that passes has not tested. */
+/* This gathers the observations of a run, so that a report can say what it has not tested. */
 #include "sim/programs/faults/avoid.h"
-#include "sim/programs/phases/supervisor.h"
+#include "sim/programs/phases/phases.h"
 
 #include <ctype.h>
-#include <inttypes.h>
 
-#define ERROR_SHOWN  160
 /* Faults alone hardly explain so many calls, or so many exits, without a success. */
 #define CALLS_ENOUGH 10u
 #define EXITS_ENOUGH 3u
-
-void service_received(struct octo_world *world, uint32_t computer, uint32_t sender)
-{
-    struct computer_state *const computers = run_of(world)->computers;
-
-    computers[computer].connected = computers[sender].connected = true;
-    run_of(world)->clues.awaits_reply[sender] = true;
-    run_of(world)->clues.awaits_reply[computer] = false;
-    deliveries_sent(world, sender);
-    if (sender > LINUX_CLIENT)
-        return;
-    census_sent(world, sender);
-    search_sent(world, sender, computer);
-    computers[computer].senders |= 1u << sender;
-    computers[computer].changes_node |= computers[computer].command == PROGRAMS_INVOKE &&
-                                        computers[computer].senders != 1u << sender;
-    computers[computer].heard = sender;
-    computers[computer].heard_event = world->events;
-}
-
-static const char *printable(char *name)
-{
-    for (char *at = name; *at != '\0'; at++) {
-        if (*at < ' ' || *at > '~')
-            *at = '?';
-    }
-    return name;
-}
-
-void service_refused(struct octo_world *world, const char *what, const char *program)
-{
-    char name[OBSERVATION_NAME_BYTES];
-
-    (void)snprintf(name, sizeof name, "%.45s (%s)", what, program);
-    observations_add(&run_of(world)->reached, OBSERVED_REFUSAL, printable(name), 1);
-}
-
-void service_unwatched(struct octo_world *world, const char *program)
-{
-    char name[OBSERVATION_NAME_BYTES];
-
-    (void)snprintf(name, sizeof name, "%s", program);
-    observations_add(&run_of(world)->reached, OBSERVED_CPUID_LEAK, printable(name), 1);
-}
-
-octo_node_id service_heard(const struct octo_world *world, uint32_t computer, uint64_t since)
-{
-    const struct computer_state *const state = &run_of(world)->computers[computer];
-
-    return state->heard_event > since ? state->heard : 0;
-}
-
-void service_succeeded(struct octo_world *world, uint32_t computer, octo_node_id node)
-{
-    struct computer_state *const computers = run_of(world)->computers;
-
-    octo_assert(node <= world->options.node_count);
-    computers[computer].served = true;
-    computers[node].served |= node != 0;
-    event_tell(world, &(struct node_event){.kind = EVENT_OPERATION, .node = node});
-}
-
-void service_failed(struct octo_world *world, uint32_t computer, const char *error)
-{
-    struct programs_run *const run = run_of(world);
-
-    if (*error == '\0')
-        return;
-    (void)snprintf(run->clients.last_error, sizeof run->clients.last_error,
-                   "; the last error, of %s at %" PRIu64 " ms: %.*s",
-                   linux_name(run->model, computer), world->now / (uint64_t)OCTO_MS, ERROR_SHOWN,
-                   error);
-    run->clients.last_error_at = world->now;
-}
-
-/* A client that prints no error with its operations often logs it. */
-const char *service_complaint(const struct octo_world *world, char text[COMPLAINT_BYTES])
-{
-    const struct programs_run *const run = run_of(world);
-    uint32_t latest = FIRST_CLIENT;
-
-    for (uint32_t i = FIRST_CLIENT; i < FIRST_CLIENT + run->clients.count; i++) {
-        if (run->computers[i].last_line[0] != '\0' &&
-            (run->computers[latest].last_line[0] == '\0' ||
-             run->computers[i].last_line_at > run->computers[latest].last_line_at))
-            latest = i;
-    }
-    const struct computer_state *const client = &run->computers[latest];
-    const bool recent =
-        run->clients.last_error[0] != '\0' &&
-        run->clients.last_error_at >= octo_min_u64(client->last_line_at, world->quiet_since);
-    if (recent || client->last_line[0] == '\0')
-        (void)snprintf(text, COMPLAINT_BYTES, "%s", run->clients.last_error);
-    else
-        (void)snprintf(text, COMPLAINT_BYTES, "; the last line of %s, at %" PRIu64 " ms: %.*s",
-                       linux_name(run->model, latest), client->last_line_at / (uint64_t)OCTO_MS,
-                       ERROR_SHOWN, client->last_line);
-    return text;
-}
-
-bool service_fault_missed(const struct octo_world *world, enum octo_fault fault)
-{
-    const bool error = fault == OCTO_FAULT_DISK_WRITE_ERROR || fault == OCTO_FAULT_DISK_SYNC_ERROR;
-
-    return world->faults[fault] == 0 && !plan_calm(world) &&
-           (world->options.tuning.kinds[fault] == OCTO_SIM_KIND_ON ||
-            (error && world->options.io_error_ppm > 0));
-}
 
 /* The model, which knows the names, is gone when a run is reported. */
 static void computer_observe(const struct programs_run *run, struct observations *out,
@@ -133,12 +22,12 @@ static void operator_observe(const struct octo_world *world, struct observations
     const struct programs_run *const run = run_of(world);
 
     for (enum programs_fault fault = PROGRAMS_CLIENT_PAUSE; fault < PROGRAMS_FAULT_COUNT; fault++) {
-        if (cluster_lacks(world, &run->programs->cluster, &run->cluster, fault))
+        if (cluster_lacks(world, &run->programs->cluster, run->cluster, fault))
             observations_add(out, OBSERVED_MISSED_FAULT, programs_fault_text(fault), 1);
     }
     for (uint32_t i = 0; i < run->programs->cluster.action_count; i++) {
         const struct programs_action *const action = &run->programs->cluster.actions[i];
-        const struct action_state *const state = &run->cluster.actions[i];
+        const struct action_state *const state = &run->cluster->actions[i];
         if (state->runs > 0 && state->successes == 0)
             observations_add(out, OBSERVED_FAILED_ACTION, action->name, 1);
         if (state->runs == 0 && action->request.kind == OCTO_SIM_KIND_ON && !plan_calm(world))
@@ -165,7 +54,7 @@ static const char *without_module(const char *error)
 
 static void functions_observe(const struct programs_run *run, struct observations *out)
 {
-    static const struct driver_function printed;
+    static const struct adapter_function printed;
     char name[OBSERVATION_NAME_BYTES + ANSWER_TEXT_BYTES + 2];
     uint32_t count;
     const struct observation *const successes = observations_of(&run->reached, OBSERVED_OK, &count);
@@ -177,8 +66,8 @@ static void functions_observe(const struct programs_run *run, struct observation
         const uint64_t calls = failures_count(&run->reached, called);
         const enum generated_function number =
             generated_function_find(run->programs->workload, called, strlen(called));
-        const struct driver_function *const function =
-            number < FUNCTION_COUNT ? &run->clients.driver.functions[number] : &printed;
+        const struct adapter_function *const function =
+            number < FUNCTION_COUNT ? &run->clients->functions[number] : &printed;
         if (calls < CALLS_ENOUGH && function->exits < EXITS_ENOUGH &&
             !function->exits_without_fault)
             continue;
@@ -220,10 +109,11 @@ static void volumes_observe(const struct octo_world *world, struct observations 
     for (uint32_t rest = programs_spared(&world->options) & roles_in_service(world); rest != 0;
          rest &= rest - 1) {
         const octo_node_id spared = nodes_nth(rest, 0);
-        if (service_of(world, spared)->job || node_of(world, spared)->power_lost_at != 0)
+        if (service_of(world, spared)->job || run_of(world)->computers[spared].power_lost_at != 0)
             continue;
         for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-            if (node_of(world, id)->power_lost_at != 0 && writes_volume_of(world, id, spared)) {
+            if (run_of(world)->computers[id].power_lost_at != 0 &&
+                writes_volume_of(world, id, spared)) {
                 observations_add(out, OBSERVED_MISSING_EVIDENCE,
                                  "a power loss of a spared node's volume", 1);
                 return;
@@ -262,7 +152,7 @@ static void claims_observe(const struct octo_world *world, struct observations *
          fault < PROGRAMS_FAULT_COUNT && !plan_calm(world); fault++) {
         const struct programs_request *const request = &run->programs->cluster.faults[fault];
         if (request->survived && request->kind == OCTO_SIM_KIND_DRAWN &&
-            run->cluster.counts[fault] == 0 &&
+            run->cluster->counts[fault] == 0 &&
             (fault < PROGRAMS_FIRST_NETWORK_FAULT || fault == PROGRAMS_ADDRESS_CHANGE ||
              !run->programs->states_edition))
             observations_add(out, OBSERVED_UNINJECTED, programs_fault_text(fault), 1);
@@ -270,7 +160,7 @@ static void claims_observe(const struct octo_world *world, struct observations *
 }
 
 /* A run that ends early has had no time to use every computer and fault. */
-void service_observe(const struct octo_world *world, struct observations *out)
+void warnings_observe(const struct octo_world *world, struct observations *out)
 {
     const struct programs_run *const run = run_of(world);
 
@@ -283,8 +173,9 @@ void service_observe(const struct octo_world *world, struct observations *out)
     claims_observe(world, out);
     steps_observe(world, out);
     avoid_observe(world, out);
-    if (run->phases.current != PHASE_DONE)
+    if (run->phase != PHASE_DONE)
         return;
+    KIND_CALL(observe, world, out);
     census_observe(world, out);
     volumes_observe(world, out);
     erasures_observe(world, out);
@@ -292,24 +183,20 @@ void service_observe(const struct octo_world *world, struct observations *out)
     if (run->programs->texts[PROGRAMS_LEADER] != NULL && world->elections == 0)
         observations_add(out, OBSERVED_MISSING_EVIDENCE, "a node that prints the text of 'leader'",
                          1);
-    for (uint32_t i = FIRST_CLIENT; i < FIRST_CLIENT + run->clients.count; i++) {
+    for (uint32_t i = FIRST_CLIENT; i < FIRST_CLIENT + run->client_count; i++) {
         if (client_is_reserve(world, i - FIRST_CLIENT))
             break;
         if (!run->computers[i].served && run->computers[i].operates)
             computer_observe(run, out, OBSERVED_IDLE_CLIENT, i);
-        if (run->clients.driver.clients[i - FIRST_CLIENT].answered_elsewhere &&
-            run->computers[i].connected && !run->computers[i].changes_node)
-            computer_observe(run, out, OBSERVED_FIXED_CLIENT, i);
     }
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const bool serves = (programs_serving(&world->options) >> id & 1) != 0;
         if ((roles_in_service(world) >> id & 1) == 0 || service_of(world, id)->job)
             continue;
-        if (!run->computers[id].served && run->phases.census.operated && serves)
+        if (!run->computers[id].served && run->census->operated && serves)
             computer_observe(run, out, OBSERVED_IDLE_NODE, id);
-        if (generates(world) && (run->phases.recovery.read >> id & 1) == 0 && serves)
-            computer_observe(run, out, OBSERVED_UNREAD_NODE, id);
-        if (!run->computers[id].connected && (world->options.node_count > 1 || generates(world)))
+        if (!run->computers[id].connected &&
+            (world->options.node_count > 1 || kind_of_run(world)->drives_clients))
             computer_observe(run, out, OBSERVED_ISOLATED_NODE, id);
     }
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {

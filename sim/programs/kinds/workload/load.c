@@ -1,6 +1,6 @@
 /* This says what a client of a workload does next in a seed: an operation that an episode wants
  * (faults/episodes.h), or else one of the generator. A trial has its own. */
-#include "sim/programs/state.h"
+#include "sim/programs/kinds/workload/driver.h"
 
 #define OUTAGE_PAUSE_NS (15 * OCTO_SECOND) /* between a client's operations in a long outage */
 #define NO_CLIENT       UINT32_MAX
@@ -15,7 +15,7 @@ static octo_node_id node_of_client(const struct driver_client *client)
 
 static bool is_idle(const struct octo_world *world, uint32_t number)
 {
-    const struct driver_client *const client = &run_of(world)->clients.driver.clients[number];
+    const struct driver_client *const client = &driver_of(world)->clients[number];
 
     return !client->busy && !client->holds && client->probed && client->aim.node == 0 &&
            client->ready <= world->now && !client_is_harmed(world, number);
@@ -26,8 +26,8 @@ static bool is_idle(const struct octo_world *world, uint32_t number)
 static uint32_t client_choose(const struct octo_world *world, const struct episode_op *op)
 {
     const struct programs_run *const run = run_of(world);
-    const struct episode *const episode = &run->policies.episode;
-    const struct driver_client *const clients = run->clients.driver.clients;
+    const struct episode *const episode = &run->policies->episode;
+    const struct driver_client *const clients = driver_of(world)->clients;
     const uint32_t nodes = host_count(programs_serving(&world->options) & roles_in_service(world));
     uint32_t there = NO_CLIENT, unused = NO_CLIENT, elsewhere = NO_CLIENT, count = 0;
 
@@ -50,8 +50,8 @@ static uint32_t client_choose(const struct octo_world *world, const struct episo
 
 static int64_t key_choose(struct programs_run *run, enum episode_key key)
 {
-    struct driver *const driver = &run->clients.driver;
-    struct episode *const episode = &run->policies.episode;
+    struct driver *const driver = run->kind_state;
+    struct episode *const episode = &run->policies->episode;
 
     if (driver->episode != episode->count)
         driver->episode_key = generator_fresh_key(&driver->generator);
@@ -66,18 +66,17 @@ static int64_t key_choose(struct programs_run *run, enum episode_key key)
 void load_aim(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
-    struct episode *const episode = &run->policies.episode;
+    struct episode *const episode = &run->policies->episode;
     const uint32_t serving = programs_serving(&world->options) & roles_in_service(world);
 
     for (const struct episode_op *op = episode->wanted;
-         op < episode->wanted + episode->wanted_count && !run->clients.driver.planned; op++) {
+         op < episode->wanted + episode->wanted_count && !run->clients->planned; op++) {
         const uint32_t number =
             (serving >> op->node & 1) != 0 ? client_choose(world, op) : NO_CLIENT;
         if (number != NO_CLIENT)
-            run->clients.driver.clients[number].aim =
+            driver_of(world)->clients[number].aim =
                 (struct generator_aim){op->node, op->writes, key_choose(run, op->key)};
     }
-    episode->wanted_count = 0;
     driver_wake(world);
 }
 
@@ -90,11 +89,11 @@ octo_time_ns load_due(const struct octo_world *world, uint32_t client)
 
     if (run->programs->is_trial)
         return trial_due(world);
-    const struct driver *const driver = &run->clients.driver;
+    const struct driver *const driver = driver_of(world);
     const struct driver_client *const own = &driver->clients[client];
     const bool kept_free =
         !own->holds && (client_is_reserve(world, client) ||
-                        episode_keeps_free(&run->policies.episode, world, client));
+                        episode_keeps_free(&run->policies->episode, world, client));
     const octo_time_ns burst =
         run->programs->load_gap_ns * (programs_value(world, PROGRAMS_CLIENTS) - 1);
     const octo_time_ns rested = own->ended + OUTAGE_PAUSE_NS;
@@ -102,22 +101,22 @@ octo_time_ns load_due(const struct octo_world *world, uint32_t client)
                              : kept_free        ? OCTO_NEVER
                                                 : driver->generator.clients[client].due;
 
-    return octo_max_u64(octo_max_u64(due, long_outage_lasts(&run->policies, rested) ? rested : 0),
+    return octo_max_u64(octo_max_u64(due, long_outage_lasts(run->policies, rested) ? rested : 0),
                         driver->loaded_until - octo_min_u64(driver->loaded_until, burst));
 }
 
 struct generated_op load_next(struct octo_world *world, uint32_t client)
 {
     struct programs_run *const run = run_of(world);
-    struct generator *const generator = &run->clients.driver.generator;
-    struct driver_client *const own = &run->clients.driver.clients[client];
+    struct generator *const generator = &driver_of(world)->generator;
+    struct driver_client *const own = &driver_of(world)->clients[client];
     const struct generator_aim aim = own->aim;
 
     if (run->programs->is_trial)
-        return trial_next(world);
+        return trial_next(world, own->node);
     if (run->programs->load_gap_ns != 0)
-        run->clients.driver.loaded_until =
-            octo_max_u64(run->clients.driver.loaded_until, world->now) + run->programs->load_gap_ns;
+        driver_of(world)->loaded_until =
+            octo_max_u64(driver_of(world)->loaded_until, world->now) + run->programs->load_gap_ns;
     own->aim.node = 0;
     return aim.node != 0 ? generator_aimed(generator, world, client, aim)
                          : generator_next(generator, world, client, own->holds);
@@ -126,8 +125,8 @@ struct generated_op load_next(struct octo_world *world, uint32_t client)
 void load_ended(struct octo_world *world, uint32_t client, const struct answer *answer)
 {
     struct programs_run *const run = run_of(world);
-    struct generator *const generator = &run->clients.driver.generator;
-    const struct driver_client *const own = &run->clients.driver.clients[client];
+    struct generator *const generator = &driver_of(world)->generator;
+    const struct driver_client *const own = &driver_of(world)->clients[client];
     const octo_node_id heard = service_heard(world, FIRST_CLIENT + client, own->began_event);
     const struct generated_part *part = &own->op.parts[own->op.count - 1];
 
@@ -135,7 +134,8 @@ void load_ended(struct octo_world *world, uint32_t client, const struct answer *
         trial_ended(world, &own->op, answer);
         return;
     }
-    generator_ended(generator, world, client, &own->op, answer, own->lost);
+    generator_ended(generator, world, client, &own->op, answer,
+                    run->computers[FIRST_CLIENT + client].is_lost);
     while (part > own->op.parts && !part->writes)
         part--;
     if (answer->type == ANSWER_OK &&

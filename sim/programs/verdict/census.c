@@ -1,20 +1,27 @@
 #include "sim/programs/linux/disk/shared_disks.h"
-#include "sim/programs/phases/supervisor.h"
+#include "sim/programs/verdict/verdict.h"
 #include "sim/workload/clients.h"
 #include "sim/scenario/quirks.h"
 
-/* Clocks differ from the start of a run. An action may move the primary, as a fault may. */
+void census_begin(struct octo_world *world, const struct generator *generator)
+{
+    run_of(world)->census->generator = generator;
+}
+
+void census_close(struct octo_world *world)
+{
+    run_of(world)->census->closed = true;
+}
+
+/* An action may move the primary, as a fault may. */
 static bool is_before_faults(const struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
-    bool closed = run->phases.census.closed || world->quiet;
+    bool closed = run->census->closed || world->quiet || has_had_faults(world);
 
-    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT && !closed; fault++)
-        closed = world->faults[fault] > 0 && fault != OCTO_FAULT_CLOCK_OFFSET &&
-                 fault != OCTO_FAULT_CLOCK_DRIFT;
     for (uint32_t i = 0; i < run->programs->cluster.action_count && !closed; i++)
         closed = run->computers[FIRST_ACTION + i].incarnation > 0;
-    run->phases.census.closed = closed;
+    run->census->closed = closed;
     return !closed;
 }
 
@@ -22,7 +29,7 @@ static bool is_before_faults(const struct octo_world *world)
  * one that served has, it counts only if another one has served both before and after it. */
 static void served_note(struct octo_world *world, octo_node_id id)
 {
-    struct census *const census = &run_of(world)->phases.census;
+    struct census *const census = run_of(world)->census;
     uint32_t together = 1u << id;
 
     for (octo_node_id other = 1;
@@ -41,10 +48,10 @@ static void served_note(struct octo_world *world, octo_node_id id)
 void census_note(struct octo_world *world, const struct census_operation *operation)
 {
     struct programs_run *const run = run_of(world);
-    struct census *const census = &run->phases.census;
+    struct census *const census = run->census;
     const bool healed = world->quiet && operation->began >= world->quiet_since;
-    const bool probes = !generates(world) ||
-                        operation->writes == generator_probes_write(&run->clients.driver.generator);
+    const bool probes =
+        census->generator == NULL || operation->writes == generator_probes_write(census->generator);
     const uint32_t node = 1u << operation->node;
 
     census->operated |= operation->ok;
@@ -62,8 +69,7 @@ void census_note(struct octo_world *world, const struct census_operation *operat
         return;
     if (operation->ok && probes) {
         served_note(world, operation->node);
-    } else if (!operation->ok && run->phases.current == PHASE_WORK &&
-               operation->began >= run->phases.since) {
+    } else if (!operation->ok && run->phase == PHASE_WORK && operation->began >= run->phase_since) {
         if (probes || census->writer == operation->node)
             census->refused |= node;
         if (run->programs->workload != GENERATED_LOCK) /* A lock that is held refuses, too. */
@@ -74,20 +80,20 @@ void census_note(struct octo_world *world, const struct census_operation *operat
 void census_answered(struct octo_world *world, const struct generated_op *op, octo_time_ns began,
                      const struct answer *answer)
 {
-    struct phases *const phases = &run_of(world)->phases;
+    struct census *const census = run_of(world)->census;
     const uint32_t in_service = roles_in_service(world);
 
-    if (!phases->census.closed || phases->current != PHASE_WORK ||
+    if (!census->closed || run_of(world)->phase != PHASE_WORK ||
         has_quirk(&world->options, QUIRK_CENSUS_ENDS_AT_FIRST_FAULT))
         return;
     const uint32_t together = streaks_note(world, op, began, answer) & in_service;
-    if (host_count(together) > host_count(phases->census.before & in_service))
-        phases->census.before = together;
+    if (host_count(together) > host_count(census->before & in_service))
+        census->before = together;
 }
 
 void census_sent(struct octo_world *world, octo_node_id id)
 {
-    struct census *const census = &run_of(world)->phases.census;
+    struct census *const census = run_of(world)->census;
 
     if (world->quiet ||
         programs_service(run_of(world)->programs, id)->job) /* A job is not missed. */
@@ -124,8 +130,7 @@ uint32_t census_required(const struct octo_world *world, uint32_t serving)
     const struct programs_run *const run = run_of(world);
     const uint64_t allowed =
         run->programs->min_serving != 0 ? run->programs->min_serving : OCTO_SIM_NODES_MAX;
-    const uint32_t count =
-        host_count(run->phases.census.before & (serving | ~nodes_excused(world)));
+    const uint32_t count = host_count(run->census->before & (serving | ~nodes_excused(world)));
 
     return (uint32_t)octo_max_u64(octo_min_u64(count, allowed), 1);
 }
@@ -133,7 +138,7 @@ uint32_t census_required(const struct octo_world *world, uint32_t serving)
 bool census_suffices(struct octo_world *world, uint32_t serving, char lack[OCTO_WHY_BYTES])
 {
     struct programs_run *const run = run_of(world);
-    const uint32_t gone = run->phases.census.before & ~serving, excused = nodes_excused(world);
+    const uint32_t gone = run->census->before & ~serving, excused = nodes_excused(world);
     const uint32_t required = census_required(world, serving);
     const bool suffices = host_count(serving) >= required;
     size_t size = (size_t)snprintf(
@@ -144,9 +149,9 @@ bool census_suffices(struct octo_world *world, uint32_t serving, char lack[OCTO_
     for (uint32_t rest = gone & ~excused; rest != 0 && size < OCTO_WHY_BYTES; rest &= rest - 1)
         size += (size_t)snprintf(lack + size, OCTO_WHY_BYTES - size, " %s",
                                  linux_name(run->model, nodes_nth(rest, 0)));
-    if (!suffices || host_count(serving) >= host_count(run->phases.census.before))
+    if (!suffices || host_count(serving) >= host_count(run->census->before))
         return suffices;
-    for (uint32_t rest = gone & roles_in_service(world) & ~run->phases.census.excused; rest != 0;
+    for (uint32_t rest = gone & roles_in_service(world) & ~run->census->excused; rest != 0;
          rest &= rest - 1) {
         if ((excused >> nodes_nth(rest, 0) & 1) != 0)
             observations_add(&run->reached, OBSERVED_EXCUSE, "damaged nodes that do not serve", 1);
@@ -154,7 +159,7 @@ bool census_suffices(struct octo_world *world, uint32_t serving, char lack[OCTO_
             observations_add(&run->reached, OBSERVED_EXCUSE,
                              "nodes beyond min-serving that do not serve", 1);
     }
-    run->phases.census.excused |= gone;
+    run->census->excused |= gone;
     return true;
 }
 
@@ -199,7 +204,7 @@ bool census_judge(struct octo_world *world)
     hidden_losses_note(run_of(world));
     /* Assertions and health checks count as one operation. */
     if (clients->begun == 0 &&
-        (run->phases.census.asserted || (only_services && (run->judgement.checks & theirs) != 0)))
+        (run->census->asserted || (only_services && (run->judgement->checks & theirs) != 0)))
         clients->begun = clients->acked = 1;
     (void)service_complaint(world, complaint);
     if (clients->acked == 0 && only_services)
@@ -210,10 +215,10 @@ bool census_judge(struct octo_world *world)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
                     "no operation succeeded; the clients printed %u :invoke and no :ok%s",
                     clients->begun, complaint);
-    else if (run->phases.recovery.gap == HISTORY_LACKS_WRITES)
+    else if (run->judgement->gap == HISTORY_LACKS_WRITES)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no write succeeded; only %u reads did%s",
                     clients->acked, complaint);
-    else if (run->phases.recovery.gap == HISTORY_LACKS_FINAL_READS)
+    else if (run->judgement->gap == HISTORY_LACKS_FINAL_READS)
         (void)operations_refuse(
             world, "no node completed the final reads, so a loss would go unnoticed%s", complaint);
     return !world->over;
@@ -223,16 +228,15 @@ bool census_judge(struct octo_world *world)
 void census_observe(const struct octo_world *world, struct observations *out)
 {
     const struct programs_run *const run = run_of(world);
-    const struct census *const census = &run->phases.census;
+    const struct census *const census = run->census;
     uint32_t absent = census->sent_before & ~census->sent_after;
     char name[SERVICE_HOST_BYTES];
 
-    health_observe(world, out);
     if (census->writes && !census->wrote_after)
         observations_add(out, OBSERVED_MISSING_EVIDENCE,
                          census->wrote ? "a write after the faults" : "an acknowledged write", 1);
-    if (run->phases.recovered_at == 0) {
-        if (!census->writes && programs_have_clients(run->programs))
+    if (run->census->recovered_at == 0) {
+        if (!census->writes && run->kind->has_clients)
             observations_add(out, OBSERVED_MISSING_EVIDENCE, "progress after the faults", 1);
         return;
     }

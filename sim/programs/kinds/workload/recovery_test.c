@@ -5,7 +5,7 @@
  * A node may rightly refuse a function, as a standby does. So a trial that fails counts only if a
  * new process passes it at once. And the verdict waits for the final reads, because a cluster that
  * has not recovered is the better explanation. */
-#include "sim/programs/state.h"
+#include "sim/programs/kinds/workload/driver.h"
 #include "sim/world/socket.h"
 
 #include <inttypes.h>
@@ -16,11 +16,6 @@ enum trial_function { TRIAL_READ, TRIAL_WRITE, TRIAL_CAS, TRIAL_FUNCTIONS };
 #define TRIAL_NODES (OCTO_SIM_NODES_MAX + 1)
 #define TRIALS      (TRIAL_FUNCTIONS * TRIAL_NODES)
 _Static_assert(TRIALS <= 64, "a set of trials is one word");
-
-static struct driver *driver_of(const struct octo_world *world)
-{
-    return &run_of(world)->clients.driver;
-}
 
 static bool is_on(const struct octo_world *world)
 {
@@ -75,7 +70,7 @@ struct generated_op recovery_test_next(struct octo_world *world, uint32_t client
         test->trial = (test->trial + 1) % TRIALS;
     while ((open >> test->trial & 1) == 0);
     struct generated_op op = test->trial < TRIAL_NODES
-                                 ? final_reads_next(&run_of(world)->phases.recovery.reads, 0)
+                                 ? final_reads_next(&driver_of(world)->recovery.reads, 0)
                                  : generator_write(&driver_of(world)->generator);
     if (test->trial / TRIAL_NODES == TRIAL_CAS)
         op.function = FUNCTION_CAS;
@@ -124,7 +119,7 @@ void recovery_test_note(struct octo_world *world, uint32_t client, const struct 
         1ull << (tried ? test->trial : function_of(&own->op) * TRIAL_NODES + own->op.node);
     const bool passes = succeeds(&own->op, answer);
 
-    test->has_answered |= !lost && (passes || run_of(world)->phases.current == PHASE_WORK);
+    test->has_answered |= !lost && (passes || run_of(world)->phase == PHASE_WORK);
     if (!world->quiet || own->began < world->quiet_since || own->op.function == FUNCTION_RELEASE)
         return;
     if (test->is_control && tried && passes)
@@ -148,7 +143,7 @@ void recovery_test_exited(struct octo_world *world, const struct linux_exit *exi
 {
     const uint32_t number = exit->computer - FIRST_CLIENT;
 
-    if (!is_on(world) || run_of(world)->phases.current > PHASE_FINAL ||
+    if (!is_on(world) || run_of(world)->phase > PHASE_FINAL ||
         driver_of(world)->clients[number].exit[0] != '\0')
         return;
     if (exit->crash != NULL)
@@ -171,7 +166,7 @@ static bool awaits_holder(const struct octo_world *world, const struct driver_cl
 {
     bool held = false;
 
-    for (uint32_t i = 0; i < run_of(world)->clients.count; i++)
+    for (uint32_t i = 0; i < run_of(world)->client_count; i++)
         held |= driver_of(world)->clients[i].holds;
     return held && client->op.function == FUNCTION_ACQUIRE;
 }
@@ -217,8 +212,9 @@ static bool control_begin(struct octo_world *world, uint32_t number)
     return true;
 }
 
-bool recovery_test_look(struct octo_world *world, bool nodes_are_back)
+bool recovery_test_look(struct octo_world *world)
 {
+    const bool are_back = nodes_are_back(world);
     struct driver *const driver = driver_of(world);
     bool goes_on = false;
 
@@ -228,16 +224,16 @@ bool recovery_test_look(struct octo_world *world, bool nodes_are_back)
         driver->test_since = world->now; /* From now on, a holder releases at once. */
         driver_wake(world);
     }
-    for (uint32_t i = 0; i < run_of(world)->clients.count && nodes_are_back && !world->over; i++)
+    for (uint32_t i = 0; i < run_of(world)->client_count && are_back && !world->over; i++)
         hang_look(world, i);
-    if (!nodes_are_back || !driver_finished(world))
+    if (!are_back || !driver_finished(world))
         return false;
     if (driver->test_stage == TEST_AWAITED && liveness_is_on(world)) {
         driver->test_stage = TEST_RUNS;
         driver->test_since = world->now;
         goes_on = true;
     }
-    for (uint32_t i = 0; i < run_of(world)->clients.count; i++)
+    for (uint32_t i = 0; i < run_of(world)->client_count; i++)
         goes_on |= control_begin(world, i);
     if (goes_on)
         driver_wake(world);
@@ -251,7 +247,7 @@ bool recovery_test_judge(struct octo_world *world)
     const char *const failure = driver_of(world)->test_failure;
 
     if (failure[0] == '\0' || !liveness_is_on(world) || census_excuses_stall(world, true)) {
-        run_of(world)->judgement.evidence[0] = '\0';
+        evidence_set(world, "%s", "");
         return true;
     }
     if (operations_judge(world))

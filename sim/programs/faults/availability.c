@@ -4,7 +4,7 @@
  * its operations is answered, so its pauses between failed attempts count. */
 #include "sim/faults/claim.h"
 #include "sim/faults/exempt.h"
-#include "sim/programs/state.h"
+#include "sim/programs/faults/faults.h"
 
 static octo_time_ns claimed_ns(const struct octo_world *world)
 {
@@ -18,7 +18,7 @@ octo_time_ns programs_answer_bound(const struct octo_world *world)
 
 bool programs_check_waited(struct octo_world *world, octo_time_ns waited)
 {
-    struct octo_verdict *const verdict = &run_of(world)->judgement.verdict;
+    struct octo_verdict *const verdict = &run_of(world)->judgement->verdict;
     char complaint[COMPLAINT_BYTES];
 
     if (!operations_judge(world)) /* A violation in the history says more. */
@@ -47,7 +47,7 @@ static void roles_survey(struct octo_world *world, struct octo_quorums *quorums)
             hindered |= own;
     }
     for (uint32_t i = 0; i < PROGRAMS_ACTIONS_MAX; i++)
-        hindered |= 1u << run_of(world)->cluster.actions[i].target;
+        hindered |= 1u << run_of(world)->cluster->actions[i].target;
     for (uint32_t rest = hindered & members; rest != 0; rest &= rest - 1)
         harms_add(world, nodes_nth(rest, 0), HARM_HINDERED, world->now);
 }
@@ -62,38 +62,9 @@ void programs_survey(struct octo_world *world, struct octo_quorums *quorums)
             harms_add(world, id, HARM_HINDERED, world->now);
     }
     roles_survey(world, quorums);
-    for (uint32_t i = 0; i < run->clients.count; i++) {
-        if (run->phases.current != PHASE_WORK || client_is_harmed(world, i) ||
-            (generates(world) ? driver_rests(world, i) : !linux_runs(run->model, FIRST_CLIENT + i)))
+    for (uint32_t i = 0; i < run->client_count; i++) {
+        if (run->phase != PHASE_WORK || client_is_harmed(world, i) ||
+            KIND_ASK(client_rests, world, i))
             availability_excused(world, i);
     }
-}
-
-/* Before the faults, a workload asks the nodes without a client whether they serve at all. */
-static bool is_visiting(const struct octo_world *world, uint32_t client)
-{
-    const struct programs_run *const run = run_of(world);
-
-    return generates(world) && !run->phases.census.closed && run->phases.census.operated &&
-           run->clients.count < host_count(programs_serving(&world->options)) &&
-           run->phases.census.served_event[run->clients.driver.clients[client].op.node] == 0;
-}
-
-void programs_client_printed(struct octo_world *world, uint32_t computer, bool answered)
-{
-    const struct programs_run *const run = run_of(world);
-    const uint32_t waiter = computer - FIRST_CLIENT;
-    bool pending = false;
-
-    if (!claim_made(world) || computer < FIRST_CLIENT || run->phases.current != PHASE_WORK)
-        return;
-    if (answered)
-        availability_answered(world, waiter);
-    for (size_t i = 0; i < run->judgement.history.process_count; i++)
-        pending |= run->judgement.history.processes[i].computer == computer &&
-                   run->judgement.history.processes[i].incarnation ==
-                       run->computers[computer].incarnation &&
-                   run->judgement.history.processes[i].pending != 0;
-    if (pending && !availability_waits(world, waiter) && !is_visiting(world, waiter))
-        availability_asks(world, waiter, 0);
 }

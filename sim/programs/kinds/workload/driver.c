@@ -4,12 +4,11 @@
  * An operation begins only in an item of its client, at a time that is known a nanosecond or more
  * before. So a plan's line, which has that time, begins it at the same place in the order of items.
  */
-#include "sim/programs/state.h"
+#include "sim/programs/kinds/workload/driver.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define PAUSE_NS           (50 * OCTO_MS) /* It doubles with each setback. */
 #define PAUSE_MAX_NS       (2 * OCTO_SECOND)
 #define PAUSE_IMPATIENT_NS (200 * OCTO_MS)
 #define AFTER_HEALING_NS   (2 * OCTO_SECOND) /* Generated operations go on for this long. */
@@ -19,19 +18,9 @@
 _Static_assert(PROGRAMS_CLIENTS_MAX <= GENERATOR_CLIENTS_MAX, "every client is generated for");
 _Static_assert(GENERATOR_RETRY_NS <= PAUSE_IMPATIENT_NS, "driver_rests relies on one bound");
 
-static struct driver *driver_of(const struct octo_world *world)
-{
-    return &run_of(world)->clients.driver;
-}
-
 static octo_time_ns after_healing_ns(const struct octo_world *world)
 {
     return octo_min_u64(AFTER_HEALING_NS, programs_value(world, PROGRAMS_TIME) / 2);
-}
-
-bool client_is_reserve(const struct octo_world *world, uint32_t client)
-{
-    return client >= programs_value(world, PROGRAMS_CLIENTS);
 }
 
 void driver_create(struct octo_world *world)
@@ -43,23 +32,18 @@ void driver_create(struct octo_world *world)
         .clients = (uint32_t)programs_value(world, PROGRAMS_CLIENTS),
         .nodes = programs_serving(&world->options),
         .gap_ns = run->programs->load_gap_ns,
-        .time_ns = run->phases.time_ns - run->policies.long_ns + after_healing_ns(world),
+        .time_ns = run->time_ns - run->policies->long_ns + after_healing_ns(world),
         .impatient = programs_value(world, PROGRAMS_AVAILABILITY) != 0};
 
-    generator_init(&run->clients.driver.generator, world, &settings);
-    run->clients.driver.planned = op_lines_begin(&run->clients.driver.lines, world);
-    run->phases.recovery.reads.kind = settings.kind;
-    for (uint32_t i = 0; i < run->clients.count; i++) {
-        run->clients.driver.clients[i].wake = OCTO_NEVER;
-        run->clients.driver.clients[i].probed = client_is_reserve(world, i);
+    generator_init(&driver_of(world)->generator, world, &settings);
+    adapter_create(world);
+    census_begin(world, &driver_of(world)->generator);
+    driver_of(world)->recovery.reads.kind = settings.kind;
+    for (uint32_t i = 0; i < run->client_count; i++) {
+        driver_of(world)->clients[i].wake = OCTO_NEVER;
+        driver_of(world)->clients[i].probed = client_is_reserve(world, i);
         run->computers[FIRST_CLIENT + i].operates = !client_is_reserve(world, i);
     }
-}
-
-void driver_destroy(struct octo_world *world)
-{
-    final_reads_free(&run_of(world)->phases.recovery.reads);
-    answer_free(&driver_of(world)->answer);
 }
 
 /* ---- When a client is due -------------------------------------------------------------------- */
@@ -84,7 +68,7 @@ static octo_node_id final_node(const struct octo_world *world, uint32_t number)
 static bool must_release(const struct octo_world *world, const struct driver_client *client)
 {
     return client->holds &&
-           (client->purpose != PURPOSE_WORK || run_of(world)->phases.current != PHASE_WORK ||
+           (client->purpose != PURPOSE_WORK || run_of(world)->phase != PHASE_WORK ||
             driver_of(world)->test_since != 0);
 }
 
@@ -94,7 +78,7 @@ static bool release_is_repeated(const struct octo_world *world)
 {
     const struct driver *const driver = driver_of(world);
 
-    if (run_of(world)->phases.current == PHASE_FINAL)
+    if (run_of(world)->phase == PHASE_FINAL)
         return recovery_goes_on(world);
     return driver->test_stage != TEST_RUNS ||
            world->now < driver->test_since + recovery_time(world);
@@ -104,24 +88,24 @@ static octo_time_ns client_due(const struct octo_world *world, uint32_t number)
 {
     const struct driver *const driver = driver_of(world);
     const struct driver_client *const client = &driver->clients[number];
-    const enum phase phase = run_of(world)->phases.current;
+    const enum phase phase = run_of(world)->phase;
 
     if ((phase != PHASE_STARTING && phase != PHASE_WORK && phase != PHASE_FINAL) ||
-        run_of(world)->cluster.clients[number].down ||
+        run_of(world)->cluster->clients[number].down ||
         (phase != PHASE_WORK && client_is_reserve(world, number)))
         return OCTO_NEVER;
     if (must_release(world, client))
         return client->refusals == 0 || release_is_repeated(world) ? 0 : OCTO_NEVER;
     if (phase == PHASE_FINAL) {
         const octo_node_id id = final_node(world, number);
-        return id != 0 ? run_of(world)->phases.recovery.nodes[id].due : OCTO_NEVER;
+        return id != 0 ? driver_of(world)->recovery.nodes[id].due : OCTO_NEVER;
     }
     if (driver->test_stage == TEST_RUNS)
         return recovery_test_wants(world, number) ? 0 : OCTO_NEVER;
     if (phase == PHASE_STARTING || !client->probed)
         return 0;
-    if (driver->planned)
-        return op_lines_due(&driver->lines, world, number);
+    if (run_of(world)->clients->planned)
+        return op_lines_due(&run_of(world)->clients->lines, world, number);
     return world->now < generation_end(world) && driver->generated < PLAN_OPERATIONS_MAX
                ? load_due(world, number)
                : OCTO_NEVER;
@@ -129,11 +113,7 @@ static octo_time_ns client_due(const struct octo_world *world, uint32_t number)
 
 void driver_wake(struct octo_world *world)
 {
-    if (drives_store(world)) {
-        store_wake(world);
-        return;
-    }
-    for (uint32_t i = 0; i < run_of(world)->clients.count; i++) {
+    for (uint32_t i = 0; i < run_of(world)->client_count; i++) {
         struct driver_client *const client = &driver_of(world)->clients[i];
         if (client->busy)
             continue;
@@ -150,16 +130,17 @@ void driver_wake(struct octo_world *world)
 bool driver_finished(const struct octo_world *world)
 {
     const struct driver *const driver = driver_of(world);
-    const bool final = run_of(world)->phases.current == PHASE_FINAL;
+    const bool final = run_of(world)->phase == PHASE_FINAL;
     bool finished = world->now >= generation_end(world);
 
-    for (uint32_t i = 0; i < run_of(world)->clients.count; i++) {
+    for (uint32_t i = 0; i < run_of(world)->client_count; i++) {
         const struct driver_client *const client = &driver->clients[i];
         finished &= !client->busy;
         if (final || driver->test_stage == TEST_RUNS)
             finished &= client_due(world, i) == OCTO_NEVER;
-        else if (driver->planned && (client->refusals == 0 || client->purpose != PURPOSE_RELEASE))
-            finished &= op_lines_due(&driver->lines, world, i) == OCTO_NEVER;
+        else if (run_of(world)->clients->planned &&
+                 (client->refusals == 0 || client->purpose != PURPOSE_RELEASE))
+            finished &= op_lines_due(&run_of(world)->clients->lines, world, i) == OCTO_NEVER;
     }
     return finished;
 }
@@ -168,35 +149,6 @@ bool driver_rests(const struct octo_world *world, uint32_t client)
 {
     return !driver_of(world)->clients[client].busy &&
            world->now > driver_of(world)->clients[client].ended + PAUSE_IMPATIENT_NS;
-}
-
-/* ---- The history ----------------------------------------------------------------------------- */
-
-void driver_history_add(struct octo_world *world, uint32_t number, const struct generated_op *op,
-                        const struct answer *answer, const char *value)
-{
-    static const char *const types[] = {"invoke", "ok", "fail", "info"};
-    char *line = NULL;
-    size_t size = 0;
-    FILE *const out = open_memstream(&line, &size);
-
-    octo_assert(out != NULL);
-    fprintf(out, "0 :%s :%s ", types[answer != NULL ? answer->type : 0],
-            generated_function_name(op->function));
-    if (value != NULL)
-        fputs(value, out);
-    else if (answer != NULL)
-        answer_edn(op, answer, out);
-    else
-        generated_op_edn(op, out);
-    if (answer != NULL && answer->error[0] != '\0')
-        fprintf(out, " %s", answer->error);
-    const bool written = fclose(out) == 0;
-    octo_assert(written);
-    (void)operations_take(world, FIRST_CLIENT + number, op->node, line);
-    if (answer != NULL)
-        trial_answered(world, op, answer);
-    free(line);
 }
 
 /* ---- Operations ------------------------------------------------------------------------------ */
@@ -241,7 +193,7 @@ static void operation_begin(struct octo_world *world, uint32_t number, struct ge
 
     /* A move would replace a process that is under test. But before the first fault, clients have
      * to find the nodes that serve, and the one that takes writes. */
-    const bool stays = client_is_tested(world, number) && run_of(world)->phases.census.closed &&
+    const bool stays = client_is_tested(world, number) && run_of(world)->census->closed &&
                        !run_of(world)->programs->clients_move;
 
     op.node = op.function == FUNCTION_RELEASE || stays ? client->node : op.node;
@@ -266,8 +218,8 @@ static void operation_begin(struct octo_world *world, uint32_t number, struct ge
                        : world->now + programs_value(world, PROGRAMS_TIMEOUT);
     if (client->wake != OCTO_NEVER)
         world_at(world, client->wake, ITEM_CLIENT, FIRST_CLIENT + number, 0);
-    final_reads_invoked(&run_of(world)->phases.recovery.reads, &op);
-    driver_history_add(world, number, &op, NULL, NULL);
+    final_reads_invoked(&driver_of(world)->recovery.reads, &op);
+    adapter_history_add(world, number, &op, NULL, NULL);
     linux_input(run_of(world)->model, FIRST_CLIENT + number, text,
                 generated_op_json(&op, linux_name(run_of(world)->model, op.node), text));
 }
@@ -275,37 +227,37 @@ static void operation_begin(struct octo_world *world, uint32_t number, struct ge
 /* A plan that has been edited or minimized may have lost one half of a lock's use. */
 static void line_begin(struct octo_world *world, uint32_t number)
 {
-    struct driver *const driver = driver_of(world);
-    const bool holds = driver->clients[number].holds;
-    const struct generated_op op = op_lines_peek(&driver->lines, world, number);
+    struct op_lines *const lines = &run_of(world)->clients->lines;
+    const bool holds = driver_of(world)->clients[number].holds;
+    const struct generated_op op = op_lines_peek(lines, world, number);
 
     if (holds && op.function != FUNCTION_RELEASE) {
         operation_begin(world, number, generated_op_of(FUNCTION_RELEASE, 0, 0), PURPOSE_RELEASE);
         return;
     }
-    op_lines_take(&driver->lines, world, number);
+    op_lines_take(lines, world, number);
     if (holds || op.function != FUNCTION_RELEASE)
         operation_begin(world, number, op, PURPOSE_WORK);
     else
-        op_lines_ended(&driver->lines, world, number);
+        op_lines_ended(lines, world, number);
 }
 
 static void line_end(struct octo_world *world, uint32_t number, bool ok)
 {
     struct driver *const driver = driver_of(world);
     const bool delivered =
-        run_of(world)->clients.deliveries.computers[FIRST_CLIENT + number].delivered_at >
+        run_of(world)->judgement->deliveries.computers[FIRST_CLIENT + number].delivered_at >
         driver->clients[number].began;
 
-    op_lines_answered(&driver->lines, world, number, delivered, ok);
-    op_lines_ended(&driver->lines, world, number);
+    op_lines_answered(&run_of(world)->clients->lines, world, number, delivered, ok);
+    op_lines_ended(&run_of(world)->clients->lines, world, number);
 }
 
 static void next_begin(struct octo_world *world, uint32_t number)
 {
     struct driver *const driver = driver_of(world);
     struct driver_client *const client = &driver->clients[number];
-    const enum phase phase = run_of(world)->phases.current;
+    const enum phase phase = run_of(world)->phase;
 
     if (must_release(world, client)) {
         operation_begin(world, number, generated_op_of(FUNCTION_RELEASE, 0, 0), PURPOSE_RELEASE);
@@ -319,34 +271,28 @@ static void next_begin(struct octo_world *world, uint32_t number)
         operation_begin(world, number,
                         generator_probe(&driver->generator, world, number, client->probes++),
                         PURPOSE_PROBE);
-    } else if (driver->planned) {
+    } else if (run_of(world)->clients->planned) {
         line_begin(world, number);
     } else {
         /* A visit to a standby must not add to a wait that `availability` measures. */
         if (driver->generator.settings.impatient &&
-            (run_of(world)->phases.census.closed || availability_waits(world, number)))
+            (run_of(world)->census->closed || availability_waits(world, number)))
             driver->generator.unvisited = driver->generator.silent = 0;
         driver->generated++;
         operation_begin(world, number, load_next(world, number), PURPOSE_WORK);
     }
 }
 
-octo_time_ns driver_backoff(uint32_t *setbacks, octo_time_ns most)
-{
-    return octo_min_u64(PAUSE_NS << octo_min_u64((*setbacks)++, 16), most);
-}
-
 /* A cluster that takes long to start is asked less and less often. */
 static void client_pause(struct octo_world *world, struct driver_client *client)
 {
     const struct programs_run *const run = run_of(world);
-    const octo_time_ns most = run->phases.current == PHASE_STARTING
-                                  ? OCTO_SECOND / 2 + (world->now - run->phases.since) / 4
-                              : run->clients.driver.generator.settings.impatient && !world->quiet
-                                  ? PAUSE_IMPATIENT_NS
-                                  : PAUSE_MAX_NS;
+    const octo_time_ns most =
+        run->phase == PHASE_STARTING ? OCTO_SECOND / 2 + (world->now - run->phase_since) / 4
+        : driver_of(world)->generator.settings.impatient && !world->quiet ? PAUSE_IMPATIENT_NS
+                                                                          : PAUSE_MAX_NS;
 
-    client->ready = world->now + driver_backoff(&client->setbacks, most);
+    client->ready = world->now + adapter_backoff(&client->setbacks, most);
 }
 
 /* Adds the completion to the history, which has to know whether it is a node's last word. */
@@ -362,25 +308,11 @@ static void final_end(struct octo_world *world, uint32_t number, struct answer *
     fputs(recovery_take(world, &client->op, client->began, answer) ? " :final" : "", out);
     const bool written = fclose(out) == 0;
     octo_assert(written);
-    driver_history_add(world, number, &client->op, answer, value);
+    adapter_history_add(world, number, &client->op, answer, value);
+    if (driver_of(world)->recovery.stage == STAGE_READ) /* --try shows no later stage. */
+        trial_answered(world, FIRST_CLIENT + number, &client->op, answer);
     free(value);
     recovery_taken(world);
-}
-
-/* A report has little space, so it gets the exception without the words about the exit. */
-static void failure_note(struct octo_world *world, const struct driver_client *client,
-                         const struct answer *answer)
-{
-    struct driver_function *const function = &driver_of(world)->functions[client->op.function];
-    const bool exits = client->exit[0] != '\0';
-    const char *const cause = exits ? strstr(answer->error, ": ") : NULL;
-
-    function->exits += exits;
-    function->exits_without_fault |=
-        exits && !run_of(world)->phases.census.closed && client->purpose == PURPOSE_WORK;
-    if (answer->error[0] != '\0' && (exits || function->exits == 0))
-        (void)snprintf(function->error, sizeof function->error, "%s",
-                       cause != NULL ? cause + 2 : answer->error);
 }
 
 /* The process is `lost` if it has exited or is about to be killed. */
@@ -393,21 +325,24 @@ static void operation_end(struct octo_world *world, uint32_t number, struct answ
     const bool ok = answer->type == ANSWER_OK;
 
     client->busy = false;
-    client->lost = lost;
+    run_of(world)->computers[FIRST_CLIENT + number].is_lost = lost;
     client->ended = world->now;
-    if (driver->start_stops == 0 && !lost)
-        driver->start_stops = linux_stops(run_of(world)->model, FIRST_CLIENT + number);
+    if (run_of(world)->start_stops == 0 && !lost)
+        run_of(world)->start_stops = linux_stops(run_of(world)->model, FIRST_CLIENT + number);
     client->wake = OCTO_NEVER;
     if (client->purpose == PURPOSE_FINAL) {
         final_end(world, number, answer);
     } else {
-        driver_history_add(world, number, op, answer, NULL);
-        final_reads_note(&run_of(world)->phases.recovery.reads, op, answer);
+        adapter_history_add(world, number, op, answer, NULL);
+        if (client->purpose == PURPOSE_WORK)
+            trial_answered(world, FIRST_CLIENT + number, op, answer);
+        final_reads_note(&driver_of(world)->recovery.reads, op, answer);
     }
     census_answered(world, op, client->began, answer);
     recovery_test_note(world, number, answer, lost);
     if (!ok)
-        failure_note(world, client, answer);
+        adapter_failed(world, op->function, answer->error, client->exit[0] != '\0',
+                       client->purpose == PURPOSE_WORK);
     /* A client may use another node than it was told, or none, as with a shared file. */
     if (ok && service_heard(world, FIRST_CLIENT + number, client->began_event) == 0)
         service_succeeded(world, FIRST_CLIENT + number, op->node);
@@ -428,61 +363,43 @@ static void operation_end(struct octo_world *world, uint32_t number, struct answ
         client->setbacks = 0;
     else if (!lost && client->purpose != PURPOSE_WORK && client->purpose != PURPOSE_FINAL)
         client_pause(world, client);
-    if (client->purpose == PURPOSE_WORK && driver->planned)
+    if (client->purpose == PURPOSE_WORK && run_of(world)->clients->planned)
         line_end(world, number, ok);
     else if (client->purpose == PURPOSE_WORK)
         load_ended(world, number, answer);
-    if (ok && run_of(world)->phases.current == PHASE_STARTING)
+    if (ok && run_of(world)->phase == PHASE_STARTING)
         serving_begin(world);
 }
 
 /* ---- What a process does --------------------------------------------------------------------- */
 
-void driver_answer_refuse(struct octo_world *world, uint32_t computer,
-                          const struct generated_op *op, const char *text, size_t size)
-{
-    char request[GENERATED_TEXT_BYTES] = "";
-    const uint32_t length =
-        op == NULL ? 0
-        : drives_store(world)
-            ? generated_op_text(op, request)
-            : generated_op_json(op, linux_name(run_of(world)->model, op->node), request) - 1;
-
-    (void)operations_refuse(
-        world, "%s answers %.*s%s%s%.*s, but %s", linux_name(run_of(world)->model, computer),
-        (int)octo_min_u64(size, SHOWN_BYTES), text, size > SHOWN_BYTES ? "..." : "",
-        op != NULL ? " to " : "", (int)octo_min_u64(length, 2 * SHOWN_BYTES - 40), request,
-        driver_of(world)->answer.error);
-}
-
 bool driver_line(struct octo_world *world, uint32_t computer, const char *text, size_t size)
 {
-    struct driver *const driver = driver_of(world);
-    struct driver_client *const client = &driver->clients[computer - FIRST_CLIENT];
+    struct driver_client *const client = &driver_of(world)->clients[computer - FIRST_CLIENT];
 
-    if (run_of(world)->phases.current > PHASE_FINAL)
+    if (run_of(world)->phase > PHASE_FINAL)
         return false;
     const enum answer_result result =
-        answer_read(client->busy ? &client->op : NULL, text, size, &driver->answer);
+        adapter_read(world, computer, client->busy ? &client->op : NULL, text, size);
     client->garbled |= result == ANSWER_NOT_JSON;
     if (result == ANSWER_READ) {
-        operation_end(world, computer - FIRST_CLIENT, &driver->answer, false);
+        operation_end(world, computer - FIRST_CLIENT, &run_of(world)->clients->answer, false);
         driver_wake(world);
-    } else if (result == ANSWER_MALFORMED) {
-        driver_answer_refuse(world, computer, client->busy ? &client->op : NULL, text, size);
     }
     return result == ANSWER_READ || result == ANSWER_MALFORMED;
 }
 
-void driver_exited(struct octo_world *world, const struct linux_exit *exit)
+bool driver_exited(struct octo_world *world, const struct linux_exit *exit)
 {
+    if (world->over || run_of(world)->computers[exit->computer].command != PROGRAMS_INVOKE)
+        return false;
     struct driver_client *const client = &driver_of(world)->clients[exit->computer - FIRST_CLIENT];
-
     recovery_test_exited(world, exit);
-    if (!exit->first)
-        return;
-    exit_describe(world, exit, "the command 'invoke'", client->exit, sizeof client->exit);
-    world_at(world, world->now, ITEM_CLIENT, exit->computer, 0);
+    if (exit->first) {
+        exit_describe(world, exit, "the command 'invoke'", client->exit, sizeof client->exit);
+        world_at(world, world->now, ITEM_CLIENT, exit->computer, 0);
+    }
+    return true;
 }
 
 /* The process has exited, or its time is up. */
@@ -521,24 +438,6 @@ void driver_replace(struct octo_world *world, uint32_t number, const char *why)
     driver_wake(world);
 }
 
-void driver_kill(struct octo_world *world, uint32_t number)
-{
-    driver_replace(world, number, "a fault has killed the client");
-}
-
-/* With `availability`, a wait is what the run measures. */
-void driver_give_up(struct octo_world *world, octo_node_id id, octo_time_ns lost_at)
-{
-    for (uint32_t i = 0; i < run_of(world)->clients.count && !world->over; i++) {
-        const struct driver_client *const client = &driver_of(world)->clients[i];
-        if (client->busy && client->purpose == PURPOSE_WORK && client->began < lost_at &&
-            !client->holds && run_of(world)->computers[FIRST_CLIENT + i].heard == id &&
-            !client_is_harmed(world, i) && !client_is_tested(world, i) &&
-            !driver_of(world)->generator.settings.impatient)
-            driver_replace(world, i, "no answer before its node lost power and started again");
-    }
-}
-
 /* A holder that is paused still holds the lock, because it gets no release. */
 void driver_pause(struct octo_world *world, uint32_t number, octo_time_ns from, octo_time_ns until)
 {
@@ -554,11 +453,11 @@ void driver_pause(struct octo_world *world, uint32_t number, octo_time_ns from, 
     }
 }
 
-void driver_item(struct octo_world *world, uint32_t computer)
+void driver_item(struct octo_world *world, const struct octo_item *item)
 {
-    const uint32_t number = computer - FIRST_CLIENT;
+    const uint32_t number = item->subject - FIRST_CLIENT;
     struct driver_client *const client = &driver_of(world)->clients[number];
-    const enum phase phase = run_of(world)->phases.current;
+    const enum phase phase = run_of(world)->phase;
 
     if (phase > PHASE_FINAL || (client->exit[0] == '\0' && client->wake != world->now))
         return;

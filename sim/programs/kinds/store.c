@@ -1,5 +1,12 @@
-#include "sim/programs/state.h"
+/* The workload `store` (docs/programs/stores.md). Its adapter is the command `node` of the only
+ * node, and its operations count as those of the first client.
+ *
+ *     work --> write --> crash --> write --> kill --> done
+ *
+ * Each start of the adapter is followed by reads of all keys, and then the stage goes on. */
+#include "sim/programs/clients/clients.h"
 #include "sim/workload/clients.h"
+#include "sim/workload/generated/store_load.h"
 #include "sim/workload/generated/store_text.h"
 #include "sim/world/disk.h"
 
@@ -16,14 +23,40 @@
 #define OPERATIONS_PER_FAULT 100u
 #define FINAL_VALUE          (GENERATED_VALUE_LIMIT - 1000000) /* The last writes count from here. */
 
+#define STORE_KEYS_MAX 1024u /* Without `scan`, a restart reads no more. */
+
+enum store_stage { STORE_WORK = 0, STORE_PUT, STORE_SYNC, STORE_CRASH, STORE_DONE };
+
+struct store_run {
+    struct store_load load;
+    enum store_stage stage;
+    uint32_t crashes;             /* by STORE_CRASH */
+    int64_t keys[STORE_KEYS_MAX]; /* that have been written */
+    uint32_t key_count;
+    octo_time_ns due;  /* of the next operation that the seed draws */
+    octo_time_ns wake; /* of its latest item */
+
+    char hang[OCTO_WHY_BYTES]; /* It is reported if the last reads show nothing worse; or "". */
+
+    /* The present process */
+    bool runs, has_answered;
+    bool closes;      /* Its input has ended. */
+    bool is_troubled; /* Its disk has failed or been full. */
+    bool scan_is_due;
+    uint32_t unread;      /* So many of `keys` have yet to be read after its start. */
+    uint32_t refusals[2]; /* So many reads, and other operations, have not succeeded in a row. */
+    octo_time_ns ready;   /* It pauses until then. */
+
+    /* The latest operation */
+    struct generated_op op;
+    enum { STORE_IDLE = 0, STORE_WORKS, STORE_REREADS, STORE_FINISHES } purpose;
+    octo_time_ns began;
+    bool garbled; /* It has printed something like an answer that is not JSON. */
+};
+
 static struct store_run *store_of(const struct octo_world *world)
 {
-    return &run_of(world)->clients.store;
-}
-
-static struct driver *driver_of(const struct octo_world *world)
-{
-    return &run_of(world)->clients.driver;
+    return run_of(world)->kind_state;
 }
 
 static bool has_function(const struct octo_world *world, enum generated_function function)
@@ -31,54 +64,65 @@ static bool has_function(const struct octo_world *world, enum generated_function
     return (run_of(world)->programs->functions >> function & 1) != 0;
 }
 
-void store_create(struct octo_world *world)
+/* A run of a store lasts for some milliseconds of each operation, and has no network. */
+static void store_draw(struct octo_world *world)
+{
+    struct octo_swarm *const swarm = &world->swarm;
+    const uint32_t length = store_load_length(world->options.seed);
+
+    for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++) {
+        if (world->options.tuning.kinds[kind] == OCTO_SIM_KIND_DRAWN &&
+            (family_of(kind) == TARGET_PARTITION || kind == OCTO_FAULT_TERMINATE ||
+             kind == OCTO_FAULT_MAJORITY_CRASH))
+            swarm->on[kind] = false;
+    }
+    swarm->window_ns = length * OCTO_MS;
+    swarm->down_ns = swarm->pause_ns = 20 * OCTO_MS;
+    swarm->damage_ns = swarm->window_ns / 2;
+    swarm->crash_at_io_ppm = swarm->crash_at_io_ppm * 50 / (uint32_t)octo_max_u64(length, 50);
+    for (enum octo_disk_chance_kind kind = OCTO_CHANCE_WRITE_ERROR;
+         kind <= OCTO_CHANCE_SYNC_ERROR && world->options.io_error_ppm == 0; kind++)
+        swarm->disk_ppm[kind] /= 8; /* Most are aimed. */
+}
+
+static void store_create(struct octo_world *world)
 {
     store_load_draw(&store_of(world)->load, world, run_of(world)->programs->functions);
-    driver_of(world)->planned = op_lines_begin(&driver_of(world)->lines, world);
+    adapter_create(world);
 }
 
 /* ---- The state of the adapter ---- */
-
-bool store_opens(const struct octo_world *world)
-{
-    return store_of(world)->runs && !store_of(world)->has_answered;
-}
 
 static bool owes_answer(const struct store_run *store)
 {
     return store->runs && (store->purpose != STORE_IDLE || store->closes);
 }
 
-bool store_is_silent(const struct octo_world *world)
+/* In three seeds of four, a store is spared until its first answer. Otherwise one defect in its
+ * creation would end most runs. Each restart costs as much as many operations, and only work leads
+ * to new states, so the faults are limited by the work so far. */
+static struct node_status store_status(const struct octo_world *world, octo_node_id id)
 {
-    return owes_answer(store_of(world)) && world->now > store_of(world)->began + SILENT_NS;
-}
+    const struct store_run *const store = store_of(world);
+    const bool opens = store->runs && !store->has_answered;
+    const bool is_spared = world->clients->acked == 0 && world->options.seed % 4 != 1;
+    /* A restart would hide a hang. */
+    const bool is_silent = owes_answer(store) && world->now > store->began + SILENT_NS;
 
-bool store_has_to_go_on(const struct octo_world *world)
-{
-    return run_of(world)->programs->store_continues && store_of(world)->has_answered &&
-           !store_of(world)->closes;
-}
-
-bool store_is_spared(const struct octo_world *world)
-{
-    return drives_store(world) && world->clients->acked == 0 && world->options.seed % 4 != 1;
-}
-
-bool store_has_had_enough(const struct octo_world *world, uint64_t faults)
-{
-    const struct store_load *const load = &store_of(world)->load;
-
-    return store_is_spared(world) ||
-           (drives_store(world) &&
-            faults > 2 * load->sequence / load->length + load->sequence / OPERATIONS_PER_FAULT);
-}
-
-const char *store_name(const struct octo_world *world)
-{
-    if (store_of(world)->closes)
-        return "the store does not close: its adapter";
-    return store_opens(world) ? "the store does not open: its adapter" : "the adapter";
+    (void)id;
+    return (struct node_status){.name = store->closes ? "the store does not close: its adapter"
+                                        : opens       ? "the store does not open: its adapter"
+                                                      : "the adapter",
+                                .opens = opens,
+                                .closes = store->closes,
+                                .has_to_go_on = run_of(world)->programs->store_continues &&
+                                                store->has_answered && !store->closes,
+                                .is_spared = is_spared,
+                                .obstacle = is_silent   ? "the store has not answered lately"
+                                            : is_spared ? "the store is being created"
+                                                        : NULL,
+                                .faults_limit = 1 + 2 * store->load.sequence / store->load.length +
+                                                store->load.sequence / OPERATIONS_PER_FAULT};
 }
 
 static bool is_troubled(const struct octo_world *world)
@@ -121,8 +165,8 @@ static octo_time_ns work_due(const struct octo_world *world)
 
     if (run_of(world)->programs->is_trial)
         return trial_due(world);
-    if (driver_of(world)->planned)
-        return op_lines_due(&driver_of(world)->lines, world, 0);
+    if (run_of(world)->clients->planned)
+        return op_lines_due(&run_of(world)->clients->lines, world, 0);
     return has_more && !world->quiet ? store->due : OCTO_NEVER;
 }
 
@@ -140,8 +184,9 @@ static octo_time_ns next_due(const struct octo_world *world)
     return store->stage == STORE_DONE ? OCTO_NEVER : store->ready;
 }
 
-/* As in driver.c, an operation begins at a time that is known a nanosecond or more before. */
-void store_wake(struct octo_world *world)
+/* As in workload/driver.c, an operation begins at a time that is known a nanosecond or more before.
+ */
+static void store_wake(struct octo_world *world)
 {
     struct store_run *const store = store_of(world);
     const octo_time_ns wake = octo_max_u64(next_due(world), world->now + 1);
@@ -172,6 +217,7 @@ static void operation_begin(struct octo_world *world, struct generated_op op, ui
     FILE *const out = open_memstream(&text, &size);
 
     octo_assert(out != NULL);
+    op.node = 0;
     store_op_json(&op, out);
     const bool written = fclose(out) == 0;
     octo_assert(written);
@@ -180,7 +226,7 @@ static void operation_begin(struct octo_world *world, struct generated_op op, ui
     store->began = world->now;
     store->garbled = false;
     keys_add(store, &op);
-    driver_history_add(world, 0, &op, NULL, NULL);
+    adapter_history_add(world, 0, &op, NULL, NULL);
     linux_input(run_of(world)->model, NODE, text, size);
     free(text);
 }
@@ -196,7 +242,7 @@ static void faults_shorten(struct octo_world *world)
 
     for (uint32_t i = 0; i < world->options.tuning.step_count; i++) {
         const struct octo_sim_step *const step = &world->options.tuning.steps[i];
-        waits |= run_of(world)->steps[i].state == STEP_DUE ||
+        waits |= run_of(world)->cluster->steps[i].state == STEP_DUE ||
                  world->now < octo_max_u64(step->at, step->until);
     }
     for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
@@ -218,12 +264,12 @@ static void store_close(struct octo_world *world)
 static void work_begin(struct octo_world *world)
 {
     struct store_run *const store = store_of(world);
-    struct driver *const driver = driver_of(world);
+    struct client_side *const side = run_of(world)->clients;
     const bool troubled = is_troubled(world);
     octo_time_ns gap = 0;
     struct generated_op op =
-        driver->planned
-            ? op_lines_peek(&driver->lines, world, 0)
+        side->planned
+            ? op_lines_peek(&side->lines, world, 0)
             : store_load_next(
                   &store->load, world,
                   troubled ? (uint32_t)octo_max_u64(store->refusals[0], store->refusals[1]) : 0,
@@ -232,16 +278,15 @@ static void work_begin(struct octo_world *world)
     op.node = NODE;
     store->due = world->now + gap;
     op_lines_record(world, 0, &op);
-    if (driver->planned)
-        op_lines_take(&driver->lines, world, 0);
+    if (side->planned)
+        op_lines_take(&side->lines, world, 0);
     if (op.function != FUNCTION_REOPEN) {
-        op.node = 0;
         operation_begin(world, op, STORE_WORKS);
         return;
     }
     store_close(world);
-    if (driver->planned)
-        op_lines_ended(&driver->lines, world, 0);
+    if (side->planned)
+        op_lines_ended(&side->lines, world, 0);
 }
 
 /* The second crash shows whether the store keeps what it has written after the first. */
@@ -279,17 +324,18 @@ static void next_begin(struct octo_world *world)
         operation_begin(world, generated_op_of(FUNCTION_GET, store->keys[store->unread - 1], 0),
                         STORE_REREADS);
     else if (store->stage == STORE_WORK && run_of(world)->programs->is_trial)
-        operation_begin(world, trial_next(world), STORE_WORKS);
+        operation_begin(world, trial_next(world, 0), STORE_WORKS);
     else if (store->stage == STORE_WORK)
         work_begin(world);
     else
         final_begin(world);
 }
 
-void store_item(struct octo_world *world)
+static void store_item(struct octo_world *world, const struct octo_item *item)
 {
     struct store_run *const store = store_of(world);
 
+    (void)item;
     if (store->wake != world->now)
         return;
     store->wake = OCTO_NEVER;
@@ -308,12 +354,10 @@ static void refusal_follow(struct octo_world *world, const struct answer *answer
     uint32_t setbacks = (*refusals)++;
     char why[OCTO_WHY_BYTES];
 
-    if (answer->error[0] != '\0')
-        memcpy(driver_of(world)->functions[store->op.function].error, answer->error,
-               ANSWER_TEXT_BYTES);
+    adapter_failed(world, store->op.function, answer->error, false, false);
     if (may_refuse(world))
         return;
-    store->ready = world->now + driver_backoff(&setbacks, PAUSE_MAX_NS);
+    store->ready = world->now + adapter_backoff(&setbacks, PAUSE_MAX_NS);
     if (troubled ? world->now < healed_at(world) + recovery_time(world) : *refusals < REFUSALS_MAX)
         return;
     (void)snprintf(why, sizeof why,
@@ -327,16 +371,17 @@ static void refusal_follow(struct octo_world *world, const struct answer *answer
 static void operation_end(struct octo_world *world, struct answer *answer)
 {
     struct store_run *const store = store_of(world);
-    struct driver *const driver = driver_of(world);
+    struct client_side *const side = run_of(world)->clients;
 
     if (answer->type == ANSWER_OK && answer->foreign[0] != '\0')
         answer_error_set(answer, answer->foreign);
-    driver_history_add(world, 0, &store->op, answer, NULL);
-    if (store->purpose == STORE_WORKS && driver->planned) {
+    adapter_history_add(world, 0, &store->op, answer, NULL);
+    trial_answered(world, NODE, &store->op, answer);
+    if (store->purpose == STORE_WORKS && side->planned) {
         /* A fix may refuse what the failure has acknowledged in spite of an error. */
-        op_lines_answered(&driver->lines, world, 0, true,
+        op_lines_answered(&side->lines, world, 0, true,
                           answer->type == ANSWER_OK || may_refuse(world));
-        op_lines_ended(&driver->lines, world, 0);
+        op_lines_ended(&side->lines, world, 0);
     }
     store->due += store->purpose == STORE_WORKS ? world->now - store->began : 0;
     store->purpose = STORE_IDLE;
@@ -361,7 +406,7 @@ static void answer_take(struct octo_world *world, struct answer *answer)
     }
     if (purpose == STORE_WORKS && run_of(world)->programs->is_trial)
         trial_ended(world, &store->op, answer);
-    if (purpose == STORE_WORKS && !driver_of(world)->planned &&
+    if (purpose == STORE_WORKS && !run_of(world)->clients->planned &&
         store->load.sequence >= store->load.length)
         faults_shorten(world);
     if (purpose == STORE_WORKS || (answer->type != ANSWER_OK && !may_refuse(world)))
@@ -378,18 +423,16 @@ static void answer_take(struct octo_world *world, struct answer *answer)
         (void)operations_judge(world);
 }
 
-bool store_line(struct octo_world *world, uint32_t computer, const char *text, size_t size)
+static bool store_line(struct octo_world *world, uint32_t computer, const char *text, size_t size)
 {
     struct store_run *const store = store_of(world);
     const struct generated_op *const op = store->purpose != STORE_IDLE ? &store->op : NULL;
-    const enum answer_result result = answer_read(op, text, size, &driver_of(world)->answer);
+    const enum answer_result result = adapter_read(world, computer, op, text, size);
 
     store->garbled |= result == ANSWER_NOT_JSON;
-    if (result == ANSWER_MALFORMED)
-        driver_answer_refuse(world, computer, op, text, size);
     if (result != ANSWER_READ)
         return result == ANSWER_MALFORMED;
-    answer_take(world, &driver_of(world)->answer);
+    answer_take(world, &run_of(world)->clients->answer);
     store_wake(world);
     return true;
 }
@@ -397,7 +440,7 @@ bool store_line(struct octo_world *world, uint32_t computer, const char *text, s
 /* ---- Starts and ends ---- */
 
 /* A store with `scan` is read by its keys too at the end, since the two may disagree. */
-void store_started(struct octo_world *world)
+static void store_started(struct octo_world *world)
 {
     struct store_run *const store = store_of(world);
     const bool scans = has_function(world, FUNCTION_SCAN);
@@ -414,7 +457,7 @@ void store_started(struct octo_world *world)
     store_wake(world);
 }
 
-void store_ended(struct octo_world *world)
+static void store_ended(struct octo_world *world)
 {
     struct store_run *const store = store_of(world);
     struct answer answer = {.type = ANSWER_INFO, .error = "the store has ended"};
@@ -439,9 +482,9 @@ static void hang_note(struct octo_world *world)
     (void)snprintf(
         store->hang, sizeof store->hang,
         "the store hangs%s; it has %s%s within %" PRIu64 " ms on a sound disk%s%.200s%.120s",
-        store->is_troubled   ? " after an error"
-        : store_opens(world) ? " when it is opened"
-                             : "",
+        store->is_troubled     ? " after an error"
+        : !store->has_answered ? " when it is opened"
+                               : "",
         store->closes ? "not ended after the end of its input" : "given no answer to its ",
         store->closes ? "" : generated_function_name(store->op.function),
         recovery_time(world) / (uint64_t)OCTO_MS,
@@ -450,10 +493,10 @@ static void hang_note(struct octo_world *world)
     node_stopped(world, NODE, 0, "it is killed, because it hangs");
 }
 
-void store_look(struct octo_world *world)
+static void store_look(struct octo_world *world)
 {
     struct store_run *const store = store_of(world);
-    const bool planned = driver_of(world)->planned;
+    const bool planned = run_of(world)->clients->planned;
 
     if ((is_troubled(world) && owes_answer(store) && world->now > store->began + HUNG_NS) ||
         (planned ? work_due(world) == OCTO_NEVER : store->load.sequence >= store->load.length))
@@ -483,3 +526,15 @@ void store_look(struct octo_world *world)
             clients_stop(world);
     }
 }
+
+const struct kind_hooks store_hooks = {.bytes = sizeof(struct store_run),
+                                       .draw = store_draw,
+                                       .create = store_create,
+                                       .look = store_look,
+                                       .item = store_item,
+                                       .node_started = store_started,
+                                       .node_ended = store_ended,
+                                       .status = store_status,
+                                       .wake = store_wake,
+                                       .moved = adapter_moved,
+                                       .answer = store_line};

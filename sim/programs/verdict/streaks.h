@@ -3,8 +3,8 @@
  * A deposed primary may serve beside its successor for some time, and rightly stop then. So nodes
  * count only if they have exchanged new values, which two primaries do not, or if they have served
  * for so long without any fault that the system must have settled. */
-#ifndef OCTO_SIM_PROGRAMS_PHASES_STREAKS_H
-#define OCTO_SIM_PROGRAMS_PHASES_STREAKS_H
+#ifndef OCTO_SIM_PROGRAMS_VERDICT_STREAKS_H
+#define OCTO_SIM_PROGRAMS_VERDICT_STREAKS_H
 
 #include "sim/sim.h"
 #include "sim/workload/generated/answer.h"

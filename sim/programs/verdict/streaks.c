@@ -1,11 +1,11 @@
-#include "sim/programs/state.h"
+#include "sim/programs/verdict/verdict.h"
 
 #define TOGETHER_NS OCTO_SECOND /* at least; a streak has no gap that long */
 #define OUTAGES     (HARM_STOP | HARM_PAUSE | HARM_CLOCK | HARM_LINK | HARM_DISK_SLOW)
 
 static struct streaks *streaks_of(const struct octo_world *world)
 {
-    return &run_of(world)->phases.census.streaks;
+    return &run_of(world)->census->streaks;
 }
 
 static void streak_end(struct octo_world *world, octo_node_id id)
@@ -114,7 +114,7 @@ uint32_t streaks_note(struct octo_world *world, const struct generated_op *op, o
     const enum generated_kind kind = run->programs->workload;
     const bool ok = answer->type == ANSWER_OK;
     const bool writes = generated_op_writes(op) || op->function == FUNCTION_ACQUIRE;
-    const bool probes = writes == generator_probes_write(&run->clients.driver.generator);
+    const bool probes = writes == generator_probes_write(run->census->generator);
     struct streak *const streak = &streaks_of(world)->nodes[op->node];
     uint32_t largest = 0;
 

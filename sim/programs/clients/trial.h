@@ -5,8 +5,8 @@
  *
  * Without a workload, the programs work for a moment instead of the second stage. The trial tells
  * its course in lines of the trace, of the kind "try". All functions accept any world. */
-#ifndef OCTO_SIM_PROGRAMS_PHASES_TRIAL_H
-#define OCTO_SIM_PROGRAMS_PHASES_TRIAL_H
+#ifndef OCTO_SIM_PROGRAMS_CLIENTS_TRIAL_H
+#define OCTO_SIM_PROGRAMS_CLIENTS_TRIAL_H
 
 #include "sim/programs/linux/linux.h"
 #include "sim/workload/generated/answer.h"
@@ -40,9 +40,10 @@ bool trial_create(struct octo_world *world);
 void trial_look(struct octo_world *world);
 
 /* In a trial, these replace the generator: trial_due returns when the next operation is due, or
- * OCTO_NEVER. trial_next returns it, and trial_ended follows its end. */
+ * OCTO_NEVER. trial_next returns it, for a client whose process is at the node `present`, or 0.
+ * trial_ended follows its end. */
 octo_time_ns trial_due(const struct octo_world *world);
-struct generated_op trial_next(struct octo_world *world);
+struct generated_op trial_next(struct octo_world *world, octo_node_id present);
 void trial_ended(struct octo_world *world, const struct generated_op *op,
                  const struct answer *answer);
 
@@ -50,7 +51,7 @@ void trial_ended(struct octo_world *world, const struct generated_op *op,
  * generated operation, and a new listener. */
 void trial_line(struct octo_world *world, uint32_t computer, const char *text);
 void trial_printed(struct octo_world *world, uint32_t computer, const char *text);
-void trial_answered(struct octo_world *world, const struct generated_op *op,
+void trial_answered(struct octo_world *world, uint32_t computer, const struct generated_op *op,
                     const struct answer *answer);
 void trial_listens(struct octo_world *world, uint32_t computer, const char *address);
 

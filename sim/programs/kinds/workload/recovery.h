@@ -7,10 +7,9 @@
  * Each stage has `recovery` for its attempts. The reads come first, because a write may repair a
  * replica, or reuse the offset of a lost record. This chooses the operations and their nodes, and
  * driver.c performs them. The checkers say what is lost; this judges only liveness. */
-#ifndef OCTO_SIM_PROGRAMS_PHASES_RECOVERY_H
-#define OCTO_SIM_PROGRAMS_PHASES_RECOVERY_H
+#ifndef OCTO_SIM_PROGRAMS_KINDS_WORKLOAD_RECOVERY_H
+#define OCTO_SIM_PROGRAMS_KINDS_WORKLOAD_RECOVERY_H
 
-#include "sim/history/read.h"
 #include "sim/sim.h"
 #include "sim/workload/generated/final_reads.h"
 
@@ -43,7 +42,6 @@ struct recovery {
     bool dropped;           /* An answer has lacked what its node had returned before. */
     bool is_excused; /* The latest has come at the end of the stage, but what it lacks may still
                         come. */
-    enum history_gap gap;
     struct final_reads reads;
     struct recovery_node nodes[OCTO_SIM_NODES_MAX + 1];
 };

@@ -1,8 +1,8 @@
 /* A dequeue with the outcome `info` excuses a missing element, unless none of its bytes has reached
  * a node or still can. This finds those dequeues, and marks them in the history. It does not know
  * the protocol, so any traffic of the client's computer counts. Private to sim/programs/. */
-#ifndef OCTO_SIM_PROGRAMS_CLIENTS_DELIVERIES_H
-#define OCTO_SIM_PROGRAMS_CLIENTS_DELIVERIES_H
+#ifndef OCTO_SIM_PROGRAMS_VERDICT_DELIVERIES_H
+#define OCTO_SIM_PROGRAMS_VERDICT_DELIVERIES_H
 
 #include "sim/programs/linux/linux.h"
 

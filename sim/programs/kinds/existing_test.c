@@ -1,17 +1,25 @@
+/* The command `test`, which runs the user's own tests (docs/programs/existing-tests.md). */
 #include "sim/faults/schedule.h"
-#include "sim/programs/state.h"
+#include "sim/programs/clients/clients.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 
-#define IDLE_CPU_NS   OCTO_MS /* A shell that starts `sleep` takes a tenth of this. */
-#define CHECK_LONG_NS (100 * OCTO_MS)
 #define PAUSE_LEAD_NS (OCTO_MS / 2)
 #define PAUSE_LOOK_NS (50 * OCTO_MS)
 #define PEERS_SHOWN   3u
 
+struct existing_test {
+    bool misses_server, misses_name, misses_docker; /* Its output says so. */
+};
+
 /* ---- The start ------------------------------------------------------------------------------- */
+
+static void test_draw(struct octo_world *world)
+{
+    world->swarm.faults_from_ns = 0;
+}
 
 static void environment_give(struct octo_world *world)
 {
@@ -47,18 +55,18 @@ static void pause_schedule(struct octo_world *world, octo_time_ns from)
         world_at(world, from + gap_ns, ITEM_TEST_PAUSE, TEST_NODE, length_ns);
 }
 
-void test_start(struct octo_world *world)
+static void test_start(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
 
     environment_give(world);
     linux_start_program(run->model, TEST_NODE, TEST_NODE, run->programs->test.service.command);
-    run->test.reader.results.unstarted = world->over;
+    tests_begin(world);
     pause_schedule(world, world->now);
 }
 
 /* A pause while all threads sleep would delay nothing, so it waits until one is about to wake. */
-void test_pause(struct octo_world *world, octo_time_ns length_ns)
+static void test_pause(struct octo_world *world, octo_time_ns length_ns)
 {
     const octo_time_ns wake = linux_next_wake(run_of(world)->model);
 
@@ -80,17 +88,13 @@ void test_pause(struct octo_world *world, octo_time_ns length_ns)
 
 /* ---- Output ---------------------------------------------------------------------------------- */
 
-void tests_line(struct octo_world *world, uint32_t computer, const char *text)
+static void test_line(struct octo_world *world, uint32_t computer, const char *text)
 {
     struct programs_run *const run = run_of(world);
-    struct existing_test *const test = &run->test;
+    struct existing_test *const test = run->kind_state;
 
-    if (!programs_have_test(run->programs)) {
-        if (run->computers[computer].command == PROGRAMS_CHECK)
-            (void)test_reader_line(&test->reader, text);
-        return;
-    }
-    if (test_reader_line(&test->reader, text))
+    (void)computer;
+    if (tests_line(world, text))
         linux_test_begins(run->model);
     test->misses_server |=
         strcasestr(text, "refused") != NULL || strstr(text, "unreachable") != NULL;
@@ -103,71 +107,45 @@ void tests_line(struct octo_world *world, uint32_t computer, const char *text)
 
 /* ---- The end --------------------------------------------------------------------------------- */
 
-void tests_break(struct octo_world *world, const struct linux_exit *exit, const char *who)
-{
-    struct programs_run *const run = run_of(world);
-    char ending[OCTO_WHY_BYTES];
-
-    if (world->over)
-        return;
-    exit_break(world, exit, OCTO_PROPERTY_ALWAYS, who);
-    if (run->judgement.verdict.property != OCTO_PROPERTY_ALWAYS)
-        return;
-    exit_describe(world, exit, exit->name, ending, sizeof ending);
-    test_reader_blame(&run->test.reader, ending, WIFSIGNALED(exit->status));
-}
-
-/* A released `check` may skip its tests, and check something else. */
-bool tests_none_ran(struct octo_world *world)
-{
-    struct test_reader *const reader = &run_of(world)->test.reader;
-    const bool skipped = reader->skipped && programs_have_test(run_of(world)->programs);
-
-    reader->some_ran |= reader->ran > 0;
-    test_reader_pass(reader);
-    if (reader->some_ran || (!reader->says_none && !skipped))
-        return false;
-    reader->results.none_ran = !world->over;
-    world->engine->checks->undecided(
-        world, reader->skipped ? "no test ran: all that were selected are skipped"
-                               : "no test ran: the command's filter or folder matches none");
-    return true;
-}
-
 /* pytest and unittest exit with this if they find no test. */
-bool test_exited(struct octo_world *world, const struct linux_exit *exit)
+static bool test_exited(struct octo_world *world, const struct linux_exit *exit)
 {
     enum { NO_TESTS = 5 };
-    const struct test_reader *const reader = &run_of(world)->test.reader;
+    const struct test_reader *const reader = &run_of(world)->judgement->tests;
     const bool finds_none = WIFEXITED(exit->status) && WEXITSTATUS(exit->status) == NO_TESTS;
     const bool objects = test_reader_objects(reader);
 
-    if (!exit->first || ((exit->status == 0 || finds_none) && !objects && tests_none_ran(world)))
-        return false;
+    if (world->over || !exit->first ||
+        ((exit->status == 0 || finds_none) && !objects && tests_none_ran(world, false)))
+        return true;
     case_judged(world, CHECK_EXIT);
     if (exit->status == 0 && !objects)
-        return true;
-    tests_break(world, exit, "the test");
-    return false;
+        world_at(world, world->now, ITEM_ENDED, TEST_NODE,
+                 run_of(world)->computers[TEST_NODE].incarnation);
+    else
+        tests_break(world, exit, "the test");
+    return true;
 }
 
-void test_ended(struct octo_world *world)
+static void test_item(struct octo_world *world, const struct octo_item *item)
 {
-    linux_kill(run_of(world)->model, TEST_NODE);
+    if (item->kind == ITEM_TEST_PAUSE) {
+        test_pause(world, item->token);
+        return;
+    }
+    node_finish(world, TEST_NODE);
     output_trace(world, TEST_NODE, "exit", "the test passes");
-    node_of(world, TEST_NODE)->state = NODE_FINISHED;
     check_passed(world, PROGRAMS_CHECKED_COMMAND);
     phase_begin(world, PHASE_DONE);
     if (!world->quiet)
         schedule_end(world);
 }
 
-void test_look(struct octo_world *world)
+static void test_look(struct octo_world *world)
 {
     char line[OCTO_WHY_BYTES], deadlock[OCTO_WHY_BYTES];
 
-    if (run_of(world)->phases.current == PHASE_DONE ||
-        world->now < programs_value(world, PROGRAMS_TIME))
+    if (run_of(world)->phase == PHASE_DONE || world->now < programs_value(world, PROGRAMS_TIME))
         return;
     world_break(world, OCTO_PROPERTY_LIVENESS,
                 "the test does not end; it has run for %" PRIu64
@@ -188,9 +166,9 @@ static bool has_listener(const struct octo_world *world, uint16_t port)
 }
 
 /* Many tests dial a closed port on purpose, so the output has to complain too. */
-void test_explain(const struct octo_world *world, FILE *out)
+static void test_explain(const struct octo_world *world, FILE *out)
 {
-    const struct existing_test *const test = &run_of(world)->test;
+    const struct existing_test *const test = run_of(world)->kind_state;
     uint32_t shown = 0;
 
     FOR_CLUES (dial, world, CLUE_DIALS, TEST_NODE) {
@@ -209,33 +187,11 @@ void test_explain(const struct octo_world *world, FILE *out)
               out);
 }
 
-static bool has_had_fault(const struct octo_world *world)
-{
-    bool had = false;
-
-    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
-        had |= world->faults[fault] > 0 && fault != OCTO_FAULT_CLOCK_OFFSET &&
-               fault != OCTO_FAULT_CLOCK_DRIFT;
-    return had;
-}
-
-/* A check that does less than an idle node is only there because a scenario needs one. */
-void check_reach_note(struct octo_world *world)
-{
-    struct programs_run *const run = run_of(world);
-    bool idle = !programs_have_clients(run->programs) && !has(world, PROGRAMS_CHECK_NODE) &&
-                !run->computers[FIRST_CLIENT].connected;
-    uint64_t most_ns = 0;
-
-    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        const struct computer_state *const node = &run->computers[id];
-        most_ns = octo_max_u64(most_ns,
-                               linux_cpu_ns(run->model, id) / octo_max_u64(node->incarnation, 1));
-        idle &= !node->connected && node->last_line_at == 0;
-    }
-    if (idle && most_ns < IDLE_CPU_NS && has_had_fault(world) &&
-        (linux_cpu_ns(run->model, FIRST_CLIENT) > 2 * most_ns ||
-         world->now - run->phases.since >= CHECK_LONG_NS))
-        observations_add(&run->reached, OBSERVED_MISSING_EVIDENCE,
-                         "faults such as pause never reach 'check'; use the key 'test'", 1);
-}
+const struct kind_hooks existing_test_hooks = {.bytes = sizeof(struct existing_test),
+                                               .draw = test_draw,
+                                               .look = test_look,
+                                               .item = test_item,
+                                               .launch = test_start,
+                                               .line = test_line,
+                                               .exited = test_exited,
+                                               .explain = test_explain};

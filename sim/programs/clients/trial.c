@@ -1,4 +1,4 @@
-#include "sim/programs/phases/supervisor.h"
+#include "sim/programs/clients/clients.h"
 #include "sim/workload/generated/store_text.h"
 
 #define TAIL_LINES    10u
@@ -7,6 +7,7 @@
 #define PAUSE_MAX_NS  (4 * OCTO_SECOND)
 #define ATTEMPTS      8u /* of a function, and two more for each node; an election takes less */
 #define FILLING_BYTES 4
+#define KEYED         (1u << GENERATED_REGISTER | 1u << GENERATED_LIST_APPEND | 1u << GENERATED_STORE)
 
 /* The last lines of a computer's latest command that has printed any, as a ring. */
 struct trial_tail {
@@ -25,7 +26,7 @@ static const enum generated_function ORDER[] = {
 
 static struct trial *trial_of(const struct octo_world *world)
 {
-    return &run_of(world)->trial;
+    return &run_of(world)->clients->trial;
 }
 
 /* The world of `setup-once` has no stages, and only keeps the last lines. */
@@ -79,7 +80,7 @@ void trial_tails_write(const struct octo_world *world, FILE *out)
     char name[SERVICE_HOST_BYTES];
 
     for (uint32_t computer = 1; is_on(world) && computer < FIRST_ACTION; computer++) {
-        const struct trial_tail *const tail = &run->trial.tails[computer];
+        const struct trial_tail *const tail = &run->clients->trial.tails[computer];
         if (run->computers[computer].incarnation == 0 && tail->count == 0)
             continue;
         fprintf(out, "  output    of %s%s\n", computer_name(run, computer, name),
@@ -123,7 +124,7 @@ static void request_show(struct octo_world *world, uint32_t computer, const stru
 {
     char text[GENERATED_TEXT_BYTES] = "";
 
-    if (drives_store(world)) {
+    if (computer <= LINUX_CLIENT) { /* Its requests name no node. */
         FILE *const out = fmemopen(text, sizeof text - 1, "w");
         octo_assert(out != NULL);
         store_op_json(op, out);
@@ -134,24 +135,21 @@ static void request_show(struct octo_world *world, uint32_t computer, const stru
     output_trace(world, computer, "try", "gets    %.*s", (int)strcspn(text, "\n"), text);
 }
 
-/* Of the operations that Octo adds, only the reads after the restart are shown. */
-void trial_answered(struct octo_world *world, const struct generated_op *op,
+void trial_answered(struct octo_world *world, uint32_t computer, const struct generated_op *op,
                     const struct answer *answer)
 {
     const struct programs_run *const run = run_of(world);
-    const enum driver_purpose purpose = run->clients.driver.clients[0].purpose;
-    const uint32_t computer = drives_store(world) ? 1 : FIRST_CLIENT;
     const int64_t outcome[] = {op->function, op->node, op->parts[0].key, answer->type,
-                               run->trial.done};
+                               run->clients->trial.done};
 
     if (!is_on(world) ||
-        !(drives_store(world) || purpose == PURPOSE_WORK ||
-          (purpose == PURPOSE_FINAL && run->phases.recovery.stage == STAGE_READ)) ||
+
         !is_news(world, outcome, sizeof outcome))
         return;
     request_show(world, computer, op);
-    if (answer == &run->clients.driver.answer) /* It has been read from the latest line. */
-        output_trace(world, computer, "try", "answers %s", last_line(&run->trial.tails[computer]));
+    if (answer == &run->clients->answer) /* It has been read from the latest line. */
+        output_trace(world, computer, "try", "answers %s",
+                     last_line(&run->clients->trial.tails[computer]));
     else
         output_trace(world, computer, "try", "gives no answer: %s", answer->error);
 }
@@ -203,17 +201,12 @@ static struct generated_op op_of(struct trial *trial, enum generated_function fu
     return op;
 }
 
-struct generated_op trial_next(struct octo_world *world)
+struct generated_op trial_next(struct octo_world *world, octo_node_id present)
 {
     struct trial *const trial = trial_of(world);
-    const octo_node_id present = run_of(world)->clients.driver.clients[0].node;
-    const enum generated_kind kind = run_of(world)->programs->workload;
-    const bool has_keys =
-        kind == GENERATED_REGISTER || kind == GENERATED_LIST_APPEND || kind == GENERATED_STORE;
+    const bool has_keys = (KEYED >> run_of(world)->programs->workload & 1) != 0;
     struct generated_op op = op_of(trial, ORDER[place_next(world)], has_keys ? 1 : 0);
 
-    if (drives_store(world))
-        return op;
     if (trial->asked == 0)
         trial->asked = present;
     op.node = trial->asked = nodes_next(programs_serving(&world->options) & roles_in_service(world),
@@ -232,11 +225,10 @@ static void function_fail(struct octo_world *world, const char *how, const char 
 
 /* A compare-and-set may find another value, and a store may have nothing to compact. A client that
  * has lost its lock has nothing to release. */
-static bool is_settled(const struct octo_world *world, const struct generated_op *op,
-                       const struct answer *answer)
+static bool is_settled(const struct generated_op *op, const struct answer *answer)
 {
     if (op->function == FUNCTION_RELEASE)
-        return !run_of(world)->clients.driver.clients[0].holds;
+        return answer->type != ANSWER_FAIL;
     return answer->type == ANSWER_OK || op->function == FUNCTION_COMPACT ||
            (op->function == FUNCTION_CAS && answer->type == ANSWER_FAIL &&
             answer->error[0] == '\0');
@@ -250,14 +242,14 @@ void trial_ended(struct octo_world *world, const struct generated_op *op,
     const uint32_t nodes = programs_serving(&world->options) & roles_in_service(world);
 
     trial->since = world->now;
-    if (is_settled(world, op, answer)) {
+    if (is_settled(op, answer)) {
         trial->written = op->function == FUNCTION_WRITE ? op->parts[0].value : trial->written;
         trial->done = place_next(world) + 1;
         trial->setbacks = 0;
         return;
     }
     trial->asked = nodes_next(nodes, trial->asked);
-    trial->due = world->now + driver_backoff(&trial->setbacks, PAUSE_MAX_NS);
+    trial->due = world->now + adapter_backoff(&trial->setbacks, PAUSE_MAX_NS);
     if (trial->setbacks >= ATTEMPTS + 2 * host_count(nodes))
         function_fail(world, "keeps failing", answer->error);
 }
@@ -277,20 +269,20 @@ static void trial_end(struct octo_world *world)
 static void work_look(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
-    struct trial *const trial = &run->trial;
-    const octo_time_ns waited = world->now - octo_max_u64(trial->since, run->phases.since);
+    struct trial *const trial = &run->clients->trial;
+    const octo_time_ns waited = world->now - octo_max_u64(trial->since, run->phase_since);
     const bool is_late = waited > octo_max_u64(recovery_time(world), PAUSE_MAX_NS) +
                                       programs_value(world, PROGRAMS_TIMEOUT);
 
-    if (has_workload(world) && place_next(world) < ORDER_COUNT) {
-        if (is_late && !drives_store(world))
+    if (place_next(world) < ORDER_COUNT) {
+        if (is_late && !run->kind->drives_node)
             function_fail(world, "gives no answer", "");
-    } else if (drives_store(world)) {
+    } else if (run->kind->drives_node) {
         trial_end(world);
     } else if (has(world, PROGRAMS_CLIENT) && !test_has_started(world)) {
         if (is_late || !clients_run(run))
             trial_end(world);
-    } else if (has_workload(world) || waited >= WORK_NS) {
+    } else if (kind_of_run(world)->generates_operations || waited >= WORK_NS) {
         trial->stage = TRIAL_RESTARTS;
     }
 }
@@ -344,7 +336,7 @@ static void restarts_look(struct octo_world *world)
 
 void trial_look(struct octo_world *world)
 {
-    if (!is_on(world) || world->over || run_of(world)->phases.current != PHASE_WORK)
+    if (!is_on(world) || world->over || run_of(world)->phase != PHASE_WORK)
         return;
     if (trial_of(world)->stage == TRIAL_WORKS)
         work_look(world);

@@ -1,0 +1,122 @@
+/* This keeps the first verdict of a run, and what explains it. */
+#include "sim/programs/verdict/verdict.h"
+#include "sim/workload/clients.h"
+
+#include <stdarg.h>
+
+/* Plans and JSON quote the reason, and it may hold the text of a program. */
+static void reason_copy(char to[OCTO_WHY_BYTES], const char *why)
+{
+    (void)snprintf(to, OCTO_WHY_BYTES, "%s", why);
+    verdict_text_clean(to);
+    for (; *to != '\0'; to++) {
+        if (*to == '"' || *to == '\\' || (unsigned char)*to < ' ')
+            *to = *to == '"' ? '\'' : ' ';
+    }
+}
+
+/* After a limit of the simulator has been reached, nothing that follows counts. */
+void run_violated(struct octo_world *world, enum octo_property property, const char *why)
+{
+    struct octo_verdict *const first = &run_of(world)->judgement->verdict;
+
+    /* No code of a user runs in this process, so that allocation was the simulator's own. */
+    if (property == OCTO_PROPERTY_ASSERT && panic_lacked_memory()) {
+        (void)operations_refuse(world, "the simulator lacks memory: %s", why);
+        return;
+    }
+    if (run_of(world)->model != NULL && run_of(world)->judgement->stall[0] == '\0')
+        linux_loops_judge(run_of(world)->model, property == OCTO_PROPERTY_LIVENESS);
+    world->over = true;
+    if (first->property != OCTO_PROPERTY_NONE || first->undecided)
+        return;
+    first->event = world->events;
+    verdict_set(first, property, why, true);
+}
+
+void run_undecided(struct octo_world *world, const char *why)
+{
+    struct octo_verdict *const first = &run_of(world)->judgement->verdict;
+
+    if (run_of(world)->judgement->stall[0] != '\0') /* That came before the limit. */
+        run_violated(world, OCTO_PROPERTY_LIVENESS, run_of(world)->judgement->stall);
+    world->over = true;
+    if (first->property != OCTO_PROPERTY_NONE || first->undecided)
+        return;
+    first->undecided = true;
+    reason_copy(first->undecided_why, why);
+}
+
+void verdict_adopt(struct octo_world *world, const struct octo_verdict *verdict)
+{
+    run_of(world)->judgement->verdict = *verdict;
+    run_of(world)->judgement->verdict.event = 0;
+    world->over = true;
+}
+
+/* Without a client, a check that passes counts as an operation. */
+void check_passed(struct octo_world *world, enum programs_check check)
+{
+    check_judged(world, check, 1);
+    world->clients->begun += !kind_of_run(world)->has_clients;
+    world->clients->acked += !kind_of_run(world)->has_clients;
+}
+
+void evidence_set(struct octo_world *world, const char *format, ...)
+{
+    va_list list;
+
+    va_start(list, format);
+    (void)vsnprintf(run_of(world)->judgement->evidence, PROGRAMS_EVIDENCE_BYTES, format, list);
+    va_end(list);
+}
+
+const char *last_line_clause(const struct octo_world *world, uint32_t computer,
+                             char text[OCTO_WHY_BYTES])
+{
+    const char *const line = run_of(world)->computers[computer].last_line;
+
+    (void)snprintf(text, OCTO_WHY_BYTES, "%s%s", *line != '\0' ? "; its last line: " : "", line);
+    return text;
+}
+
+const char *deadlock_clause(const struct octo_world *world, uint32_t computer,
+                            char text[OCTO_WHY_BYTES])
+{
+    struct programs_run *const run = run_of(world);
+
+    if (!world->over)
+        linux_stacks(run->model, computer, run->judgement->evidence,
+                     sizeof run->judgement->evidence);
+    (void)snprintf(text, OCTO_WHY_BYTES, "; ");
+    return linux_deadlock(run->model, computer, text + 2, OCTO_WHY_BYTES / 2) ? text : "";
+}
+
+/* This is deadlock_clause for the first node that has a deadlock, or else for a `ready` that still
+ * runs. */
+static const char *stall_clause(const struct octo_world *world, char text[OCTO_WHY_BYTES])
+{
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (linux_deadlock(run_of(world)->model, id, text, OCTO_WHY_BYTES))
+            return deadlock_clause(world, id, text);
+    }
+    if (run_of(world)->phase == PHASE_STARTING && has(world, PROGRAMS_READY) &&
+        linux_runs(run_of(world)->model, FIRST_CLIENT))
+        return deadlock_clause(world, FIRST_CLIENT, text);
+    return "";
+}
+
+bool stall_note(struct octo_world *world, const char *why)
+{
+    struct programs_run *const run = run_of(world);
+    char complaint[COMPLAINT_BYTES], deadlock[OCTO_WHY_BYTES];
+
+    linux_loops_judge(run->model, true);
+    if (!operations_judge(world))
+        return false;
+    const char *const cause = stall_clause(world, deadlock);
+    (void)snprintf(run->judgement->stall, sizeof run->judgement->stall, "%.280s%.*s", why,
+                   (int)COMPLAINT_BYTES,
+                   *cause != '\0' ? cause : service_complaint(world, complaint));
+    return true;
+}
