@@ -2,7 +2,7 @@
 fatal_line_sources = files('logs/exceptions.c', 'logs/fatal_line.c')
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   programs_sources = fatal_line_sources + files(
-    'copier.c', 'engine.c', 'output.c', 'repeat.c', 'state.c', 'swarm.c',
+    'copier.c', 'engine.c', 'output.c', 'repeat.c', 'state.c',
     'clients/adapter.c', 'clients/clients.c', 'clients/trial.c',
     'compose/groups.c', 'compose/init.c', 'compose/keys.c', 'compose/load.c', 'compose/merge.c', 'compose/mounts.c',
     'compose/services.c',
@@ -55,7 +55,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/time/clocks.c', 'linux/time/timers.c',
     'logs/sanitizers.c', 'logs/sdk_lines.c', 'logs/test_lines.c', 'logs/test_patterns.c',
     'phases/commands.c', 'phases/phases.c', 'phases/serving.c', 'phases/setup.c', 'phases/shared_start.c',
-    'phases/warnings.c',
+    'phases/swarm.c', 'phases/warnings.c',
     'tracer/atomics.c', 'tracer/borrowed.c', 'tracer/copies.c', 'tracer/counters.c', 'tracer/decode.c',
     'tracer/frames.c', 'tracer/inspect.c', 'tracer/lifecycle.c', 'tracer/loops.c', 'tracer/memo.c', 'tracer/observe.c',
     'tracer/patches.c', 'tracer/processor.c', 'tracer/rewind.c', 'tracer/run.c', 'tracer/sites.c', 'tracer/spin.c',

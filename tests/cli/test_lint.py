@@ -96,6 +96,32 @@ class Lint(unittest.TestCase):
                               "sim/plan/read.c: includes sim/world/world.h: the layer 'world' is above it",
                               "sim/sim.h: includes sim/world/world.h: the layer 'world' is above it"]))
 
+    def test_the_folders_of_programs_depend_on_each_other_in_one_direction(self):
+        for folder in ("common", "kernel", "server", "vfs", "oracle", "shim", "tools", "examples", "bench", "fuzz"):
+            (self.path / folder).mkdir()
+        sources = {
+            "verdict/verdict.h": "int judge(void);\n",
+            "verdict/judge.c": '#include "sim/programs/faults/faults.h"\n'
+                               "int judge(void)\n{\n    serving_begin();\n    run->census->closed = look();\n}\n",
+            "faults/faults.h": '#include "sim/programs/verdict/verdict.h"\n',
+            "faults/node.c": "void stop(void)\n{\n    node_of(world, 1)->state = run->census->closed == judge();\n"
+                             "    run_of(world)->census->served[1]++;\n}\n",
+            "kinds/workload/driver.h": "int drive(void);\n",
+            "kinds/workload/load.c": '#include "sim/programs/kinds/workload/driver.h"\n',
+            "kinds/store.c": '#include "sim/programs/kinds/workload/driver.h"\nvoid end(void)\n{\n'
+                             "    node_of(world, 1)->state = 0;\n}\n",
+            "phases/phases.c": "int look(void)\n{\n    stop();\n}\nvoid serving_begin(void)\n{\n}\n",
+        }
+        for name, source in sources.items():
+            (self.path / "sim/programs" / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.path / "sim/programs" / name).write_text(source)
+        self.assertEqual(self.lint("headers.py", ".", "gcc"), (1, ["sim/programs/" + line for line in (
+            "faults/node.c: assigns to 'census': that state belongs to verdict/",
+            "kinds/store.c: includes sim/programs/kinds/workload/driver.h: it is private to its kind of test",
+            "kinds/store.c: assigns to 'nodes': that state belongs to faults/",
+            "verdict/judge.c: includes sim/programs/faults/faults.h: the layer 'faults' is above it",
+            "verdict/judge.c: uses look: the layer 'phases' is above it")]))
+
     def test_a_command_makes_runs_only_through_the_layer_below_it(self):
         for folder in ("common", "kernel", "server", "vfs", "oracle", "shim", "tools", "examples", "bench", "fuzz",
                        "sim/run", "sim/min"):

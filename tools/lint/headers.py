@@ -8,6 +8,7 @@ usage: headers.py ROOT COMPILER...
 A file may include every header of its own layer, which is its top folder. From the folders that LAYERS names for it, it
 may include the installed headers and the one that is named after its folder. Fuzzers look inside, as unit tests do.
 Inside sim/, a file may include the installed headers, and those of its own layer of SIM_LAYERS and the layers below.
+The folders of PROGRAMS_LAYERS include and call only those below them, and assign only to their own state.
 
 Exit status 0 or 1.
 """
@@ -47,6 +48,21 @@ SIM_LAYERS = {
     "run": ["run"],
     "commands": ["farm", "min", "main"],
 }
+# The layers inside sim/programs/, from the lowest up, with their members of struct programs_run. The lowest has the
+# files state.* and kind.h. The other files at the top of sim/programs/ are above all of them.
+PROGRAMS_LAYERS = {
+    "state": [],
+    "verdict": ["judgement", "census", "clues"],
+    "faults": ["cluster", "nodes", "policies", "avoid"],
+    "clients": ["clients"],
+    "kinds": ["kind_state"],
+    "phases": ["phases"],
+    "top": [],
+}
+PROGRAMS_EVENTS = {"event_tell", "work_begin_maybe", "serving_begin"}  # Any layer may call these.
+DEFINITION = re.compile(r"^(?!static)[a-z][^\n(=;]*?\b(\w+)\([^;{]*\)\n\{", re.M)
+ASSIGNMENT = re.compile(r"\b(?:(?:run|run_of\([^()]*\))->(\w+)|node_of\([^()]*\))(?:(?:->|\.)\w+|\[[^]]*\])*\s*"
+                        r"(?:[-+*|&^]?=(?!=)|\+\+|--)")
 # Commands make runs only through sim/run/run.h.
 ONLY_IN_RUN = re.compile(r"\b((octo_)?world_create\w*|octo_world_run|octo_plan_record\w*)(?=\()")
 # The generic part of the simulator knows its nodes only through sim/world/engine.h. It may speak of
@@ -128,6 +144,35 @@ def sim_layer_offences(root: pathlib.Path) -> Iterator[str]:
                 yield f"{where}: calls {call[0]}: a command asks sim/run/run.h for a run"
 
 
+def programs_layer(name: str) -> str | None:
+    """Returns the layer of a path from the project's root, or None if it is in none of PROGRAMS_LAYERS."""
+    found = re.match(r"sim/programs/(\w+)([./])", os.path.normpath(name))
+    if found and found[2] == ".":
+        return "state" if found[1] in ("state", "kind") else "top"
+    return found[1] if found and found[1] in PROGRAMS_LAYERS else None
+
+
+def programs_offences(root: pathlib.Path) -> Iterator[str]:
+    rank = list(PROGRAMS_LAYERS).index
+    owners = {member: layer for layer, members in PROGRAMS_LAYERS.items() for member in members}
+    files = [(where, layer, COMMENT.sub("", path.read_text())) for path in own_files(root, ["sim/programs"])
+             if (layer := programs_layer(where := str(path.relative_to(root))))]
+    homes = {name: layer for _, layer, code in files for name in DEFINITION.findall(code)}
+    for where, own, code in files:
+        for _, name in includes(root / where):
+            layer = programs_layer(name)
+            if layer and rank(layer) > rank(own):
+                yield f"{where}: includes {name}: the layer '{layer}' is above it"
+            elif layer == "kinds" and name.split("/")[3].split(".")[0] != (where.split("/") + [""])[3].split(".")[0]:
+                yield f"{where}: includes {name}: it is private to its kind of test"
+        for name in sorted(set(re.findall(r"(?<![>.\w])\w+", code)) & homes.keys() - PROGRAMS_EVENTS):
+            if rank(homes[name]) > rank(own) and where.endswith(".c"):
+                yield f"{where}: uses {name}: the layer '{homes[name]}' is above it"
+        for member in (found[1] or "nodes" for found in ASSIGNMENT.finditer(code)):
+            if owners.get(member, own) != own:
+                yield f"{where}: assigns to '{member}': that state belongs to {owners[member]}/"
+
+
 def private_includes(root, path, seen):
     """Adds the headers that a file includes to `seen`, and follows those that are private to sim/."""
     for _, name in includes(path):
@@ -185,8 +230,8 @@ def main():
     if missing:
         print(f"{root} has no folder {', '.join(missing)}: nothing was checked")
         return 1
-    offences = [*circle_offences(), *layer_offences(root), *sim_layer_offences(root), *generic_offences(root),
-                *comment_offences(root), *compile_offences(root, sys.argv[2:])]
+    offences = [*circle_offences(), *layer_offences(root), *sim_layer_offences(root), *programs_offences(root),
+                *generic_offences(root), *comment_offences(root), *compile_offences(root, sys.argv[2:])]
     for offence in offences:
         print(offence)
     print(f"{len(offences)} offences")

@@ -1,4 +1,4 @@
-/* The engine's part is sim/programs/phases/trial.c. */
+/* The engine's part is sim/programs/clients/trial.c. */
 #include "sim/main/run/trial.h"
 
 #include "sim/main/report/observations.h"

@@ -20,6 +20,9 @@ void commands_item(struct octo_world *world, const struct octo_item *item);
 void command_exited(struct octo_world *world, const struct linux_exit *exit);
 void phase_look(struct octo_world *world);
 
+/* programs_draw (swarm.c) fills a zeroed world->swarm, and runs again at the end of a shared start.
+ */
+void programs_draw(struct octo_world *world);
 /* warnings_observe is `observe` of struct programs_support. */
 void warnings_observe(const struct octo_world *world, struct observations *out);
 
@@ -53,9 +56,6 @@ void start_item(struct octo_world *world, const struct octo_item *item);
 
 /* ---- The files of sim/programs/ itself ---- */
 
-/* programs_draw (swarm.c) fills a zeroed world->swarm, and runs again at the end of a shared start.
- */
-void programs_draw(struct octo_world *world);
 extern const struct world_copier programs_copier; /* copier.c */
 /* run_repeat (repeat.c) and output_line (output.c) are members of the observer. output_keep writes
  * the directories and the core files that the diagnostics want, and closes the logs. */
