@@ -36,7 +36,6 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   fuzzers += {'bundle': files('fuzz_bundle.c', 'replay.c'), 'code': files('fuzz_code.c', 'replay.c'),
     'layer': files('fuzz_layer.c', 'replay.c')}
   fuzzers += {'compose': files('fuzz_compose.c', 'replay.c', 'scenarios.c')}
-  fuzz_needs += programs_engine
 endif
 quic_network = declare_dependency(dependencies: [quic, cc.find_library('dl', required: false)])
 if has_quic
@@ -47,6 +46,9 @@ endif
 fuzz_replays = {}
 foreach name, sources : fuzzers
   needs = name == 'quic' ? [quic_network] : fuzz_needs
+  if name in ['bundle', 'code', 'compose', 'layer']
+    needs += programs_engine
+  endif
   fuzz_replays += {name: executable('fuzz-@0@-replay'.format(name), sources, dependencies: needs, kwargs: plain,
     c_args: ['-D_GNU_SOURCE', '-DOCTO_FUZZ_REPLAY'])}
   if get_option('fuzzers').enabled()

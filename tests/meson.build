@@ -19,9 +19,11 @@ unit_env = environment(test_variables + {'GLIBC_TUNABLES':
 #   timed         it starts real processes or threads and has time bounds; tools/check runs such tests last
 #   sanitized     tools/check --full runs it with sanitizers, in place of the release build unless it is also short
 #   unsanitized   it checks something else without sanitizers, so a sanitized test runs in the release build too
-#   slow          it takes long with sanitizers, so only tools/check --long runs it with them, and --changed does not
+#   slow          it takes long with sanitizers, so only tools/check --long runs it with them
 #   installation  tools/check --long repeats it with link-time optimization
-# A test must name each target that it uses, because only the release build of --full is built whole.
+#   gate          .ci/run runs it even if its inputs are unchanged
+#   linked        it runs no unmodified programs, so sim/programs/ is not among its inputs
+# A test must name each target that it uses: those are built for it, and their sources are its inputs.
 # Long tests have a priority, so that they start first.
 # A test that runs a compiler has is_parallel: false, so that it never runs beside a timed one.
 
@@ -183,7 +185,7 @@ timed_units = ['quic_service', 'posixdisk', 'posixnode', 'service', 'service_mem
 # the test's own code is optimized only where it computes more than that costs.
 optimized_units = ['history', 'image', 'limits', 'oracles_end', 'pile_model', 'snapshot', 'snapshot_transfer',
   'wal_misread', 'wal_sweep']
-# These test code that the simulator of programs uses. The others run with sanitizers in tools/check --changed.
+# These test code that the simulator of programs uses. The others run with sanitizers in tools/check --long.
 sanitized_units = ['command', 'fatal_line', 'files', 'generated', 'history', 'history_bank', 'history_ops',
   'history_redelivery', 'judge', 'linearizable', 'list_append', 'plan', 'plan_programs', 'policies', 'scenario',
   'sites', 'text', 'verdict', 'verify', 'view']
@@ -239,9 +241,9 @@ test('log-time', lease, args: ['--seeds', '1..60', '--ops', '300', '-q'], suite:
 # Machines of users, each wrong in one way.
 own_machine = executable('octo-own-machine', 'cli/own_machine.c', dependencies: farm, kwargs: plain,
   c_args: strict + ['-D_GNU_SOURCE'])
-test('jobs', python, args: [runner, files('cli/test_jobs.py'), octo_sim, own_machine], suite: 'cli', kwargs: usual)
+test('jobs', python, args: [runner, files('cli/test_jobs.py'), octo_sim, own_machine], suite: ['cli', 'linked'], kwargs: usual)
 test('own-machine', python, args: [runner, files('cli/test_own_machine.py'), own_machine,
-  shim_sources.length() > 0 ? lease_example : 'none', octo_sim], suite: ['cli', 'slow'], priority: 1, kwargs: usual)
+  shim_sources.length() > 0 ? lease_example : 'none', octo_sim], suite: ['cli', 'slow', 'linked'], priority: 1, kwargs: usual)
 
 if shim_sources.length() > 0
   heap_machine = executable('octo-heap-machine', 'cli/heap_machine.c', dependencies: [shim, sim], kwargs: plain,
@@ -262,7 +264,7 @@ test('engine-availability', python, args: [runner, files('cli/test_availability.
 failing_engine = executable('octo-failing-engine', 'cli/failing_engine.c', dependencies: farm, kwargs: plain,
   c_args: strict + ['-D_GNU_SOURCE'])
 test('verdicts', python, args: [runner, files('cli/test_verdicts.py'), failing_engine, octo_view],
-  suite: ['cli', 'unsanitized', 'sanitized'], kwargs: usual)
+  suite: ['cli', 'unsanitized', 'sanitized', 'linked'], kwargs: usual)
 if has_raft
   test('libraft', python, args: [runner, files('cli/test_libraft.py'), libraft_example, 'Short'],
     suite: 'cli', kwargs: usual)
@@ -292,11 +294,11 @@ if shim_sources.length() > 0
   endforeach
   released_test = [runner, files('cli/test_released.py'), meson.project_build_root()]
   test('released', python, args: [released_test, 'Files', 'Programs', 'Nodes'],
-    depends: [released, octo_sim, octo_farm, octo_check, octo_view, octod, octoctl], suite: ['cli', 'timed'],
+    depends: [released, octo_sim, octo_farm, octo_check, octo_view, octod, octoctl], suite: ['cli', 'timed', 'gate'],
     kwargs: usual)
   if get_option('b_sanitize') == 'none' # A sanitizer would have to be loaded before Python.
     test('released-languages', find_program('/usr/bin/python3', 'python3'), args: [released_test, 'Languages'],
-      depends: [released, sdk_libraries], suite: ['cli', 'timed'],
+      depends: [released, sdk_libraries], suite: ['cli', 'timed', 'gate'],
       is_parallel: false, kwargs: usual)
   endif
 endif
@@ -427,17 +429,17 @@ foreach name, row : programs_tests
   suites = row.get('suites', [])
   script = files('programs/test_@0@.py'.format(row.get('script', name.underscorify())))
   test('programs-' + name, python, args: [runner, script, meson.project_build_root(), row.get('cases', [])],
-    depends: programs_needs, suite: ['cli'] + suites + ('slow' in suites ? [] : ['sanitized']), kwargs: usual)
+    depends: programs_needs, suite: ['cli', 'gate'] + suites + ('slow' in suites ? [] : ['sanitized']), kwargs: usual)
 endforeach
 test('programs-kept-bundles', python, args: [files('programs/bundles/kept.py'), meson.project_build_root()],
   depends: octo_sim, suite: ['golden', 'short'], kwargs: usual)
 test('real-bugs', python, args: [runner, files('cli/test_real_bugs.py'), meson.project_build_root()],
   depends: [octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('shim-bugs-apply', python, args: [runner, files('programs/test_shim_bugs.py'), meson.project_build_root(), 'Apply'],
-  suite: 'lint', kwargs: usual)
+  depends: octo_sim, suite: ['lint', 'linked'], kwargs: usual)
 if shim_sources.length() > 0
   test('programs-pairs', python, args: [runner, files('programs/test_pairs.py'), meson.project_build_root(), '1..1',
-    'Examples', 'Stores', 'Failures'], depends: [octo_sim, octod, octoctl], suite: ['cli', 'slow'], kwargs: usual)
+    'Examples', 'Stores', 'Failures'], depends: [octo_sim, octod, octoctl], suite: ['cli', 'slow', 'gate'], kwargs: usual)
 endif
 
 test('saved-files', python, args: [runner, files('cli/test_saved_files.py'), octo_sim], suite: ['cli', 'sanitized'],
@@ -445,10 +447,10 @@ test('saved-files', python, args: [runner, files('cli/test_saved_files.py'), oct
 
 test('octo-sim', python, args: [runner, files('cli/test_octo_sim.py'), octo_sim], suite: ['cli', 'sanitized'],
   kwargs: usual)
-test('view-page', python, args: [runner, files('view/test_page.py'), octo_view, octo_sim, octo_check], suite: 'view',
+test('view-page', python, args: [runner, files('view/test_page.py'), octo_view, octo_sim, octo_check], suite: ['view', 'linked'],
   kwargs: usual)
 test('view-stories', python, args: [runner, files('view/test_stories.py'), octo_view], suite: 'view', kwargs: usual)
-test('view-plans', python, args: [runner, files('view/test_plans.py'), meson.project_build_root()], suite: 'view',
+test('view-plans', python, args: [runner, files('view/test_plans.py'), meson.project_build_root()], suite: ['view', 'linked'],
   depends: octo_sim, is_parallel: false, kwargs: usual)
 if_installed = 'command -v "$0" >/dev/null || { echo "$0 is not installed"; exit 77; }; exec "$0" "$@"'
 test('page-types', find_program('sh'), args: ['-c', if_installed, 'tsc',
@@ -459,33 +461,33 @@ test('octo-check-workloads', python, args: [runner, files('cli/test_octo_check_w
 test('octo-check', python, args: [runner, files('cli/test_octo_check.py'), octo_check], suite: ['cli', 'slow'],
   kwargs: usual)
 test('octo-view', python, args: [runner, files('cli/test_octo_view.py'), octo_view, octo_sim, octo_check, octo_farm],
-  suite: ['cli', 'sanitized'], kwargs: usual)
+  suite: ['cli', 'sanitized', 'linked'], kwargs: usual)
 if shim_sources.length() > 0 and not meson.is_cross_build()
   test('completions', python, args: [runner, files('cli/test_completions.py'), meson.project_build_root()],
     depends: completions, suite: 'cli', kwargs: usual)
 endif
-test('octo-min', python, args: [runner, files('cli/test_octo_min.py'), octo_min], suite: 'cli', kwargs: usual)
+test('octo-min', python, args: [runner, files('cli/test_octo_min.py'), octo_min], suite: ['cli', 'linked'], kwargs: usual)
 min_machine = executable('octo-min-machine', 'cli/min_machine.c', dependencies: sim, kwargs: plain, c_args: strict)
 test('plans', python, args: [runner, files('cli/test_plans.py'), min_machine, octo_sim],
-  suite: ['cli', 'slow'], priority: 1, kwargs: usual)
+  suite: ['cli', 'slow', 'linked'], priority: 1, kwargs: usual)
 shrink_cases = executable('octo-shrink-cases', 'cli/shrink_cases.c', dependencies: sim, kwargs: plain, c_args: strict)
 test('shrinking', python, args: [runner, files('cli/test_shrinking.py'), shrink_cases, octo_sim],
-  suite: ['cli', 'slow'], kwargs: usual)
-test('octo-min-table', python, args: [runner, files('cli/test_octo_min_table.py'), octo_sim], suite: 'cli',
+  suite: ['cli', 'slow', 'linked'], kwargs: usual)
+test('octo-min-table', python, args: [runner, files('cli/test_octo_min_table.py'), octo_sim], suite: ['cli', 'linked'],
   kwargs: usual)
 test('scenarios', python, args: [runner, files('cli/test_scenarios.py'), octo_sim], suite: ['cli', 'slow'], priority: 1,
   kwargs: usual)
 test('scenario-extremes', python, args: [runner, files('cli/test_scenario_extremes.py'), octo_sim],
-  suite: ['cli', 'sanitized'], kwargs: usual)
+  suite: ['cli', 'sanitized', 'linked'], kwargs: usual)
 test('octo-sweep', python, args: [runner, files('cli/test_octo_sweep.py'), octo_sweep], suite: 'cli', kwargs: usual)
 farm_trapped = executable('octo-farm-trapped', 'cli/farm_machine.c', dependencies: farm, kwargs: plain,
   c_args: ['-D_GNU_SOURCE'])
 test('octo-farm', python, args: [runner, files('cli/test_octo_farm.py'), octo_farm, farm_trapped],
-  suite: ['cli', 'timed', 'slow'], priority: 1, kwargs: usual)
+  suite: ['cli', 'timed', 'slow', 'linked'], priority: 1, kwargs: usual)
 test('octo-farm-pairs', python, args: [runner, files('cli/test_octo_farm_pairs.py'), octo_farm, octo_sim],
-  suite: 'cli', kwargs: usual)
+  suite: ['cli', 'linked'], kwargs: usual)
 test('octo-farm-reports', python, args: [runner, files('cli/test_octo_farm_reports.py'), octo_farm, farm_trapped,
-  octo_sim], suite: ['cli', 'timed', 'sanitized'], kwargs: usual)
+  octo_sim], suite: ['cli', 'timed', 'sanitized', 'linked'], kwargs: usual)
 # Debian's own Python is the one that has Debian's packages.
 debian_python = find_program('/usr/bin/python3', 'python3')
 test('schema', debian_python, args: [runner, files('cli/test_schema.py'), octo_sim], suite: 'cli', kwargs: usual)
@@ -497,7 +499,7 @@ if shim_sources.length() > 0
   test('octod-usage', python, args: [runner, files('cli/test_octod_usage.py'), octod, octoctl], suite: 'cli',
     kwargs: usual)
   test('octod', python, args: [runner, files('cli/test_octod.py'), octod, octoctl],
-    suite: ['cli', 'short', 'timed', 'sanitized'], priority: 1, kwargs: usual)
+    suite: ['cli', 'short', 'timed', 'sanitized', 'gate'], priority: 1, kwargs: usual)
   test('octo-load', python, args: [runner, files('cli/test_octo_load.py'), octo_load, octo_check, octod, octoctl],
     suite: ['cli', 'timed'], kwargs: usual)
   test('backup', python, args: [runner, files('cli/test_backup.py'), octod, octoctl, octo_wal],
@@ -538,7 +540,7 @@ if shim_sources.length() > 0
   test('ship-files', python, args: [runner, files('cli/test_ship.py'), ship_example, octoctl], suite: ['cli', 'timed'],
     kwargs: usual)
   test('same-kernel', python, args: [runner, files('cli/test_same_kernel.py'), meson.project_build_root(),
-    'tools/octod', 'tools/octo-sim'], suite: 'lint', kwargs: usual)
+    'tools/octod', 'tools/octo-sim'], depends: [octod, octo_sim], suite: ['lint', 'linked'], kwargs: usual)
 endif
 # What is installed, and programs outside of the tree that use it.
 as_built = get_option('b_sanitize') == 'none' ? [] : ['-fsanitize=' + get_option('b_sanitize')]
@@ -547,13 +549,13 @@ test('installed', python, args: [runner, files('cli/test_installed.py'), meson.p
   depends: [sdk_archives, sdk_libraries, wrap_lib], is_parallel: false, kwargs: usual)
 if shim_sources.length() > 0
   test('project', python, args: [runner, files('cli/test_project.py'), meson.project_build_root(),
-    find_program('meson').full_path(), cc.cmd_array(), as_built, '--', 'Installed'], suite: ['cli', 'slow'],
+    find_program('meson').full_path(), cc.cmd_array(), as_built, '--', 'Installed'], suite: ['cli', 'slow', 'linked'],
     depends: [sdk_archives, wrap_lib, octo_sim, octo_farm], is_parallel: false, kwargs: usual)
   foreign_farm = executable('foreign-farm', 'cli/foreign_engine.c', foreign_library, dependencies: [wrap, farm],
     c_args: strict, kwargs: plain)
   test('octo-farm-nights', python, args: [runner, files('cli/test_octo_farm_nights.py'), octo_farm, own_machine, bank,
     primary_backup, wrong_engine, foreign_farm, bank2, blocks, counter, lease_example, node, queue_example, requests,
-    ship_example, sqlite_engines, '--'], suite: ['cli', 'slow'], kwargs: usual)
+    ship_example, sqlite_engines, '--'], suite: ['cli', 'slow', 'linked'], kwargs: usual)
 endif
 wal_directory = executable('octo-wal-directory', 'cli/wal_directory.c', wal_host, kwargs: plain,
   dependencies: [kernel, dependency('liblz4')], c_args: ['-D_GNU_SOURCE'])
@@ -598,10 +600,9 @@ test('binary-interface', python, args: [files('../tools/sdk/interface.py'), 'che
   suite: ['lint', 'short'], kwargs: usual)
 test('mutants', python, args: [runner, files('cli/test_mutants.py')], suite: 'lint',
   is_parallel: false, kwargs: usual)
-test('check-resume', python, args: [runner, files('cli/test_check_resume.py')], suite: 'lint',
-  kwargs: usual)
-test('check-selection', python, args: [runner, files('cli/test_check_selection.py')], suite: 'lint',
-  kwargs: usual)
+test('check-inputs', python, args: [runner, files('cli/test_check_inputs.py'), meson.project_build_root()],
+  depends: [octo_sim, octo_check], suite: 'lint', kwargs: usual)
+test('check-stages', python, args: [runner, files('cli/test_check_stages.py')], suite: 'lint', kwargs: usual)
 test('lints', python, args: [runner, files('cli/test_lint.py')], suite: 'lint', is_parallel: false,
   kwargs: usual)
 test('headers', python, args: [files('../tools/lint/headers.py'), meson.project_source_root(),

@@ -34,7 +34,7 @@ class Command:
         self.seconds, self.status, self.errors = 0.0, 0, ""
         self.log = tempfile.TemporaryFile("w+", errors="replace")
         self.supervisor = subprocess.Popen(
-            [sys.executable, "-BS", os.path.abspath(__file__), str(budget), *self.words], cwd=folder, text=True,
+            [sys.executable, "-BS", pathlib.Path(__file__).resolve(), str(budget), *self.words], cwd=folder, text=True,
             errors="replace", stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self.log, start_new_session=True,
             env=os.environ | {"OCTO_PROGRESS": "off"})
         # A caller that is busy with one line must not hold up the supervisor.

@@ -4,6 +4,7 @@
 Exit status: 0 if it calls no wrong fix and no bug fixed, or with --show-wrong if every version behaves as its name
 says; 1 otherwise; 2 for bad usage, or if a step fails.
 """
+# Reads: bench/wrong-fixes/
 import argparse
 import collections
 import json

@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 """Runs the commands whose output the README and docs/ show, and checks the pages' links and each --help.
 
-usage: test_docs.py BUILD [--update] [PAGE]...
+usage: test_docs.py BUILD [--update]            all of that
+       test_docs.py BUILD [--update] PAGE...    the commands of these pages
+       test_docs.py BUILD --help-texts          each --help
+       test_docs.py --links PAGE...             the links of these pages
 
 In a code block of language `console`, a line that starts with "$ " is a command and the lines after it are its output.
 "..." stands for any text, or, as a whole line, for any lines. "seed N" stands for the seed that the last search has
@@ -109,7 +112,7 @@ def broken_links(page):
     for path, anchor in re.findall(r"\]\((?!\w+:)([^)#]*)#?([^)]*)\)", BLOCK.sub("", page.read_text())):
         target = page.parent / path if path else page
         if not target.exists() or anchor and anchor not in anchors(target):
-            yield f"the link to {path}#{anchor} leads nowhere"
+            yield f"{page.relative_to(ROOT)}: the link to {path}#{anchor} leads nowhere"
 
 
 def runs_program(build, name):
@@ -119,7 +122,7 @@ def runs_program(build, name):
 
 def check_page(page, build, update):
     """Returns the page's problems, and how many commands it has."""
-    problems, commands = list(broken_links(page)), 0
+    problems, commands = [], 0
     skipping, seeds = False, []
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
@@ -128,8 +131,7 @@ def check_page(page, build, update):
             (folder / example).symlink_to(build / "examples" / example)
         for example in ("primary-backup", "libraft"):
             (folder / example).symlink_to(build / "examples" / example)
-        for source in ("scenarios", "tests"):
-            (folder / source).symlink_to(ROOT / source)
+        (folder / "scenarios").symlink_to(ROOT / "scenarios")
 
         def block(match):
             nonlocal commands, skipping
@@ -179,11 +181,18 @@ def main():
         print(__doc__)
         return 2
     build = pathlib.Path(words[0]).resolve()
-    pages = [pathlib.Path(word).resolve() for word in words[1:]] or [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        results = list(pool.map(lambda page: check_page(page, build, "--update" in sys.argv), sorted(pages)))
-    problems = [problem for found, _ in results for problem in found] + list(help_problems(build))
-    commands = sum(count for _, count in results)
+    named = [pathlib.Path(word).resolve() for word in words[1:] if word != "--help-texts"]
+    pages = sorted(named if words[1:] else [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")])
+    problems, commands = [], 0
+    if words[0] == "--links" or not words[1:]:
+        problems += [problem for page in pages for problem in broken_links(page)]
+    if words[1:] in ([], ["--help-texts"]):
+        problems += help_problems(build)
+    if words[0] != "--links":
+        with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+            for found, count in pool.map(lambda page: check_page(page, build, "--update" in sys.argv), pages):
+                problems += found
+                commands += count
     print("\n".join([*problems, f"{len(pages)} pages, {commands} commands, {len(problems)} problems"]))
     return 1 if problems or not (commands or words[1:]) else 0
 

@@ -5,6 +5,8 @@ usage: test_installed.py BUILD PREFIX MESON LEASE_C COMPILER...
 
 The compiler's words are those for the programs; they bring the sanitizers' flags when Octo was built with them.
 """
+# Reads: examples/ scenarios/ *meson.build
+# Lists: docs/
 import ctypes
 import pathlib
 import re

@@ -5,6 +5,7 @@ usage: test_libraft.py LIBRAFT [Short | Long]
 
 Short replays a minimized plan of each defect. Long searches for each from seed 1, and minimizes it.
 """
+# Reads: examples/engines/ tests/engines/
 import functools
 import json
 import re

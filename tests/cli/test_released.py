@@ -6,6 +6,7 @@ usage: test_released.py BUILD [unittest's arguments]
 The node directories of 1b6dbea are opened by test_octo_wal.py and tests/cluster/test_disk.py, and a snapshot of version 4 by
 test_backup.py. tests/programs/test_released.py has the scenarios and plans of unmodified programs.
 """
+# Reads: tests/released/
 import importlib.util
 import json
 import lzma

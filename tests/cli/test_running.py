@@ -8,6 +8,7 @@ Each machine has a network, an /etc, a /usr/local and a /var/lib of its own; not
 Building, and systemd itself, are left out: a script stands in for systemctl and starts what the unit
 says, as its user. Skipped (status 77) where that takes rights or programs that are missing.
 """
+# Reads: docs/kernel/
 import contextlib
 import os
 import pathlib

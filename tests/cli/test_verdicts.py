@@ -3,6 +3,7 @@
 
 usage: test_verdicts.py FAILING_ENGINE OCTO_VIEW [unittest's arguments]
 """
+# Reads: sim/engine.h docs/linked/reference.md
 import contextlib
 import json
 import pathlib

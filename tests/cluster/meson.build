@@ -18,8 +18,8 @@ foreach name, args : {
   'cluster-large-state': [files('test_large_state.py'), meson.project_build_root()],
   'cluster-leaks': [files('leaks.py'), meson.project_build_root()],
 }
-  test(name, python, args: [runner, args], suite: ['cluster', 'timed'], depends: cluster_needs, priority: name == 'cluster-by-name' ? 1 : 0,
-    kwargs: usual)
+  test(name, python, args: [runner, args], suite: ['cluster', 'timed'] + (name == 'cluster-faults' ? ['gate'] : []),
+    depends: cluster_needs, priority: name == 'cluster-by-name' ? 1 : 0, kwargs: usual)
 endforeach
 test('octod-disk', python, args: [runner, files('test_disk.py'), meson.project_build_root()], suite: ['cli', 'timed'],
   depends: [octod, octoctl, faulty], priority: 1, kwargs: usual)

@@ -4,6 +4,7 @@
 usage: test_disk.py BUILD [unittest arguments]
 """
 import os
+import pathlib
 import resource
 import shutil
 import signal
@@ -308,7 +309,7 @@ class FullDisk(FolderCase):
         enter = ["unshare", "--map-root-user", "--mount"]
         if execute(*enter, "true").returncode != 0:
             self.skipTest("this system has no mount namespaces for users")
-        execute(*enter, sys.executable, __file__, PROGRAMS.build, "FullDisk", variables={"OCTO_NAMESPACE": "1"},
+        execute(*enter, sys.executable, pathlib.Path(__file__), PROGRAMS.build, "FullDisk", variables={"OCTO_NAMESPACE": "1"},
                 status=0)
 
     def inside(self):

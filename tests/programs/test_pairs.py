@@ -8,6 +8,7 @@ spin after 1 ms, so the probe has to leave no mark. Compiled needs Go, Java and 
 cases need only Debian's packages. Only Examples, Stores and Compiled make pairs; the others check what the examples are
 meant to show.
 """
+# Reads: examples/programs/
 import concurrent.futures
 import json
 import os

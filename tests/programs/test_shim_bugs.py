@@ -5,6 +5,7 @@ usage: test_shim_bugs.py BUILD [Apply|Hunt]
 
 Hunt needs an optimized build without sanitizers.
 """
+# Reads: shim/ vfs/ tools/octod* tests/bugs/shim/
 import importlib.machinery
 import importlib.util
 import json
@@ -31,7 +32,7 @@ class Apply(Case):
             self.assertTrue(bug.apply(self.folder))
 
     def test_the_bugs_of_the_kernel_and_the_server_apply_too(self):
-        """tools/check --changed hunts them only now and then."""
+        """Only a long stage of tools/check hunts them."""
         for bug in octo_bugs.load(None):
             self.assertTrue(bug.changed(), bug.name)
 

@@ -5,6 +5,7 @@ Usage: test_suite.py BUILD [TEST...]
 
 Only Plans runs servers, which must have been installed. It is left out unless it is named.
 """
+# Reads: examples/programs/
 import json
 import re
 import shutil

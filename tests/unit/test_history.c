@@ -242,6 +242,7 @@ Test(history, places_of_appends_change_no_verdict)
 static const char *recorded(const char *name)
 {
     static char path[4096];
+    /* Reads: tests/histories/ */
     const char *slash = strrchr(__FILE__, '/');
     const int folder = slash == NULL ? 0 : (int)(slash - __FILE__ + 1);
     const char *given = getenv("OCTO_HISTORIES");

@@ -1,4 +1,5 @@
 """Reads the commands of a Meson build, in order to link its programs with changed files."""
+# Reads: kernel/ server/
 import json
 import os
 import shlex

@@ -7,6 +7,7 @@ that reach a mutant's statement are made. The clean build's runs are kept in DIR
 exit status: 0 every mutant is caught or argued to be harmless; 1 another one survived; 2 bad usage or input;
 3 the harness failed, or the hunt is incomplete
 """
+# Reads: kernel/ server/
 import argparse
 import concurrent.futures
 import functools

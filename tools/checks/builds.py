@@ -1,4 +1,5 @@
 """The builds, and the Meson tests that run in each."""
+# Reads: tools/checks/
 import concurrent.futures
 import dataclasses
 import json
@@ -10,7 +11,8 @@ import shlex
 import time
 from collections.abc import Sequence
 
-from report import CORES, ROOT, SKIPPED_CASE, Check, Report, run
+from inputs import Check
+from report import CORES, ROOT, SKIPPED_CASE, Report, run
 
 DEBIAN_13 = platform.freedesktop_os_release().get("VERSION_CODENAME") == "trixie"
 LLVM = 17 if DEBIAN_13 else 14  # as tools/install chooses it
@@ -35,8 +37,7 @@ def without_times(text: str) -> tuple[str, float | None]:
 class Test:
     name: str
     suites: frozenset[str]
-    targets: tuple[str, ...]  # what Ninja must build for it
-    command: tuple[str, ...] = ()  # with paths from the top of the checkout
+    check: Check
     alone: bool = False  # Meson runs no other test beside it
 
 
@@ -47,8 +48,9 @@ class Build:
     options: list[str]
     suites: set[str]  # the tests that the full suite runs in this build
     long_suites: set[str] = dataclasses.field(default_factory=set)  # the tests that --long adds
-    changed_suites: set[str] = dataclasses.field(default_factory=set)  # those that --changed adds, unless "slow"
-    also_made: tuple[str, ...] = ()  # what the full suite compiles for its warnings, beside what those tests need
+    repeated_suites: set[str] = dataclasses.field(default_factory=set)  # those that the repetitions add, unless "slow"
+    also_made: str = ""  # a target whose parts the full suite compiles for their warnings, even if no test needs them
+    configured: bool = False
     made: set[str] = dataclasses.field(default_factory=set)  # targets that this process brought up to date
 
     @property
@@ -60,10 +62,12 @@ class Build:
             return "sanitized" not in test.suites or bool(test.suites & self.suites)
         return bool(test.suites & self.suites)
 
-    def repeats_for_change(self, test: Test) -> bool:
-        return bool(test.suites & self.changed_suites) and "slow" not in test.suites
+    def in_repetitions(self, test: Test) -> bool:
+        return bool(test.suites & self.repeated_suites) and "slow" not in test.suites
 
     def configure(self, report: Report) -> None:
+        if self.configured:
+            return
         began = time.monotonic()
         if not (self.folder / "build.ninja").exists():
             done = run(["meson", "setup", self.folder, "--werror", *self.options], {"CC": self.compiler})
@@ -73,6 +77,7 @@ class Build:
         if done.returncode != 0:
             report.result(f"configure {self.name}", False, done.stdout)
             raise BuildFailed(self.name)
+        self.configured = True
 
     def make(self, report: Report, *targets: str) -> None:
         """Brings targets up to date, so that no stage runs a stale program."""
@@ -92,16 +97,37 @@ class Build:
         self.make(report, target)
         return self.folder / target
 
+    def path(self, report: Report, target: str = "") -> pathlib.Path:
+        """Where a target will be. `Scope.due` builds it, if a check that names it has to run."""
+        self.configure(report)
+        return self.folder / target
+
     def tests(self, report: Report) -> list[Test]:
         self.configure(report)
         info = self.folder / "meson-info"
         files = {target["id"]: str(pathlib.Path(target["filename"][0]).relative_to(self.folder))
                  for target in json.loads((info / "intro-targets.json").read_text())}
-        return [Test(test["name"], frozenset(suite.partition(":")[2] for suite in test["suite"]),
-                     tuple(files[name] for name in test["depends"]),
-                     tuple(os.path.normpath(word).removeprefix(f"{ROOT}/") for word in test["cmd"]),
-                     not test["is_parallel"])
-                for test in json.loads((info / "intro-tests.json").read_text())]
+        tests = []
+        for test in json.loads((info / "intro-tests.json").read_text()):
+            suites = frozenset(suite.partition(":")[2] for suite in test["suite"])
+            # A test runs in the build folder, and names built files from there.
+            command = [os.path.normpath(self.folder / word) if "/" in word and " " not in word else word
+                       for word in test["cmd"]]
+            needs = [self.folder / files[name] for name in test["depends"]]
+            check = Check(f"{self.name}: {test['name']}", command, needs=needs, linked="linked" in suites,
+                          inputs=[f"{name}={value}" for name, value in sorted(test["env"].items())
+                                  if name != "LD_LIBRARY_PATH"],
+                          always="gate" in suites and not (self is RELEASE and "short" in suites))
+            tests.append(Test(test["name"], suites, check, not test["is_parallel"]))
+        return tests
+
+    def leftovers(self, report: Report, target: str, tests: Sequence[Test]) -> list[Check]:
+        """Checks that compile the parts of a target that these tests do not need."""
+        steps = report.journal.inputs.graph(self.folder).steps
+        needed = {path for test in tests for path in test.check.needs}
+        return [Check(f"{self.name}: {name} is built without warnings", ["test", "-e", self.folder / name])
+                for name in steps[target].inputs
+                if self.folder / name not in needed and not name.startswith("meson-")] if target else []
 
     def run_untimed_tests(self, report: Report, tests: Sequence[Test], group: str) -> None:
         """Some tests run alone only to spare the timed ones. They get a lane of their own here, so no core is idle."""
@@ -113,7 +139,8 @@ class Build:
 
     def run_tests(self, report: Report, tests: Sequence[Test], group: str, jobs: int) -> None:
         """Runs tests that are built. Their log is meson-logs/GROUP-sh.txt, after the wrapper."""
-        names = [test.name for test in tests if not report.passed_before(f"{self.name}: {test.name}")]
+        checks = {test.check.name: test.check for test in tests if not report.passed_before(test.check)}
+        names = [test.name for test in tests if test.check.name in checks]
         if not names:
             return
         also_in_release = {test.name for test in tests if RELEASE.in_full_suite(test)}
@@ -140,7 +167,7 @@ class Build:
                             test["name"].split(" / ")[-1] in also_in_release)
                 report.skip(f"{name}: {case}", reason, expected)
                 complete &= expected
-            report.journal.record(name, complete)
+            report.journal.record(checks[name], complete)
 
 
 class BuildFailed(Exception):
@@ -158,22 +185,23 @@ class BuildFailed(Exception):
 NATIVE = "-march=native" + (" -mno-avx512f" if platform.machine() == "x86_64" else "")
 # Link-time optimization would cost more than it saves in the simulations.
 RELEASE = Build("release", "gcc", ["--buildtype=release", f"-Dc_args={NATIVE}"], {"short", "unsanitized"},
-                long_suites={"cli", "fuzz", "unit"}, also_made=("all",))
+                long_suites={"cli", "fuzz", "unit"}, also_made="all")
 # xxHash would read each word through the sanitizer's memcpy. Its direct loads are checked too, and are much faster.
 SANITIZE = Build("sanitize", "gcc",
                  ["--buildtype=plain", "-Doptimization=1",
                   "-Dc_args=-g1 -finline-small-functions -DXXH_FORCE_MEMORY_ACCESS=1",
                   "-Db_sanitize=address,undefined", "-Db_lundef=false"],
-                 {"sanitized", "golden"}, long_suites={"unit", "cli"}, changed_suites={"unit", "cli"})
+                 {"sanitized", "golden"}, long_suites={"unit", "cli"}, repeated_suites={"unit", "cli"})
 # Another compiler and no optimization. Clang's warnings do not depend on optimization. Nobody installs the programs of
-# tests and benchmarks, so they meet those warnings only in --changed and --long.
+# tests and benchmarks, so they meet those warnings only in the repetitions.
 CLANG_PLAIN = Build("clang-plain", f"clang-{LLVM}", ["--buildtype=plain", "-Doptimization=0"], {"golden", "tidy"},
-                    also_made=("programs",))
+                    also_made="programs")
 BUILDS = (RELEASE, SANITIZE, CLANG_PLAIN)
 LONG_BUILDS = (Build("plain", "gcc", ["--buildtype=plain", "-Doptimization=0"], set(), {"golden"}),
                Build("clang", f"clang-{LLVM}", ["--buildtype=plain", "-Doptimization=2"], set(), {"golden", "unit"}))
 # Every program with link-time optimization, and the archives as they are then installed; also only for --long.
 LTO = Build("lto", "gcc", ["--buildtype=release", "-Db_lto=true", "-Db_lto_threads=2"], set(), {"installation"})
+ALL_BUILDS = (*BUILDS, *LONG_BUILDS, LTO)
 
 
 def earlier(report: Report, release: str, *targets: str) -> pathlib.Path | None:

@@ -1,64 +1,77 @@
-"""Remembers the checks that have passed, so that an interrupted run can be resumed."""
-import hashlib
-import os
+"""Remembers which checks have passed, by the digests of their inputs."""
 import pathlib
 import re
-from collections.abc import Iterable
+import threading
 
-# The builds do not use these files, so they affect only the checks and scripts that name them.
-LOCAL = "*.md", "tests/*/test_*.py", "tests/cluster/*.py", "tests/bugs/*.bug"
+from inputs import Check, Digest, Inputs
+
+JOURNAL_LINES_MAX = 20000
+HEADING = "# For each check, the digest of its inputs when it last passed. tools/check writes this file; commit it.\n"
 
 
-class Sources:
-    """The source files below `root`, as they are when this is created."""
-
-    def __init__(self, root: pathlib.Path, names: Iterable[str]) -> None:
-        self.states: dict[str, str] = {}
-        self.mentions: dict[str, set[str]] = {}  # For each script, the base names of the files that it may use.
-        for name in sorted(names):
-            content = (root / name).read_bytes()
-            self.states[name] = f"{name}\0{os.access(root / name, os.X_OK)}\0{hashlib.sha256(content).hexdigest()}"
-            if name.endswith(".py") or content.startswith(b"#!"):
-                text = content.decode(errors="replace")
-                modules = re.findall(r"(?m)^\s*(?:from|import) (\w+)", text)
-                self.mentions[name] = {*re.findall(r"[\w.-]+\.(?:md|py|sh)\b", text), *(f"{one}.py" for one in modules)}
-        self.local = {name for name in self.states if any(map(pathlib.PurePath(name).match, LOCAL))}
-
-    def reached(self, words: Iterable[str]) -> set[str]:
-        """The files among these words, those that they name or import, and so on."""
-        reached: set[str] = set()
-        new = self.states.keys() & words
-        while new:
-            reached |= new
-            mentioned = {base for name in new for base in self.mentions.get(name, ())}
-            new = {name for name in self.states if os.path.basename(name) in mentioned} - reached
-        return reached
-
-    def digest(self, command: Iterable[str] | None = None, unused: tuple[str, ...] = ()) -> str:
-        """A digest of the files that can affect a command, or else of all, outside the `unused` folders."""
-        apart = set() if command is None else self.local - self.reached(command)
-        states = (state for name, state in self.states.items() if name not in apart and not name.startswith(unused))
-        return hashlib.sha256("\n".join(states).encode()).hexdigest()[:16]
+def read(path: pathlib.Path | None) -> str:
+    return path.read_text() if path is not None and path.exists() else ""
 
 
 class Journal:
-    """A file in which each line says that a check passed or failed, and has the digest of its sources."""
+    """Two files. The journal is local, and has every result. The record is in the repository, and has the last pass of
+    each check of the full suite. A failure in the journal outweighs a pass in the record."""
 
-    def __init__(self, path: pathlib.Path, sources: Sources, resume: bool) -> None:
-        self.path, self.sources, self.resume = path, sources, resume
-        self.narrow = False  # If this is set, a check depends only on the local files that its command reaches.
-        self.unused: tuple[str, ...] = ()  # No check depends on these folders.
-        # The piece after the last newline is empty, or a line that was not written whole.
-        lines = (path.read_text() if path.exists() else "").split("\n")[:-1]
-        self.results = {check: result for result, _, check in (line.partition(": ") for line in lines) if check}
-        path.write_text("".join(f"{result}: {check}\n" for check, result in self.results.items()))
+    def __init__(self, inputs: Inputs, path: pathlib.Path, record: pathlib.Path | None = None) -> None:
+        self.inputs, self.path, self.record_path = inputs, path, record
+        self.remembers = False  # Checks that have passed with the same inputs are left out.
+        self.is_gate = False  # except for those that always run
+        self.renews = False  # Results go to the record too.
+        self.digests: dict[str, Digest] = {}
+        self.seen: set[str] = set()
+        self.lock = threading.Lock()
+        # The patterns do not match a line that was not written whole, or the marks of a conflict in a merge.
+        lines = re.findall(r"(?m)^(passed|failed) (\w{16})( .*\n)", read(path))[-JOURNAL_LINES_MAX:]
+        path.write_text("".join(f"{result} {digest}{rest}" for result, digest, rest in lines))
+        recorded = re.findall(r"(?m)^(\w{16}) (.*)\n", read(record))
+        self.recorded = {name: digest for digest, name in recorded}
+        self.results = {digest: True for digest, _ in recorded} | {digest: result == "passed" for result, digest, _ in lines}
 
-    def digest(self, check: str) -> str:
-        return self.sources.digest(check.split() if self.narrow else None, self.unused)
+    def digest(self, check: Check) -> Digest:
+        with self.lock:
+            if repr(check) not in self.digests:
+                self.digests[repr(check)] = self.inputs.digest(check)
+            return self.digests[repr(check)]
 
-    def has_passed(self, check: str) -> bool:
-        return self.resume and self.results.get(check) == f"passed {self.digest(check)}"
+    def has_passed(self, check: Check) -> bool:
+        """Call this before a check runs: it fixes the digest."""
+        digest = self.digest(check)
+        self.seen.add(check.name)
+        passed = self.remembers and not (self.is_gate and check.always) and self.results.get(digest.value, False)
+        if passed:
+            self.renew(check, digest, True)
+        return passed
 
-    def record(self, check: str, good: bool) -> None:
-        with self.path.open("a") as file:
-            file.write(f"{'passed' if good else 'failed'} {self.digest(check)}: {check}\n")
+    def record(self, check: Check, complete: bool) -> None:
+        """`complete` means that the check has passed, and has skipped nothing."""
+        digest = self.digest(check)
+        if not self.inputs.tree.is_unchanged(digest.files):
+            return  # Nobody knows which contents it saw.
+        with self.lock, self.path.open("a") as file:
+            file.write(f"{'passed' if complete else 'failed'} {digest.value} {' '.join(check.name.split())}\n")
+        self.renew(check, digest, complete)
+
+    def renew(self, check: Check, digest: Digest, passed: bool) -> None:
+        with self.lock:
+            if not self.renews or passed == (self.recorded.get(check.name) == digest.value):
+                return
+            if passed:
+                self.recorded[check.name] = digest.value
+            else:
+                del self.recorded[check.name]
+            self.write_record()
+
+    def forget_unseen(self) -> None:
+        """After a run of the whole suite, drops the checks that no longer exist."""
+        if self.renews and not self.recorded.keys() <= self.seen:
+            self.recorded = {name: digest for name, digest in self.recorded.items() if name in self.seen}
+            self.write_record()
+
+    def write_record(self) -> None:
+        assert self.record_path is not None
+        self.record_path.write_text(HEADING + "".join(f"{digest} {name}\n" for name, digest in sorted(self.recorded.items())))

@@ -4,21 +4,19 @@ By default it makes one build and runs the short part of each stage: format chec
 purity and the binary interface, most unit tests, golden tests, tests of unmodified programs, one
 real cluster, stored trace hashes and 60 seeds.
 
---changed runs the part of --full that a change can affect, by the table in tools/checks/changes.py.
-It adds repetitions: more seeds and crash points of the kernel, and its tests with sanitizers. It
-begins with the short parts, and stops after the first stage that fails.
+A pass is remembered by a digest of the check's inputs: its command, scripts and data, the sources
+and flags of the programs that it runs, and the versions of its tools. --changed, --gate and
+--resume leave out the checks that have passed with the same digest. All results go to
+build-check-journal.txt. --changed, --gate and --full also renew .ci/passed.txt; commit that file.
+
 --soak gives its time to the long stages, the least recently begun first, with new seeds. It then
 stops what is running, except for an installation.
-
-An interrupted or failed run goes on with --resume. The checks that have passed are listed in
-build-check-journal.txt, which is valid in any checkout. After a change to a source file they run
-again. A change to a page of the manual, a test script, a planted bug or the simulation of programs
-spares the long checks that do not use it.
 
 At the end come the ten most expensive parts, and commands that repeat the failures.
 The last line is "N passed, N failed, N skipped". The exit status is 0 if nothing failed, 1 if
 something did, and 2 for bad usage. Builds are kept in build-check-* and reused.
 """
+# Reads: tools/checks/
 import argparse
 import contextlib
 import os
@@ -30,13 +28,14 @@ import sys
 import programs
 import stages
 from builds import BuildFailed
-from changes import Selection, changed_since, new_files
-from journal import Journal, Sources
+from inputs import Inputs
+from journal import Journal
 from report import DEADLINE, ROOT, Report, TimeIsOver
 from rotation import Rotation
 from scope import Scope, Stage
+from tree import RECORD, Tree, source_files
 
-STAGES = {stage.__name__: stage for stage in stages.FULL + stages.CHANGED_ONLY + stages.LONG}
+STAGES = {stage.__name__: stage for stage in stages.FULL + stages.LONG}
 
 
 def seconds(text: str) -> int:
@@ -51,35 +50,32 @@ def arguments() -> argparse.Namespace:
         formatter_class=argparse.RawDescriptionHelpFormatter,
         epilog="stages:\n" + "\n".join(f"  {name:<13}{stage.__doc__}" for name, stage in STAGES.items()))
     extent = parser.add_mutually_exclusive_group()
+    extent.add_argument("--changed", action="store_true",
+                        help="the checks of --full whose inputs have changed since they last passed; the short ones "
+                             "come first, and a stage that fails ends the run")
+    extent.add_argument("--gate", action="store_true",
+                        help="those checks, and some that always run: the samples of releases, the tests of programs, "
+                             "seeds with sanitizers and a few real nodes. .ci/run runs the default and then this")
     extent.add_argument("--full", action="store_true",
                         help="every test, in one of three builds; more seeds, kept plans, planted bugs")
-    extent.add_argument("--remaining", action="store_true", help="only what --full adds to the default")
-    extent.add_argument("--long", action="store_true",
-                        help="--full, and the long stages: " + ", ".join(stage.__name__ for stage in stages.LONG))
-    extent.add_argument("--changed", nargs="?", const="", metavar="COMMIT",
-                        help="what the changes since COMMIT can affect; by default those that the upstream branch "
-                             "lacks, or else HEAD")
+    extent.add_argument("--long", action="store_true", help="--full with its repetitions, and the long stages: " +
+                        ", ".join(stage.__name__ for stage in stages.LONG))
     extent.add_argument("--soak", type=seconds, metavar="TIME", help="long stages for so long, as in 15m or 8h")
     extent.add_argument("--update", action="store_true",
                         help="refresh all golden data: hashes, traces, diagrams, the manual's output, known seeds")
     parser.add_argument("--quick", action="store_true", help="fewer seeds and crash points in each stage")
     parser.add_argument("--only", choices=STAGES, metavar="STAGE", action="append",
-                        help="all of this stage, with the repetitions of --changed; may be given again")
-    parser.add_argument("--resume", action="store_true", help="leave out what has passed with these sources")
+                        help="all of this stage, with its repetitions; may be given again")
+    parser.add_argument("--resume", action="store_true", help="leave out what has passed with the same inputs")
     parser.add_argument("--fail-on-skip", action="store_true", help="count an unexpected skip as a failure")
-    parser.add_argument("--list", action="store_true", help="list the stages; with --changed, those that it would run")
+    parser.add_argument("--list", action="store_true", help="list the stages; with --changed or --gate, the checks that would run")
     options = parser.parse_args()
     if options.resume and (options.update or options.soak):
         parser.error("--update and --soak cannot be resumed")
     if options.soak and any(STAGES[name] not in stages.LONG for name in options.only or []):
         parser.error("--soak runs only the long stages")
-    if options.changed is not None:
-        if options.only:
-            parser.error("--changed and --only both select stages; give one of them")
-        try:
-            options.changed = changed_since(ROOT, options.changed)
-        except ValueError as error:
-            parser.error(str(error))
+    if options.only and (options.changed or options.gate):
+        parser.error("--only selects stages, and --changed and --gate select checks; give one of them")
     return options
 
 
@@ -95,10 +91,7 @@ def duration(began: tuple[float, float]) -> str:
 
 
 def run_stage(stage: Stage, scope: Scope) -> None:
-    journal, began, before = scope.report.journal, clocks(), scope.report.count()
-    # The checks of the other stages search the tree, or leave it to Meson which script they run.
-    journal.narrow = stage in stages.LONG and stage is not stages.matrix
-    journal.unused = programs.FOLDERS if stage in stages.WITHOUT_PROGRAMS else ()
+    began, before = clocks(), scope.report.count()
     name = "timed tests and postponed checks" if stage is stages.run_postponed else stage.__name__
     waiting = len(scope.postponed)
     try:
@@ -129,7 +122,7 @@ def soak(chosen: list[Stage], scope: Scope, rotation: Rotation) -> None:
 def changed(chosen: list[Stage], scope: Scope) -> None:
     """Runs the short parts of the stages before the others, and stops after the first stage that fails."""
     for short in True, False:
-        part = Scope(scope.report, short, not short, scope.quick, scope.select, scope.repeats)
+        part = Scope(scope.report, short, not short, scope.quick)
         for stage in *chosen, stages.run_postponed:
             run_stage(stage, part)
             if scope.report.failed:
@@ -137,9 +130,7 @@ def changed(chosen: list[Stage], scope: Scope) -> None:
                 return
 
 
-def chosen_stages(options: argparse.Namespace, selection: Selection) -> list[Stage]:
-    if options.changed:
-        return [stage for name, stage in STAGES.items() if name in selection.stages()]
+def chosen_stages(options: argparse.Namespace) -> list[Stage]:
     if options.update:
         return [stages.update]
     return [STAGES[name] for name in options.only or []] or (
@@ -148,34 +139,32 @@ def chosen_stages(options: argparse.Namespace, selection: Selection) -> list[Sta
 
 def main() -> int:
     options = arguments()
-    if options.list and not options.changed:
+    selects = options.changed or options.gate
+    if options.list and not selects:
         print("\n".join(STAGES))
         return 0
     began = clocks()
-    sources = Sources(ROOT, stages.source_files() + new_files(ROOT))
-    selection = Selection(options.changed or [], sources)
-    chosen = chosen_stages(options, selection)
-    if options.changed:
-        print("stages:", *(stage.__name__ for stage in chosen))
-        print("tests of `builds`:", "; ".join([*selection.test_patterns(), "those that name a changed file"]), flush=True)
-        if options.list:
-            return 0
+    chosen = chosen_stages(options)
     if options.soak:
         DEADLINE.set(options.soak)
         for number in signal.SIGINT, signal.SIGTERM:  # These do not reach the commands, which have their own sessions.
             signal.signal(number, lambda *_: DEADLINE.set(0))
-    journal = Journal(ROOT / "build-check-journal.txt", sources, options.resume)
+    journal = Journal(Inputs(Tree(ROOT, source_files(ROOT))), ROOT / "build-check-journal.txt", ROOT / RECORD)
+    journal.remembers, journal.is_gate = selects or options.resume, options.gate
+    journal.renews = (selects or options.full) and not (options.only or options.quick or options.list)
     rotation = Rotation(ROOT / "build-check-rotation.txt")
-    scope = Scope(Report(options.fail_on_skip, journal), short=not options.remaining, quick=options.quick,
-                  remaining=any((options.full, options.remaining, options.long, options.only, options.changed,
-                                 options.soak)), repeats=bool(options.changed or options.only))
-    if options.changed:
-        scope.select = selection.tests
+    scope = Scope(Report(options.fail_on_skip, journal, only_lists=options.list), short=True, quick=options.quick,
+                  remaining=any((selects, options.full, options.long, options.only, options.soak)),
+                  repeats=bool(options.long or options.only))
     packages = ("--long" if {stages.recipes, stages.aarch64, *programs.STAGES} & set(chosen) else
                 "--full" if scope.remaining or options.update else "--check")
     if subprocess.run([ROOT / "tools/install", packages]).returncode != 0:
         return 1
     try:
+        if options.list:
+            for stage in chosen:
+                stage(scope)
+            return 0
         if options.soak:
             soak(chosen, scope, rotation)
         elif options.changed:
@@ -188,6 +177,8 @@ def main() -> int:
                 run_stage(stage, scope)
     except BuildFailed as failure:
         print(f"stopped, because the build '{failure}' failed")
+    if not scope.report.failed:
+        journal.forget_unseen()
     print(f"== all stages took {duration(began)}")
     scope.report.print_costs()
     return scope.report.close()

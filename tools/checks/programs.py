@@ -5,10 +5,10 @@ import shutil
 import sys
 
 from builds import CLANG_PLAIN, RELEASE, earlier
-from report import CORES, ROOT, Check, Command, run
+from inputs import Check, Command
+from report import CORES, ROOT, run
 from scope import Scope, Stage
 
-FOLDERS = "sim/programs/", "tests/programs/", "examples/programs/"  # Only runs of programs use these.
 EXAMPLES = ROOT / "examples/programs"
 SHIPPED = ROOT / "tests/programs/shipped"
 REAL_BUGS_SEEDS = 4096  # more than one search of that benchmark uses

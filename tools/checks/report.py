@@ -1,4 +1,5 @@
 """Runs commands as checks, and counts their results."""
+# Reads: tools/checks/
 import collections
 import concurrent.futures
 import contextlib
@@ -11,11 +12,11 @@ import re
 import shlex
 import signal
 import subprocess
-import sys
 import threading
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 
+from inputs import Check, Command
 from journal import Journal
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
@@ -33,31 +34,6 @@ GRACE_SECONDS = 2  # for a command to clean up after each signal
 # among sessions (see "autogroup" in sched(7)), and Meson gives each test one.
 AT_IDLE_PRIORITY = ["sh", "-c", 'echo 19 2>/dev/null >/proc/self/autogroup; exec chrt --idle 0 "$@"', "sh"]
 IDLE_SESSIONS: set[int] = set()
-
-Command = Sequence[str | pathlib.Path]
-
-
-@dataclasses.dataclass
-class Check:
-    """A command that passes if it exits with `status`."""
-
-    name: str
-    command: Command
-    status: int = 0
-    show: bool = False  # print its output even if it passes
-    may_skip: bool = False  # exit status 77 means that the system lacks something
-    advice: str = ""  # printed if it fails
-    prepares: bool = False  # later checks need what it builds, so a resumed run repeats it
-    installs: bool = False  # like `prepares`, but a deadline waits for it, so that no package stays half installed
-    inputs: Command = ()  # files of `journal.LOCAL` that it reads, but that its command does not name
-    one_core: bool = False  # it binds itself to its first allowed core, as `octo-sim --memory-hash` does
-    part: str = ""  # the name under which its time is added to that of similar checks
-
-    def identity(self) -> str:
-        """The same in every checkout."""
-        words = ("python3" if word == sys.executable else str(word).replace(f"{ROOT}/", "")
-                 for word in (*self.command, *self.inputs))
-        return f"{self.name}: {' '.join(words)}".replace("\n", " ")
 
 
 @dataclasses.dataclass
@@ -140,11 +116,14 @@ def end_idle_commands() -> None:
 class Report:
     """Prints one line for each result. Its methods may be called from any thread."""
 
-    def __init__(self, fail_on_skip: bool, journal: Journal) -> None:
+    def __init__(self, fail_on_skip: bool, journal: Journal, only_lists: bool = False) -> None:
+        self.only_lists = only_lists  # Print the names of the checks that are due, and run none.
+        self.listed: set[str] = set()
         self.fail_on_skip = fail_on_skip
         self.journal = journal
         self.passed = 0
         self.prepared = 0  # Of the passed checks, so many only built or installed something.
+        self.left_out: set[str] = set()  # These have passed before, with the same inputs.
         self.repeats: list[str] = []  # The commands that repeat the failures.
         self.failed: list[str] = []
         self.skipped: list[str] = []
@@ -184,16 +163,19 @@ class Report:
         for (clock, part), seconds in sorted(self.costs.items(), key=lambda cost: -cost[1])[:COSTS_SHOWN]:
             print(f"{seconds:7.0f} s {clock:<7}  {part}")
 
-    def passed_before(self, name: str, identity: str = "") -> bool:
-        """Counts the check as passed, if it did so in the run that is resumed."""
-        known = self.journal.has_passed(identity or name)
-        if known:
-            self.result(f"{name} (in an earlier run)", True)
-        return known
+    def passed_before(self, check: Check) -> bool:
+        known = self.journal.has_passed(check)
+        with self.lock:
+            if known:
+                self.left_out.add(check.name)
+            elif self.only_lists and check.name not in self.listed:
+                self.listed.add(check.name)
+                print(check.name, flush=True)
+        return known or self.only_lists
 
     def check(self, check: Check, idle: bool = False, prefix: Command = ()) -> bool:
         prepares = check.prepares or check.installs
-        if not prepares and self.passed_before(check.name, check.identity()):
+        if not prepares and self.passed_before(check):
             return True
         began = time.monotonic()
         done = run([*prefix, *check.command], idle=idle, stoppable=not check.installs)
@@ -205,7 +187,8 @@ class Report:
         skipped = SKIPPED_CASE.findall(done.stdout)
         for case, reason in skipped:
             self.skip(f"{check.name}: {case}", reason)
-        self.journal.record(check.identity(), good and not skipped)
+        if not prepares:
+            self.journal.record(check, good and not skipped)
         self.result(f"{check.name} ({time.monotonic() - began:.0f} s)", good,
                     f"{done.stdout}exit status {done.returncode}\n{check.advice}")
         with self.lock:
@@ -240,5 +223,7 @@ class Report:
             print(f"FAILED  {name}")
         for command in self.repeats:
             print(f"repeat  {command}")
+        if self.left_out:
+            print(f"{len(self.left_out)} checks were left out, because they have passed with the same inputs")
         print(f"{self.passed} passed, {len(self.failed)} failed, {len(self.skipped)} skipped", flush=True)
-        return 1 if self.failed or self.passed == 0 else 0
+        return 1 if self.failed or not (self.passed or self.left_out) else 0

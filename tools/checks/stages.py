@@ -1,15 +1,20 @@
 """The stages of tools/check.
 
 A stage has a short part, which tools/check runs by default with the release build alone, and a remaining part, which
---full adds. The two parts never repeat each other's work. --changed and --only add repetitions to the remaining part:
+--full adds. The two parts never repeat each other's work. --only and --long add repetitions to the remaining part:
 more seeds of the kernel, and more tests with sanitizers.
+
+The stages of --full give their checks to `Scope.run` or `Scope.postpone`, which build only what the due checks need.
 
 Stages do not run tests with time bounds, or plain simulations, themselves. They leave both to `run_postponed`.
 """
+# Reads: tools/checks/
 import collections
 import concurrent.futures
+import dataclasses
 import os
 import pathlib
+import re
 import shutil
 import sys
 import threading
@@ -17,47 +22,46 @@ from collections.abc import Iterable, Iterator
 
 import programs
 from builds import BUILDS, CLANG_PLAIN, DEBIAN_13, LLVM, LONG_BUILDS, LTO, RELEASE, SANITIZE, Build, Test, earlier
-from report import CORES, DEADLINE, ROOT, Check, Command, end_idle_commands, run
+from inputs import Check, Command
+from report import CORES, DEADLINE, ROOT, end_idle_commands, run
 from scope import Scope, Stage
+from tree import Tree
 
 # Python that is older than the type check.
 UNTYPED = {"sim/scenario/embed.py", "tools/lint/headers.py", "tools/lint/kernel_purity.py", "tools/octo-bugs",
            "tools/octo-min-table"}
 KNOWN_SEEDS = "tests/bugs/known-seeds.txt"
-PREVIOUS = ("d4d2257", "f426765", "2c0fe5b", "caebf15", "8219142")  # the releases from which a cluster is upgraded
+PREVIOUS = ("d4d2257", "f426765", "2c0fe5b", "caebf15", "8219142", "f15df81")  # the releases from which a cluster is upgraded
 # Each tests/cluster/test_previous_NAME.py runs beside all of them, except these, which test what one of them lacks.
 PREVIOUS_ONLY = dict.fromkeys(("commands", "digests", "sessions", "upgrade"), "d4d2257") | {"moves": "8219142"}
-# For each cluster size, the short suite runs the seeds up to the first, --full to the second, and --changed to the third.
+# For each cluster size, the short suite runs the seeds up to the first, --full to the second, and repetitions to the third.
 DEFAULT_SEEDS = 20, 100, 300
-# With each of these, --full runs 10 seeds, --changed 50, and --long 50 new ones.
+# With each of these, --full runs 10 seeds, the repetitions 50, and the stage `soak` 50 new ones.
 HARSH = ("--faults disk", *(f"--faults disk --io-errors {rate}" for rate in (5, 15, 25)), "--crash-cycles 5",
          "--unbounded")
 UPDATE_ADVICE = "If simulated runs have changed on purpose, run tools/check --update."
+# What decides whether a planted bug is caught, other than the runs themselves.
+CATCHERS = ("tests/bugs/", "tools/bugs/", "oracle/", "sim/octo/server/checks/", "sim/octo/strict/", "sim/octo/checks.c",
+            "sim/faults/exempt.*", "sim/faults/cases.*")
+# The programs that pages of the manual run, and the pages that run no unmodified programs.
+MANUAL_NEEDS = re.compile(r"tools/octo[\w-]*|examples/[\w-]+")
+LINKED_PAGES = "docs/kernel/", "docs/linked/", "docs/self-test.md", "docs/farm.md"
 HUNTS = 40  # parts of the long hunt, at each of which a run can be resumed
 TIMED_JOBS = CORES + 1  # tests of real processes mostly wait
 
 
-def source_files() -> list[str]:
-    """The files that Git tracks, or, in an unpacked archive, all files outside the build folders."""
-    tracked = run(["git", "ls-files"])
-    if tracked.returncode == 0 and tracked.stdout:
-        return [name for name in tracked.stdout.splitlines() if (ROOT / name).is_file()]
-    names = []
-    for folder, folders, files in os.walk(ROOT):
-        folders[:] = [name for name in folders if not name.startswith("build-")]
-        if folder == str(ROOT):
-            folders[:] = [name for name in folders if name == ".ci" or not name.startswith((".", "build"))]
-        names += [os.path.relpath(os.path.join(folder, name), ROOT) for name in files]
-    return sorted(names)
+def tree(scope: Scope) -> Tree:
+    return scope.report.journal.inputs.tree
 
 
-def scripts(suffix: str, interpreter: bytes) -> list[str]:
+def scripts(scope: Scope, suffix: str, interpreter: bytes) -> list[str]:
     """Source files with this suffix, or with this interpreter in their first line."""
-    def first_line(name: str) -> bytes:
-        with open(ROOT / name, "rb") as file:
-            return file.readline(80)
-    return [name for name in source_files() if name.endswith(suffix) or
-            (line := first_line(name)).startswith(b"#!") and interpreter in line]
+    return [name for name in tree(scope).stamps if name.endswith(suffix) or
+            re.match(b"#!.*" + interpreter, tree(scope).content(name)[:80])]
+
+
+def simulator(scope: Scope, build: Build = RELEASE) -> pathlib.Path:
+    return build.path(scope.report, "tools/octo-sim")
 
 
 def known_failures() -> Iterator[list[str]]:
@@ -66,31 +70,34 @@ def known_failures() -> Iterator[list[str]]:
             yield line.split(maxsplit=4)
 
 
-def scenario_names(scope: Scope) -> list[str]:
-    return [line.split()[0] for line in run([scope.sim(), "--list-scenarios"]).stdout.splitlines()]
+def scenario_names() -> list[str]:
+    return sorted(path.stem for path in (ROOT / "scenarios").glob("*.yaml"))
 
 
 def lint(scope: Scope) -> None:
     """clang-format and shellcheck; then gofmt and go vet, if Go is installed"""
+    names = list(tree(scope).stamps)
     if scope.short:
-        sources = [name for name in source_files() if name.endswith((".c", ".h"))]
+        sources = [name for name in names if name.endswith((".c", ".h"))]
         # The samples of releases must not change.
-        shell = [name for name in scripts(".sh", b"sh") if not name.startswith("tests/released/")]
-        scope.report.in_parallel([Check("clang-format", ["tools/lint/format.py", f"clang-format-{LLVM}", *sources]),
-                                  Check("shellcheck", ["shellcheck", *shell])])
+        shell = [name for name in scripts(scope, ".sh", b"sh") if not name.startswith("tests/released/")]
+        scope.report.in_parallel([
+            Check("clang-format", ["tools/lint/format.py", f"clang-format-{LLVM}", *sources], inputs=["*.clang-format"],
+                  exact=True),
+            Check("shellcheck", ["shellcheck", *shell], exact=True)])
     if scope.remaining and shutil.which("go") is not None:
         scope.report.in_parallel([
             Check("gofmt", ["sh", "-c", '! gofmt -l "$@" 2>&1 | grep .',
-                            "sh", *(name for name in source_files() if name.endswith(".go"))]),
-            Check("go vet", ["env", "-C", "bench/raft-store", "CGO_ENABLED=0", "go", "vet", "-trimpath", "-tags",
-                             "logging,slow_start", "."])])
+                            "sh", *(name for name in names if name.endswith(".go"))], exact=True),
+            Check("go vet", ["env", "-C", "bench/raft-store", "CGO_ENABLED=0", "sh", "-c",
+                             "go vet -trimpath -tags logging,slow_start ."], exact=True)])
 
 
 def python(scope: Scope) -> None:
     """pyflakes; then mypy for everything but tests"""
-    names = scripts(".py", b"python3")
+    names = scripts(scope, ".py", b"python3")
     if scope.short:
-        scope.report.check(Check("pyflakes", ["pyflakes3", *names]))
+        scope.run(Check("pyflakes", ["pyflakes3", *names], exact=True))
     if scope.remaining:
         # Debian 13's mypy wants narrower codes in `type: ignore`, which that of Debian 12 does not know.
         lenient = ["--no-warn-unused-ignores"] if DEBIAN_13 else []
@@ -99,41 +106,54 @@ def python(scope: Scope) -> None:
         for name in names:
             if name not in UNTYPED and not name.startswith("tests/"):
                 typed.setdefault(os.path.dirname(name), []).append(name)
-        for folder, files in typed.items():
-            scope.report.check(Check(f"types of {folder}/", ["mypy", "--strict", "--scripts-are-modules", *lenient, *files],
-                                     part="mypy"))
+        scope.run(*(Check(f"types of {folder}/", ["mypy", "--strict", "--scripts-are-modules", *lenient, *files],
+                          inputs=[f"{folder}/*.py", "tests/cli/harness.py"], exact=True, part="mypy")
+                    for folder, files in typed.items()))
 
 
 def tests_to_run(scope: Scope, build: Build, tests: list[Test]) -> list[Test]:
-    return [test for test in scope.select(tests)
-            if (build.in_full_suite(test) or scope.repeats and build.repeats_for_change(test)) and
+    return [test for test in tests
+            if (build.in_full_suite(test) or scope.repeats and build.in_repetitions(test)) and
             (scope.short if build is RELEASE and "short" in test.suites else scope.remaining)]
+
+
+def tidy_by_folder(build: Build, test: Test) -> list[Check]:
+    """Splits the test that runs clang-tidy, so that a change repeats it only for the folders that it reaches."""
+    objects: dict[str, list[pathlib.Path]] = {}
+    listing = run([*test.check.command, "--list"])
+    for source, made in map(str.split, listing.stdout.splitlines() if listing.returncode == 0 else ()):
+        objects.setdefault(os.path.dirname(source), []).append(build.folder / made)
+    return [Check(f"{test.check.name} of {folder}/", [*test.check.command, f"--folder={folder}"], exact=True, may_skip=True,
+                  inputs=[*made, "*.clang-tidy"], part=test.name) for folder, made in objects.items()] or [test.check]
 
 
 def builds(scope: Scope) -> None:
     """what the tests of each build need, without warnings, then those tests"""
     for build in BUILDS if scope.remaining else [RELEASE]:
-        tests = tests_to_run(scope, build, build.tests(scope.report))
-        if scope.remaining and tests:
-            build.make(scope.report, *(["all"] if scope.repeats else build.also_made))
-        build.make(scope.report, *(target for test in tests for target in test.targets))
-        tidy = [test for test in tests if "tidy" in test.suites]
-        scope.postponed += [Check(f"{build.name}: {test.name}", test.command, may_skip=True) for test in tidy]
-        build.run_untimed_tests(scope.report, [test for test in tests if test not in tidy], "untimed")
+        known = build.tests(scope.report)
+        chosen = tests_to_run(scope, build, known)
+        tests = [test for test in chosen if "tidy" not in test.suites]
+        leftovers = build.leftovers(scope.report, "all" if scope.repeats else build.also_made,
+                                    [test for test in known if build.in_full_suite(test)]) if scope.remaining else []
+        scope.due([*leftovers, *(test.check for test in tests)])  # Ninja is fastest if it gets all targets at once.
+        scope.run(*leftovers)
+        scope.postpone(check for test in chosen if "tidy" in test.suites for check in tidy_by_folder(build, test))
+        build.run_untimed_tests(scope.report, tests, "untimed")
         scope.timed.append((build, [test for test in tests if "timed" in test.suites]))
 
 
 def compare_hashes(scope: Scope, others: Iterable[Build]) -> None:
-    scope.report.in_parallel([Check(f"{build.name}: the trace hashes of the release build",
-                                    [sys.executable, "tests/golden/hashes.py", scope.sim(), scope.sim(build)])
-                              for build in others])
+    scope.report.in_parallel(scope.due(
+        Check(f"{build.name}: the trace hashes of the release build",
+              [sys.executable, "tests/golden/hashes.py", simulator(scope), simulator(scope, build)], linked=True)
+        for build in others))
 
 
 def hashes(scope: Scope) -> None:
     """the release build has the stored trace hashes, and the other builds agree with it"""
     if scope.short:
-        scope.report.check(Check("stored trace hashes", [sys.executable, "tests/golden/hashes.py", scope.sim()],
-                                 advice=UPDATE_ADVICE))
+        scope.run(Check("stored trace hashes", [sys.executable, "tests/golden/hashes.py", simulator(scope)],
+                        advice=UPDATE_ADVICE, linked=True))
     if scope.remaining:
         compare_hashes(scope, (build for build in BUILDS if build is not RELEASE))
 
@@ -142,15 +162,14 @@ def determinism(scope: Scope) -> None:
     """runs repeat and replay exactly"""
     if scope.remaining:
         seeds = 25 if scope.repeats and not scope.quick else 5
-        scope.postponed += [
-            Check(f"determinism of {seeds} seeds, {nodes} nodes",
-                  [scope.sim(), "--seeds", f"1..{seeds}", "--nodes", nodes, "--ops", "300", "-q",
-                   "--check-determinism"]) for nodes in "753"]
+        scope.postpone(Check(f"determinism of {seeds} seeds, {nodes} nodes",
+                             [simulator(scope), "--seeds", f"1..{seeds}", "--nodes", nodes, "--ops", "300", "-q",
+                              "--check-determinism"], linked=True) for nodes in "753")
 
 
 def seeds(scope: Scope) -> None:
     """default seeds, damaged disks, and the known failures"""
-    sim = scope.sim()
+    sim = simulator(scope)
     short, full, repeated = DEFAULT_SEEDS
     repeats = scope.remaining and scope.repeats and not scope.quick
     spans = ([f"{full + 1}..{repeated}"] * repeats + [f"{short + 1}..{full}"] * scope.remaining +
@@ -158,8 +177,9 @@ def seeds(scope: Scope) -> None:
     checks = [Check(f"seeds {span}, {nodes} nodes", [sim, "--seeds", span, "--nodes", nodes], show=scope.remaining,
                     part="default seeds") for span in spans for nodes in "753"]
     if scope.remaining:
-        sanitized = scope.sim(SANITIZE)
-        checks += [Check("20 seeds, 5 nodes, with sanitizers", [sanitized, "--seeds", "1..20", "--nodes", "5", "-q"]),
+        sanitized = simulator(scope, SANITIZE)
+        checks += [Check("20 seeds, 5 nodes, with sanitizers", [sanitized, "--seeds", "1..20", "--nodes", "5", "-q"],
+                         always=True),
                    Check("10 seeds, 3 nodes, damaged disks, with sanitizers",
                          [sanitized, "--seeds", "1..10", "--nodes", "3", "-q", "--faults", "disk"])]
         checks += [Check(f"seeds {span}, 5 nodes, {flags}", [sim, "--seeds", span, "--nodes", "5", "-q", *flags.split()],
@@ -168,34 +188,33 @@ def seeds(scope: Scope) -> None:
                          [sim, "--seed", seed, "--nodes", nodes, "--ops", ops, *flags.split(",")], status=1,
                          advice="If it no longer fails, explain why and keep it as a plan.")
                    for seed, nodes, ops, flags, cause in known_failures()]
-    scope.postponed += checks
+    scope.postpone(dataclasses.replace(check, linked=True) for check in checks)
 
 
 def scenarios(scope: Scope) -> None:
-    """one seed of each scenario; for a change, three seeds, of which the first is repeated and replayed"""
-    sim = scope.sim()
-    names = scenario_names(scope)
-    files = {path.stem for path in (ROOT / "scenarios").glob("*.yaml")}
+    """one seed of each scenario; the repetitions have three seeds, of which the first is repeated and replayed"""
+    sim = simulator(scope)
+    names = scenario_names()
     checks = []
     if scope.short:
-        scope.report.result(f"all {len(files)} scenarios are built in", set(names) == files,
-                            " ".join(sorted(set(names) ^ files)))
+        scope.run(Check("all scenarios are built in", linked=True, command=[
+            "sh", "-c", 'test "$("$0" --list-scenarios | cut -d " " -f 1 | LC_ALL=C sort)" = "$1"', sim, "\n".join(names)]))
     if scope.remaining:
         checks += [Check(f"scenario {name}, seed 1" + ", repeated and replayed" * scope.repeats,
-                         [sim, "--scenario", name, "--seed", "1", "-q", *["--check-determinism"] * scope.repeats],
-                         part="scenarios") for name in names]
+                         [sim, f"--scenario={name}", "--seed", "1", "-q", *["--check-determinism"] * scope.repeats],
+                         part="scenarios", linked=True) for name in names]
     if scope.remaining and scope.repeats:
         # Seed 1 is part of this run too, because some scenarios require sums over their first seeds.
-        checks += [Check(f"scenario {name}, 3 seeds", [sim, "--scenario", name, "--seeds", "1..3", "-q"],
-                         part="scenarios") for name in names]
-    scope.postponed += checks
+        checks += [Check(f"scenario {name}, 3 seeds", [sim, f"--scenario={name}", "--seeds", "1..3", "-q"],
+                         part="scenarios", linked=True) for name in names]
+    scope.postpone(checks)
 
 
 def sweep(scope: Scope) -> None:
     """every point at which a disk can fail, alternating between two configurations of the kernel"""
     if scope.remaining:
-        scope.postponed.insert(0, Check("every point at which a disk can fail", show=True, command=[
-            RELEASE.program(scope.report, "tools/octo-sweep"), "--split", *["--quick"] * scope.quick]))
+        scope.postponed[:0] = scope.due([Check("every point at which a disk can fail", show=True, command=[
+            RELEASE.path(scope.report, "tools/octo-sweep"), "--split", *["--quick"] * scope.quick])])
 
 
 def sweeps(scope: Scope) -> None:
@@ -216,63 +235,86 @@ def known_seeds() -> pathlib.Path:
     return pathlib.Path(shutil.copyfile(ROOT / KNOWN_SEEDS, RELEASE.folder / "known-seeds.txt"))
 
 
+def planted(scope: Scope, name: str, tool: str, *words: str | pathlib.Path, part: str = "") -> Check:
+    """A check that builds simulators with planted bugs. Some bugs are caught by a unit test or another program."""
+    texts = [tree(scope).text(path) for path in tree(scope).matching("tests/bugs/*.bug")]
+    units = {f"tests/test_{unit}" for text in texts for unit in re.findall(r"(?m)^test: *(\w+)", text)}
+    sources = {f"../{source}" for text in texts for source in re.findall(r"(?m)^program: *(\S+)", text)}
+    folder = RELEASE.path(scope.report)
+    others = {os.path.dirname(made).removesuffix(".p") for made, step in scope.report.journal.inputs.graph(folder).steps.items()
+              if made.endswith(".o") and os.path.normpath(step.inputs[0]) in sources}
+    return Check(name, [tool, "--build", folder, *words], show=not part, part=part, linked=True,
+                 needs=[folder / target for target in ("tools/octo-sim", "tools/octo-min", *sorted(units | others))])
+
+
+def share_of_bugs(scope: Scope, share: str) -> Check:
+    """The stage `seeds` runs the seeds of the control."""
+    check = planted(scope, f"share {share} of the planted bugs is caught", "tools/octo-bugs", "--starts", "1", "--known",
+                    RELEASE.folder / "known-seeds.txt", "--share", share, "--control", "0")
+    known_seeds()
+    return dataclasses.replace(check, inputs=[KNOWN_SEEDS])
+
+
 def bugs(scope: Scope) -> None:
     """every planted bug applies, and a third of them are hunted and caught"""
     if scope.remaining:
-        scope.sim()
-        known = known_seeds()
-        # The stage `seeds` runs the seeds of the control.
-        scope.report.check(Check("a third of the planted bugs are caught", show=True, command=[
-            "tools/octo-bugs", "--build", RELEASE.folder, "--starts", "1", "--known", known, "--share", "1/3",
-            "--control", "0"]))
-        if known.read_text() != (ROOT / KNOWN_SEEDS).read_text():
+        scope.run(share_of_bugs(scope, "1/3"))
+        if (RELEASE.folder / "known-seeds.txt").read_text() != (ROOT / KNOWN_SEEDS).read_text():
             print(f"        tools/check --update would refresh {KNOWN_SEEDS}, which saves time", flush=True)
 
 
 def catches(scope: Scope) -> None:
-    """the other two thirds of the planted bugs are caught"""
-    if not scope.remaining:
-        return
-    scope.sim()
-    for share in "2/3", "3/3":
-        scope.report.check(Check(f"share {share} of the planted bugs is caught", show=True, command=[
-            "tools/octo-bugs", "--build", RELEASE.folder, "--starts", "1", "--known", known_seeds(), "--share", share,
-            "--control", "0"]))
+    """the other two thirds of the planted bugs are caught; their only inputs are the bugs and the oracles"""
+    for share in ("2/3", "3/3") * scope.remaining:
+        # octo-bugs builds what it needs.
+        scope.run(dataclasses.replace(share_of_bugs(scope, share), needs=(), inputs=CATCHERS, exact=True))
 
 
 def plans(scope: Scope) -> None:
     """kept plans fail with their bugs and pass without, and the minimizer makes a new one"""
     if scope.remaining:
-        scope.sim()
-        table = ["tools/octo-min-table", "--build", str(RELEASE.folder)]
-        for folder in ("seeds", "tests/plans"):
-            scope.report.check(Check(f"every plan of {folder}/ fails with its bug and passes without",
-                                     [*table, "--check", folder], part="kept plans"))
-        scope.report.check(Check("a failing seed becomes a plan", show=True, command=[
-            *table, "--only", "grant-before-durable", "--count", "1", "--seconds", "30"]))
+        table = "tools/octo-min-table"
+        scope.run(*(planted(scope, f"every plan of {folder}/ fails with its bug and passes without", table, "--check",
+                            folder, part="kept plans") for folder in ("seeds", "tests/plans")),
+                  planted(scope, "a failing seed becomes a plan", table, "--only", "grant-before-durable", "--count", "1",
+                          "--seconds", "30"))
 
 
 def docs(scope: Scope) -> None:
-    """the commands in the manual print what it shows"""
-    if scope.remaining:
-        RELEASE.make(scope.report, "all")
-        scope.report.check(Check("the manual's commands and links",
-                                 [sys.executable, "tests/cli/test_docs.py", RELEASE.folder],
-                                 advice=UPDATE_ADVICE))
+    """the links of the manual lead somewhere, and its commands print what it shows"""
+    if not scope.remaining:
+        return
+    folder = RELEASE.path(scope.report)
+    needs = [folder / name for name in scope.report.journal.inputs.graph(folder).steps if MANUAL_NEEDS.fullmatch(name)]
+    test = [sys.executable, "tests/cli/test_docs.py"]
+    pages = [name for name in sorted(tree(scope).matching("*.md")) if name.startswith("docs/") or "/" not in name]
+    # That script can read any page, so each check names what it reads.
+    tools = "tests/cli/harness.py", "scenarios/", "examples/programs/etcd/"
+    planter = "tools/octo-bugs", "tools/bugs/", "tests/bugs/*.bug"
+    checks = [Check("the links of the manual", [*test, "--links", *pages], exact=True,
+                    inputs=[" ".join(tree(scope).stamps), "*.md"]),
+              Check("each --help", [*test, folder, "--help-texts"], needs=needs, inputs=["docs/*.scd"], exact=True)]
+    for page in pages:
+        text = tree(scope).text(page)
+        if re.search(r"(?m)^\$ |^<!-- [a-z ]+: \S+ -->", text):
+            checks.append(Check(f"the commands of {page}", [*test, folder, page], needs=needs, exact=True,
+                                inputs=[*tools, *planter * ("<!-- kernel bug:" in text),
+                                        *re.findall(r"<!-- (?:tested by|needs): (\S+)", text)],
+                                advice=UPDATE_ADVICE, linked=page.startswith(LINKED_PAGES), part="the manual"))
+    scope.report.in_parallel(scope.due(checks))
 
 
 def example(scope: Scope) -> None:
     """the example state machine"""
     if scope.remaining:
-        scope.report.check(Check("the example state machine", [
-            RELEASE.program(scope.report, "examples/counter"), "--seed", "7", "--nodes", "3", "--ops", "200"]))
+        scope.run(Check("the example state machine", [
+            RELEASE.path(scope.report, "examples/counter"), "--seed", "7", "--nodes", "3", "--ops", "200"]))
 
 
 def bench(scope: Scope) -> None:
     """the simulator's benchmark"""
     if scope.remaining:
-        scope.report.check(Check("benchmark", show=True, command=[
-            RELEASE.program(scope.report, "bench/octo-bench"), "--runs", "50"]))
+        scope.run(Check("benchmark", [RELEASE.path(scope.report, "bench/octo-bench"), "--runs", "50"], show=True))
 
 
 def matrix(scope: Scope) -> None:
@@ -284,7 +326,7 @@ def matrix(scope: Scope) -> None:
     for build in (*BUILDS, LTO, *LONG_BUILDS):
         tests = [test for test in build.tests(scope.report)
                  if test.suites & build.long_suites and not build.in_full_suite(test)]
-        build.make(scope.report, *(target for test in tests for target in test.targets))
+        scope.due(test.check for test in tests)
         build.run_untimed_tests(scope.report, tests, "matrix")
         build.run_tests(scope.report, [test for test in tests if "timed" in test.suites], "matrix-timed", TIMED_JOBS)
 
@@ -299,25 +341,29 @@ def analyzer(scope: Scope) -> None:
 
 
 def soak(scope: Scope) -> None:
-    """12,000 new default seeds, and 50 new seeds of each scenario"""
+    """12,000 new default seeds, 1,000 of each drill, and 50 of each scenario"""
     step, count = (3, 3) if scope.quick else (250, 50)
+    drills = scope.new_seeds(4 * step)
     scope.report.in_parallel(
+        [Check(f"{path.stem}, seeds {drills}",
+               ["env", f"OCTO_DRILL_SEEDS={drills}", RELEASE.program(scope.report, f"tests/{path.stem}"), "--jobs", "1"])
+         for path in sorted(ROOT.glob("tests/unit/test_drills_*.c"))] +
         [scope.search(step, f"--nodes {nodes}") for nodes in "753" * 3 + "5" * 39] +
         [scope.search(count, flags) for flags in HARSH] +
-        [scope.search(count, f"--scenario {name}") for name in scenario_names(scope)])
+        [scope.search(count, f"--scenario {name}") for name in scenario_names()])
 
 
 def hunts(scope: Scope) -> None:
     """every planted bug is caught from three starting points"""
     scope.sim()
     known = known_seeds()
-    planted = sorted(ROOT.glob("tests/bugs/*.bug"))
+    files = sorted(ROOT.glob("tests/bugs/*.bug"))
     base = 0 if DEADLINE.at is None else scope.seed_base  # Only a soak gives up the time that known seeds save.
     starts = ",".join(str(base + start) for start in (1, 1001, 2001))
     checks = []
     for part in range(HUNTS):
-        paths = planted[part::HUNTS]
-        checks.append(Check(f"planted bugs are caught, part {part + 1} of {HUNTS}", show=True, inputs=paths, command=[
+        paths = files[part::HUNTS]
+        checks.append(Check(f"planted bugs are caught, part {part + 1} of {HUNTS}", show=True, command=[
             "tools/octo-bugs", "--build", RELEASE.folder, "--starts", starts, "--known", known,
             *(f"--only={path.stem}" for path in paths), *["--control", "0"] * (part > 0)]))
     for check in DEADLINE.order(checks):
@@ -491,12 +537,7 @@ def run_postponed(scope: Scope) -> None:
             end_idle_commands()
 
 
-FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
-                     bench]
-# Only --changed selects this stage. `hunts` includes it.
-CHANGED_ONLY: list[Stage] = [catches]
+FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, catches, docs,
+                     example, bench]
 LONG: list[Stage] = [soak, *programs.STAGES, hunts, matrix, analyzer, sweeps, previous, libraft, quic, clients, sqlite,
                      recipes, project, aarch64, cluster, gigabytes, files, piles]
-# These long stages neither simulate programs nor check that the code for that compiles.
-WITHOUT_PROGRAMS: list[Stage] = [soak, hunts, sweeps, previous, libraft, quic, clients, sqlite, cluster, gigabytes, files,
-                                 piles]

@@ -12,6 +12,7 @@ The folders of PROGRAMS_LAYERS include and call only those below them, and assig
 
 Exit status 0 or 1.
 """
+# Reads: *.c *.h *.def
 import concurrent.futures
 import fnmatch
 import os

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Runs clang-tidy over the sources of a clang build, each file once, on all cores.
 
-usage: tidy.py CLANG-TIDY BUILD [FLAG]...
+usage: tidy.py CLANG-TIDY BUILD [--list] [--folder=FOLDER] [FLAG]...
 
-The flags are passed on to clang-tidy.
+--folder takes only the files that lie directly in that folder. --list prints each source and its object file, and checks
+nothing. The other flags are passed on to clang-tidy.
 
 Exit status 0 if it finds nothing, 1 if it does, and 77 if clang-tidy is not installed.
 """
@@ -40,19 +41,25 @@ def main() -> int:
     if shutil.which(program) is None:
         print(f"{program} is not installed")
         return 77
+    folders = [word.partition("=")[2] for word in sys.argv[3:] if word.startswith("--folder=")]
+    flags = [word for word in sys.argv[3:] if not word.startswith("--folder=")]
     # A file that is compiled for several programs has several commands, and clang-tidy would analyze it for each.
     commands: dict[pathlib.Path, dict[str, str]] = {}
     for command in json.loads((build / "compile_commands.json").read_text()):
         source = pathlib.Path(command["directory"], command["file"]).resolve()
         path = os.path.relpath(source, ROOT)
-        if CHECKED.match(path) and source.stem not in OLDER.get(os.path.dirname(path), "").split():
+        place = os.path.dirname(path)
+        if CHECKED.match(path) and source.stem not in OLDER.get(place, "").split() and (place in folders or not folders):
             commands.setdefault(source, command)
+    if "--list" in flags:
+        print("\n".join(f"{source.relative_to(ROOT)} {command['output']}" for source, command in commands.items()))
+        return 0
     with tempfile.TemporaryDirectory() as folder, \
             concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         pathlib.Path(folder, "compile_commands.json").write_text(json.dumps(list(commands.values())))
 
         def findings(source: pathlib.Path) -> str:
-            done = subprocess.run([program, "-quiet", "-p", folder, *sys.argv[3:], source], text=True,
+            done = subprocess.run([program, "-quiet", "-p", folder, *flags, source], text=True,
                                   capture_output=True, env=ENVIRONMENT)
             return "" if done.returncode == 0 else f"{source}:\n{done.stdout}{done.stderr}"
         found = [text for text in pool.map(findings, commands) if text]

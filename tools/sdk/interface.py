@@ -10,6 +10,7 @@ the number. New declarations are only recorded, and so are new members at the en
 Octo allocates and programs receive by pointer. --unreleased keeps a number that no release has had yet. Without HEADER,
 it checks the headers that meson.build in this folder lists.
 """
+# Reads: tools/sdk/abi.txt *.h
 import argparse
 import hashlib
 import pathlib

@@ -1,16 +1,17 @@
 #!/usr/bin/env python3
-"""tools/check --changed selects what a change can affect, and --soak takes stages in turn until its time is over.
+"""The stages of tools/check run each test in the builds that it needs, and list their most expensive parts.
 
-The full suite runs each test in the builds that it needs, and lists its most expensive parts.
+--soak takes stages in turn until its time is over.
 """
+# Reads: tools/check
 import contextlib
-import fnmatch
 import io
 import os
 import select
 import sys
 import threading
 import unittest
+from unittest import mock
 
 from harness import ROOT, WAIT_SECONDS, FolderCase, execute, wait_for
 
@@ -18,97 +19,28 @@ sys.path.insert(0, str(ROOT / "tools/checks"))
 import main
 import stages
 from builds import BUILDS, TIMES_WRAPPER, Test, without_times
-from changes import TABLE, Selection, changed_since
-from journal import Journal, Sources
-from report import DEADLINE, Check, Report
+from inputs import Check, Inputs
+from journal import Journal
+from programs import install
+from report import DEADLINE, Report
 from rotation import Rotation
 from scope import Scope
-
-SOURCES = Sources(ROOT, stages.source_files())
-TESTS = [Test(name, frozenset([suite]), (), ("python3", script)) for name, suite, script in (
-    ("raft", "unit", ""), ("headers", "lint", "tools/lint/headers.py"), ("metrics", "cli", "tests/cli/test_metrics.py"),
-    ("programs-dns", "cli", "tests/programs/test_dns.py"), ("programs-pairs", "cli", "tests/programs/test_pairs.py"))]
-ALWAYS = {"lint", "python", "builds"}
-FULL = {stage.__name__ for stage in stages.FULL}
-ALL = {test.name for test in TESTS}
+from tree import Tree
 
 
-def selected(*paths):
-    selection = Selection(list(paths), SOURCES)
-    return selection.stages(), {test.name for test in selection.tests(TESTS)}
-
-
-class Changed(FolderCase):
-    def test_a_page_selects_the_manual_and_the_tests_that_read_it(self):
-        self.assertEqual(selected("docs/glossary.md"), (ALWAYS | {"docs"}, set()))
-        self.assertIn("metrics", selected("docs/kernel/monitoring.md")[1])
-
-    def test_each_folder_spares_the_tests_of_the_other_and_both_select_all(self):
-        raft, programs = "kernel/raft/commit.c", "sim/programs/linux/model.c"
-        self.assertEqual(selected(raft), (FULL - {"bugs"}, ALL - {"programs-dns"}))
-        self.assertEqual(selected(programs), (ALWAYS | {"hashes", "docs"}, ALL - {"metrics"}))
-        self.assertEqual(selected(raft, programs), (FULL - {"bugs"}, ALL))
-
-    def test_the_simulator_spares_real_nodes_unless_they_use_that_part(self):
-        self.assertEqual(selected("sim/world/world.c"), (FULL - {"bugs", "sweep"}, ALL - {"metrics"}))
-        self.assertEqual(selected("sim/min/cuts.c"), (ALWAYS | {"plans", "docs"}, ALL - {"metrics"}))
-        self.assertEqual(selected("sim/history/main.c")[1], ALL)
-
-    def test_a_script_selects_the_tests_that_use_it(self):
-        self.assertEqual(selected("tests/programs/test_dns.py"), (ALWAYS, {"programs-dns"}))
-        self.assertEqual(selected("tests/cli/harness.py")[1], ALL - {"raft", "headers"})
-        self.assertEqual(selected("tests/cli/deleted.py")[1], ALL)
-
-    def test_an_unknown_path_selects_all_but_the_hunts(self):
-        for path in "new/file.c", "sim/programs.c", "meson.build", "a name":
-            self.assertEqual(selected(path), (FULL - {"bugs"}, ALL))
-
-    def test_hashes_and_oracles_select_planted_bugs(self):
-        self.assertIn("bugs", selected("tests/golden/hashes.txt")[0])
-        for path in "oracle/oracle.h", "sim/faults/exempt.h":
-            self.assertEqual(selected(path)[0], FULL | {"catches"})
-
-    def test_the_table_names_files_that_exist_and_no_long_stage(self):
-        for paths, names, _ in TABLE:
-            self.assertLessEqual(set(names.split()), FULL | {"catches"})
-            for pattern in paths.split():
-                self.assertTrue(fnmatch.filter(SOURCES.states, f"{pattern}*"), pattern)
-
-    def test_the_full_suite_has_the_checks_of_its_two_parts(self):
-        """Otherwise --resume would repeat some after CI."""
-        def checks(short, remaining, repeats=False):
-            scope = Scope(None, short, remaining, quick=False, repeats=repeats)
-            scope.sim = lambda *_: "octo-sim"
-            stages.seeds(scope)
-            return [check.identity() for check in scope.postponed]
-
-        self.assertCountEqual(checks(True, True), checks(True, False) + checks(False, True))
-        self.assertLess(set(checks(True, True)), set(checks(True, True, repeats=True)))
-
-    def test_commits_edits_moves_and_new_files_are_changes(self):
-        def shell(script):
-            execute("sh", "-ec", script, cwd=self.home, status=0, variables={"GIT_CONFIG_GLOBAL": os.devnull})
-
-        shell("git init -b main; git config user.name a; git config user.email a@example.org; mkdir a; echo 1 >a/old;"
-              "touch edited; git add .; git commit -m first; git checkout -b work; git mv a/old a/new; git commit -m move")
-        for commit, why in ("", "nothing has changed since HEAD"), ("none", "not a commit"), ("--all", "not a commit"):
-            self.assertRaisesRegex(ValueError, why, changed_since, self.home, commit)
-        shell("echo >edited; touch 'a/b c' check.log")
-        self.assertEqual(changed_since(self.home, ""), ["a/b c", "edited"])
-        shell("git branch --set-upstream-to main")
-        for commit in "", "HEAD~":
-            self.assertEqual(changed_since(self.home, commit), ["a/b c", "a/new", "a/old", "edited"])
+def report_in(folder):
+    return Report(False, Journal(Inputs(Tree(folder, [])), folder / "journal"))
 
 
 class Builds(unittest.TestCase):
     def test_the_builds_of_a_test(self):
         def builds(suites, short, remaining, repeats=False):
-            scope, test = Scope(None, short, remaining, False, repeats=repeats), Test("a", frozenset(suites.split()), ())
+            scope, test = Scope(None, short, remaining, False, repeats=repeats), Test("a", frozenset(suites.split()), None)
             return " ".join(build.name for build in (BUILDS if remaining else BUILDS[:1])
                             if stages.tests_to_run(scope, build, [test]))
 
         both = "release sanitize"
-        for suites, short, remaining, changed in (
+        for suites, short, remaining, repeated in (
                 ("unit short", "release", "", both), ("cli", "", "release", both), ("cli slow", "", "release", "release"),
                 ("lint", "", "release", "release"), ("a-new-kind", "", "release", "release"),
                 ("fuzz sanitized", "", "sanitize", "sanitize"), ("cli short sanitized", "release", "sanitize", both),
@@ -117,14 +49,56 @@ class Builds(unittest.TestCase):
             with self.subTest(suites):
                 self.assertEqual(builds(suites, True, False), short)
                 self.assertEqual(builds(suites, False, True), remaining)
-                self.assertEqual(builds(suites, True, True, repeats=True), changed)
+                self.assertEqual(builds(suites, True, True, repeats=True), repeated)
+
+    def test_the_full_suite_has_the_seeds_of_its_two_parts(self):
+        """Otherwise the gate would repeat those of the short suite."""
+        def checks(short, remaining, repeats=False):
+            scope = Scope(None, short, remaining, quick=False, repeats=repeats)
+            scope.due = list
+            with mock.patch("stages.simulator", return_value="octo-sim"):
+                stages.seeds(scope)
+            return list(map(repr, scope.postponed))
+
+        self.assertCountEqual([text.replace("show=True", "show=False") for text in checks(True, True)],
+                              [text.replace("show=True", "show=False") for text in checks(True, False) + checks(False, True)])
+        self.assertLess(set(checks(True, True)), set(checks(True, True, repeats=True)))
+
+
+class Commands(FolderCase):
+    def check(self, name, then="true", **options):
+        return Check(name, ["sh", "-c", f"echo {name} >>{self.home}/ran; {then}"], **options)
+
+    def test_an_installation_is_repeated_unless_the_same_command_has_finished(self):
+        made, source = self.home / "made", self.home / "source"
+        scope = Scope(report_in(self.home), short=True, remaining=True, quick=False)
+
+        def installed(version):
+            with contextlib.redirect_stdout(io.StringIO()):
+                return install(scope, made, self.check(version, f"mkdir {made} && test -s {source}").command)
+
+        source.write_text("")
+        self.assertFalse(installed("1"))
+        source.write_text("1")
+        self.assertTrue(installed("1") and installed("1") and installed("2"))
+        made.rmdir()
+        self.assertTrue(installed("2"))
+        self.assertEqual((self.home / "ran").read_text().split(), ["1", "1", "2", "2"])
+
+    def test_checks_that_use_one_core_get_different_ones(self):
+        cores = os.sched_getaffinity(0)
+        wait_for_all = f"until [ $(wc -l <{self.home}/ran) = {len(cores)} ]; do sleep 0.01; done"
+        check = self.check("$(grep Cpus_allowed_list /proc/self/status | cut -f 2)", wait_for_all, one_core=True)
+        with contextlib.redirect_stdout(io.StringIO()):
+            report_in(self.home).in_parallel([check] * len(cores))
+        self.assertCountEqual((self.home / "ran").read_text().split(), map(str, cores))
 
 
 class Costs(FolderCase):
     COMPUTES = [sys.executable, "-c", "import time\nwhile time.process_time() < 0.2: pass"]
 
     def setUp(self):
-        self.report = Report(False, Journal(self.home / "journal", Sources(self.home, []), False))
+        self.report = report_in(self.home)
 
     def test_checks_of_a_part_add_up_their_cpu_time_and_that_of_their_children(self):
         with contextlib.redirect_stdout(io.StringIO()):
@@ -166,7 +140,7 @@ class Soak(FolderCase):
     def soak(self, *chosen, last=None):
         """The time is over when stage number `last` begins. Returns the exit status and the output."""
         self.last = last
-        report = Report(False, Journal(self.home / "journal", Sources(self.home, []), False))
+        report = report_in(self.home)
         DEADLINE.set(WAIT_SECONDS)
         with contextlib.redirect_stdout(io.StringIO()) as output:
             main.soak(list(chosen), Scope(report, True, True, False), Rotation(self.home / "rotation"))
@@ -215,7 +189,7 @@ class Soak(FolderCase):
         self.assertEqual(status, 1)
         self.assertIn("No check has finished", output)
         self.assertTrue(select.select([pipe], [], [], WAIT_SECONDS)[0], "a child still holds the pipe")
-        self.assertNotIn("sleep", (self.home / "journal").read_text())
+        self.assertNotIn("passed", (self.home / "journal").read_text())
 
     def test_the_deadline_waits_for_an_installation(self):
         self.end_after("started")
@@ -224,7 +198,7 @@ class Soak(FolderCase):
         self.assertTrue((self.home / "done").exists())
 
     def test_bad_usage(self):
-        for words in "--soak 15", "--soak 0s", "--soak 1m --resume", "--soak 1m --only lint", "--changed --only lint":
+        for words in "--soak 15", "--soak 0s", "--soak 1m --resume", "--soak 1m --only lint", "--gate --only lint":
             self.assertIn("error: ", execute(ROOT / "tools/check", *words.split(), status=2).stderr)
 
 
@@ -238,7 +212,7 @@ class Order(FolderCase):
                 scope.report.result(name, len(ran) != failing)
             return run
         for failing in range(1, 6):
-            ran, report = [], Report(False, Journal(self.home / "journal", Sources(self.home, []), False))
+            ran, report = [], report_in(self.home)
             with contextlib.redirect_stdout(io.StringIO()):
                 main.changed([stage("first"), stage("second")], Scope(report, True, True, False))
                 self.assertEqual((ran, report.close()), (parts[:failing], int(failing <= len(parts))))
