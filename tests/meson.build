@@ -442,6 +442,8 @@ if shim_sources.length() > 0
     'Examples', 'Stores', 'Failures'], depends: [octo_sim, octod, octoctl], suite: ['cli', 'slow', 'gate'], kwargs: usual)
 endif
 
+test('pages', python, args: [runner, files('cli/test_pages.py'), octo_sim, meson.project_build_root(),
+  find_program('meson').full_path()], suite: ['cli', 'linked'], kwargs: usual)
 test('saved-files', python, args: [runner, files('cli/test_saved_files.py'), octo_sim], suite: ['cli', 'sanitized'],
   kwargs: usual)
 

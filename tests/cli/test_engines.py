@@ -175,12 +175,6 @@ class Engines(FolderCase):
         done = self.run_it("farm --seeds 1..12 --jobs 1 --db farm.db", 1, WRONG="action")
         self.assertIn("nobody pokes", done.stdout)
 
-    def test_tutorial_shows_the_whole_example(self):
-        page = (ROOT / "docs/linked/tutorial.md").read_text()
-        blocks = re.findall(r"^```c\n(.*?)^```$", page.split("\n## Run it")[0], re.M | re.S)
-        source = (ROOT / "examples/engines/primary-backup.c").read_text()
-        self.assertEqual("\n".join(blocks), source[source.index("#include"):])
-
     def test_example_is_found_minimized_and_drawn(self):
         failed = self.runs("--seeds 1..1000", 1, program=PRIMARY_BACKUP)[-1]
         done = self.run_it(f"min --seed {failed['seed']} --for 0 --jobs 1 -o p.plan --html p.html", 0, program=PRIMARY_BACKUP)

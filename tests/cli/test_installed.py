@@ -5,8 +5,7 @@ usage: test_installed.py BUILD PREFIX MESON LEASE_C COMPILER...
 
 The compiler's words are those for the programs; they bring the sanitizers' flags when Octo was built with them.
 """
-# Reads: examples/ scenarios/ *meson.build
-# Lists: docs/
+# Reads: examples/ scenarios/ tools/sdk/ docs/meson.build
 import ctypes
 import pathlib
 import re
@@ -152,17 +151,6 @@ class Installed(unittest.TestCase):
             with self.subTest(source=source.parent.name):
                 done = execute(self.build(source.read_text(), "octo-sim"), "--seeds", "1..100", "--ops", "100", "-q")
                 self.assertEqual((done.returncode, done.stdout), (0, ""), done.stderr)
-
-    def test_pages_that_are_named_are_there(self):
-        manual = next(self.prefix.rglob("docs/installing.md")).parent.parent
-        texts = [path.read_text() for path in (self.prefix / "include").rglob("*.h")]
-        for folder in ("sim", "shim", "tools", "kernel"):  # in messages: what stands in quotes
-            for path in (ROOT / folder).rglob("*.c"):
-                texts += re.findall(r'"(?:[^"\\\n]|\\.)*"', path.read_text())
-        named = {name for text in texts
-                 for name in re.findall(r"\b((?:docs(?:/\w+)?|examples|scenarios)/[\w-]+\.\w+)", text)}
-        self.assertGreater(len(named), 5)
-        self.assertEqual([name for name in sorted(named) if not (manual / name).exists()], [])
 
     def test_every_header_compiles_alone(self):
         headers = self.headers()

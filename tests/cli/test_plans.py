@@ -7,7 +7,7 @@ import json
 import re
 import unittest
 
-from harness import ROOT, FolderCase, execute, take_paths
+from harness import FolderCase, execute, take_paths
 
 TANKS, SIM = take_paths(2)
 
@@ -181,14 +181,6 @@ class Writing(Case):
         text = 'octo-plan 2\nnodes 3\nfeature what=drills seed=1d21b3c37d1c322e\nop command="set a 1"\n'
         status, run = self.replay(None, "--strict", text=text)
         self.assertEqual((status, run["verdict"], run["acked"]), (0, "ok", 1))
-
-    def test_the_example_in_the_manual(self):
-        example = re.search(r"```\n(octo-plan 2\nnodes 3\n.*?)```", (ROOT / "docs/plans.md").read_text(), re.S)[1]
-        status, run = self.replay(None, "--strict", text=example)
-        self.assertEqual((status, run["acked"], run["crashes"]), (0, example.count("\nop "), 1))
-        status, run = self.replay(None, "--strict", text=example.replace("\n", "\nhost server\n", 1))
-        self.assertEqual((status, run["host"], run["crashes"]), (0, "server", 1))
-        self.assertEqual(run["acked"] + run["failed"] + run["unknown"], example.count("\nop "))
 
 
 if __name__ == "__main__":

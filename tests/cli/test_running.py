@@ -8,7 +8,6 @@ Each machine has a network, an /etc, a /usr/local and a /var/lib of its own; not
 Building, and systemd itself, are left out: a script stands in for systemctl and starts what the unit
 says, as its user. Skipped (status 77) where that takes rights or programs that are missing.
 """
-# Reads: docs/kernel/
 import contextlib
 import os
 import pathlib
@@ -20,9 +19,10 @@ import unittest
 
 from harness import ROOT, FolderCase, execute, take_paths, wait_for
 
-PAGES = ("docs/kernel/running.md", "docs/kernel/backups.md", "docs/kernel/members.md", "docs/kernel/upgrading.md",
-         "docs/kernel/monitoring.md", "docs/kernel/troubleshooting.md")
-MANUAL = "".join((ROOT / page).read_text() for page in PAGES)
+DOCS = ROOT / "docs/kernel"
+PAGES = (DOCS / "running.md", DOCS / "backups.md", DOCS / "members.md", DOCS / "upgrading.md", DOCS / "monitoring.md",
+         DOCS / "troubleshooting.md")
+MANUAL = "".join(page.read_text() for page in PAGES)
 USED = set()
 SETTINGS = "/etc/octo/octod.yaml"
 TWICE = (1, 2)

@@ -3,7 +3,6 @@
 
 usage: test_verdicts.py FAILING_ENGINE OCTO_VIEW [unittest's arguments]
 """
-# Reads: sim/engine.h docs/linked/reference.md
 import contextlib
 import json
 import pathlib
@@ -13,7 +12,7 @@ import signal
 import sqlite3
 import unittest
 
-from harness import ROOT, FolderCase, execute, take_paths
+from harness import FolderCase, execute, take_paths
 
 PROGRAM, VIEW = take_paths(2)
 SANITIZED = b"__asan_init" in pathlib.Path(PROGRAM).read_bytes()
@@ -158,10 +157,6 @@ class Repetition(Case):
                              ("impure", "`apply` of the model is not pure"), ("parts", "`part` of the model separates")]:
             with self.subTest(mistake):
                 self.assertRegex(self.failures(f"model-{mistake}", "--seed 1")[0]["signature"], f"^assert: {why}")
-
-    def test_the_header_and_the_manual_name_the_languages_that_cannot_be_engines(self):
-        for path in "sim/engine.h", "docs/linked/reference.md":
-            self.assertRegex((ROOT / path).read_text(), "(?s)longjmp.*Python, Go")
 
 
 class Stories(Case):

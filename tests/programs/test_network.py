@@ -8,7 +8,6 @@ root, and takes 16 minutes, nearly all of which it waits for TCP to give up.
 """
 import json
 import os
-import re
 import shutil
 import time
 import unittest
@@ -190,13 +189,6 @@ class Simulated(Peers, Case):
         self.assertEqual(self.pair(f"{join}\n  for i in range(5): sleep(1); u.sendto(b'%d' % i, ('239.1.1.1', 7001))",
                                    f"{join}; print([u.recv(1) for _ in range(3)])",
                                    ["at 1700ms cut n1 from n2 until 3700ms"]), "[b'0', b'3', b'4']\n")
-
-    def test_the_manual_lists_the_options_without_effect(self):
-        top = HERE.parent.parent
-        inert = re.findall(r"^INERT_\w+\(\w+, (\w+)", (top / "sim/programs/linux/network/options.def").read_text(), re.M)
-        section = (top / "docs/programs/network.md").read_text().split("### Options without effect")[1].split("\n#")[0]
-        self.assertGreater(len(inert), 10)
-        self.assertEqual(sorted(re.findall(r"`((?:SO|IP|IPV6|TCP|NETLINK)_\w+)`", section)), sorted(inert))
 
 
 if __name__ == "__main__":

@@ -62,11 +62,6 @@ class Suite(Case):
     def test_install_refuses_a_folder_that_names_no_needs(self):
         self.assertIn("has a line '# Needs from", execute(EXAMPLES / "install", self.folder, status=2).stderr)
 
-    def test_the_manual_names_each_plan(self):
-        self.assertTrue(PLANS)
-        manual = (EXAMPLES.parent.parent / "docs/findings.md").read_text()
-        self.assertEqual([plan.stem for plan in PLANS if f"`{plan.stem}`" not in manual], [])
-
 
 class Plans(Case):
     def shows_its_defect(self, plan):
