@@ -366,7 +366,7 @@ Test(policies, without_operations_episodes_leave_time_to_recover)
 
 static struct episode *const episode = &policies.episode;
 
-/* Runs until the first fault of the first episode waits for its cue. */
+/* Runs until the first fault of the first episode waits for its trigger. */
 static void episode_open(uint64_t seed, enum octo_fault kind)
 {
     begin(seed, 3, kind, (struct strategy){.outages = OUTAGES_EPISODES});
@@ -422,7 +422,7 @@ Test(policies, an_outage_is_not_prolonged_into_the_past)
         if (!episode->awaits_failover)
             continue;
         torn += episode_torn(&policies, &world,
-                             &(struct fault){.node = episode->focus, .length_ns = OCTO_MS});
+                             &(struct fault){.node = episode->target, .length_ns = OCTO_MS});
         advance(world.now + OCTO_SECOND);
         for (uint32_t i = 0; i < seen.count; i++)
             cr_assert_leq(seen.faults[i].length_ns, TO_NS);
@@ -438,9 +438,9 @@ Test(policies, some_outages_begin_right_after_a_message)
         episode_open(seed, OCTO_FAULT_PAUSE);
         uint32_t count = 0;
         for (; count < 4 && episode->stage == EPISODE_LISTENS; count++)
-            episode_cue(
-                &policies, &world, CUE_MESSAGE,
-                &(struct node_event){.node = 1 + episode->focus % 3, .peer = episode->focus});
+            episode_notice(
+                &policies, &world, TRIGGER_MESSAGE,
+                &(struct node_event){.node = 1 + episode->target % 3, .peer = episode->target});
         if (episode->stage == EPISODE_LISTENS)
             continue;
         advance(world.now + OCTO_MS);
@@ -450,13 +450,13 @@ Test(policies, some_outages_begin_right_after_a_message)
     cr_assert_eq(counts, 0x1e);
 }
 
-static bool sync_is_cue(void)
+static bool sync_triggers(void)
 {
     for (uint32_t i = 0; i < 12; i++)
         episode_listen(
             &policies, &world,
-            &(struct node_event){EVENT_SYNC, episode->focus, i % 2 == 0, .text = "/log"});
-    return episode->stage == EPISODE_STRIKES;
+            &(struct node_event){EVENT_SYNC, episode->target, i % 2 == 0, .text = "/log"});
+    return episode->stage == EPISODE_INJECTS;
 }
 
 Test(policies, a_node_that_has_missed_a_backlog_crashes_as_it_catches_up)
@@ -468,13 +468,13 @@ Test(policies, a_node_that_has_missed_a_backlog_crashes_as_it_catches_up)
         advance_to_fault();
         if (!episode->awaits_peer || episode->stage != EPISODE_LISTENS || episode->backlog < 16)
             continue;
-        const octo_node_id id = episode->focus;
+        const octo_node_id id = episode->target;
         episode->awaits_failover = false;
         advance(episode->returns_ns + 1);
-        cr_assert_not(sync_is_cue(), "the syncs of its start do not count");
-        episode_cue(&policies, &world, CUE_MESSAGE,
-                    &(struct node_event){.node = id, .peer = 1 + id % 3});
-        cr_assert(episode_awaits(&policies, EVENT_SYNC) && sync_is_cue());
+        cr_assert_not(sync_triggers(), "the syncs of its start do not count");
+        episode_notice(&policies, &world, TRIGGER_MESSAGE,
+                       &(struct node_event){.node = id, .peer = 1 + id % 3});
+        cr_assert(episode_awaits(&policies, EVENT_SYNC) && sync_triggers());
         advance(world.now + OCTO_MS);
         cr_assert(seen.faults[1].node == id && strstr(seen.faults[1].aim, "syncs") != NULL);
         hits++;
@@ -499,11 +499,11 @@ Test(policies, without_an_action_a_third_node_falls_behind_and_then_the_leader_g
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         episode_open(seed, OCTO_FAULT_PARTITION_SYMMETRIC);
         advance_to_fault();
-        const octo_node_id id = episode->focus;
+        const octo_node_id id = episode->target;
         const octo_time_ns returns = episode->returns_ns;
         advance_to_fault();
         const struct run_view view = view_now();
-        if (id == LEADER || episode->count > 1 || episode->focus != id || world.now < returns ||
+        if (id == LEADER || episode->count > 1 || episode->target != id || world.now < returns ||
             node_hit(&policies, &view, &seen.faults[1]) != 4 - id)
             continue;
         episode_answered(&policies, &world, &(struct episode_answer){LEADER, 7, seen.times[1] - 1});
@@ -525,11 +525,11 @@ Test(policies, a_connection_to_a_node_that_catches_up_is_held)
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         episode_open(seed, OCTO_FAULT_KILL);
         advance_to_fault();
-        const octo_node_id id = episode->focus;
+        const octo_node_id id = episode->target;
         advance(episode->returns_ns + 1);
         for (uint32_t i = 0; i < 3; i++)
-            episode_cue(&policies, &world, CUE_MESSAGE,
-                        &(struct node_event){.node = id, .peer = 1 + id % 3});
+            episode_notice(&policies, &world, TRIGGER_MESSAGE,
+                           &(struct node_event){.node = id, .peer = 1 + id % 3});
         advance(world.now + OCTO_MS);
         const struct fault *const last = &seen.faults[seen.count - 1];
         if (last->network.connections == 0)
@@ -545,7 +545,7 @@ Test(policies, a_new_leader_is_read_at_once_and_its_writes_are_read_from_the_foc
 {
     episode_open(1, OCTO_FAULT_PARTITION_SYMMETRIC);
     advance_to_fault();
-    cr_assert_eq(episode->focus, LEADER);
+    cr_assert_eq(episode->target, LEADER);
     episode->wanted_count = episode->backlog = 0;
     elect(3);
     episode_answered(&policies, &world, &(struct episode_answer){3, 7, world.now});

@@ -2,8 +2,8 @@
  *
  * A stale read needs a write on one node and then a read on another, in the short time in which the
  * two disagree. Ordinary clients mostly wait for a timeout just then. So after each fault and each
- * election, writes go to a peer of the focus until some succeed, and each of those is read at once
- * from the focus. None of these operations waits for an earlier one. */
+ * election, writes go to a peer of the target until some succeed, and each of those is read at once
+ * from the target. None of these operations waits for an earlier one. */
 #include "sim/programs/faults/policies.h"
 
 #define TICKS             8u /* in one failover */
@@ -16,6 +16,11 @@ void episode_want(struct episode *episode, struct episode_op op)
 {
     if (op.node != 0 && episode->wanted_count < EPISODE_WANTED_MAX)
         episode->wanted[episode->wanted_count++] = op;
+}
+
+void episode_write(struct episode *episode, octo_node_id id)
+{
+    episode_want(episode, (struct episode_op){.node = id, .writes = true, .urgent = true});
 }
 
 static bool rests(const struct episode *episode)
@@ -42,7 +47,8 @@ static void read_want(struct episode *episode, const struct octo_world *world, o
                       bool urgent)
 {
     if (id != 0 && world->hosts[id].up && !host_is_paused(world, id))
-        episode_want(episode, (struct episode_op){id, false, urgent, KEY_WRITTEN});
+        episode_want(episode,
+                     (struct episode_op){.node = id, .urgent = urgent, .key = KEY_WRITTEN});
 }
 
 static void change_note(struct episode *episode, octo_time_ns now)
@@ -78,7 +84,7 @@ static bool outage_prolong(struct policies *policies, const struct octo_world *w
 {
     struct episode *const episode = &policies->episode;
     struct intent *const next = &policies->intents[SLOT_EPISODE];
-    const octo_time_ns more = (episode->returns_ns - episode->struck_ns) / 2;
+    const octo_time_ns more = (episode->returns_ns - episode->injected_ns) / 2;
 
     if (episode->returns_ns + more <= world->now)
         return false;
@@ -112,13 +118,14 @@ static void return_meet(struct policies *policies, const struct run_view *view,
         episode->returns_ns < view->world->swarm.faults_end_ns &&
         outage_prolong(policies, view->world, out))
         return;
-    failover_note(policies, view->world, episode->returns_ns - episode->struck_ns);
+    failover_note(policies, view->world, episode->returns_ns - episode->injected_ns);
     episode->return_is_due = false;
     change_note(episode, view->world->now);
-    if ((view->up & view->serving) >> episode->focus & 1) {
+    if ((view->up & view->serving) >> episode->target & 1) {
         for (uint32_t i = 0; i < READS; i++)
-            episode_want(episode, (struct episode_op){episode->focus, false, true, KEY_WRITTEN});
-        episode_want(episode, (struct episode_op){episode->focus, true, true, KEY_FRESH});
+            episode_want(episode, (struct episode_op){
+                                      .node = episode->target, .urgent = true, .key = KEY_WRITTEN});
+        episode_write(episode, episode->target);
     }
 }
 
@@ -128,7 +135,7 @@ static octo_node_id writer_choose(struct policies *policies, const struct run_vi
     struct episode *const episode = &policies->episode;
     const octo_node_id leader = host_leader(view->world);
     const uint32_t nodes = view->serving & view->awake;
-    const uint32_t away = episode->return_is_due ? 1u << episode->focus : 0;
+    const uint32_t away = episode->return_is_due ? 1u << episode->target : 0;
 
     if (((nodes & ~away) >> leader & 1) != 0)
         return leader;
@@ -149,13 +156,13 @@ void episode_load_wake(struct policies *policies, const struct run_view *view,
     if (world->now >= return_due(episode, world)) {
         return_meet(policies, view, out);
     } else if (!rests(episode)) {
-        if ((view->serving >> episode->focus & 1) != 0)
-            read_want(episode, world, episode->focus, false);
+        if ((view->serving >> episode->target & 1) != 0)
+            read_want(episode, world, episode->target, false);
         const bool skips = episode->is_sparse && episode->return_is_due && episode_draw(episode, 2);
         if ((episode->writes_left > 0 && !skips) || episode->backlog > 0 ||
             (world->now >= policies->harmed_until && episode->written_ns < policies->harmed_until))
-            episode_want(episode, (struct episode_op){writer_choose(policies, view), true, false,
-                                                      KEY_FRESH});
+            episode_want(episode, (struct episode_op){.node = writer_choose(policies, view),
+                                                      .writes = true});
     }
     policies->intents[SLOT_LOAD].at_ns = octo_max_u64(
         octo_min_u64(world->now + gap / 2 + episode_draw(episode, gap), return_due(episode, world)),
@@ -177,7 +184,7 @@ void episode_load_follow(struct policies *policies, const struct run_view *view,
     change_note(episode, now);
     if (fault->origin != FROM_STEP || fault->node == 0)
         return;
-    episode->focus = fault->node;
+    episode->target = fault->node;
     episode->returns_ns = now + fault->length_ns;
     episode->return_is_due = fault->length_ns != 0;
     episode->awaits_failover = false;
@@ -190,7 +197,7 @@ void episode_listen(struct policies *policies, const struct octo_world *world,
     struct episode *const episode = &policies->episode;
 
     if (event->kind == EVENT_SYNC)
-        episode_cue(policies, world, CUE_SYNC, event);
+        episode_notice(policies, world, TRIGGER_SYNC, event);
     if (event->kind == EVENT_OPERATION && episode->clients == 0) /* It may have been a write. */
         episode_answered(policies, world, &(struct episode_answer){event->node, 0, world->now});
     if (event->kind != EVENT_LEADER)
@@ -199,11 +206,11 @@ void episode_listen(struct policies *policies, const struct octo_world *world,
     episode->leader = event->node;
     if (!is_active(episode, world) || rests(episode))
         return;
-    failover_note(policies, world, (world->now - episode->struck_ns) * 4 / 3);
+    failover_note(policies, world, (world->now - episode->injected_ns) * 4 / 3);
     change_note(episode, world->now);
     read_want(episode, world, event->node, true);
-    episode_want(episode, (struct episode_op){event->node, true, true, KEY_FRESH});
-    episode_cue(policies, world, CUE_ELECTION, event);
+    episode_write(episode, event->node);
+    episode_notice(policies, world, TRIGGER_ELECTION, event);
 }
 
 /* Each write of a backlog brings two more, until no client is idle. */
@@ -217,20 +224,21 @@ void episode_answered(struct policies *policies, const struct octo_world *world,
     episode->written_key = answer->key;
     if (!is_active(episode, world) || rests(episode))
         return;
-    if (answer->began_ns >= episode->struck_ns && answer->node != episode->focus)
-        failover_note(policies, world, world->now - episode->struck_ns);
+    if (answer->began_ns >= episode->injected_ns && answer->node != episode->target)
+        failover_note(policies, world, world->now - episode->injected_ns);
     episode->writes_left -= counts && episode->writes_left > 0;
     if (episode->reads_left > 0) {
         episode->reads_left -= counts;
-        read_want(episode, world, answer->node != episode->focus ? episode->focus : episode->peer,
+        read_want(episode, world, answer->node != episode->target ? episode->target : episode->peer,
                   true);
-        if (episode->deposed != episode->focus && episode->deposed != answer->node)
+        if (episode->deposed != episode->target && episode->deposed != answer->node)
             read_want(episode, world, episode->deposed, true);
     }
     episode->backlog -= episode->backlog > 0;
     for (uint32_t i = 0; i < octo_min_u64(episode->backlog, 2); i++)
-        episode_want(episode, (struct episode_op){answer->node, true, false, KEY_ANY});
+        episode_want(episode,
+                     (struct episode_op){.node = answer->node, .writes = true, .key = KEY_ANY});
     if (counts)
-        episode_cue(policies, world, CUE_WRITE,
-                    &(struct node_event){.kind = EVENT_OPERATION, .node = answer->node});
+        episode_notice(policies, world, TRIGGER_WRITE,
+                       &(struct node_event){.kind = EVENT_OPERATION, .node = answer->node});
 }

@@ -3,6 +3,27 @@
 
 #define REST_MOST_NS (10 * OCTO_SECOND) /* A check waits this long for a settled cluster. */
 
+octo_time_ns episode_guess(const struct policies *policies, const struct octo_world *world)
+{
+    return octo_min_u64(OCTO_SECOND, faults_span(policies, world) / 6 + OCTO_MS);
+}
+
+void episode_stage_begin(struct policies *policies, const struct octo_world *world,
+                         enum episode_stage stage, octo_time_ns wakes_ns)
+{
+    policies->episode.stage = stage;
+    policies->episode.since = world->now;
+    policies->intents[SLOT_EPISODE] =
+        (struct intent){.at_ns = octo_max_u64(wakes_ns, world->now + 1)};
+}
+
+void episodes_tick(struct policies *policies, const struct octo_world *world)
+{
+    if (policies->strategy.outages == OUTAGES_EPISODES &&
+        policies->intents[SLOT_EPISODE].at_ns == 0 && (!plan_calm(world) || plan_branched(world)))
+        episode_stage_begin(policies, world, EPISODE_SETTLES, 0);
+}
+
 /* Returns the number of the action that is the command `check`, or that of all actions. */
 static uint32_t check_find(const struct run_view *view)
 {
@@ -30,8 +51,8 @@ static bool has_settled(const struct policies *policies, const struct run_view *
              world->now >= policies->harmed_until + 3 * episode->failover_ns));
 }
 
-/* A cluster that has not served since its last fault
- * may still be within its `recovery`, so it is not checked. */
+/* A cluster that has not served since its last fault may still be within its `recovery`, so it is
+ * not checked. */
 bool episode_rest_pass(struct policies *policies, const struct run_view *view,
                        struct proposals *out)
 {

@@ -1,4 +1,16 @@
-/* The faults and actions of an episode (episodes.h). */
+/* Many bugs of a replicated system need three or four things to happen to one node: it misses some
+ * writes, returns, crashes while it catches up, and then leads. Independent random faults hardly
+ * ever line up like that. An *episode* therefore gives one node, its *target*, a chain of faults:
+ *
+ * 1. It waits until the cluster has settled (episode_rest.c), and takes the next row of OPENINGS.
+ *    That names the first fault, and says whether the target is likely to be the leader.
+ * 2. Each fault, a row of FAULTS, waits for its *trigger*, such as the target's second sync. Most
+ *    last for about as long as a failover takes in this run, whatever the programs' timeouts are.
+ * 3. The node that was hit becomes the target, and the next fault is drawn. Many chains end by
+ *    making the target the leader, because only then do clients see its state.
+ *
+ * Meanwhile idle clients write to the target's peers, and read from it (episode_load.c). Episodes
+ * only propose (policies.h). Their faults and operations become ordinary lines of a plan. */
 #include "sim/programs/faults/policies.h"
 
 #include <stdio.h>
@@ -6,87 +18,112 @@
 #define US            1000ull
 #define POLL_NS       (50 * OCTO_MS)
 #define TICK_NS       (100 * OCTO_MS)
-#define BURST_NS      OCTO_MS /* The moments of a node within this time are one cue. */
-#define BLOWS_MOST    4u
+#define BURST_NS      OCTO_MS /* The moments of a node within this time are one trigger. */
+#define CHAIN_MOST    4u
 #define BACKLOG_LEAST 24u
 
-enum victim { HITS_FOCUS, HITS_LEADER, HITS_CUED, HITS_THIRD };
-enum timing { AT_OPENING, IN_OUTAGE, AT_RETURN, AFTER_RETURN, SOON };
+/* ---- The tables. Their chances are in eighths. ----------------------------------------------- */
 
-enum blow_name {
-    NO_BLOW,
-    /* These open an episode. */
-    BLOW_REACTION,
-    BLOW_HANDOVER,
-    BLOW_MESSAGE,
-    BLOW_WRITE,
-    BLOW_LAG,
-    BLOW_BUSY,
-    BLOW_BLACKOUT,
-    /* These follow another. */
-    BLOW_CATCH_UP,
-    BLOW_RESTART,
-    BLOW_RELAY,
-    BLOW_OVERLAP,
-    BLOW_VOTE,
-    BLOW_SUCCESSOR,
-    BLOW_TORN,
-    BLOW_ACTION,
-    /* These hold up a connection to a node that catches up, so that newer data overtakes it. */
-    BLOW_DELAY,
-    BLOW_DELAY_AGAIN,
-    /* These make the focus the leader: by an action, or else by leaving a third node behind. */
-    BLOW_PROMOTE,
-    BLOW_SIDELINE,
-    BLOW_DEPOSE,
-    BLOW_COUNT,
+/* clang-format off */
+enum fault_name {
+    NO_FAULT,
+    /* These open an episode, */
+    FAULT_REACTION, FAULT_HANDOVER, FAULT_MESSAGE, FAULT_WRITE, FAULT_LAG, FAULT_BUSY,
+    FAULT_BLACKOUT,
+    /* and these follow another fault. */
+    FAULT_CATCH_UP, FAULT_RESTART, FAULT_RELAY, FAULT_OVERLAP, FAULT_VOTE, FAULT_SUCCESSOR,
+    FAULT_TORN, FAULT_ACTION, FAULT_DELAY, FAULT_DELAY_AGAIN, FAULT_PROMOTE, FAULT_SIDELINE,
+    FAULT_DEPOSE, FAULT_COUNT,
 };
 
-/* A fault comes at a cue whose number is within `cues`. `brief` of eight end before any timeout.
- * The weights are those of a sequel, after an outage of a follower and of the leader. `promotes` of
- * eight chains that would end with it go on with BLOW_PROMOTE. */
-static const struct blow {
-    enum timing timing;
-    enum cue cue;
-    uint8_t cues[2];
-    enum victim victim;
-    enum use use;
-    uint8_t brief;
-    uint8_t weights[2];
-    uint8_t promotes;
-} BLOWS[BLOW_COUNT] = {
-    [BLOW_REACTION] = {AT_OPENING, CUE_MOMENT, {1, 3}, HITS_FOCUS, FOR_CUT_OFF, 0, {0, 0}, 2},
-    [BLOW_HANDOVER] = {AT_OPENING, CUE_MESSAGE, {1, 10}, HITS_FOCUS, FOR_ABSENCE, 2, {0, 0}, 0},
-    [BLOW_MESSAGE] = {AT_OPENING, CUE_MESSAGE, {1, 4}, HITS_FOCUS, FOR_CUT_OFF, 1, {0, 0}, 6},
-    [BLOW_WRITE] = {AT_OPENING, CUE_SYNC, {1, 2}, HITS_FOCUS, FOR_ISOLATION, 0, {0, 0}, 8},
-    [BLOW_LAG] = {AT_OPENING, CUE_SYNC, {1, 2}, HITS_FOCUS, FOR_ABSENCE, 0, {0, 0}, 4},
-    [BLOW_BUSY] = {AT_OPENING, CUE_MOMENT, {1, 6}, HITS_CUED, FOR_CRASH, 6, {0, 0}, 5},
-    [BLOW_BLACKOUT] = {AT_OPENING, CUE_WRITE, {1, 3}, HITS_FOCUS, FOR_BLACKOUT, 4, {0, 0}, 1},
-    [BLOW_CATCH_UP] = {AFTER_RETURN, CUE_SYNC, {1, 6}, HITS_FOCUS, FOR_CRASH, 7, {4, 4}, 6},
-    [BLOW_RESTART] = {AFTER_RETURN, CUE_WRITE, {1, 8}, HITS_FOCUS, FOR_CRASH, 7, {2, 2}, 5},
-    [BLOW_RELAY] = {AT_RETURN, CUE_NONE, {1, 1}, HITS_LEADER, FOR_ABSENCE, 0, {4, 2}, 0},
-    [BLOW_OVERLAP] = {IN_OUTAGE, CUE_NONE, {1, 1}, HITS_FOCUS, FOR_CRASH, 8, {3, 3}, 7},
-    [BLOW_VOTE] = {IN_OUTAGE, CUE_SYNC, {1, 4}, HITS_CUED, FOR_CRASH, 7, {1, 2}, 1},
-    [BLOW_SUCCESSOR] = {IN_OUTAGE, CUE_ELECTION, {1, 1}, HITS_CUED, FOR_ABSENCE, 3, {0, 2}, 1},
-    [BLOW_TORN] = {AFTER_RETURN, CUE_SYNC, {2, 3}, HITS_FOCUS, FOR_CRASH, 8, {0, 0}, 2},
-    [BLOW_ACTION] = {IN_OUTAGE, CUE_NONE, {1, 1}, HITS_FOCUS, USES, 0, {2, 0}, 0},
-    [BLOW_DELAY] = {AFTER_RETURN, CUE_MESSAGE, {1, 3}, HITS_FOCUS, FOR_CUT_OFF, 0, {1, 0}, 0},
-    [BLOW_DELAY_AGAIN] = {SOON, CUE_MESSAGE, {1, 1}, HITS_FOCUS, USES, 0, {0, 0}, 0},
-    [BLOW_PROMOTE] = {AFTER_RETURN, CUE_SYNC, {3, 4}, HITS_FOCUS, USES, 0, {0, 0}, 0},
-    [BLOW_SIDELINE] = {SOON, CUE_ELECTION, {1, 1}, HITS_THIRD, FOR_ISOLATION, 0, {0, 0}, 0},
-    [BLOW_DEPOSE] = {SOON, CUE_WRITE, {1, 1}, HITS_LEADER, FOR_ISOLATION, 0, {0, 0}, 0},
+static const struct fault_row {
+    enum { AT_OPENING, IN_OUTAGE, AT_RETURN, AFTER_RETURN, SOON } timing; /* by the latest outage */
+    enum episode_trigger trigger;
+    uint8_t nth[2]; /* which occurrence of the trigger: from, to */
+    enum { HITS_TARGET, HITS_LEADER, HITS_TRIGGERING, HITS_THIRD } victim;
+    enum use use;  /* the kinds of fault to pick from, or USES for none */
+    uint8_t brief; /* the chance that the outage ends before any timeout */
+    uint8_t after_follower, after_leader; /* its weights in the draw, by the node that was hit */
+    uint8_t promotes; /* the chance of FAULT_PROMOTE, if the chain would end here */
+} FAULTS[FAULT_COUNT] = {
+    /* Cut the target off while the cluster reacts to an action. */
+    [FAULT_REACTION] = {.timing = AT_OPENING, .trigger = TRIGGER_MOMENT, .nth = {1, 3},
+        .use = FOR_CUT_OFF, .promotes = 2},
+    /* Take the target away amid its messages, which may be those of a handover. */
+    [FAULT_HANDOVER] = {.timing = AT_OPENING, .trigger = TRIGGER_MESSAGE, .nth = {1, 10},
+        .use = FOR_ABSENCE, .brief = 2},
+    /* Cut the target off just after a message. */
+    [FAULT_MESSAGE] = {.timing = AT_OPENING, .trigger = TRIGGER_MESSAGE, .nth = {1, 4},
+        .use = FOR_CUT_OFF, .brief = 1, .promotes = 6},
+    /* Isolate the target at a sync, with writes in flight. */
+    [FAULT_WRITE] = {.timing = AT_OPENING, .trigger = TRIGGER_SYNC, .nth = {1, 2},
+        .use = FOR_ISOLATION, .promotes = 8},
+    /* Take a follower away, so that it lags. */
+    [FAULT_LAG] = {.timing = AT_OPENING, .trigger = TRIGGER_SYNC, .nth = {1, 2}, .use = FOR_ABSENCE,
+        .promotes = 4},
+    /* Crash a node at a rare moment, under a backlog of writes. */
+    [FAULT_BUSY] = {.timing = AT_OPENING, .trigger = TRIGGER_MOMENT, .nth = {1, 6},
+        .victim = HITS_TRIGGERING, .use = FOR_CRASH, .brief = 6, .promotes = 5},
+    /* Crash all nodes just after an acknowledged write. The target returns last. */
+    [FAULT_BLACKOUT] = {.timing = AT_OPENING, .trigger = TRIGGER_WRITE, .nth = {1, 3},
+        .use = FOR_BLACKOUT, .brief = 4, .promotes = 1},
+    /* Crash the target while it catches up. */
+    [FAULT_CATCH_UP] = {.timing = AFTER_RETURN, .trigger = TRIGGER_SYNC, .nth = {1, 6},
+        .use = FOR_CRASH, .brief = 7, .after_follower = 4, .after_leader = 4, .promotes = 6},
+    /* Crash the target once it is back, and writes succeed. */
+    [FAULT_RESTART] = {.timing = AFTER_RETURN, .trigger = TRIGGER_WRITE, .nth = {1, 8},
+        .use = FOR_CRASH, .brief = 7, .after_follower = 2, .after_leader = 2, .promotes = 5},
+    /* Take the leader away about when the target returns. */
+    [FAULT_RELAY] = {.timing = AT_RETURN, .nth = {1, 1}, .victim = HITS_LEADER, .use = FOR_ABSENCE,
+        .after_follower = 4, .after_leader = 2},
+    /* Crash the target during its outage. */
+    [FAULT_OVERLAP] = {.timing = IN_OUTAGE, .nth = {1, 1}, .use = FOR_CRASH, .brief = 8,
+        .after_follower = 3, .after_leader = 3, .promotes = 7},
+    /* Crash a peer at a sync during the outage, such as that of a vote. */
+    [FAULT_VOTE] = {.timing = IN_OUTAGE, .trigger = TRIGGER_SYNC, .nth = {1, 4},
+        .victim = HITS_TRIGGERING, .use = FOR_CRASH, .brief = 7, .after_follower = 1,
+        .after_leader = 2, .promotes = 1},
+    /* Take the newly elected leader away. */
+    [FAULT_SUCCESSOR] = {.timing = IN_OUTAGE, .trigger = TRIGGER_ELECTION, .nth = {1, 1},
+        .victim = HITS_TRIGGERING, .use = FOR_ABSENCE, .brief = 3, .after_leader = 2,
+        .promotes = 1},
+    /* After a torn write, crash that node again at one of its first syncs. */
+    [FAULT_TORN] = {.timing = AFTER_RETURN, .trigger = TRIGGER_SYNC, .nth = {2, 3},
+        .use = FOR_CRASH, .brief = 8, .promotes = 2},
+    /* Run an action on the target during its outage. */
+    [FAULT_ACTION] = {.timing = IN_OUTAGE, .nth = {1, 1}, .use = USES, .after_follower = 2},
+    /* Hold a connection to the target while it catches up, so that newer data overtakes it, */
+    [FAULT_DELAY] = {.timing = AFTER_RETURN, .trigger = TRIGGER_MESSAGE, .nth = {1, 3},
+        .use = FOR_CUT_OFF, .after_follower = 1},
+    /* and then the next connection. */
+    [FAULT_DELAY_AGAIN] = {.timing = SOON, .trigger = TRIGGER_MESSAGE, .nth = {1, 1}, .use = USES},
+    /* Make the target the leader: by an action, */
+    [FAULT_PROMOTE] = {.timing = AFTER_RETURN, .trigger = TRIGGER_SYNC, .nth = {3, 4}, .use = USES},
+    /* or else by isolating a third node, which then lacks a write, */
+    [FAULT_SIDELINE] = {.timing = SOON, .trigger = TRIGGER_ELECTION, .nth = {1, 1},
+        .victim = HITS_THIRD, .use = FOR_ISOLATION},
+    /* and then the leader. */
+    [FAULT_DEPOSE] = {.timing = SOON, .trigger = TRIGGER_WRITE, .nth = {1, 1},
+        .victim = HITS_LEADER, .use = FOR_ISOLATION},
 };
+/* clang-format on */
 
-/* Episodes take these in turn, so that a few seeds cover them all. The chances are in eighths. */
+/* Episodes take these in turn, so that a few seeds cover them all. */
 static const struct opening {
-    enum blow_name blow, usual_sequel;
-    uint8_t leader, action, backlog;
+    enum fault_name first, second; /* Now and then, another second fault is drawn. */
+    uint8_t on_leader;             /* the chance that the target is the leader */
+    uint8_t action, backlog; /* the chances of beginning with an action, and with many writes */
 } OPENINGS[] = {
-    {BLOW_REACTION, NO_BLOW, 8, 8, 0},    {BLOW_LAG, BLOW_RELAY, 0, 0, 0},
-    {BLOW_WRITE, BLOW_CATCH_UP, 8, 1, 0}, {BLOW_MESSAGE, NO_BLOW, 7, 1, 0},
-    {BLOW_BUSY, BLOW_RESTART, 4, 2, 8},   {BLOW_HANDOVER, BLOW_ACTION, 4, 4, 0},
-    {BLOW_BLACKOUT, BLOW_RELAY, 4, 0, 2}, {BLOW_LAG, BLOW_CATCH_UP, 0, 1, 0},
-    {BLOW_WRITE, BLOW_OVERLAP, 8, 0, 0},  {BLOW_LAG, BLOW_DELAY, 0, 0, 0},
+    {.first = FAULT_REACTION, .on_leader = 8, .action = 8},
+    {.first = FAULT_LAG, .second = FAULT_RELAY},
+    {.first = FAULT_WRITE, .second = FAULT_CATCH_UP, .on_leader = 8, .action = 1},
+    {.first = FAULT_MESSAGE, .on_leader = 7, .action = 1},
+    {.first = FAULT_BUSY, .second = FAULT_RESTART, .on_leader = 4, .action = 2, .backlog = 8},
+    {.first = FAULT_HANDOVER, .second = FAULT_ACTION, .on_leader = 4, .action = 4},
+    {.first = FAULT_BLACKOUT, .second = FAULT_RELAY, .on_leader = 4, .backlog = 2},
+    {.first = FAULT_LAG, .second = FAULT_CATCH_UP, .action = 1},
+    {.first = FAULT_WRITE, .second = FAULT_OVERLAP, .on_leader = 8},
+    {.first = FAULT_LAG, .second = FAULT_DELAY},
 };
 #define OPENING_COUNT (sizeof OPENINGS / sizeof OPENINGS[0])
 
@@ -129,62 +166,50 @@ static uint32_t backlog_draw(struct episode *episode)
     return BACKLOG_LEAST << low_draw(episode, 3);
 }
 
-octo_time_ns episode_guess(const struct policies *policies, const struct octo_world *world)
-{
-    return octo_min_u64(OCTO_SECOND, faults_span(policies, world) / 6 + OCTO_MS);
-}
-
-void episode_stage_begin(struct policies *policies, const struct octo_world *world,
-                         enum episode_stage stage, octo_time_ns wakes_ns)
-{
-    policies->episode.stage = stage;
-    policies->episode.since = world->now;
-    policies->intents[SLOT_EPISODE] =
-        (struct intent){.at_ns = octo_max_u64(wakes_ns, world->now + 1)};
-}
-
-/* ---- Cues ------------------------------------------------------------------------------------ */
+/* ---- Triggers -------------------------------------------------------------------------------- */
 
 static bool delays(uint32_t name)
 {
-    return name == BLOW_DELAY || name == BLOW_DELAY_AGAIN;
+    return name == FAULT_DELAY || name == FAULT_DELAY_AGAIN;
 }
 
-/* If its cue does not come, the fault does so at the end of its wait. */
-static void blow_arm(struct policies *policies, const struct octo_world *world, enum blow_name name)
+/* If its trigger does not come, the fault does so at the end of its wait. */
+static void fault_arm(struct policies *policies, const struct octo_world *world,
+                      enum fault_name name)
 {
     struct episode *const episode = &policies->episode;
-    const struct blow *const blow = &BLOWS[name];
+    const struct fault_row *const row = &FAULTS[name];
     const octo_time_ns failover = episode->failover_ns;
     const octo_time_ns returns = octo_max_u64(episode->returns_ns, world->now);
-    const uint32_t own = 1u << episode->focus, all = roles_in_service(world);
+    const uint32_t own = 1u << episode->target, all = roles_in_service(world);
     octo_time_ns until =
-        world->now + failover / (episode->backlog > 0 && name < BLOW_PROMOTE ? 1 : 2);
+        world->now + failover / (episode->backlog > 0 && name < FAULT_PROMOTE ? 1 : 2);
 
-    episode->blow = name;
-    episode->cues_left =
-        blow->cues[0] + (uint32_t)(name == BLOW_REACTION ? low_draw : episode_draw)(
-                            episode, 1u + blow->cues[1] - blow->cues[0]);
-    if ((blow->victim == HITS_CUED && blow->timing == IN_OUTAGE) ||
-        (name == BLOW_REACTION && eighths(episode, 6)))
-        episode->cue_nodes = all & ~own;
+    episode->fault = name;
+    episode->triggers_left =
+        row->nth[0] + (uint32_t)(name == FAULT_REACTION ? low_draw : episode_draw)(
+                          episode, 1u + row->nth[1] - row->nth[0]);
+    if ((row->victim == HITS_TRIGGERING && row->timing == IN_OUTAGE) ||
+        (name == FAULT_REACTION && eighths(episode, 6)))
+        episode->trigger_nodes = all & ~own;
     else
-        episode->cue_nodes = blow->cue == CUE_SYNC || blow->cue == CUE_MESSAGE ? own : all;
-    episode->cue_precedes = name != BLOW_TORN && eighths(episode, 5);
-    episode->awaits_peer =
-        name == BLOW_TORN || name == BLOW_PROMOTE || (name == BLOW_CATCH_UP && eighths(episode, 7));
+        episode->trigger_nodes =
+            row->trigger == TRIGGER_SYNC || row->trigger == TRIGGER_MESSAGE ? own : all;
+    episode->trigger_precedes = name != FAULT_TORN && eighths(episode, 5);
+    episode->awaits_peer = name == FAULT_TORN || name == FAULT_PROMOTE ||
+                           (name == FAULT_CATCH_UP && eighths(episode, 7));
     episode->listens_ns = world->now;
-    if (blow->timing == IN_OUTAGE && blow->cue == CUE_NONE) {
+    if (row->timing == IN_OUTAGE && row->trigger == TRIGGER_NONE) {
         until = world->now + low_draw(episode, returns - world->now + 1);
-    } else if (blow->timing == IN_OUTAGE) { /* The writes in flight are over by then. */
+    } else if (row->timing == IN_OUTAGE) { /* The writes in flight are over by then. */
         episode->listens_ns += failover / 8;
         until = octo_max_u64(returns, world->now + failover);
-    } else if (blow->timing == AT_RETURN) {
+    } else if (row->timing == AT_RETURN) {
         const octo_time_ns shift = time_scaled(bits_draw(episode), OCTO_MS, failover / 4 + OCTO_MS);
         until = eighths(episode, 6) ? returns - octo_min_u64(returns, shift) : returns + shift;
-    } else if (blow->timing == AFTER_RETURN) {
-        episode->listens_ns = returns + (name == BLOW_RESTART ? failover / 4 : 0);
-        until = returns + (name == BLOW_PROMOTE ? 4 : 3) * failover / 2;
+    } else if (row->timing == AFTER_RETURN) {
+        episode->listens_ns = returns + (name == FAULT_RESTART ? failover / 4 : 0);
+        until = returns + (name == FAULT_PROMOTE ? 4 : 3) * failover / 2;
     }
     episode_stage_begin(policies, world, EPISODE_LISTENS, until);
 }
@@ -194,53 +219,55 @@ bool episode_torn(struct policies *policies, const struct octo_world *world,
 {
     struct episode *const episode = &policies->episode;
 
-    if (episode->count == 0 || episode->blow_count >= BLOWS_MOST || fault->majority ||
+    if (episode->count == 0 || episode->fault_count >= CHAIN_MOST || fault->majority ||
         (episode->stage != EPISODE_SETTLES && episode->stage != EPISODE_LISTENS) ||
-        (episode->stage == EPISODE_LISTENS && episode->blow == BLOW_TORN))
+        (episode->stage == EPISODE_LISTENS && episode->fault == FAULT_TORN))
         return false;
-    episode->focus = fault->node;
+    episode->target = fault->node;
     episode->returns_ns = world->now + fault->length_ns;
     episode->return_is_due = true;
     episode->awaits_failover &= episode->outage.node == fault->node;
     episode->backlog = 0;
-    blow_arm(policies, world, BLOW_TORN);
+    fault_arm(policies, world, FAULT_TORN);
     return true;
 }
 
 bool episode_awaits(const struct policies *policies, enum event_kind kind)
 {
     return kind == EVENT_SYNC && policies->episode.stage == EPISODE_LISTENS &&
-           BLOWS[policies->episode.blow].cue == CUE_SYNC;
+           FAULTS[policies->episode.fault].trigger == TRIGGER_SYNC;
 }
 
 /* A fault at the start of a sync comes before its end. */
-void episode_cue(struct policies *policies, const struct octo_world *world, enum cue cue,
-                 const struct node_event *event)
+void episode_notice(struct policies *policies, const struct octo_world *world,
+                    enum episode_trigger trigger, const struct node_event *event)
 {
     struct episode *const episode = &policies->episode;
     const uint32_t nodes =
-        1u << event->node | (cue == CUE_MESSAGE && !delays(episode->blow) ? 1u << event->peer : 0);
+        1u << event->node |
+        (trigger == TRIGGER_MESSAGE && !delays(episode->fault) ? 1u << event->peer : 0);
 
     if (episode->stage != EPISODE_LISTENS || world->now < episode->listens_ns)
         return;
-    episode->awaits_peer &= cue != CUE_MESSAGE || event->node != episode->focus;
-    if (cue != BLOWS[episode->blow].cue || (nodes & episode->cue_nodes) == 0 ||
-        episode->awaits_peer || (cue == CUE_SYNC && event->before != episode->cue_precedes))
+    episode->awaits_peer &= trigger != TRIGGER_MESSAGE || event->node != episode->target;
+    if (trigger != FAULTS[episode->fault].trigger || (nodes & episode->trigger_nodes) == 0 ||
+        episode->awaits_peer ||
+        (trigger == TRIGGER_SYNC && event->before != episode->trigger_precedes))
         return;
-    const bool repeats = cue == CUE_MOMENT && event->node == episode->cued_node &&
-                         world->now < episode->cued_ns + BURST_NS;
-    episode->cued_node = event->node;
-    episode->cued_ns = world->now;
-    if (repeats || --episode->cues_left > 0)
+    const bool repeats = trigger == TRIGGER_MOMENT && event->node == episode->triggered_node &&
+                         world->now < episode->triggered_ns + BURST_NS;
+    episode->triggered_node = event->node;
+    episode->triggered_ns = world->now;
+    if (repeats || --episode->triggers_left > 0)
         return;
-    episode_stage_begin(policies, world, EPISODE_STRIKES,
-                        world->now + (event->before || delays(episode->blow) || eighths(episode, 4)
+    episode_stage_begin(policies, world, EPISODE_INJECTS,
+                        world->now + (event->before || delays(episode->fault) || eighths(episode, 4)
                                           ? US
                                           : time_soon(world, bits_draw(episode), 0) / 2));
     struct intent *const intent = &policies->intents[SLOT_EPISODE];
     intent->node = event->node;
     intent->peer = event->peer;
-    if (cue == CUE_MESSAGE)
+    if (trigger == TRIGGER_MESSAGE)
         (void)snprintf(intent->aim, sizeof intent->aim, "a message from n%u to n%u", event->peer,
                        event->node);
     else
@@ -252,19 +279,19 @@ void episode_cue(struct policies *policies, const struct octo_world *world, enum
 static octo_node_id peer_pick(struct episode *episode, const struct run_view *view,
                               octo_node_id favourite)
 {
-    const uint32_t others = view->serving & ~(1u << episode->focus);
+    const uint32_t others = view->serving & ~(1u << episode->target);
 
     return node_pick((others & view->awake) != 0 ? others & view->awake : others, favourite,
                      CERTAIN_PPM, bits_draw(episode));
 }
 
-static void step_draw(struct episode *episode)
+static void clock_step_draw(struct episode *episode)
 {
     const octo_time_ns size = octo_min_u64(
         time_scaled(bits_draw(episode), episode->failover_ns / 2 + 1, 32 * episode->failover_ns),
         episode->step_most_ns);
 
-    episode->stepped = size != 0 ? episode->focus : 0;
+    episode->stepped = size != 0 ? episode->target : 0;
     episode->step_ns = eighths(episode, 5) ? -(int64_t)size : (int64_t)size;
 }
 
@@ -285,22 +312,21 @@ static void episode_begin(struct policies *policies, const struct run_view *view
     episode->opening = (uint32_t)((3 * (seed - 1) + programs_start_group(seed) + episode->count++) %
                                   OPENING_COUNT);
     const struct opening *const opening = &OPENINGS[episode->opening];
-    episode->focus = eighths(episode, opening->leader) || nodes == 1u << leader
-                         ? node_pick(nodes, leader, CERTAIN_PPM, bits_draw(episode))
-                         : nodes_pick(nodes & ~(1u << leader), bits_draw(episode));
+    episode->target = eighths(episode, opening->on_leader) || nodes == 1u << leader
+                          ? node_pick(nodes, leader, CERTAIN_PPM, bits_draw(episode))
+                          : nodes_pick(nodes & ~(1u << leader), bits_draw(episode));
     episode->peer = peer_pick(episode, view, leader);
-    episode->blow_count = episode->backlog = 0;
+    episode->fault_count = episode->backlog = 0;
     episode->returns_ns = 0;
     episode->return_is_due = episode->awaits_failover = false;
     for (uint32_t rest = view->serving & view->awake; rest != 0; rest &= rest - 1) {
         const octo_node_id id = nodes_nth(rest, 0);
-        if (id == episode->focus || id == episode->peer ||
+        if (id == episode->target || id == episode->peer ||
             episode->clients >= 2 * host_count(view->serving))
             episode_want(episode, (struct episode_op){.node = id, .key = KEY_EARLIER});
     }
-    const bool steps = eighths(episode, 4);
-    if (steps)
-        step_draw(episode);
+    if (eighths(episode, 4))
+        clock_step_draw(episode);
     const octo_time_ns round = 2 * (world->swarm.latency_base_ns + world->swarm.latency_jitter_ns);
     episode_stage_begin(policies, world, EPISODE_OPENS,
                         world->now + 4 * round +
@@ -310,7 +336,7 @@ static void episode_begin(struct policies *policies, const struct run_view *view
         policies->intents[SLOT_LOAD].at_ns = world->now + episode->failover_ns / 8 + 1;
 }
 
-/* The target is one of `nodes`. One that has crashed is the second choice, after the focus. */
+/* The target is one of `nodes`. One that has crashed is the second choice, after the target. */
 static void action_propose(struct episode *episode, const struct run_view *view, uint32_t nodes,
                            struct proposals *out)
 {
@@ -323,12 +349,12 @@ static void action_propose(struct episode *episode, const struct run_view *view,
         if (view->cluster->actions[number].ppm == 0 || targets == 0)
             continue;
         const octo_node_id id = node_pick(
-            targets, (targets >> episode->focus & 1) != 0 ? episode->focus : episode->harmed,
+            targets, (targets >> episode->target & 1) != 0 ? episode->target : episode->harmed,
             750000, bits_draw(episode));
         struct fault *const fault = propose(out, OCTO_FAULT_COUNT, id, 0);
         fault->action = OCTO_SIM_RUN;
         fault->number = number;
-        episode->peer = id != episode->focus ? peer_pick(episode, view, id) : episode->peer;
+        episode->peer = id != episode->target ? peer_pick(episode, view, id) : episode->peer;
     }
 }
 
@@ -344,15 +370,13 @@ static void episode_open(struct policies *policies, const struct run_view *view,
                                 : episode_draw(episode, 2);
 
     for (uint64_t i = 0; i < writes; i++)
-        episode_want(episode, (struct episode_op){
-                                  (view->serving >> leader & 1) != 0 ? leader : episode->peer, true,
-                                  true, KEY_FRESH});
+        episode_write(episode, (view->serving >> leader & 1) != 0 ? leader : episode->peer);
     if (eighths(episode, opening->action))
         action_propose(episode, view, ~0u, out);
     episode->has_acted = out->count > 0;
     if (eighths(episode, opening->backlog))
         episode->backlog = backlog_draw(episode);
-    blow_arm(policies, view->world, opening->blow);
+    fault_arm(policies, view->world, opening->first);
 }
 
 /* ---- The chain of faults --------------------------------------------------------------------- */
@@ -391,7 +415,7 @@ static bool isolates(const struct fault *fault)
            fault->kind == OCTO_FAULT_PARTITION_MINORITY;
 }
 
-/* This hits a node that is neither the leader nor the focus. */
+/* This hits a node that is neither the leader nor the target. */
 static void third_propose(struct policies *policies, const struct run_view *view, enum use use,
                           octo_time_ns length, struct proposals *out)
 {
@@ -400,35 +424,35 @@ static void third_propose(struct policies *policies, const struct run_view *view
     struct intent aimed = {.bits = bits_draw(episode), .outage_ns = length};
 
     aimed.node = nodes_pick(view->up & roles_peers(view->world, leader) &
-                                ~(1u << leader | 1u << episode->focus),
+                                ~(1u << leader | 1u << episode->target),
                             bits_draw(episode));
     if (aimed.node != 0)
         aims_at(policies, view, use, &aimed, out);
 }
 
-static enum blow_name sequel_draw(struct episode *episode, bool of_leader)
+static enum fault_name next_draw(struct episode *episode, bool of_leader)
 {
-    const enum blow_name usual = OPENINGS[episode->opening].usual_sequel;
-    enum blow_name picked = NO_BLOW;
+    const enum fault_name usual = OPENINGS[episode->opening].second;
+    enum fault_name picked = NO_FAULT;
     uint32_t total = 0;
 
-    if (++episode->blow_count == 1 && usual != NO_BLOW && eighths(episode, 6))
+    if (++episode->fault_count == 1 && usual != NO_FAULT && eighths(episode, 6))
         return usual;
-    if (episode->blow >= BLOW_ACTION) /* A further fault would repair what these have done. */
-        return delays(episode->blow) && episode->blow_count < BLOWS_MOST && eighths(episode, 5)
-                   ? BLOW_DELAY_AGAIN
-                   : NO_BLOW;
-    if (episode->blow_count >= BLOWS_MOST || !eighths(episode, episode->blow_count == 1 ? 4 : 2))
-        return eighths(episode, BLOWS[episode->blow].promotes) ? BLOW_PROMOTE : NO_BLOW;
-    for (enum blow_name name = BLOW_CATCH_UP; name < BLOW_COUNT; name++) {
-        total += BLOWS[name].weights[of_leader];
-        if (episode_draw(episode, total) < BLOWS[name].weights[of_leader])
+    if (episode->fault >= FAULT_ACTION) /* A further fault would repair what these have done. */
+        return delays(episode->fault) && episode->fault_count < CHAIN_MOST && eighths(episode, 5)
+                   ? FAULT_DELAY_AGAIN
+                   : NO_FAULT;
+    if (episode->fault_count >= CHAIN_MOST || !eighths(episode, episode->fault_count == 1 ? 4 : 2))
+        return eighths(episode, FAULTS[episode->fault].promotes) ? FAULT_PROMOTE : NO_FAULT;
+    for (enum fault_name name = FAULT_CATCH_UP; name < FAULT_COUNT; name++) {
+        const uint32_t weight = of_leader ? FAULTS[name].after_leader : FAULTS[name].after_follower;
+        if (episode_draw(episode, total += weight) < weight)
             picked = name;
     }
     return picked;
 }
 
-/* The victim becomes the focus. A shorter fault within its outage does not end that. */
+/* The victim becomes the target. A shorter fault within its outage does not end that. */
 static void outage_note(struct policies *policies, const struct run_view *view,
                         const struct intent *aimed, const struct proposals *out)
 {
@@ -440,75 +464,75 @@ static void outage_note(struct policies *policies, const struct run_view *view,
         fault++;
     if (family_of(fault->kind) == TARGET_CRASH || fault->kind == OCTO_FAULT_DISK_WIPE)
         episode->harmed = aimed->node;
-    if (aimed->node == episode->focus && now + fault->length_ns <= episode->returns_ns)
+    if (aimed->node == episode->target && now + fault->length_ns <= episode->returns_ns)
         return;
     episode->awaits_failover =
         aimed->node == leader_guess(policies, view) && out->count == 1 && isolates(fault) &&
         fault->length_ns == aimed->outage_ns && fault->length_ns > episode->failover_ns &&
         now >= policies->harmed_until && policies->server != 0 && !episode->has_acted;
-    const octo_node_id former = episode->focus;
-    episode->focus = aimed->node;
+    const octo_node_id former = episode->target;
+    episode->target = aimed->node;
     episode->peer = peer_pick(episode, view, former != aimed->node ? former : episode->peer);
     episode->outage = *fault;
-    episode->struck_ns = now;
+    episode->injected_ns = now;
     episode->returns_ns = now + fault->length_ns;
     episode->return_is_due = true;
 }
 
-/* Returns the next blow. An action on the focus may be a transfer. If it is none, a third node
- * misses some writes, so that only the focus can follow the leader. */
-static enum blow_name promotion_advance(struct policies *policies, const struct run_view *view,
-                                        struct proposals *out)
+/* Returns the next fault. An action on the target may be a transfer. If it is none, a third node
+ * misses some writes, so that only the target can follow the leader. */
+static enum fault_name promotion_advance(struct policies *policies, const struct run_view *view,
+                                         struct proposals *out)
 {
     struct episode *const episode = &policies->episode;
     const octo_node_id leader = leader_guess(policies, view);
 
-    if (leader == 0 || leader == episode->focus ||
-        (roles_peers(view->world, leader) >> episode->focus & 1) == 0)
-        return NO_BLOW;
-    if (episode->blow == BLOW_PROMOTE)
-        action_propose(episode, view, 1u << episode->focus, out);
+    if (leader == 0 || leader == episode->target ||
+        (roles_peers(view->world, leader) >> episode->target & 1) == 0)
+        return NO_FAULT;
+    if (episode->fault == FAULT_PROMOTE)
+        action_propose(episode, view, 1u << episode->target, out);
     if (out->count > 0)
-        return BLOW_SIDELINE;
+        return FAULT_SIDELINE;
     third_propose(policies, view, FOR_ISOLATION, episode->failover_ns / 2 + OCTO_MS, out);
-    episode_want(episode, (struct episode_op){leader, true, true, KEY_FRESH});
-    return BLOW_DEPOSE;
+    episode_write(episode, leader);
+    return FAULT_DEPOSE;
 }
 
-/* Returns the next blow. */
-static enum blow_name blow_strike(struct policies *policies, const struct run_view *view,
-                                  const struct intent *cue, struct proposals *out)
+/* Returns the next fault. */
+static enum fault_name fault_propose(struct policies *policies, const struct run_view *view,
+                                     const struct intent *intent, struct proposals *out)
 {
     struct episode *const episode = &policies->episode;
-    const struct blow *const blow = &BLOWS[episode->blow];
+    const struct fault_row *const row = &FAULTS[episode->fault];
     const octo_node_id leader = leader_guess(policies, view);
-    const bool brief = eighths(episode, blow->brief), delay = delays(episode->blow);
-    struct intent aimed = {.bits = bits_draw(episode), .node = episode->focus};
+    const bool brief = eighths(episode, row->brief), delay = delays(episode->fault);
+    struct intent aimed = {.bits = bits_draw(episode), .node = episode->target};
 
     aimed.outage_ns = length_draw(episode, brief);
-    if (blow->victim == HITS_LEADER)
-        aimed.node = leader != episode->focus && leader != 0 ? leader : episode->peer;
-    else if (blow->victim == HITS_CUED && (cue->node != 0 || blow->timing != AT_OPENING))
-        aimed.node = cue->node;
-    if (episode->blow == BLOW_OVERLAP && eighths(episode, 5)) { /* It outlasts the outage. */
+    if (row->victim == HITS_LEADER)
+        aimed.node = leader != episode->target && leader != 0 ? leader : episode->peer;
+    else if (row->victim == HITS_TRIGGERING && (intent->node != 0 || row->timing != AT_OPENING))
+        aimed.node = intent->node;
+    if (episode->fault == FAULT_OVERLAP && eighths(episode, 5)) { /* It outlasts the outage. */
         aimed.outage_ns +=
             episode->returns_ns - octo_min_u64(episode->returns_ns, view->world->now);
     } else if (delay) { /* The sender has to give up, and try again. */
-        aimed.peer = cue->peer;
+        aimed.peer = intent->peer;
         aimed.outage_ns += episode->failover_ns;
     } else if (!brief && aimed.node != leader && eighths(episode, 6)) { /* It needs no failover. */
         aimed.outage_ns /= 2;
     }
     if (delay ? aimed.peer != 0
-              : aimed.node != 0 && (blow->use == FOR_CUT_OFF || blow->use == FOR_ABSENCE) &&
+              : aimed.node != 0 && (row->use == FOR_CUT_OFF || row->use == FOR_ABSENCE) &&
                     eighths(episode, 1))
         holds_propose(episode, view, &aimed, out);
-    if (aimed.node != 0 && out->count == 0 && blow->use != USES)
-        aims_at(policies, view, blow->use, &aimed, out);
-    if (out->count == 0 && blow->timing == AT_OPENING)
+    if (aimed.node != 0 && out->count == 0 && row->use != USES)
+        aims_at(policies, view, row->use, &aimed, out);
+    if (out->count == 0 && row->timing == AT_OPENING)
         aims_at(policies, view, FOR_ABSENCE, &aimed, out);
     /* When the leader goes, a third node may also forget what the returning one has missed. */
-    if (episode->blow == BLOW_RELAY && out->count == 1 && eighths(episode, 5))
+    if (episode->fault == FAULT_RELAY && out->count == 1 && eighths(episode, 5))
         third_propose(policies, view, FOR_CRASH, length_draw(episode, true), out);
     if (out->count > 0)
         outage_note(policies, view, &aimed, out);
@@ -517,44 +541,35 @@ static enum blow_name blow_strike(struct policies *policies, const struct run_vi
                           family_of(out->faults[0].kind) != TARGET_CRASH &&
                           episode->clients >= 2 * host_count(view->serving);
     for (uint64_t left = diverges ? 1 + episode_draw(episode, 2) : 0; left > 0; left--)
-        episode_want(episode, (struct episode_op){leader, true, true, KEY_FRESH});
+        episode_write(episode, leader);
     if (episode->stepped == 0 && eighths(episode, 1))
-        step_draw(episode);
+        clock_step_draw(episode);
 
-    const enum blow_name sequel = sequel_draw(episode, aimed.node == leader);
+    const enum fault_name next = next_draw(episode, aimed.node == leader);
     const bool lags = view->world->now + episode->failover_ns / 2 < episode->returns_ns;
     const bool snapshots =
-        delay || delays(sequel) || (sequel == BLOW_CATCH_UP && aimed.node != leader);
+        delay || delays(next) || (next == FAULT_CATCH_UP && aimed.node != leader);
     episode->backlog = lags && eighths(episode, snapshots ? 7 : 1) ? backlog_draw(episode) : 0;
     episode->is_sparse = episode->backlog == 0 && eighths(episode, 6);
-    return sequel;
+    return next;
 }
 
 static void chain_advance(struct policies *policies, const struct run_view *view,
-                          const struct intent *cue, struct proposals *out)
+                          const struct intent *intent, struct proposals *out)
 {
     struct episode *const episode = &policies->episode;
-    enum blow_name next = NO_BLOW;
+    enum fault_name next = NO_FAULT;
 
-    if (episode->blow == BLOW_ACTION)
-        action_propose(episode, view, 1u << episode->focus, out);
-    else if (episode->blow == BLOW_PROMOTE || episode->blow == BLOW_SIDELINE)
+    if (episode->fault == FAULT_ACTION)
+        action_propose(episode, view, 1u << episode->target, out);
+    else if (episode->fault == FAULT_PROMOTE || episode->fault == FAULT_SIDELINE)
         next = promotion_advance(policies, view, out);
     else
-        next = blow_strike(policies, view, cue, out);
-    if (next != NO_BLOW)
-        blow_arm(policies, view->world, next);
+        next = fault_propose(policies, view, intent, out);
+    if (next != NO_FAULT)
+        fault_arm(policies, view->world, next);
     else
         episode_stage_begin(policies, view->world, EPISODE_SETTLES, episode->returns_ns);
-}
-
-/* ---- Waking ---------------------------------------------------------------------------------- */
-
-void episodes_tick(struct policies *policies, const struct octo_world *world)
-{
-    if (policies->strategy.outages == OUTAGES_EPISODES &&
-        policies->intents[SLOT_EPISODE].at_ns == 0 && (!plan_calm(world) || plan_branched(world)))
-        episode_stage_begin(policies, world, EPISODE_SETTLES, 0);
 }
 
 void episode_wake(struct policies *policies, const struct run_view *view,

@@ -1,13 +1,6 @@
-/* Episodes (docs/programs/search.md). Private to sim/programs/.
+/* The state of episodes, whose idea is at the top of episodes.c. Private to sim/programs/.
  *
- * Many bugs of a replicated system need three or four things on one node at once. An episode gives
- * one node, its focus, a chain of faults. Each of them waits for a cue, and lasts for about as long
- * as a failover takes in this run. Meanwhile idle clients read the focus, and write to its peers.
- * Many chains end by making the focus the leader, because only then does its state show.
- *
- *     SETTLES --> (RESTS --> CHECKS) --> OPENS --> LISTENS <--> STRIKES --> SETTLES
- *
- * These are policies (policies.h). Their faults and operations become ordinary lines of a plan. */
+ *     SETTLES --> (RESTS --> CHECKS) --> OPENS --> LISTENS <--> INJECTS --> SETTLES */
 #ifndef OCTO_SIM_PROGRAMS_FAULTS_EPISODES_H
 #define OCTO_SIM_PROGRAMS_FAULTS_EPISODES_H
 
@@ -25,20 +18,20 @@ enum episode_stage {
     EPISODE_RESTS,       /* The load has stopped for `check-episodes`. */
     EPISODE_CHECKS,
     EPISODE_OPENS,   /* The clients connect. Then comes an action, and the first writes. */
-    EPISODE_LISTENS, /* The next fault waits for its cue, until the time of SLOT_EPISODE. */
-    EPISODE_STRIKES, /* The cue has come. */
+    EPISODE_LISTENS, /* The next fault waits for its trigger, until the time of SLOT_EPISODE. */
+    EPISODE_INJECTS, /* The trigger has come. */
 };
 
-enum cue {
-    CUE_NONE = 0,
-    CUE_MESSAGE, /* between two nodes */
-    CUE_MOMENT,  /* see moments.c */
-    CUE_SYNC,
-    CUE_WRITE, /* A client's write is acknowledged. */
-    CUE_ELECTION,
+enum episode_trigger {
+    TRIGGER_NONE = 0,
+    TRIGGER_MESSAGE, /* between two nodes */
+    TRIGGER_MOMENT,  /* see moments.c */
+    TRIGGER_SYNC,
+    TRIGGER_WRITE, /* A client's write is acknowledged. */
+    TRIGGER_ELECTION,
 };
 
-enum episode_key { KEY_FRESH, KEY_WRITTEN, KEY_EARLIER, KEY_ANY };
+enum episode_key { KEY_FRESH = 0, KEY_WRITTEN, KEY_EARLIER, KEY_ANY };
 
 struct episode_op {
     octo_node_id node;
@@ -62,27 +55,27 @@ struct episode {
 
     enum episode_stage stage;
     octo_time_ns since; /* of the stage */
-    uint32_t opening;   /* a row of episodes.c */
+    uint32_t opening;   /* a row of OPENINGS */
     bool has_acted;     /* It has begun with an action, which may have moved the leader. */
-    octo_node_id focus, peer;
+    octo_node_id target, peer;
     octo_node_id harmed;          /* The latest crash hit this node. */
     octo_node_id leader, deposed; /* by the latest election */
     octo_node_id stepped;         /* The next tick steps the clock of this node, unless it is 0, */
     int64_t step_ns;              /* by so much. */
 
-    /* This is the next fault of the chain. */
-    uint32_t blow, blow_count;
-    uint32_t cues_left;
-    uint32_t cue_nodes;
-    bool cue_precedes; /* A sync counts as it begins. */
-    bool awaits_peer;  /* No cue counts until the focus has heard from a peer. */
+    /* The next fault of the chain. */
+    uint32_t fault, fault_count; /* its row of FAULTS, and the number of those before it */
+    uint32_t triggers_left;
+    uint32_t trigger_nodes;
+    bool trigger_precedes; /* A sync counts as it begins. */
+    bool awaits_peer;      /* No trigger counts until the target has heard from a peer. */
     octo_time_ns listens_ns;
-    octo_node_id cued_node; /* The latest cue came from this node, */
-    octo_time_ns cued_ns;   /* at this time. */
+    octo_node_id triggered_node; /* The latest trigger came from this node, */
+    octo_time_ns triggered_ns;   /* at this time. */
 
-    /* This is the latest fault that has taken the focus away. */
+    /* The latest fault that has taken the target away. */
     struct fault outage;
-    octo_time_ns struck_ns, returns_ns;
+    octo_time_ns injected_ns, returns_ns;
     bool return_is_due;   /* The clients have yet to meet its end. */
     bool is_sparse;       /* The ordinary load stops meanwhile, so that logs are not compacted. */
     bool awaits_failover; /* It has taken a leader away, and nobody has taken over. */
@@ -107,36 +100,38 @@ struct episode_answer {
 
 /* ---- episodes.c ------------------------------------------------------------------------------ */
 
-/* episodes_tick is called every 100 ms while faults may occur, and episode_wake for SLOT_EPISODE.
- */
-void episodes_tick(struct policies *policies, const struct octo_world *world);
+/* episode_wake is called for SLOT_EPISODE. */
 void episode_wake(struct policies *policies, const struct run_view *view,
                   const struct intent *intent, struct proposals *out);
-/* episode_awaits says whether a kind of event may be the next cue. The event of a CUE_MESSAGE has
- * only its receiver, and the sender as `peer`. */
+/* episode_awaits says whether a kind of event may be the next trigger. The event of a
+ * TRIGGER_MESSAGE has only its receiver, and the sender as `peer`. */
 bool episode_awaits(const struct policies *policies, enum event_kind kind);
-void episode_cue(struct policies *policies, const struct octo_world *world, enum cue cue,
-                 const struct node_event *event);
+void episode_notice(struct policies *policies, const struct octo_world *world,
+                    enum episode_trigger trigger, const struct node_event *event);
 /* episode_torn follows a power loss that has damaged a write. It returns false unless the episode
  * will crash that node again, once it has written a little more. */
 bool episode_torn(struct policies *policies, const struct octo_world *world,
                   const struct fault *fault);
-/* episode_draw returns a number below `bound`. episode_guess returns the first `failover_ns`. */
+/* episode_draw returns a number below `bound`. */
 uint64_t episode_draw(struct episode *episode, uint64_t bound);
-octo_time_ns episode_guess(const struct policies *policies, const struct octo_world *world);
-
-void episode_stage_begin(struct policies *policies, const struct octo_world *world,
-                         enum episode_stage stage, octo_time_ns wakes_ns);
 
 /* ---- episode_rest.c -------------------------------------------------------------------------- */
 
+/* episodes_tick is called every 100 ms while faults may occur. episode_guess returns the first
+ * `failover_ns`. */
+void episodes_tick(struct policies *policies, const struct octo_world *world);
+octo_time_ns episode_guess(const struct policies *policies, const struct octo_world *world);
+void episode_stage_begin(struct policies *policies, const struct octo_world *world,
+                         enum episode_stage stage, octo_time_ns wakes_ns);
 /* episode_rest_pass returns whether the next episode may begin, and may propose `check`. */
 bool episode_rest_pass(struct policies *policies, const struct run_view *view,
                        struct proposals *out);
 
 /* ---- episode_load.c -------------------------------------------------------------------------- */
 
+/* These ask an idle client for an operation, or for an urgent write of a fresh key. */
 void episode_want(struct episode *episode, struct episode_op op);
+void episode_write(struct episode *episode, octo_node_id id);
 /* episode_load_wake is called for SLOT_LOAD, and may prolong the outage. The other three follow an
  * applied fault, an event and an answer. */
 void episode_load_wake(struct policies *policies, const struct run_view *view,

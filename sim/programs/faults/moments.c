@@ -144,7 +144,7 @@ static void moment_reached(struct policies *policies, const struct octo_world *w
 
     if (count->in_run <= RARE_LINES) {
         ties_reach(policies, world, event->node, TIE_MIDDLE);
-        episode_cue(policies, world, CUE_MOMENT, event);
+        episode_notice(policies, world, TRIGGER_MOMENT, event);
     }
     if (ppm == 0 || !policies_decide(policies, key, &bits) || !octo_strikes(bits, ppm))
         return;

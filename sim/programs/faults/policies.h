@@ -85,7 +85,7 @@ struct intent {
     octo_time_ns at_ns; /* 0: there is none. It is set to a time after now. */
     uint64_t bits;
     enum octo_fault kind;         /* of a window */
-    octo_node_id node, peer;      /* of a moment, a tie or a cue, */
+    octo_node_id node, peer;      /* of a moment, a tie or a trigger, */
     char aim[TRIGGER_TEXT_BYTES]; /* and its event */
 
     bool crashes;           /* A tied fault has to be a crash. */

@@ -215,7 +215,8 @@ void search_sent(struct octo_world *world, octo_node_id id, uint32_t receiver)
     aims_sent(policies, id);
     if (policies->episode.count == 0 || receiver > LINUX_CLIENT)
         return;
-    episode_cue(policies, world, CUE_MESSAGE, &(struct node_event){.node = receiver, .peer = id});
+    episode_notice(policies, world, TRIGGER_MESSAGE,
+                   &(struct node_event){.node = receiver, .peer = id});
     wake_queue(world);
 }
 
