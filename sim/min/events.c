@@ -107,18 +107,13 @@ bool min_events_record(struct min_search *search, const struct octo_plan *from,
                                       .lost = loss_take,
                                       .may_fail = site_take,
                                       .fails = failure_take};
-    const struct run_request request = {
-        .machine = search->machine, .plan = from, .recording = plan, .survey = &survey};
-    struct run_result result;
 
     min_events_free(search->events);
     search->events->cited.keys = search->cited.keys;
     search->events->times = times;
     if (times != NULL)
         min_times_begin(times, from);
-    const bool ran = min_replay_make(request, &result);
-    if (ran)
-        min_replay_take(&result, replay);
+    const bool ran = min_record(from, search->machine, &survey, plan, replay);
     search->cited = search->events->cited;
     return ran;
 }

@@ -182,7 +182,7 @@ static bool commands_record(const struct fewer *fewer, struct octo_plan *now)
     struct min_replay replay;
 
     *now = (struct octo_plan){.form = OCTO_PLAN_READABLE};
-    if (!min_record(&fewer->search->best, fewer->search->machine, now, &replay))
+    if (!min_record(&fewer->search->best, fewer->search->machine, NULL, now, &replay))
         return false;
     min_plan_arrange(now);
     return true;
@@ -207,7 +207,7 @@ static void draws_add(struct fewer *fewer, uint32_t run)
         lines[i] = (struct octo_plan_line){
             .key = {.purpose = OCTO_PLAN_OP, .actor = (uint8_t)(OCTO_ACTOR_CLIENT + i % 3)},
             .bits = octo_mix(OCTO_SPLITMIX_STEP * (1 + run * DRAW_RUN_OPS + i))};
-    if (min_record(&plan, fewer->search->machine, &recorded, &replay)) {
+    if (min_record(&plan, fewer->search->machine, NULL, &recorded, &replay)) {
         min_plan_arrange(&recorded);
         while (begun < DRAW_RUN_OPS && plan_line_has_command(operation_at(&recorded, begun)))
             begun++;

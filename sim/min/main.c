@@ -150,7 +150,7 @@ static int take_run(const struct arguments *arguments, struct min_search *search
         min_test_choose(&given, search->machine, arguments->known_entries);
     best->form = programs ? OCTO_PLAN_READABLE : OCTO_PLAN_BITS;
     const bool ran = programs ? min_events_record(search, &given, NULL, best, before)
-                              : min_record(&given, search->machine, best, before);
+                              : min_record(&given, search->machine, NULL, best, before);
     memcpy(best->scenario, given.scenario, sizeof given.scenario);
     memcpy(best->bug, given.bug, sizeof given.bug);
     if (given.base == OCTO_BASE_CALM)

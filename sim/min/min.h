@@ -128,9 +128,9 @@ extern volatile sig_atomic_t min_stop; /* set by a signal, or when a limit is re
 extern const char *min_simulator;
 
 /* min_record replays `from` in this process and records it, on the calm base, into *plan. It
- * returns false if memory is exhausted. */
+ * returns false if memory is exhausted. `survey` may be NULL. */
 bool min_record(const struct octo_plan *from, const struct octo_machine *machine,
-                struct octo_plan *plan, struct min_replay *replay);
+                const struct run_survey *survey, struct octo_plan *plan, struct min_replay *replay);
 
 /* min_normalize replays the plan in this process. It keeps only the lines that the run used and
  * that differ from the calm base, each with the time at which it took effect. *replay receives the
@@ -294,7 +294,6 @@ void min_programs(struct min_search *search);
 /* A plan of programs is short if it has at most so many lines and operations. */
 #define MIN_SHORT_LINES      3u
 #define MIN_SHORT_OPERATIONS 10u
-bool min_is_short(const struct min_search *search);
 
 /* min_effort_bound lets the next steps cost as much as so many of the given run. */
 void min_effort_bound(struct min_search *search, uint32_t runs);

@@ -15,7 +15,7 @@ bool min_operations_timed(const struct min_search *search, struct octo_plan *scr
     struct min_replay replay;
 
     *script = (struct octo_plan){.form = OCTO_PLAN_OPERATIONS};
-    if (!min_record(&search->best, search->machine, script, &replay) ||
+    if (!min_record(&search->best, search->machine, NULL, script, &replay) ||
         plan_operations(script) == 0) {
         octo_plan_free(script);
         return false;

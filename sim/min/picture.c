@@ -1,8 +1,6 @@
 /* Writes the minimized plan's run as a page that initially shows the whole run. */
 #include "sim/min/min.h"
 
-#include "sim/view/view.h"
-
 #include <errno.h>
 
 bool min_picture(const struct min_search *search, struct view *view, struct min_output *page)

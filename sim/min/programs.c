@@ -263,7 +263,7 @@ static bool with_clients(const struct change *change, struct octo_plan *plan)
 
 /* ---- The order of the steps ------------------------------------------------------------------ */
 
-bool min_is_short(const struct min_search *search)
+static bool is_short(const struct min_search *search)
 {
     return min_lines(&search->best) <= MIN_SHORT_LINES &&
            plan_operations(&search->best) <= MIN_SHORT_OPERATIONS;
@@ -295,7 +295,7 @@ static void faults_cut(struct min_search *search)
  * while the plan is long, or if the failure is a race anyway. */
 static bool needs_orders(const struct min_search *search)
 {
-    return min_lines(&search->best) == 0 || !min_is_short(search) ||
+    return min_lines(&search->best) == 0 || !is_short(search) ||
            min_purpose_count(&search->best, OCTO_DECIDE_PREEMPTION) > 0;
 }
 
@@ -334,7 +334,7 @@ void min_programs(struct min_search *search)
     min_tail_cut(search);
     min_victim_guess(search);
     permanent_sooner(search);
-    if (!min_is_short(search))
+    if (!is_short(search))
         time_shorten(search, 3);
     min_loosen(search);
     min_preemptions_drop(search);
@@ -345,7 +345,7 @@ void min_programs(struct min_search *search)
     min_lines_float(search);
     min_effort_bound(search, min_faults(best) > 0 ? OPERATIONS_RUNS : ALONE_RUNS);
     min_cuts(search, true);
-    if (min_faults(best) > 0 || min_is_short(search))
+    if (min_faults(best) > 0 || is_short(search))
         min_effort_bound(search, min_faults(best) > 0 ? SMALL_RUNS : 2 * SMALL_RUNS);
     if (min_faults(best) == 0 || plan_operations(best) <= MIN_MANY_OPERATIONS) {
         small_changes(search);

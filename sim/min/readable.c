@@ -13,7 +13,7 @@ bool min_make_readable(struct min_search *search)
     struct octo_plan plan = {.form = OCTO_PLAN_READABLE};
     struct min_replay replay;
     struct octo_sim_result result;
-    bool alike = min_record(&search->best, search->machine, &plan, &replay);
+    bool alike = min_record(&search->best, search->machine, NULL, &plan, &replay);
 
     min_plan_header(&plan, &search->best);
     alike = alike && min_run(&plan, search->machine, min_bound(search).events, NULL, &result);

@@ -139,9 +139,10 @@ bool min_survey(const struct min_search *search, struct run_survey survey)
 }
 
 bool min_record(const struct octo_plan *from, const struct octo_machine *machine,
-                struct octo_plan *plan, struct min_replay *replay)
+                const struct run_survey *survey, struct octo_plan *plan, struct min_replay *replay)
 {
-    const struct run_request request = {.machine = machine, .plan = from, .recording = plan};
+    const struct run_request request = {
+        .machine = machine, .plan = from, .recording = plan, .survey = survey};
     struct run_result result;
 
     if (!min_replay_make(request, &result))

@@ -130,7 +130,7 @@ bool min_reseed(struct min_search *search)
     min_settings_of(search, &reseed.settings);
     min_pool_require(search->pool, search->symptom, 0);
     search->moved = run_find(&reseed) &&
-                    min_record(&reseed.found, search->machine, &recorded, &replay) &&
+                    min_record(&reseed.found, search->machine, NULL, &recorded, &replay) &&
                     min_normalize(&recorded, search->machine, UINT64_MAX, &replay) &&
                     min_alike(search, &replay);
     if (search->moved) {

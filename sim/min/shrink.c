@@ -3,8 +3,6 @@
  * sizes and a greedy choice from each list. */
 #include "sim/min/min.h"
 
-#include <stdlib.h>
-
 #define ROUNDS_MAX       6u
 #define SMALLER_TRIES    32u
 #define OTHER_BITS_TRIES 24u
@@ -78,17 +76,10 @@ static bool delete_chunks(struct min_search *search, uint32_t size)
     return any;
 }
 
-static void delete_kinds(struct min_search *search)
-{
-    struct list list = {.search = search};
-
-    while (!min_stop && try_list(search, without_purpose, &list))
-        min_progress(search, "deleting kinds");
-}
-
 static void delete_lines(struct min_search *search)
 {
-    delete_kinds(search);
+    while (!min_stop && try_list(search, without_purpose, &(struct list){.search = search}))
+        min_progress(search, "deleting kinds");
     uint32_t size = min_lines(&search->best) / 2;
     while (size > 0 && !min_stop) {
         const bool any = delete_chunks(search, size);

@@ -6,8 +6,6 @@
 #include "sim/scenario/programs.h"
 #include "sim/workload/generated/op_lines.h"
 
-#include <stdlib.h>
-
 #define MERGE_MOST  8u
 #define MERGE_ABOVE 3u
 #define MARGIN_NS   (500 * OCTO_MS)
