@@ -1,7 +1,7 @@
 /* Makes a scenario from its entries, and checks what no single entry shows. */
 #include "sim/scenario/apply.h"
 #include "sim/scenario/programs.h"
-#include "sim/scenario/values.h"
+#include "sim/scenario/keys.h"
 #include "sim/scenario/accepted.h"
 
 #include <string.h>
@@ -16,6 +16,13 @@ const struct entry *entry_find(const struct entries *entries, const char *sectio
             return entry;
     }
     return NULL;
+}
+
+uint32_t entry_line(const struct entries *entries, const char *key)
+{
+    const struct entry *const entry = entry_find(entries, "programs", key);
+
+    return entry != NULL ? entry->line : 0;
 }
 
 /* Checks the rules that involve several entries. */
@@ -78,36 +85,35 @@ bool entries_apply(const struct entries *entries, struct scenario_origin *origin
     struct apply apply = {.entries = entries, .scenario = scenario};
     char why[OCTO_SCENARIO_ERROR_BYTES];
 
-    *scenario = (struct octo_scenario){
-        .options = octo_sim_options_default(),
-        .seeds = OCTO_SCENARIO_SEEDS_DEFAULT,
-        .undecided_max_ppm = OCTO_SCENARIO_UNDECIDED_PPM,
-        .digest = entries_digest(entries),
-    };
+    *scenario = (struct octo_scenario){.options = octo_sim_options_default(),
+                                       .digest = entries_digest(entries)};
+    keys_default(&apply, "");
+    keys_default(&apply, "ceilings");
     scenario->options.tuning.engine_values[SCENARIO_NUMBER] =
         own != NULL ? scenario_table_size() : 0;
-    for (const struct entry *entry = entries->items; entry < entries->items + entries->count;
-         entry++) {
-        if (entry->section[0] == '\0' && strcmp(entry->key, "host") == 0 &&
-            strcasecmp(entry->value, "programs") == 0 &&
-            !programs_begin(entries, origin, own, scenario))
-            return false;
-    }
-    if (!test_keys_fit(entries) || !roles_read(entries, scenario) ||
-        !actions_name(entries, scenario) || !edition_apply(entries, scenario))
+    if (apply_at(&apply, "", "host") && strcasecmp(apply.entry->value, "programs") == 0 &&
+        !programs_begin(entries, origin, own, scenario))
+        return false;
+    const struct programs *const programs = apply.programs = programs_draft(&scenario->options);
+    if (programs != NULL)
+        keys_default(&apply, "programs");
+    if (!keys_fit_early(entries) || !roles_read(apply) || !actions_name(apply) ||
+        !edition_apply(apply))
         return false;
     for (uint32_t i = 0; i < entries->count; i++) {
         apply.entry = &entries->items[i];
         if (!scenario_key_apply(&apply))
             return false;
     }
-    if (!partitions_imply(entries, scenario) || !roles_fit(entries, scenario) ||
-        !actions_read(entries, scenario) || !targets_read(entries, scenario) ||
-        !requests_fit(entries, scenario))
+    if (!partitions_imply(apply) ||
+        (programs != NULL && (!roles_fit(entries, scenario) || !actions_read(apply))) ||
+        !targets_read(apply) || (programs != NULL && !requests_fit(entries, scenario)) ||
+        !apply_steps(entries, scenario) || !whole_ok(entries, scenario))
         return false;
-    if (!apply_steps(entries, scenario) || !whole_ok(entries, scenario) ||
-        !workload_keys_fit(entries, scenario) || !damage_keys_fit(entries, scenario) ||
-        !demand_keys_fit(entries, scenario))
+    if (programs != NULL &&
+        (!workload_keys_fit(entries, scenario) || !damage_keys_fit(entries, scenario) ||
+         (programs->checks_episodes && !check_action_add(entries, &scenario->options)) ||
+         !keys_fit_needs(entries, programs)))
         return false;
     return octo_sim_host_narrow(&scenario->options, why) || entries_refuse(entries, 0, "%s", why);
 }

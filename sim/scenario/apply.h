@@ -14,16 +14,8 @@ bool entries_apply(const struct entries *entries, struct scenario_origin *origin
 /* entry_find returns the entry with this key, which is not in a group, or NULL. */
 const struct entry *entry_find(const struct entries *entries, const char *section, const char *key);
 
-/* keys.c. scenario_key_apply applies one entry, unless it is a step. */
-struct apply;
-bool scenario_key_apply(const struct apply *apply) OCTO_MUST_USE;
-
-/* require.c. require_read sets how often something must occur, in one run or over many. `what` is
- * numbered as in struct octo_scenario_sum. require_name returns its name, or NULL after the
- * last. */
-const char *require_name(uint32_t what);
-bool require_read(const struct entries *entries, const struct entry *entry, uint32_t what,
-                  struct octo_scenario *scenario) OCTO_MUST_USE;
+/* entry_line returns the line of a key of the section `programs`, or 0 if it is not stated. */
+uint32_t entry_line(const struct entries *entries, const char *key);
 
 /* sentence.c. steps_read appends the steps of one entry of `steps`. The number of nodes must be
  * known. is_step_word says whether steps give a word a meaning of their own. */

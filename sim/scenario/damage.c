@@ -1,9 +1,7 @@
 /* This reads the keys that aim the rot of programs' files, and checks them with the steps `corrupt`
  * and `truncate`. */
 #include "sim/plan/file_words.h"
-#include "sim/scenario/values.h"
-
-#define SEPARATORS ", \t\n"
+#include "sim/scenario/keys.h"
 
 const char *damage_pattern_flaw(const char *pattern, size_t size)
 {
@@ -15,29 +13,32 @@ const char *damage_pattern_flaw(const char *pattern, size_t size)
     return NULL;
 }
 
-static bool files_read(const struct apply *apply, const char *text)
+bool rot_files_key_read(const struct apply *apply)
 {
-    if (text[strspn(text, SEPARATORS)] == '\0')
+    const char *text = entry_text(apply->entry);
+
+    if (text[strspn(text, ", \t\n")] == '\0')
         return value_refuse(apply, "patterns of file names, such as '*.log'");
-    for (size_t size; *(text += strspn(text, SEPARATORS)) != '\0'; text += size) {
-        const char *const flaw = damage_pattern_flaw(text, size = strcspn(text, SEPARATORS));
+    for (size_t size = 0; value_part_next(&text, &size);) {
+        const char *const flaw = damage_pattern_flaw(text, size);
         if (flaw != NULL)
-            return entries_refuse(apply->entries, apply->entry->line, "%s", flaw);
+            return ENTRY_REFUSE(apply, "%s", flaw);
     }
     return true;
 }
 
-static bool kinds_read(const struct apply *apply, const char *text, uint32_t *kinds)
+bool rot_kinds_key_read(const struct apply *apply)
 {
     static const char *const words[] = {[ROT_FLIP] = "flip",
                                         [ROT_GARBAGE] = "garbage",
                                         [ROT_ZERO] = "zero",
                                         [ROT_OLD] = "",
                                         [ROT_TRUNCATE] = "truncate"};
+    uint32_t *const kinds = &apply->programs->rot_kinds;
+    const char *text = entry_text(apply->entry);
     bool known = true;
 
-    for (size_t size; known && *(text += strspn(text, SEPARATORS)) != '\0'; text += size) {
-        size = strcspn(text, SEPARATORS);
+    for (size_t size = 0; known && value_part_next(&text, &size);) {
         uint32_t how = 0;
         while (how <= ROT_TRUNCATE &&
                (strlen(words[how]) != size || strncmp(words[how], text, size) != 0))
@@ -47,15 +48,6 @@ static bool kinds_read(const struct apply *apply, const char *text, uint32_t *ki
     }
     return (known && *kinds != 0) ||
            value_refuse(apply, "some of flip, garbage, zero and truncate");
-}
-
-bool damage_key_read(const struct apply *apply, enum programs_text key)
-{
-    struct programs *const programs = programs_draft(&apply->scenario->options);
-
-    if (key == PROGRAMS_ROT_KINDS)
-        return kinds_read(apply, entry_text(apply->entry), &programs->rot_kinds);
-    return key != PROGRAMS_ROT_FILES || files_read(apply, entry_text(apply->entry));
 }
 
 bool programs_steps_have(const struct octo_sim_options *options, enum octo_sim_action action)
@@ -94,7 +86,7 @@ bool damage_keys_fit(const struct entries *entries, const struct octo_scenario *
 {
     const struct octo_sim_options *const options = &scenario->options;
 
-    if (programs_of(options) == NULL || programs_survive(options, OCTO_FAULT_DISK_ROT))
+    if (programs_survive(options, OCTO_FAULT_DISK_ROT))
         return true;
     for (const struct entry *entry = entries->items; entry < entries->items + entries->count;
          entry++) {

@@ -1,46 +1,28 @@
-/* An edition is a table of defaults for ordinary keys of programs (docs/scenarios.md). No other
- * code asks for it, so a scenario without an edition can have each of them by its key. */
-#include "sim/scenario/apply.h"
-#include "sim/scenario/programs.h"
-#include "sim/scenario/values.h"
+/* An edition gives ordinary keys of programs the defaults that their rows name (docs/scenarios.md).
+ * No other code asks for it, so a scenario without an edition can have each of them by its key. */
+#include "sim/scenario/keys.h"
 
 #include <stdio.h>
-#include <string.h>
 
-#define EDITION_NEWEST 2u
-
-static const struct {
-    const char *key, *value;
-} DEFAULTS_OF_2[] = {
-    {"power-losses", "on"},
-    {"disk-errors", "on"},
-    {"hangs", "fail"},
-    {"health-recovery", "on"},
-    {"long-outage", "on"},
-    {"conditions", "varied"},
-    {"survives", "connection-lost, connection-cut, link-slow"}, /* A stated list adds to it. */
-};
-
-bool edition_apply(const struct entries *entries, struct octo_scenario *scenario)
+bool edition_apply(struct apply apply)
 {
-    const struct entry *const stated = entry_find(entries, "", "edition");
-    struct programs *const programs = programs_draft(&scenario->options);
-    struct apply apply = {entries, stated, scenario};
     uint64_t edition = 1;
 
-    if (stated == NULL)
+    if (!apply_at(&apply, "", "edition"))
         return true;
-    if (!value_number(&apply, UNIT_COUNT, 1, EDITION_NEWEST, &edition))
+    struct entry entry = {.section = "programs", .line = apply.entry->line};
+    apply.key = key_row_find("", "edition");
+    if (!key_value_parse(&apply, &edition))
         return false;
-    if (programs == NULL || entry_find(entries, "programs", "test") != NULL)
-        return true;
-    programs->states_edition = true;
-    for (size_t i = 0; edition == 2 && i < sizeof DEFAULTS_OF_2 / sizeof DEFAULTS_OF_2[0]; i++) {
-        struct entry entry = {.section = "programs", .line = stated->line};
-        (void)snprintf(entry.key, sizeof entry.key, "%s", DEFAULTS_OF_2[i].key);
-        (void)snprintf(entry.value, sizeof entry.value, "%s", DEFAULTS_OF_2[i].value);
-        apply.entry = &entry;
-        if (!scenario_key_apply(&apply))
+    apply.entry = &entry;
+    for (const struct key *key = scenario_keys; apply.programs != NULL && key->name != NULL;
+         key++) {
+        if (key->edition_2 == NULL || !key_may_fit(apply.entries, key))
+            continue;
+        (void)snprintf(entry.key, sizeof entry.key, "%s", key->name);
+        (void)snprintf(entry.value, sizeof entry.value, "%s", key->edition_2);
+        apply.programs->states_edition = true;
+        if (edition >= 2 && !key_row_apply(&apply, key))
             return false;
     }
     return true;

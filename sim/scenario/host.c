@@ -1,6 +1,6 @@
 /* The names of the hosts, and the settings that only one of them supports. */
 #include "sim/scenario/user_code.h"
-#include "sim/scenario/programs.h"
+#include "sim/scenario/keys.h"
 
 #include <stdio.h>
 #include <strings.h>
@@ -10,12 +10,6 @@ static const char *const host_names[] = {
     [OCTO_SIM_HOST_SERVER] = "server",
     [OCTO_SIM_HOST_DRAWN] = "any",
     [OCTO_SIM_HOST_PROGRAMS] = "programs",
-};
-
-static const char *const tune_keys[OCTO_TUNE_COUNT] = {
-#define TUNE_KEY(name, section, key, unit, least, most) [OCTO_TUNE_##name] = (key),
-    OCTO_TUNES(TUNE_KEY)
-#undef TUNE_KEY
 };
 
 /* These drive the kernel directly, or set a switch that a server fixes. */
@@ -69,11 +63,11 @@ static const char *setting_for(const struct octo_sim_options *options, enum octo
         return options->quic != OCTO_SIM_QUIC_OFF ? "transport: quic" : NULL;
     for (size_t i = 0; i < COUNT_OF(kernel_tunes); i++) {
         if ((tuning->set >> kernel_tunes[i] & 1) != 0)
-            return tune_keys[kernel_tunes[i]];
+            return tune_key_name(kernel_tunes[i]);
     }
     if ((tuning->set >> OCTO_TUNE_SECTOR_BYTES & 1) != 0 &&
         tuning->values[OCTO_TUNE_SECTOR_BYTES] != SERVER_SECTOR_BYTES)
-        return tune_keys[OCTO_TUNE_SECTOR_BYTES];
+        return tune_key_name(OCTO_TUNE_SECTOR_BYTES);
     if (tuning->pre_vote == OCTO_SIM_KIND_OFF)
         return "pre-vote: off";
     if (tuning->check_quorum == OCTO_SIM_KIND_OFF)

@@ -72,15 +72,16 @@ bool entries_imply(struct entries *entries)
 
 /* ---- Partitions ------------------------------------------------------------------------------ */
 
-bool partitions_imply(const struct entries *entries, struct octo_scenario *scenario)
+bool partitions_imply(struct apply apply)
 {
-    const struct apply apply = {entries, entry_find(entries, "faults", PARTITIONS_KEY), scenario};
-    struct octo_sim_options *const options = &scenario->options;
+    const struct entries *const entries = apply.entries;
+    struct octo_sim_options *const options = &apply.scenario->options;
     const uint32_t counts = options->tuning.node_counts;
     const uint32_t fewest = counts != 0 ? (uint32_t)__builtin_ctz(counts) : options->node_count;
     bool on = false, possible = false;
 
-    if (apply.entry == NULL || entry_find(entries, "actions", PARTITIONS_KEY) != NULL)
+    if (!apply_at(&apply, "faults", PARTITIONS_KEY) ||
+        entry_find(entries, "actions", PARTITIONS_KEY) != NULL)
         return true;
     if (!value_switch(&apply, &on))
         return false;
@@ -92,6 +93,5 @@ bool partitions_imply(const struct entries *entries, struct octo_scenario *scena
         if (entry_find(entries, "faults", octo_fault_text(kind)) == NULL)
             options->tuning.kinds[kind] = on ? OCTO_SIM_KIND_ON : OCTO_SIM_KIND_OFF;
     }
-    return possible || entries_refuse(entries, apply.entry->line,
-                                      "'" PARTITIONS_KEY ": on' needs two nodes, or clients");
+    return possible || ENTRY_REFUSE(&apply, "'" PARTITIONS_KEY ": on' needs two nodes, or clients");
 }

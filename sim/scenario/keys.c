@@ -1,76 +1,180 @@
-/* Finds the key that an entry of a scenario names, or suggests one. */
-#include "sim/scenario/apply.h"
-#include "sim/scenario/user_code.h"
-#include "sim/plan/vocabulary.h"
-#include "sim/scenario/programs.h"
-#include "sim/scenario/key_setters.h"
+/* Expands the table of keys, and reads an entry of a scenario as its row says. */
+#include "sim/scenario/keys.h"
 
-#include <stdio.h>
+#include <assert.h>
+#include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "sim/scenario/accepted.h"
+/* ---- The table ------------------------------------------------------------------------------- */
 
-static const struct {
-    const char *section, *key;
-    struct value_range range;
-} tune_keys[OCTO_TUNE_COUNT] = {
-#define TUNE_KEY(name, section, key, unit, least, most) \
-    [OCTO_TUNE_##name] = {(section), (key), {UNIT_##unit, (least), (most)}},
-    OCTO_TUNES(TUNE_KEY)
-#undef TUNE_KEY
+#define TARGETS "any, leader, follower, same or turn"
+
+/* Types */
+#define COMMAND            .type = KEY_COMMAND
+#define ON_OFF             .type = KEY_SWITCH
+#define COUNT(least, most) .type = KEY_NUMBER, .range = {UNIT_COUNT, (least), (most)}
+#define TIME(least, most)  .type = KEY_NUMBER, .range = {UNIT_NS, (least), (most)}
+#define PERCENT            .type = KEY_NUMBER, .range = {UNIT_PPM, 0, 1000000}, .form = "text"
+#define WORDS(list)        .type = KEY_WORD, .words = (list)
+#define SECTION            .type = KEY_SECTION
+#define GROUPS(json_type)  .type = KEY_GROUPS, .form = (json_type), .kinds = NO_EXISTING
+
+/* Where a value goes */
+/* clang-format off */
+#define MEMBER(owner, type, name) {owner, offsetof(struct type, name), sizeof ((struct type *)NULL)->name}
+/* clang-format on */
+#define SCENARIO(name)     .to = MEMBER(IN_SCENARIO, octo_scenario, name)
+#define OPTION(name)       SCENARIO(options.name)
+#define VALUE(name)        OPTION(tuning.engine_values[PROGRAMS_##name])
+#define PROGRAMS(name)     .to = MEMBER(IN_PROGRAMS, programs, name)
+#define ROLE(name)         .to = MEMBER(IN_GROUP, programs_role, name)
+#define ROLE_TEXT(name)    .kept = MEMBER(IN_GROUP, programs_role, texts[PROGRAMS_##name])
+#define SERVICE(name)      ROLE(service.name), .makes = MAKES_SERVICE
+#define CONTAINER(name)    ROLE(service.name), .makes = MAKES_CONTAINER
+#define OF_ACTION(name)    MEMBER(IN_GROUP, programs_action, name)
+#define SERVICE_TIME(name) SERVICE(name), TIME(OCTO_MS, 3600 * OCTO_SECOND), .form = "text"
+#define TARGET(name) \
+    .list = LIST_JOINED, .read = target_key_read, OPTION(tuning.name), WORDS(TARGETS)
+
+static_assert(OCTO_SIM_TARGET_TURN == 4 && OCTO_SIM_ROT_SNAPSHOT == 4 &&
+                  OCTO_SIM_FAULTS_DISK == 3 && OCTO_SIM_HOST_PROGRAMS == 3,
+              "the words of these keys are in the order of their enums");
+
+#define ROW(place, key, line, ...) {.section = (place), .name = (key), .help = (line), __VA_ARGS__},
+#define KEY                        ROW
+#define SWITCH(member, ...)        ROW("programs", __VA_ARGS__, PROGRAMS(member))
+#define TEXT(id, ...) \
+    ROW("programs", __VA_ARGS__, .kept = MEMBER(IN_PROGRAMS, programs, texts[PROGRAMS_##id]))
+#define TUNE(id, place, key, unit, least, most)                                        \
+    ROW(place, key, NULL, .type = KEY_NUMBER, .range = {UNIT_##unit, (least), (most)}, \
+        OPTION(tuning.values[OCTO_TUNE_##id]), .read = tune_key_read, .variant = OCTO_TUNE_##id)
+
+/* The tuned values come last. Their table is in sim/sim.h, because linked code can set them. */
+const struct key scenario_keys[] = {
+#include "sim/scenario/keys.def"
+    OCTO_TUNES(TUNE){.name = NULL},
 };
+#define KEY_COUNT (sizeof scenario_keys / sizeof scenario_keys[0] - 1)
 
-const char *const scenario_sections[] = {
-    "faults",  "schedule", "network",  "disk",     "clock",     "clients",    "workload",
-    "storage", "oracles",  "require",  "ceilings", "consensus", "slow-links", "lossy-links",
-    "steps",   "engine",   "programs", "vary",     "roles",     "actions",    NULL};
-
-const char *scenario_key(const char *section, const struct programs *programs, size_t number)
+const struct key *key_row_find(const char *section, const char *name)
 {
-    size_t left = number;
-
-    for (size_t i = 0; plain_keys[i].key != NULL; i++) {
-        if (strcmp(plain_keys[i].section, section) == 0 && left-- == 0)
-            return plain_keys[i].key;
+    for (const struct key *key = scenario_keys; key->name != NULL; key++) {
+        if (strcmp(key->name, name) == 0 && strcmp(key->section, section) == 0)
+            return key->is_translated ? NULL : key;
     }
-    for (size_t i = 0; i < OCTO_TUNE_COUNT; i++) {
-        if (strcmp(tune_keys[i].section, section) == 0 && left-- == 0)
-            return tune_keys[i].key;
-    }
-    for (uint32_t i = 0; strcmp(section, "engine") == 0 && i < SETTING_COUNT; i++) {
-        if (user_setting(i) != NULL && left-- == 0)
-            return user_setting(i);
-    }
-    if (strcmp(section, "programs") == 0)
-        return programs_key(left);
-    if (section[0] == '\0')
-        return scenario_sections[left];
-    if (strcmp(section, "oracles") == 0) /* skips OCTO_PROPERTY_NONE */
-        return left + 1 < OCTO_PROPERTY_COUNT ? octo_property_text((enum octo_property)(left + 1))
-                                              : NULL;
-    const bool require = strcmp(section, "require") == 0;
-    if (!require && strcmp(section, "faults") != 0)
-        return NULL;
-    if (require || left < OCTO_FAULT_COUNT)
-        return require_name((uint32_t)left);
-    left -= OCTO_FAULT_COUNT;
-    if (left-- == 0)
-        return PARTITIONS_KEY;
-    return left < PROGRAMS_FAULT_COUNT ? programs_fault_text((enum programs_fault)left)
-                                       : request_name(programs, left);
+    return NULL;
 }
 
-bool scenario_key_range(const char *section, const char *key, struct value_range *range)
+const char *key_name_at(const char *section, const struct programs *programs, size_t number,
+                        const struct key **key)
 {
-    for (size_t i = 0; i < OCTO_TUNE_COUNT; i++) {
-        if (strcmp(tune_keys[i].section, section) == 0 && strcmp(tune_keys[i].key, key) == 0) {
-            *range = tune_keys[i].range;
-            return true;
-        }
+    const struct key *const owner = key_row_find("", section);
+
+    for (*key = scenario_keys; (*key)->name != NULL; ++*key) {
+        if (strcmp((*key)->section, section) == 0 && number-- == 0)
+            return (*key)->name;
     }
-    return false;
+    *key = NULL;
+    return owner != NULL && owner->names != NULL ? owner->names(programs, number) : NULL;
 }
+
+const char *tune_key_name(enum octo_tune tune)
+{
+    return scenario_keys[KEY_COUNT - OCTO_TUNE_COUNT + tune].name;
+}
+
+/* ---- Values ---------------------------------------------------------------------------------- */
+
+static void *member_of(const struct apply *apply, struct key_member member)
+{
+    void *const owners[] = {[IN_SCENARIO] = apply->scenario,
+                            [IN_PROGRAMS] = apply->programs,
+                            [IN_GROUP] = apply->group};
+
+    return member.owner != IN_NOTHING ? (char *)owners[member.owner] + member.offset : NULL;
+}
+
+static void number_store(void *to, size_t size, uint64_t value)
+{
+    octo_assert(to != NULL);
+    octo_assert(size == sizeof(uint64_t) || size == sizeof(uint32_t) || size == sizeof(uint8_t));
+    if (size == sizeof(uint64_t))
+        *(uint64_t *)to = value;
+    else if (size == sizeof(uint32_t))
+        *(uint32_t *)to = (uint32_t)value;
+    else
+        *(uint8_t *)to = (uint8_t)value;
+}
+
+/* `test-limit` and `time` have the same member. The first has the earlier row, so it wins. */
+void keys_default(const struct apply *apply, const char *section)
+{
+    for (size_t i = KEY_COUNT; i-- > 0;) {
+        const struct key *const key = &scenario_keys[i];
+        if (key->usual != 0 && strcmp(key->section, section) == 0 &&
+            (key->kinds != FITS(EXISTING) || key_may_fit(apply->entries, key)))
+            number_store(member_of(apply, key->to), key->to.size, key->usual);
+    }
+}
+
+bool key_value_parse(const struct apply *apply, uint64_t *value)
+{
+    const struct key *const key = apply->key;
+    bool on = false;
+
+    if (key->type == KEY_NUMBER)
+        return value_number(apply, key->range, value);
+    if (key->type == KEY_WORD)
+        return word_list_find(key->words, apply->entry->value, value) ||
+               value_refuse(apply, key->words);
+    const bool valid = key->type != KEY_SWITCH || value_switch(apply, &on);
+    *value = on;
+    return valid;
+}
+
+bool key_value_read(const struct apply *apply)
+{
+    uint64_t value = 0;
+
+    if (!key_value_parse(apply, &value))
+        return false;
+    if (apply->to != NULL)
+        number_store(apply->to, apply->key->to.size, value);
+    return true;
+}
+
+static bool text_keep(const struct apply *apply, char **kept)
+{
+    if (entry_is_blank(apply->entry))
+        return value_refuse(apply, apply->key->type == KEY_COMMAND ? "a shell command" : "a text");
+    free(*kept); /* That was the default of an edition. */
+    if ((*kept = strdup(entry_text(apply->entry))) == NULL)
+        return entries_refuse(apply->entries, 0, "no memory for a scenario");
+    for (char *at = *kept; apply->key->type == KEY_WORD && *at != '\0'; at++)
+        *at = (char)tolower((unsigned char)*at);
+    return true;
+}
+
+bool key_row_apply(const struct apply *apply, const struct key *key)
+{
+    const struct entry *const entry = apply->entry;
+    struct apply own = *apply;
+
+    if (key == NULL)
+        return key_refuse(apply);
+    if (strcmp(key->section, "programs") == 0 && apply->programs == NULL)
+        return ENTRY_REFUSE(apply, "the section 'programs' needs 'host: programs'");
+    if (key->kinds != 0 && !key_may_fit(apply->entries, key))
+        return ENTRY_REFUSE(apply, "'%s' needs the key 'test'", entry->key);
+    own.key = key;
+    own.to = member_of(apply, key->to);
+    return (key->read != NULL ? key->read : key_value_read)(&own) &&
+           (key->kept.owner == IN_NOTHING || text_keep(&own, member_of(apply, key->kept)));
+}
+
+/* ---- Entries --------------------------------------------------------------------------------- */
 
 /* Returns the path of the manual page: that beside the program, which may have been moved, or the
  * installed one, or else that in the checkout. */
@@ -91,132 +195,67 @@ static const char *manual_page(void)
     return access(installed, R_OK) == 0 ? installed : "docs/scenarios.md";
 }
 
-static bool refuse_unknown(const struct apply *apply)
+/* The message suggests a similar key. Otherwise, it lists the keys of a role or an action. */
+bool key_refuse(const struct apply *apply)
 {
-    const struct entry *entry = apply->entry;
-    const char *best = NULL;
-    uint32_t least = 0;
-    const struct programs *const programs = programs_of(&apply->scenario->options);
-    const char *name;
+    const struct entry *const entry = apply->entry;
+    const char *const place = entry->group[0] != '\0' ? entry->group : entry->section;
+    const char *best = NULL, *name;
+    const struct key *key;
+    size_t least = 2 + strlen(entry->key) / 3;
+    char hint[ENTRIES_ERROR_BYTES], all[ENTRIES_ERROR_BYTES / 2] = "";
 
-    for (size_t i = 0; (name = scenario_key(entry->section, programs, i)) != NULL; i++) {
+    for (size_t i = 0; (name = key_name_at(entry->section, apply->programs, i, &key)) != NULL;
+         i++) {
         const uint32_t distance = octo_scenario_distance(entry->key, name);
-        if (best == NULL || distance < least) {
+        if (distance < least && (key == NULL || !key->is_translated)) {
             best = name;
             least = distance;
         }
+        const bool fits = strlen(all) + strlen(name) + sizeof ", , ..." <= sizeof all;
+        if (strchr(all, '.') == NULL)
+            (void)snprintf(all + strlen(all), sizeof all - strlen(all), "%s%s", i > 0 ? ", " : "",
+                           fits ? name : "...");
     }
-    const bool near = best != NULL && least <= 1 + strlen(entry->key) / 3;
     if (least == 0 && strcmp(entry->section, "faults") == 0)
-        return entries_refuse(apply->entries, entry->line, "the fault '%s' needs 'host: programs'",
-                              best);
-    return entries_refuse(apply->entries, entry->line, "unknown key '%s'%s%s%s%s%s%s", entry->key,
-                          entry->section[0] != '\0' ? " in '" : "", entry->section,
-                          entry->section[0] != '\0' ? "'" : "", near ? "; did you mean '" : "; ",
-                          near ? best : manual_page(), near ? "'?" : " lists the keys");
+        return ENTRY_REFUSE(apply, "the fault '%s' needs 'host: programs'", entry->key);
+    if (best != NULL)
+        (void)snprintf(hint, sizeof hint, "did you mean '%s'?", best);
+    else if (place == entry->group)
+        (void)snprintf(hint, sizeof hint, "the keys are %s", all);
+    else
+        (void)snprintf(hint, sizeof hint, "%.230s lists the keys", manual_page());
+    return ENTRY_REFUSE(apply, "unknown key '%s'%s%s%s; %s", entry->key,
+                        place[0] != '\0' ? " in '" : "", place, place[0] != '\0' ? "'" : "", hint);
 }
 
-/* The probes of programs have the names that their scenario requires. An assertion is one, too. */
-static bool require_probe(const struct apply *apply)
+/* This checks the entry with which a section or a list begins, or should begin. */
+static bool opening_check(const struct apply *apply, const struct key *key)
 {
-    if (programs_of(&apply->scenario->options)->use == USE_SKIMMED)
-        return true; /* Reports list all names, and would list this one too. */
-    const uint32_t probe = own_probe_add(entry_name(apply->entry));
-    if (probe < OCTO_OWN_MARKS_MAX)
-        return require_read(apply->entries, apply->entry,
-                            OCTO_FAULT_COUNT + OCTO_MARK_COUNT + probe, apply->scenario);
-    return entries_refuse(apply->entries, apply->entry->line,
-                          "'require' may name %u probes and assertions, and no name is empty",
-                          OCTO_OWN_MARKS_MAX);
-}
+    const struct entries *const entries = apply->entries;
+    const struct entry *const entry = apply->entry;
 
-static bool apply_setting(const struct apply *apply)
-{
-    const struct entry *entry = apply->entry;
-    const bool faults = strcmp(entry->section, "faults") == 0;
-    const bool require = strcmp(entry->section, "require") == 0;
-    const bool oracles = strcmp(entry->section, "oracles") == 0;
-
-    if (strcmp(entry->section, "slow-links") == 0 || strcmp(entry->section, "lossy-links") == 0)
-        return key_set_link(apply, entry->section[0] == 'l');
-    for (size_t i = 0; plain_keys[i].key != NULL; i++) {
-        if (strcmp(plain_keys[i].section, entry->section) == 0 &&
-            strcmp(plain_keys[i].key, entry->key) == 0)
-            return plain_keys[i].set(apply);
-    }
-    for (uint32_t i = 0; i < OCTO_TUNE_COUNT; i++) {
-        if (strcmp(tune_keys[i].section, entry->section) == 0 &&
-            strcmp(tune_keys[i].key, entry->key) == 0)
-            return key_set_tune(apply, (enum octo_tune)i, tune_keys[i].range);
-    }
-    for (uint32_t i = 0; i < OCTO_FAULT_COUNT && faults; i++) {
-        if (strcmp(entry->key, octo_fault_text((enum octo_fault)i)) == 0)
-            return key_set_fault(apply, (enum octo_fault)i);
-    }
-    struct programs_request *const request =
-        request_of(programs_draft(&apply->scenario->options), entry->key, strlen(entry->key));
-    if (faults && request != NULL)
-        return request_read(apply, request);
-    if (faults && strcmp(entry->key, PARTITIONS_KEY) == 0) /* See partitions_imply. */
-        return true;
-    for (uint32_t i = 1; i < OCTO_PROPERTY_COUNT && oracles; i++) {
-        if (strcmp(entry->key, octo_property_text((enum octo_property)i)) == 0)
-            return key_set_judged(apply, (enum octo_property)i);
-    }
-    for (uint32_t i = 0; strcmp(entry->section, "engine") == 0 && i < SETTING_COUNT; i++) {
-        if (user_setting(i) != NULL && strcmp(entry->key, user_setting(i)) == 0)
-            return key_set_engine(apply, i);
-    }
-    for (size_t i = 0; strcmp(entry->section, "programs") == 0 && programs_key(i) != NULL; i++) {
-        if (strcmp(entry->key, programs_key(i)) == 0)
-            return programs_read(apply, i);
-    }
-    for (uint32_t i = 0; require && require_name(i) != NULL; i++) {
-        if (i == OCTO_FAULT_COUNT && apply->scenario->options.host == OCTO_SIM_HOST_PROGRAMS)
-            return require_probe(apply);
-        if (strcmp(entry->key, require_name(i)) == 0)
-            return require_read(apply->entries, entry, i, apply->scenario);
-    }
-    return refuse_unknown(apply);
+    if (key->type >= KEY_SECTION)
+        return entry->is_section ||
+               value_refuse(apply, "a section: lines of 'key: value', indented");
+    if (key->list != LIST_ENTRIES)
+        return ENTRY_REFUSE(apply, "'%s' needs one value, not a section or a list", entry->key);
+    return (entry + 1 < entries->items + entries->count && entry[1].is_item) ||
+           ENTRY_REFUSE(apply, "'%s' needs one value, or a list of some", entry->key);
 }
 
 bool scenario_key_apply(const struct apply *apply)
 {
-    const struct entry *entry = apply->entry;
+    const struct entry *const entry = apply->entry;
+    const struct key *const owner = key_row_find("", entry->section);
+    const struct key *const key = key_row_find(entry->section, entry->key);
 
-    if (strcmp(entry->section, "steps") == 0 || strcmp(entry->section, "roles") == 0 ||
-        strcmp(entry->section, "actions") == 0) /* entries_apply reads these before or after */
+    if (owner != NULL && owner->type > KEY_SECTION)
         return true;
-    if (strcmp(entry->section, "vary") == 0)
-        return vary_read(apply);
-    if (entry->is_item && strcmp(entry->section, "nodes") == 0)
-        return key_add_nodes(apply);
-    if (entry->is_item && strcmp(entry->section, "operations") == 0)
-        return key_add_operations(apply);
-    if (entry->is_item)
-        return entries_refuse(apply->entries, entry->line,
-                              "lists are not used here: '%s' needs lines of 'key: value'",
-                              entry->section);
-
-    for (size_t i = 0; scenario_sections[i] != NULL; i++) {
-        if (entry->section[0] != '\0' || strcmp(entry->key, scenario_sections[i]) != 0)
-            continue;
-        if (!entry->is_section)
-            return value_refuse(apply, "a section: lines of 'key: value', indented");
-        return true;
-    }
-    if (!entry->is_section)
-        return apply_setting(apply);
-    if (strcmp(entry->key, "nodes") == 0 || strcmp(entry->key, "operations") == 0) {
-        const struct entry *end = apply->entries->items + apply->entries->count;
-        return (entry + 1 < end && entry[1].is_item) ||
-               entries_refuse(apply->entries, entry->line,
-                              "'%s' needs one value, or a list of some", entry->key);
-    }
-    for (size_t i = 0; plain_keys[i].key != NULL; i++) {
-        if (plain_keys[i].section[0] == '\0' && strcmp(plain_keys[i].key, entry->key) == 0)
-            return entries_refuse(apply->entries, entry->line,
-                                  "'%s' needs one value, not a section or a list", entry->key);
-    }
-    return refuse_unknown(apply);
+    if (entry->is_item && (owner == NULL || owner->list != LIST_ENTRIES))
+        return ENTRY_REFUSE(apply, "lists are not used here: '%s' needs lines of 'key: value'",
+                            entry->section);
+    if (key != NULL && (key->type >= KEY_SECTION || entry->is_section))
+        return opening_check(apply, key);
+    return key_row_apply(apply, key == NULL && owner != NULL && owner->read != NULL ? owner : key);
 }

@@ -1,6 +1,7 @@
 /* This says which kinds of fault a scenario of programs has. */
 #include "sim/scenario/programs.h"
 #include "sim/scenario/accepted.h"
+#include "sim/scenario/test_kinds.h"
 #include "sim/scenario/values.h"
 
 bool programs_kind_is_error(enum octo_fault fault)
@@ -67,9 +68,8 @@ bool programs_have_disks(const struct octo_sim_options *options)
 
     return options->faults == OCTO_SIM_FAULTS_DISK ||
            options->tuning.file_system != OCTO_FS_DEFAULT ||
-           (programs != NULL &&
-            (programs_any(programs, PROGRAMS_CHECK_NODE) || programs->power_losses ||
-             programs->workload == GENERATED_STORE)) ||
+           (programs != NULL && (programs_any(programs, PROGRAMS_CHECK_NODE) ||
+                                 programs->power_losses || test_kind_of(programs)->needs_disks)) ||
            (programs != NULL && (programs_survive(options, OCTO_FAULT_DISK_HUNG) ||
                                  programs_survive(options, OCTO_FAULT_DISK_CRAWLS))) ||
            asks_for(&options->tuning, is_of_power, OCTO_SIM_POWER_LOSS, OCTO_SIM_SLOW) ||

@@ -2,16 +2,10 @@
 #include "sim/scenario/programs.h"
 
 #include "sim/scenario/accepted.h"
-#include "sim/scenario/values.h"
+#include "sim/scenario/keys.h"
 
 #include <stdlib.h>
 #include <unistd.h>
-
-#define CLIENTS_DEFAULT  3u
-#define TIME_DEFAULT     (20 * OCTO_SECOND)
-#define RECOVERY_DEFAULT (60 * OCTO_SECOND)
-#define SETTLE_DEFAULT   OCTO_SECOND
-#define TIMEOUT_DEFAULT  (5 * OCTO_SECOND)
 
 struct programs_inspection programs_inspection;
 
@@ -87,43 +81,21 @@ void programs_output_add(const char *path)
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
-static const char *const text_keys[PROGRAMS_TEXT_COUNT] = {
-#define TEXT_KEY(name, key) key,
-    PROGRAMS_TEXTS(TEXT_KEY)
-#undef TEXT_KEY
-};
-
-static const struct {
-    const char *key;
-    enum programs_value value;
-    enum value_unit unit;
-    uint64_t least, most;
-} number_keys[] = {
-    {"clients", PROGRAMS_CLIENTS, UNIT_COUNT, 1, PROGRAMS_CLIENTS_MAX},
-    {"time", PROGRAMS_TIME, UNIT_NS, 100 * OCTO_MS, 3600 * OCTO_SECOND},
-    {"recovery", PROGRAMS_RECOVERY, UNIT_NS, 100 * OCTO_MS, 3600 * OCTO_SECOND},
-    {"availability", PROGRAMS_AVAILABILITY, UNIT_NS, CLAIM_LEAST_NS, CLAIM_MOST_NS},
-    {"timeout", PROGRAMS_TIMEOUT, UNIT_NS, 10 * OCTO_MS, 600 * OCTO_SECOND},
-    {"settle", PROGRAMS_SETTLE, UNIT_NS, 0, 600 * OCTO_SECOND},
-};
-#define NUMBER_KEYS (sizeof number_keys / sizeof number_keys[0])
-
-const char *programs_key(size_t number)
+const char *programs_text_key(enum programs_text text)
 {
-    if (number < PROGRAMS_TEXT_COUNT)
-        return text_keys[number];
-    number -= PROGRAMS_TEXT_COUNT;
-    if (number < NUMBER_KEYS)
-        return number_keys[number].key;
-    number -= NUMBER_KEYS;
-    return number < sizeof count_keys / sizeof count_keys[0] ? count_keys[number] : NULL;
+    static const char *const names[] = {
+#define KEY(...)
+#define SWITCH(...)
+#define TEXT(id, name, ...) name,
+#include "sim/scenario/keys.def"
+    };
+
+    return names[text];
 }
 
 bool programs_begin(const struct entries *entries, struct scenario_origin *origin,
                     struct scenario_entry *entry, struct octo_scenario *scenario)
 {
-    uint64_t *const values = scenario->options.tuning.engine_values;
-
     if (registered == NULL)
         return entries_refuse(entries, 0,
                               "'host: programs' needs octo-sim, octo-min or octo-farm, not a "
@@ -149,123 +121,75 @@ bool programs_begin(const struct entries *entries, struct scenario_origin *origi
         programs->folder = file_folder(entries->file);
     scenario->options.host = OCTO_SIM_HOST_PROGRAMS;
     scenario->options.node_count = 3;
-    programs->cluster.counts = (struct programs_counts){0, PROGRAMS_UNSTATED, PROGRAMS_UNSTATED};
-    values[PROGRAMS_SETTLE] = SETTLE_DEFAULT;
-    values[PROGRAMS_CLIENTS] = CLIENTS_DEFAULT;
-    values[PROGRAMS_TIME] = TIME_DEFAULT;
-    values[PROGRAMS_RECOVERY] = RECOVERY_DEFAULT;
-    values[PROGRAMS_TIMEOUT] = TIMEOUT_DEFAULT;
+    programs->time_is_stated = entry_line(entries, "time") != 0;
+    programs->clients_are_stated = entry_line(entries, "clients") != 0;
+    programs->recovery_is_stated = entry_line(entries, "recovery") != 0;
     return true;
 }
 
-/* Reads a list of fault kinds, separated by commas or spaces. */
-static bool survives_read(const struct apply *apply, const char *text, struct programs *programs)
+/* Reads a list of fault kinds, separated by commas or spaces. It adds to that of an edition. */
+bool survives_key_read(const struct apply *apply)
 {
-    for (size_t size; *(text += strspn(text, ", \t\n")) != '\0'; text += size) {
-        size = strcspn(text, ", \t\n");
+    const char *text = entry_text(apply->entry);
+
+    for (size_t size = 0; value_part_next(&text, &size);) {
         enum octo_fault fault = 0;
         while (fault < OCTO_FAULT_COUNT && (strncmp(octo_fault_text(fault), text, size) != 0 ||
                                             octo_fault_text(fault)[size] != '\0'))
             fault++;
-        struct programs_request *const request = request_of(programs, text, size);
+        struct programs_request *const request = request_of(apply->programs, text, size);
         if (!kind_is_on_request(fault) && request == NULL)
             return value_refuse(apply,
                                 "disk errors such as disk-write-error, disk-full or disk-rot, "
                                 "permanent faults such as node-deaf, or look-up-failed, "
                                 "client-pause, upgrade, connection-lost or address-change");
-        *(kind_is_on_request(fault) ? &programs->survives[fault] : &request->survived) = true;
+        *(kind_is_on_request(fault) ? &apply->programs->survives[fault] : &request->survived) =
+            true;
     }
     return true;
 }
 
-static bool signals_read(const struct apply *apply, const char *text, struct programs *programs)
+bool signals_key_read(const struct apply *apply)
 {
-    for (size_t size; *(text += strspn(text, ", \t\n")) != '\0'; text += size) {
-        size = strcspn(text, ", \t\n");
+    const char *text = entry_text(apply->entry);
+
+    for (size_t size = 0; value_part_next(&text, &size);) {
         if (size == strlen("SIGSEGV") && strncmp(text, "SIGSEGV", size) == 0)
-            programs->excuses_sigsegv = true;
+            apply->programs->excuses_sigsegv = true;
         else if (size == strlen("SIGFPE") && strncmp(text, "SIGFPE", size) == 0)
-            programs->excuses_sigfpe = true;
+            apply->programs->excuses_sigfpe = true;
         else
             return value_refuse(apply, "SIGSEGV, SIGFPE or both");
     }
     return true;
 }
 
-bool programs_read(const struct apply *apply, size_t number)
-{
-    struct programs *const programs = programs_draft(&apply->scenario->options);
-
-    if (programs == NULL)
-        return entries_refuse(apply->entries, apply->entry->line,
-                              "the section 'programs' needs 'host: programs'");
-    if (number >= PROGRAMS_TEXT_COUNT + NUMBER_KEYS)
-        return counts_read(apply, number - PROGRAMS_TEXT_COUNT - NUMBER_KEYS,
-                           &programs->cluster.counts);
-    if (number >= PROGRAMS_TEXT_COUNT) {
-        number -= PROGRAMS_TEXT_COUNT;
-        programs->time_is_stated |= number_keys[number].value == PROGRAMS_TIME;
-        programs->clients_are_stated |= number_keys[number].value == PROGRAMS_CLIENTS;
-        programs->recovery_is_stated |= number_keys[number].value == PROGRAMS_RECOVERY;
-        return value_number(
-            apply, number_keys[number].unit, number_keys[number].least, number_keys[number].most,
-            &apply->scenario->options.tuning.engine_values[number_keys[number].value]);
-    }
-    return programs_text_read(apply, (enum programs_text)number, &programs->texts[number]);
-}
-
 /* The folder of a plan's scenario is known only after its last header. */
-static bool root_check(const struct apply *apply)
+bool root_key_read(const struct apply *apply)
 {
-    const struct programs *const programs = programs_of(&apply->scenario->options);
     char error[OCTO_SCENARIO_ERROR_BYTES];
 
-    return programs->use != USE_ALONE ||
-           programs_root_exists(programs, entry_text(apply->entry), error) ||
-           entries_refuse(apply->entries, apply->entry->line, "%s", error);
+    return apply->programs->use != USE_ALONE || entry_is_blank(apply->entry) ||
+           programs_root_exists(apply->programs, entry_text(apply->entry), error) ||
+           ENTRY_REFUSE(apply, "%s", error);
 }
 
-static bool is_restart_policy(const char *text)
+bool restart_key_read(const struct apply *apply)
 {
+    const char *const text = entry_text(apply->entry);
     int size = 0;
 
     (void)sscanf(text, "on-failure:%*9[0123456789]%n", &size);
     return (size > 0 && text[size] == '\0') || strcmp(text, "on-failure") == 0 ||
-           strcmp(text, "always") == 0 || strcmp(text, "no") == 0;
+           strcmp(text, "always") == 0 || strcmp(text, "no") == 0 ||
+           value_refuse(apply, "always, on-failure or no, or a limit such as on-failure:3");
 }
 
-bool programs_text_read(const struct apply *apply, enum programs_text number, char **to)
+bool setup_once_key_read(const struct apply *apply)
 {
-    struct programs *const programs = programs_draft(&apply->scenario->options);
-    const bool prepares = number == PROGRAMS_SETUP_ONCE && registered->prepare != NULL &&
-                          programs->use != USE_SKIMMED &&
-                          !programs_any(programs, PROGRAMS_SETUP_ONCE);
-    const char *text = entry_text(apply->entry);
-
-    if (!workload_key_read(apply, number, &text) || !damage_key_read(apply, number) ||
-        !demand_key_read(apply, number) || !test_key_read(apply, number))
-        return false;
-    if (number == PROGRAMS_AIM && !value_switch(apply, &programs->aims))
-        return false;
-    if (number == PROGRAMS_HEALTH_RECOVERY && !value_switch(apply, &programs->health_recovers))
-        return false;
-    if (number == PROGRAMS_RESTART && !is_restart_policy(text))
-        return value_refuse(apply, "always, on-failure or no, or a limit such as on-failure:3");
-    if (number == PROGRAMS_SURVIVES && !survives_read(apply, text, programs))
-        return false;
-    if (number == PROGRAMS_PREEMPTION && !value_switch(apply, &programs->preempts))
-        return false;
-    if (number == PROGRAMS_EXCUSED_SIGNALS && !signals_read(apply, text, programs))
-        return false;
-    if (text[strspn(text, " \t\n")] == '\0')
-        return value_refuse(apply, number < PROGRAMS_LEADER ? "a shell command" : "a text");
-    if (number == PROGRAMS_ROOT && !root_check(apply))
-        return false;
-    if (number == PROGRAMS_IMAGES)
-        programs->images_paths = value_list(apply->entry, "\n");
-    free(*to); /* That was the default of an edition. */
-    *to = strdup(text);
-    return (*to != NULL && (!prepares || registered->prepare(programs->cache))) ||
+    return registered->prepare == NULL || apply->programs->use == USE_SKIMMED ||
+           programs_any(apply->programs, PROGRAMS_SETUP_ONCE) || entry_is_blank(apply->entry) ||
+           registered->prepare(apply->programs->cache) ||
            entries_refuse(apply->entries, 0, "no memory for a scenario");
 }
 
@@ -274,11 +198,6 @@ bool programs_text_read(const struct apply *apply, enum programs_text number, ch
 /* Returns a setting that means nothing to programs, or NULL. */
 static const char *foreign_setting(const struct octo_sim_options *options)
 {
-    static const char *const keys[OCTO_TUNE_COUNT] = {
-#define TUNE_KEY(name, section, key, unit, least, most) [OCTO_TUNE_##name] = (key),
-        OCTO_TUNES(TUNE_KEY)
-#undef TUNE_KEY
-    };
 #define TUNE(name) | 1ull << OCTO_TUNE_##name
     static const uint64_t known = 0 TUNE(WINDOW) TUNE(FAULTS_FROM) TUNE(FAULTS_TO) TUNE(CRASH_RATE)
         TUNE(CRASH_COUNT) TUNE(PARTITION_RATE) TUNE(DOWN) TUNE(CUT) TUNE(PAUSE) TUNE(LATENCY)
@@ -288,7 +207,7 @@ static const char *foreign_setting(const struct octo_sim_options *options)
     const struct octo_sim_tuning *const tuning = &options->tuning;
 
     if ((tuning->set & ~known) != 0)
-        return keys[__builtin_ctzll(tuning->set & ~known)];
+        return tune_key_name((enum octo_tune)__builtin_ctzll(tuning->set & ~known));
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
         if (!programs_survive(options, fault) && kind_is_asked(tuning, fault))
             return octo_fault_text(fault);
@@ -371,7 +290,7 @@ static const char *flaw(const struct octo_sim_options *options)
 
     if (programs == NULL)
         return "the engine 'programs' needs a scenario with 'host: programs' (docs/scenarios.md)";
-    if (programs_have_test(programs))
+    if (test_kind_of(programs)->has_stalls)
         return test_flaw(options);
     if (programs->cluster.role_count == 0 && programs->texts[PROGRAMS_NODE] == NULL)
         return "the section 'programs' needs the command 'node'";
@@ -381,7 +300,7 @@ static const char *flaw(const struct octo_sim_options *options)
     if (programs->cluster.counts.spares >= options->node_count ||
         (tuning->node_counts & ((2u << programs->cluster.counts.spares) - 1)) != 0)
         return "there have to be more nodes than 'spares'";
-    if (programs->workload == GENERATED_STORE &&
+    if (test_kind_of(programs)->has_one_node &&
         (options->node_count != 1 || tuning->node_counts != 0))
         return "the workload 'store' has one node";
     if (!programs_check_data(programs) && !(programs->health_recovers && has_services(programs)))

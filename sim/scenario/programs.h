@@ -12,6 +12,7 @@
 #include "sim/scenario/service.h"
 #include "sim/scenario/table.h"
 #include "sim/scenario/test.h"
+#include "sim/scenario/test_kinds.h"
 #include "sim/scenario/trigger.h"
 #include "sim/scenario/environment.h"
 #include "sim/scenario/vary.h"
@@ -39,34 +40,15 @@ static inline uint64_t programs_start_group(uint64_t seed)
     return (seed - 1) / PROGRAMS_GROUP_SEEDS;
 }
 
-/* The table lists the keys whose values are texts, as (name, key). */
-/* clang-format off */
-#define PROGRAMS_TEXTS(T) \
-    T(NODE, "node") T(CLIENT, "client") T(SETUP, "setup") T(CHECK, "check") \
-    T(CHECK_NODE, "check-node") T(SETUP_ONCE, "setup-once") T(INVOKE, "invoke") T(READY, "ready") \
-    T(SETUP_CLUSTER, "setup-cluster") \
-    T(LEADER, "leader") T(MODEL, "model") T(INITIAL, "initial") T(SURVIVES, "survives") \
-    T(WORKLOAD, "workload") T(ISOLATION, "isolation") T(CONSISTENCY, "consistency") \
-    T(DUPLICATES, "duplicates") T(FUNCTIONS, "functions") T(MIN_SERVING, "min-serving") \
-    T(EXCUSED_SIGNALS, "excused-signals") T(ROOT, "root") T(ROT_FILES, "rot-files") \
-    T(ROT_KINDS, "rot-kinds") T(PREEMPTION, "preemption") T(AIM, "aim") T(RESTART, "restart") \
-    T(EXCUSED_EXITS, "excused-exits") T(IMAGES, "images") T(COMPOSE, "compose") \
-    T(HEALTH_RECOVERY, "health-recovery") \
-    T(CLIENT_COPIES, "client-copies") T(CLIENT_NODES, "client-nodes") \
-    T(POWER_LOSSES, "power-losses") T(DISK_ERRORS, "disk-errors") T(AFTER_ERROR, "after-error") \
-    T(CHECK_ON_COPY, "check-on-copy") T(HANGS, "hangs") T(CLIENT_RECOVERY, "client-recovery") \
-    T(LOAD, "load") T(LONG_OUTAGE, "long-outage") T(CONDITIONS, "conditions") \
-    T(CHECK_EPISODES, "check-episodes") \
-    T(TEST, "test") T(TEST_FOLDER, "test-folder") T(TEST_ENVIRONMENT, "test-environment") \
-    T(TEST_USER, "test-user") T(TEST_LIMIT, "test-limit") T(STALL_LIMIT, "stall")
-/* clang-format on */
-
+/* These are the keys whose texts are kept. programs_text_key returns the name of one. */
 enum programs_text {
-#define PROGRAMS_TEXT_ENUM(name, key) PROGRAMS_##name,
-    PROGRAMS_TEXTS(PROGRAMS_TEXT_ENUM)
-#undef PROGRAMS_TEXT_ENUM
-        PROGRAMS_TEXT_COUNT,
+#define KEY(...)
+#define SWITCH(...)
+#define TEXT(id, ...) PROGRAMS_##id,
+#include "sim/scenario/keys.def"
+    PROGRAMS_TEXT_COUNT,
 };
+const char *programs_text_key(enum programs_text text);
 
 /* These are the indexes of tuning.engine_values. */
 enum programs_value {
@@ -225,6 +207,10 @@ enum client_recovery { CLIENTS_ARE_REPLACED = 0, CLIENTS_RECOVER, CLIENTS_ARE_SU
 /* This is a part of an entry of table.h. A plan that is read gets one of its own. */
 struct programs {
     char *texts[PROGRAMS_TEXT_COUNT]; /* NULL: not given */
+#define KEY(...)
+#define SWITCH(member, ...) bool member;
+#define TEXT(...)
+#include "sim/scenario/keys.def"
     enum scenario_use use;
     bool sealed; /* It has been read, and is constant. */
     struct programs_cache *cache;
@@ -239,20 +225,11 @@ struct programs {
     bool excuses_sigsegv, excuses_sigfpe; /* after a disk error */
     bool makes_images;                    /* This process runs that command, as `setup`. */
     enum generated_kind workload;
-    uint32_t functions; /* that are generated, as bits of enum generated_function */
-    bool linearizable;  /* This is `consistency`. */
-    bool duplicates;
+    uint32_t functions;   /* that are generated, as bits of enum generated_function */
     uint64_t min_serving; /* 0: not given */
-    bool preempts;        /* if the key `preemption` is given */
-    bool aims;            /* This is `aim`, if that is given. */
-    bool clients_move;    /* This is `client-nodes: any`. */
-    bool health_recovers; /* This is `health-recovery`. */
+    bool preempts, aims, power_losses, hangs_fail, has_long_outages; /* from their keys */
     bool time_is_stated, recovery_is_stated, clients_are_stated;
-    bool states_edition;            /* This is only for the note of a report. */
-    bool power_losses, disk_errors; /* if their keys are given */
-    bool store_continues;           /* This is `after-error: continues`. */
-    bool checks_on_copy, hangs_fail, checks_episodes;
-    bool conditions_vary, has_long_outages;
+    bool states_edition; /* This is only for the note of a report. */
     enum client_recovery client_recovery;
     octo_time_ns load_gap_ns;    /* between operations, on average; 0: `load` is not given */
     octo_time_ns long_outage_ns; /* the most that one adds; 0: the search decides */
@@ -285,7 +262,8 @@ static inline bool programs_have_clients(const struct programs *programs)
 static inline bool programs_check_data(const struct programs *programs)
 {
     bool checks = programs_have_clients(programs) || programs->workload != GENERATED_NONE ||
-                  programs->texts[PROGRAMS_CHECK] != NULL || programs_have_test(programs) ||
+                  programs->texts[PROGRAMS_CHECK] != NULL ||
+                  test_kind_of(programs)->reports_tests ||
                   programs->texts[PROGRAMS_CHECK_NODE] != NULL;
 
     for (uint32_t i = 0; i < programs->cluster.role_count; i++)

@@ -4,7 +4,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "sim/scenario/apply.h"
+#include "sim/scenario/keys.h"
+#include "sim/scenario/user_code.h"
 
 #define COUNT_MAX 1000000u
 
@@ -39,12 +40,18 @@ static bool seeds_read(const char *text, uint64_t *seeds)
 
 #define OWN_FIRST (OCTO_FAULT_COUNT + OCTO_MARK_COUNT)
 
-const char *require_name(uint32_t what)
+static const char *require_name(uint32_t what)
 {
     if (what < OCTO_FAULT_COUNT)
         return octo_fault_text((enum octo_fault)what);
     return what < OWN_FIRST ? octo_mark_text((enum octo_mark)(what - OCTO_FAULT_COUNT))
                             : octo_own_mark_text(what - OWN_FIRST);
+}
+
+const char *required_key_name(const struct programs *programs, size_t number)
+{
+    (void)programs;
+    return require_name((uint32_t)number);
 }
 
 /* These return where the minimum and the maximum count per run are stored. */
@@ -64,8 +71,9 @@ static uint32_t *most_of(struct octo_sim_tuning *tuning, uint32_t what)
                             : &tuning->most_own[what - OWN_FIRST];
 }
 
-bool require_read(const struct entries *entries, const struct entry *entry, uint32_t what,
-                  struct octo_scenario *scenario)
+/* `what` is numbered as in struct octo_scenario_sum. */
+static bool count_read(const struct entries *entries, const struct entry *entry, uint32_t what,
+                       struct octo_scenario *scenario)
 {
     struct octo_sim_tuning *tuning = &scenario->options.tuning;
     uint64_t least = 0;
@@ -89,6 +97,29 @@ bool require_read(const struct entries *entries, const struct entry *entry, uint
     scenario->sums[scenario->sum_count++] = (struct octo_scenario_sum){
         .what = what, .seeds = (uint32_t)seeds, .least = least, .most = most};
     return true;
+}
+
+/* The probes of programs have the names that their scenario requires. An assertion is one, too. */
+static bool require_probe(const struct apply *apply)
+{
+    if (apply->programs->use == USE_SKIMMED)
+        return true; /* Reports list all names, and would list this one too. */
+    const uint32_t probe = own_probe_add(entry_name(apply->entry));
+    if (probe < OCTO_OWN_MARKS_MAX)
+        return count_read(apply->entries, apply->entry, OWN_FIRST + probe, apply->scenario);
+    return ENTRY_REFUSE(apply, "'require' may name %u probes and assertions, and no name is empty",
+                        OCTO_OWN_MARKS_MAX);
+}
+
+bool require_key_read(const struct apply *apply)
+{
+    for (uint32_t i = 0; require_name(i) != NULL; i++) {
+        if (i == OCTO_FAULT_COUNT && apply->scenario->options.host == OCTO_SIM_HOST_PROGRAMS)
+            return require_probe(apply);
+        if (strcmp(apply->entry->key, require_name(i)) == 0)
+            return count_read(apply->entries, apply->entry, i, apply->scenario);
+    }
+    return key_refuse(apply);
 }
 
 /* ---- Sums --------------------------------------------------------------------------------------

@@ -1,20 +1,11 @@
 /* This reads the section `roles`, and tells which node has which role. */
-#include "sim/scenario/values.h"
+#include "sim/scenario/keys.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
-#define ROLE_KEYS_MAX 48u
-#define LETTERS       "abcdefghijklmnopqrstuvwxyz"
-
-/* A role can have these texts of its own. */
-static const enum programs_text role_texts[] = {PROGRAMS_NODE,       PROGRAMS_SETUP,
-                                                PROGRAMS_SETUP_ONCE, PROGRAMS_CHECK_NODE,
-                                                PROGRAMS_ROOT,       PROGRAMS_RESTART};
-#define ROLE_TEXTS (sizeof role_texts / sizeof role_texts[0])
-
-const char *const count_keys[3] = {"spares", "erase-budget", "stop-budget"};
+#define LETTERS "abcdefghijklmnopqrstuvwxyz"
 
 /* ---- The role of a node ---------------------------------------------------------------------- */
 
@@ -160,14 +151,6 @@ bool name_fits(const char *name, size_t most)
            strspn(name, LETTERS "0123456789-_") == size;
 }
 
-bool counts_read(const struct apply *apply, size_t number, struct programs_counts *counts)
-{
-    uint32_t *const values[] = {&counts->spares, &counts->erase_budget, &counts->stop_budget};
-
-    return value_small_number(apply, UNIT_COUNT, values[number] == &counts->stop_budget,
-                              OCTO_SIM_NODES_MAX, values[number]);
-}
-
 /* Says whether `name` is `stem`, or could be the name of one of its computers. */
 static bool is_numbered(const char *name, const char *stem)
 {
@@ -182,30 +165,30 @@ bool role_name_is_reserved(const char *name)
            is_numbered(name, "a");
 }
 
-static bool role_add(const struct apply *apply, struct programs_cluster *cluster)
+/* The new role becomes apply->group. */
+static bool role_add(struct apply *apply, struct programs_cluster *cluster)
 {
     const struct entry *const entry = apply->entry;
     const char *const name = entry->key;
 
     if (!name_fits(name, ROLE_NAME_MAX) || strchr(name, '_') != NULL)
-        return entries_refuse(
-            apply->entries, entry->line,
+        return ENTRY_REFUSE(
+            apply,
             "the name of a role is part of host names, so it begins with a lowercase letter, and "
             "has up to %u of those, digits and '-'; not '%s'",
             ROLE_NAME_MAX, name);
     if (role_name_is_reserved(name))
-        return entries_refuse(
-            apply->entries, entry->line,
-            "a role cannot be called '%s', because steps and targets use that name", name);
+        return ENTRY_REFUSE(
+            apply, "a role cannot be called '%s', because steps and targets use that name", name);
     if (!entry->is_section)
-        return entries_refuse(apply->entries, entry->line,
-                              "the role '%s' needs indented lines with 'count' and 'node'", name);
+        return ENTRY_REFUSE(apply, "the role '%s' needs indented lines with 'count' and 'node'",
+                            name);
     if (cluster->role_count == OCTO_SIM_NODES_MAX)
-        return entries_refuse(apply->entries, entry->line,
-                              "all roles together have at most %u nodes", OCTO_SIM_NODES_MAX);
+        return ENTRY_REFUSE(apply, "all roles together have at most %u nodes", OCTO_SIM_NODES_MAX);
     struct programs_role *const role = &cluster->roles[cluster->role_count++];
-    *role = (struct programs_role){.line = entry->line,
-                                   .counts = {0, PROGRAMS_UNSTATED, PROGRAMS_UNSTATED}};
+    *role = (struct programs_role){.line = entry->line};
+    apply->group = role;
+    keys_default(apply, "roles");
     memcpy(role->name, name, strlen(name) + 1);
     return true;
 }
@@ -219,42 +202,27 @@ static bool nodes_add(const struct apply *apply, uint32_t line, uint32_t count)
                           OCTO_SIM_NODES_MAX, total);
 }
 
-const char *role_key(size_t number)
+bool role_count_key_read(const struct apply *apply)
 {
-    static const char *const own[] = {"count", "serves", "faults"};
-
-    if (number < 6)
-        return number < 3 ? own[number] : count_keys[number - 3];
-    return number < 6 + ROLE_TEXTS ? programs_key(role_texts[number - 6])
-                                   : service_keys[number - 6 - ROLE_TEXTS];
+    return key_value_read(apply) && nodes_add(apply, apply->entry->line, *(uint32_t *)apply->to);
 }
 
-static bool role_key_read(const struct apply *apply, struct programs_role *role)
+bool role_faults_key_read(const struct apply *apply)
 {
-    const char *keys[ROLE_KEYS_MAX] = {NULL};
-    size_t number = 0;
-    bool faults = true;
+    bool on = true;
+    const bool valid = value_switch(apply, &on);
 
-    for (size_t i = 0; role_key(i) != NULL; i++)
-        keys[i] = role_key(i);
-    while (keys[number] != NULL && strcmp(keys[number], apply->entry->key) != 0)
-        number++;
-    if (keys[number] == NULL)
-        return key_refuse(apply, keys);
-    if (number >= 6 + ROLE_TEXTS)
-        return service_key_read(apply, number - 6 - ROLE_TEXTS, &role->service);
-    if (number >= 6)
-        return programs_text_read(apply, role_texts[number - 6],
-                                  &role->texts[role_texts[number - 6]]);
-    if (number >= 3)
-        return counts_read(apply, number - 3, &role->counts);
-    if (number == 0)
-        return value_small_number(apply, UNIT_COUNT, 1, OCTO_SIM_NODES_MAX, &role->count) &&
-               nodes_add(apply, apply->entry->line, role->count);
-    if (!value_switch(apply, number == 1 ? &role->serves : &faults))
-        return false;
-    role->spared |= !faults;
-    return true;
+    *(bool *)apply->to = !on;
+    return valid;
+}
+
+static bool role_key_read(const struct apply *apply, struct service *service)
+{
+    const struct key *const key = key_row_find("roles", apply->entry->key);
+
+    service->stated |= key != NULL && key->makes != MAKES_NOTHING;
+    service->container |= key != NULL && key->makes == MAKES_CONTAINER;
+    return key_row_apply(apply, key);
 }
 
 /* Returns what is wrong with a role as a whole, or NULL. */
@@ -318,23 +286,22 @@ static bool roles_finish(const struct apply *apply, struct programs_cluster *clu
     return services_link(apply->entries, cluster);
 }
 
-bool roles_read(const struct entries *entries, struct octo_scenario *scenario)
+bool roles_read(struct apply apply)
 {
-    const struct entry *const section = entry_find(entries, "", "roles");
-    struct programs *const programs = programs_draft(&scenario->options);
-    struct apply apply = {entries, section, scenario};
+    const struct entries *const entries = apply.entries;
 
-    if (section == NULL)
+    if (!apply_at(&apply, "", "roles"))
         return true;
-    if (programs == NULL)
-        return entries_refuse(entries, section->line, "the section 'roles' needs 'host: programs'");
-    struct programs_cluster *const cluster = &programs->cluster;
-    scenario->options.node_count = 0;
+    if (apply.programs == NULL)
+        return ENTRY_REFUSE(&apply, "the section 'roles' needs 'host: programs'");
+    struct programs_cluster *const cluster = &apply.programs->cluster;
+    const struct entry *const section = apply.entry;
+    apply.scenario->options.node_count = 0;
     while (++apply.entry < entries->items + entries->count &&
            strcmp(apply.entry->section, "roles") == 0 && !apply.entry->is_item) {
         if (apply.entry->group[0] == '\0'
                 ? !role_add(&apply, cluster)
-                : !role_key_read(&apply, &cluster->roles[cluster->role_count - 1]))
+                : !role_key_read(&apply, &cluster->roles[cluster->role_count - 1].service))
             return false;
     }
     if (!roles_finish(&apply, cluster))
@@ -353,8 +320,6 @@ bool roles_fit(const struct entries *entries, const struct octo_scenario *scenar
     const struct entry *const roles = entry_find(entries, "", "roles");
     bool serves = false;
 
-    if (programs == NULL)
-        return true;
     for (size_t i = 0; roles != NULL && i < sizeof replaced / sizeof replaced[0]; i++) {
         const struct entry *const entry = entry_find(entries, replaced[i][0], replaced[i][1]);
         if (entry != NULL)

@@ -8,11 +8,12 @@
 
 #include "sim/scenario/user_code.h"
 #include "sim/scenario/builtin.h"
-#include "sim/scenario/values.h"
+#include "sim/scenario/keys.h"
 #include "sim/scenario/compose.h"
 #include "sim/scenario/source.h"
 
 #define FILE_BYTES_MAX 65536u
+#define LIST_KEYS_MAX  64u
 #define WORD_BYTES     64u /* the edit distance uses this many bytes of a word */
 
 uint32_t octo_scenario_distance(const char *a, const char *b)
@@ -36,19 +37,20 @@ uint32_t octo_scenario_distance(const char *a, const char *b)
     return row[width];
 }
 
-const char *const scenario_list_keys[] = {"survives",
-                                          "functions",
-                                          "excused-exits",
-                                          "excused-signals",
-                                          "rot-files",
-                                          "rot-kinds",
-                                          "target",
-                                          "crash-target",
-                                          "partition-target",
-                                          "pause-target",
-                                          "disk-target",
-                                          "fault-target",
-                                          NULL};
+/* Stores the names of the keys with a kind of list from `least` to `most`, and then NULL. */
+static const char *const *list_keys(enum key_list least, enum key_list most,
+                                    const char *names[LIST_KEYS_MAX])
+{
+    size_t count = 0;
+
+    for (const struct key *key = scenario_keys; key->name != NULL; key++) {
+        octo_assert(count < LIST_KEYS_MAX - 1);
+        if (least <= key->list && key->list <= most)
+            names[count++] = key->name;
+    }
+    names[count] = NULL;
+    return names;
+}
 
 static compose_translator *compose_reader;
 
@@ -113,6 +115,7 @@ static bool text_load(const char *file, const char *text, size_t size,
                       struct scenario_origin *origin, struct octo_scenario *scenario, char *error)
 {
     struct entries *entries = malloc(sizeof *entries);
+    const char *joined[LIST_KEYS_MAX], *items[LIST_KEYS_MAX], *pairs[LIST_KEYS_MAX];
 
     if (entries == NULL) {
         (void)snprintf(error, OCTO_SCENARIO_ERROR_BYTES, "no memory for a scenario");
@@ -126,9 +129,9 @@ static bool text_load(const char *file, const char *text, size_t size,
     entries->group_sections[0] = "roles";
     entries->group_sections[1] = "actions";
     entries->list_section = "vary";
-    entries->list_keys = scenario_list_keys;
-    entries->item_keys = service_list_keys;
-    entries->pair_keys = service_pair_keys;
+    entries->list_keys = list_keys(LIST_JOINED, LIST_JOINED, joined);
+    entries->item_keys = list_keys(LIST_ITEMS, LIST_PAIRS, items);
+    entries->pair_keys = list_keys(LIST_PAIRS, LIST_PAIRS, pairs);
     entries->name_section = "require";
     char *const untranslated = source_untranslated(text, size);
     const char *const folder = origin != NULL ? origin->compose_folder : NULL;

@@ -2,7 +2,7 @@
 
 #include "common/json/json.h"
 #include "sim/scenario/accepted.h"
-#include "sim/scenario/values.h"
+#include "sim/scenario/keys.h"
 
 #include <octo_version.h>
 #include <string.h>
@@ -29,36 +29,6 @@ static const struct {
              "{\"type\":\"string\",\"pattern\":\"" PERCENT "\"}]}"},
 };
 
-/* The parser checks the values of these keys in code. Any other key without a table takes a text.
- * A form is the name of a definition, or words with commas between them. */
-static const struct {
-    const char *section, *keys, *form;
-} forms[] = {
-    {"", " unbounded ", "switch"},
-    {"", " edition seeds crash-cycles ", "count"},
-    {"", " mix ", "swarm, none, all, disk"},
-    {"", " host ", "programs, kernel, server, any"},
-    {"disk", " file-system ", OCTO_FS_PROFILE_NAMES},
-    {"schedule", " rot-target ", "any, entry, marker, vote, snapshot"},
-    {"workload", " overload distant-burst ", "switch"},
-    {"consensus", " pre-vote check-quorum ", "switch"},
-    {"programs",
-     " duplicates preemption aim health-recovery client-copies power-losses disk-errors "
-     "check-on-copy check-episodes ",
-     "switch"},
-    {"programs", " clients min-serving spares erase-budget stop-budget ", "count"},
-    {"programs", " time recovery availability timeout settle test-limit ", "time"},
-    {"programs", " test-user ", "root, octo"},
-    {"programs", " after-error ", "reopens, continues"},
-    {"programs", " conditions ", "fixed, varied"},
-    {"programs", " hangs ", "warn, fail"},
-    {"programs", " client-recovery ", "on, off, supervised"},
-    {"roles", " serves faults job read-only init tty container ", "switch"},
-    {"roles", " count spares erase-budget stop-budget ", "count"},
-    {"actions", " timeout ", "time"},
-    {"actions", " after ", "start, stop"},
-};
-
 static void reference_put(struct octo_json *value, const char *definition)
 {
     octo_json_format(value, "$ref", "\"#/definitions/%s\"", definition);
@@ -66,29 +36,17 @@ static void reference_put(struct octo_json *value, const char *definition)
 
 static void form_put(struct octo_json *value, const char *form)
 {
-    if (strchr(form, ',') == NULL) {
+    if (strchr(form, ' ') == NULL) {
         reference_put(value, form);
         return;
     }
     struct octo_json words = octo_json_open_list(value, "enum");
-    for (size_t size; *(form += strspn(form, ", ")) != '\0'; form += size) {
-        char word[ENTRY_KEY_BYTES];
+    for (char word[ENTRY_KEY_BYTES]; word_list_next(&form, word);) {
         bool on = false;
-        (void)snprintf(word, sizeof word, "%.*s", (int)(size = strcspn(form, ", ")), form);
-        if (strcmp(word, "or") != 0)
-            octo_json_text(&words, NULL, word);
+        octo_json_text(&words, NULL, word);
         if (command_switch(word, &on))
             octo_json_bool(&words, NULL, on);
     }
-    octo_json_close(&words);
-}
-
-static void words_put(struct octo_json *value, const char *const *word)
-{
-    struct octo_json words = octo_json_open_list(value, "enum");
-
-    for (; *word != NULL; word++)
-        octo_json_text(&words, NULL, *word);
     octo_json_close(&words);
 }
 
@@ -109,124 +67,80 @@ static void range_put(struct octo_json *value, struct value_range range)
                                               : PERCENT);
 }
 
-static bool is_among(const char *key, const char *const *keys)
+static const char *form_of(const struct key *key)
 {
-    while (*keys != NULL && strcmp(*keys, key) != 0)
-        keys++;
-    return *keys != NULL;
+    if (key->form != NULL)
+        return key->form;
+    if (key->list != LIST_NONE)
+        return key->list == LIST_PAIRS ? "pairs" : "texts";
+    if (key->type == KEY_NUMBER)
+        return key->range.unit == UNIT_COUNT ? "count"
+               : key->range.unit == UNIT_NS  ? "time"
+                                             : "text";
+    return key->type == KEY_WORD ? key->words : key->type == KEY_SWITCH ? "switch" : "text";
 }
 
-static const char *form_of(const char *section, const char *key)
+static void value_put(struct octo_json *value, const struct key *key)
 {
-    const bool has_lists = strcmp(section, "programs") == 0 || strcmp(section, "roles") == 0;
-    char word[ENTRY_KEY_BYTES + 2];
-
-    (void)snprintf(word, sizeof word, " %s ", key);
-    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
-        if (strcmp(forms[i].section, section) == 0 && strstr(forms[i].keys, word) != NULL)
-            return forms[i].form;
-    }
-    if (strcmp(section, "oracles") == 0)
-        return "switch";
-    for (enum octo_fault fault = 0; strcmp(section, "faults") == 0; fault++) {
-        if (fault == OCTO_FAULT_COUNT || strcmp(key, octo_fault_text(fault)) == 0)
-            return fault == OCTO_FAULT_COUNT || swarm_has_rate(fault) ? "rate" : "switch";
-    }
-    if (has_lists && is_among(key, service_pair_keys))
-        return "pairs";
-    if (section[0] == '\0' && (strcmp(key, "nodes") == 0 || strcmp(key, "operations") == 0))
-        return "texts";
-    return is_among(key, scenario_list_keys) || (has_lists && is_among(key, service_list_keys))
-               ? "texts"
-               : "text";
-}
-
-static void key_put(struct octo_json *properties, const char *section, const char *key)
-{
-    struct octo_json value = octo_json_open(properties, key);
-    struct value_range range;
-    const char *const *words = NULL;
-
-    for (enum programs_text text = 0; text < PROGRAMS_TEXT_COUNT; text++) {
-        if (strcmp(section, "programs") == 0 && strcmp(key, programs_key(text)) == 0)
-            words = workload_key_words(text);
-    }
-    if (words != NULL)
-        words_put(&value, words);
-    else if (scenario_key_range(section, key, &range))
-        range_put(&value, range);
+    if (key->read == tune_key_read)
+        range_put(value, key->range);
     else
-        form_put(&value, form_of(section, key));
-    octo_json_close(&value);
+        form_put(value, form_of(key));
 }
 
 /* ---- Sections -------------------------------------------------------------------------------- */
 
-/* The user chooses the keys of these sections, or some of them. */
-static const struct {
-    const char *section, *form;
-} open_sections[] = {{"slow-links", "text"}, {"lossy-links", "text"}, {"engine", "text"},
-                     {"require", "text"},    {"vary", "texts"},       {"faults", "rate"}};
-
-static const char *key_at(const char *section, size_t number)
-{
-    if (strcmp(section, "roles") == 0)
-        return role_key(number);
-    return strcmp(section, "actions") == 0 ? action_keys[number]
-                                           : scenario_key(section, NULL, number);
-}
-
 /* Programs have a kind of fault whose name linked code has too. */
-static bool is_repeated(const char *section, size_t number)
+static bool is_repeated(key_lister *names, size_t number)
 {
     size_t first = 0;
 
-    while (strcmp(key_at(section, first), key_at(section, number)) != 0)
+    while (strcmp(names(NULL, first), names(NULL, number)) != 0)
         first++;
     return first < number;
 }
 
-static void keys_put(struct octo_json *object, const char *section)
+static void keys_put(struct octo_json *object, const struct key *section)
 {
     struct octo_json properties = octo_json_open(object, "properties");
-    const char *key;
+    const struct key *key;
+    const char *name;
 
-    for (size_t i = 0; (key = key_at(section, i)) != NULL; i++) {
-        if (!is_repeated(section, i))
-            key_put(&properties, section, key);
-    }
-    if (strcmp(section, "programs") == 0) /* The translation of a compose file removes this key. */
-        key_put(&properties, section, "compose-ignore");
-    octo_json_close(&properties);
-    for (size_t i = 0; i < sizeof open_sections / sizeof open_sections[0]; i++) {
-        if (strcmp(section, open_sections[i].section) != 0)
+    for (size_t i = 0, rows = 0; (name = key_name_at(section->name, NULL, i, &key)) != NULL; i++) {
+        rows += key != NULL;
+        if (key == NULL && is_repeated(section->names, i - rows))
             continue;
-        struct octo_json others = octo_json_open(object, "additionalProperties");
-        reference_put(&others, open_sections[i].form);
-        octo_json_close(&others);
+        struct octo_json value = octo_json_open(&properties, name);
+        if (section->names == faults_key_name && i < OCTO_FAULT_COUNT &&
+            !swarm_has_rate((enum octo_fault)i))
+            reference_put(&value, "switch");
+        else
+            value_put(&value, key != NULL ? key : section);
+        octo_json_close(&value);
+    }
+    octo_json_close(&properties);
+    if (!section->is_open) {
+        octo_json_bool(object, "additionalProperties", false);
         return;
     }
-    octo_json_bool(object, "additionalProperties", false);
+    struct octo_json others = octo_json_open(object, "additionalProperties");
+    value_put(&others, section);
+    octo_json_close(&others);
 }
 
-static void section_put(struct octo_json *properties, const char *section)
+static void section_put(struct octo_json *object, const struct key *section)
 {
-    struct octo_json object = octo_json_open(properties, section);
-    const bool steps = strcmp(section, "steps") == 0, roles = strcmp(section, "roles") == 0;
-
-    octo_json_text(&object, "type", steps ? "array" : "object");
-    if (steps) {
-        octo_json_format(&object, "items", "{\"type\":\"string\"}");
-    } else if (roles || strcmp(section, "actions") == 0) {
-        struct octo_json group = octo_json_open(&object, "additionalProperties");
-        octo_json_format(&group, "type", "%s",
-                         roles ? "\"object\"" : "[\"object\",\"string\",\"boolean\"]");
+    octo_json_text(object, "type", section->type == KEY_STEPS ? "array" : "object");
+    if (section->type == KEY_STEPS) {
+        octo_json_format(object, "items", "{\"type\":\"string\"}");
+    } else if (section->type == KEY_GROUPS) {
+        struct octo_json group = octo_json_open(object, "additionalProperties");
+        octo_json_format(&group, "type", "%s", section->form);
         keys_put(&group, section);
         octo_json_close(&group);
     } else {
-        keys_put(&object, section);
+        keys_put(object, section);
     }
-    octo_json_close(&object);
 }
 
 /* Without actions, the keys of `faults` are only the kinds. */
@@ -241,8 +155,8 @@ static void kinds_put(struct octo_json *schema)
     for (size_t i = 0; i < DEPTH; i++)
         levels[i] = octo_json_open(i == 0 ? schema : &levels[i - 1], path[i]);
     struct octo_json kinds = octo_json_open_list(&levels[DEPTH - 1], "enum");
-    for (size_t i = 0; (kind = key_at("faults", i)) != NULL; i++) {
-        if (!is_repeated("faults", i))
+    for (size_t i = 0; (kind = faults_key_name(NULL, i)) != NULL; i++) {
+        if (!is_repeated(faults_key_name, i))
             octo_json_text(&kinds, NULL, kind);
     }
     octo_json_close(&kinds);
@@ -253,17 +167,16 @@ static void kinds_put(struct octo_json *schema)
 void scenario_schema_write(FILE *out)
 {
     struct octo_json schema = octo_json_to(out);
-    const char *key;
+    const struct key *key;
 
     octo_json_text(&schema, "$schema", "http://json-schema.org/draft-07/schema#");
     octo_json_text(&schema, "title", "A scenario of Octo " OCTO_VERSION);
     octo_json_text(&schema, "type", "object");
     struct octo_json properties = octo_json_open(&schema, "properties");
-    for (size_t i = 0; (key = key_at("", i)) != NULL; i++) {
-        if (is_among(key, scenario_sections))
-            section_put(&properties, key);
-        else
-            key_put(&properties, "", key);
+    for (size_t i = 0; key_name_at("", NULL, i, &key) != NULL; i++) {
+        struct octo_json value = octo_json_open(&properties, key->name);
+        (key->type >= KEY_SECTION ? section_put : value_put)(&value, key);
+        octo_json_close(&value);
     }
     octo_json_close(&properties);
     octo_json_format(&schema, "patternProperties", "{\"^x-\":true}");

@@ -1,5 +1,5 @@
 /* This reads the keys of a role that service.h has. */
-#include "sim/scenario/values.h"
+#include "sim/scenario/keys.h"
 
 #include <arpa/inet.h>
 #include <stdlib.h>
@@ -10,42 +10,12 @@
 #define BLANKS       " \t\n"
 #define PATH_MOST    255u
 
-/* The table lists (name, key). Those up to CONTAINER make the role a container. */
-/* clang-format off */
-#define SERVICE_KEYS(K) \
-    K(IMAGE, "image") K(UPGRADE_IMAGE, "upgrade-image") K(USER, "user") K(GROUPS, "groups") \
-    K(FOLDER, "folder") K(READ_ONLY, "read-only") K(VOLUMES, "volumes") K(TMPFS, "tmpfs") \
-    K(FILES, "files") K(PERMISSIONS, "permissions") K(NETWORKS, "networks") \
-    K(INIT, "init") K(TTY, "tty") K(CONTAINER, "container") K(ENTRYPOINT, "entrypoint") \
-    K(COMMAND, "command") K(ENVIRONMENT, "environment") K(HOSTNAME, "hostname") \
-    K(ALIASES, "aliases") K(EXTRA_HOSTS, "extra-hosts") K(FAULT_GROUP, "fault-group") \
-    K(REPLICA_NAME, "replica-name") \
-    K(HEALTH, "health") K(HEALTH_INTERVAL, "health-interval") K(HEALTH_TIMEOUT, "health-timeout") \
-    K(HEALTH_RETRIES, "health-retries") K(HEALTH_START_PERIOD, "health-start-period") \
-    K(HEALTH_START_INTERVAL, "health-start-interval") \
-    K(DEPENDS_ON, "depends-on") K(JOB, "job") K(STOP_SIGNAL, "stop-signal") \
-    K(STOP_TIMEOUT, "stop-timeout")
-/* clang-format on */
-
-#define KEY_ENUM(name, key) KEY_##name,
-enum service_key { SERVICE_KEYS(KEY_ENUM) };
-#define KEY_TEXT(name, key) key,
-const char *const service_keys[] = {SERVICE_KEYS(KEY_TEXT) NULL};
-
-const char *const service_list_keys[] = {
-    "compose-ignore", "images",     "groups",           "volumes", "tmpfs",
-    "entrypoint",     "command",    "environment",      "aliases", "extra-hosts",
-    "health",         "depends-on", "compose",          "files",   "permissions",
-    "networks",       "test",       "test-environment", NULL};
-const char *const service_pair_keys[] = {"environment", "extra-hosts",      "depends-on", "files",
-                                         "permissions", "test-environment", NULL};
-
 const struct service *programs_service(const struct programs *programs, octo_node_id id)
 {
     static const struct service none;
     const struct programs_role *const role = programs_role(programs, id);
 
-    if (programs_have_test(programs) && id == TEST_NODE)
+    if (test_kind_of(programs)->runs_in_place && id == TEST_NODE)
         return &programs->test.service;
     return role != NULL ? &role->service : &none;
 }
@@ -54,8 +24,8 @@ const struct service *programs_service(const struct programs *programs, octo_nod
 
 static bool item_refuse(const struct apply *apply, const char *wants, const char *item)
 {
-    return entries_refuse(apply->entries, apply->entry->line, "'%s' of '%s' needs %s, not '%.60s'",
-                          apply->entry->key, apply->entry->group, wants, item);
+    return ENTRY_REFUSE(apply, "'%s' of '%s' needs %s, not '%.60s'", apply->entry->key,
+                        apply->entry->group, wants, item);
 }
 
 static char *text_copy(const char *text)
@@ -66,8 +36,10 @@ static char *text_copy(const char *text)
     return copy;
 }
 
-static bool text_read(const struct apply *apply, char **to)
+bool line_key_read(const struct apply *apply)
 {
+    char **const to = apply->to;
+
     *to = text_copy(entry_text(apply->entry));
     return (**to != '\0' && strpbrk(*to, "\n\t") == NULL) ||
            item_refuse(apply, "one line of text", *to);
@@ -97,6 +69,21 @@ char **value_list(const struct entry *entry, const char *separators)
     return list;
 }
 
+static char **list_store(const struct apply *apply, const char *separators)
+{
+    return *(char ***)apply->to = value_list(apply->entry, separators);
+}
+
+bool lines_key_read(const struct apply *apply)
+{
+    return list_store(apply, "\n") != NULL;
+}
+
+bool groups_key_read(const struct apply *apply)
+{
+    return list_store(apply, "," BLANKS) != NULL;
+}
+
 char words_split(const char *at, char ***to)
 {
     char *out;
@@ -122,8 +109,10 @@ char words_split(const char *at, char ***to)
     return quote;
 }
 
-static bool command_read(const struct apply *apply, char ***to)
+bool arguments_key_read(const struct apply *apply)
 {
+    char ***const to = apply->to;
+
     if (apply->entry->is_list) {
         *to = value_list(apply->entry, "");
         return true;
@@ -132,16 +121,15 @@ static bool command_read(const struct apply *apply, char ***to)
     if (flaw == '"' || flaw == '\'')
         return item_refuse(apply, "quotes in pairs", entry_text(apply->entry));
     return flaw == '\0' ||
-           entries_refuse(
-               apply->entries, apply->entry->line,
-               "'%s' runs without a shell, so '%c' has no effect; quote it, or use 'node'",
-               apply->entry->key, flaw);
+           ENTRY_REFUSE(apply,
+                        "'%s' runs without a shell, so '%c' has no effect; quote it, or use 'node'",
+                        apply->entry->key, flaw);
 }
 
-static bool health_read(const struct apply *apply, char ***to)
+bool health_key_read(const struct apply *apply)
 {
     static char shell[] = "/bin/sh", flag[] = "-c";
-    char **const list = *to = value_list(apply->entry, "");
+    char **const list = list_store(apply, "");
 
     if (apply->entry->is_list)
         return true;
@@ -153,9 +141,9 @@ static bool health_read(const struct apply *apply, char ***to)
     return true;
 }
 
-static bool environment_read(const struct apply *apply, char ***to)
+bool variables_key_read(const struct apply *apply)
 {
-    for (char **item = *to = value_list(apply->entry, "\n"); *item != NULL; item++) {
+    for (char **item = list_store(apply, "\n"); *item != NULL; item++) {
         if (strcspn(*item, "=") == 0 || (!apply->entry->is_list && strpbrk(*item, BLANKS) != NULL))
             return item_refuse(apply, "lines of 'NAME: VALUE', or a list of NAME=VALUE", *item);
     }
@@ -169,21 +157,23 @@ static bool host_check(const struct apply *apply, const char *name, size_t size)
            item_refuse(apply, "a name of up to 63 letters, digits, '-', '_' and '.'", name);
 }
 
-static bool names_read(const struct apply *apply, char ***to)
+bool host_names_key_read(const struct apply *apply)
 {
-    for (char **item = *to = value_list(apply->entry, "," BLANKS); *item != NULL; item++) {
-        if (item == *to + SERVICE_ALIASES_MAX)
-            return entries_refuse(apply->entries, apply->entry->line, "'%s' has more than %u %s",
-                                  apply->entry->group, SERVICE_ALIASES_MAX, apply->entry->key);
+    char **const list = list_store(apply, "," BLANKS);
+
+    for (char **item = list; *item != NULL; item++) {
+        if (item == list + SERVICE_ALIASES_MAX)
+            return ENTRY_REFUSE(apply, "'%s' has more than %u %s", apply->entry->group,
+                                SERVICE_ALIASES_MAX, apply->entry->key);
         if (!host_check(apply, *item, strlen(*item)))
             return false;
     }
     return true;
 }
 
-static bool extra_hosts_read(const struct apply *apply, char ***to)
+bool extra_hosts_key_read(const struct apply *apply)
 {
-    for (char **item = *to = value_list(apply->entry, "," BLANKS); *item != NULL; item++) {
+    for (char **item = list_store(apply, "," BLANKS); *item != NULL; item++) {
         const char *const sign = strchr(*item, '=');
         struct in6_addr address;
         if (sign == NULL || (inet_pton(AF_INET, sign + 1, &address) != 1 &&
@@ -306,13 +296,13 @@ static bool volume_add(const struct apply *apply, struct service *service,
     struct service_volume *place = service->volumes;
 
     if (service->volume_count == SERVICE_VOLUMES_MAX)
-        return entries_refuse(apply->entries, apply->entry->line, "'%s' has more than %u volumes",
-                              apply->entry->group, SERVICE_VOLUMES_MAX);
+        return ENTRY_REFUSE(apply, "'%s' has more than %u volumes", apply->entry->group,
+                            SERVICE_VOLUMES_MAX);
     while (place < end && strcmp(place->target, volume.target) < 0)
         place++;
     if (place < end && strcmp(place->target, volume.target) == 0)
-        return entries_refuse(apply->entries, apply->entry->line, "'%s' has two volumes at %s",
-                              apply->entry->group, volume.target);
+        return ENTRY_REFUSE(apply, "'%s' has two volumes at %s", apply->entry->group,
+                            volume.target);
     memmove(place + 1, place, (size_t)(end - place) * sizeof *place);
     *place = volume;
     place->target = text_copy(volume.target);
@@ -321,8 +311,10 @@ static bool volume_add(const struct apply *apply, struct service *service,
     return true;
 }
 
-static bool volumes_read(const struct apply *apply, struct service *service, enum volume_kind kind)
+bool volumes_key_read(const struct apply *apply)
 {
+    struct service *const service = &((struct programs_role *)apply->group)->service;
+    const enum volume_kind kind = (enum volume_kind)apply->key->variant;
     const char *const wants =
         kind == VOLUME_TMPFS
             ? "a list of absolute paths"
@@ -353,9 +345,11 @@ static bool is_permission(const char *text)
 }
 
 /* Reads the items PATH=VALUE of `files` or `permissions`. */
-static bool paths_read(const struct apply *apply, bool permissions, char ***to)
+bool paths_key_read(const struct apply *apply)
 {
-    for (char **item = *to = value_list(apply->entry, ""); *item != NULL; item++) {
+    const bool permissions = apply->key->variant != 0;
+
+    for (char **item = list_store(apply, ""); *item != NULL; item++) {
         const size_t size = strcspn(*item, "=");
         char path[PATH_MOST + 2];
         (void)snprintf(path, sizeof path, "%.*s", (int)size, *item);
@@ -369,94 +363,44 @@ static bool paths_read(const struct apply *apply, bool permissions, char ***to)
     return true;
 }
 
-/* ---- Keys ------------------------------------------------------------------------------------ */
+/* ---- Other keys ------------------------------------------------------------------------------ */
 
-static bool time_read(const struct apply *apply, octo_time_ns *time)
+bool folder_key_read(const struct apply *apply)
 {
-    return value_number(apply, UNIT_NS, OCTO_MS, 3600 * OCTO_SECOND, time);
+    return line_key_read(apply) &&
+           (path_clean(*(char **)apply->to) ||
+            item_refuse(apply, "an absolute path without '..'", entry_text(apply->entry)));
 }
 
-bool service_key_read(const struct apply *apply, size_t number, struct service *service)
+bool container_key_read(const struct apply *apply)
 {
     const char *const text = entry_text(apply->entry);
     bool on = false;
 
-    service->stated = true;
-    service->container |= number <= KEY_CONTAINER;
-    switch ((enum service_key)number) {
-    case KEY_IMAGE:
-        return text_read(apply, &service->image);
-    case KEY_UPGRADE_IMAGE:
-        return text_read(apply, &service->upgrade_image);
-    case KEY_USER:
-        return text_read(apply, &service->user);
-    case KEY_GROUPS:
-        service->groups = value_list(apply->entry, "," BLANKS);
-        return true;
-    case KEY_FOLDER:
-        return text_read(apply, &service->folder) &&
-               (path_clean(service->folder) ||
-                item_refuse(apply, "an absolute path without '..'", text));
-    case KEY_READ_ONLY:
-        return value_switch(apply, &service->read_only);
-    case KEY_VOLUMES:
-        return volumes_read(apply, service, VOLUME_OWN);
-    case KEY_TMPFS:
-        return volumes_read(apply, service, VOLUME_TMPFS);
-    case KEY_FILES:
-        return paths_read(apply, false, &service->files);
-    case KEY_PERMISSIONS:
-        return paths_read(apply, true, &service->permissions);
-    case KEY_NETWORKS:
-        return names_read(apply, &service->networks);
-    case KEY_INIT:
-        return value_switch(apply, &service->init);
-    case KEY_TTY:
-        return value_switch(apply, &service->tty);
-    case KEY_CONTAINER:
-        return (command_switch(text, &on) && on) ||
-               item_refuse(apply, "on, or to be left out", text);
-    case KEY_ENTRYPOINT:
-        return command_read(apply, &service->entrypoint);
-    case KEY_COMMAND:
-        return command_read(apply, &service->command);
-    case KEY_ENVIRONMENT:
-        return environment_read(apply, &service->environment);
-    case KEY_HOSTNAME:
-        return host_check(apply, text, strlen(text)) && text_read(apply, &service->hostname);
-    case KEY_ALIASES:
-        return names_read(apply, &service->aliases);
-    case KEY_REPLICA_NAME:
-        return host_check(apply, text, strlen(text)) && text_read(apply, &service->replica_name) &&
-               (strlen(text) + sizeof "-15" <= SERVICE_HOST_BYTES ||
-                item_refuse(apply, "a name of up to 60 bytes", text));
-    case KEY_EXTRA_HOSTS:
-        return extra_hosts_read(apply, &service->extra_hosts);
-    case KEY_FAULT_GROUP:
-        return host_check(apply, text, strlen(text)) && text_read(apply, &service->fault_group);
-    case KEY_HEALTH:
-        return health_read(apply, &service->health.command);
-    case KEY_HEALTH_INTERVAL:
-        return time_read(apply, &service->health.interval_ns);
-    case KEY_HEALTH_TIMEOUT:
-        return time_read(apply, &service->health.timeout_ns);
-    case KEY_HEALTH_RETRIES:
-        return value_small_number(apply, UNIT_COUNT, 0, INT32_MAX, &service->health.retries);
-    case KEY_HEALTH_START_PERIOD:
-        return time_read(apply, &service->health.start_period_ns);
-    case KEY_HEALTH_START_INTERVAL:
-        return time_read(apply, &service->health.start_interval_ns);
-    case KEY_DEPENDS_ON: /* services_link reads it, when all roles are known. */
-        return true;
-    case KEY_JOB:
-        return value_switch(apply, &service->job);
-    case KEY_STOP_SIGNAL:
-        service->stop_signal = service_signal(text);
-        return service->stop_signal != 0 || item_refuse(apply, "a signal, such as SIGINT", text);
-    case KEY_STOP_TIMEOUT:
-        return time_read(apply, &service->stop_ns);
-    }
-    return false;
+    return (command_switch(text, &on) && on) || item_refuse(apply, "on, or to be left out", text);
+}
+
+bool host_name_key_read(const struct apply *apply)
+{
+    const char *const text = entry_text(apply->entry);
+
+    return host_check(apply, text, strlen(text)) && line_key_read(apply);
+}
+
+bool replica_name_key_read(const struct apply *apply)
+{
+    const char *const text = entry_text(apply->entry);
+
+    return host_name_key_read(apply) && (strlen(text) + sizeof "-15" <= SERVICE_HOST_BYTES ||
+                                         item_refuse(apply, "a name of up to 60 bytes", text));
+}
+
+bool stop_signal_key_read(const struct apply *apply)
+{
+    const char *const text = entry_text(apply->entry);
+    const int number = *(int *)apply->to = service_signal(text);
+
+    return number != 0 || item_refuse(apply, "a signal, such as SIGINT", text);
 }
 
 /* ---- Dependencies ---------------------------------------------------------------------------- */
@@ -486,13 +430,11 @@ static bool dependency_read(const struct apply *apply, struct programs_cluster *
     char *const *const check = other->service.health.command;
     if (condition == SERVICE_HEALTHY &&
         (check != NULL ? *check == NULL : other->service.image == NULL))
-        return entries_refuse(apply->entries, apply->entry->line,
-                              "'%s' waits until '%s' is healthy, which has no health check",
-                              apply->entry->group, name);
+        return ENTRY_REFUSE(apply, "'%s' waits until '%s' is healthy, which has no health check",
+                            apply->entry->group, name);
     if (condition == SERVICE_COMPLETED && !other->service.job)
-        return entries_refuse(apply->entries, apply->entry->line,
-                              "'%s' waits until '%s' has completed, which needs 'job: on'",
-                              apply->entry->group, name);
+        return ENTRY_REFUSE(apply, "'%s' waits until '%s' has completed, which needs 'job: on'",
+                            apply->entry->group, name);
     role_named(cluster, apply->entry->group)->service.awaited[condition] |= other->nodes;
     return true;
 }
@@ -516,11 +458,12 @@ bool services_link(const struct entries *entries, struct programs_cluster *clust
     for (uint32_t i = 0; good && i < entries->count; i++) {
         const struct entry *const entry = &entries->items[i];
         if (strcmp(entry->section, "roles") != 0 || entry->group[0] == '\0' ||
-            strcmp(entry->key, service_keys[KEY_DEPENDS_ON]) != 0)
+            strcmp(entry->key, "depends-on") != 0)
             continue;
         char **const list = value_list(entry, "," BLANKS);
         for (char **item = list; good && *item != NULL; item++)
-            good = dependency_read(&(struct apply){entries, entry, NULL}, cluster, *item);
+            good = dependency_read(&(struct apply){.entries = entries, .entry = entry}, cluster,
+                                   *item);
         free(list);
         if (good && waits_for_itself(cluster, role_named(cluster, entry->group)->nodes))
             return entries_refuse(entries, entry->line, "the dependencies of '%s' form a cycle",

@@ -2,6 +2,7 @@
 #include "sim/scenario/programs.h"
 #include "sim/scenario/settings.h"
 #include "sim/scenario/quirks.h"
+#include "sim/scenario/test_kinds.h"
 
 #define CLIENTS_WITH_RESERVE 24u
 
@@ -35,7 +36,7 @@ static bool has_warm_phase(const struct octo_sim_options *options)
     const struct octo_sim_tuning *const tuning = &options->tuning;
     bool faults = options->faults != OCTO_SIM_FAULTS_NONE, steps = false;
 
-    if (programs->workload == GENERATED_STORE)
+    if (test_kind_of(programs)->drives_node)
         return false;
     if (programs->workload != GENERATED_NONE || programs->texts[PROGRAMS_READY] != NULL ||
         programs_start_is_ordered(programs))
@@ -95,9 +96,7 @@ static bool states_schedule(const struct octo_sim_tuning *tuning)
 
 bool programs_aim(const struct octo_sim_options *options)
 {
-    const struct programs *const programs = programs_of(options);
-
-    return (programs->aims || programs->texts[PROGRAMS_AIM] == NULL) &&
+    return programs_of(options)->aims &&
            !(has_quirk(options, QUIRK_SCHEDULE_TURNS_AIM_OFF) && states_schedule(&options->tuning));
 }
 

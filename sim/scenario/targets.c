@@ -49,50 +49,44 @@ bool computers_read(const struct apply *apply, bool clients, struct programs_com
     char word[SERVICE_HOST_BYTES] = "";
 
     *computers = (struct programs_computers){.nodes = 0};
-    for (size_t size; *(text += strspn(text, ", \t\n")) != '\0'; text += size) {
-        size = strcspn(text, ", \t\n");
+    for (size_t size = 0; value_part_next(&text, &size);) {
         (void)snprintf(word, sizeof word, "%.*s", (int)size, text);
         if (!computers_named(&apply->scenario->options, word, computers) ||
             (computers->clients != 0 && !clients))
             break;
     }
     return (*text == '\0' && word[0] != '\0') ||
-           entries_refuse(apply->entries, apply->entry->line,
-                          "'%s' needs a list of %s, and '%s' is not in this scenario",
-                          apply->entry->key, clients ? "roles, nodes or clients" : "roles or nodes",
-                          word);
+           ENTRY_REFUSE(apply, "'%s' needs a list of %s, and '%s' is not in this scenario",
+                        apply->entry->key, clients ? "roles, nodes or clients" : "roles or nodes",
+                        word);
 }
 
-bool targets_read(const struct entries *entries, struct octo_scenario *scenario)
+bool targets_read(struct apply apply)
 {
     static const char *const keys[TARGET_FAMILIES + 1] = {
         "crash-target", "partition-target", "pause-target", "disk-target", "fault-target"};
-    const struct octo_sim_tuning *const tuning = &scenario->options.tuning;
+    const struct octo_sim_tuning *const tuning = &apply.scenario->options.tuning;
     const enum octo_sim_target words[TARGET_FAMILIES + 1] = {[TARGET_CRASH] = tuning->crash_target,
                                                              [TARGET_PARTITION] =
                                                                  tuning->partition_target,
                                                              [TARGET_DISK] = tuning->disk_target};
-    struct programs *const programs = programs_draft(&scenario->options);
 
     for (uint32_t i = TARGET_FAMILIES + 1; i-- > 0;) {
-        const struct apply apply = {entries, entry_find(entries, "schedule", keys[i]), scenario};
         struct programs_computers named;
-        if (apply.entry == NULL || words[i] != OCTO_SIM_TARGET_DRAWN ||
+        if (!apply_at(&apply, "schedule", keys[i]) || words[i] != OCTO_SIM_TARGET_DRAWN ||
             strcasecmp(apply.entry->value, "any") == 0)
             continue;
-        if (programs == NULL)
-            return entries_refuse(entries, apply.entry->line, "'%s' needs 'host: programs'",
-                                  keys[i]);
+        if (apply.programs == NULL)
+            return ENTRY_REFUSE(&apply, "'%s' needs 'host: programs'", keys[i]);
         if (!computers_read(&apply, i < TARGET_DISK, &named))
             return false;
-        if ((named.nodes & programs_spared(&scenario->options)) != 0)
-            return entries_refuse(entries, apply.entry->line,
-                                  "'%s' names a node that 'faults: off' or 'fault-target' spares",
-                                  keys[i]);
+        if ((named.nodes & programs_spared(&apply.scenario->options)) != 0)
+            return ENTRY_REFUSE(
+                &apply, "'%s' names a node that 'faults: off' or 'fault-target' spares", keys[i]);
         if (i == TARGET_FAMILIES)
-            programs->cluster.faulted = named.nodes;
+            apply.programs->cluster.faulted = named.nodes;
         else
-            programs->cluster.targets[i] = named;
+            apply.programs->cluster.targets[i] = named;
     }
     return true;
 }

@@ -5,13 +5,21 @@
 #include <string.h>
 #include <strings.h>
 
-bool value_refuse(const struct apply *apply, const char *wants)
+#define PPM_OF_A_PERCENT 10000u
+
+bool apply_at(struct apply *apply, const char *section, const char *key)
 {
-    return entries_refuse(apply->entries, apply->entry->line, "'%s' needs %s, not '%s'",
-                          apply->entry->key, wants, apply->entry->value);
+    return (apply->entry = entry_find(apply->entries, section, key)) != NULL;
 }
 
-bool value_percent(const char *text, uint64_t *ppm)
+bool value_refuse(const struct apply *apply, const char *wants)
+{
+    return ENTRY_REFUSE(apply, "'%s' needs %s, not '%s'", apply->entry->key, wants,
+                        apply->entry->value);
+}
+
+/* Reads a percentage with at most four decimals, as parts per million. */
+static bool value_percent(const char *text, uint64_t *ppm)
 {
     uint64_t whole = 0;
     uint64_t part = 0;
@@ -57,26 +65,33 @@ const char *value_wants(struct value_range range, char wants[VALUE_WANTS_BYTES])
     return wants;
 }
 
-bool value_number(const struct apply *apply, enum value_unit unit, uint64_t least, uint64_t most,
-                  uint64_t *value)
+bool value_number(const struct apply *apply, struct value_range range, uint64_t *value)
 {
     const char *text = apply->entry->value;
-    const bool good = unit == UNIT_PPM ? value_percent(text, value)
-                                       : command_measure(text, (enum command_unit)unit, value);
+    const bool good = range.unit == UNIT_PPM
+                          ? value_percent(text, value)
+                          : command_measure(text, (enum command_unit)range.unit, value);
     char wants[VALUE_WANTS_BYTES];
 
-    return (good && least <= *value && *value <= most) ||
-           value_refuse(apply, value_wants((struct value_range){unit, least, most}, wants));
+    return (good && range.least <= *value && *value <= range.most) ||
+           value_refuse(apply, value_wants(range, wants));
 }
 
-bool value_small_number(const struct apply *apply, enum value_unit unit, uint32_t least,
-                        uint32_t most, uint32_t *value)
+bool value_rate(const struct apply *apply, uint32_t most_ppm, uint8_t *kind, uint32_t *ppm)
 {
-    uint64_t wide = 0;
+    char wants[VALUE_WANTS_BYTES];
+    uint64_t rate = 0;
+    bool on = false;
 
-    if (!value_number(apply, unit, least, most, &wide))
-        return false;
-    *value = (uint32_t)wide;
+    if (!command_switch(apply->entry->value, &on) &&
+        (most_ppm == 0 || !value_percent(apply->entry->value, &rate) || rate > most_ppm)) {
+        (void)snprintf(wants, sizeof wants,
+                       COMMAND_SWITCH_WORDS ", or a percentage from 0%% to %u%%",
+                       most_ppm / PPM_OF_A_PERCENT);
+        return value_refuse(apply, most_ppm != 0 ? wants : COMMAND_SWITCH_WORDS);
+    }
+    *kind = on || rate > 0 ? OCTO_SIM_KIND_ON : OCTO_SIM_KIND_OFF;
+    *ppm = (uint32_t)rate;
     return true;
 }
 
@@ -85,34 +100,35 @@ bool value_switch(const struct apply *apply, bool *on)
     return command_switch(apply->entry->value, on) || value_refuse(apply, COMMAND_SWITCH_WORDS);
 }
 
-bool value_word(const struct apply *apply, const char *const *words, const char *wants,
-                uint32_t *number)
+bool entry_is_blank(const struct entry *entry)
 {
-    for (uint32_t i = 0; words[i] != NULL; i++) {
-        if (strcasecmp(apply->entry->value, words[i]) == 0) {
-            *number = i;
-            return true;
-        }
-    }
-    return value_refuse(apply, wants);
+    return entry_text(entry)[strspn(entry_text(entry), " \t\n")] == '\0';
 }
 
-bool key_refuse(const struct apply *apply, const char *const *keys)
+bool value_part_next(const char **text, size_t *size)
 {
-    const struct entry *const entry = apply->entry;
-    const char *best = keys[0];
-    char all[ENTRIES_ERROR_BYTES / 2] = "";
+    *text += *size + strspn(*text + *size, ", \t\n");
+    return (*size = strcspn(*text, ", \t\n")) > 0;
+}
 
-    for (const char *const *key = keys; *key != NULL; key++) {
-        if (octo_scenario_distance(entry->key, *key) < octo_scenario_distance(entry->key, best))
-            best = *key;
-        const bool fits = strlen(all) + strlen(*key) + sizeof ", , ..." <= sizeof all;
-        if (strchr(all, '.') == NULL)
-            (void)snprintf(all + strlen(all), sizeof all - strlen(all), "%s%s",
-                           key > keys ? ", " : "", fits ? *key : "...");
+bool word_list_next(const char **words, char word[ENTRY_KEY_BYTES])
+{
+    size_t size = 0;
+
+    if (value_part_next(words, &size) && strncmp(*words, "or ", 3) == 0)
+        (void)value_part_next(words, &size);
+    (void)snprintf(word, ENTRY_KEY_BYTES, "%.*s", (int)size, *words);
+    *words += size;
+    return size > 0;
+}
+
+bool word_list_find(const char *words, const char *wanted, uint64_t *index)
+{
+    char word[ENTRY_KEY_BYTES];
+
+    for (*index = 0; word_list_next(&words, word); ++*index) {
+        if (strcasecmp(word, wanted) == 0)
+            return true;
     }
-    const bool near = octo_scenario_distance(entry->key, best) <= 1 + strlen(entry->key) / 3;
-    return entries_refuse(apply->entries, entry->line, "unknown key '%s' in '%s'; %s%s%s",
-                          entry->key, entry->group, near ? "did you mean '" : "the keys are ",
-                          near ? best : all, near ? "'?" : "");
+    return false;
 }

@@ -1,7 +1,7 @@
 /* This reads the section `vary`, and chooses the values of each start group. */
 #include "sim/scenario/vary.h"
 
-#include "sim/scenario/values.h"
+#include "sim/scenario/keys.h"
 
 #include <stdlib.h>
 
@@ -15,27 +15,25 @@ _Static_assert(VARY_VARIABLES_MAX <= 8 * (PROGRAMS_VARY_LAST + 1 - PROGRAMS_VARY
 
 static bool variable_add(const struct apply *apply, struct vary *vary)
 {
-    const struct entries *const entries = apply->entries;
     const struct entry *const entry = apply->entry;
     const char *const name = entry->key;
 
     if (*name == '\0' || name[environment_name_size(name)] != '\0')
-        return entries_refuse(entries, entry->line,
-                              "'%s' is not a valid name for an environment variable: use letters, "
-                              "digits and '_', and begin with a letter",
-                              name);
+        return ENTRY_REFUSE(apply,
+                            "'%s' is not a valid name for an environment variable: use letters, "
+                            "digits and '_', and begin with a letter",
+                            name);
     if (environment_is_reserved(name))
-        return entries_refuse(entries, entry->line, "'%s' cannot vary, because %s", name,
-                              *name == 'O' ? "the names that begin with OCTO_ are reserved"
-                                           : "Octo sets it");
-    if (entry->is_section && (entry + 1 == entries->items + entries->count || !entry[1].is_item))
-        return entries_refuse(entries, entry->line, "'%s' needs at least one value", name);
+        return ENTRY_REFUSE(apply, "'%s' cannot vary, because %s", name,
+                            *name == 'O' ? "the names that begin with OCTO_ are reserved"
+                                         : "Octo sets it");
+    if (entry->is_section &&
+        (entry + 1 == apply->entries->items + apply->entries->count || !entry[1].is_item))
+        return ENTRY_REFUSE(apply, "'%s' needs at least one value", name);
     if (!entry->is_section)
-        return entries_refuse(entries, entry->line, "'%s' needs a list of values, such as [8, 30]",
-                              name);
+        return ENTRY_REFUSE(apply, "'%s' needs a list of values, such as [8, 30]", name);
     if (vary->count == VARY_VARIABLES_MAX)
-        return entries_refuse(entries, entry->line, "'vary' has at most %u variables",
-                              VARY_VARIABLES_MAX);
+        return ENTRY_REFUSE(apply, "'vary' has at most %u variables", VARY_VARIABLES_MAX);
     vary->variables[vary->count++].name_size = (uint32_t)strlen(name);
     return true;
 }
@@ -48,31 +46,26 @@ static bool value_add(const struct apply *apply, struct vary_variable *variable)
     (void)snprintf(setting, sizeof setting, "%s=%s", entry->key, entry->value);
     for (uint32_t i = 0; i < variable->count; i++) {
         if (strcmp(variable->settings[i], setting) == 0)
-            return entries_refuse(apply->entries, entry->line, "'%s' has the value '%s' twice",
-                                  entry->key, entry->value);
+            return ENTRY_REFUSE(apply, "'%s' has the value '%s' twice", entry->key, entry->value);
     }
     if (variable->count == VARY_VALUES_MAX)
-        return entries_refuse(apply->entries, entry->line, "'%s' has more than %u values",
-                              entry->key, VARY_VALUES_MAX);
+        return ENTRY_REFUSE(apply, "'%s' has more than %u values", entry->key, VARY_VALUES_MAX);
     return (variable->settings[variable->count++] = strdup(setting)) != NULL ||
            entries_refuse(apply->entries, 0, "no memory for a scenario");
 }
 
-bool vary_read(const struct apply *apply)
+bool vary_key_read(const struct apply *apply)
 {
-    struct programs *const programs = programs_draft(&apply->scenario->options);
     const struct entry *const entry = apply->entry;
 
-    if (programs == NULL)
-        return entries_refuse(apply->entries, entry->line,
-                              "the section 'vary' needs 'host: programs'");
+    if (apply->programs == NULL)
+        return ENTRY_REFUSE(apply, "the section 'vary' needs 'host: programs'");
     if (!entry->is_item)
-        return variable_add(apply, &programs->vary);
+        return variable_add(apply, &apply->programs->vary);
     if (entry->key[0] == '\0')
-        return entries_refuse(apply->entries, entry->line,
-                              "'vary' needs lines such as 'TTL: [8, 30]', not a list");
-    octo_assert(programs->vary.count > 0);
-    return value_add(apply, &programs->vary.variables[programs->vary.count - 1]);
+        return ENTRY_REFUSE(apply, "'vary' needs lines such as 'TTL: [8, 30]', not a list");
+    octo_assert(apply->programs->vary.count > 0);
+    return value_add(apply, &apply->programs->vary.variables[apply->programs->vary.count - 1]);
 }
 
 /* ---- Choosing -------------------------------------------------------------------------------- */

@@ -89,14 +89,12 @@ static void shell_start(struct octo_world *world, uint32_t computer, enum progra
 static void command_meter(const struct octo_world *world, uint32_t computer,
                           enum programs_text command)
 {
-#define TEXT_KEY(name, key) key,
-    static const char *const keys[] = {PROGRAMS_TEXTS(TEXT_KEY)};
-#undef TEXT_KEY
     const struct programs *const programs = run_of(world)->programs;
     const struct programs_role *const role =
         programs_role(programs, computer <= LINUX_CLIENT ? computer : 0);
 
-    meter_command(computer, keys[programs->makes_images ? PROGRAMS_SETUP_ONCE : command],
+    meter_command(computer,
+                  programs_text_key(programs->makes_images ? PROGRAMS_SETUP_ONCE : command),
                   role != NULL ? role->name : "",
                   command_answers(world, command) ? START_UNTIL_INPUT
                   : command == PROGRAMS_NODE      ? START_UNTIL_LISTEN
