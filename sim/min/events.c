@@ -16,9 +16,8 @@ static void event_add(struct min_events *events, struct min_event added)
         return;
     if (events->count == events->capacity) {
         events->capacity = 2 * events->capacity + 1024;
-        struct min_event *const items = realloc(events->items, events->capacity * sizeof *items);
-        octo_assert(items != NULL);
-        events->items = items;
+        events->items = realloc(events->items, events->capacity * sizeof *events->items);
+        octo_assert(events->items != NULL);
     }
     added.texts = malloc(text + target + 1);
     octo_assert(added.texts != NULL);
@@ -67,10 +66,8 @@ static void site_take(void *context, octo_time_ns now, const struct octo_key *ke
         return;
     if (events->site_count == events->site_capacity) {
         events->site_capacity = 2 * events->site_capacity + 1024;
-        struct min_site *const sites =
-            realloc(events->sites, events->site_capacity * sizeof *sites);
-        octo_assert(sites != NULL);
-        events->sites = sites;
+        events->sites = realloc(events->sites, events->site_capacity * sizeof *events->sites);
+        octo_assert(events->sites != NULL);
     }
     events->sites[events->site_count++] = (struct min_site){*key, now, events->count, false};
 }

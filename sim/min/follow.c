@@ -19,13 +19,18 @@ bool min_is_fault(const struct octo_plan_line *line)
            line->key.purpose != OCTO_DECIDE_BRANCH;
 }
 
-uint32_t min_faults(const struct octo_plan *plan)
+static uint32_t lines_count(const struct octo_plan *plan, bool (*is)(const struct octo_plan_line *))
 {
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < plan->count; i++)
-        count += min_is_fault(&plan->lines[i]);
+        count += is(&plan->lines[i]);
     return count;
+}
+
+uint32_t min_faults(const struct octo_plan *plan)
+{
+    return lines_count(plan, min_is_fault);
 }
 
 uint32_t min_fault_at(const struct octo_plan *plan, uint32_t number)
@@ -209,15 +214,6 @@ void min_tail_cut(struct min_search *search)
     }
 }
 
-static bool has_anchor(const struct octo_plan *plan)
-{
-    bool found = false;
-
-    for (uint32_t i = 0; i < plan->count; i++)
-        found |= min_is_anchor(&plan->lines[i]);
-    return found;
-}
-
 static void counts_drop(struct octo_plan *plan, const struct min_events *events)
 {
     (void)min_lines_drop(plan, min_is_small);
@@ -237,11 +233,11 @@ void min_loosen(struct min_search *search)
     const uint32_t count = sizeof forms / sizeof forms[0];
     bool taken = min_faults(&search->best) == 0;
 
-    if (!has_anchor(&search->best))
+    if (lines_count(&search->best, min_is_anchor) == 0)
         min_anchors_probe(search, 1);
     for (uint32_t i = 0; i < count && !taken && !min_stop; i++) {
         struct octo_plan plan = min_plan_copy(&search->best);
-        if (!has_anchor(&plan))
+        if (lines_count(&plan, min_is_anchor) == 0)
             min_anchors_set(&plan, search->events, forms[i] | ANCHOR_FOR_CUTS);
         if (i + 1 < count)
             counts_drop(&plan, search->events);
