@@ -66,5 +66,47 @@ class Pages(FolderCase):
         self.assertEqual([name for name in sorted(named) if not (manual / name).exists()], [])
 
 
+def fixed_keys():
+    """The keys that the reader of scenarios knows, for each section. Those at the top are in the section ""."""
+    keys = {"": set()}
+    for name, value in json.loads(execute(SIM, "--schema").stdout)["properties"].items():
+        if value.get("type") not in ("object", "array"):
+            keys[""].add(name)
+        else:
+            keys[name] = set((value["additionalProperties"] if name in ("roles", "actions") else value).get("properties", ()))
+    return keys
+
+
+class Scenarios(FolderCase):
+    def setUp(self):
+        text = (ROOT / "docs/scenarios.md").read_text().replace("## Top-level keys", "## ``")
+        self.sections = {name: part for part in text.split("\n## ")
+                         for name in re.findall(r"`([a-z-]*)`", part.splitlines()[0])}
+
+    def test_every_section_has_a_heading(self):
+        self.assertEqual(set(self.sections), set(fixed_keys()))
+
+    def test_each_section_lists_exactly_its_keys(self):
+        # The other keys of these sections name faults, properties and coverage probes.
+        known = {name: keys for name, keys in fixed_keys().items() if keys and name not in ("faults", "oracles", "require")}
+        self.assertIn("| `answered-within: ", self.sections["require"])
+        self.assertGreater(len(known), 10)
+        for section, keys in known.items():
+            with self.subTest(section):
+                rows = "".join(re.findall(r"(?m)^\| Key.*\n((?:\|.*\n)+)", self.sections[section])).splitlines()
+                listed = [key for row in rows for key in re.findall(r"`(.*?)`", row.split("|")[1])]
+                self.assertCountEqual(listed, keys)
+
+    def test_every_kind_of_fault_is_listed(self):
+        kinds = fixed_keys()["faults"]
+        self.assertGreater(len(kinds), 70)
+        self.assertEqual(kinds - set(re.findall(r"`(.*?)`", self.sections["faults"])), set())
+
+    def test_its_example_runs(self):
+        text = (ROOT / "docs" / "scenarios.md").read_text().split("```yaml\n")[1].split("```")[0]
+        (self.home / "failover.yaml").write_text(text)
+        execute(SIM, "--scenario", self.home / "failover.yaml", "--seeds", "1..5", "-q", status=0)
+
+
 if __name__ == "__main__":
     unittest.main()
