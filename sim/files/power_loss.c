@@ -274,13 +274,11 @@ static bool is_spared(const struct judge *judge, const struct octo_key *key,
 }
 
 /* A released plan may name a loss that the profile has excluded since. */
-static void withdrawal_check(const struct judge *judge, const struct fs_change *change)
+static void withdrawal_note(struct octo_world *world, const struct fs_change *change,
+                            enum quirk quirk)
 {
-    struct octo_world *const world = judge->volume->world;
-
     if (world->plan != NULL && world->options.host == OCTO_SIM_HOST_PROGRAMS &&
-        has_quirk(&world->options, QUIRK_NAMES_WITHDRAWN_LOSSES) &&
-        simfs_is_withdrawn(&judge->volume->fs, change, change->outcome))
+        has_quirk(&world->options, quirk))
         plan_loss_impossible(world, simfs_change_path(change));
 }
 
@@ -308,7 +306,8 @@ static void ask(void *context, struct fs_change *change, uint32_t outcomes)
                             ? FS_CHOSEN
                             : FS_BY_DEFAULT;
     }
-    withdrawal_check(judge, change);
+    if (simfs_is_withdrawn(&judge->volume->fs, change, change->outcome))
+        withdrawal_note(world, change, QUIRK_NAMES_WITHDRAWN_LOSSES);
     if (change->outcome != FS_WHOLE &&
         (world->options.tuning.kinds[fault_of(change, change->outcome)] == OCTO_SIM_KIND_OFF ||
          simfs_is_withdrawn(&judge->volume->fs, change, change->outcome))) {
@@ -347,6 +346,8 @@ static void report(void *context, const struct fs_change *change)
     struct fs_volume *const volume = ((const struct judge *)context)->volume;
     struct text_line line;
 
+    if (change->overruled)
+        withdrawal_note(volume->world, change, QUIRK_NAMES_EARLY_DELETIONS);
     line.text[line.size = 0] = '\0';
     if (text_watched(volume->world))
         describe(change, &line);

@@ -40,6 +40,9 @@ enum { PROGRAMS_NEWEST_RULES = 5 };
     Q(LONE_NODES_HAVE_NO_OUTAGES, 1, 3) \
     Q(CLUSTERS_HAVE_NO_EPISODES, 1, 3) \
     Q(NAMES_WITHDRAWN_LOSSES, 1, 3)       /* See simfs_is_withdrawn. */ \
+    Q(NAMES_EARLY_DELETIONS, 1, 4)        /* on btrfs; such a plan is stale */ \
+    Q(FAILED_WRITES_LEAVE_A_PART, 1, 4)   /* even buffered ones */ \
+    Q(DEPENDENCIES_ARE_REQUIRED, 1, 4)    /* in spite of Compose's `required: false` */ \
     Q(LIBRARY_CACHE_MOVES_MAPS, 1, 3)     /* The size of /etc/ld.so.cache decides addresses. */
 /* clang-format on */
 

@@ -37,6 +37,7 @@ struct fs_rules {
     bool lean_datasync;      /* Of those, a datasync covers only the creation. */
     bool sized_replacement;  /* A file that replaces another by a rename has its size. */
     bool splits_moves;       /* A sync of the directory that a file moved to leaves its old name. */
+    bool logs_new_names;     /* A deletion rarely overtakes a new name of a synced file. */
     bool copy_on_write;      /* An overwrite needs space, and checksums make rot unreadable. */
     bool size_needs_a_write; /* A size persists only when some write of its file completes. */
     uint32_t commit_seconds; /* A change of a name of this age is durable. 0: no age makes it so. */
@@ -88,6 +89,7 @@ struct fs_inode {
         uint64_t pass, from, to, cut;
     } synced;
 
+    uint64_t last_sync;               /* the latest pass that has synced a change of it, or 0 */
     uint64_t errors, errors_reported; /* These count failed syncs. */
     uint64_t renamed, renamed_at;     /* These are `sequence` and `made` of a durable rename. */
     uint64_t replaced, replaced_at;   /* The same, of its latest rename over another file. */
@@ -152,6 +154,7 @@ struct fs_change {
     bool alone; /* It is exposed but no append, and brings its own size: up to its last block. */
     bool sized; /* Its new size is certain, but its data is not. */
     bool last;  /* With `size_follows_data`: after a power loss, this append gives the size. */
+    bool overruled; /* A power loss has changed its outcome for `logs_new_names`. */
 
     enum fs_outcome outcome;
     enum fs_cause cause;

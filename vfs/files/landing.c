@@ -297,25 +297,56 @@ static void imply(struct fs_change *change, enum fs_outcome outcome)
     change->outcome = outcome;
 }
 
+/* On btrfs, a change of a name persists with the next commit of the transaction, or earlier through
+ * the log that any sync writes. A rename, a link or a deletion enters that log if its file has been
+ * synced in the running transaction. A commit may come at any time, so a deletion can overtake the
+ * new name of a synced file only if the deleted file was synced later than that one.
+ *
+ * Returns the sync that has put a new name into the log, or 0. */
+static uint64_t logging_sync(const struct fs *fs, const struct fs_change *change)
+{
+    const bool renames = change->op == OCTO_FS_RENAME || change->op == OCTO_FS_LINK;
+
+    return fs->rules.logs_new_names && renames ? change->inode->last_sync : 0;
+}
+
+/* A deletion persists after the earlier new names whose logging_sync is at least this. */
+static uint64_t awaited_sync(const struct fs_change *change)
+{
+    const bool deletes = change->op == OCTO_FS_UNLINK || change->op == OCTO_FS_RMDIR;
+
+    return deletes ? octo_max_u64(change->inode->last_sync, 1) : UINT64_MAX;
+}
+
 static void losses_spread(struct fs *fs)
 {
+    uint64_t lost_sync = 0;
+
     fs->pass++;
     for (struct fs_change *change = fs->oldest; change != NULL; change = change->newer) {
+        const bool depends = simfs_marked(fs, simfs_depends_on(fs, change));
         const bool follows = change->cause != FS_CHOSEN && !change->sized &&
-                             simfs_marked(fs, simfs_depends_on(fs, change));
+                             (depends || awaited_sync(change) <= lost_sync);
+        change->overruled = follows && !depends && change->outcome != FS_LOST;
         if (follows)
             imply(change, FS_LOST);
         if (follows || (change->cause == FS_CHOSEN &&
-                        (change->outcome == FS_LOST || change->outcome == FS_TORN)))
+                        (change->outcome == FS_LOST || change->outcome == FS_TORN))) {
             (void)simfs_mark(fs, simfs_member_of(fs, change));
+            lost_sync = octo_max_u64(lost_sync, logging_sync(fs, change));
+        }
     }
 }
 
 static void survivals_spread(struct fs *fs)
 {
+    uint64_t awaited = UINT64_MAX;
+
     fs->pass++;
     for (struct fs_change *change = fs->newest; change != NULL; change = change->older) {
-        const bool required = simfs_marked(fs, simfs_member_of(fs, change));
+        const bool needed = simfs_marked(fs, simfs_member_of(fs, change));
+        const bool required = needed || logging_sync(fs, change) >= awaited;
+        change->overruled |= required && !needed && change->outcome == FS_LOST;
         if (required && change->outcome == FS_ZEROS && simfs_needs_only_size(fs, change)) {
             simfs_groups_leave(fs, change);
             change->sized = true;
@@ -325,8 +356,10 @@ static void survivals_spread(struct fs *fs)
             imply(change, FS_WHOLE);
         }
         change->alone = change->outcome == FS_TORN && simfs_may_be_alone(&fs->rules, change);
-        if (change->outcome != FS_LOST)
-            (void)simfs_mark(fs, simfs_depends_on(fs, change));
+        if (change->outcome == FS_LOST)
+            continue;
+        (void)simfs_mark(fs, simfs_depends_on(fs, change));
+        awaited = octo_min_u64(awaited, awaited_sync(change));
     }
 }
 

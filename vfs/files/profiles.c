@@ -55,6 +55,7 @@ static const struct fs_rules profiles[OCTO_FS_ANY] = {
             .parents = true,            /* ALICE, 4.4.3; no other names are ordered: 2.2.2 */
             .safe_file = true,          /* ALICE, table 3 (d) */
             .splits_moves = true,       /* seen: move */
+            .logs_new_names = true,     /* Linux: btrfs_log_new_name; seen: switch-then-unlink */
             .copy_on_write = true,      /* btrfs(5), datacow and datasum */
             .size_needs_a_write = true, /* Linux: btrfs_finish_one_ordered */
             .commit_seconds = 40,       /* Linux: BTRFS_DEFAULT_COMMIT_INTERVAL */

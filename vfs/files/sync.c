@@ -195,6 +195,8 @@ void simfs_sync(struct fs *fs, struct fs_inode *inode, const struct octo_fs_requ
 {
     struct pass pass = pass_begin(fs, horizon);
 
+    if (inode->inside.count + inode->names.count > 0)
+        inode->last_sync = fs->pass;
     if ((request->flags & FS_SYNC_RANGE) != 0 && !fs->rules.in_order) {
         synced_extend(&pass, inode, request->offset, request->size);
         require(&pass, &inode->cuts);
