@@ -121,17 +121,36 @@ uint64_t simfs_part_of(const struct fs_volume *volume, const struct fs_operation
     return half > to_next ? to_next + (half - to_next) / FS_BLOCK * FS_BLOCK : to_next;
 }
 
+static bool continues_failed_write(const struct call *call)
+{
+    struct fs_volume *const volume = call->volume;
+
+    if (call->request->op != OCTO_FS_WRITE || call->file->number != volume->unfinished.inode)
+        return false;
+    volume->unfinished.inode = 0;
+    return simfs_offset(call->operation) == volume->unfinished.offset &&
+           !world_healed(volume->world);
+}
+
 static bool change_fails(const struct call *call)
 {
     const uint64_t answer = ask(call, OCTO_CHANCE_WRITE_ERROR);
     const uint64_t part = answer > WRITE_NOTHING ? simfs_part_of(call->volume, call->operation) : 0;
 
+    if (continues_failed_write(call))
+        return true;
     if (part == 0)
         return answer != 0;
     call->request->size = part;
-    if (answer != WRITE_SHORT)
-        (void)simfs_apply(&call->volume->fs, call->operation, 0);
-    return answer != WRITE_SHORT;
+    if (answer == WRITE_SHORT)
+        return false;
+    if ((call->request->flags & FS_WRITE_BUFFERED) != 0) {
+        call->volume->unfinished.inode = call->file->number;
+        call->volume->unfinished.offset = simfs_offset(call->operation) + part;
+        return false;
+    }
+    (void)simfs_apply(&call->volume->fs, call->operation, 0);
+    return true;
 }
 
 /* An empty file needs no block, and its directory seldom needs another. */

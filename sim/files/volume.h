@@ -48,6 +48,10 @@ struct fs_volume {
     uint32_t forced; /* 1 + the enum io_fault of the operation that is being performed, or 0 */
     /* A full disk mostly creates a file, and a write ends early only where a page does. */
     bool fails_as_linux;
+    /* A buffered write to the inode with this number, or 0, has met an error at this offset. */
+    struct {
+        uint64_t inode, offset;
+    } unfinished;
 };
 
 /* Each is asked about a fault that the seed has drawn, and returns true to prevent it. `detail` is
@@ -91,6 +95,10 @@ struct octo_key simfs_key(struct fs_volume *volume, enum octo_decision purpose, 
 void simfs_fault(struct fs_volume *volume, enum octo_fault fault, const char *text);
 
 /* ---- Errors (errors.c) ----------------------------------------------------------------------- */
+
+/* A write with this in its flags only copies to the page cache. If it meets an error after a part,
+ * it returns the count as on Linux, and the write that continues it gets the error. */
+#define FS_WRITE_BUFFERED (1u << 30)
 
 /* simfs_inject returns true if a fault has ended the request with *result, perhaps after a part of
  * it. Otherwise it may have shortened the request. */

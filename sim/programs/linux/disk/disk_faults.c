@@ -63,8 +63,10 @@ int disk_map_error(const struct inode *inode)
 void disk_faults_end(struct computer *computer)
 {
     computer->disk_failed = false;
-    FOR_DISKS (disk, computer)
+    FOR_DISKS (disk, computer) {
         disk->volume.lasting_count = 0;
+        disk->volume.unfinished.inode = 0;
+    }
 }
 
 void linux_release(struct linux_model *model, uint32_t node)

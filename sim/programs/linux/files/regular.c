@@ -3,6 +3,7 @@
 #include "sim/programs/linux/clues.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/programs/linux/disk/disk_calls.h"
+#include "sim/scenario/quirks.h"
 
 #include <unistd.h>
 
@@ -127,6 +128,15 @@ static int write_sync(struct file *file, const struct transfer *transfer, uint64
     return wanted != 0 ? sync_at_once(transfer->thread, &sync) : 0;
 }
 
+static unsigned write_flags(const struct file *file, const struct transfer *transfer)
+{
+    const bool buffered = ((file->flags | transfer->open_flags) & (O_DIRECT | O_SYNC)) == 0;
+    const struct octo_sim_options *const options = &file->computer->model->world->options;
+
+    return buffered && !has_quirk(options, QUIRK_FAILED_WRITES_LEAVE_A_PART) ? FS_WRITE_BUFFERED
+                                                                             : 0;
+}
+
 static int64_t regular_read(struct file *file, struct transfer *transfer)
 {
     const uint64_t at = transfer_offset(file, transfer, false);
@@ -164,10 +174,12 @@ static int64_t regular_write(struct file *file, struct transfer *transfer)
     if (at >= octo_min_u64(limit, FILE_BYTES_MAX))
         return -EFBIG;
     const size_t size = octo_min_u64(transfer->size, octo_min_u64(limit, FILE_BYTES_MAX) - at);
-    const int64_t taken =
-        change_make(thread, inode,
-                    (struct octo_fs_request){
-                        .op = OCTO_FS_WRITE, .data = transfer->bytes, .size = size, .offset = at});
+    const int64_t taken = change_make(thread, inode,
+                                      (struct octo_fs_request){.op = OCTO_FS_WRITE,
+                                                               .flags = write_flags(file, transfer),
+                                                               .data = transfer->bytes,
+                                                               .size = size,
+                                                               .offset = at});
     if (taken < 0)
         return taken;
     transfer->size = (size_t)taken;
