@@ -58,6 +58,33 @@ static struct generated_op op_of(enum generated_kind kind, const char *text)
     return op;
 }
 
+Test(generated, escapes_in_an_answer_are_decoded)
+{
+    static const struct {
+        const char *line;
+        enum answer_result result;
+        int64_t key, value;
+    } rows[] = {
+        {"{\"type\":\"ok\",\"value\":[[\"k7\",\"v12\\u002d0\\u002D\"]]}", ANSWER_READ, 7, 12},
+        {"{\"\\u0074ype\":\"o\\u006b\",\"value\":[[\"k\\u0037\",\"v12-0-\"]]}", ANSWER_READ, 7, 12},
+        {"{\"type\":\"ok\",\"value\":[[\"k\\u0137\",\"v12\\\\u002d0-\"]]}", ANSWER_READ, -1, -1},
+        {"{\"type\":\"ok\",\"value\":[[\"k7\\u0022\",\"v12-0-\\u0000\"]]}", ANSWER_READ, -1, -1},
+        {"{\"type\":\"ok\",\"value\":\\u006eull}", ANSWER_NOT_JSON, 0, 0},
+        {"{\"type\":\"ok\",\"value\":\"\\u002", ANSWER_NOT_JSON, 0, 0},
+    };
+    const struct generated_op op = op_of(GENERATED_STORE, "scan");
+    struct answer answer = {.count = 0};
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        cr_assert_eq(answer_read(&op, rows[i].line, strlen(rows[i].line), &answer), rows[i].result,
+                     "%s", rows[i].line);
+        if (rows[i].result == ANSWER_READ)
+            cr_assert(answer.numbers[0] == rows[i].key && answer.numbers[1] == rows[i].value, "%s",
+                      rows[i].line);
+    }
+    answer_free(&answer);
+}
+
 Test(generated, operations_and_answers_have_their_forms)
 {
     struct answer answer = {.count = 0};

@@ -117,6 +117,35 @@ static bool json_is(struct json json, const char *token)
     return json.at != NULL && json_take(&json, token) && json.at == json.end;
 }
 
+/* Copies a line, and decodes the escapes of letters, digits and '-' in its strings. No word, key or
+ * value that an answer is compared with has any other character. Returns the size of the copy. */
+static size_t escapes_decode(const char *text, size_t size, char *copy)
+{
+    bool quoted = false;
+    size_t used = 0;
+
+    for (struct json json = {text, text + size}; json.at < json.end;) {
+        const char byte = *json.at++;
+        struct json code = json;
+        copy[used++] = byte;
+        quoted ^= byte == '"';
+        if (!quoted || byte != '\\' || json.at == json.end)
+            continue;
+        const bool is_code =
+            json_span(&code, "u", 1) == 1 && json_span(&code, DIGITS "abcdefABCDEF", 4) == 4;
+        char digits[5] = "";
+        memcpy(digits, json.at + 1, is_code ? 4 : 0);
+        const int letter = (int)strtol(digits, NULL, 16);
+        if (letter == '-' || (letter < 0x80 && isalnum(letter))) {
+            copy[used - 1] = (char)letter;
+            json = code;
+        } else {
+            copy[used++] = *json.at++;
+        }
+    }
+    return used;
+}
+
 /* ---- The members of an answer ---------------------------------------------------------------- */
 
 enum member { MEMBER_TYPE, MEMBER_VALUE, MEMBER_ERROR, MEMBER_FIRST, MEMBERS };
@@ -263,7 +292,7 @@ static bool balances_add(struct json *json, struct answer *answer)
     return true;
 }
 
-/* Reads a string of a store with `number_of`. No character of Octo's strings needs an escape. */
+/* Reads a string of a store with `number_of`. */
 static bool string_add(struct json *json, int64_t (*number_of)(const char *text, size_t size),
                        struct answer *answer)
 {
@@ -382,8 +411,8 @@ static enum answer_result malformed(struct answer *answer, const char *what, con
     return ANSWER_MALFORMED;
 }
 
-enum answer_result answer_read(const struct generated_op *op, const char *text, size_t size,
-                               struct answer *answer)
+static enum answer_result line_read(const struct generated_op *op, const char *text, size_t size,
+                                    struct answer *answer)
 {
     static const char mark[] = "\xef\xbb\xbf"; /* .NET begins its output with a byte-order mark. */
     struct json json = {text, text + size};
@@ -418,6 +447,18 @@ enum answer_result answer_read(const struct generated_op *op, const char *text, 
                      members.of[MEMBER_VALUE].at != NULL ? "'value' has to be "
                                                          : "'value' is missing, and has to be ",
                      wanted);
+}
+
+enum answer_result answer_read(const struct generated_op *op, const char *text, size_t size,
+                               struct answer *answer)
+{
+    if (size == 0 || memchr(text, '\\', size) == NULL)
+        return line_read(op, text, size, answer);
+    char *const copy = malloc(size);
+    octo_assert(copy != NULL);
+    const enum answer_result result = line_read(op, copy, escapes_decode(text, size, copy), answer);
+    free(copy);
+    return result;
 }
 
 /* ---- EDN ------------------------------------------------------------------------------------- */
