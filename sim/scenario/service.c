@@ -416,17 +416,28 @@ static struct programs_role *role_named(struct programs_cluster *cluster, const 
 
 static bool dependency_read(const struct apply *apply, struct programs_cluster *cluster, char *item)
 {
-    static const char *const words[SERVICE_CONDITIONS] = {"started", "healthy", "completed"};
+    static const struct {
+        const char *word;
+        enum service_condition condition;
+        bool optional;
+    } forms[] = {{"started", SERVICE_STARTED, false},
+                 {"healthy", SERVICE_HEALTHY, false},
+                 {"completed", SERVICE_COMPLETED, false},
+                 {"healthy-or-failed", SERVICE_HEALTHY, true},
+                 {"completed-or-failed", SERVICE_COMPLETED, true}};
     const char *const name = strsep(&item, "=");
     const struct programs_role *const other = role_named(cluster, name);
-    enum service_condition condition = SERVICE_STARTED;
+    struct service *const own = &role_named(cluster, apply->entry->group)->service;
+    size_t form = 0;
 
     if (other == NULL)
         return item_refuse(apply, "roles of this scenario", name);
-    while (item != NULL && strcmp(item, words[condition]) != 0) {
-        if (++condition == SERVICE_CONDITIONS)
-            return item_refuse(apply, "started, healthy or completed", item);
+    while (item != NULL && strcmp(item, forms[form].word) != 0) {
+        if (++form == sizeof forms / sizeof forms[0])
+            return item_refuse(
+                apply, "started, healthy or completed, the last two also with -or-failed", item);
     }
+    const enum service_condition condition = forms[form].condition;
     char *const *const check = other->service.health.command;
     if (condition == SERVICE_HEALTHY &&
         (check != NULL ? *check == NULL : other->service.image == NULL))
@@ -435,7 +446,8 @@ static bool dependency_read(const struct apply *apply, struct programs_cluster *
     if (condition == SERVICE_COMPLETED && !other->service.job)
         return ENTRY_REFUSE(apply, "'%s' waits until '%s' has completed, which needs 'job: on'",
                             apply->entry->group, name);
-    role_named(cluster, apply->entry->group)->service.awaited[condition] |= other->nodes;
+    own->awaited[condition] |= other->nodes;
+    own->optional |= forms[form].optional ? other->nodes : 0;
     return true;
 }
 

@@ -64,6 +64,7 @@ struct service {
 
     struct service_health health;
     uint32_t awaited[SERVICE_CONDITIONS]; /* sets of nodes */
+    uint32_t optional;                    /* The failure of these ends the wait, too. */
     bool job;
     int stop_signal;      /* 0: not given */
     octo_time_ns stop_ns; /* 0: not given */

@@ -60,6 +60,26 @@ class Translation(Compose):
                 if verdict == "broken":
                     self.assertIn("check of db has not passed within its retries", run["why"])
 
+    def test_optional_dependencies(self):
+        def web(condition, required):
+            return shell("echo starts", depends_on={"aid": {"condition": f"service_{condition}", "required": required}})
+
+        sick = {"command": SLEEPS, "healthcheck": {"test": ["CMD", "false"], "interval": "1s"}}
+        for aid, condition, what, failures in [
+                (sick, "healthy", "health check", 3),
+                ({**sick, "healthcheck": {**sick["healthcheck"], "retries": 2}}, "healthy", "health check", 2),
+                ({"command": ["false"]}, "completed_successfully", "job", 0)]:
+            with self.subTest(aid):
+                self.compose({"aid": aid, "web": web(condition, False)})
+                self.assertIn(f"a passing {what} of the optional aid", self.traced()["missing_evidence"])
+                self.assertGreaterEqual(self.first("log", "starts"), 1000 * failures)
+                self.assertEqual(len(self.seen("health", "exits with status 1")), failures)
+                self.compose({"aid": aid, "web": web(condition, False), "strict": web(condition, True)})
+                self.traced(verdict="broken")
+        self.compose({"aid": {**sick, "healthcheck": {"test": ["CMD", "true"], "interval": "2s"}}, "web": web("healthy", False)})
+        self.assertNotIn("optional", str(self.traced()["missing_evidence"]))
+        self.assertGreaterEqual(self.first("log", "starts"), self.first("health", "passes"))
+
     def test_service_that_ends(self):
         self.compose({"db": {"command": SLEEPS}, "buckets": {"command": ["true"]}})
         self.assertIn("give the role 'buckets' the key 'job: on'",

@@ -297,22 +297,24 @@ static void dependency_add(const struct key *key, const char *service, json_t *h
     const char *const condition = text_at(how, "condition");
     const bool completes = strcmp(condition, "service_completed_successfully") == 0;
     const bool healthy = strcmp(condition, "service_healthy") == 0;
+    const bool optional = json_is_false(json_object_get(how, "required"));
 
     parts_check(key, how, " condition required restart ", "");
     if (!completes && !healthy && *condition != '\0' && strcmp(condition, "service_started") != 0)
         part_refuse(key, "condition");
     if (other == NULL &&
-        (json_is_false(json_object_get(how, "required")) ||
+        (optional ||
          json_object_get(json_object_get(translation->project, "services"), service) != NULL))
         return;
     if (other != NULL && completes)
         role_set(other, "job", json_string("on"));
     role_append(key->role, "depends-on",
-                json_sprintf("%s=%s",
+                json_sprintf("%s=%s%s",
                              other != NULL ? text_at(translation->names, service) : service,
                              completes ? "completed"
                              : healthy ? "healthy"
-                                       : "started"));
+                                       : "started",
+                             optional && (completes || healthy) ? "-or-failed" : ""));
 }
 
 static void dependencies_translate(const struct key *key)

@@ -23,7 +23,7 @@ enum ruling { CRASH, FAILED, ALLOWED, EXCUSED };
 /* clang-format off */
 static const enum ruling RULINGS[EXIT_UNASKED + 1][ENDINGS] = {
     /*                           cleanly  status   signal   panic    abort    SIGSEGV */
-    [EXIT_JOB_DONE] =           {ALLOWED, CRASH,   CRASH,   CRASH,   CRASH,   CRASH},
+    [EXIT_JOB_DONE] =           {ALLOWED, EXCUSED, CRASH,   CRASH,   CRASH,   CRASH},
     [EXIT_ANNOUNCED] =          {EXCUSED, EXCUSED, EXCUSED, EXCUSED, EXCUSED, CRASH},
     [EXIT_DISK_ERROR] =         {EXCUSED, EXCUSED, EXCUSED, EXCUSED, EXCUSED, CRASH},
     [EXIT_IN_SETUP] =           {ALLOWED, CRASH,   CRASH,   CRASH,   CRASH,   CRASH},
@@ -114,7 +114,8 @@ static enum exit_context context_of(const struct octo_world *world, octo_node_id
         return EXIT_ROTTEN_DISK;
     if (restart == NULL || !supervised || strcmp(restart, "no") == 0 ||
         restarts_are_spent(world, id))
-        return EXIT_UNASKED;
+        return service_of(world, id)->job && supervisor_is_optional(world, id) ? EXIT_JOB_DONE
+                                                                               : EXIT_UNASKED;
     /* Either policy restarts a node that has failed. */
     return strcmp(restart, "always") == 0 && ending == ENDS_CLEANLY ? EXIT_RESTART_ALWAYS
                                                                     : EXIT_RESTART_ON_FAILURE;
@@ -213,7 +214,11 @@ bool node_exited(struct octo_world *world, const struct linux_exit *exit)
                    ending >= ENDS_BY_ABORT ? exit->name : command_name(world, id));
         return false;
     }
-    if (ends)
+    if (context == EXIT_JOB_DONE && ruling == EXCUSED)
+        supervisor_waive(world, id);
+    if (ends) {
         node->excuse = context;
+        node->exited_at = world->now;
+    }
     return ends;
 }

@@ -28,7 +28,7 @@ enum node_state {
 
 /* These say why a command may end. The first that applies is its row in the table of exits.c. */
 enum exit_context {
-    EXIT_JOB_DONE,
+    EXIT_JOB_DONE,  /* or an optional job has failed for good */
     EXIT_ANNOUNCED, /* It has printed a text of `excused-exits`. */
     EXIT_DISK_ERROR,
     EXIT_IN_SETUP,
@@ -60,6 +60,7 @@ struct node {
     /* Its command has printed a text of `excused-exits`, or a panic, then. 0: it has not. */
     octo_time_ns announced_at, panicked_at;
     enum exit_context excuse; /* of its latest exit */
+    octo_time_ns exited_at;   /* the time of that */
     octo_time_ns back_off_ns; /* Its supervisor has last waited this long. */
     uint32_t restarts;        /* by `on-failure`, since anything else has taken it down */
 

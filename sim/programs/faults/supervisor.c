@@ -16,8 +16,9 @@
 #define START_INTERVAL_NS (5 * OCTO_SECOND)
 #define TIMEOUT_NS        (30 * OCTO_SECOND)
 #define PATIENCE_NS       (3600 * OCTO_SECOND) /* Retries prolong a start by at most this. */
-#define RECHECK_NS        (5 * OCTO_SECOND)    /* the longest pause in PHASE_HEALTH */
-#define HOLD_NS           (10 * OCTO_SECOND)   /* A check that begins sooner may miss the damage. */
+#define OPTIONAL_RETRIES  3u /* Docker's default; the wait for an optional node has to end. */
+#define RECHECK_NS        (5 * OCTO_SECOND)  /* the longest pause in PHASE_HEALTH */
+#define HOLD_NS           (10 * OCTO_SECOND) /* A check that begins sooner may miss the damage. */
 
 static const struct image_config *image_of(const struct octo_world *world, octo_node_id id)
 {
@@ -162,12 +163,36 @@ static bool is_in_start_period(const struct octo_world *world, octo_node_id id, 
     return time < run_of(world)->computers[id].started + start_period(world, id);
 }
 
-/* Returns 0 if neither the role nor its image has a limit. */
+bool supervisor_is_optional(const struct octo_world *world, octo_node_id id)
+{
+    uint32_t optional = 0, required = 0;
+
+    for (octo_node_id other = 1; other <= world->options.node_count; other++) {
+        const struct service *const service = service_of(world, other);
+        optional |= service->optional;
+        required |= (service->awaited[SERVICE_HEALTHY] | service->awaited[SERVICE_COMPLETED]) &
+                    ~service->optional;
+    }
+    return ((optional & ~required) >> id & 1) != 0 &&
+           !has_quirk(&world->options, QUIRK_DEPENDENCIES_ARE_REQUIRED);
+}
+
+/* Returns 0 if there is no limit. */
 static uint64_t health_retries(const struct octo_world *world, octo_node_id id)
 {
     const uint32_t own = service_of(world, id)->health.retries;
+    const uint64_t given = own != 0 ? own : image_of(world, id)->health_retries;
 
-    return own != 0 ? own : image_of(world, id)->health_retries;
+    return given == 0 && supervisor_is_optional(world, id) ? OPTIONAL_RETRIES : given;
+}
+
+/* Says whether the start goes on although the health check of a node has never passed. */
+static bool health_is_waived(const struct octo_world *world, octo_node_id id)
+{
+    const struct node *const node = node_of(world, id);
+
+    return !node->reached[SERVICE_HEALTHY] && node->health_failures > 0 &&
+           supervisor_is_optional(world, id) && node->health_failures >= health_retries(world, id);
 }
 
 /* Says whether the settings of its health check still give a node time. One that exits gets none.
@@ -296,7 +321,8 @@ static bool is_pending(const struct octo_world *world, octo_node_id id,
                        enum service_condition condition)
 {
     return !node_of(world, id)->reached[condition] && !world->hosts[id].held &&
-           !steps_affect(world, id, OCTO_SIM_STOP) && !host_is_paused(world, id);
+           !steps_affect(world, id, OCTO_SIM_STOP) && !host_is_paused(world, id) &&
+           !(condition == SERVICE_HEALTHY && health_is_waived(world, id));
 }
 
 bool supervisor_holds(const struct octo_world *world, octo_node_id id)
@@ -332,6 +358,16 @@ static void dependencies_check(struct octo_world *world, octo_node_id id)
     }
 }
 
+void supervisor_waive(struct octo_world *world, octo_node_id id)
+{
+    char name[OBSERVATION_NAME_BYTES];
+
+    (void)snprintf(name, sizeof name, "a passing %s of the optional %.24s",
+                   service_of(world, id)->job ? "job" : "health check",
+                   linux_name(run_of(world)->model, id));
+    observations_add(&run_of(world)->reached, OBSERVED_MISSING_EVIDENCE, name, 1);
+}
+
 void supervisor_begin(struct octo_world *world)
 {
     run_of(world)->cluster->services_up = !supervisor_orders(world);
@@ -351,6 +387,10 @@ bool supervisor_look(struct octo_world *world)
         up &= !is_pending(world, id, goal_of(world, id));
     }
     run_of(world)->cluster->services_up = up && !world->over;
+    for (octo_node_id id = 1; id <= world->options.node_count && up; id++) {
+        if (health_is_waived(world, id))
+            supervisor_waive(world, id);
+    }
     return is_patient;
 }
 

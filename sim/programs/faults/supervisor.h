@@ -25,6 +25,10 @@ bool supervisor_look(struct octo_world *world);
 void supervisor_explain(const struct octo_world *world, char *text, size_t size);
 /* supervisor_gives_up says whether a node waits for one that has used up its `health-retries`. */
 bool supervisor_gives_up(const struct octo_world *world);
+/* supervisor_is_optional says whether some node waits for the health or the job of this one, and
+ * none needs that to pass. supervisor_waive warns that the start goes on without it. */
+bool supervisor_is_optional(const struct octo_world *world, octo_node_id id);
+void supervisor_waive(struct octo_world *world, octo_node_id id);
 
 /* health_watch is called periodically, and runs the checks that follow the start.
  * health_is_demanded says whether the run has PHASE_HEALTH. health_awaited says whether that has to
