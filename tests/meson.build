@@ -338,7 +338,7 @@ guests = []
 foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without': ['programs/without.c'],
     'thread-loops': ['programs/threads/loops.c'], 'thread-races': ['programs/threads/races.c'],
     'linux-processor': ['programs/processor.c'], 'copied': ['programs/copied.c'], 'pager': ['programs/pager.c'],
-    'store': ['programs/store.c'], 'client': ['programs/client.c'],
+    'store': ['programs/store.c'], 'linux-writer': ['programs/writer.c'], 'client': ['programs/client.c'],
     'linux-saver': ['programs/saver.c'], 'quorum': ['programs/quorum.c'], 'workloads': ['programs/workloads.c'],
     'linux-calls': ['programs/calls/main.c', 'programs/calls/processes.c', 'programs/calls/descriptors.c',
       'programs/calls/resources.c', 'programs/calls/proc.c',

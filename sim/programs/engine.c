@@ -162,9 +162,12 @@ static void clue(struct octo_world *world, const struct linux_clue *told)
 static bool create(struct octo_world *world)
 {
     static const struct linux_observer observer = {
-        output_line,     command_exited,    input,           node_power_fails, received,
-        service_refused, service_unwatched, assertions_line, run_repeat,       events_heard,
-        event_tell,      line_unfinished,   node_io_fault,   network_severed,  clue};
+        output_line,           command_exited,  input,
+        node_power_fails,      received,        service_refused,
+        service_unwatched,     assertions_line, run_repeat,
+        events_heard,          event_tell,      line_unfinished,
+        node_io_fault,         network_severed, clue,
+        service_promised_early};
     struct programs_run *const run = run_of(world);
     struct linux_settings settings = {.observer = &observer,
                                       .inputs = run->programs,

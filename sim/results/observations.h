@@ -43,6 +43,9 @@
     K(LATE_SIGNAL, "late_signals", "signals that came after a fault, since 'ready' does not name them") \
     K(FAILING_FUNCTION, "failing_functions", "functions that never succeeded") \
     K(FIXED_CLIENT, "fixed_clients", "clients that keep to one node in spite of 'client-nodes: any'") \
+    K(STORE_ERROR, "store_errors", "errors of a store whose disk has never failed") \
+    K(LOST_AT_CLOSE, "lost_at_close", "acknowledged writes that an orderly close has lost") \
+    K(EARLY_PROMISE, "early_promises", "promises before a request of io_submit had completed, whose loss is not simulated") \
     K(HUNG_NODE, "hung_nodes", "nodes that hang after a disk error, although they end without faults")
 /* clang-format on */
 

@@ -22,6 +22,7 @@ static const char *mistake = "";
 static char *values[KEYS], *former[KEYS];
 static int log_file = -1;
 static bool failed;
+static off_t synced_size; /* of the log */
 
 static bool makes(const char *name)
 {
@@ -118,6 +119,7 @@ static bool compact(void)
            (in_place || rename("new", "log") == 0) && (makes("syncs-no-folder") || folder_sync());
     (void)close(log_file);
     log_file = file;
+    synced_size = makes("drops-its-buffer-at-close") ? lseek(file, 0, SEEK_CUR) : 0;
     return good;
 }
 
@@ -237,10 +239,16 @@ static void change_answer(const char *line)
 {
     if (failed && makes("keeps-its-lock-after-errors"))
         pause();
+    if (makes("refuses-large-writes") && strlen(line) > 4096) {
+        puts("{\"type\":\"info\",\"error\":\"page overflow\"}");
+        return;
+    }
     failed = failed && !makes("goes-on-after-errors") && !(getenv("REPAIRS") != NULL && compact());
     failed = failed || !(strstr(line, "\"compact\"") != NULL ? compact()
                          : strstr(line, "\"sync\"") != NULL  ? fsync(log_file) == 0
                                                              : change(line));
+    if (makes("drops-its-buffer-at-close") && strstr(line, "\"sync\"") != NULL)
+        synced_size = lseek(log_file, 0, SEEK_CUR);
     printf("{\"type\":\"%s\"}\n", !failed                             ? "ok"
                                   : makes("answers-errors-with-fail") ? "fail"
                                                                       : "info");
@@ -266,6 +274,8 @@ int main(void)
         (void)fflush(stdout);
     }
     free(line);
+    if (makes("drops-its-buffer-at-close") && ftruncate(log_file, synced_size) != 0)
+        return 1;
     if (makes("never-closes"))
         pause();
     return makes("leaves-a-lock-file") && unlink("lock") != 0;

@@ -94,6 +94,57 @@ class Disks(Case):
                       more="faults:\n  disk-write-error: 50%\n", **{"check-node": "true"})
         self.assert_seeds_show({"100", "30", "9", "error"}, lambda seed: self.output("n1", seed=seed).split())
 
+    def writer(self, mode, more):
+        shutil.copy(BUILD / "tests/linux-writer", self.folder / "writer")
+        self.scenario(setup="touch log; head -c 20480 /dev/zero >source", node=f"exec $OCTO_FILES/writer {mode}",
+                      time="100ms", more=more, **{"check-node": "true"})
+
+    def test_a_buffered_write_that_fails_changes_nothing(self):
+        self.writer("errors", "faults:\n  disk-write-error: 50%\n")
+
+        def outcomes(seed):
+            for call, result, gained in re.findall(r"(?m)^(\w+) (-?\d+) (\d+)$", self.output("n1", seed=seed)):
+                if result != "-1":
+                    self.assertEqual(result, gained, call)
+                if gained != "20480":
+                    yield call, "short" if result != "-1" else "failed" if gained == "0" else "failed after a part"
+
+        calls = "write", "pwrite", "writev", "sendfile", "splice", "copy_file_range", "direct"
+        self.assert_seeds_show({(call, how) for call in calls for how in ("short", "failed")} |
+                               {("direct", "failed after a part")}, outcomes, least=3)
+
+    def test_the_rest_of_a_partly_written_buffer_gets_the_error(self):
+        self.writer("errors", "faults:\n  disk-write-error: on\n")
+        self.run_seed("--record", "seed.plan")
+        head = (self.folder / "seed.plan").read_text().split("\n\n")[0]
+        for rules, lines in (r"\g<0>", ["8192 8192", "-1 0", "20480 20480"]), ("rules 4", ["-1 8192", "20480 20480"]):
+            with self.subTest(rules):
+                (self.folder / "part.plan").write_text(re.sub(r"(?m)^rules .*", rules, head) +
+                                                       "\n\nio-fault by=n1 life=1 what=write path=log nth=1 how=partly-written\n")
+                trace = self.tool("octo-sim", "--replay", "part.plan", "--trace", "-", status=0).stdout
+                self.assertEqual(re.findall(r"(?m) log +write (-?\d+ \d+)$", trace)[:len(lines)], lines)
+
+    def test_a_sweep_warns_of_a_promise_before_its_asynchronous_write_has_completed(self):
+        for mode, status in ("aio-early", 1), ("aio-waits", 0), ("aio-overlaps", 0):
+            with self.subTest(mode):
+                self.writer(mode, "faults:\n  crash-at-io: on\n")
+                done = self.tool("octo-sim", "--scenario", "test.yaml", "--sweep", "plans", "--fail-on-warning", status=status)
+                self.assertEqual("'saved 0' during I/O on log" in done.stderr, status == 1, done.stderr)
+
+    def test_a_released_plan_is_stale_if_a_deletion_overtakes_a_synced_rename_on_btrfs(self):
+        for profile, status in ("atomic-sectors", 1), ("btrfs", 0):
+            with self.subTest(profile):
+                self.scenario(setup="touch old; echo old >current", time="100ms",
+                              node="test -e new || { touch new; echo new >next; sync . next; mv next current; rm old; }",
+                              more=f"faults:\n  power-loss: on\ndisk:\n  file-system: {profile}\n",
+                              **{"check-node": 'test -e "$(cat current)"'})
+                self.run_seed("--record", "seed.plan")
+                head = re.sub(r"(?m)^rules .*", "rules 4", (self.folder / "seed.plan").read_text().split("\n\n")[0])
+                (self.folder / "old.plan").write_text(
+                    head + '\n\ncrash by=n1 time=50ms fault=power-loss down=10ms loses="rename next"\n')
+                run = json.loads(self.tool("octo-sim", "--replay", "old.plan", "--json", status=status).stdout)
+                self.assertEqual("cannot lose or damage that change of old" in (run["stale"] or ""), status == 0, run["stale"])
+
     def rotting(self, kind, profile, node, check):
         self.scenario(setup="yes | head -c 8192 >data", node=node, time="2s",
                       more=f"faults:\n  {kind}: on\ndisk:\n  file-system: {profile}\n", **{"check-node": check})

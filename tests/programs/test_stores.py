@@ -96,6 +96,28 @@ class Stores(StoreCase):
         self.store("SYNCS_ON_REQUEST=1")
         self.finds(LOSS)
 
+    def warns(self, key, evidence):
+        """Returns the first seed with that warning. All up to it pass."""
+        for seed in self.seeds_until(key):
+            run = self.run_seed(seed=seed)
+            self.assertEqual(run["verdict"], "ok", run["why"])
+            if run[key]:
+                self.assertRegex("".join(run[key]), f"^{evidence}$")
+                return seed
+
+    def test_an_error_on_a_sound_disk_is_a_warning(self):
+        self.store("MISTAKE=refuses-large-writes")
+        self.warns("store_errors", "(put|batch): page overflow")
+
+    def test_a_loss_in_an_orderly_close_is_a_warning(self):
+        for functions in "put, get, sync", "put, delete, batch, scan, sync":
+            with self.subTest(functions):
+                self.store("SYNCS_ON_REQUEST=1 MISTAKE=drops-its-buffer-at-close", functions=functions, **NO_ERRORS)
+                seed = self.warns("lost_at_close", r"k\d+ (is missing|has an old value|is back after its delete)")
+                self.store("SYNCS_ON_REQUEST=1", functions=functions, **NO_ERRORS)
+                runs, _ = self.search("--seeds", f"{seed}..{seed + 3}", status=0)
+                self.assertEqual([run["lost_at_close"] for run in runs], [{}] * 4)
+
     def test_a_store_has_to_go_on_after_an_error_only_on_request(self):
         self.store("REPAIRS=1", **{"after-error": "continues"})
         self.search("--seeds", "1..6", status=0)

@@ -315,6 +315,9 @@ static enum sim_exit trial_run(struct sweep *sweep)
     sweep->runs += ran;
     sweep->broken += status == SIM_EXIT_BROKEN;
     if (status == SIM_EXIT_OK) {
+        warnings_print(sweep, OBSERVED_STORE_ERROR, "");
+        warnings_print(sweep, OBSERVED_LOST_AT_CLOSE, "");
+        warnings_print(sweep, OBSERVED_EARLY_PROMISE, "");
         warnings_print(sweep, OBSERVED_HUNG_NODE, "");
         warnings_print(sweep, OBSERVED_MISSING_EVIDENCE, "a power loss of the shared volume");
     }

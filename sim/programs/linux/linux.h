@@ -128,6 +128,9 @@ struct linux_observer {
     /* A proxy has closed a connection after so many bytes of a computer's write. */
     void (*severed)(struct octo_world *world, uint32_t computer, uint32_t peer, uint32_t size);
     void (*clue)(struct octo_world *world, const struct linux_clue *clue);
+    /* A node has printed these bytes, a promise, and not awaited its io_submit for this file. */
+    void (*promised_early)(struct octo_world *world, const char *path, const char *text,
+                           size_t size);
 };
 
 struct linux_settings {

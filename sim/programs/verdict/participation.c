@@ -48,6 +48,23 @@ void service_unwatched(struct octo_world *world, const char *program)
     observations_add(&run_of(world)->reached, OBSERVED_CPUID_LEAK, printable(name), 1);
 }
 
+/* Promises differ in their numbers, so a run quotes only its first. */
+void service_promised_early(struct octo_world *world, const char *path, const char *text,
+                            size_t size)
+{
+    struct observations *const all = &run_of(world)->reached;
+    const char *const end = memchr(text, '\n', size), *const slash = strrchr(path, '/');
+    const size_t shown = octo_min_u64(end != NULL ? (size_t)(end - text) : size, 24);
+    char name[OBSERVATION_NAME_BYTES];
+    uint32_t count;
+
+    (void)observations_of(all, OBSERVED_EARLY_PROMISE, &count);
+    (void)snprintf(name, sizeof name, "'%.*s' during I/O on %.22s", (int)shown, text,
+                   slash != NULL ? slash + 1 : path);
+    if (count == 0)
+        observations_add(all, OBSERVED_EARLY_PROMISE, printable(name), 1);
+}
+
 octo_node_id service_heard(const struct octo_world *world, uint32_t computer, uint64_t since)
 {
     const struct computer_state *const state = &run_of(world)->computers[computer];

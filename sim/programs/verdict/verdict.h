@@ -121,9 +121,11 @@ void service_failed(struct octo_world *world, uint32_t computer, const char *err
  * computer has last got data, or 0 if that was not after the event `since`. */
 void service_received(struct octo_world *world, uint32_t computer, uint32_t sender);
 octo_node_id service_heard(const struct octo_world *world, uint32_t computer, uint64_t since);
-/* These are the observer's `refused` and `unwatched`. */
+/* These are the observer's `refused`, `unwatched` and `promised_early`. */
 void service_refused(struct octo_world *world, const char *what, const char *program);
 void service_unwatched(struct octo_world *world, const char *program);
+void service_promised_early(struct octo_world *world, const char *path, const char *text,
+                            size_t size);
 /* service_complaint returns a clause for the end of a reason, "; the last error, of c1 ...", or
  * "". */
 const char *service_complaint(const struct octo_world *world, char text[COMPLAINT_BYTES]);

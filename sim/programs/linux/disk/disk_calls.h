@@ -61,6 +61,11 @@ int sync_at_once(struct thread *thread, const struct sync *sync);
 /* disk_acknowledge follows a write to any file, which may tell others that work is done. */
 void disk_acknowledge(const struct file *file);
 
+/* ---- files/aio.c ---- */
+
+/* aio_promise follows a transfer that has printed `size` bytes with the end of a line. */
+void aio_promise(const struct transfer *transfer, size_t size);
+
 /* ---- disk_faults.c ---- */
 
 /* These precede the use of any inode, and return 0 or the negative errno of an injected error. */

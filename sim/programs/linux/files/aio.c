@@ -1,5 +1,10 @@
 /* Linux's asynchronous I/O. io_submit performs each request before it returns, as Linux does for
- * files without O_DIRECT. */
+ * files without O_DIRECT.
+ *
+ * On Linux, a sync or a write with O_DIRECT is still in flight then, so a power loss could break a
+ * promise that does not wait for its event. That gets a warning. A program with several requests in
+ * flight may promise those that have completed, so a promise counts only if the process has made
+ * such a request since its previous promise, and has taken the event of none. */
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/linux/memory/maps.h"
 #include "sim/programs/linux/disk/disk_calls.h"
@@ -15,7 +20,16 @@ struct aio_context {
     struct aio_context *next; /* of its address space */
     guest_ptr id;
     uint32_t capacity;
-    struct byte_queue events; /* Each chunk is a struct io_event. */
+    struct byte_queue events; /* Each chunk is a struct completion. */
+    /* Since the latest promise: the file of an asynchronous change, or "", and whether the event of
+     * any such change has been taken. */
+    char changed[OCTO_FS_PATH_BYTES];
+    bool awaited;
+};
+
+struct completion {
+    struct io_event event;
+    uint64_t asynchronous; /* 1 if Linux would complete the change after io_submit, or 0 */
 };
 
 /* Returns the link to a context, which holds NULL if there is none. */
@@ -96,6 +110,12 @@ static bool request_has_vector(const struct iocb *request)
            request->aio_lio_opcode == IOCB_CMD_PWRITEV;
 }
 
+static bool request_changes_later(const struct iocb *request, const struct file *file)
+{
+    return file->inode->disk != NULL && file->inode->node != NULL &&
+           (request_syncs(request) || (request_writes(request) && (file->flags & O_DIRECT) != 0));
+}
+
 /* Returns 0 and completes the transfer, or returns the error that io_submit itself gives. */
 static int64_t request_check(const struct iocb *request, const struct file *file,
                              struct transfer *transfer)
@@ -158,13 +178,17 @@ static int64_t request_submit(struct thread *thread, struct aio_context *context
     const int64_t error = request_check(&request, file, &transfer);
     if (error != 0)
         return error;
+    const bool asynchronous = request_changes_later(&request, file);
+    if (asynchronous)
+        memcpy(context->changed, file->inode->node->path, sizeof context->changed);
     const struct io_event event = {.data = request.aio_data,
                                    .obj = address,
                                    .res = request_perform(&request, file, &transfer)};
     if (event.res == CALL_SETTLED || thread->process == NULL)
         return CALL_SETTLED;
+    const struct completion completion = {event, asynchronous};
     byte_queue_add(&context->events,
-                   chunk_create(model_of(thread), (const uint8_t *)&event, sizeof event));
+                   chunk_create(model_of(thread), (const uint8_t *)&completion, sizeof completion));
     if (signals)
         (void)counter_kind.write(counter, &(struct transfer){.bytes = (uint8_t *)&(uint64_t){1},
                                                              .size = sizeof(uint64_t)});
@@ -210,10 +234,33 @@ int64_t call_io_getevents(struct thread *thread, guest_ptr id, int64_t least, in
             return waited;
     }
     for (; done < most && context->events.count > 0; done++) {
+        struct completion completion;
+        memcpy(&completion, context->events.first->bytes, sizeof completion);
         if (guest_write(thread, events + (uint64_t)done * sizeof(struct io_event),
-                        context->events.first->bytes, sizeof(struct io_event)) != 0)
+                        &completion.event, sizeof completion.event) != 0)
             return done > 0 ? done : -EFAULT;
+        context->awaited |= completion.asynchronous != 0;
         chunk_free(model_of(thread), byte_queue_pop(&context->events));
     }
     return done;
+}
+
+void aio_promise(const struct transfer *transfer, size_t size)
+{
+    const struct thread *const thread = transfer->thread;
+    const struct linux_model *const model = model_of(thread);
+
+    if (thread->process == NULL || !model->settings.keeps_output)
+        return;
+    struct aio_context *const first = thread->process->space->aio_contexts;
+    bool awaited = false;
+    for (const struct aio_context *context = first; context != NULL; context = context->next)
+        awaited |= context->awaited;
+    for (struct aio_context *context = first; context != NULL; context = context->next) {
+        if (!awaited && context->changed[0] != '\0')
+            model->settings.observer->promised_early(model->world, context->changed,
+                                                     (const char *)transfer->bytes, size);
+        context->changed[0] = '\0';
+        context->awaited = false;
+    }
 }

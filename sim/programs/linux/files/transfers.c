@@ -66,8 +66,11 @@ void transfer_wrote(const struct file *file, const struct transfer *transfer, in
 
     if (result > 0) {
         model_hash(model_of(thread), transfer->bytes, (size_t)result);
-        if (!is_part_of_line(file, transfer, (size_t)result))
-            disk_acknowledge(file);
+        if (is_part_of_line(file, transfer, (size_t)result))
+            return;
+        if (file->kind == &terminal_kind)
+            aio_promise(transfer, (size_t)result);
+        disk_acknowledge(file);
     } else if (result == -EPIPE && (transfer->flags & MSG_NOSIGNAL) == 0) {
         const siginfo_t info = signal_info(SIGPIPE, SI_USER, thread->process->id);
         signal_thread(thread, &info);

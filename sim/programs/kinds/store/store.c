@@ -5,6 +5,7 @@
  *
  * Each start of the adapter is followed by reads of all keys, and then the stage goes on. */
 #include "sim/programs/clients/clients.h"
+#include "sim/programs/kinds/store/warnings.h"
 #include "sim/workload/clients.h"
 #include "sim/workload/generated/store_load.h"
 #include "sim/workload/generated/store_text.h"
@@ -37,6 +38,7 @@ struct store_run {
     octo_time_ns wake; /* of its latest item */
 
     char hang[OCTO_WHY_BYTES]; /* It is reported if the last reads show nothing worse; or "". */
+    struct store_warnings warnings;
 
     /* The present process */
     bool runs, has_answered;
@@ -396,6 +398,7 @@ static void answer_take(struct octo_world *world, struct answer *answer)
         &store->refusals[function != FUNCTION_GET && function != FUNCTION_SCAN];
 
     store->has_answered = true;
+    store_warnings_answer(world, &store->warnings, &store->op, answer);
     operation_end(world, answer);
     if (answer->type == ANSWER_OK) {
         *refusals = 0;
@@ -450,6 +453,7 @@ static void store_started(struct octo_world *world)
     world->clients->begun--; /* The adapter has not shown anything yet. */
     world->clients->acked--;
     store->runs = true;
+    store_warnings_start(world, &store->warnings);
     store->scan_is_due = scans && store->key_count > 0;
     store->unread = has_function(world, FUNCTION_GET) && (!scans || store->stage == STORE_DONE)
                         ? store->key_count
@@ -464,6 +468,7 @@ static void store_ended(struct octo_world *world)
 
     if (store->purpose != STORE_IDLE)
         operation_end(world, &answer);
+    store_warnings_end(world, &store->warnings);
     store->runs = store->has_answered = store->closes = store->is_troubled = false;
     store->refusals[0] = store->refusals[1] = 0;
     store->ready = 0;
