@@ -2,14 +2,12 @@
 #include "sim/world/guard.h"
 #include "sim/base/host_memory.h"
 #include "sim/decisions/table.h"
-#include "sim/world/survey.h"
 
 /* If a run failed before its healing phase, a replay that does not fail continues for this long. */
 #define AFTER_BREAK_NS (2 * OCTO_SECOND)
 
 static _Thread_local struct octo_plan *recorder;
 static _Thread_local struct plan_settings *settings;
-_Thread_local const struct run_survey *run_survey;
 _Thread_local void (*plan_key_asked)(const struct octo_key *key);
 
 /* The latest decision. world_value returns its values. */

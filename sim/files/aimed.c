@@ -89,8 +89,7 @@ static enum io_fault fault_decide(struct fs_volume *volume, const struct fs_site
     bool due = false;
     uint64_t bits;
 
-    if (run_survey != NULL && run_survey->may_fail != NULL)
-        run_survey->may_fail(run_survey->context, world->now, &key, site->faults);
+    SURVEY_TELL(world, may_fail, world->now, &key, site->faults);
     const uint32_t ppm = site_chance(volume, &drawn, &due);
     if (!world_chance(world, &key, ppm, due, &bits))
         return IO_FAULTS;
@@ -100,8 +99,8 @@ static enum io_fault fault_decide(struct fs_volume *volume, const struct fs_site
         (void)plan_value_refused(world, VALUE_HOW, fault);
         return IO_FAULTS;
     }
-    if (run_survey != NULL && run_survey->fails != NULL)
-        run_survey->fails(run_survey->context);
+    if (SURVEYS(world, fails))
+        world->hooks.survey->fails(world->hooks.survey->context);
     if (fault == IO_KILL)
         return fault;
     const bool repeats = world->plan == NULL || !plan_calm(world) || plan_branched(world);

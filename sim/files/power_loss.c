@@ -25,8 +25,7 @@ _Thread_local bool simfs_record_losses;
 static void survey_tell(const struct octo_world *world, const struct octo_key *key,
                         uint32_t outcomes)
 {
-    if (run_survey != NULL && run_survey->asked != NULL)
-        run_survey->asked(run_survey->context, world->now, key, outcomes);
+    SURVEY_TELL(world, asked, world->now, key, outcomes);
 }
 
 /* Says whether the seed makes a decision, and with which bits. Nothing is recorded. */
@@ -241,9 +240,8 @@ static void loss_tell(const struct fs_volume *volume, const struct fs_change *ch
     if (change->outcome != FS_LOST)
         (void)snprintf(damage, sizeof damage, "%s:%" PRIx64, damage_words[change->outcome],
                        change->bits);
-    run_survey->lost(run_survey->context, volume->world->now, volume->host->id,
-                     change->outcome != FS_LOST ? damage : word_of(change),
-                     simfs_change_path(change));
+    SURVEY_TELL(volume->world, lost, volume->world->now, volume->host->id,
+                change->outcome != FS_LOST ? damage : word_of(change), simfs_change_path(change));
 }
 
 static uint32_t keep_ppm_of(const struct judge *judge, const struct fs_change *change)
@@ -314,7 +312,7 @@ static void ask(void *context, struct fs_change *change, uint32_t outcomes)
         change->outcome = FS_WHOLE;
         change->cause = FS_CHOSEN;
     }
-    if (change->outcome != FS_WHOLE && run_survey != NULL && run_survey->lost != NULL)
+    if (change->outcome != FS_WHOLE && SURVEYS(judge->volume->world, lost))
         loss_tell(judge->volume, change);
 }
 
@@ -461,8 +459,7 @@ void simfs_volumes_lose(struct fs_volume *const *volumes, uint32_t count)
         struct judge judge = judge_draw(volumes[i], &key);
         judge.keeps_others = keeps_others;
         volumes[i]->loses = loses;
-        if (run_survey != NULL && run_survey->loses_power != NULL)
-            run_survey->loses_power(run_survey->context, volumes[i]);
+        SURVEY_TELL(volumes[i]->world, loses_power, volumes[i]);
         simfs_power_loss(&volumes[i]->fs, &(struct fs_judge){&judge, ask, report});
         simfs_changes_tell(volumes[i], UINT64_MAX);
         volumes[i]->aimed = 0;

@@ -146,8 +146,8 @@ void simfs_fault(struct fs_volume *volume, enum octo_fault fault, const char *te
 
 void simfs_changes_tell(const struct fs_volume *volume, uint64_t first)
 {
-    if (run_survey != NULL && run_survey->changed != NULL && volume->world->plan != NULL)
-        run_survey->changed(run_survey->context, volume, first);
+    if (volume->world->plan != NULL)
+        SURVEY_TELL(volume->world, changed, volume, first);
 }
 
 int64_t simfs_perform(struct fs_volume *volume, const struct fs_operation *asked, uint64_t horizon)

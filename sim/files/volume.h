@@ -73,7 +73,7 @@ void simfs_volume_init(struct fs_volume *volume, struct octo_host_node *host,
 /* simfs_perform is simfs_apply with injected errors, the trace and its hash. */
 int64_t simfs_perform(struct fs_volume *volume, const struct fs_operation *asked, uint64_t horizon);
 
-/* simfs_changes_tell serves `changed` of run_survey. simfs_perform calls it itself. */
+/* simfs_changes_tell serves `changed` of a survey. simfs_perform calls it itself. */
 void simfs_changes_tell(const struct fs_volume *volume, uint64_t first);
 
 /* simfs_latency decides how long an operation takes. `op` is an enum octo_disk_kind, which

@@ -525,7 +525,7 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
         return true;
     if ((arguments->file != NULL && !file_take(program)) || !test_take(program))
         return false;
-    programs_inspection = (struct programs_inspection){.output_count = 0};
+    programs_outputs()[0] = NULL;
     if (arguments->scenario_name != NULL && !take_scenario(program, argc, argv, &given))
         return false;
     if (!octo_sim_host_narrow(&arguments->options, error)) {

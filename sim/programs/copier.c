@@ -62,7 +62,7 @@ static const char *split(struct octo_world *world, int owner)
 static const char *adopt(struct octo_world *world, int core, void (*abandon)(const char *why))
 {
     return tracer_adopt(linux_tracer(run_of(world)->model),
-                        programs_inspection.wanted.memory ? -1 : core, abandon);
+                        world->hooks.diagnostics.memory ? -1 : core, abandon);
 }
 
 static void plan_changed(struct octo_world *world, const struct octo_world_plan *former)

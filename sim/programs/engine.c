@@ -173,12 +173,12 @@ static bool create(struct octo_world *world)
                                       .inputs = run->programs,
                                       .shown = run->shown,
                                       .clients = run->client_count,
-                                      .traces_calls = programs_inspection.wanted.calls,
-                                      .hashes_memory = programs_inspection.wanted.memory};
+                                      .traces_calls = world->hooks.diagnostics.calls,
+                                      .hashes_memory = world->hooks.diagnostics.memory};
 
     settings.environment[0] = PROGRAMS_SDK_FILE_VARIABLE "=" LINUX_SDK_FILE;
     settings.environment[1] = PROGRAMS_SDK_FOLDER_VARIABLE "=" LINUX_SDK_FOLDER;
-    settings.cores = programs_inspection.wanted.keep;
+    settings.cores = world->hooks.diagnostics.keep;
     settings.keeps_output = has(world, PROGRAMS_CHECK_NODE) || run->kind->drives_node;
     settings.actions = run->programs->cluster.action_count;
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
@@ -223,9 +223,9 @@ static void destroy(struct octo_world *world)
 
     if (run->model == NULL)
         return;
-    if (programs_inspection.wanted.memory) {
-        programs_inspection.memory_hash = linux_memory_hash(run->model);
-        text_request(world, 0, "memory", "hash=%016" PRIx64, programs_inspection.memory_hash);
+    if (world->hooks.diagnostics.memory) {
+        world->memory_hash = linux_memory_hash(run->model);
+        text_request(world, 0, "memory", "hash=%016" PRIx64, world->memory_hash);
     }
     output_keep(world);
     operations_end(world);

@@ -10,9 +10,11 @@
 
 /* ---- Keeping --------------------------------------------------------------------------------- */
 
-static const char *kept_path(const char *name, const char *suffix, char path[PATH_MAX])
+static const char *kept_path(const struct octo_world *world, uint32_t computer, const char *suffix,
+                             char path[PATH_MAX])
 {
-    (void)snprintf(path, PATH_MAX, "%s/%s%s", programs_inspection.wanted.keep, name, suffix);
+    (void)snprintf(path, PATH_MAX, "%s/%s%s", world->hooks.diagnostics.keep,
+                   computer != 0 ? linux_name(run_of(world)->model, computer) : "", suffix);
     return path;
 }
 
@@ -22,9 +24,8 @@ static void line_keep(struct octo_world *world, uint32_t computer, const char *t
     char path[PATH_MAX];
 
     if (computer_state->log == NULL &&
-        (computer_state->log = fopen(
-             kept_path(linux_name(run_of(world)->model, computer), ".log", path), "we")) == NULL) {
-        inspection_fail(path, errno);
+        (computer_state->log = fopen(kept_path(world, computer, ".log", path), "we")) == NULL) {
+        inspection_fail(world, path, errno);
         return;
     }
     (void)fwrite(text, 1, size, computer_state->log);
@@ -34,23 +35,23 @@ static void line_keep(struct octo_world *world, uint32_t computer, const char *t
 void output_keep(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
-    const octo_node_id cores = programs_inspection.wanted.cores;
+    const octo_node_id cores = world->hooks.diagnostics.cores;
     char path[PATH_MAX];
 
     for (uint32_t computer = 0; computer < LINUX_COMPUTERS; computer++) {
         if (run->computers[computer].log != NULL && fclose(run->computers[computer].log) != 0 &&
-            programs_inspection.wanted.keep != NULL)
-            inspection_fail(kept_path(linux_name(run->model, computer), ".log", path), errno);
+            world->hooks.diagnostics.keep != NULL)
+            inspection_fail(world, kept_path(world, computer, ".log", path), errno);
     }
-    if (programs_inspection.wanted.keep == NULL)
+    if (world->hooks.diagnostics.keep == NULL)
         return;
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        inspection_fail(
-            path, linux_save(run->model, id, kept_path(linux_name(run->model, id), "", path)));
-    inspection_fail(path, linux_save(run->model, LINUX_CLIENT + 1, kept_path("clients", "", path)));
+        inspection_fail(world, path, linux_save(run->model, id, kept_path(world, id, "", path)));
+    inspection_fail(world, path,
+                    linux_save(run->model, LINUX_CLIENT + 1, kept_path(world, 0, "clients", path)));
     if (cores != 0)
-        inspection_fail(path, linux_save_cores(run->model, cores,
-                                               kept_path(linux_name(run->model, cores), "", path)));
+        inspection_fail(world, path,
+                        linux_save_cores(run->model, cores, kept_path(world, cores, "", path)));
 }
 
 /* ---- Reading --------------------------------------------------------------------------------- */
@@ -136,14 +137,14 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
             OUTPUT_MIB_MAX, linux_name(run->model, computer));
         return;
     }
-    if (programs_inspection.wanted.keep != NULL)
+    if (world->hooks.diagnostics.keep != NULL)
         line_keep(world, computer, text, size);
     if (computer <= LINUX_CLIENT && node_has(world, computer, PROGRAMS_CHECK_NODE) &&
         run->computers[computer].command == PROGRAMS_NODE)
         linux_output_add(run->model, computer, text, size);
-    if (programs_inspection.wanted.output != NULL && run->kind->reports_tests) {
-        (void)fwrite(text, 1, size, programs_inspection.wanted.output);
-        (void)fputc('\n', programs_inspection.wanted.output);
+    if (world->hooks.diagnostics.output != NULL && run->kind->reports_tests) {
+        (void)fwrite(text, 1, size, world->hooks.diagnostics.output);
+        (void)fputc('\n', world->hooks.diagnostics.output);
     }
     size = line_clean(text, size);
     trial_line(world, computer, text);

@@ -15,16 +15,17 @@ static struct octo_world *world_again(const struct octo_world *original)
     void *const block = mmap(NULL, size, PROT_READ | PROT_WRITE,
                              MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     struct octo_sim_options options = original->options;
+    struct world_hooks hooks = original->hooks;
 
     options.seed = original->start.own_seed; /* The copy may go on beyond a shared start. */
     if (block == MAP_FAILED)
         return NULL;
-    programs_inspection.wanted.keep = programs_inspection.wanted.history = NULL;
-    programs_inspection.wanted.output = NULL;
+    hooks.diagnostics.keep = hooks.diagnostics.history = NULL;
+    hooks.diagnostics.output = NULL;
     world_sampler = (struct world_sampler){.due = OCTO_NEVER};
     octo_plan_record(NULL);
-    return plan != NULL ? octo_world_create_planned(block, size, plan, original->machine)
-                        : octo_world_create(block, size, &options, original->machine);
+    return world_create(block, size, engine_of(&options), plan != NULL ? &plan->options : &options,
+                        plan, original->machine, &hooks);
 }
 
 void run_repeat(const struct octo_world *original)

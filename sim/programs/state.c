@@ -60,9 +60,11 @@ void output_trace(const struct octo_world *world, uint32_t computer, const char 
                  node ? "" : linux_name(run_of(world)->model, computer), node ? "" : " ", text);
 }
 
-void inspection_fail(const char *path, int error)
+void inspection_fail(const struct octo_world *world, const char *path, int error)
 {
-    if (error != 0 && programs_inspection.error[0] == '\0')
-        (void)snprintf(programs_inspection.error, sizeof programs_inspection.error,
-                       "cannot write '%.160s': %s", path, strerror(error));
+    char *const text = world->hooks.diagnostics.error;
+
+    if (error != 0 && text != NULL && text[0] == '\0')
+        (void)snprintf(text, OCTO_SCENARIO_ERROR_BYTES, "cannot write '%.160s': %s", path,
+                       strerror(error));
 }

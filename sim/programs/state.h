@@ -60,7 +60,7 @@ struct computer_state {
     bool changes_node;          /* A process of `invoke` has got data from several. */
     bool is_lost;               /* Its adapter has exited or been killed in its latest operation. */
     octo_time_ns power_lost_at; /* most recently; 0: never */
-    FILE *log;                  /* for programs_inspection.wanted.keep */
+    FILE *log;                  /* for --keep */
 };
 
 struct programs_run {
@@ -176,7 +176,7 @@ __attribute__((format(printf, 4, 5))) void output_trace(const struct octo_world 
                                                         uint32_t computer, const char *what,
                                                         const char *format, ...);
 /* inspection_fail notes that a diagnostic file cannot be written, unless `error` is 0. */
-void inspection_fail(const char *path, int error);
+void inspection_fail(const struct octo_world *world, const char *path, int error);
 
 /* ---- Events, which any folder may announce ---- */
 

@@ -9,8 +9,6 @@
 
 #define SEARCHED_ROWS 64u
 
-struct cost_account *cost_account;
-
 struct cost_account *cost_open(void)
 {
     struct cost_account *const account = mmap(NULL, sizeof *account, PROT_READ | PROT_WRITE,
@@ -29,16 +27,16 @@ void cost_close(struct cost_account *account)
     (void)munmap(account, sizeof *account);
 }
 
-struct cost_row *cost_row(enum cost_table table, uint64_t key)
+struct cost_row *cost_row(struct cost_account *account, enum cost_table table, uint64_t key)
 {
     key |= 1ull << 63;
     for (uint64_t i = 0; i < SEARCHED_ROWS; i++) {
-        struct cost_row *const row = &cost_account->rows[table][(key + i) % COST_ROWS];
+        struct cost_row *const row = &account->rows[table][(key + i) % COST_ROWS];
         uint64_t found = 0;
         if (atomic_compare_exchange_strong(&row->key, &found, key) || found == key)
             return row;
     }
-    return &cost_account->rows[table][COST_ROWS];
+    return &account->rows[table][COST_ROWS];
 }
 
 uint64_t cost_own_ns(void)

@@ -34,15 +34,13 @@ struct cost_account {
     struct cost_row rows[COST_TABLES][COST_ROWS + 1];
 };
 
-extern struct cost_account *cost_account; /* of the current run's request, or NULL */
-
 /* cost_open returns an account that later forks share, or NULL if there is no memory. */
 struct cost_account *cost_open(void);
 void cost_close(struct cost_account *account);
 
-/* cost_row needs cost_account. It returns the row of a key, which is a hash. The caller names a
+/* cost_row returns the row of a key, which is a hash. The caller names a
  * row whose name is empty. */
-struct cost_row *cost_row(enum cost_table table, uint64_t key);
+struct cost_row *cost_row(struct cost_account *account, enum cost_table table, uint64_t key);
 
 /* cost_own_ns returns the CPU time of this thread. cost_total_ns returns that of this process and
  * of the descendants that have been waited for. */

@@ -3,7 +3,6 @@
 #include "sim/decisions/table.h"
 #include "sim/faults/exempt.h"
 #include "sim/plan/folder.h"
-#include "sim/results/cost.h"
 #include "sim/run/failed_tests.h"
 #include "sim/run/isolation/supervisor.h"
 #include "sim/run/known/known.h"
@@ -26,6 +25,9 @@ bool run_open(struct run *run, const struct run_request *request)
     const struct octo_plan *const plan = request->plan;
     const struct octo_sim_options *const options = plan != NULL ? &plan->options : request->options;
     const struct sim_block *const block = request->block != NULL ? request->block : &run->own_block;
+    const struct world_hooks hooks = {
+        request->survey != NULL && request->survey->sees_start ? request->survey : NULL,
+        request->cost, request->diagnostics};
 
     *run = (struct run){.request = *request, .began_ns = sim_clock_ns()};
     run->request.options = options;
@@ -34,12 +36,9 @@ bool run_open(struct run *run, const struct run_request *request)
     if (request->block == NULL &&
         !sim_block_map(&run->own_block, options, plan != NULL ? plan->count : 0, NULL))
         return false;
-    programs_inspection.wanted = request->diagnostics;
-    cost_account = request->cost;
     octo_plan_record(request->recording);
-    run->world = plan != NULL
-                     ? octo_world_create_planned(block->base, block->size, plan, request->machine)
-                     : octo_world_create(block->base, block->size, options, request->machine);
+    run->world = world_create(block->base, block->size, engine_of(options), options, plan,
+                              request->machine, &hooks);
     if (run->world == NULL)
         run_close(run);
     else if (run->request.watch != NULL)
@@ -69,7 +68,7 @@ static void world_read(const struct octo_world *world, struct run_result *result
     memcpy(result->excuses, world->excuses, sizeof result->excuses);
     if (world->options.host != OCTO_SIM_HOST_PROGRAMS)
         return;
-    result->memory_hash = programs_inspection.memory_hash;
+    result->memory_hash = world->memory_hash;
     programs_support()->observe(world, &result->observations);
     programs_support()->failure(world, &result->failure);
     verdict_text_clean(result->failure.evidence);
@@ -112,9 +111,9 @@ void run_finish(struct run *run, struct run_result *result)
     const bool seeks_failure = request->until != NULL && request->until->kind == UNTIL_FAILURE;
     bool reached = true;
 
-    run_survey = request->survey;
-    if (run_survey != NULL && run_survey->begins != NULL)
-        run_survey->begins(run_survey->context, run->world);
+    run->world->hooks.survey = request->survey;
+    if (request->survey != NULL && request->survey->begins != NULL)
+        request->survey->begins(request->survey->context, run->world);
     if (request->until != NULL)
         reached = until_run(run->world, request->until);
     else if (request->pairs != NULL)
@@ -124,10 +123,10 @@ void run_finish(struct run *run, struct run_result *result)
     /* The files and the state of a world that has passed its stop are not those of the stop. */
     const bool overshot = seeks_failure && request->until->kind == UNTIL_LINE;
     if (overshot)
-        programs_inspection.wanted.keep = NULL;
+        run->world->hooks.diagnostics.keep = NULL;
     if (overshot || !request->keeps_world)
         octo_world_destroy(run->world);
-    run_survey = NULL;
+    run->world->hooks.survey = NULL;
     run_end(run, result);
     result->missed_stop = !reached;
     if (request->survey != NULL && request->survey->ends != NULL)
@@ -140,7 +139,6 @@ void run_close(struct run *run)
     if (run->world != NULL)
         octo_world_destroy(run->world);
     run->world = NULL;
-    cost_account = NULL;
     sim_block_unmap(&run->own_block);
 }
 

@@ -10,9 +10,8 @@
 
 #include "sim/run/result.h"
 #include "sim/run/world_memory.h"
+#include "sim/world/hooks.h"
 
-struct cost_account;
-struct run_survey;
 struct sim_known;
 struct sim_pairs;
 struct until;
@@ -60,8 +59,8 @@ struct run {
     uint64_t began_ns;
 };
 
-/* run_open creates the world, or fails like run_make. Hooks are per thread, so only one run may be
- * between run_open and run_end. */
+/* run_open creates the world, or fails like run_make. The recording is per thread, so only one run
+ * may be between run_open and run_end. */
 bool run_open(struct run *run, const struct run_request *request) OCTO_MUST_USE;
 
 /* run_finish runs the world to its stop, destroys it, and calls run_end. That removes the hooks,

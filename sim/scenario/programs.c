@@ -7,8 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-struct programs_inspection programs_inspection;
-
+static const char *outputs[16 + 1];
 static const struct programs_support *registered;
 
 void programs_support_use(const struct programs_support *support)
@@ -70,13 +69,20 @@ void programs_add_line(char **lines, const char *line)
 
 void programs_output_add(const char *path)
 {
-    struct programs_inspection *const inspection = &programs_inspection;
+    size_t count = 0;
 
     if (registered == NULL || path == NULL || strcmp(path, "-") == 0)
         return;
-    octo_assert(inspection->output_count <
-                sizeof inspection->outputs / sizeof *inspection->outputs);
-    inspection->outputs[inspection->output_count++] = path;
+    while (outputs[count] != NULL)
+        count++;
+    octo_assert(count + 1 < sizeof outputs / sizeof *outputs);
+    outputs[count] = path;
+    outputs[count + 1] = NULL;
+}
+
+const char **programs_outputs(void)
+{
+    return outputs;
 }
 
 /* ---- Reading --------------------------------------------------------------------------------- */

@@ -405,28 +405,10 @@ struct programs_support {
 void programs_support_use(const struct programs_support *support);
 const struct programs_support *programs_support(void); /* NULL: none is registered */
 
-/* The diagnostics that a run produces. Like a watcher, they are outside the world and do not affect
- * the run. */
-struct programs_diagnostics {
-    bool calls, memory;  /* The trace has system calls; memory_hash is computed. */
-    const char *history; /* a file, or NULL */
-    const char *keep;    /* an existing folder, or NULL */
-    octo_node_id cores;  /* `keep` also gets core files of this node. */
-    FILE *output;        /* This gets what `test` prints, unless it is NULL. */
-};
-
-struct programs_inspection {
-    struct programs_diagnostics wanted; /* by the request of the current run */
-    const char *outputs[16];            /* See programs_output_add. */
-    size_t output_count;
-    /* octo_world_destroy sets these. */
-    uint64_t memory_hash;
-    char error[OCTO_SCENARIO_ERROR_BYTES]; /* what could not be written, or "" */
-};
-extern struct programs_inspection programs_inspection;
-
 /* programs_output_add names a file or folder that this process writes, so that programs do not find
- * it in a listing even while it is empty. The path must stay valid. NULL and "-" are ignored. */
+ * it in a listing even while it is empty. The path must stay valid. NULL and "-" are ignored.
+ * programs_outputs returns them as a list that ends with NULL. Its caller may cut that short. */
 void programs_output_add(const char *path);
+const char **programs_outputs(void);
 
 #endif

@@ -14,6 +14,7 @@ struct trace_event;
 struct run_survey {
     void *context;
     size_t context_bytes; /* A run from a checkpoint gets a copy of so many, and sends it back. */
+    bool sees_start;      /* It is also told of what precedes `begins` and a checkpoint. */
     /* A trace has a line for this (trace.h). Not for a run from a checkpoint. */
     void (*traced)(void *context, const struct trace_event *event);
     /* A trigger could fire at this event. `leader` may be 0, and `number` is as in a trace. */
@@ -43,7 +44,12 @@ struct run_survey {
     void (*ends)(void *context, struct octo_world *world, const struct run_result *result);
 };
 
-/* While this is not NULL, it is told of the runs on this thread. It does not affect them. */
-extern _Thread_local const struct run_survey *run_survey;
+/* SURVEYS says whether a world has a survey with this function. SURVEY_TELL calls it if so. */
+#define SURVEYS(world, function) \
+    ((world)->hooks.survey != NULL && (world)->hooks.survey->function != NULL)
+#define SURVEY_TELL(world, function, ...)                                               \
+    (SURVEYS(world, function)                                                           \
+         ? (world)->hooks.survey->function((world)->hooks.survey->context, __VA_ARGS__) \
+         : (void)0)
 
 #endif

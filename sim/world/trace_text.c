@@ -74,8 +74,7 @@ void text_end(const struct octo_world *world, struct text_line *line)
     octo_wrap_suspended = true;
     if (watcher.line != NULL)
         watcher.line(watcher.context, world->events, line->text);
-    if (run_survey != NULL && run_survey->traced != NULL)
-        run_survey->traced(run_survey->context, &line->event);
+    SURVEY_TELL(world, traced, &line->event);
     octo_wrap_suspended = false;
 }
 

@@ -91,7 +91,8 @@ static bool parts_make(struct octo_world *world)
 
 struct octo_world *world_create(void *block, size_t size, const struct world_engine *engine,
                                 const struct octo_sim_options *options,
-                                const struct octo_plan *plan, const struct octo_machine *machine)
+                                const struct octo_plan *plan, const struct octo_machine *machine,
+                                const struct world_hooks *hooks)
 {
     octo_assert((uintptr_t)block % WORLD_ALIGNMENT == 0);
     const size_t bytes = world_bytes(engine, options);
@@ -107,6 +108,8 @@ struct octo_world *world_create(void *block, size_t size, const struct world_eng
     world->options = *options;
     world->options.host = octo_sim_host_of(options);
     world->engine = engine;
+    if (hooks != NULL)
+        world->hooks = *hooks;
     world->machine = world->program_machine = machine;
     world->start = (struct world_start){programs_start_seed(options), options->seed,
                                         programs_start_is_shared(options), OCTO_NEVER};
@@ -132,13 +135,14 @@ struct octo_world *octo_world_create(void *block, size_t size,
                                      const struct octo_sim_options *options,
                                      const struct octo_machine *machine)
 {
-    return world_create(block, size, engine_of(options), options, NULL, machine);
+    return world_create(block, size, engine_of(options), options, NULL, machine, NULL);
 }
 
 struct octo_world *octo_world_create_planned(void *block, size_t size, const struct octo_plan *plan,
                                              const struct octo_machine *machine)
 {
-    return world_create(block, size, engine_of(&plan->options), &plan->options, plan, machine);
+    return world_create(block, size, engine_of(&plan->options), &plan->options, plan, machine,
+                        NULL);
 }
 
 void world_start_end(struct octo_world *world, void (*draw)(struct octo_world *world))

@@ -2,7 +2,7 @@
  *
  * A world is one block: this struct, followed by the arena that holds everything else. Pointers
  * into the block are allowed, because a world stays at its address during a run. Pointers out of it
- * may refer only to constants of the program.
+ * may refer only to constants of the program, except in `hooks`.
  *
  * The world runs its nodes through sim/world/engine.h, and knows nothing else about them.
  */
@@ -15,6 +15,7 @@
 #include "sim/faults/swarm.h"
 #include "sim/decisions/decide.h"
 #include "sim/world/engine.h"
+#include "sim/world/hooks.h"
 #include "sim/world/host.h"
 #include "sim/world/queue.h"
 #include "sim/world/trace.h"
@@ -117,15 +118,17 @@ struct octo_world {
     /* The result from before the strict phase. Its counts are the ones that are reported. */
     struct octo_sim_result *before_strict;
     struct world_start start;
+    struct world_hooks hooks;
+    uint64_t memory_hash; /* octo_world_destroy sets this, if the diagnostics ask for it. */
 };
 
 /* world_bytes and world_create are octo_world_bytes and octo_world_create for a given engine.
- * `plan` may be NULL. */
+ * `plan` and `hooks` may be NULL. */
 size_t world_bytes(const struct world_engine *engine, const struct octo_sim_options *options);
 struct octo_world *world_create(void *block, size_t size, const struct world_engine *engine,
                                 const struct octo_sim_options *options,
-                                const struct octo_plan *plan,
-                                const struct octo_machine *machine) OCTO_MUST_USE;
+                                const struct octo_plan *plan, const struct octo_machine *machine,
+                                const struct world_hooks *hooks) OCTO_MUST_USE;
 
 /* world_start_end lets the run's own seed decide from now on. It calls `draw`, in which the engine
  * draws the swarm configuration again. */

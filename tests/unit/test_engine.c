@@ -317,7 +317,7 @@ static struct octo_world *world_make(const struct octo_sim_options *options,
                              MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     cr_assert_neq(block, MAP_FAILED);
     struct octo_world *const world =
-        world_create(block, size, &counter_engine, options, plan, &octo_machine_kv);
+        world_create(block, size, &counter_engine, options, plan, &octo_machine_kv, NULL);
     cr_assert_not_null(world);
     return world;
 }

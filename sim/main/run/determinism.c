@@ -101,7 +101,7 @@ static struct moment moment_of(const struct runner *runner, bool more)
     return (struct moment){.event = octo_world_events(runner->run.world),
                            .hash = octo_world_hash(runner->run.world) ^
                                    guard_hash(runner->run.world) ^
-                                   (more ? 0 : programs_inspection.memory_hash),
+                                   (more ? 0 : runner->run.world->memory_hash),
                            .more = more,
                            .size = runner->capture.size};
 }

@@ -122,6 +122,7 @@ struct single {
     struct octo_plan *recording;
     struct min_output *bundle;
     struct inspection *inspection;
+    char unwritten[OCTO_SCENARIO_ERROR_BYTES]; /* why --keep or --history has failed, or "" */
 };
 
 static void recording_name(const struct single *single)
@@ -141,12 +142,13 @@ static void recording_name(const struct single *single)
     octo_assert(named); /* the arguments and the plan were validated */
 }
 
-static struct run_request request_of(const struct single *single)
+static struct run_request request_of(struct single *single)
 {
     struct run_request request = sim_request(single->program);
 
     request.plan = single->plan;
     request.block = single->block;
+    request.diagnostics.error = single->unwritten;
     request.keeps_world = single->program->arguments.dump != 0;
     return request;
 }
@@ -255,8 +257,8 @@ static int run(void *context)
         !sim_pack_end(program->name, single->recording, outcome.sim.hash, single->bundle,
                       arguments->json ? stderr : program->out))
         return SIM_EXIT_USAGE;
-    if (programs_inspection.error[0] != '\0') {
-        sim_complain(program, "%s", programs_inspection.error);
+    if (single->unwritten[0] != '\0') {
+        sim_complain(program, "%s", single->unwritten);
         return SIM_EXIT_USAGE;
     }
     if (!is_expected(single->plan, &outcome))
@@ -362,7 +364,8 @@ enum sim_exit sim_single(struct sim_program *program)
                             replay || branches ? &plan : NULL,
                             record ? &recording : NULL,
                             &bundle,
-                            &inspection};
+                            &inspection,
+                            ""};
     const enum sim_exit status = single_run(&single, &plan);
     sim_block_unmap(&block);
     octo_plan_free(&plan);

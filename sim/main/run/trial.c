@@ -177,18 +177,20 @@ enum sim_exit sim_trial(struct sim_program *program)
     const struct run_survey survey = {.context = &transcript, .traced = step_print};
     struct judge_search search = sim_search(program, JUDGE_SINGLE);
     struct run_result outcome;
+    char unwritten[OCTO_SCENARIO_ERROR_BYTES] = "";
 
     options_calm(&program->arguments.options);
     struct run_request request = sim_request(program);
     request.survey = program->arguments.quiet ? NULL : &survey;
+    request.diagnostics.error = unwritten;
     if (!run_make(&request, &outcome)) {
         sim_complain(program, "cannot create a world of %u nodes",
                      program->arguments.options.node_count);
         return SIM_EXIT_HARNESS;
     }
     verdict_print(program, &outcome);
-    if (programs_inspection.error[0] != '\0') {
-        sim_complain(program, "%s", programs_inspection.error);
+    if (unwritten[0] != '\0') {
+        sim_complain(program, "%s", unwritten);
         return SIM_EXIT_USAGE;
     }
     judge_note(&search, run_status(&outcome));

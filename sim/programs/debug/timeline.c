@@ -189,7 +189,6 @@ static _Noreturn void runner_live(void)
         board->status = settings->run(settings->context);
         timeline_done();
     }
-    programs_inspection.wanted.keep = programs_inspection.wanted.history = NULL;
     struct octo_world *const world = settings->create(settings->context);
     if (world == NULL)
         runner_exit("the host lacks resources");

@@ -154,7 +154,7 @@ void action_begin(struct octo_world *world, uint32_t number, octo_node_id target
     if (action->effect == ACTION_CHECKS)
         operations_offer(world, computer);
     command_reset(world, computer);
-    meter_command(computer, "action", action->name, START_UNTIL_CONNECT);
+    meter_command(world->hooks.cost, computer, "action", action->name, START_UNTIL_CONNECT);
     char *const text = command_of(world, action, target);
     if (action->effect == ACTION_RUNS_THERE)
         linux_start_guest(run->model, target, computer, text);

@@ -5,18 +5,14 @@
 #include "sim/programs/faults/faults.h"
 #include "sim/world/survey.h"
 
-static bool survey_hears(void)
-{
-    return run_survey != NULL && run_survey->event != NULL;
-}
-
 static bool run_hears(const struct octo_world *world, enum event_kind kind, bool before)
 {
     const struct programs_run *const run = run_of(world);
     const uint32_t aimed = run->policies->aims && !before ? MOMENT_EVENTS : 0;
 
     return ((run->programs->cluster.awaited | aimed) >> kind & 1) != 0 ||
-           episode_awaits(run->policies, kind) || timed_awaits(world, kind) || survey_hears();
+           episode_awaits(run->policies, kind) || timed_awaits(world, kind) ||
+           SURVEYS(world, event);
 }
 
 bool events_heard(const struct octo_world *world, enum event_kind kind, bool before)
@@ -45,8 +41,7 @@ static void triggers_tell(struct octo_world *world, const struct node_event *eve
 
     if (world_healed(world) || !follows_setup(world, event))
         return;
-    if (survey_hears() && !run_of(world)->programs->makes_images)
-        run_survey->event(run_survey->context, world->now, event, leader, world->events);
+    SURVEY_TELL(world, event, world->now, event, leader, world->events);
     steps_listen(world, event, rank);
     if (timed_listen(world, event, rank) && timed_is_due(world))
         linux_interrupt(run_of(world)->model);

@@ -93,7 +93,7 @@ static void command_meter(const struct octo_world *world, uint32_t computer,
     const struct programs_role *const role =
         programs_role(programs, computer <= LINUX_CLIENT ? computer : 0);
 
-    meter_command(computer,
+    meter_command(world->hooks.cost, computer,
                   programs_text_key(programs->makes_images ? PROGRAMS_SETUP_ONCE : command),
                   role != NULL ? role->name : "",
                   command_answers(world, command) ? START_UNTIL_INPUT

@@ -237,7 +237,7 @@ static void health_begin(struct octo_world *world, octo_node_id id)
         node->health_line[0] = '\0';
     node->health_runs = true;
     node->health_since = world->now;
-    meter_command(LINUX_HEALTH + id, "health", "", START_UNTIL_CONNECT);
+    meter_command(world->hooks.cost, LINUX_HEALTH + id, "health", "", START_UNTIL_CONNECT);
     linux_start_program(run_of(world)->model, id, LINUX_HEALTH + id, words.items);
     words_release(&words);
 }

@@ -55,9 +55,9 @@ static bool is_being_written(const struct storage_facts *facts)
 {
     struct storage_facts own;
 
-    for (size_t i = 0; i < programs_inspection.output_count; i++) {
-        if (storage_examine(programs_inspection.outputs[i], true, &own) == 0 &&
-            own.device == facts->device && own.number == facts->number)
+    for (const char **path = programs_outputs(); *path != NULL; path++) {
+        if (storage_examine(*path, true, &own) == 0 && own.device == facts->device &&
+            own.number == facts->number)
             return true;
     }
     for (int handle = STDOUT_FILENO; handle <= STDERR_FILENO; handle++) {

@@ -18,15 +18,17 @@ static struct metered_command {
 
 static struct {
     struct metered_command *command; /* NULL: no turn is being measured. */
+    struct cost_account *account;
     struct cost_row *thread;
     const struct process *process; /* NULL: it has ended. */
     uint64_t own_ns, process_ns;   /* the latest readings */
 } turn;
 
-static struct cost_row *row_named(enum cost_table table, const char *name, const char *detail)
+static struct cost_row *row_named(struct cost_account *account, enum cost_table table,
+                                  const char *name, const char *detail)
 {
-    struct cost_row *const row =
-        cost_row(table, octo_hash(name, strlen(name), octo_hash(detail, strlen(detail), 0)));
+    struct cost_row *const row = cost_row(
+        account, table, octo_hash(name, strlen(name), octo_hash(detail, strlen(detail), 0)));
 
     if (row->names.name[0] == '\0') {
         (void)snprintf(row->names.name, sizeof row->names.name, "%s", name);
@@ -35,12 +37,14 @@ static struct cost_row *row_named(enum cost_table table, const char *name, const
     return row;
 }
 
-void meter_command(uint32_t owner, const char *name, const char *detail, enum start_end end)
+void meter_command(struct cost_account *account, uint32_t owner, const char *name,
+                   const char *detail, enum start_end end)
 {
     octo_assert(owner < OWNERS);
-    if (cost_account == NULL)
+    if (account == NULL)
         return;
-    commands[owner] = (struct metered_command){row_named(COST_COMMANDS, name, detail), end, 0};
+    commands[owner] =
+        (struct metered_command){row_named(account, COST_COMMANDS, name, detail), end, 0};
     commands[owner].row->starts++;
 }
 
@@ -53,19 +57,20 @@ static struct cost_row *thread_row(const struct thread *thread)
     size_t size = 0;
 
     if (strcmp(thread->name, thread->process->name) == 0)
-        return row_named(COST_THREADS, thread->name, "");
+        return row_named(turn.account, COST_THREADS, thread->name, "");
     for (const char *at = thread->name; *at != '\0'; at++) {
         if (!isdigit((unsigned char)*at))
             name[size++] = *at;
         else if (!isdigit((unsigned char)at[1]))
             name[size++] = '#';
     }
-    return row_named(COST_THREADS, thread->process->name, name);
+    return row_named(turn.account, COST_THREADS, thread->process->name, name);
 }
 
 void meter_turn_begin(const struct thread *thread)
 {
-    if (cost_account == NULL || commands[thread->process->owner].row == NULL)
+    turn.account = model_of(thread)->world->hooks.cost;
+    if (turn.account == NULL || commands[thread->process->owner].row == NULL)
         return;
     const uint64_t own_ns = cost_own_ns();
     /* The clock of a fork begins anew. What came before a checkpoint must not count in each copy.
@@ -95,7 +100,7 @@ static void turn_book(void)
             : 0;
     const uint64_t ns = program_ns + reading_advance(&turn.own_ns, cost_own_ns());
 
-    cost_account->programs_ns += program_ns;
+    turn.account->programs_ns += program_ns;
     turn.thread->ns += ns;
     turn.command->row->ns += ns;
     turn.command->start_ns += ns;
@@ -160,7 +165,7 @@ static struct cost_row *site_row(const struct thread *thread)
     const char *const what = stop_name(stop);
     const uint64_t key = octo_hash(what, strlen(what), is_breakpoint(stop) ? 0 : octo_mix(offset));
     struct cost_row *const row =
-        cost_row(COST_SITES, octo_hash(process->name, strlen(process->name), key));
+        cost_row(turn.account, COST_SITES, octo_hash(process->name, strlen(process->name), key));
 
     _Static_assert(sizeof row->names.place == PLACE_BYTES, "place_name writes there");
     if (row->stops == 0 && row->names.name[0] == '\0') {

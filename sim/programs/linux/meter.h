@@ -6,6 +6,7 @@
 
 #include <stdint.h>
 
+struct cost_account;
 struct process;
 struct thread;
 
@@ -14,7 +15,8 @@ enum start_end { START_UNTIL_LISTEN = 1, START_UNTIL_INPUT, START_UNTIL_CONNECT 
 
 /* meter_command precedes each start of a command. `owner` is as in linux_start_guest. It copies the
  * names, which are those of struct cost_names. */
-void meter_command(uint32_t owner, const char *name, const char *detail, enum start_end end);
+void meter_command(struct cost_account *account, uint32_t owner, const char *name,
+                   const char *detail, enum start_end end);
 
 /* The first two surround the turn of a thread. meter_stop follows each tracer_run, and meter_exit
  * precedes tracer_kill. */

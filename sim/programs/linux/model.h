@@ -328,7 +328,7 @@ struct linux_model {
         uint64_t recent, sends; /* pauses and sends since the latest test has begun */
         octo_time_ns repaid_at; /* Earlier stalls shorten one that begins before. */
     } stalls;
-    struct followed_thread { /* for run_survey */
+    struct followed_thread { /* for a survey */
         int id;
         const struct computer *computer;
         uint32_t steps_left;

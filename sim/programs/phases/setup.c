@@ -81,14 +81,17 @@ static void images_make(const struct octo_world *asker)
     programs->cluster.action_count = 0;
     programs->texts[PROGRAMS_INVOKE] = programs->texts[PROGRAMS_READY] = NULL;
     programs->workload = GENERATED_NONE;
-    programs_inspection = (struct programs_inspection){.output_count = 0};
+    programs_outputs()[0] = NULL;
     octo_plan_record(NULL);
 
     const size_t size = octo_world_bytes(&options);
     void *const block = mmap(NULL, size, PROT_READ | PROT_WRITE,
                              MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     struct octo_world *const world =
-        block != MAP_FAILED ? octo_world_create(block, size, &options, asker->machine) : NULL;
+        block != MAP_FAILED
+            ? world_create(block, size, engine_of(&options), &options, NULL, asker->machine,
+                           &(struct world_hooks){.cost = asker->hooks.cost})
+            : NULL;
     if (world == NULL)
         return;
     octo_world_run(world, UINT64_MAX);

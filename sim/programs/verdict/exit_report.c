@@ -208,13 +208,12 @@ static void crash_explain(const struct octo_world *world, const struct linux_exi
         fprintf(out, "; its last line: %s", state->last_line);
 }
 
-static void crash_keep(struct programs_run *run, const struct linux_crash *crash)
+static void crash_keep(struct octo_world *world, const struct linux_crash *crash)
 {
     const bool kept = crash->core[0] != '\0' && crash->core_error == 0;
 
-    inspection_fail(crash->core, crash->core_error);
-    (void)snprintf(run->judgement->evidence, sizeof run->judgement->evidence,
-                   kept ? "%s  core      %s\n" : "%s", crash->stack, crash->core);
+    inspection_fail(world, crash->core, crash->core_error);
+    evidence_set(world, kept ? "%s  core      %s\n" : "%s", crash->stack, crash->core);
 }
 
 void exit_break(struct octo_world *world, const struct linux_exit *exit,
@@ -232,7 +231,7 @@ void exit_break(struct octo_world *world, const struct linux_exit *exit,
     output_trace(world, exit->computer, "exit", "%s %s", who, how);
     output_trace(world, exit->computer, "cites", "output");
     if (exit->crash != NULL)
-        crash_keep(run, exit->crash);
+        crash_keep(world, exit->crash);
     if (lack_find(world, exit, check, &lack)) {
         const bool speaks = fatal_line_explains(&state->fatal, world->now);
         (void)snprintf(why, sizeof why, "%s on %s %s after it %s what is not simulated: %s%s%s",

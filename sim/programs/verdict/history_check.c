@@ -51,8 +51,7 @@ static void operation_cite_as(const struct octo_world *world, const struct histo
     const struct history_event *const event =
         event_at(&run_of(world)->judgement->history, source->called);
 
-    if (run_survey != NULL && run_survey->cited != NULL)
-        run_survey->cited(run_survey->context, operations_lane(event->computer) - 1, event->time);
+    SURVEY_TELL(world, cited, operations_lane(event->computer) - 1, event->time);
     op_lines_cite(world, event->computer - FIRST_CLIENT, event->time);
     text_request(world, 0, "cites", "client=%u sequence=%u began-ns=%" PRIu64 "%s",
                  operations_lane(event->computer), event->operation + 1, event->time, role);

@@ -493,13 +493,13 @@ void operations_offer(struct octo_world *world, uint32_t computer)
 void operations_end(struct octo_world *world)
 {
     struct printed_history *const history = &run_of(world)->judgement->history;
-    const char *const path = programs_inspection.wanted.history;
+    const char *const path = world->hooks.diagnostics.history;
     FILE *const file = path != NULL ? command_output_open(path) : NULL;
 
     if (file != NULL)
         history_edn_write(world, file);
     if (path != NULL && (file == NULL || fclose(file) != 0))
-        inspection_fail(path, errno);
+        inspection_fail(world, path, errno);
     free(history->text);
     free(history->events);
     free(history->processes);

@@ -187,7 +187,7 @@ __attribute__((format(printf, 2, 3))) bool operations_refuse(struct octo_world *
 /* operations_offer puts the history into a computer's /tmp, in Jepsen's EDN. */
 #define HISTORY_NAME "octo-history.edn"
 void operations_offer(struct octo_world *world, uint32_t computer);
-/* operations_end writes the history of programs_inspection, and frees it. */
+/* operations_end writes the history for --history, and frees it. */
 void operations_end(struct octo_world *world);
 
 /* ---- history_check.c ------------------------------------------------------------------------- */

@@ -38,14 +38,14 @@ static void worker_run(struct worker *worker, struct run_request request,
                        struct checkpoint_order order)
 {
     const struct batch *const batch = worker->batch;
-    const struct run_survey survey = try_watch(
+    struct run_survey survey = try_watch(
         batch->kind == BATCH_TRIES && !batch->any_counts ? batch->plans : NULL, &worker->report);
     static struct run_result result;
 
-    request.survey = run_survey = &survey; /* It also has to see what precedes a checkpoint. */
+    survey.sees_start = true;
+    request.survey = &survey;
     if (!checkpoints_run(worker->cache, &request, &order, &result))
         worker->report->ending = TRY_NOT_MADE;
-    run_survey = NULL;
 }
 
 static void seed_run(struct worker *worker, uint64_t seed)

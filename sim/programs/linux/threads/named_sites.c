@@ -94,16 +94,20 @@ static struct code_place place_of(const struct thread *thread)
 
 void named_place_tell(const struct thread *thread, const struct octo_key *key)
 {
-    if (run_survey == NULL || run_survey->place == NULL || run_survey->followed != NULL)
+    const struct octo_world *const world = model_of(thread)->world;
+
+    if (!SURVEYS(world, place) || world->hooks.survey->followed != NULL)
         return;
     const struct code_place place = place_of(thread);
-    run_survey->place(run_survey->context, key, &place);
+    SURVEY_TELL(world, place, key, &place);
 }
 
 bool named_follow_begins(const struct thread *thread, const struct octo_key *key)
 {
-    if (run_survey == NULL || run_survey->followed == NULL ||
-        octo_key_hash(0, key) != octo_key_hash(0, run_survey->followed))
+    const struct run_survey *const survey = model_of(thread)->world->hooks.survey;
+
+    if (survey == NULL || survey->followed == NULL ||
+        octo_key_hash(0, key) != octo_key_hash(0, survey->followed))
         return false;
     model_of(thread)->followed =
         (struct followed_thread){thread->id, thread->computer, AHEAD_STEPS};
@@ -124,7 +128,8 @@ void named_follow(struct thread *thread)
         if (address - before <= INSTRUCTION_BYTES || !is_own_code(thread->process, address))
             continue;
         const struct code_place place = place_of(thread);
-        run_survey->place(run_survey->context, run_survey->followed, &place);
+        const struct run_survey *const survey = model_of(thread)->world->hooks.survey;
+        survey->place(survey->context, survey->followed, &place);
     }
 }
 

@@ -95,7 +95,7 @@ const struct octo_plan_line *named_site_hit(const struct thread *thread, struct 
                                             octo_time_ns *delay);
 /* named_sites_arm_alone precedes each stretch of a test's process that has one thread. */
 void named_sites_arm_alone(const struct thread *thread);
-/* These serve run_survey. named_follow_begins says whether it follows this preemption, and
+/* These serve a survey. named_follow_begins says whether it follows this preemption, and
  * named_follow precedes each stretch. */
 void named_place_tell(const struct thread *thread, const struct octo_key *key);
 bool named_follow_begins(const struct thread *thread, const struct octo_key *key);

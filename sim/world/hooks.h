@@ -1,0 +1,25 @@
+/* What a command wants to learn from a run. No hook affects the run. Private to sim/. */
+#ifndef OCTO_SIM_WORLD_HOOKS_H
+#define OCTO_SIM_WORLD_HOOKS_H
+
+#include "sim/sim.h"
+
+#include <stdio.h>
+
+struct programs_diagnostics {
+    bool calls, memory;  /* The trace has system calls; memory_hash is computed. */
+    const char *history; /* a file, or NULL */
+    const char *keep;    /* an existing folder, or NULL */
+    octo_node_id cores;  /* `keep` also gets core files of this node. */
+    FILE *output;        /* This gets what `test` prints, unless it is NULL. */
+    char *error; /* OCTO_SCENARIO_ERROR_BYTES for what could not be written first, or NULL */
+};
+
+/* The command owns what these point to. Each may be NULL. */
+struct world_hooks {
+    const struct run_survey *survey;
+    struct cost_account *cost;
+    struct programs_diagnostics diagnostics;
+};
+
+#endif
