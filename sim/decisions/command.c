@@ -125,7 +125,7 @@ bool octo_plan_fits(const struct octo_plan *plan, const struct octo_machine *mac
                        plan->machine, machine->name);
         return false;
     }
-    if (programs_workload(&plan->options) != GENERATED_NONE)
+    if (options_kind(&plan->options)->generates_operations)
         return op_lines_fit(plan, error);
     for (uint32_t i = 0; i < plan->count; i++) {
         const struct octo_plan_line *line = &plan->lines[i];

@@ -42,7 +42,7 @@ static bool entry_command(struct octo_world *world, const uint8_t *data, struct 
         return true;
     }
     if (!plan_line_has(&entry->line, VALUE_COMMAND) ||
-        programs_workload(&world->options) != GENERATED_NONE)
+        options_kind(&world->options)->generates_operations)
         return true;
     if (!plan_command_find(world->machine, plan_line_bytes(data, &entry->line, VALUE_COMMAND),
                            &command))
@@ -136,7 +136,7 @@ bool plan_install(struct octo_world *world, const struct octo_plan *plan)
     struct octo_world_plan *table = octo_arena_alloc(&world->arena, sizeof *table);
     struct plan_entry *all = octo_arena_alloc(&world->arena, (entries + 1) * sizeof *all);
     char error[OCTO_PLAN_ERROR_BYTES];
-    const bool fits = programs_workload(&plan->options) != GENERATED_NONE
+    const bool fits = options_kind(&plan->options)->generates_operations
                           ? op_lines_fit(plan, error)
                           : operations == 0 || operations == plan->options.operations;
     if (table == NULL || all == NULL || !fits)

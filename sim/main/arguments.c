@@ -370,8 +370,7 @@ static void limits_inherit(struct sim_arguments *arguments)
     struct octo_plan plan;
     const uint64_t *const values = plan.options.tuning.engine_values;
 
-    if (plan_skim(&plan, arguments->verify, error) &&
-        programs_have_test(programs_of(&plan.options))) {
+    if (plan_skim(&plan, arguments->verify, error) && options_kind(&plan.options)->has_stalls) {
         if (!test->stall.given)
             test->stall = (struct test_time){true, values[PROGRAMS_STALL]};
         if (!test->limit.given)

@@ -54,7 +54,7 @@ struct sim_arguments {
 
 static inline bool sim_runs_test(const struct sim_arguments *arguments)
 {
-    return programs_have_test(programs_of(&arguments->options));
+    return options_kind(&arguments->options)->id == KIND_EXISTING;
 }
 
 static inline bool sim_inspects(const struct sim_arguments *arguments)

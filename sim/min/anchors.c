@@ -396,7 +396,7 @@ static void anchor_write(const struct anchors *anchors, uint32_t number)
     const struct min_event *const first = first_heard(anchors, number);
     const bool chained = number > 0 && first == anchors->chosen[number - 1] + 1 &&
                          one->at - first[-1].at < ANSWER_NS;
-    const bool alone = !programs_have_clients(programs_of(&anchors->plan->options)) &&
+    const bool alone = !options_kind(&anchors->plan->options)->has_clients &&
                        (anchors->wanted & ANCHOR_FOR_CUTS) == 0;
     const struct heard heard = heard_from(anchors, first, one);
     const bool few = (chained || alone) && heard.earlier < COUNTED_MOST;

@@ -66,7 +66,7 @@ octo_time_ns min_first_change(const struct octo_plan *a, const struct octo_plan 
 static bool luck_change(struct octo_plan *plan, const struct octo_plan *best, uint32_t number)
 {
     const bool alone = plan->options.tuning.engine_values[PROGRAMS_START] == PROGRAMS_START_OWN &&
-                       !programs_have_clients(programs_of(&plan->options));
+                       !options_kind(&plan->options)->has_clients;
     const octo_time_ns from = alone ? 0 : min_first_change(plan, best);
     struct octo_plan_line luck = {
         .key = {.purpose = OCTO_DECIDE_BRANCH, .detail = PLAN_BRANCH_SCHEDULE_SEED},

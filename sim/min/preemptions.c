@@ -257,7 +257,7 @@ static void pass_make(struct min_search *search, enum pass pass)
          i++) {
         /* Without any line, a lucky schedule may still fail a test, but cannot show its fix. */
         if (pass >= PASS_ALONE || lines[i].key.detail == PLAN_PREEMPTION_AT_SITE ||
-            (i < FEW_PREEMPTIONS && programs_have_test(programs_of(&search->best.options))))
+            (i < FEW_PREEMPTIONS && options_kind(&search->best.options)->has_stalls))
             line_name(search, &lines[i], pass);
     }
     search->effort_ends = 0;
@@ -300,7 +300,7 @@ void min_preemptions_drop(struct min_search *search)
 
 void min_preemptions_guess(struct min_search *search)
 {
-    if (min_faults(&search->best) > 0 || programs_have_clients(programs_of(&search->best.options)))
+    if (min_faults(&search->best) > 0 || options_kind(&search->best.options)->has_clients)
         return;
     pass_make(search, PASS_GUESS);
 }

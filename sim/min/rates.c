@@ -211,7 +211,7 @@ static void forms_try(struct contest *contest)
     if (plan_operations(&contest->given) > MIN_MANY_OPERATIONS)
         contest->best.form |= FORM_GENERATED;
     const uint32_t timed = best->form;
-    const bool alone = !programs_have_clients(programs_of(&contest->given.options));
+    const bool alone = !options_kind(&contest->given.options)->has_clients;
     form_enter(contest, alone ? timed | COUNTED_WAITS : timed, 0);
     if (alone && best->failures < SCHEDULES)
         form_enter(contest, timed | ANCHOR_COUNTED, best->failures + 1);

@@ -25,8 +25,8 @@ uint32_t min_lines(const struct octo_plan *plan)
 
 uint32_t min_operations(const struct octo_plan *plan)
 {
-    return programs_workload(&plan->options) != GENERATED_NONE ? plan_operations(plan)
-                                                               : plan->options.operations;
+    return options_kind(&plan->options)->generates_operations ? plan_operations(plan)
+                                                              : plan->options.operations;
 }
 
 uint32_t min_purpose_count(const struct octo_plan *plan, uint8_t purpose)

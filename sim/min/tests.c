@@ -12,11 +12,6 @@
 #define PAUSE_TRIES 3u
 #define LEAD_NS     OCTO_MS
 
-static bool has_test(const struct octo_plan *plan)
-{
-    return programs_have_test(programs_of(&plan->options));
-}
-
 void min_test_choose(struct octo_plan *given, const struct octo_machine *machine,
                      const struct sim_known *known)
 {
@@ -24,7 +19,8 @@ void min_test_choose(struct octo_plan *given, const struct octo_machine *machine
     const struct run_request request = {.machine = machine, .plan = given, .known = known};
     static struct run_result result;
 
-    if (known != NULL && (has_test(given) || programs->texts[PROGRAMS_CHECK] != NULL) &&
+    if (known != NULL &&
+        (test_kind_of(programs)->reports_tests || programs->texts[PROGRAMS_CHECK] != NULL) &&
         run_make(&request, &result) && result.failure.tests.failed_count > 0)
         octo_sim_signature(&result.sim.verdict, given->expect);
 }
@@ -39,7 +35,7 @@ static bool limit_try(struct min_search *search, octo_time_ns most)
 
 void min_stalls_drop(struct min_search *search)
 {
-    if (has_test(&search->best) && plan_longest_stall(&search->best) != 0)
+    if (options_kind(&search->best.options)->has_stalls && plan_longest_stall(&search->best) != 0)
         (void)limit_try(search, 0);
 }
 
@@ -47,7 +43,7 @@ void min_stalls_shorten(struct min_search *search)
 {
     octo_time_ns passes = 0, length;
 
-    if (!has_test(&search->best))
+    if (!options_kind(&search->best.options)->has_stalls)
         return;
     for (uint32_t i = 0;
          i < HALVINGS && !min_stop &&
@@ -73,7 +69,8 @@ static bool pause_try(struct min_search *search, const struct octo_plan_line *st
 void min_stalls_widen(struct min_search *search)
 {
     for (uint32_t i = search->best.count, tries = 0;
-         has_test(&search->best) && i-- > 0 && tries < PAUSE_TRIES && !min_stop;) {
+         options_kind(&search->best.options)->has_stalls && i-- > 0 && tries < PAUSE_TRIES &&
+         !min_stop;) {
         const struct octo_plan_line line = search->best.lines[i];
         if (!plan_line_preempts_by_number(&line) || plan_line_stall(&line) == 0)
             continue;
@@ -116,7 +113,8 @@ static struct code_place place_find(const struct min_search *search,
 void min_stalls_write(const struct min_search *search, const char *before, FILE *out)
 {
     const struct octo_plan *const plan = &search->best;
-    const octo_time_ns longest = has_test(plan) ? plan_longest_stall(plan) : 0;
+    const octo_time_ns longest =
+        options_kind(&plan->options)->has_stalls ? plan_longest_stall(plan) : 0;
     const struct octo_plan_line *line = NULL;
     uint32_t count = 0;
 
@@ -146,6 +144,6 @@ void min_test_describe(struct min_search *search)
     const struct run_request request = {.machine = search->machine, .plan = &search->best};
     static struct run_result result;
 
-    if (has_test(&search->best) && run_make(&request, &result))
+    if (options_kind(&search->best.options)->reports_tests && run_make(&request, &result))
         failed_tests_describe(&search->best, &result);
 }

@@ -78,7 +78,7 @@ void plan_outage_limit(const struct octo_plan *plan, struct octo_plan_line *line
                        const struct octo_plan_line *given)
 {
     const enum plan_value length = plan_line_has(line, VALUE_FOR) ? VALUE_FOR : VALUE_DOWN;
-    const octo_time_ns stated = programs_have_test(programs_of(&plan->options))
+    const octo_time_ns stated = options_kind(&plan->options)->has_stalls
                                     ? plan->options.tuning.engine_values[PROGRAMS_STALL]
                                     : outage_most(&plan->options.tuning, line, length);
     const octo_time_ns most =

@@ -79,7 +79,7 @@ uint32_t plan_operations(const struct octo_plan *plan)
 
 uint32_t plan_commands(const struct octo_plan *plan)
 {
-    return programs_workload(&plan->options) == GENERATED_NONE ? plan_operations(plan) : 0;
+    return options_kind(&plan->options)->generates_operations ? 0 : plan_operations(plan);
 }
 
 uint64_t plan_hash(const struct octo_plan *plan)

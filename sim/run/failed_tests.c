@@ -115,8 +115,8 @@ const struct run_result *failed_tests_excuse(const struct run_result *result)
 
     if (result->sought != SOUGHT_PASSES || tests->failed_count == 0 || tests->has_unnamed)
         return result;
-    if (!result->known && (!programs_have_test(programs_of(&result->options)) ||
-                           result->sim.faults[OCTO_FAULT_PAUSE] == 0))
+    if (!result->known &&
+        (!options_kind(&result->options)->has_stalls || result->sim.faults[OCTO_FAULT_PAUSE] == 0))
         return result;
     alone = *result;
     alone.sim.verdict = (struct octo_verdict){.property = OCTO_PROPERTY_NONE};

@@ -64,7 +64,7 @@ bool requests_fit(const struct entries *entries, const struct octo_scenario *sce
                                   programs_survive(options, OCTO_FAULT_CLIENT_CRASH),
                                   options->tuning.rates_ppm[OCTO_FAULT_CLIENT_CRASH]};
     for (enum programs_fault fault = 0; fault < PROGRAMS_UPGRADE; fault++) {
-        if (is_wanted(&faults[fault]) && !programs_have_clients(programs))
+        if (is_wanted(&faults[fault]) && !test_kind_of(programs)->has_clients)
             return entries_refuse(entries, request_line(entries, programs_fault_text(fault)),
                                   "'%s' needs a 'client' or a 'workload'",
                                   programs_fault_text(fault));

@@ -6,7 +6,7 @@ bool fault_has_computers(const struct octo_sim_options *options, uint32_t nodes,
                          enum octo_fault fault)
 {
     const struct programs *const programs = programs_of(options);
-    const bool clients = programs == NULL || programs_have_clients(programs);
+    const bool clients = programs == NULL || test_kind_of(programs)->has_clients;
 
     if (fault == OCTO_FAULT_PARTITION_CLIENTS)
         return clients;

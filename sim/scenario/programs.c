@@ -268,7 +268,7 @@ static const char *claim_flaw(const struct octo_sim_options *options)
         return asks_permanent ? "a permanent fault needs 'availability' in the section 'programs': "
                                 "the time within which a client must get an answer"
                               : NULL;
-    if (!programs_have_clients(programs_of(options)))
+    if (!options_kind(options)->has_clients)
         return "'availability' needs a 'client' or a 'workload'";
     if (asks_permanent && members_vary(options))
         return "a permanent fault needs nodes that serve from start to end, and are not spared";

@@ -244,31 +244,14 @@ struct programs {
     struct programs_cluster cluster;
 };
 
-static inline bool programs_have_test(const struct programs *programs)
-{
-    return programs != NULL && programs->texts[PROGRAMS_TEST] != NULL;
-}
-
 /* test_variables_named (test.c) returns the names in `test-environment` that have no value there,
  * or those of them that this process lacks, with spaces between them. The caller frees that. */
 char *test_variables_named(const struct programs *programs, bool only_unset);
 
-static inline bool programs_have_clients(const struct programs *programs)
-{
-    return programs->texts[PROGRAMS_CLIENT] != NULL || programs->texts[PROGRAMS_INVOKE] != NULL;
-}
-
-/* Without one of these commands, only health checks and assertions judge a run. */
+/* If this is false, only health checks and assertions judge a run. */
 static inline bool programs_check_data(const struct programs *programs)
 {
-    bool checks = programs_have_clients(programs) || programs->workload != GENERATED_NONE ||
-                  programs->texts[PROGRAMS_CHECK] != NULL ||
-                  test_kind_of(programs)->reports_tests ||
-                  programs->texts[PROGRAMS_CHECK_NODE] != NULL;
-
-    for (uint32_t i = 0; i < programs->cluster.role_count; i++)
-        checks |= programs->cluster.roles[i].texts[PROGRAMS_CHECK_NODE] != NULL;
-    return checks;
+    return test_kind_of(programs)->id != KIND_SERVICES || programs->texts[PROGRAMS_CHECK] != NULL;
 }
 
 /* programs_of returns the section of options whose host is OCTO_SIM_HOST_PROGRAMS, or else NULL.

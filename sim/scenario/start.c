@@ -48,7 +48,7 @@ static bool has_warm_phase(const struct octo_sim_options *options)
         faults |= tuning->kinds[fault] == OCTO_SIM_KIND_ON;
     for (uint32_t i = 0; i < tuning->step_count; i++)
         steps |= tuning->steps[i].at > 0;
-    if (programs_have_clients(programs))
+    if (test_kind_of(programs)->has_clients)
         return faults || steps;
     return steps && !programs_any(programs, PROGRAMS_CHECK_NODE);
 }

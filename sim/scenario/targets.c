@@ -13,7 +13,7 @@ static bool clients_named(const struct octo_sim_options *options, const char *wo
     char name[PROGRAMS_NAME_BYTES];
     uint64_t found = 0;
 
-    for (uint32_t i = 0; i < count && programs_have_clients(programs_of(options)); i++) {
+    for (uint32_t i = 0; i < count && options_kind(options)->has_clients; i++) {
         (void)snprintf(name, sizeof name, "c%u", i + 1);
         if (strcasecmp(word, name) == 0 || strcasecmp(word, "clients") == 0)
             found |= 1ull << i;

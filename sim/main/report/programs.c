@@ -96,7 +96,7 @@ void sim_news_print(FILE *out, const struct observations *all)
 bool sim_edition_print(FILE *out, const struct octo_sim_options *options)
 {
     if (programs_of(options) == NULL || programs_of(options)->states_edition ||
-        programs_have_test(programs_of(options)))
+        options_kind(options)->has_stalls)
         return false;
     fputs("  edition   none is stated; 'edition: 2' adds power losses, disk errors and network "
           "faults\n",

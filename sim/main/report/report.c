@@ -309,7 +309,7 @@ void sim_report_run(const struct sim_program *program, const struct run_result *
             sim_properties_print(program->out, &properties, 2);
         sim_observations_tables(program->out, &outcome->observations, program->arguments.cost, 2);
     }
-    if (passed && !runs_octo(program) && !sim_runs_test(&program->arguments))
+    if (passed && !runs_octo(program) && !options_kind(&program->arguments.options)->reports_tests)
         check_rows(program, result->engine_checks, &properties);
     else if (passed && !counters && runs_octo(program))
         sim_summary_checks(program, outcome);

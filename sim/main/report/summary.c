@@ -91,7 +91,7 @@ void sim_summary_print(FILE *out, const struct run_result *outcome)
     ran_print(out, result->virtual_ns, outcome->wall_ns, result->events, result->elections);
     sim_summary_faults(out, result->faults);
     if ((user_engine() == NULL || user_engine()->request != NULL) &&
-        !programs_have_test(programs_of(&outcome->options)))
+        !options_kind(&outcome->options)->reports_tests)
         sim_summary_clients(out, result->acked, result->failed, result->unknown);
 }
 

@@ -67,7 +67,7 @@ static void options_calm(struct octo_sim_options *options)
     memset(programs->survives, 0, sizeof programs->survives);
     memset(programs->cluster.faults, 0, sizeof programs->cluster.faults);
     programs->cluster.action_count = programs->cluster.awaited = 0;
-    if (programs->workload != GENERATED_NONE)
+    if (test_kind_of(programs)->generates_operations)
         options->tuning.engine_values[PROGRAMS_CLIENTS] = 1;
     /* The only client has to be able to look for the primary. */
     if (!programs->clients_move && __builtin_popcount(programs_serving(options)) > 1)

@@ -227,7 +227,7 @@ static bool command_replace(struct octo_plan *plan, const char *scenario,
 
     if (scenario == NULL)
         return true;
-    if (!programs_have_test(programs_of(&given.options))) {
+    if (options_kind(&given.options)->id != KIND_EXISTING) {
         (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
                        "a command after -- needs a plan that was made with one");
         return false;

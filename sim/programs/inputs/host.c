@@ -171,8 +171,8 @@ int host_list(const struct programs *programs, const char *key, input_visitor *v
     int error = 0;
 
     if (path != NULL &&
-        (is_users(programs, key) ||
-         (programs_have_test(programs) && strcmp(path, programs->test.service.folder) == 0)))
+        (is_users(programs, key) || (test_kind_of(programs)->runs_in_place &&
+                                     strcmp(path, programs->test.service.folder) == 0)))
         error = storage_list(path, name_filter, &(struct filter){path, visit, context});
     else if (path != NULL)
         error = storage_list(path, visit, context);
@@ -250,11 +250,12 @@ static void test_scan(char shown[INPUTS_SHOWN_BYTES], const struct programs_test
 void host_shown(const struct programs *programs, char shown[INPUTS_SHOWN_BYTES])
 {
     shown[0] = '\0';
-    for (uint32_t i = 0; programs_have_test(programs) && i < programs->environment.count; i++)
+    for (uint32_t i = 0; test_kind_of(programs)->runs_in_place && i < programs->environment.count;
+         i++)
         temporaries_scan(shown, programs->environment.settings[i]);
-    if (programs_have_test(programs))
+    if (test_kind_of(programs)->runs_in_place)
         test_scan(shown, &programs->test);
-    if (programs_have_test(programs) || programs_root(programs, 0) != NULL)
+    if (test_kind_of(programs)->runs_in_place || programs_root(programs, 0) != NULL)
         return;
     shown_add(shown, programs->folder);
     uint32_t at = 0;

@@ -107,7 +107,8 @@ static struct source source_of(const struct programs *programs, const char *key)
 int inputs_examine(const struct programs *programs, const char *key, struct input_facts *facts)
 {
     const int result = source_of(programs, key).examine(programs, key, facts);
-    char *const hashed = result != 0 && programs_have_test(programs) ? absent_key(key) : NULL;
+    char *const hashed =
+        result != 0 && test_kind_of(programs)->runs_in_place ? absent_key(key) : NULL;
 
     if (result != INPUTS_UNKNOWN)
         pack_examined(hashed != NULL ? hashed : key, result == 0 ? facts : NULL);

@@ -158,7 +158,7 @@ static bool temporary_make(const struct container_start *start, const char *path
 
     (void)snprintf(key, sizeof key, "%.*s", (int)(name - path), path);
     struct inode *const folder = name_reserve(start, key, name, S_IFDIR | mode);
-    if (folder == NULL || !programs_have_test(start->programs) || folder->input != NULL)
+    if (folder == NULL || !test_kind_of(start->programs)->runs_in_place || folder->input != NULL)
         return folder != NULL;
     if (strcmp(start->container->service->folder, path) == 0)
         folder->input = model_string(start->model, path);
@@ -305,7 +305,7 @@ static bool user_and_folder_find(const struct container_start *start)
         user = start->config != NULL && start->config->user != NULL ? start->config->user : "0";
     if (folder == NULL && start->config != NULL)
         folder = start->config->folder != NULL ? start->config->folder : "/";
-    const uint32_t made = programs_have_test(start->programs) ? 0 : S_IFDIR | 0755;
+    const uint32_t made = test_kind_of(start->programs)->runs_in_place ? 0 : S_IFDIR | 0755;
     struct inode *const found = folder != NULL ? overlay_resolve(start->computer, folder, made)
                                                : start->computer->mounts[MOUNT_WORK];
     if (folder != NULL && (found == NULL || !S_ISDIR(found->mode)))

@@ -49,7 +49,7 @@ void thread_rename(struct thread *thread, const char *name)
     memset(thread->comm, 0, sizeof thread->comm);
     memcpy(thread->comm, name, strnlen(name, NAME_BYTES - 1));
     memcpy(thread->name, thread->comm, sizeof thread->name);
-    if (!programs_have_test(programs))
+    if (!test_kind_of(programs)->runs_in_place)
         return;
     for (char **item = programs->test.environment; item != NULL && *item != NULL; item++) {
         const char *const value = strchr(*item, '=') == NULL ? getenv(*item) : NULL;

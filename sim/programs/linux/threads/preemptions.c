@@ -175,7 +175,8 @@ static octo_time_ns stall_record(struct computer *computer, octo_time_ns delay)
     struct octo_world *const world = computer->model->world;
     const octo_time_ns until = octo_min_u64(world->now + delay, stall_limit(computer));
 
-    if (programs_have_test(computer->model->settings.inputs)) { /* Its stalls last as it does. */
+    if (test_kind_of(computer->model->settings.inputs)
+            ->has_stalls) { /* Its stalls last as it does. */
         world->faults[OCTO_FAULT_PAUSE] += delay > DELAY_MOST_NS;
         return delay;
     }
@@ -295,10 +296,10 @@ bool preemption_at_start(struct thread *thread)
     const bool alone = thread->process->threads->next == NULL;
     const bool shares = !has_quirk(&model->world->options, QUIRK_ONLY_THREADS_ARE_STALLED) &&
                         file_use_is_shared(thread);
-    if ((alone && !shares && !programs_have_test(model->settings.inputs)) ||
+    if ((alone && !shares && !test_kind_of(model->settings.inputs)->has_stalls) ||
         thread->computer->starting)
         return false;
-    if (alone && programs_have_test(model->settings.inputs))
+    if (alone && test_kind_of(model->settings.inputs)->has_stalls)
         named_sites_arm_alone(thread);
     const bool began = !alone && sites_prepare(thread);
     for (uint32_t i = 0; began && i < POINTS; i++)

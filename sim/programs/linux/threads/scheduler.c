@@ -160,7 +160,8 @@ static void thread_spin(struct thread *thread)
 {
     uint64_t ns = octo_min_u64(++thread->spins * SPIN_NS, SPIN_MOST_NS);
 
-    if (thread->spins > SPINS_LONG && programs_have_test(model_of(thread)->settings.inputs))
+    if (thread->spins > SPINS_LONG &&
+        test_kind_of(model_of(thread)->settings.inputs)->ends_with_command)
         ns <<= octo_min_u64((thread->spins - SPINS_LONG) / SPINS_DOUBLING, 16);
     stop_record(thread, "spins");
     thread_charge(thread, ns);
@@ -199,7 +200,7 @@ static bool still_spins(const struct thread *thread)
 {
     return thread->call.kind == STOP_SPIN && thread->loop == NULL &&
            thread->call.address == tracer_address(thread->tracee) &&
-           programs_have_test(model_of(thread)->settings.inputs);
+           test_kind_of(model_of(thread)->settings.inputs)->ends_with_command;
 }
 
 /* Runs a thread through a stretch (threads.h). `is_latest`: no other has run since its last. */
@@ -329,7 +330,7 @@ static void thread_preempt_maybe(struct thread *thread)
     const struct linux_settings *const settings = &model_of(thread)->settings;
     const uint64_t bits = step_draw(thread, DRAW_PREEMPTION);
 
-    if (settings->preempts && programs_have_test(settings->inputs))
+    if (settings->preempts && test_kind_of(settings->inputs)->has_stalls)
         return;
     if (!thread->computer->starting && octo_strikes(bits, model_of(thread)->preemption_ppm))
         thread_sleep(thread, 1 + octo_range(octo_mix(bits), PREEMPTION_NS));

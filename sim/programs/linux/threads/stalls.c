@@ -27,9 +27,9 @@ enum style {
     STYLES,
 };
 
-static bool is_test(const struct linux_model *model)
+static bool has_stalls(const struct linux_model *model)
 {
-    return programs_have_test(model->settings.inputs);
+    return test_kind_of(model->settings.inputs)->has_stalls;
 }
 
 static enum style style_of(const struct linux_model *model)
@@ -48,7 +48,7 @@ static octo_time_ns stall_most(const struct linux_model *model, enum style style
 {
     static const uint8_t shares[] = {2, 1, 4, 1, 1};
 
-    if (!is_test(model) || style_of(model) != style ||
+    if (!has_stalls(model) || style_of(model) != style ||
         (plan_calm(model->world) && !plan_branched(model->world)))
         return 0;
     return model->world->options.tuning.engine_values[PROGRAMS_STALL] /
@@ -62,8 +62,8 @@ static octo_time_ns length_draw(octo_time_ns most, uint64_t bits)
 
 bool stalls_spare_sites(const struct linux_model *model)
 {
-    return is_test(model) && (style_of(model) == STYLE_PAUSES ||
-                              (style_of(model) == STYLE_THREADS && turn_of(model) % 2 == 0));
+    return has_stalls(model) && (style_of(model) == STYLE_PAUSES ||
+                                 (style_of(model) == STYLE_THREADS && turn_of(model) % 2 == 0));
 }
 
 /* Stalls in close succession would act like a longer one. So each is a debt, which the same time
@@ -191,7 +191,7 @@ bool call_may_race(const struct thread *thread)
         SYS_openat,   SYS_mkdir,    SYS_mkdirat, SYS_rename,     SYS_renameat, SYS_unlink,
         SYS_unlinkat, SYS_rmdir,    SYS_flock,   SYS_newfstatat, SYS_kill,     SYS_wait4};
 
-    if (!is_test(model_of(thread)) || thread->process->threads->next == NULL)
+    if (!has_stalls(model_of(thread)) || thread->process->threads->next == NULL)
         return false;
     for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
         if (calls[i] == thread->call.number)
@@ -219,7 +219,7 @@ uint32_t stalls_chance_ppm(const struct thread *thread)
     const bool alone = thread->process->threads->next == NULL;
     uint64_t ppm = 0;
 
-    if (!is_test(model) || !model->settings.preempts)
+    if (!has_stalls(model) || !model->settings.preempts)
         return 0;
     if (has_woken(thread))
         ppm = cooled_ppm(thread);
