@@ -43,6 +43,8 @@ enum { PROGRAMS_NEWEST_RULES = 5 };
     Q(NAMES_EARLY_DELETIONS, 1, 4)        /* on btrfs; such a plan is stale */ \
     Q(FAILED_WRITES_LEAVE_A_PART, 1, 4)   /* even buffered ones */ \
     Q(DEPENDENCIES_ARE_REQUIRED, 1, 4)    /* in spite of Compose's `required: false` */ \
+    Q(HELD_PACKETS_ARE_ACKNOWLEDGED, 1, 4) /* A slow link fires no timer of TCP. */ \
+    Q(ERROR_QUEUES_STAY_EMPTY, 1, 4)      /* of IP_RECVERR */ \
     Q(LIBRARY_CACHE_MOVES_MAPS, 1, 3)     /* The size of /etc/ld.so.cache decides addresses. */
 /* clang-format on */
 

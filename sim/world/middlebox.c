@@ -221,15 +221,28 @@ octo_time_ns sockets_held_until(const struct octo_world *world, struct socket_li
     return until;
 }
 
+static octo_time_ns hold_end(const struct octo_world *world, const struct socket *to)
+{
+    return octo_max_u64(
+        to->held_until,
+        sockets_held_until(world, (struct socket_link){to->other->actor, to->actor}));
+}
+
+octo_time_ns middlebox_acks_held_until(const struct octo_world *world, const struct socket *to)
+{
+    const octo_time_ns until = hold_end(world, to);
+
+    return world->sockets->rules.holds_acks && until > world->now && !world_healed(world) ? until
+                                                                                          : 0;
+}
+
 bool middlebox_holds_up(struct octo_world *world, struct socket *to)
 {
     if (middlebox_refuses(world, to->other)) {
         socket_packets_drop(world, to, NULL);
         return true;
     }
-    to->held_until =
-        octo_max_u64(to->held_until,
-                     sockets_held_until(world, (struct socket_link){to->other->actor, to->actor}));
+    to->held_until = hold_end(world, to);
     if (world->now >= to->held_until || world_healed(world))
         return false;
     harms_link(world, to->other->machine, to->machine, to->held_until);

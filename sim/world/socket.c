@@ -399,7 +399,10 @@ static void reset_arrives(struct octo_world *world, struct socket *socket)
 
 static void syn_arrives(struct octo_world *world, struct socket *socket)
 {
-    if (!world->sockets->rules.listens(world, socket)) {
+    /* The SYN is a repeated one, and an earlier boot's answer has arrived in the meantime. */
+    const bool is_stale = kernel_of(world) != NULL && !socket->other->tcp.connecting;
+
+    if (is_stale || !world->sockets->rules.listens(world, socket)) {
         socket_signal(world, socket, PACKET_RESET);
         return;
     }

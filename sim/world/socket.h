@@ -37,6 +37,8 @@ struct tcp {
     struct timer timer;
     octo_time_ns unanswered_since; /* Something that it has sent is not acknowledged. */
     octo_time_ns blocked_since;    /* The other end's window is closed. */
+    octo_time_ns late_since;       /* A slow link holds its bytes, or their acknowledgement. */
+    octo_time_ns late_until;       /* That acknowledgement, or one of a keep-alive, comes then. */
     octo_time_ns orphaned_at, retry_at, heard_at, probed_at;
     uint32_t retries, probes;
     bool connecting;
@@ -125,6 +127,7 @@ struct socket_rules {
     uint32_t split_ppm;  /* This share of the writes arrives in several parts. */
     bool needs_acks;     /* A link that is cut in one direction stalls both. */
     bool counts_packets; /* Each packet with data counts in world->deliveries. */
+    bool holds_acks;     /* sockets_hold delays acknowledgements too, so TCP's timers fire. */
 };
 
 /* sockets_create returns false if the arena is full. */

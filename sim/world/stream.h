@@ -74,6 +74,10 @@ bool middlebox_takes(struct octo_world *world, struct socket *from, const uint8_
                      uint32_t size);
 bool middlebox_holds_up(struct octo_world *world, struct socket *to);
 
+/* middlebox_acks_held_until returns the end of a hold on what is sent to a socket now. It returns 0
+ * if there is none, or if holds spare acknowledgements. */
+octo_time_ns middlebox_acks_held_until(const struct octo_world *world, const struct socket *to);
+
 /* middlebox_refuses says whether what a socket sends now is answered by a reset, and sends that. */
 bool middlebox_refuses(struct octo_world *world, struct socket *from);
 

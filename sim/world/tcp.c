@@ -5,6 +5,9 @@
  * retransmits at growing intervals until both ways are open or it gives up. So a stream resumes at
  * the next retransmission after a partition, not at its end.
  *
+ * A slow link loses nothing. While it holds a packet, or the way back, the sender is *late*: it
+ * goes on sending, but it gives up as an unanswered one does. Its bytes then arrive all the same.
+ *
  * Packets that are in the queue of their receiver stand for the sender's buffer too. When the
  * sender is gone, only those that had left it can still arrive.
  */
@@ -37,7 +40,8 @@ enum tcp_phase socket_tcp_phase(const struct socket *socket)
         return TCP_PHASE_SYN_SENT;
     if (!socket->shut || socket->stream->broken)
         return socket->ended ? TCP_PHASE_CLOSE_WAIT : TCP_PHASE_ESTABLISHED;
-    const bool acknowledged = tcp->fin_arrived && tcp->unanswered_since == OCTO_NEVER;
+    const bool acknowledged =
+        tcp->fin_arrived && tcp->unanswered_since == OCTO_NEVER && tcp->late_since == OCTO_NEVER;
     if (!socket->ended)
         return acknowledged ? TCP_PHASE_FIN_WAIT_2 : TCP_PHASE_FIN_WAIT_1;
     if (!tcp->shut_first)
@@ -60,6 +64,20 @@ static octo_time_ns user_deadline(const struct tcp *tcp)
         return OCTO_NEVER;
     return waits_since(tcp) + (tcp->connecting ? 0 : TCP_RETRANSMIT_NS) +
            tcp->limits.user_timeout_ns;
+}
+
+static octo_time_ns patience_ns(const struct tcp *tcp)
+{
+    return tcp->orphaned_at != OCTO_NEVER ? ORPHAN_GIVES_UP_NS : GIVES_UP_NS;
+}
+
+static octo_time_ns late_deadline(const struct tcp *tcp)
+{
+    const octo_time_ns user_ns = tcp->limits.user_timeout_ns;
+
+    if (tcp->late_since == OCTO_NEVER)
+        return OCTO_NEVER;
+    return tcp->late_since + (user_ns != 0 ? TCP_RETRANSMIT_NS + user_ns : patience_ns(tcp));
 }
 
 /* Returns when a socket that waits for no answer has to act. */
@@ -86,9 +104,12 @@ static void schedule(struct octo_world *world, struct socket *socket)
 
     if (socket->handler == NULL)
         return;
-    timer_set(world, &tcp->timer,
-              waits_since(tcp) != OCTO_NEVER ? octo_min_u64(tcp->retry_at, user_deadline(tcp))
-                                             : idle_deadline(world, socket));
+    octo_time_ns due = octo_min_u64(tcp->late_until, late_deadline(tcp));
+    if (waits_since(tcp) != OCTO_NEVER)
+        due = octo_min_u64(due, octo_min_u64(tcp->retry_at, user_deadline(tcp)));
+    else if (tcp->late_since == OCTO_NEVER)
+        due = octo_min_u64(due, idle_deadline(world, socket));
+    timer_set(world, &tcp->timer, due);
 }
 
 static void back_off(const struct octo_world *world, struct tcp *tcp)
@@ -120,6 +141,50 @@ static void heard(const struct octo_world *world, struct tcp *tcp)
     tcp->probes = 0;
 }
 
+/* ---- Slow links ------------------------------------------------------------------------------ */
+
+/* Returns when the answer to what a socket sends now gets past a slow link, or 0 without one. */
+static octo_time_ns answer_held_until(const struct octo_world *world, const struct socket *socket)
+{
+    return octo_max_u64(middlebox_acks_held_until(world, socket->other),
+                        middlebox_acks_held_until(world, socket));
+}
+
+/* What the socket has sent at `since` is acknowledged at `until`. This returns false if that is 0.
+ */
+static bool late_begin(struct octo_world *world, struct socket *socket, octo_time_ns since,
+                       octo_time_ns until)
+{
+    struct tcp *const tcp = &socket->tcp;
+
+    if (until == 0 || socket->handler == NULL || tcp->connecting || socket->stream->severed)
+        return false;
+    tcp->late_until = tcp->late_since != OCTO_NEVER ? octo_max_u64(tcp->late_until, until) : until;
+    tcp->late_since = octo_min_u64(tcp->late_since, since);
+    schedule(world, socket);
+    return true;
+}
+
+/* The link lets the answer pass, unless another fault has come since. */
+static void late_end(struct octo_world *world, struct socket *socket)
+{
+    struct tcp *const tcp = &socket->tcp;
+    const octo_time_ns since = tcp->late_since;
+
+    tcp->late_since = tcp->late_until = OCTO_NEVER;
+    if (path_is_open(world, socket) && (since != OCTO_NEVER || socket->other->handler != NULL)) {
+        heard(world, tcp);
+    } else if (path_is_open(world, socket)) {
+        socket_signal(world, socket->other, PACKET_RESET);
+    } else if (since != OCTO_NEVER) {
+        wait_begin(world, socket, &tcp->unanswered_since);
+        tcp->unanswered_since = octo_min_u64(tcp->unanswered_since, since);
+    }
+    schedule(world, socket);
+    if (socket->writable != NULL)
+        socket->writable(world, socket->context);
+}
+
 /* ---- Timeouts -------------------------------------------------------------------------------- */
 
 static void end(struct octo_world *world, struct socket *socket, enum socket_ending ending,
@@ -127,6 +192,10 @@ static void end(struct octo_world *world, struct socket *socket, enum socket_end
 {
     void *const context = socket->context;
 
+    if (timed_out && socket->tcp.late_until != OCTO_NEVER) {
+        harms_link(world, socket->machine, socket->other->machine, socket->tcp.late_until);
+        harms_link(world, socket->other->machine, socket->machine, socket->tcp.late_until);
+    }
     socket_close(world, socket, ending);
     kernel_of(world)->ended(world, context, timed_out);
 }
@@ -139,10 +208,10 @@ static bool gives_up(const struct octo_world *world, const struct tcp *tcp)
         return tcp->retries >= tcp->limits.syn_retries;
     if (tcp->limits.user_timeout_ns != 0)
         return false;
-    const bool orphan = tcp->orphaned_at != OCTO_NEVER;
     if (tcp->unanswered_since == OCTO_NEVER)
-        return orphan && world->now - tcp->blocked_since >= ORPHAN_BLOCKED_NS;
-    return world->now - tcp->unanswered_since >= (orphan ? ORPHAN_GIVES_UP_NS : GIVES_UP_NS);
+        return tcp->orphaned_at != OCTO_NEVER &&
+               world->now - tcp->blocked_since >= ORPHAN_BLOCKED_NS;
+    return world->now - tcp->unanswered_since >= patience_ns(tcp);
 }
 
 /* Sends again what is unanswered, or probes a closed window. */
@@ -159,10 +228,13 @@ static void retransmit(struct octo_world *world, struct socket *socket)
     } else if (!path_is_open(world, socket)) {
         wait_begin(world, socket, &tcp->unanswered_since);
     } else if (peer->handler == NULL) {
-        socket_signal(world, peer, PACKET_RESET);
+        if (middlebox_acks_held_until(world, peer) == 0)
+            socket_signal(world, peer, PACKET_RESET);
     } else {
+        const octo_time_ns since = octo_min_u64(tcp->unanswered_since, world->now);
         tcp->unanswered_since = OCTO_NEVER;
-        heard(world, tcp);
+        if (!late_begin(world, socket, since, answer_held_until(world, socket)))
+            heard(world, tcp);
         peer->stalled = false;
         if (peer->first != NULL) {
             peer->first->arrives =
@@ -185,7 +257,9 @@ static bool keep_alive(struct octo_world *world, struct socket *socket)
     tcp->probed_at = world->now;
     if (middlebox_refuses(world, socket) || !path_is_open(world, socket))
         return true;
-    if (socket->other->handler == NULL)
+    if (answer_held_until(world, socket) != 0)
+        tcp->late_until = octo_min_u64(tcp->late_until, answer_held_until(world, socket));
+    else if (socket->other->handler == NULL)
         socket_signal(world, socket->other, PACKET_RESET);
     else
         heard(world, tcp);
@@ -199,11 +273,16 @@ static void expire(struct octo_world *world, void *context)
     const enum tcp_phase phase = socket_tcp_phase(socket);
 
     octo_assert(socket->handler != NULL);
+    if (world->now >= tcp->late_until) {
+        late_end(world, socket);
+        return;
+    }
+    if (world->now >= late_deadline(tcp) ||
+        (waits_since(tcp) != OCTO_NEVER && gives_up(world, tcp))) {
+        end(world, socket, SOCKET_VANISH, true);
+        return;
+    }
     if (waits_since(tcp) != OCTO_NEVER) {
-        if (gives_up(world, tcp)) {
-            end(world, socket, SOCKET_VANISH, true);
-            return;
-        }
         tcp->retries++;
         back_off(world, tcp);
         retransmit(world, socket);
@@ -222,6 +301,8 @@ static void expire(struct octo_world *world, void *context)
  * fault does, and ends when all faults do. */
 void socket_tcp_path_changed(struct octo_world *world, struct socket *socket)
 {
+    if (socket->handler != NULL && socket->tcp.late_until != OCTO_NEVER && world_healed(world))
+        late_end(world, socket);
     middlebox_heal(world, socket);
     if (socket->handler == NULL || socket->tcp.unanswered_since == OCTO_NEVER ||
         socket->stream->path == STREAM_LOCAL || !path_is_open(world, socket))
@@ -286,18 +367,36 @@ static bool window_is_closed(struct octo_world *world, struct socket *to)
     return false;
 }
 
+/* A host may lose its power after it has accepted a SYN, and accept the repeated one in its next
+ * boot. Only one of the two can be the peer, so what the earlier boot has sent is lost. */
+static void earlier_boot_drop(struct octo_world *world, struct socket *to)
+{
+    const struct packet *latest = to->first;
+
+    for (const struct packet *packet = latest; packet != NULL && packet->kind != PACKET_RESET;
+         packet = packet->next)
+        latest = packet->kind == PACKET_ACCEPT ? packet : latest;
+    while (to->first != latest)
+        socket_packet_free(world, socket_packet_pop(to));
+}
+
 bool socket_tcp_holds_up(struct octo_world *world, struct socket *to)
 {
     struct socket *const from = to->other;
 
+    if (to->first->kind == PACKET_ACCEPT && to->handler != NULL)
+        earlier_boot_drop(world, to);
     if (to->first->arrives > world->now) {
         timer_set(world, &to->timer, to->first->arrives);
         return true;
     }
     if (to->refused)
         return false;
-    if (middlebox_holds_up(world, to))
+    if (middlebox_holds_up(world, to)) {
+        if (to->first != NULL && to->first->kind != PACKET_RESET)
+            (void)late_begin(world, from, world->now, middlebox_acks_held_until(world, to));
         return true;
+    }
     if (to->first->kind == PACKET_SYN) {
         if (path_is_open(world, to) && !kernel_of(world)->overflows(world, to))
             return false;
@@ -334,7 +433,8 @@ void socket_tcp_delivered(struct octo_world *world, struct socket *to, enum pack
         wait_begin(world, from, &from->tcp.unanswered_since);
     } else {
         from->tcp.unanswered_since = OCTO_NEVER;
-        heard(world, &from->tcp);
+        if (!late_begin(world, from, world->now, middlebox_acks_held_until(world, from)))
+            heard(world, &from->tcp);
     }
     schedule(world, to);
     schedule(world, from);
@@ -349,6 +449,8 @@ void socket_tcp_open(struct octo_world *world, struct socket *socket)
     *tcp = (struct tcp){.heard_at = world->now,
                         .unanswered_since = OCTO_NEVER,
                         .blocked_since = OCTO_NEVER,
+                        .late_since = OCTO_NEVER,
+                        .late_until = OCTO_NEVER,
                         .orphaned_at = OCTO_NEVER,
                         .connecting = socket == socket->stream->ends};
     timer_init(&tcp->timer, expire, socket, ~socket->timer.name);

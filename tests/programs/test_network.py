@@ -8,6 +8,7 @@ root, and takes 16 minutes, nearly all of which it waits for TCP to give up.
 """
 import json
 import os
+import re
 import shutil
 import time
 import unittest
@@ -167,6 +168,15 @@ class Simulated(Peers, Case):
                       more="steps:\n" + "".join(f"  - {step}\n" for step in steps))
         return self.output("n2")
 
+    def printed(self, computer):
+        log = self.folder / "kept" / f"{computer}.log"
+        return log.read_text() if log.exists() else ""
+
+    def replayed(self):
+        shutil.rmtree(self.folder / "kept", ignore_errors=True)
+        self.tool("octo-sim", "--replay", "plan", "--keep", "kept", status=0)
+        return self.printed("n2")
+
     def test_unsent_bytes_are_lost_with_the_power(self):
         program = "sleep(2); s.send(b'x')", "s.settimeout(12)\n  try: print(s.recv(1), now())\n  except OSError: print(0)"
         cut = "at 1s cut n1 from n2 until 6s"
@@ -177,6 +187,48 @@ class Simulated(Peers, Case):
     def test_a_stream_resumes_when_the_faults_end(self):
         self.assertEqual(self.pair("sleep(2); s.send(b'x')", "print(s.recv(1), now(), flush=True)",
                                    ["at 1s cut n1 from n2 until 16s"], seconds=17), "b'x' 17\n")
+
+    def test_a_slow_link_times_out_and_then_delivers(self):
+        reader = "print(s.recv(9), now(), flush=True)"
+        writer = ("s.setsockopt(IPPROTO_TCP, TCP_USER_TIMEOUT, {}); sleep(2); s.send(b'x')\n"
+                  "  try: s.recv(1)\n  except TimeoutError: print('timed out', now(), flush=True)")
+        for link, delivered in ("n1 to n2", 11), ("n2 to n1", 2):
+            for milliseconds, printed in (3000, "timed out 5\n"), (9500, ""):
+                with self.subTest(link=link, milliseconds=milliseconds):
+                    read = self.pair(writer.format(milliseconds), reader, [f"at 1s slow link {link} for 10s"])
+                    self.assertEqual(read, f"b'x' {delivered}\n")
+                    self.assertEqual(self.printed("n1"), printed)
+
+    def test_a_slow_link_holds_keep_alives(self):
+        waiter = ("s.setsockopt(SOL_SOCKET, SO_KEEPALIVE, 1)\n"
+                  "  for name in TCP_KEEPIDLE, TCP_KEEPINTVL, TCP_KEEPCNT: s.setsockopt(IPPROTO_TCP, name, 2)\n"
+                  "  try: s.recv(1)\n  except TimeoutError: print('timed out', now(), flush=True)")
+        # The packets leave at 2 s and at 4 s. The shorter hold releases them before the timeout at 6 s.
+        late = "timed out 6\n"
+        for hold, printed in ("n2 to n1 for 4s", ""), ("n2 to n1 for 9s", late), ("n1 to n2 for 9s", late):
+            self.assertEqual(self.pair("pass", waiter, [f"at 1s slow link {hold}"]), printed, hold)
+        self.run_seed("--record", "plan")
+        (self.folder / "plan").write_text(re.sub(r"(?m)^rules \d+$", "rules 4", (self.folder / "plan").read_text()))
+        self.assertEqual(self.replayed(), "")
+
+    def test_two_boots_accept_one_connection(self):
+        """The first boot accepts at 3 s, and n2 repeats its SYN at 4 s, after the second boot has begun."""
+        (self.folder / "boots.py").write_text(
+            "import os, time\nfrom socket import *\n"
+            "if os.environ['OCTO_NODE'] == '1':\n  start = time.time(); s = create_server(('', 7000)).accept()[0]\n"
+            "  s.send(b'first' if time.time() - start > 2 else b'again')\n"
+            "else:\n  time.sleep(3); s = create_connection(('n1', 7000)); time.sleep(5)\n"
+            "  try: print(s.recv(99), flush=True); s.recv(99, MSG_DONTWAIT)\n"
+            "  except OSError as error: print(type(error).__name__, flush=True)\ntime.sleep(9999)\n")
+        self.scenario(nodes=2, time="12s", check="true", node="exec python3 -S $OCTO_FILES/boots.py",
+                      more="edition: 2\n")
+        late_syn = "network by=n2 to=n1 time=3.2s how=link-slow for=4s\n"
+        for more, printed in ("", "b'again'\nBlockingIOError\n"), (late_syn, "b'first'\nConnectionResetError\n"):
+            (self.folder / "plan").write_text(
+                "octo-plan 2\nscenario test.yaml\nrules 5\nquiet-ns 12000000000\n\n"
+                f"network by=n1 to=n2 time=2.5s how=link-slow for=3s\n{more}"
+                "crash by=n1 time=3.5s fault=power-loss down=50ms\n")
+            self.assertEqual(self.replayed(), printed)
 
     def test_a_reset_truncates_a_reply(self):
         self.assertRegex(self.pair("sleep(1); s.send(bytes(100000)); s.close()",

@@ -319,6 +319,52 @@ void test_datagrams(void)
     READ(a, 1);
 }
 
+static void error_show(int socket, size_t capacity, int flags)
+{
+    struct sockaddr_in6 name = {0};
+    size_t control[16] = {0};
+    struct msghdr message = {.msg_name = &name,
+                             .msg_namelen = sizeof name,
+                             .msg_iov = &(struct iovec){large, capacity},
+                             .msg_iovlen = 1,
+                             .msg_control = control,
+                             .msg_controllen = sizeof control};
+
+    SHOW(recvmsg(socket, &message, MSG_ERRQUEUE | flags));
+    printf("flags %#x, name %u, port %d:", (unsigned)message.msg_flags, message.msg_namelen,
+           name.sin6_port != 0);
+    for (size_t i = 0; i < message.msg_controllen / sizeof control[0]; i++)
+        printf(" %zx", control[i]);
+    printf("\n");
+    SHOW(events(socket, POLLIN, 0));
+}
+
+/* An IPv6 socket reports the errors of IPv4 in its own form. */
+static void error_queues(int family)
+{
+    struct sockaddr_in to;
+    const int closed = bound(SOCK_DGRAM, 0, &to), a = socket(family, SOCK_DGRAM, 0);
+
+    close(closed);
+    SHOW(set(a, IPPROTO_IP, IP_RECVERR, 1));
+    for (size_t size = 2; size <= 2000; size *= 10) {
+        SHOW(sendto(a, large, size, 0, AT(to)));
+        SHOW(events(a, POLLIN, 1000));
+        SHOW(get(a, SOL_SOCKET, SO_ERROR));
+        SHOW(events(a, POLLIN, 0));
+    }
+    error_show(a, 9, MSG_PEEK);
+    SHOW(get(a, SOL_SOCKET, SO_ERROR));
+    error_show(a, 9, MSG_TRUNC);
+    for (int i = 0; i < 3; i++)
+        error_show(a, sizeof large, 0);
+    SHOW(sendto(a, "x", 1, 0, AT(to)));
+    SHOW(events(a, POLLIN, 1000));
+    SHOW(set(a, IPPROTO_IP, IP_RECVERR, 0));
+    error_show(a, 9, 0);
+    close(a);
+}
+
 static void unix_datagrams(void)
 {
     struct sockaddr_un name = {AF_UNIX, "datagrams"}, from = {0};
@@ -383,4 +429,6 @@ void test_unix_names(void)
     SHOW(events(clients[1], ALL, 0));
     READ(clients[1], 1);
     unix_datagrams();
+    error_queues(AF_INET);
+    error_queues(AF_INET6);
 }

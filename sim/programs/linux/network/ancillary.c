@@ -1,6 +1,9 @@
 /* The control messages of sendmsg and recvmsg. */
 #include "sim/programs/linux/network/sockets.h"
 
+#include <linux/errqueue.h>
+#include <netinet/icmp6.h>
+#include <netinet/ip_icmp.h>
 #include <netinet/udp.h>
 
 #define CONTROL_BYTES_MAX 20480u /* net.core.optmem_max */
@@ -242,6 +245,25 @@ static void udp_give(const struct endpoint *socket, const struct envelope *envel
         answer_add(answer, IPPROTO_IPV6, IPV6_TCLASS, &(int){envelope->tos}, sizeof(int));
 }
 
+/* The error of a refused datagram, followed by the host that has refused it. */
+static void error_give(const struct endpoint *socket, uint64_t host, struct answer *answer)
+{
+    const bool ipv4 = host_is_ipv4(host);
+    const struct address offender = address_of(socket->domain, (struct inet){host, 0});
+    const struct sock_extended_err error = {
+        .ee_errno = ECONNREFUSED,
+        .ee_origin = ipv4 ? SO_EE_ORIGIN_ICMP : SO_EE_ORIGIN_ICMP6,
+        .ee_type = ipv4 ? ICMP_DEST_UNREACH : ICMP6_DST_UNREACH,
+        .ee_code = ipv4 ? ICMP_PORT_UNREACH : ICMP6_DST_UNREACH_NOPORT};
+    uint8_t data[sizeof error + sizeof offender.as];
+
+    memcpy(data, &error, sizeof error);
+    memcpy(data + sizeof error, &offender.as, sizeof offender.as);
+    answer_add(answer, socket->domain == AF_INET ? IPPROTO_IP : IPPROTO_IPV6,
+               socket->domain == AF_INET ? IP_RECVERR : IPV6_RECVERR, data,
+               sizeof error + offender.size);
+}
+
 int ancillary_give(const struct endpoint *socket, const struct transfer *transfer,
                    struct msghdr *message)
 {
@@ -254,6 +276,8 @@ int ancillary_give(const struct endpoint *socket, const struct transfer *transfe
         time_give(socket, envelope->wall_ns, &answer);
     if (socket->protocol == &udp_protocol && envelope->interface != 0)
         udp_give(socket, envelope, &answer);
+    if ((transfer->flags & MSG_ERRQUEUE) != 0)
+        error_give(socket, inet_of(&transfer->address).host, &answer);
     if (!endpoint_is_inet(socket) && socket->options[OPTION_SO_PASSCRED] != 0)
         answer_add(&answer, SOL_SOCKET, SCM_CREDENTIALS, &envelope->sender,
                    sizeof envelope->sender);

@@ -1,6 +1,7 @@
 /* TCP sockets, on the world's streams. Those carry the bytes, and have the faults and the timers.
  * This adds Linux's calls and errors. The context of a stream's end is its binding. */
 #include "sim/programs/linux/clues.h"
+#include "sim/scenario/quirks.h"
 #include "sim/world/socket.h"
 
 #include <netinet/tcp.h>
@@ -296,13 +297,15 @@ bool connections_create(struct linux_model *model)
                                                 .draw = draw,
                                                 .traced = traced,
                                                 .severed = severed};
+    const bool holds_acks = !has_quirk(&model->world->options, QUIRK_HELD_PACKETS_ARE_ACKNOWLEDGED);
 
     return sockets_create(model->world, (struct socket_rules){.kernel = &kernel,
                                                               .owner = model,
                                                               .listens = listens,
                                                               .accept = on_accept,
                                                               .split_ppm = model->split_ppm,
-                                                              .counts_packets = true});
+                                                              .counts_packets = true,
+                                                              .holds_acks = holds_acks});
 }
 
 void linux_unplug(struct linux_model *model, uint32_t number)

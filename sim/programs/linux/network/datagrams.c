@@ -2,12 +2,15 @@
  * receive buffer full is dropped. A multicast or a broadcast is a datagram to each computer. */
 #include "sim/faults/exempt.h"
 #include "sim/programs/linux/network/sockets.h"
+#include "sim/scenario/quirks.h"
 #include "sim/world/network.h"
 #include "sim/world/socket.h"
 
 #define UDP_BYTES_MAX  65507u
 #define UDP6_BYTES_MAX 65527u
-#define HEADER_BYTES   28u /* of IPv4 and UDP */
+#define HEADER_BYTES   28u   /* of IPv4 and UDP */
+#define QUOTED_BYTES   520u  /* An ICMP error has at most this much of a datagram, */
+#define QUOTED6_BYTES  1184u /* and one of ICMPv6 this much. */
 
 struct datagram {
     struct computer *sender, *receiver;
@@ -68,6 +71,22 @@ static const struct binding *member_from(const struct binding *binding,
     return NULL;
 }
 
+/* The queue of errors shares the receive buffer. */
+static void error_queue(struct endpoint *sender, const struct datagram *datagram)
+{
+    struct linux_model *const model = datagram->sender->model;
+    const struct address to = address_of(sender->domain, destination_of(datagram));
+    const size_t size = octo_min_u64(
+        datagram->size, host_is_ipv4(datagram->from.host) ? QUOTED_BYTES : QUOTED6_BYTES);
+
+    if (has_quirk(&model->world->options, QUIRK_ERROR_QUEUES_STAY_EMPTY) ||
+        endpoint_charge(sender) + size + MESSAGE_OVERHEAD > sender->receive_bytes)
+        return;
+    struct chunk *const chunk = chunk_create(model, datagram->bytes, size);
+    chunk->from = memcpy(model_alloc(model, sizeof to), &to, sizeof to);
+    byte_queue_add(&sender->errors, chunk);
+}
+
 /* A sender learns that nothing is bound to the port if it is connected, or has asked for errors. */
 static void port_unreachable(const struct datagram *datagram)
 {
@@ -80,6 +99,8 @@ static void port_unreachable(const struct datagram *datagram)
         host_is_ipv4(datagram->from.host) ? OPTION_IP_RECVERR : OPTION_IPV6_RECVERR;
     if (sender->state != SOCKET_CONNECTED && sender->options[errors] == 0)
         return;
+    if (sender->options[errors] != 0)
+        error_queue(sender, datagram);
     sender->error = ECONNREFUSED;
     file_changed(&sender->file, POLLIN | POLLOUT);
 }
@@ -317,17 +338,31 @@ static int udp_shutdown(struct endpoint *socket, bool input, bool output)
     return socket->state == SOCKET_CONNECTED ? 0 : -ENOTCONN;
 }
 
+/* Reading the queue of errors never peeks, and makes the next error the pending one. */
+static int64_t udp_read(struct endpoint *socket, struct transfer *transfer)
+{
+    if ((transfer->flags & MSG_ERRQUEUE) == 0)
+        return message_read(socket, transfer);
+    transfer->flags &= ~(MSG_PEEK | MSG_TRUNC);
+    const int64_t size = byte_queue_read(&socket->errors, transfer, true);
+    socket->error = socket->errors.first != NULL ? ECONNREFUSED : 0;
+    if (socket->error != 0)
+        file_changed(&socket->file, POLLIN | POLLOUT);
+    return size;
+}
+
 static uint32_t udp_ready(struct endpoint *socket)
 {
-    return endpoint_events(socket) | POLLOUT;
+    return endpoint_events(socket) | POLLOUT | (socket->errors.first != NULL ? POLLERR : 0u);
 }
 
 static void udp_release(struct endpoint *socket)
 {
     multicast_leave_all(socket);
+    byte_queue_clear(socket->file.computer->model, &socket->errors);
     if (socket->binding != NULL)
         binding_free(socket->binding);
 }
 
-const struct protocol udp_protocol = {port_bind,    udp_connect, NULL,      udp_shutdown,
-                                      message_read, udp_write,   udp_ready, udp_release};
+const struct protocol udp_protocol = {port_bind, udp_connect, NULL,      udp_shutdown,
+                                      udp_read,  udp_write,   udp_ready, udp_release};

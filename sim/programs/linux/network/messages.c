@@ -6,7 +6,7 @@
 
 #define MESSAGES_MAX 1024u /* in one call */
 
-/* There is never urgent data, and the queue of errors stays empty. */
+/* There is never urgent data. Reading the queue of errors never waits. */
 static int64_t flags_check(struct thread *thread, const struct endpoint *socket, int flags,
                            bool sends)
 {
@@ -16,7 +16,7 @@ static int64_t flags_check(struct thread *thread, const struct endpoint *socket,
         return -EOPNOTSUPP;
     if (!endpoint_is_inet(socket))
         return 0;
-    if ((flags & MSG_ERRQUEUE) != 0 && !sends)
+    if ((flags & MSG_ERRQUEUE) != 0 && !sends && socket->errors.first == NULL)
         return -EAGAIN;
     if ((flags & MSG_FASTOPEN) != 0 && sends && socket->type == SOCK_STREAM)
         return model_refuse(thread, EOPNOTSUPP, "MSG_FASTOPEN");
@@ -40,6 +40,8 @@ static struct endpoint *message_begin(struct thread *thread, int descriptor, int
     *transfer = (struct transfer){.thread = thread, .position = POSITION_CURRENT, .flags = flags};
     if (socket->type != SOCK_STREAM)
         transfer->flags &= ~MSG_WAITALL;
+    if (!endpoint_is_inet(socket))
+        transfer->flags &= ~MSG_ERRQUEUE;
     return socket;
 }
 
@@ -115,8 +117,8 @@ static int64_t message_finish(const struct transfer *transfer, struct msghdr *me
 {
     const struct thread *const thread = transfer->thread;
 
-    message->msg_flags =
-        (transfer->whole > (size_t)size ? MSG_TRUNC : 0) | (transfer->flags & MSG_CMSG_CLOEXEC);
+    message->msg_flags = (transfer->whole > (size_t)size ? MSG_TRUNC : 0) |
+                         (transfer->flags & (MSG_CMSG_CLOEXEC | MSG_ERRQUEUE));
     if (ancillary_give((const struct endpoint *)thread->file, transfer, message) != 0 ||
         (message->msg_name != NULL &&
          address_write(thread, &transfer->address, (uintptr_t)message->msg_name,
@@ -164,7 +166,7 @@ static int64_t many_move(struct thread *thread, int descriptor, guest_ptr header
     while (thread->messages < octo_min_u64(count, MESSAGES_MAX)) {
         const guest_ptr header = headers + thread->messages * sizeof(struct mmsghdr);
         const bool hurries = thread->messages > 0 && (flags & MSG_WAITFORONE) != 0;
-        if (thread->messages > 0 && socket->error != 0)
+        if (thread->messages > 0 && socket->error != 0 && (flags & MSG_ERRQUEUE) == 0)
             break;
         int64_t size = move(thread, descriptor, header, flags | (hurries ? MSG_DONTWAIT : 0));
         if (size == CALL_WAITS || size == CALL_SETTLED)

@@ -124,6 +124,8 @@ static int number_set(struct endpoint *socket, const struct row *row, int value)
     const int error = number_adjust(socket, row->slot, &value);
     if (error == 0)
         socket->options[row->slot] = value;
+    if (value == 0 && (row->slot == OPTION_IP_RECVERR || row->slot == OPTION_IPV6_RECVERR))
+        byte_queue_clear(socket->file.computer->model, &socket->errors);
     return error;
 }
 

@@ -76,7 +76,8 @@ uint32_t endpoint_events(const struct endpoint *socket)
 
 size_t endpoint_charge(const struct endpoint *socket)
 {
-    return socket->received.size + socket->received.count * MESSAGE_OVERHEAD;
+    return socket->received.size + socket->errors.size +
+           (socket->received.count + socket->errors.count) * MESSAGE_OVERHEAD;
 }
 
 int64_t message_read(struct endpoint *socket, struct transfer *transfer)
@@ -167,7 +168,8 @@ static int64_t traffic_count(const struct endpoint *socket, const struct transfe
     struct computer *const computer = socket->file.computer;
     const bool named = socket->type == SOCK_DGRAM && transfer->address.size > 0;
 
-    if (result <= 0 || !endpoint_is_inet(socket) || (transfer->flags & MSG_PEEK) != 0)
+    if (result <= 0 || !endpoint_is_inet(socket) || (transfer->flags & MSG_PEEK) != 0 ||
+        (reads && (transfer->flags & MSG_ERRQUEUE) != 0))
         return result;
     const uint64_t peer = inet_of(named ? &transfer->address : &socket->remote).host;
     struct traffic *const traffic =

@@ -79,7 +79,8 @@ struct endpoint {
     uint32_t memberships;                     /* It is in so many multicast groups. */
     enum interface_index multicast_interface; /* 0: the default */
     uint32_t multicast_host;
-    struct dns_stream *dns; /* NULL unless it has a connection to the DNS server */
+    struct byte_queue errors; /* refused datagrams for MSG_ERRQUEUE; `from` is their destination */
+    struct dns_stream *dns;   /* NULL unless it has a connection to the DNS server */
 
     int netlink_family;
 
