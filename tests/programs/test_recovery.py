@@ -92,6 +92,27 @@ class Clients(ClientCase):
             run = self.run_seed()
             self.assertEqual(run["verdict"], verdict, run["why"])
         self.assertRegex(run["why"], r"keep-alive fires 7[12]\d\d s after the faults")
+        self.assertRegex(run["why"], "would be stuck for 120 minutes.* a lower TCP_KEEPIDLE")
+
+    def test_a_check_is_judged_after_a_pending_keep_alive(self):
+        """The server listens on its second port only when its first connection has ended."""
+        (self.folder / "holder.py").write_text(
+            "import os, sys, time\nfrom socket import *\n"
+            "if os.environ['OCTO_NODE'] == '2':\n  time.sleep(0.2); s = create_connection(('n1', 7000))\n"
+            "else:\n  s = create_server(('', 7000)).accept()[0]; s.setsockopt(SOL_SOCKET, SO_KEEPALIVE, 1)\n"
+            "  s.setsockopt(IPPROTO_TCP, TCP_KEEPIDLE, int(sys.argv[1]))\n"
+            "  try: s.recv(1)\n  except OSError: s = create_server(('', 7001))\ntime.sleep(99999)\n")
+        asks = "bash -c ': </dev/tcp/10.0.0.1/7001'"
+        for seconds, check, verdict, why in ((15, asks, "ok", ""), (15, f"until {asks}; do sleep 1; done", "ok", ""),
+                                             (590, asks, "ok", ""), (15, "exit 3", "broken", "status 3"),
+                                             (15, "sleep 999", "broken", "does not end"),
+                                             (1800, asks, "undecided", "'check' fails .* stuck for 30 minutes")):
+            with self.subTest(seconds=seconds, check=check):
+                self.scenario(nodes=2, node=f"exec python3 -S $OCTO_FILES/holder.py {seconds}", check=check, time="2s",
+                              recovery="3s", more="steps:\n  - at 1s lose connections n1\n")
+                run = self.run_seed()
+                self.assertEqual(run["verdict"], verdict, run["why"])
+                self.assertRegex(run["why"] or "", why or "^$")
 
     def test_load_limits_the_rate(self):
         self.client(mix="none", more="", load="2/s", **{"client-recovery": "off"})

@@ -22,7 +22,9 @@ static bool client_exited(struct octo_world *world, const struct linux_exit *exi
         exit_break(world, exit, OCTO_PROPERTY_CRASH, "the command 'client'");
     else if (!timers_excuse(world, "the command 'check' fails"))
         tests_break(world, exit, "the command 'check'");
-    return false;
+    else
+        run_of(world)->phases->check_repeats = true;
+    return run_of(world)->phases->check_repeats;
 }
 
 void command_exited(struct octo_world *world, const struct linux_exit *exit)
@@ -49,6 +51,8 @@ static void client_command_ended(struct octo_world *world, uint32_t computer)
     struct programs_run *const run = run_of(world);
 
     linux_kill(run->model, computer);
+    if (run->phases->check_repeats)
+        return;
     if (run->computers[computer].command == PROGRAMS_READY ||
         run->computers[computer].command == PROGRAMS_SETUP_CLUSTER) {
         serving_ready_ended(world);

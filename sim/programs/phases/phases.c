@@ -86,11 +86,21 @@ static void services_look(struct octo_world *world)
         check_begin(world);
 }
 
-static void check_overdue(struct octo_world *world, octo_time_ns lasted)
+static void check_look(struct octo_world *world, octo_time_ns lasted)
 {
-    const char *const stall = run_of(world)->judgement->stall;
+    struct programs_run *const run = run_of(world);
+    const char *const stall = run->judgement->stall;
     char line[OCTO_WHY_BYTES], deadlock[OCTO_WHY_BYTES];
 
+    if (world->now <=
+        octo_max_u64(run->phase_since, run->judgement->rescued_at) + recovery_time(world))
+        return;
+    if (run->phases->check_repeats) {
+        run->phases->check_repeats = false;
+        memset(&run->judgement->tests, 0, sizeof run->judgement->tests);
+        check_begin(world);
+        return;
+    }
     if (operations_judge(world) && !timers_excuse(world, "the command 'check' does not end"))
         world_break(world, OCTO_PROPERTY_LIVENESS,
                     "%s%sthe command 'check' does not end; it has run for %" PRIu64 " ms%s%s",
@@ -133,6 +143,6 @@ void phase_look(struct octo_world *world)
         clients_end(world);
     else if (run->phase == PHASE_HEALTH)
         services_look(world);
-    else if (run->phase == PHASE_CHECK && lasted > recovery_time(world))
-        check_overdue(world, lasted);
+    else if (run->phase == PHASE_CHECK)
+        check_look(world, lasted);
 }

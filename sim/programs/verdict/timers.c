@@ -18,12 +18,15 @@ static const char *owner_name(const struct octo_world *world, const struct socke
 
 static void undecided(struct octo_world *world, const struct socket *socket, const char *failure)
 {
+    const uint64_t seconds = (socket->tcp.timer.due - world->quiet_since) / (uint64_t)OCTO_SECOND;
+
     (void)operations_refuse(
         world,
-        "%s while %s has a connection that was lost; its TCP keep-alive fires %" PRIu64
-        " s after the faults, and may rescue it; set TCP_KEEPIDLE or a timeout",
-        failure, owner_name(world, socket),
-        (socket->tcp.timer.due - world->quiet_since) / (uint64_t)OCTO_SECOND);
+        "%s while %s has a connection that was lost; a program that waits on it would be stuck for "
+        "%" PRIu64 " minutes, because its TCP keep-alive fires %" PRIu64
+        " s after the faults; a lower %s on that socket shortens this, and so does a timeout",
+        failure, owner_name(world, socket), (seconds + 30) / 60, seconds,
+        socket->tcp.probes == 0 ? "TCP_KEEPIDLE" : "TCP_KEEPINTVL");
 }
 
 bool timers_are_pending(const struct octo_world *world)
@@ -31,7 +34,7 @@ bool timers_are_pending(const struct octo_world *world)
     return rescue_of(world, 0) != NULL;
 }
 
-bool timers_await(struct octo_world *world, uint32_t computer)
+static bool rescue_await(struct octo_world *world, uint32_t computer, const char *failure)
 {
     const struct socket *const socket = rescue_of(world, computer);
     struct judgement *const judgement = run_of(world)->judgement;
@@ -40,7 +43,7 @@ bool timers_await(struct octo_world *world, uint32_t computer)
         return false;
     if (socket->tcp.timer.due > world->quiet_since + WAIT_MOST_NS) {
         if (operations_judge(world))
-            undecided(world, socket, "the programs have not recovered");
+            undecided(world, socket, failure);
         return true;
     }
     judgement->rescued_at = octo_max_u64(judgement->rescued_at, socket->tcp.timer.due);
@@ -50,11 +53,12 @@ bool timers_await(struct octo_world *world, uint32_t computer)
     return true;
 }
 
+bool timers_await(struct octo_world *world, uint32_t computer)
+{
+    return rescue_await(world, computer, "the programs have not recovered");
+}
+
 bool timers_excuse(struct octo_world *world, const char *failure)
 {
-    if (!timers_are_pending(world))
-        return false;
-    if (operations_judge(world))
-        undecided(world, rescue_of(world, 0), failure);
-    return true;
+    return rescue_await(world, 0, failure);
 }

@@ -138,8 +138,8 @@ bool service_fault_missed(const struct octo_world *world, enum octo_fault fault)
 
 /* These are asked before a lack of progress is blamed on the programs. They return false unless
  * such a timer is pending on a computer, or with 0 on any. timers_await then moves healed_at to the
- * time at which it fires, or makes the run undecided if that is too late. timers_excuse always
- * makes it undecided, and `failure` says what has happened. */
+ * time at which it fires, or makes the run undecided if that is too late. timers_excuse does the
+ * same for any computer, and `failure` says what has happened. */
 bool timers_are_pending(const struct octo_world *world);
 bool timers_await(struct octo_world *world, uint32_t computer);
 bool timers_excuse(struct octo_world *world, const char *failure);
