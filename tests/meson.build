@@ -350,6 +350,8 @@ foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without': ['pro
   guests += executable(name, sources, include_directories: root, c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE'],
     dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none'])
 endforeach
+guests += shared_module('trips', 'programs/trips.c', c_args: '-D_GNU_SOURCE',
+  dependencies: cc.find_library('dl', required: false), override_options: ['b_lto=false', 'b_sanitize=none'])
 guests += executable('thread-races-moved', 'programs/threads/races.c', c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE', '-O0'],
   dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none'])
 guests += executable('programs-crashes', 'programs/crashes.c', c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE', '-O0'],

@@ -5,6 +5,11 @@
 #include <setjmp.h>
 #include <stdbool.h>
 
+/* No code of a user runs in the process that simulates programs, so an assertion there is a defect
+ * of the simulator. The run is undecided, and its reason begins with these words. Farms' databases
+ * store them. */
+#define PANIC_INTERNAL_ERROR "internal error of the simulator"
+
 /* After panic_arm, a failed assertion jumps to `jump`, and panic_text returns its expression and
  * place. NULL disarms it. */
 void panic_arm(jmp_buf *jump);

@@ -160,6 +160,10 @@ static int take_run(const struct arguments *arguments, struct min_search *search
         min_complain("cannot create a world: %s", strerror(errno));
         return EXIT_HARNESS;
     }
+    if (before->internal_error) {
+        min_complain("%s", before->signature);
+        return EXIT_HARNESS;
+    }
     if (before->property == OCTO_PROPERTY_NONE) {
         min_complain("this run does not fail: there is nothing to minimize%s",
                      arguments->users ? ". If it failed among other seeds, " SIM_CONFIRM_CAUSE
@@ -491,6 +495,11 @@ static int minimize(struct arguments *arguments, const struct octo_machine *mach
             status = status == EXIT_OK ? min_cannot_write(&page) : status;
         if (status == EXIT_OK && arguments->users && !min_repeats(&search))
             status = EXIT_HARNESS;
+        if (status == EXIT_OK && min_pool_internal_error(search.pool) != NULL) {
+            min_complain("the plan may not be minimal: a candidate has ended with an %s",
+                         min_pool_internal_error(search.pool));
+            status = EXIT_HARNESS;
+        }
     } else {
         min_output_drop(&output);
         min_output_drop(&page);

@@ -52,6 +52,7 @@ struct min_replay {
     uint64_t symptom, culprit; /* see struct octo_sim_result */
     uint64_t missing;          /* 1 more than the value that is lost or skipped, or 0 */
     bool missed;               /* The plan has given up a wait. */
+    bool internal_error;       /* See judge_is_internal_error. `signature` then has the reason. */
     uint64_t overhead;         /* the work of the workers that it has ended, as events */
 };
 
@@ -89,6 +90,8 @@ void min_pool_destroy(struct min_pool *pool);
 void min_pool_follow(struct min_pool *pool, const struct octo_plan *best,
                      const struct min_cost *cost, const struct min_citations *cited);
 const char *min_pool_note(struct min_pool *pool);
+/* min_pool_internal_error returns the reason of a candidate's internal error, or NULL. */
+const char *min_pool_internal_error(const struct min_pool *pool);
 /* min_pool_effort estimates the events of all such candidates after their first change. It depends
  * neither on checkpoints nor on the number of processes. */
 uint64_t min_pool_effort(const struct min_pool *pool);

@@ -69,6 +69,7 @@ struct min_pool {
     uint64_t effort;
     char note[CHECKPOINT_NOTE_BYTES];
     bool note_is_new;
+    char internal_error[OCTO_SIGNATURE_BYTES];
 };
 
 /* ---- Workers --------------------------------------------------------------------------------- */
@@ -191,6 +192,11 @@ const char *min_pool_note(struct min_pool *pool)
 
     pool->note_is_new = false;
     return is_new ? pool->note : NULL;
+}
+
+const char *min_pool_internal_error(const struct min_pool *pool)
+{
+    return pool->internal_error[0] != '\0' ? pool->internal_error : NULL;
 }
 
 uint64_t min_pool_effort(const struct min_pool *pool)
@@ -404,6 +410,8 @@ uint32_t min_pool_first(struct min_pool *pool, const char *signature, struct min
             (pool->best != NULL ? effort : trial->replay.cost.events + trial->replay.overhead);
         if (pool->work >= pool->work_ends)
             min_stop = 1;
+        if (trial->replay.internal_error)
+            memcpy(pool->internal_error, trial->replay.signature, sizeof pool->internal_error);
         if (has_failure(pool, signature, &trial->replay) &&
             trial->replay.cost.deliveries <= bound.deliveries) {
             found = number;

@@ -60,8 +60,12 @@ void min_replay_take(const struct run_result *result, struct min_replay *replay)
         .culprit = sim->culprit,
         .missing = result->failure.missing,
         .missed = result->replay.missed_wait,
+        .internal_error = judge_is_internal_error(&sim->verdict),
     };
     octo_sim_signature(&sim->verdict, replay->signature);
+    if (replay->internal_error)
+        (void)snprintf(replay->signature, sizeof replay->signature, "%.*s",
+                       (int)sizeof replay->signature - 1, sim->verdict.undecided_why);
 }
 
 /* Watching and recording make additional calls of `text`, so the probe does both too. */

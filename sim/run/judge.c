@@ -1,6 +1,7 @@
 #include "sim/run/judge.h"
 
 #include "oracle/verdict/verdict.h"
+#include "sim/base/panic.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,22 +15,24 @@
 /* clang-format off */
 #define IS(finding, status) {SIM_EXIT_##status, FOUND_##finding}
 static const struct judge_ruling rules[][RULES_MAX] = {
-    [JUDGE_SINGLE] = {IS(DIFFERENCE, HARNESS), IS(FAILURE, BROKEN), IS(UNDECIDED, UNDECIDED),
+    [JUDGE_SINGLE] = {IS(DIFFERENCE, HARNESS), IS(FAILURE, BROKEN), IS(INTERNAL_ERROR, HARNESS),
+                      IS(UNDECIDED, UNDECIDED), IS(STALE, STALE), IS(WARNING, BROKEN)},
+    [JUDGE_RANGE]  = {IS(DIFFERENCE, HARNESS), IS(FAILURE, BROKEN), IS(INTERNAL_ERROR, HARNESS),
+                      IS(UNMET, BROKEN), IS(UNDECIDED, UNDECIDED), IS(WARNING, BROKEN)},
+    [JUDGE_SWEEP]  = {IS(FAILURE, BROKEN), IS(INTERNAL_ERROR, HARNESS), IS(UNDECIDED, UNDECIDED),
+                      IS(NOT_TESTED, UNDECIDED), IS(WARNING, BROKEN)},
+    [JUDGE_NEAR]   = {IS(FAILURE, BROKEN), IS(INTERNAL_ERROR, HARNESS), IS(UNDECIDED, UNDECIDED),
                       IS(STALE, STALE), IS(WARNING, BROKEN)},
-    [JUDGE_RANGE]  = {IS(DIFFERENCE, HARNESS), IS(FAILURE, BROKEN), IS(UNMET, BROKEN),
-                      IS(UNDECIDED, UNDECIDED), IS(WARNING, BROKEN)},
-    [JUDGE_SWEEP]  = {IS(FAILURE, BROKEN), IS(UNDECIDED, UNDECIDED), IS(NOT_TESTED, UNDECIDED),
-                      IS(WARNING, BROKEN)},
-    [JUDGE_NEAR]   = {IS(FAILURE, BROKEN), IS(UNDECIDED, UNDECIDED), IS(STALE, STALE),
-                      IS(WARNING, BROKEN)},
     /* Each plan is a regression test, which a warning or a dying simulator fails. */
-    [JUDGE_FOLDER] = {IS(FAILURE, BROKEN), IS(NO_VERDICT, BROKEN), IS(WARNING, BROKEN),
-                      IS(INVALID, USAGE), IS(UNDECIDED, UNDECIDED), IS(STALE, STALE)},
+    [JUDGE_FOLDER] = {IS(FAILURE, BROKEN), IS(NO_VERDICT, BROKEN), IS(INTERNAL_ERROR, HARNESS),
+                      IS(WARNING, BROKEN), IS(INVALID, USAGE), IS(UNDECIDED, UNDECIDED),
+                      IS(STALE, STALE)},
     [JUDGE_VERIFY] = {IS(FAILURE, BROKEN), IS(NO_VERDICT, HARNESS), IS(INVALID, USAGE),
                       IS(UNDECIDED, UNDECIDED)},
     /* A farm's undecided runs are a finding only above the ceiling of their scenario. */
-    [JUDGE_FARM]   = {IS(FAILURE, BROKEN), IS(UNMET, BROKEN), IS(UNDECIDED, UNDECIDED),
-                      IS(WARNING, BROKEN), IS(INCOMPLETE, HARNESS), IS(INTERRUPTION, HARNESS)},
+    [JUDGE_FARM]   = {IS(FAILURE, BROKEN), IS(INTERNAL_ERROR, HARNESS), IS(UNMET, BROKEN),
+                      IS(UNDECIDED, UNDECIDED), IS(WARNING, BROKEN), IS(INCOMPLETE, HARNESS),
+                      IS(INTERRUPTION, HARNESS)},
 };
 #undef IS
 /* clang-format on */
@@ -43,6 +46,12 @@ enum sim_exit judge_run(const struct octo_verdict *verdict, bool stale)
         return SIM_EXIT_BROKEN;
     const struct verdict_finding finding = verdict_finding(verdict);
     return verdict_is_about(&finding.subject, ABOUT_PLAN) ? SIM_EXIT_STALE : SIM_EXIT_BROKEN;
+}
+
+bool judge_is_internal_error(const struct octo_verdict *verdict)
+{
+    return verdict->property == OCTO_PROPERTY_NONE && verdict->undecided &&
+           strncmp(verdict->undecided_why, PANIC_INTERNAL_ERROR, strlen(PANIC_INTERNAL_ERROR)) == 0;
 }
 
 void judge_note(struct judge_search *search, enum sim_exit status)

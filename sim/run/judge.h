@@ -19,6 +19,10 @@ enum sim_exit {
  * did not. That counts only if nothing else is wrong. */
 enum sim_exit judge_run(const struct octo_verdict *verdict, bool stale);
 
+/* judge_is_internal_error says whether a run of programs is undecided because an assertion of the
+ * simulator has failed. Each command notes that as FOUND_INTERNAL_ERROR. */
+bool judge_is_internal_error(const struct octo_verdict *verdict);
+
 /* The commands differ in which findings count, and in which comes first. */
 enum judge_command {
     JUDGE_SINGLE = 1, /* --seed, or --replay PLAN */
@@ -33,7 +37,8 @@ enum judge_command {
 enum judge_finding {
     FOUND_NOTHING = 0,
     FOUND_FAILURE, /* that --known does not list */
-    FOUND_UNMET,   /* a requirement on all runs together */
+    FOUND_INTERNAL_ERROR,
+    FOUND_UNMET, /* a requirement on all runs together */
     FOUND_UNDECIDED,
     FOUND_NOT_TESTED, /* The search had nothing to try. */
     FOUND_STALE,

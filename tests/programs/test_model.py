@@ -4,12 +4,13 @@
 usage: test_model.py BUILD [CLASS...]
 """
 import json
+import os
 import resource
 import signal
 import unittest
 from xml.etree import ElementTree
 
-from scenario import TOOLS, Case
+from scenario import BUILD, TOOLS, Case
 
 
 def performs(*operations):
@@ -130,6 +131,47 @@ class WriteBack(Model):
     def test_stores_to_a_map_age_too(self):
         for pause in 1, 999:
             self.assertEqual([self.survives("ext4", age, self.STORES.format(pause)) for age in (29, 46)], [False, True], pause)
+
+
+class InternalErrors(Model):
+    """trips.c makes an assertion of the simulator fail when it starts the command TRIP."""
+    TRIP = ": trips the simulator"
+    REASON = "internal error of the simulator: an assertion fails"
+
+    def tripped(self, name, *words, status=3):
+        variables = {"LD_PRELOAD": str(BUILD / "tests/libtrips.so"),
+                     "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+        done = self.tool(name, *words, status=status, env=variables)
+        self.assertIn(self.REASON, done.stdout + done.stderr, words)
+        return done.stdout
+
+    def test_an_assertion_of_the_simulator_is_no_failure_of_the_programs(self):
+        self.scenario(node="echo x >file; exec sleep 1000", check=self.TRIP, time="100ms",
+                      **{"check-node": "true", "disk-errors": "on"})
+        (self.folder / "plans").mkdir()
+        self.run_seed("--record", "plans/a.plan", status=0)
+        run = json.loads(self.tripped("octo-sim", "test.yaml", "--seed", 1, "--json"))
+        self.assertEqual((run["verdict"], run["signature"]), ("undecided", None))
+        seeds = ["--seeds", "1..3"]
+        for words in ["--try"], seeds, [*seeds, "--jobs", 2], ["--seed", 1, "--sweep", "swept"]:
+            self.tripped("octo-sim", "test.yaml", *words)
+        for words in ["plans"], ["plans/a.plan"]:
+            self.tripped("octo-sim", "--replay", *words)
+        self.tripped("octo-min", "--scenario", "test.yaml", "--seed", 1, "-o", "small.plan")
+        self.tripped("octo-farm", "--scenario", "test.yaml", *seeds, "--db", "farm.db", "--junit", "farm.xml")
+        self.assertRegex((self.folder / "farm.xml").read_text(), f"<failure[^>]*{self.REASON}")
+
+    def test_it_is_neither_a_smaller_failure_nor_a_fix(self):
+        """Only a run in which the node is not started again gets as far as `check`."""
+        self.scenario(node="test ! -e old || $(cat $OCTO_FILES/then); touch old; exec sleep 1000", check=self.TRIP)
+        (self.folder / "then").write_text("exit 1")
+        (self.folder / "given").write_text("octo-plan 2\nscenario test.yaml\nrules 5\n\n"
+                                           "crash by=n1 time=500ms fault=kill down=100ms\n")
+        self.tripped("octo-min", "given", "--jobs", 1, "-o", "small.plan")
+        self.assertRegex((self.folder / "small.plan").read_text(), "(?m)^expect crash")
+        (self.folder / "then").write_text("true")
+        self.tripped("octo-sim", "--verify", "small.plan")
+        self.tripped("octo-sim", "--replay", "small.plan", "--near", 2)
 
 
 class Memory(Model):

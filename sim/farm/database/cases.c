@@ -152,6 +152,8 @@ void farm_cases_tell_failures(FILE *out, const struct farm_cases *cases,
         if (cases->checks[i].off)
             tell(out, farm_check_text(&cases->checks[i], text));
     }
+    if (cases->internal_error[0] != '\0')
+        tell(out, cases->internal_error);
     if (cases->warned)
         tell(out, SIM_WARNINGS_FAIL);
     if (cases->slow)

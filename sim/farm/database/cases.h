@@ -38,6 +38,8 @@ struct farm_cases {
     bool off;    /* At least one check is off. */
     bool slow;   /* The median of enough failovers is above the limit. */
     bool warned; /* There are warnings, and --fail-on-warning is given. */
+    /* The first run in which an assertion of the simulator has failed, with the reason; or "". */
+    char internal_error[2 * OCTO_WHY_BYTES];
 };
 
 struct farm_summary;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <xxhash.h>
 
+#include "sim/base/panic.h"
 #include "sim/farm/database/baseline.h"
 #include "sim/farm/database/counts.h"
 #include "sim/farm/database/known.h"
@@ -135,6 +136,19 @@ static void check_runs(const struct farm_summary *summary, struct farm_store *st
     (void)sqlite3_finalize(row);
 }
 
+static void read_internal_error(struct farm_summary *summary, struct farm_store *store)
+{
+    sqlite3_stmt *row = farm_store_prepare(
+        store, "SELECT scenario || ', seed ' || seed || ': ' || why FROM run"
+               " WHERE verdict='undecided' AND why GLOB '" PANIC_INTERNAL_ERROR "*'"
+               " ORDER BY scenario, seed LIMIT 1");
+    if (farm_store_step(store, row)) {
+        copy(summary->cases.internal_error, sizeof summary->cases.internal_error, row, 0);
+        summary->search.found[FOUND_INTERNAL_ERROR] = true;
+    }
+    (void)sqlite3_finalize(row);
+}
+
 /* ---- Names, times, digest ---------------------------------------------------------------------
  */
 
@@ -234,6 +248,7 @@ void farm_summary_read(struct farm_summary *summary, struct farm_store *store)
     read_scenarios(summary, store);
     read_programs(summary, store);
     check_runs(summary, store);
+    read_internal_error(summary, store);
     farm_progress_judge(summary, store);
     read_times(summary, store);
     read_digest(summary, store);

@@ -78,7 +78,7 @@ struct farm_summary {
     struct farm_names checks;   /* Those of earlier releases have none. */
     struct farm_cases cases;
     struct judge_search search; /* The parts of the report add their findings. */
-    enum sim_exit status;       /* of those; SIM_EXIT_HARNESS: --require-complete is not met */
+    enum sim_exit status;       /* of those */
 };
 
 /* farm_summary_read fills summary; farm_summary_free releases it. Errors stick in store->failed. */

@@ -81,6 +81,8 @@ static void put_verdict_text(const struct farm_page *page)
     const uint64_t failed = farm_tally_failed(&summary->total) - summary->total.known;
     if (summary->total.runs == 0)
         fputs("No run was made", page->out);
+    else if (summary->status == SIM_EXIT_HARNESS && summary->cases.internal_error[0] != '\0')
+        fputs("The simulator failed", page->out);
     else if (summary->total.known != 0 &&
              (summary->status == SIM_EXIT_OK || summary->status == SIM_EXIT_HARNESS))
         fputs("All failures are known", page->out);

@@ -430,6 +430,8 @@ static bool write_checks(FILE *out, struct suite *sum, const struct farm_summary
     }
     if (cases->failovers >= FARM_FAILOVERS_MIN)
         put_measure(&suite, "median failover", cases->slow, farm_failover_text(cases, text));
+    if (cases->internal_error[0] != '\0')
+        put_measure(&suite, "no internal error of the simulator", true, cases->internal_error);
     put_open_plans(&suite, store);
     return end_suite(out, &suite, sum, summary);
 }

@@ -102,8 +102,10 @@ void sim_test_undecided_report(const struct sim_program *program, const struct r
                                const struct sim_sums *sums)
 {
     const struct test_command *const command = &program->arguments.test;
+    const uint64_t alike =
+        judge_is_internal_error(&outcome->sim.verdict) ? sums->internal_errors : sums->undecided;
 
-    if (run_status(outcome) == SIM_EXIT_UNDECIDED && sums->undecided == 1 &&
+    if (run_status(outcome) == SIM_EXIT_UNDECIDED && alike == 1 &&
         !(outcome->failure.tests.none_ran && (command->under_runner || command->lists)))
         fprintf(program->out, "seed %" PRIu64 ": undecided: %s\n%s", outcome->options.seed,
                 run_why(outcome), outcome->failure.evidence);

@@ -12,9 +12,10 @@ struct tries {
     uint64_t alike, otherwise, passed, undecided;
     uint64_t incomplete; /* Of those that passed, so many lacked a fault of the plan. */
     uint64_t first_luck;
+    bool internal_error;
     char others[OTHERS_MAX][OCTO_SIGNATURE_BYTES];
     uint32_t other_count;
-    char undecided_why[OCTO_WHY_BYTES]; /* of the first */
+    char undecided_why[OCTO_WHY_BYTES]; /* of the first, or of an internal error */
 };
 
 static const char *flaw(const struct octo_plan *plan)
@@ -60,7 +61,8 @@ static bool try_make(const struct sim_program *program, const struct sim_block *
     } else if (!result.sim.verdict.undecided) {
         tries->passed++;
         tries->incomplete += result.replay.stale[0] != '\0';
-    } else if (tries->undecided++ == 0) {
+    } else if (tries->undecided++ == 0 || judge_is_internal_error(&result.sim.verdict)) {
+        tries->internal_error = judge_is_internal_error(&result.sim.verdict);
         (void)snprintf(tries->undecided_why, OCTO_WHY_BYTES, "%s",
                        result.sim.verdict.undecided_why);
     }
@@ -138,6 +140,7 @@ enum sim_exit sim_near(const struct sim_program *program, const struct sim_block
     plan->luck = tries.first_luck;
     *found = tries.alike > 0;
     search.found[FOUND_FAILURE] = tries.alike + tries.otherwise > 0;
+    search.found[FOUND_INTERNAL_ERROR] = tries.internal_error;
     search.found[FOUND_UNDECIDED] = tries.undecided > 0;
     search.found[FOUND_STALE] = search.found[FOUND_WARNING] = tries.incomplete > 0;
     return sim_judge(program, &search);

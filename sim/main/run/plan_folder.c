@@ -203,6 +203,7 @@ enum sim_exit sim_folder(const struct sim_program *program)
         if (result != KNOWN)
             judge_note(&search, run_status(&trial));
         search.found[FOUND_WARNING] |= run_status(&trial) == SIM_EXIT_OK && run_warns(&trial);
+        search.found[FOUND_INTERNAL_ERROR] |= judge_is_internal_error(&trial.sim.verdict);
         counts[result]++;
         if (trial.replay.note[0] != '\0')
             sim_complain(program, "note: %s: %s", plans.paths[i], trial.replay.note);

@@ -60,6 +60,7 @@ static void add(struct sim_sums *sums, const struct run_result *outcome)
     sums->ok += status == SIM_EXIT_OK;
     sums->broken += status == SIM_EXIT_BROKEN;
     sums->undecided += status == SIM_EXIT_UNDECIDED;
+    sums->internal_errors += judge_is_internal_error(&result->verdict);
     sums->calm += sim_outcome_faults(outcome) == 0;
     sums->engine_checks |= result->engine_checks;
     sums->last = outcome->options.seed;
@@ -182,6 +183,7 @@ static enum sim_exit status_of(const struct sim_program *program, const struct s
 
     search.found[FOUND_DIFFERENCE] = sums->different != 0;
     search.found[FOUND_FAILURE] = sums->broken > sums->known;
+    search.found[FOUND_INTERNAL_ERROR] = sums->internal_errors != 0;
     search.found[FOUND_UNMET] = sums->unmet[0] != '\0';
     search.found[FOUND_UNDECIDED] = sums->undecided != 0;
     search.found[FOUND_WARNING] = sums->warned;

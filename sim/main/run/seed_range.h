@@ -9,11 +9,12 @@
 struct sim_sums {
     uint64_t server_runs;
     uint64_t runs, ok, broken, undecided, different;
-    uint64_t known;         /* broken runs that --known lists */
-    uint32_t engine_checks; /* the checks that any run used */
-    uint64_t calm;          /* runs in which no fault occurred */
-    bool interrupted;       /* A signal ends the search during the next seed. */
-    uint64_t last;          /* seed of the last run made */
+    uint64_t internal_errors; /* undecided runs; see judge_is_internal_error */
+    uint64_t known;           /* broken runs that --known lists */
+    uint32_t engine_checks;   /* the checks that any run used */
+    uint64_t calm;            /* runs in which no fault occurred */
+    bool interrupted;         /* A signal ends the search during the next seed. */
+    uint64_t last;            /* seed of the last run made */
     /* wall_ns spans from the start of the first run to the end of the last. */
     uint64_t events, virtual_ns, wall_ns;
     uint64_t acked, failed, unknown, elections, crashes, restarts;

@@ -68,7 +68,7 @@ struct sweep {
     struct trial trial;
     struct run_result outcome;    /* of the latest run */
     struct observations warnings; /* that have been printed */
-    uint64_t swept, failed, runs, broken, undecided;
+    uint64_t swept, failed, runs, broken, undecided, internal_errors;
     enum sim_exit error; /* The sweep itself has failed, unless this is SIM_EXIT_OK. */
 };
 
@@ -321,8 +321,13 @@ static enum sim_exit trial_run(struct sweep *sweep)
         warnings_print(sweep, OBSERVED_HUNG_NODE, "");
         warnings_print(sweep, OBSERVED_MISSING_EVIDENCE, "a power loss of the shared volume");
     }
-    if (status == SIM_EXIT_BROKEN ? sim_groups_add(&sweep->groups, outcome) == SIM_FAILURE_NEW
-                                  : status == SIM_EXIT_UNDECIDED && sweep->undecided++ == 0) {
+    const bool internal = ran && judge_is_internal_error(&outcome->sim.verdict);
+    sweep->undecided += status == SIM_EXIT_UNDECIDED;
+    sweep->internal_errors += internal;
+    if (status == SIM_EXIT_BROKEN
+            ? sim_groups_add(&sweep->groups, outcome) == SIM_FAILURE_NEW
+            : status == SIM_EXIT_UNDECIDED &&
+                  (internal ? sweep->internal_errors : sweep->undecided) == 1) {
         ran = lists || plan_run(sweep, NULL, &recording);
         outcome->wall_ns = wall_ns;
         if (ran)
@@ -524,6 +529,7 @@ static enum sim_exit sums_report(const struct sweep *sweep)
     sums_print(sweep->program, sweep, false);
     sim_interruption_prepare(sweep->program, NULL, NULL);
     search.found[FOUND_FAILURE] = sweep->broken > sweep->groups.known_runs;
+    search.found[FOUND_INTERNAL_ERROR] = sweep->internal_errors > 0;
     search.found[FOUND_UNDECIDED] = sweep->undecided > 0;
     /* A known failure before the first file operation leaves nothing swept. */
     search.found[FOUND_NOT_TESTED] = sweep->swept + sweep->failed == 0;

@@ -194,6 +194,7 @@ enum sim_exit sim_trial(struct sim_program *program)
         return SIM_EXIT_USAGE;
     }
     judge_note(&search, run_status(&outcome));
+    search.found[FOUND_INTERNAL_ERROR] = judge_is_internal_error(&outcome.sim.verdict);
     search.found[FOUND_WARNING] = run_warns(&outcome);
     return sim_judge(program, &search);
 }

@@ -3,6 +3,7 @@
 #include "sim/main/run/verify_stages.h"
 
 #include "sim/base/host_memory.h"
+#include "sim/base/panic.h"
 #include "sim/plan/folder.h"
 #include "sim/run/tries/moved_operation.h"
 
@@ -200,7 +201,11 @@ static void conclude(struct verifier *verifier)
     struct verification *const result = verifier->result;
 
     result->answer = verify_conclude(verifier->evidence, result->summary);
-    if (verify_finding_is_note(verifier->evidence)) {
+    if (result->answer == VERIFY_NO_VERDICT &&
+        strncmp(result->why, PANIC_INTERNAL_ERROR, strlen(PANIC_INTERNAL_ERROR)) == 0) {
+        (void)snprintf(result->summary, sizeof result->summary, "%.*s", (int)OCTO_WHY_BYTES,
+                       result->why);
+    } else if (verify_finding_is_note(verifier->evidence)) {
         (void)snprintf(result->note, sizeof result->note,
                        "the search also found another failure: %s", result->signature);
         result->signature[0] = result->entry[0] = '\0';

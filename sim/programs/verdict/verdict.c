@@ -20,9 +20,12 @@ void run_violated(struct octo_world *world, enum octo_property property, const c
 {
     struct octo_verdict *const first = &run_of(world)->judgement->verdict;
 
-    /* No code of a user runs in this process, so that allocation was the simulator's own. */
-    if (property == OCTO_PROPERTY_ASSERT && panic_lacked_memory()) {
-        (void)operations_refuse(world, "the simulator lacks memory: %s", why);
+    /* No code of a user runs in this process, so that assertion was the simulator's own. */
+    if (property == OCTO_PROPERTY_ASSERT) {
+        (void)operations_refuse(world, "%s: %s",
+                                panic_lacked_memory() ? "the simulator lacks memory"
+                                                      : PANIC_INTERNAL_ERROR ": an assertion fails",
+                                why);
         return;
     }
     if (run_of(world)->model != NULL && run_of(world)->judgement->stall[0] == '\0')

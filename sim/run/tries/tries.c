@@ -273,6 +273,10 @@ static enum try_ending ending_of(const struct trial *trial, char *why)
         (void)snprintf(why, TRY_WHY_BYTES, "%s", verdict->why);
         return TRY_FAILS;
     }
+    if (judge_is_internal_error(verdict)) {
+        (void)snprintf(why, TRY_WHY_BYTES, "%s", verdict->undecided_why);
+        return TRY_NOT_MADE;
+    }
     if (!verdict->undecided && !test_has_passed(trial, why))
         return TRY_MISSES;
     if (trial->plan != NULL)

@@ -16,7 +16,7 @@
 #define TRY_COURSES_MAX 2048u /* A rate cites no later operation. */
 
 enum try_ending {
-    TRY_NOT_MADE = 0, /* Memory is exhausted, or the simulator's process has died. */
+    TRY_NOT_MADE = 0, /* Memory is exhausted, or the simulator has failed. */
     TRY_FAILS,
     TRY_SURVIVES, /* It has passed, and it counts. */
     TRY_MISSES,   /* It has not failed, but it has not tested the failure either. */
