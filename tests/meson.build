@@ -410,6 +410,7 @@ programs_tests = {
   'released': {'cases': ['Recorded'], 'suites': ['short']},
   'released-examples': {'script': 'released', 'cases': ['Examples'], 'suites': ['slow']},
   'reports': {},
+  'ruled-out': {},
   'runs': {},
   'sanitizers': {'cases': ['Sanitizers']},
   'services': {'suites': ['short']},

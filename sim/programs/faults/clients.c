@@ -97,12 +97,17 @@ void client_faults_heal(struct octo_world *world)
 
 /* ---- Injecting ------------------------------------------------------------------------------- */
 
+enum programs_fault client_fault_kind(const struct fault *fault)
+{
+    if (fault->action == OCTO_SIM_CUT || fault->action == OCTO_SIM_MUTE)
+        return PROGRAMS_CLIENT_PARTITION;
+    return fault->action == OCTO_SIM_PAUSE ? PROGRAMS_CLIENT_PAUSE : PROGRAMS_CLIENT_CRASH;
+}
+
 void client_fault_apply(struct octo_world *world, const struct fault *injected)
 {
-    const bool cuts = injected->action == OCTO_SIM_CUT || injected->action == OCTO_SIM_MUTE;
-    const enum programs_fault fault = cuts ? PROGRAMS_CLIENT_PARTITION
-                                      : injected->action == OCTO_SIM_PAUSE ? PROGRAMS_CLIENT_PAUSE
-                                                                           : PROGRAMS_CLIENT_CRASH;
+    const enum programs_fault fault = client_fault_kind(injected);
+    const bool cuts = fault == PROGRAMS_CLIENT_PARTITION;
     const uint32_t client = injected->client - 1;
     const octo_time_ns length = injected->held ? 0 : injected->length_ns;
     static const char *const words[] = {"is killed", "is paused", "is cut off"};

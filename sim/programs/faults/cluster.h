@@ -117,6 +117,8 @@ void spare_stop(struct octo_world *world, octo_node_id id);
  * the set of those that hold a lock or, if none does, have an operation in flight. */
 bool client_can_suffer(const struct octo_world *world, uint32_t client);
 uint64_t clients_exposed(const struct octo_world *world);
+/* client_fault_kind returns what a fault that hits a client counts as. */
+enum programs_fault client_fault_kind(const struct fault *fault);
 void client_fault_apply(struct octo_world *world, const struct fault *injected);
 /* clients_hold is steps_hold for the clients of a step. client_faults_look has to follow. */
 void clients_hold(struct octo_world *world, uint32_t number);

@@ -17,6 +17,55 @@ bool fault_is_used_up(const struct octo_world *world, enum octo_fault kind)
     return beyond != 0 && world->faults[kind] + steps_ahead(world, kind) + 1 >= beyond;
 }
 
+bool fault_is_ruled_out(const struct octo_world *world, enum octo_fault kind)
+{
+    const struct octo_sim_options *const options = &world->options;
+
+    if (kind == OCTO_FAULT_COUNT || has_quirk(options, QUIRK_RULED_OUT_FAULTS_OCCUR))
+        return false;
+    if ((kind == OCTO_FAULT_POWER_LOSS || kind == OCTO_FAULT_CRASH_AT_IO) &&
+        run_of(world)->programs->texts[PROGRAMS_POWER_LOSSES] != NULL)
+        return !programs_enable(options, kind);
+    return options->tuning.kinds[kind] == OCTO_SIM_KIND_OFF;
+}
+
+/* Returns what the scenario says about a fault that only programs have, or NULL. The action for
+ * `check-episodes` is no fault. */
+static const struct programs_request *request_of(const struct octo_world *world,
+                                                 const struct fault *fault)
+{
+    const struct programs_cluster *const cluster = &run_of(world)->programs->cluster;
+
+    if (fault->action == OCTO_SIM_NETWORK)
+        return &cluster->faults[fault->network.kind];
+    if (fault->client != 0)
+        return &cluster->faults[client_fault_kind(fault)];
+    if (fault->action == OCTO_SIM_UPGRADE || fault->action == OCTO_SIM_ROLL_BACK)
+        return &cluster->faults[fault->action == OCTO_SIM_UPGRADE ? PROGRAMS_UPGRADE
+                                                                  : PROGRAMS_ROLLBACK];
+    if (fault->action == OCTO_SIM_RUN && cluster->actions[fault->number].effect != ACTION_CHECKS)
+        return &cluster->actions[fault->number].request;
+    return NULL;
+}
+
+/* A fault in a file operation has begun by now, so search.c has checked it there. A scenario that
+ * turns `majority-crash` on asks for its kills too. */
+static bool is_forbidden(const struct octo_world *world, const struct fault *fault)
+{
+    if (fault->origin == FROM_STEP || fault->origin == FROM_PLAN ||
+        has_quirk(&world->options, QUIRK_RULED_OUT_FAULTS_OCCUR) ||
+        (fault->origin == FROM_DECISION &&
+         node_of(world, fault->node)->computer == COMPUTER_FAILING))
+        return false;
+    const struct programs_request *const request = request_of(world, fault);
+    if ((request != NULL && request->kind == OCTO_SIM_KIND_OFF) ||
+        (fault->majority && fault_is_ruled_out(world, OCTO_FAULT_MAJORITY_CRASH)))
+        return true;
+    return fault_is_ruled_out(world, fault->kind) &&
+           !(fault->majority && fault->kind == OCTO_FAULT_KILL &&
+             world->options.tuning.kinds[OCTO_FAULT_MAJORITY_CRASH] == OCTO_SIM_KIND_ON);
+}
+
 static bool is_old_step(const struct octo_world *world, const struct fault *fault)
 {
     return fault->origin == FROM_STEP &&
@@ -71,6 +120,8 @@ const char *fault_obstacle(const struct octo_world *world, const struct fault *f
     const octo_node_id id = fault->node;
 
     octo_assert(id <= world->options.node_count);
+    if (is_forbidden(world, fault))
+        return "the scenario turns it off";
     if (fault->origin == FROM_POLICY && fault_is_used_up(world, fault->kind))
         return "'require' allows no more";
     if (fault->origin == FROM_POLICY && node_status(world, id).obstacle != NULL)

@@ -20,6 +20,9 @@
  *     step      until its end, or for 10 s      a warning, or a vacuous run if it had no target
  *     plan      never                           the plan is stale
  *
+ * What is ruled out. A kind that the scenario turns off is an obstacle for whatever chance
+ * proposes. A step and a timed line of a plan state their fault, and so override that.
+ *
  * What is recorded. A fault of a policy or a plan becomes one timed line. A step or another
  * decision has a line of its own. */
 #ifndef OCTO_SIM_PROGRAMS_FAULTS_INJECTOR_H
@@ -86,6 +89,9 @@ const char *fault_obstacle(const struct octo_world *world, const struct fault *f
 const char *fault_inject(struct octo_world *world, const struct fault *fault);
 /* fault_is_used_up says whether one more of a kind could exceed its limit under `require`. */
 bool fault_is_used_up(const struct octo_world *world, enum octo_fault kind);
+/* fault_is_ruled_out says whether the scenario turns a kind off, by its name or by `power-losses`.
+ */
+bool fault_is_ruled_out(const struct octo_world *world, enum octo_fault kind);
 /* links_update follows the end of a partition or of a period. injector_heal ends all faults, except
  * that nodes outside of the set stay down, and that pauses last for their whole time. */
 void links_update(struct octo_world *world);

@@ -200,7 +200,9 @@ void node_power_cut(struct octo_world *world, octo_node_id id)
 
 void node_unplug(struct octo_world *world, octo_node_id id)
 {
-    end_inject(world, id, OCTO_FAULT_POWER_LOSS, 1);
+    const bool only_at_io = fault_is_ruled_out(world, OCTO_FAULT_POWER_LOSS);
+
+    end_inject(world, id, only_at_io ? OCTO_FAULT_CRASH_AT_IO : OCTO_FAULT_POWER_LOSS, 1);
 }
 
 void node_finish(struct octo_world *world, octo_node_id id)

@@ -91,7 +91,8 @@ void node_terminate(struct octo_world *world, octo_node_id id, octo_time_ns down
 void node_stopped(struct octo_world *world, octo_node_id id, octo_time_ns down, const char *how);
 /* node_proceed starts the command of a node that is WAITING, if it may start now. */
 void node_proceed(struct octo_world *world, octo_node_id id);
-/* node_unplug cuts the power of a node for an instant, as the last test of a run. */
+/* node_unplug cuts the power of a node for an instant, as the last test of a run. The scenario
+ * must allow `power-loss` or `crash-at-io`. */
 void node_unplug(struct octo_world *world, octo_node_id id);
 
 /* node_check_last ends a node that works alone, for its last `check-node`. */

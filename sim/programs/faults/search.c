@@ -253,6 +253,7 @@ static bool has_had_enough(struct node_status status, uint64_t faults)
 uint32_t search_guide(struct fs_volume *volume, uint32_t detail, const char *path, uint32_t ppm)
 {
     if (fault_is_used_up(volume->world, OCTO_FAULT_CRASH_AT_IO) ||
+        fault_is_ruled_out(volume->world, OCTO_FAULT_CRASH_AT_IO) ||
         has_had_enough(node_status(volume->world, volume->host->id),
                        volume->world->faults[OCTO_FAULT_CRASH_AT_IO]))
         return 0;
@@ -268,6 +269,7 @@ uint32_t search_error_guide(struct fs_volume *volume, struct fs_site *site)
 
     for (enum io_fault fault = 0; fault < IO_FAULTS; fault++) {
         if (fault_is_used_up(world, io_fault_kind(fault)) ||
+            fault_is_ruled_out(world, io_fault_kind(fault)) ||
             (fault == IO_KILL &&
              (!kind_of_run(world)->tests_storage || !host_may_crash(world, volume->host->id) ||
               run_of(world)->avoid != NULL)))
