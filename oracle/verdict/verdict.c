@@ -3,9 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define TAG       '\037'
-#define NAME_MARK '\177' /* of SAY_NAME */
-#define DEPTH_MAX 8u
+#define TAG        '\037'
+#define NAME_MARK  '\177' /* of SAY_NAME */
+#define DEPTH_MAX  8u
+#define HASH_BYTES 5u /* '~' and letters */
 
 /* The digit after a tag is a set of these. */
 enum stream { SENTENCE, SIGNATURE, FORMER, STREAMS };
@@ -263,6 +264,34 @@ void verdict_rename(struct octo_verdict *verdict, const char *signature, const c
     (void)snprintf(verdict->why, sizeof verdict->why, "%s", why);
     unquote(verdict->why);
     stored.seal = seal_of(verdict);
+    verdict->undecided_why[STORED_AT - 1] = '\0';
+    memcpy(verdict->undecided_why + STORED_AT, &stored, sizeof stored);
+}
+
+void verdict_describe(struct octo_verdict *verdict, const char *description)
+{
+    struct stored stored = {seal_of(verdict), verdict_finding(verdict)};
+    const size_t used = strlen(stored.finding.signature);
+    char *const end = stored.finding.signature + used, hash[HASH_BYTES + 1] = "";
+    size_t size = strlen(description);
+
+    octo_assert(verdict->property != OCTO_PROPERTY_NONE);
+    if (size == 0 || used + sizeof " {}" + HASH_BYTES > VERDICT_SIGNATURE_BYTES)
+        return;
+    const size_t room = VERDICT_SIGNATURE_BYTES - used - sizeof " {}";
+    if (size > room) {
+        uint64_t bits = octo_hash(description, size, 0);
+        hash[0] = '~';
+        for (uint32_t i = 1; i < HASH_BYTES; i++, bits /= 26)
+            hash[i] = (char)('a' + bits % 26);
+        for (size = room - HASH_BYTES; size > 0 && (description[size] & 0xc0) == 0x80;)
+            size--; /* to the start of a character */
+    }
+    (void)snprintf(end, VERDICT_SIGNATURE_BYTES - used, " {%.*s%s}", (int)size, description, hash);
+    for (char *brace = end + 2; (brace = strchr(brace, '{')) != NULL;)
+        *brace = '(';
+    unquote(end);
+    verdict_text_clean(end);
     verdict->undecided_why[STORED_AT - 1] = '\0';
     memcpy(verdict->undecided_why + STORED_AT, &stored, sizeof stored);
 }

@@ -114,6 +114,12 @@ void verdict_extend(struct octo_verdict *verdict, enum octo_property property, c
  * signature so far becomes the former one. */
 void verdict_rename(struct octo_verdict *verdict, const char *signature, const char *why);
 
+/* verdict_describe appends " {description}" to the signature of a violation, unless `description`
+ * is empty. That has no digits and no semicolon. If it is too long, a hash stands for its end, and
+ * if not even that fits, the signature stays as it is. What precedes the braces never changes, so
+ * sim_signature_bare can restore it. */
+void verdict_describe(struct octo_verdict *verdict, const char *description);
+
 /* verdict_undecided records that a check could not finish. */
 void verdict_undecided(struct octo_verdict *verdict, const char *why);
 

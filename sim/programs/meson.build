@@ -1,5 +1,5 @@
 # The engine for unmodified programs. It is not part of the installed archives.
-fatal_line_sources = files('logs/exceptions.c', 'logs/fatal_line.c')
+fatal_line_sources = files('logs/descriptions.c', 'logs/exceptions.c', 'logs/fatal_line.c', 'logs/uncaught.c')
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   programs_sources = fatal_line_sources + files(
     'copier.c', 'engine.c', 'output.c', 'repeat.c', 'state.c',

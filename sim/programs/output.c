@@ -159,6 +159,8 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
                    (int)LAST_LINE_BYTES - 1, text);
     run->computers[computer].last_line_at = world->now;
     fatal_line_follow(&run->computers[computer].fatal, text, world->now);
+    if (computer <= LINUX_CLIENT && run->judgement->stall[0] == '\0')
+        uncaught_follow(&run->computers[computer].uncaught, text, world->now);
     output_trace(world, computer, "log", "%s", text);
     leader_follow(world, computer, text);
     event_tell(world, &(struct node_event){.kind = EVENT_LINE, .node = computer, .text = text});

@@ -12,6 +12,7 @@
 #include "sim/programs/linux/linux.h"
 #include "sim/programs/logs/fatal_line.h"
 #include "sim/programs/logs/sanitizers.h"
+#include "sim/programs/logs/uncaught.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/test_kinds.h"
 
@@ -50,6 +51,7 @@ struct computer_state {
     char last_line[LAST_LINE_BYTES];
     octo_time_ns last_line_at;
     struct fatal_line fatal;
+    struct uncaught uncaught; /* of a node, until a stall is found */
     struct sanitizer_report sanitizer;
     bool operates;              /* It is a client that has been started to make operations. */
     bool served;                /* It has made or answered an operation that succeeded. */

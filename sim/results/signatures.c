@@ -35,6 +35,28 @@ bool sim_signatures_equal(const char *a, const char *b)
     return strcmp(plain_a, plain_b) == 0;
 }
 
+/* The output of a check and the name of a test may end with braces of their own. */
+void sim_signature_bare(const char *signature, char bare[OCTO_SIGNATURE_BYTES])
+{
+    const char *const brace = strrchr(signature, '{');
+    const bool described = brace != NULL &&
+                           fnmatch("@(crash:|liveness:|availability:|always:* at <)*}", signature,
+                                   FNM_EXTMATCH) == 0 &&
+                           brace[-1] == ' ';
+
+    (void)snprintf(bare, OCTO_SIGNATURE_BYTES, "%.*s",
+                   (int)(described ? (size_t)(brace - 1 - signature) : strlen(signature)),
+                   signature);
+}
+
+bool sim_signature_covers(const char *stored, const char *signature)
+{
+    char bare[OCTO_SIGNATURE_BYTES];
+
+    sim_signature_bare(signature, bare);
+    return sim_signatures_equal(stored, signature) || sim_signatures_equal(stored, bare);
+}
+
 void sim_signature_oldest(const char *former, char oldest[OCTO_SIGNATURE_BYTES])
 {
     const bool is_exit = fnmatch("crash: * on * @(exits with status|dies of) * after *", former,

@@ -44,10 +44,15 @@ class Finding:
             sys.exit(done.stderr)
         return [json.loads(line) for line in done.stdout.splitlines()], done.stderr
 
+    def is_shown(self, run):
+        """A plan of release 0.6.0 or earlier expects a signature without the description in braces."""
+        signature = run.get("signature") or ""
+        return self.expect in (signature, signature.partition(" {")[0])
+
     def replay(self):
         """Returns whether the plan shows its failure, and whether it is current."""
         (run,), notes = self.sim("--replay", self.path, "--record", self.found)
-        shows = run["signature"] == self.expect
+        shows = self.is_shown(run)
         return shows, shows and not run["stale"] and "since the plan was made" not in notes
 
     def search(self, minutes):
@@ -60,7 +65,7 @@ class Finding:
         for seeds in itertools.takewhile(lambda _: cpu_minutes() < end,
                                          itertools.chain([f"{self.seed}..{self.seed}"], batches)):
             for run in self.sim(*flags, "--seeds", seeds, "--keep-going")[0]:
-                if run.get("signature") == self.expect:
+                if self.is_shown(run):
                     self.sim(*flags, "--seed", run["seed"], "--record", self.found)
                     return f"in seed {run['seed']}"
         return None

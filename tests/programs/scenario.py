@@ -22,6 +22,11 @@ def example(name, top=EXAMPLES):
     return top / folder / name
 
 
+def is_expected(signature, expect):
+    """A plan of release 0.6.0 or earlier expects a signature without the description in braces."""
+    return signature == expect or (signature.startswith(expect + " {") and signature.endswith("}"))
+
+
 class Case(FolderCase):
     def setUp(self):
         self.folder = self.home

@@ -10,7 +10,7 @@ import re
 import sys
 import unittest
 
-from scenario import EXAMPLES, Case, execute
+from scenario import EXAMPLES, Case, execute, is_expected
 
 SEEDS = sys.argv.pop(1)
 STORE = EXAMPLES.parent.parent / "bench/raft-store"
@@ -38,7 +38,8 @@ class Mistakes(Store):
             for variant in "plain", "logging", "slow-start", "flags":
                 with self.subTest(f"{plan.stem}, {variant}"):
                     self.compile(plan.stem, variant)
-                    self.assertIn(f"\nexpect {self.replay(plan, 1)['signature']}\n", plan.read_text())
+                    signature = self.replay(plan, 1)["signature"]
+                    self.assertTrue(is_expected(signature, re.search("(?m)^expect (.*)", plan.read_text())[1]), signature)
 
 
 class Correct(Store):

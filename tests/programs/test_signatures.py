@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Different defects have different signatures, and a known one hides no other. usage: test_signatures.py BUILD"""
+import contextlib
 import json
 import re
 import shutil
@@ -112,6 +113,114 @@ class Exits(Case):
                 self.scenario(node=f"{node}; exit 1", check="true", time="3s", more="steps:\n  - at 1s restart n1\n")
                 run = self.run_seed()
                 self.assertEqual((run["verdict"], "not simulated" in run["why"]), (verdict, verdict == "undecided"))
+
+
+class Descriptions(Case):
+    BARE = f"{EXITS} after FATAL: cannot open: Failure"
+    RESTARTS = "steps:\n  - at 200ms restart n1\n  - at 400ms pause n1 for 50ms\n  - at 600ms restart n1\n"
+
+    def refuses(self, message, **more):
+        """The node does not start a second time. The numbers and the key in its error depend on the run."""
+        (self.folder / "node.sh").write_text(f"""mkdir ran 2>/dev/null && exec sleep 9
+            key=$(date +%N | tr 0-9 g-p)
+            echo "FATAL cannot open: Failure {{ key: \\"$key $key\\", message: \\"{message} at $(date +%N)\\" }}"
+            exit 1""")
+        self.scenario(node="exec sh $OCTO_FILES/node.sh", check="true", more=self.RESTARTS, **more)
+
+    def stalls(self, exception):
+        """A thread survives the first incarnation's error. In the second, one dies, and the node answers no more."""
+        (self.folder / "node.sh").write_text(f"""throw() {{ echo "Exception in thread \\"io-$$\\" $1"; echo ' at a.B'; }}
+            if mkdir ran 2>/dev/null; then throw a.HarmlessException; else throw "{exception}"; fi
+            exec sleep 99""")
+        self.scenario(node="exec sh $OCTO_FILES/node.sh", more=self.RESTARTS, recovery="1s",
+                      client="echo '0 :invoke :write 1'; echo '0 :ok :write 1'; exec sleep 99", clients=1)
+
+    def minimized(self):
+        """Returns the signature of a run, which its minimized plan keeps although it has lost two of three faults."""
+        signature = self.run_seed()["signature"]
+        self.tool("octo-min", "--scenario", "test.yaml", "--seed", 1, "-o", "bug.plan", status=0)
+        text = (self.folder / "bug.plan").read_text()
+        self.assertIn(f"\nexpect {signature}\n", text)
+        self.assertEqual(len(re.findall(r"(?m)^(?:step|pause|crash|restart|kill)\b", text)), 1, text)
+        self.assertEqual(json.loads(self.tool("octo-sim", "--replay", "bug.plan", "--json").stdout)["signature"], signature)
+        return signature
+
+    def assert_released_forms_match(self, bare, signature):
+        """`bare` is what release 0.6.0 has stored for the failure of bug.plan."""
+        runs, plan = ("--scenario", "test.yaml", "--seeds", "1..1"), self.folder / "bug.plan"
+        self.tool("octo-farm", *runs, "--jobs", 1, "--db", "db", status=1)
+        plan.write_text(plan.read_text().replace(signature, bare))
+        self.assertNotIn("the plan expects", self.tool("octo-sim", "--replay", plan, status=1).stderr)
+        self.assertIn("still fails", self.tool("octo-sim", "--verify", plan, status=1).stdout)
+        for entry, status in ((bare, 0), (f"*{bare[-12:]}", 0), (f"{bare}; scenario test; faults *", 0), (signature, 0),
+                              (f"{bare}; faults none", 1), (f"{bare} {{another}}", 1)):
+            with self.subTest(entry):
+                (self.folder / "known").write_text(entry)
+                self.tool("octo-sim", *runs, "--known", "known", status=status)
+                text = self.tool("octo-farm", "report", "--known", "known", "db", status=status).stdout
+                self.assertEqual("unused" in text, status == 1, text)
+        for stored, is_new in (bare, False), (f"{bare} {{another}}", True):
+            (self.folder / "a.plan").write_text(
+                f"octo-plan 2\nscenario test.yaml\nexpect {stored}\ncrash by=n1 time=200ms fault=kill down=100ms\n")
+            (self.folder / "known").write_text("avoid a.plan; scenario test")
+            self.tool("octo-farm", "report", "--known", "known", "db", status=int(is_new))
+            shutil.copy(self.folder / "db", self.folder / "old")
+            with contextlib.closing(sqlite3.connect(self.folder / "old")) as old, old:
+                old.execute("UPDATE run SET signature=?", (stored,))
+                old.execute("DELETE FROM former")
+            text = self.tool("octo-farm", "report", "--baseline", "old", "db").stdout
+            self.assertEqual(f"{signature} [new]" in text, is_new, text)
+            self.assertEqual("did not recur" in text, is_new, text)
+
+    def test_an_error_in_braces(self):
+        self.refuses("a torn page")
+        signature = self.minimized()
+        self.assertEqual(signature, f"{self.BARE} {{a torn page at #}}")
+        self.refuses("no root")
+        text = self.tool("octo-sim", "--verify", "bug.plan").stdout
+        self.assertNotIn("still fails", text)
+        self.assertIn(f"{self.BARE} {{no root at #}}", text)
+        self.refuses("a torn page")
+        self.assert_released_forms_match(self.BARE, signature)
+
+    def test_the_uncaught_exception_of_a_stall(self):
+        bare = "liveness: no operation succeeds after healing"
+        self.stalls("a.LogException: entry $(date +%N) is missing")
+        self.assertRegex(self.run_seed()["why"], r"; n1 has an uncaught exception at \d+ ms: a.LogException: entry \d+ is")
+        signature = self.minimized()
+        self.assertEqual(signature, f"{bare} {{a.LogException: entry # is missing}}")
+        self.assert_released_forms_match(bare, signature)
+        self.stalls("java.lang.NullPointerException")
+        self.assertEqual(self.run_seed()["signature"], f"{bare} {{java.lang.NullPointerException}}")
+
+    def test_only_a_node_that_does_not_serve_is_blamed(self):
+        """Both nodes lose a thread of Python, but n1 goes on to serve."""
+        self.needs("python3")
+        (self.folder / "node.py").write_text("""import os, socket, threading, time
+server = socket.create_server(("", 7))
+def fail():
+    time.sleep(0.5)
+    raise (AssertionError("harmless") if socket.gethostname() == "n1" else ValueError(f"no entry {os.getpid()}"))
+thread = threading.Thread(target=fail)
+thread.start()
+while thread.is_alive() or socket.gethostname() == "n1":
+    server.accept()[0].sendall(b"\\n")
+server.close()
+time.sleep(99)
+""")
+        (self.folder / "client.py").write_text("""import json, socket, sys
+for op in map(json.loads, sys.stdin):
+    try:
+        answer = "ok" if socket.create_connection((op["node"], 7)).recv(1) else "fail"
+    except OSError:
+        answer = "fail"
+    print(json.dumps({"type": answer, "value": None}), flush=True)
+""")
+        self.scenario(nodes=2, node="exec python3 -S $OCTO_FILES/node.py", invoke="python3 -S $OCTO_FILES/client.py",
+                      workload="register", load="20/s", recovery="1s", clients=2,
+                      more="steps:\n  - at 300ms pause n1 for 10ms\noracles:\n  linearizable: off\n")
+        self.assertEqual(self.run_seed()["signature"],
+                         "liveness: fewer nodes serve after healing than before the faults {ValueError: no entry #}")
 
 
 class Known(Case):

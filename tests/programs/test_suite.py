@@ -12,7 +12,7 @@ import shutil
 import sys
 import unittest
 
-from scenario import EXAMPLES, HERE, Case, execute
+from scenario import EXAMPLES, HERE, Case, execute, is_expected
 
 SUITE = EXAMPLES.parent.parent / "bench/suite"
 sys.path.append(str(SUITE))
@@ -69,7 +69,7 @@ class Plans(Case):
                          cwd=EXAMPLES.parent.parent)
         run, text = json.loads(done.stdout), plan.read_text()
         self.assertFalse(run["stale"], done.stderr)
-        self.assertIn(f"\nexpect {run['signature']}\n", text)
+        self.assertTrue(is_expected(run["signature"], re.search("(?m)^expect (.*)", text)[1]), run["signature"])
         place, words = re.search("# (The report|A log) has: (.*)", text).groups()
         if place == "A log":
             self.assertTrue(any(words.encode() in log.read_bytes() for log in self.folder.glob("kept/*.log")), words)

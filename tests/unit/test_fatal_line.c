@@ -1,4 +1,4 @@
-#include "sim/programs/logs/fatal_line.h"
+#include "sim/programs/logs/uncaught.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>
@@ -22,6 +22,49 @@ static void rows_check(const struct row *row)
         }
         if (fatal_line_explains(&fatal, now))
             fatal_line_name(&fatal, name);
+        cr_expect_str_eq(name, row->name, "'%s', from: %s", name, row->output);
+        free(output);
+    }
+}
+
+/* Here `name` is the description. */
+static void descriptions_check(const struct row *row)
+{
+    for (; row->output != NULL; row++) {
+        struct fatal_line fatal = {.at = 0};
+        char *const output = strdup(row->output), *rest = output, text[FATAL_DESCRIPTION_BYTES];
+        for (const char *line; (line = strsep(&rest, "\n")) != NULL;)
+            fatal_line_follow(&fatal, line, OCTO_SECOND);
+        fatal_line_describe(&fatal, text);
+        cr_expect_str_eq(text, row->name, "'%s', from: %s", text, row->output);
+        free(output);
+    }
+}
+
+/* Time passes between lines, unless the second begins with '&'. Lines with '!' are events. */
+static void uncaught_check(const struct row *row)
+{
+    for (; row->output != NULL; row++) {
+        struct uncaught uncaught = {.line_at = 0};
+        struct fatal_line fatal = {.at = 0};
+        char *const output = strdup(row->output), *rest = output;
+        octo_time_ns now = OCTO_SECOND;
+        for (const char *line; (line = strsep(&rest, "\n")) != NULL;) {
+            now += *line == '&' ? 0 : OCTO_MS;
+            line += *line == '&';
+            if (strcmp(line, "!serves") == 0 || strcmp(line, "!serves healed") == 0) {
+                uncaught_served(&uncaught, now, strchr(line, ' ') != NULL);
+            } else if (strcmp(line, "!exits") == 0) {
+                uncaught_exited(&uncaught, &fatal, now);
+            } else if (strcmp(line, "!starts") == 0) {
+                uncaught_restart(&uncaught);
+            } else {
+                fatal_line_follow(&fatal, line, now);
+                uncaught_follow(&uncaught, line, now);
+            }
+        }
+        const struct uncaught_exception *const best = uncaught_best(&uncaught);
+        const char *const name = best != NULL ? best->name : "";
         cr_expect_str_eq(name, row->name, "'%s', from: %s", name, row->output);
         free(output);
     }
@@ -116,6 +159,77 @@ Test(fatal_line, what_follows_from_the_cause_is_not_blamed)
         {"no log\nexit status 1", "no log"},
         {"starting\n[FATAL] aborting: no log", "[FATAL] aborting: no log"},
         {"starting\n[FATAL] aborting the replay of the log", "[FATAL] aborting the replay of the log"},
+        {NULL, NULL}});
+}
+
+#define PANIC  "thread 'main' panicked at src/a.rs:2:5:\n"
+#define UNWRAP PANIC "called `Result::unwrap()` on an `Err` value: "
+
+Test(fatal_line, a_description_has_the_error_without_its_data)
+{
+    descriptions_check((const struct row[]){
+        {PANIC "cannot open: Failure { key: \"an apple\", description: \"page 7 of /a/b is torn\", cause: None }",
+         "page # of is torn"},
+        {UNWRAP "Os { code: 2, kind: NotFound, message: \"No such file\" }", "NotFound: No such file"},
+        {UNWRAP "Io(Custom { kind: UnexpectedEof, error: \"short read\", path: \"a b\" })",
+         "Io: Custom: UnexpectedEof: short read"},
+        {UNWRAP "Corrupted(\"bad checksum\")", "Corrupted: bad checksum"},
+        {UNWRAP "Missing(\"apple\")", "Missing"},
+        {UNWRAP "Locked", "Locked"},
+        {PANIC "cannot open: BadMagic", "BadMagic"},
+        {PANIC "cannot open: Failure {\n    offset: 7,\n    reason: \"torn page\",\n}", "torn page"},
+        {"thread 'main' panicked at 'no start: Io { msg: \"torn page\" }', src/a.rs:2:5", "torn page"},
+        {"Error: Failure { message: \"no key \\\"an apple\\\" in the tree; 7 left\" }", "no key in the tree"},
+        {"a.StatusException: Status{code=INTERNAL, description=the log is closed, cause=null}",
+         "INTERNAL: the log is closed"},
+        {"RuntimeError: {'node': 'apple', 'message': 'not the leader'}", "not the leader"},
+        {"panic: &wal.Error{Op:\"apple\", Reason:\"torn page\"}", "torn page"},
+        {"2024-01-02T15:04:05Z fatal log.go:7 no log {\"node\": \"a\", \"reason\": \"wal: crc mismatch\"}",
+         "wal: crc mismatch"},
+        {"F0102 15:04:05.000001 7 log.go:12] \"no log\" reason=\"torn page\" node=\"a\"", "torn page"},
+        {"{\"level\":\"fatal\",\"msg\":\"cannot start\",\"error\":\"wal: crc mismatch\"}", ""},
+        {"{\"level\":\"fatal\",\"msg\":\"no log: Io{reason: \\\"torn page\\\"}\"}", "Io: torn page"},
+        {"FATAL [Worker(ReadPool)] key 'an apple' (not ripe) of \"a tree\" is bad: Apple", ""},
+        {"FATAL no log; Failure { message: \"torn page\" }", ""},
+        {"FATAL no log: Failure { message: \"a line that is cut", ""},
+        {NULL, NULL}});
+}
+
+#define TRACEBACK "Traceback (most recent call last):\n  File \"a.py\", line 1\n"
+#define THROWS    "Exception in thread \"worker-7\" "
+#define RESET     THROWS "java.net.SocketException: Connection reset\n at a.B\n"
+
+Test(fatal_line, uncaught_exceptions_are_told_from_handled_ones)
+{
+    uncaught_check((const struct row[]){
+        {THROWS "a.LogException: entry 7 is missing\n at a.B\nINFO serving", "a.LogException: entry # is missing"},
+        {THROWS "a.Wrapper: failed\n at a.B\nCaused by: a.LogError: a gap\n ... 3 more", "a.LogError: a gap"},
+        {"ERROR Uncaught exception in thread 'io':\nINFO tick\na.LogException: a gap", "a.LogException: a gap"},
+        {"Exception in thread Thread-1 (run):\n" TRACEBACK "KeyError: 'apple'", "KeyError"},
+        {"Process Worker-2:\n" TRACEBACK "queue.Empty", "queue.Empty"},
+        {TRACEBACK "OSError: no file\nDuring handling of the above exception, another exception occurred:\n"
+         TRACEBACK "store.Corrupt: no log", "store.Corrupt: no log"},
+        {"thread 'io' panicked at src/a.rs:2:5:\nno log: Failure { message: \"torn page\" }",
+         "panicked at src/a.rs:#:#: no log: Failure: torn page"},
+        {"ERROR retrying\n&Traceback (most recent call last):\n&  File\n&OSError: no file", ""},
+        {"WARN retrying\na.RetryException: refused\n at a.B", ""},
+        {"INFO installed the uncaught exception handler\na\nb\nc\nd\na.RetryException: refused", ""},
+        {NULL, NULL}});
+}
+
+Test(fatal_line, incidental_exceptions_give_way)
+{
+    uncaught_check((const struct row[]){
+        {THROWS "a.AError\n" THROWS "a.BError", "a.AError"},
+        {THROWS "a.AError\n!serves\n" THROWS "a.BError", "a.BError"},
+        {THROWS "a.AError\n!serves\n" RESET "INFO", "a.AError"},
+        {THROWS "a.AError\n!serves healed", ""},
+        {RESET THROWS "a.BError", "a.BError"},
+        {RESET "INFO", "java.net.SocketException: Connection reset"},
+        {RESET "!serves", ""},
+        {THROWS "a.AError\n!starts", ""},
+        {"TypeError: no log\n!exits\n!starts", "TypeError: no log"},
+        {"TypeError: no log\n!exits\n!starts\n!serves healed\n" THROWS "a.AError\nINFO\n!starts", ""},
         {NULL, NULL}});
 }
 /* clang-format on */

@@ -57,6 +57,29 @@ Test(verdict, signature_has_the_cause_and_no_data)
     cr_assert_str_eq(finding.former, "backup: key apple is lost");
 }
 
+Test(verdict, a_long_description_ends_with_a_hash)
+{
+    char text[300] = "", first[VERDICT_SIGNATURE_BYTES];
+
+    report("fails; in %s", "detail");
+    verdict_describe(&verdict, "a {torn} page");
+    finding_read();
+    cr_assert_str_eq(finding.signature, "backup: fails {a (torn} page}");
+    cr_assert_str_eq(finding.former, "backup: fails");
+    cr_assert_str_eq(verdict.why, "fails; in detail");
+    memset(text, 'a', sizeof text - 1);
+    for (int round = 0; round < 2; round++) {
+        memcpy(first, finding.signature, sizeof first);
+        text[sizeof text - 2] = (char)('x' + round);
+        report("fails%s", "");
+        verdict_describe(&verdict, text);
+        finding_read();
+        cr_assert_eq(strlen(finding.signature), VERDICT_SIGNATURE_BYTES - 1);
+        cr_assert_str_eq(strchr(finding.signature, '~') + 5, "}");
+        cr_assert_str_neq(finding.signature, first);
+    }
+}
+
 Test(verdict, extension_keeps_the_subject)
 {
     report("leaves " SAY_FILE " on " SAY_NODE, "log", 1u);

@@ -71,13 +71,17 @@ static void former_put(struct farm_store *store, const char *signature, const ch
 void farm_signatures_put(struct farm_store *store, const struct farm_result *result)
 {
     struct verdict_finding finding = verdict_finding(&result->outcome.sim.verdict);
-    char name[SIM_SIGNAL_BYTES], oldest[OCTO_SIGNATURE_BYTES];
+    char name[SIM_SIGNAL_BYTES], oldest[OCTO_SIGNATURE_BYTES], bare[OCTO_SIGNATURE_BYTES];
 
     /* Earlier releases explained only the signals that they caught. */
     if (finding.signature[0] != '\0' && result->signal != 0 &&
         sim_crash_cause_text(SIM_CAUSE_SIGNAL, result->signal) == NULL)
         (void)snprintf(finding.former, sizeof finding.former, "crash: %s",
                        sim_signal_text(result->signal, name));
+    sim_signature_bare(finding.signature, bare);
+    former_put(store, finding.signature, bare);
+    sim_signature_bare(finding.former, bare); /* That of a failed test may have a description. */
+    former_put(store, finding.signature, bare);
     sim_signature_oldest(finding.former, oldest);
     former_put(store, finding.signature, finding.former);
     former_put(store, finding.signature, oldest);

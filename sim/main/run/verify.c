@@ -219,7 +219,8 @@ static bool expects(const struct octo_plan *plan, const char *signature)
 {
     const size_t size = strlen(signature);
 
-    return sim_signatures_equal(plan->expect, signature) ||
+    return sim_signature_covers(plan->expect, signature) ||
+           sim_signature_covers(signature, plan->expect) ||
            (strncmp(signature, "crash: ", 7) == 0 && strncmp(plan->expect, signature, size) == 0 &&
             (strncmp(plan->expect + size, " after ", 7) == 0 ||
              strcmp(plan->expect + size, " without a message") == 0));

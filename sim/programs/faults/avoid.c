@@ -280,7 +280,7 @@ void avoid_observe(const struct octo_world *world, struct observations *out)
         if (avoids)
             count_add(out, rule, rule->rule == AVOID_LOSS ? "losses prevented" : "faults prevented",
                       own->prevented[i]);
-        if (!sim_signatures_equal(signature, rule->signature))
+        if (!sim_signature_covers(rule->signature, signature))
             continue;
         count_add(out, rule, avoids ? "failures though avoided" : "failures when not avoided", 1);
         met = true;

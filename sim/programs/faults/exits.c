@@ -220,5 +220,9 @@ bool node_exited(struct octo_world *world, const struct linux_exit *exit)
         node->excuse = context;
         node->exited_at = world->now;
     }
+    if (ends && world->quiet && ending != ENDS_CLEANLY) {
+        struct computer_state *const state = &run_of(world)->computers[id];
+        uncaught_exited(&state->uncaught, &state->fatal, world->now);
+    }
     return ends;
 }

@@ -51,6 +51,7 @@ void command_reset(struct octo_world *world, uint32_t computer)
     state->incarnation++;
     state->last_line[0] = '\0';
     state->fatal = (struct fatal_line){.at = 0};
+    uncaught_restart(&state->uncaught);
     state->started = world->now;
     state->senders = 0;
 }

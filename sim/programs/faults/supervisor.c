@@ -260,6 +260,9 @@ static void health_ended(struct octo_world *world, octo_node_id id, const char *
         node->health_took = world->now - run_of(world)->computers[id].started;
     node->reached[SERVICE_HEALTHY] |= failure == NULL;
     node->health_passed = failure == NULL ? node->health_since : 0;
+    if (failure == NULL) /* Until the clients have ended, a healthy node may still fail them. */
+        uncaught_served(&run_of(world)->computers[id].uncaught, node->health_since,
+                        run_of(world)->phase == PHASE_HEALTH);
     node->health_failures +=
         !node->reached[SERVICE_HEALTHY] && !is_in_start_period(world, id, node->health_since);
     node->health_runs = false;

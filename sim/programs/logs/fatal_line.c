@@ -1,15 +1,18 @@
 #include "sim/programs/logs/fatal_line.h"
 
+#include "sim/programs/logs/descriptions.h"
+
 #include <ctype.h>
 #include <stdio.h>
 
-#define SERIES_NS   (100 * OCTO_MS)   /* A line that follows an error so soon is its consequence, */
-#define CASCADE_NS  OCTO_SECOND       /* for at most this long after the first. */
-#define SHUTDOWN_NS (5 * OCTO_SECOND) /* A program may take this long to end. */
-#define GIVEN_UP_NS (30 * OCTO_SECOND) /* It may take this long once it has said that it does. */
-#define RETRY_NS    (5 * OCTO_MS)      /* An error that recurs after this long was survived. */
-#define LETTERS     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-#define RUST_PANIC  "panicked at "
+#define SERIES_NS     (100 * OCTO_MS) /* A line that follows an error so soon is its consequence, */
+#define CASCADE_NS    OCTO_SECOND     /* for at most this long after the first. */
+#define SHUTDOWN_NS   (5 * OCTO_SECOND)  /* A program may take this long to end. */
+#define GIVEN_UP_NS   (30 * OCTO_SECOND) /* It may take this long once it has said that it does. */
+#define RETRY_NS      (5 * OCTO_MS)      /* An error that recurs after this long was survived. */
+#define LETTERS       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+#define LOCATED_BYTES 8u /* A message is found in its line by so many of its bytes. */
+#define RUST_PANIC    "panicked at "
 
 static bool begins(const char *text, const char *prefix)
 {
@@ -152,6 +155,41 @@ void fatal_line_name(const struct fatal_line *fatal, char name[FATAL_NAME_BYTES]
     name_append(name, fatal->function, strlen(fatal->function));
 }
 
+static void descriptions_append(char description[FATAL_DESCRIPTION_BYTES], const char *name,
+                                const char *message)
+{
+    if (begins(message, RUST_PANIC "'")) /* Old releases put the whole message into quotes. */
+        message += strlen(RUST_PANIC "'");
+    for (struct descriptions reader = {.start = message, .at = message};
+         descriptions_next(&reader);) {
+        const size_t used = strlen(description);
+        char text[LOG_TEXT_BYTES], part[FATAL_NAME_BYTES] = "";
+        (void)snprintf(text, sizeof text, "%.*s", (int)reader.size, reader.text);
+        message_append(part, text);
+        if (strpbrk(part, LETTERS) != NULL && strstr(name, part) == NULL &&
+            strstr(description, part) == NULL)
+            (void)snprintf(description + used, FATAL_DESCRIPTION_BYTES - used, "%s%s",
+                           used > 0 ? ": " : "", part);
+    }
+}
+
+void fatal_line_describe(const struct fatal_line *fatal, char description[FATAL_DESCRIPTION_BYTES])
+{
+    char name[FATAL_NAME_BYTES], message[LOG_TEXT_BYTES] = "";
+    size_t size = 0;
+
+    description[0] = '\0';
+    fatal_line_name(fatal, name);
+    descriptions_append(description, name, fatal->whole);
+    if (fatal->whole[0] != '"') /* JSON and logfmt quote a message, with any structure in it. */
+        return;
+    for (const char *at = fatal->line.text + fatal->line.message; *at != '\0'; at++) {
+        at += at[0] == '\\' && at[1] != '\0';
+        message[size++] = *at;
+    }
+    descriptions_append(description, name, message);
+}
+
 /* ---- Choosing the line ----------------------------------------------------------------------- */
 
 /* PostgreSQL calls it fatal when it turns a client away. */
@@ -224,6 +262,26 @@ static void go_frame_follow(struct fatal_line *fatal, const char *text)
     fatal->wants_frame = false;
 }
 
+static void whole_append(struct fatal_line *fatal, const char *separator, const char *text)
+{
+    const size_t used = strlen(fatal->whole);
+
+    (void)snprintf(fatal->whole + used, sizeof fatal->whole - used, "%s%s", separator, text);
+}
+
+/* The held line lacks the fields after its message, and the end of a long one. The logger's prefix
+ * stays out, because it may name a thread. */
+static void whole_set(struct fatal_line *fatal, const char *text, bool continues)
+{
+    const char *const message = fatal->line.text + fatal->line.message;
+    const char *const start =
+        continues ? text : memmem(text, strlen(text), message, strnlen(message, LOCATED_BYTES));
+
+    fatal->whole[0] = '\0';
+    whole_append(fatal, "", start == NULL ? message : start - (start > text && start[-1] == '"'));
+    fatal->has_open_fields = strchr("{(", text[strlen(text) - 1]) != NULL;
+}
+
 /* .NET indents a message below its category, and Rust's anyhow the causes of an error. Returns
  * whether the line is one of those. */
 static bool cause_follow(struct fatal_line *fatal, const char *text)
@@ -235,10 +293,12 @@ static bool cause_follow(struct fatal_line *fatal, const char *text)
         return true;
     }
     fatal->wants_cause &= text[0] == ' ' && !begins(text + strspn(text, " "), "at ");
-    if (fatal->wants_cause)
-        (void)snprintf(fatal->line.text + used, sizeof fatal->line.text - used, ": %s",
-                       text + strspn(text, " 0123456789:"));
-    return fatal->wants_cause;
+    if (!fatal->wants_cause)
+        return false;
+    text += strspn(text, " 0123456789:");
+    (void)snprintf(fatal->line.text + used, sizeof fatal->line.text - used, ": %s", text);
+    whole_append(fatal, ": ", text);
+    return true;
 }
 
 void fatal_line_follow(struct fatal_line *fatal, const char *text, octo_time_ns now)
@@ -257,6 +317,9 @@ void fatal_line_follow(struct fatal_line *fatal, const char *text, octo_time_ns 
                               (continues || (line.level >= LEVEL_PLAIN && text[0] != '{'));
     if (cause_follow(fatal, text))
         return;
+    fatal->has_open_fields &= text[0] == ' ';
+    if (fatal->has_open_fields)
+        whole_append(fatal, " ", text + strspn(text, " "));
     if (is_exception) {
         line.level = line.level == LEVEL_FATAL ? LEVEL_FATAL : LEVEL_ERROR;
         line.message = 0;
@@ -291,6 +354,7 @@ void fatal_line_follow(struct fatal_line *fatal, const char *text, octo_time_ns 
     fatal->wants_frame = begins(text, "panic: runtime error: ");
     fatal->wants_cause = begins(text, "crit: ") || begins(text, "fail: ");
     fatal->function[0] = '\0';
+    whole_set(fatal, text, continues);
 }
 
 bool fatal_line_explains(const struct fatal_line *fatal, octo_time_ns now)

@@ -9,7 +9,8 @@
 #include "sim/programs/logs/exceptions.h"
 #include "sim/base/log_lines.h"
 
-#define FATAL_NAME_BYTES 128u
+#define FATAL_NAME_BYTES        128u
+#define FATAL_DESCRIPTION_BYTES 320u
 
 /* A zeroed one is empty. */
 struct fatal_line {
@@ -23,6 +24,8 @@ struct fatal_line {
     bool wants_cause;  /* The indented lines that come next belong to its message. */
     char function[64]; /* in which that has occurred, or "" */
     struct exception exception, logged_error;
+    char whole[768];      /* The message as it was printed, with the fields that follow it. */
+    bool has_open_fields; /* Further fields follow on indented lines. */
 };
 
 /* fatal_line_follow reads a line that has no control characters, and is not empty. */
@@ -34,6 +37,10 @@ bool fatal_line_explains(const struct fatal_line *fatal, octo_time_ns now);
 /* fatal_line_name writes what is the same for every occurrence of one defect. It has no digits and
  * no semicolon. */
 void fatal_line_name(const struct fatal_line *fatal, char name[FATAL_NAME_BYTES]);
+
+/* fatal_line_describe writes the descriptions (descriptions.h) that the name lacks, in the same
+ * form, or "". Users have stored signatures that end with a name, so its rules must not change. */
+void fatal_line_describe(const struct fatal_line *fatal, char description[FATAL_DESCRIPTION_BYTES]);
 
 /* The place of a panic in a crate begins with Cargo's folder, which depends on who has built the
  * program. cargo_folder_size returns the size of that folder, or 0. */

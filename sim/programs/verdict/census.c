@@ -65,6 +65,9 @@ void census_note(struct octo_world *world, const struct census_operation *operat
         return;
     if (operation->ok && healed)
         census->after |= node;
+    if (operation->ok && probes) /* Reads may go on while an exception stops all writes. */
+        uncaught_served(&run->computers[operation->node].uncaught, operation->began,
+                        healed && (census->wrote_after || !census->writes));
     if (!is_before_faults(world))
         return;
     if (operation->ok && probes) {

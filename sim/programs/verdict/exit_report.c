@@ -168,27 +168,31 @@ static void trace_explain(const char *text, const char *last_line, FILE *out)
 }
 
 /* A check says why it fails in its last line, unless that belongs to a stack trace, or it crashes.
- */
-static void check_explain(const struct octo_world *world, const struct linux_exit *exit, FILE *out)
+ * This and crash_explain return the line whose name ends the signature, or NULL. */
+static const struct fatal_line *check_explain(const struct octo_world *world,
+                                              const struct linux_exit *exit, FILE *out)
 {
     const struct computer_state *const state = &run_of(world)->computers[exit->computer];
     const struct exception *const exception = exception_of(&state->fatal, world->now);
 
     if (exception != NULL && exception->in_trace) {
         trace_explain(exception->text, state->last_line, out);
-        return;
+        return NULL;
     }
     const struct fatal_line *const fatal = fatal_of(world, exit);
-    if (site_explain(exit, out)) {
+    const bool has_site = site_explain(exit, out);
+    if (has_site) {
         name_explain(fatal, out);
         fputs(SAY_SIGNATURE_ENDS, out);
     }
     if (state->last_line[0] != '\0')
         fprintf(out, SAY_NOTE("; its last line") ": %s", state->last_line);
+    return has_site ? fatal : NULL;
 }
 
 /* No signature ends with the status, because that is the oldest signature of every exit. */
-static void crash_explain(const struct octo_world *world, const struct linux_exit *exit, FILE *out)
+static const struct fatal_line *crash_explain(const struct octo_world *world,
+                                              const struct linux_exit *exit, FILE *out)
 {
     const struct computer_state *const state = &run_of(world)->computers[exit->computer];
     const struct exception *const former = exception_of(&state->fatal, world->now);
@@ -206,6 +210,7 @@ static void crash_explain(const struct octo_world *world, const struct linux_exi
     }
     if (state->last_line[0] != '\0')
         fprintf(out, "; its last line: %s", state->last_line);
+    return fatal;
 }
 
 static void crash_keep(struct octo_world *world, const struct linux_crash *crash)
@@ -242,16 +247,21 @@ void exit_break(struct octo_world *world, const struct linux_exit *exit,
     }
     FILE *const out = fmemopen(why, sizeof why - 1, "w");
     octo_assert(out != NULL);
-    if (check)
-        check_explain(world, exit, out);
-    else
-        crash_explain(world, exit, out);
+    const struct fatal_line *const named =
+        (check ? check_explain : crash_explain)(world, exit, out);
     if (state->last_line[0] == '\0')
         fputs("; it has printed nothing", out);
     (void)fclose(out);
-    if (run->judgement->stall[0] != '\0' && exit->computer == FIRST_CLIENT)
+    if (run->judgement->stall[0] != '\0' && exit->computer == FIRST_CLIENT) {
         world_break(world, OCTO_PROPERTY_LIVENESS, "%s; %s %s%s", run->judgement->stall, who, how,
                     why);
-    else
-        world_break(world, property, "%s on %s %s%s", who, name, how, why);
+        return;
+    }
+    const bool is_first = run->judgement->verdict.property == OCTO_PROPERTY_NONE;
+    world_break(world, property, "%s on %s %s%s", who, name, how, why);
+    if (is_first && named != NULL && run->judgement->verdict.property == property) {
+        char description[FATAL_DESCRIPTION_BYTES];
+        fatal_line_describe(named, description);
+        verdict_describe(&run->judgement->verdict, description);
+    }
 }

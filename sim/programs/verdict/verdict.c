@@ -15,6 +15,42 @@ static void reason_copy(char to[OCTO_WHY_BYTES], const char *why)
     }
 }
 
+/* Returns the node whose uncaught exception best explains a stall, or 0. The names decide a tie,
+ * because the numbers of nodes and the order of events change while a run is minimized. */
+static octo_node_id thrower_find(const struct octo_world *world)
+{
+    const struct uncaught_exception *best = NULL;
+    octo_node_id thrower = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const struct uncaught_exception *const own =
+            uncaught_best(&run_of(world)->computers[id].uncaught);
+        if (own != NULL && (best == NULL || own->rank > best->rank ||
+                            (own->rank == best->rank && strcmp(own->name, best->name) < 0))) {
+            best = own;
+            thrower = id;
+        }
+    }
+    return thrower;
+}
+
+static void stall_describe(const struct octo_world *world, struct octo_verdict *verdict)
+{
+    const octo_node_id id = thrower_find(world);
+    char name[SERVICE_HOST_BYTES], clause[OCTO_WHY_BYTES], clean[OCTO_WHY_BYTES];
+
+    if (id == 0)
+        return;
+    const struct uncaught_exception *const exception =
+        uncaught_best(&run_of(world)->computers[id].uncaught);
+    (void)snprintf(clause, sizeof clause, "; %s has an uncaught exception at %" PRIu64 " ms: %s",
+                   computer_name(run_of(world), id, name), exception->at / (uint64_t)OCTO_MS,
+                   exception->text);
+    reason_copy(clean, clause);
+    verdict_extend(verdict, verdict->property, "", clean);
+    verdict_describe(verdict, exception->name);
+}
+
 /* After a limit of the simulator has been reached, nothing that follows counts. */
 void run_violated(struct octo_world *world, enum octo_property property, const char *why)
 {
@@ -35,6 +71,8 @@ void run_violated(struct octo_world *world, enum octo_property property, const c
         return;
     first->event = world->events;
     verdict_set(first, property, why, true);
+    if (property == OCTO_PROPERTY_LIVENESS || property == OCTO_PROPERTY_AVAILABILITY)
+        stall_describe(world, first);
 }
 
 void run_undecided(struct octo_world *world, const char *why)

@@ -417,5 +417,6 @@ bool sim_crash_expected(const struct octo_verdict *verdict, const char *expect)
 
     sim_signature_oldest(finding.former, oldest);
     return alike(finding.signature, expect) || alike(finding.former, expect) ||
-           alike(oldest, expect) || sim_signatures_equal(oldest, expect);
+           alike(oldest, expect) || sim_signature_covers(expect, oldest) ||
+           sim_signature_covers(expect, finding.signature);
 }

@@ -294,7 +294,11 @@ bool sim_known_read(struct sim_known *known, const char *path, char error[SIM_KN
 
 static bool pattern_matches(const char *pattern, const char *signature)
 {
-    return fnmatch(pattern, signature, 0) == 0 || sim_signatures_equal(pattern, signature);
+    char bare[OCTO_SIGNATURE_BYTES];
+
+    sim_signature_bare(signature, bare);
+    return fnmatch(pattern, signature, 0) == 0 || fnmatch(pattern, bare, 0) == 0 ||
+           sim_signature_covers(pattern, signature);
 }
 
 static bool text_matches(const char *entry, const char *signature, const struct sim_known_run *run)
@@ -319,7 +323,7 @@ static bool matches(const struct sim_known *known, const struct sim_known_entry 
 
     if (plan == NULL)
         return text_matches(entry->text, signature, run);
-    return run != NULL && sim_signatures_equal(plan->rule.signature, signature) &&
+    return run != NULL && sim_signature_covers(plan->rule.signature, signature) &&
            plan_applies(plan, entry->text, run->scenario) &&
            limits_hold(entry->text + strcspn(entry->text, ";"), run) &&
            (limits_faults(entry->text) || limits_hold(limit_implied(&plan->rule), run));

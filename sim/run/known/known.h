@@ -2,7 +2,8 @@
  *
  * An entry is a line with a signature, or with a shell pattern that matches signatures. Blank lines
  * and those that begin with '#' are comments. Offsets in crash sites differ between builds, and are
- * ignored. No signature has a semicolon, so limits follow after one, and all must hold:
+ * ignored. An entry may leave out the description in braces. No signature has a semicolon, so
+ * limits follow after one, and all must hold:
  *
  *     consistency: lost; scenario restarts, upgrades; faults kill, crash-*
  *
