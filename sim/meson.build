@@ -251,6 +251,7 @@ sim_sources = elf_sources + files(
   'results/cost.c',
   'results/input_log.c',
   'results/observations.c',
+  'results/patience.c',
   'results/signatures.c',
   'run/checkpoint_process.c',
   'run/checkpoints.c',

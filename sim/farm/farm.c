@@ -9,6 +9,7 @@
 #include "sim/farm/report/formats.h"
 #include "sim/farm/database/merge.h"
 #include "sim/main/report/progress.h"
+#include "sim/results/patience.h"
 #include "sim/run/checkpoints.h"
 #include "sim/farm/run/fixes.h"
 #include "sim/farm/run/minimize.h"
@@ -131,8 +132,10 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     (void)sigaction(SIGTERM, &action, NULL);
     struct timespec began;
     (void)clock_gettime(CLOCK_REALTIME, &began);
+    patience_begin(NULL, NULL);
     const bool good = farm_inputs_watch(arguments) && farm_pool_run(arguments, machine, &owner) &&
                       !farm.store.outdated;
+    patience_end();
     input_log_close();
     coverage_close();
     if (good && !interrupted)

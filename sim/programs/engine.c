@@ -159,15 +159,30 @@ static void clue(struct octo_world *world, const struct linux_clue *told)
     clues_take(world, told);
 }
 
+static void spins(struct octo_world *world, const char *text)
+{
+    observations_add(&run_of(world)->reached, OBSERVED_SPIN, text, 1);
+}
+
 static bool create(struct octo_world *world)
 {
-    static const struct linux_observer observer = {
-        output_line,           command_exited,  input,
-        node_power_fails,      received,        service_refused,
-        service_unwatched,     assertions_line, run_repeat,
-        events_heard,          event_tell,      line_unfinished,
-        node_io_fault,         network_severed, clue,
-        service_promised_early};
+    static const struct linux_observer observer = {output_line,
+                                                   command_exited,
+                                                   input,
+                                                   node_power_fails,
+                                                   received,
+                                                   service_refused,
+                                                   service_unwatched,
+                                                   assertions_line,
+                                                   run_repeat,
+                                                   events_heard,
+                                                   event_tell,
+                                                   line_unfinished,
+                                                   node_io_fault,
+                                                   network_severed,
+                                                   clue,
+                                                   service_promised_early,
+                                                   spins};
     struct programs_run *const run = run_of(world);
     struct linux_settings settings = {.observer = &observer,
                                       .inputs = run->programs,

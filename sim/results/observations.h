@@ -42,6 +42,8 @@
     K(VANISHED, "vanished_failures", "failures that vanished") /* Only release 0.5.0 had any. */ \
     K(LATE_SIGNAL, "late_signals", "signals that came after a fault, since 'ready' does not name them") \
     K(FAILING_FUNCTION, "failing_functions", "functions that never succeeded") \
+    K(SPIN, "spinning_programs", "programs that spin") \
+    K(FLAPPING, "flapping_services", "services that do not settle after the faults") \
     K(FIXED_CLIENT, "fixed_clients", "clients that keep to one node in spite of 'client-nodes: any'") \
     K(STORE_ERROR, "store_errors", "errors of a store whose disk has never failed") \
     K(LOST_AT_CLOSE, "lost_at_close", "acknowledged writes that an orderly close has lost") \

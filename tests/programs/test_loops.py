@@ -7,6 +7,7 @@ import unittest
 from scenario import BUILD, TOOLS, Case, execute
 
 LOOPS = BUILD / "tests/thread-loops"
+SPINS = BUILD / "tests/spins"
 SOON = {"OCTO_PROBE_MICROSECONDS": "300"}
 IMPATIENT = {"OCTO_COMPUTE_SECONDS": "2"}
 
@@ -86,6 +87,102 @@ class Short(Loops):
         turns = [int(line.split()[-1]) for line in self.output().splitlines()]
         self.assertEqual(len(turns), 3 * 17)
         self.assertLess(max(turns), 1000)  # Real time would give billions.
+
+
+class Spins(Case):
+    """The counts of events stand for CPU time. A million take several seconds."""
+
+    def checked(self, command, verdict, recovery="10s", **how):
+        self.scenario(check=command, time="100ms", recovery=recovery)
+        run = self.run_seed(**how)
+        self.assertEqual(run["verdict"], verdict, run["why"])
+        return run
+
+    def test_calls_in_vain_are_named(self):
+        for loop, evidence, events in (("reading", "read returns 0", 20000), ("writing", "write fails with EPIPE", 20000),
+                                       ("counting_reads", "read returns 0", 150000), ("polling", "poll returns 1", 150000)):
+            with self.subTest(loop):
+                run = self.checked(f"{SPINS} {loop}", "broken")
+                self.assertEqual(run["signature"], "liveness: the command 'check' does not end")
+                self.assertRegex(run["why"], rf"spins on c1 spins: {evidence} again and again in {loop} \(spins\)")
+                self.assertEqual(run["spinning_programs"], {f"c1: {evidence} in {loop} (spins)": 1})
+                self.assertLess(run["events"], events)
+
+    def test_an_hour_of_spinning_is_cheap_and_does_not_depend_on_real_time(self):
+        runs = [self.checked(f"{SPINS} reading", "broken", recovery="1h", env=env) for env in ({}, SOON)]
+        self.assertLess(runs[0]["events"], 150000)
+        self.assertEqual(runs[0]["hash"], runs[1]["hash"])
+
+    def test_a_state_that_repeats_without_calls_is_named(self):
+        for loop in ("idling", "circling"):
+            with self.subTest(loop):
+                run = self.checked(f"{SPINS} {loop}", "broken")
+                self.assertIn(f"spins: nothing changes in {loop} (spins)", run["why"])
+
+    def test_a_spin_that_no_check_meets_is_a_warning(self):
+        for loop, evidence in ("reading", "read returns 0"), ("idling", "nothing changes"):
+            with self.subTest(loop):
+                self.scenario(node=f"exec {SPINS} {loop}", check="true")
+                report = self.tool("octo-sim", "test.yaml", "--seeds", "1..2", status=0).stdout
+                self.assertIn(f"programs that spin: n1: {evidence} in {loop} (spins) in 2 of 2 runs", " ".join(report.split()))
+
+    def test_later_spins_of_a_run_cost_less(self):
+        run = self.checked(f"for i in 1 2 3 4; do {SPINS} timing_out; done", "ok", recovery="20s")
+        self.assertLess(run["events"], 200000)
+
+    def test_loops_that_end_by_themselves_keep_their_pace(self):
+        run = self.checked(f"{SPINS} giving_up && {SPINS} looking", "ok", recovery="5s")
+        self.assertEqual(run["spinning_programs"], {})
+
+    def test_busy_waits_pass_without_a_warning(self):
+        for wait in f"touch /tmp/lock; (sleep 5; rm /tmp/lock) & {SPINS} awaiting_unlock", f"{SPINS} awaiting_alarm":
+            with self.subTest(wait):
+                run = self.checked(wait, "ok")
+                self.assertEqual(run["spinning_programs"], {})
+                self.assertLess(run["events"], 20000)
+
+
+class Limits(Case):
+    """Without evidence of a spin, a search pays for a limit once."""
+    EARLY = "an earlier run has reached the limit there"
+
+    def search(self, check, env, *flags, status=4):
+        """Returns three runs, and the lines of progress."""
+        self.scenario(check=check, time="100ms", recovery="1s" if status else "10s")
+        done = self.tool("octo-sim", "test.yaml", "--seeds", "1..3", "--json", *flags, status=status,
+                         env={"OCTO_PROGRESS": "1h", **env})
+        return [json.loads(line) for line in done.stdout.splitlines()[:3]], done.stderr
+
+    def assert_paid_once(self, runs, reason):
+        for run in runs:
+            self.assertEqual(run["verdict"], "undecided")
+            self.assertRegex(run["why"], reason)
+        self.assertEqual([self.EARLY in run["why"] for run in runs], [False, True, True])
+
+    def test_a_loop_without_calls(self):
+        """A computation in the same code that ends by itself is not cut short."""
+        runs, progress = self.search(f"STEPS=50000000 {SPINS} computing; {SPINS} computing", {**IMPATIENT, "OCTO_PROGRESS": "100ms"})
+        self.assert_paid_once(runs, r"without a system call in computing\S* \(spins\)")
+        self.assertIn("seed 1 of 1..3, 0 broken; spins has computed for 1 s", progress)
+        self.assertEqual(self.run_seed(seed=3, env=IMPATIENT)["hash"], runs[2]["hash"])
+
+    def test_calls_that_move_data(self):
+        runs, progress = self.search(f"exec {SPINS} flooding", {"OCTO_CALLS_PERCENT": "1"})
+        self.assert_paid_once(runs, r"system calls of all programs, lately in flooding \(spins\)")
+        self.assertLess(runs[1]["events"], runs[0]["events"] / 8)
+        self.assertRegex(progress, "seed 1 of 1..3, 0 broken; [0-9]+ system calls so far, lately of spins on c1")
+
+    def test_computing_between_calls(self):
+        runs, _ = self.search(f"{SPINS} crawling", {"OCTO_SECOND_PERCENT": "1"})
+        self.assert_paid_once(runs, "in one second of virtual time, lately in ")
+
+    def test_jobs_show_progress(self):
+        _, progress = self.search(f"{SPINS} crawling", {"OCTO_SECOND_PERCENT": "1"}, "--jobs", 2)
+        self.assertIn("spins has computed for", progress)
+
+    def test_a_busy_wait_that_needs_the_limit_passes_in_every_seed(self):
+        runs, _ = self.search(f"{LOOPS} irregular", IMPATIENT, status=0)
+        self.assertEqual(self.run_seed(seed=3, env=IMPATIENT)["hash"], runs[2]["hash"])
 
 
 class Long(Loops):

@@ -1,17 +1,20 @@
 #include "sim/main/report/progress.h"
 
 #include "common/command/command.h"
+#include "sim/results/patience.h"
 #include "sim/run/world_memory.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define TERMINAL_NS (100 * OCTO_MS)
-#define LOG_NS      (30 * OCTO_SECOND)
-#define ERASE       "\r\033[K"
+#define TERMINAL_NS      (100 * OCTO_MS)
+#define LOG_NS           (30 * OCTO_SECOND)
+#define TERMINAL_COLUMNS 79
+#define ERASE            "\r\033[K"
 
 static bool outputs_are_merged(void)
 {
@@ -43,25 +46,68 @@ struct sim_progress sim_progress_begin(bool quiet, bool parsed)
     return progress;
 }
 
-bool sim_progress_show(struct sim_progress *progress, const char *format, ...)
+static bool is_due(const struct sim_progress *progress)
+{
+    return progress->on && sim_clock_ns() - progress->begin_ns >= progress->due_ns;
+}
+
+/* A terminal's line must not wrap, or it cannot be erased. */
+static void line_write(struct sim_progress *progress, const char *text)
 {
     const uint64_t elapsed = sim_clock_ns() - progress->begin_ns;
-    char text[128];
-    va_list values;
 
-    if (!progress->on || elapsed < progress->due_ns)
-        return false;
     progress->due_ns = elapsed + progress->every_ns;
-    va_start(values, format);
-    (void)vsnprintf(text, sizeof text, format, values);
-    va_end(values);
-    (void)fflush(stdout); /* In a common log, half of a line may be waiting. */
     if (progress->terminal)
-        (void)dprintf(progress->descriptor, ERASE "%s", text);
+        (void)dprintf(progress->descriptor, ERASE "%.*s", TERMINAL_COLUMNS, text);
     else
         (void)dprintf(progress->descriptor, "after %" PRIu64 " s: %s\n",
                       (uint64_t)(elapsed / OCTO_SECOND), text);
+}
+
+bool sim_progress_show(struct sim_progress *progress, const char *format, ...)
+{
+    const bool due = is_due(progress);
+    va_list values;
+
+    if (!due && !progress->follows)
+        return false;
+    va_start(values, format);
+    (void)vsnprintf(progress->latest, sizeof progress->latest, format, values);
+    va_end(values);
+    if (!due)
+        return false;
+    (void)fflush(stdout); /* In a common log, half of a line may be waiting. */
+    line_write(progress, progress->latest);
     return true;
+}
+
+static void run_show(void *context, const char *text, bool urgent)
+{
+    struct sim_progress *const progress = context;
+    char line[2 * sizeof progress->latest];
+
+    if (!is_due(progress) && !(urgent && progress->on))
+        return;
+    (void)snprintf(line, sizeof line, "%s%s%s", progress->latest,
+                   progress->latest[0] != '\0' ? "; " : "", text);
+    line_write(progress, line);
+}
+
+void sim_progress_follow(struct sim_progress *progress)
+{
+    progress->descriptor = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+    progress->follows = true;
+    patience_begin(run_show, progress);
+}
+
+void sim_progress_unfollow(struct sim_progress *progress)
+{
+    if (!progress->follows)
+        return;
+    patience_end();
+    (void)close(progress->descriptor);
+    progress->descriptor = STDERR_FILENO;
+    progress->follows = false;
 }
 
 void sim_progress_clear(struct sim_progress *progress)

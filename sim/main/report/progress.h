@@ -11,6 +11,8 @@ struct sim_progress {
     int descriptor; /* standard error, or a copy of it that the caller owns */
     bool on, terminal;
     uint64_t begin_ns, every_ns, due_ns;
+    char latest[128]; /* the latest text of sim_progress_show, after sim_progress_follow */
+    bool follows;
 };
 
 /* If standard output is `parsed`, nothing is shown in a file or pipe that also gets that. */
@@ -21,5 +23,10 @@ struct sim_progress sim_progress_begin(bool quiet, bool parsed);
 __attribute__((format(printf, 2, 3))) bool sim_progress_show(struct sim_progress *progress,
                                                              const char *format, ...);
 void sim_progress_clear(struct sim_progress *progress);
+
+/* These surround a search of programs (sim/results/patience.h). Its runs then add to the latest
+ * text while they are on their way to a limit, even in a silent child process. */
+void sim_progress_follow(struct sim_progress *progress);
+void sim_progress_unfollow(struct sim_progress *progress);
 
 #endif

@@ -329,6 +329,8 @@ enum sim_exit sim_many(struct sim_program *program)
     many->seed = program->arguments.first;
     many->begin_ns = sim_clock_ns();
     many->progress = sim_progress_begin(program->arguments.quiet, program->arguments.json);
+    if (program->arguments.options.host == OCTO_SIM_HOST_PROGRAMS)
+        sim_progress_follow(&many->progress);
     const bool read = sim_groups_read(program, &many->groups);
     if (read)
         sim_known_avoid(&many->groups.known, program->arguments.known, &program->arguments.scenario,
@@ -339,6 +341,7 @@ enum sim_exit sim_many(struct sim_program *program)
     const enum sim_exit status =
         read ? sim_crash_supervise(program->machine, run_and_sum, many) : SIM_EXIT_USAGE;
     test_search_destroy(program->tests);
+    sim_progress_unfollow(&many->progress);
     program->tests = NULL;
     program->known = NULL;
     sim_shared_unmap(many, sizeof *many);

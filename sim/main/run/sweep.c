@@ -588,5 +588,8 @@ enum sim_exit sim_sweep(const struct sim_program *program)
         sim_complain(program, "cannot make the folder '%s': %s", folder, strerror(errno));
         return SIM_EXIT_USAGE;
     }
-    return seeds_sweep(&sweep);
+    sim_progress_follow(&sweep.progress);
+    const enum sim_exit status = seeds_sweep(&sweep);
+    sim_progress_unfollow(&sweep.progress);
+    return status;
 }

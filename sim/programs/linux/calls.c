@@ -61,6 +61,11 @@ static const struct row *row_of(const struct thread *thread)
                                                               : &unknown;
 }
 
+uint32_t call_argument_count(const struct thread *thread)
+{
+    return row_of(thread)->count;
+}
+
 int64_t call_perform(struct thread *thread)
 {
     const uint64_t number = thread->call.number;

@@ -131,6 +131,8 @@ struct linux_observer {
     /* A node has printed these bytes, a promise, and not awaited its io_submit for this file. */
     void (*promised_early)(struct octo_world *world, const char *path, const char *text,
                            size_t size);
+    /* A thread spins. The text names its computer, the evidence and the function. */
+    void (*spins)(struct octo_world *world, const char *text);
 };
 
 struct linux_settings {
@@ -176,7 +178,8 @@ uint64_t linux_stored_bytes(const struct linux_model *model);
  * where that run is now. */
 void linux_repeats(struct linux_model *model, const struct linux_model *original);
 /* linux_loops_judge precedes a verdict. It makes the run undecided if a thread is still in a loop
- * that may be a long computation, or with `all` in any loop that has computed for too long. */
+ * that may be a long computation, or with `all` in any loop that has computed for too long. The
+ * observer hears of threads that spin. */
 void linux_loops_judge(const struct linux_model *model, bool all);
 
 /* linux_item handles one of the model's items. */
@@ -302,8 +305,9 @@ bool linux_lacked(const struct linux_model *model, uint32_t number, uint32_t age
 /* linux_memory_hash hashes the memory of all processes that have exited or that linux_kill has
  * ended, and of those that run. It needs settings.hashes_memory. */
 uint64_t linux_memory_hash(const struct linux_model *model);
-/* linux_deadlock writes a sentence about threads of a computer that wait for each other, or returns
- * false. linux_stacks writes indented lines about all of its threads. */
+/* linux_deadlock writes a sentence about threads of a computer that wait for each other, or else
+ * about one that spins, or returns false. linux_stacks writes indented lines about all of its
+ * threads. */
 bool linux_deadlock(struct linux_model *model, uint32_t computer, char *text, size_t size);
 void linux_stacks(struct linux_model *model, uint32_t computer, char *text, size_t size);
 /* linux_dump describes the processes, threads and descriptors of a computer. */

@@ -261,7 +261,8 @@ struct linux_model *linux_create(struct octo_world *world, const struct linux_se
         return NULL;
     model->world = world;
     model->settings = *settings;
-    tracer_spins_place(has_quirk(&world->options, QUIRK_SPINS_DEPEND_ON_HOST));
+    tracer_spins_place(has_quirk(&world->options, QUIRK_SPINS_DEPEND_ON_HOST),
+                       !has_quirk(&world->options, QUIRK_SPINS_KEEP_THEIR_PACE));
     model->tracer = tracer_create(settings->hashes_memory);
     bool made = model->tracer != NULL;
     for (uint32_t number = 1; made && number <= LINUX_ACTION + settings->actions; number++)
@@ -281,6 +282,7 @@ struct linux_model *linux_create(struct octo_world *world, const struct linux_se
 
 void linux_destroy(struct linux_model *model)
 {
+    burst_end(model);
     if (model->tracer != NULL)
         tracer_destroy(model->tracer);
     for (const struct inode *inode = model->inodes; inode != NULL; inode = inode->next) {

@@ -7,6 +7,7 @@
 #include "sim/programs/tracer/state.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/base/host_limits.h"
+#include "sim/results/patience.h"
 
 #include <asm/prctl.h>
 #include <errno.h>
@@ -390,6 +391,7 @@ void tracer_kill(struct tracee *tracee)
 {
     struct traced_process **link = &tracee->process->tracer->processes;
 
+    patience_sufficed(PATIENCE_SECOND, tracee->process->used_ns);
     while (*link != tracee->process)
         link = &(*link)->next;
     process_kill(link);

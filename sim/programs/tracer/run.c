@@ -9,7 +9,6 @@
 #include <asm/prctl.h>
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
@@ -20,10 +19,6 @@
 #define NO_CALL         UINT64_MAX /* in orig_rax: the kernel restarts no call, and keeps rax */
 #define RESTART_RESULT  (-512)     /* ERESTARTSYS; the others are lower */
 #define CALL_BYTES      2u         /* of the instruction `syscall` */
-#define PROBE_MOST_NS   320000000u /* The time between two probes doubles up to this. */
-#define WAITING_SECONDS 2u         /* of CPU time, after which a loop that only waits is endless */
-#define ENDLESS_SECONDS 30u        /* after which any computation is */
-#define MEMORY_TICKS    8u         /* of the watchdog, between two looks at a process's size */
 #define CODE_SEGMENT    0x33u      /* of 64-bit programs */
 #define CODE_SEGMENT_32 0x23u      /* which a far jump or sysenter can load */
 #define PUSH_FLAGS      0x9cu      /* the opcode of pushf */
@@ -329,8 +324,7 @@ static bool call_describe(struct tracee *tracee, struct stop *stop)
     return true;
 }
 
-/* False: the model need not know of the stop. */
-static bool stop_describe(struct tracee *tracee, int status, struct stop *stop)
+bool stop_describe(struct tracee *tracee, int status, struct stop *stop)
 {
     if (tracee->registers.cs == CODE_SEGMENT_32)
         return loss_describe(tracee, stop, "it runs 32-bit code, which is not simulated");
@@ -408,9 +402,7 @@ bool tracer_stores(const struct tracee *tracee)
     return processor_fetch(tracee, &instruction, &opcode) && instruction.stores;
 }
 
-/* The watchdog's signal has raced with another stop. This undoes that stop, which will then occur
- * again, and takes the signal. */
-static void race_undo(struct tracee *tracee, int status)
+void race_undo(struct tracee *tracee, int status)
 {
     if (status_is_call(status)) {
         tracer_repeat(tracee, tracee->registers.orig_rax);
@@ -423,115 +415,6 @@ static void race_undo(struct tracee *tracee, int status)
     }
     (void)tracee_resume(tracee, PTRACE_SYSEMU, 0);
     tracee_load(tracee);
-}
-
-static bool is_too_slow(struct traced_process *process)
-{
-    const uint64_t cpu_ns = process_cpu_ns(process->pid), now = clock_of(process)->monotonic_ns;
-
-    if (now - process->marked_clock_ns >= OCTO_SECOND || cpu_ns < process->marked_cpu_ns) {
-        process->marked_clock_ns = now;
-        process->marked_cpu_ns = cpu_ns;
-    }
-    return cpu_ns - process->marked_cpu_ns > TRACER_SLOW_SECONDS * OCTO_SECOND;
-}
-
-static bool limit_is_met(const struct tracee *tracee, struct stop *stop)
-{
-    struct tracer *const tracer = tracee->process->tracer;
-    const uint64_t tick = watchdog_ticks();
-
-    stop->kind = STOP_LOST;
-    if (tracee->lost || tick < tracer->memory_tick)
-        return tracee->lost;
-    tracer->memory_tick = tick + MEMORY_TICKS;
-    processor_claim(!tracer->never_traps); /* if a fault or a fork has ended that */
-    const bool large = memory_resident(tracee->tid) > (uint64_t)TRACER_MEMORY_MIB << 20;
-    stop->kind = large ? STOP_MEMORY : STOP_SLOW;
-    return large || is_too_slow(tracee->process);
-}
-
-/* Runs a thread until it stops for the model, and returns 0, or until the watchdog stops it, and
- * returns the CPU time that it has used. */
-static uint64_t run_watched(struct tracee *tracee, uint64_t limit_ns, struct stop *stop)
-{
-    for (watchdog_begin(tracee, limit_ns);; watchdog_continue(tracee)) {
-        const int status = observed_resume(tracee);
-        const uint64_t used_ns = watchdog_end();
-        tracee_load(tracee);
-        if (limit_is_met(tracee, stop))
-            return 0;
-        if (used_ns != 0 && WSTOPSIG(status) != SIGSTOP)
-            race_undo(tracee, status);
-        if (used_ns != 0 || stop_describe(tracee, status, stop))
-            return used_ns;
-    }
-}
-
-/* The thread may still reach another stop between two samples. Returns false if it is to compute
- * on, which it is not once it counts as `endless`. */
-static bool run_sampled(struct tracee *tracee, bool endless, struct stop *stop)
-{
-    struct loop_samples *samples = NULL;
-    uint32_t count = 0;
-
-    for (uint32_t tries = 0; tries < 2 * LOOP_SAMPLES && count < LOOP_SAMPLES; tries++) {
-        if (run_watched(tracee, watchdog_first_limit(), stop) == 0) {
-            free(samples);
-            return true;
-        }
-        count = loop_sample(tracee, &samples);
-    }
-    stop->kind = STOP_ENDLESS;
-    stop->loop = (struct loop){.address = 0};
-    if (count == LOOP_SAMPLES)
-        loop_describe(tracee, samples, &stop->loop);
-    const bool stops = endless || (stop->loop.only_waits && loop_only_counts(tracee, samples));
-    free(samples);
-    return stops;
-}
-
-uint32_t tracer_endless_seconds(void)
-{
-    const char *const text = getenv("OCTO_COMPUTE_SECONDS");
-    const uint64_t given = text != NULL ? strtoull(text, NULL, 10) : 0;
-
-    return given >= WAITING_SECONDS && given < ENDLESS_SECONDS ? (uint32_t)given : ENDLESS_SECONDS;
-}
-
-/* Returns true if the thread spins, and otherwise describes its stop. */
-static bool run_probed(struct tracee *tracee, bool may_wait, struct stop *stop)
-{
-    uint64_t limit_ns = watchdog_first_limit(), computed_ns = 0, peak_bytes = 0;
-
-    for (uint64_t used_ns; (used_ns = run_watched(tracee, limit_ns, stop)) != 0;) {
-        computed_ns = memory_grows(tracee->tid, &peak_bytes) ? 0 : computed_ns + used_ns;
-        if (spin_probe(tracee, spin_is_likely(tracee, computed_ns)))
-            return true;
-        const bool endless =
-            computed_ns >= tracer_endless_seconds() * OCTO_SECOND && !observed_is_slowed(tracee);
-        if (endless || (may_wait && computed_ns >= WAITING_SECONDS * OCTO_SECOND)) {
-            if (run_sampled(tracee, endless, stop))
-                break;
-            may_wait = false;
-        }
-        limit_ns *= limit_ns < PROBE_MOST_NS ? 2 : 1;
-    }
-    return false;
-}
-
-void tracer_run(struct tracee *tracee, bool may_wait, struct stop *stop)
-{
-    octo_assert(tracee->length == 0);
-    watches_arm(tracee);
-    tracee->spins =
-        (tracee->spins && spin_probe(tracee, false)) || run_probed(tracee, may_wait, stop);
-    if (tracee->spins) {
-        stop->kind = STOP_SPIN;
-    } else if (stop->kind == STOP_ENDLESS) { /* That time is undone, or ends the run. */
-        tracee->process->marked_cpu_ns = process_cpu_ns(tracee->process->pid);
-    }
-    stop->address = tracee->registers.rip;
 }
 
 /* ---- Memory ---------------------------------------------------------------------------------- */

@@ -19,6 +19,7 @@
 #define FIRST_LIMIT_US     10000u
 #define LIMIT_VARIABLE     "OCTO_PROBE_MICROSECONDS" /* for tests of the probe */
 #define STEPS_MAX          1000u
+#define STEPS_LONG         24000u
 #define STEPS_SHORT        32u
 #define LIKELY_NS          (200 * OCTO_MS) /* of computing, after which a spin is likely anywhere */
 #define LIKELY_AGAIN_NS    (25 * OCTO_MS)  /* once any program has spun */
@@ -133,10 +134,11 @@ static uint64_t registers_hash(const struct tracee *tracee)
     return octo_hash(&registers, sizeof registers, 0);
 }
 
-static bool places_by_hash;
+static bool places_by_hash, probes_long_turns;
 
-void tracer_spins_place(bool by_hash)
+void tracer_spins_place(bool by_hash, bool long_turns)
 {
+    probes_long_turns = long_turns;
     places_by_hash = by_hash;
 }
 
@@ -167,6 +169,17 @@ static uint64_t rest_hash(const struct tracee *tracee, bool memory_too)
                          octo_mix(clock_of(process)->monotonic_ns));
 }
 
+uint64_t tracer_state_hash(const struct tracee *tracee)
+{
+    struct user_regs_struct registers = tracee->registers;
+    struct vectors vectors;
+
+    registers.eflags = registers.r11 = registers.orig_rax = 0; /* These show a debugger's steps. */
+    vectors_load(tracee, &vectors);
+    return octo_hash(vectors.bytes, vectors_normalize(tracee->process->tracer, &vectors),
+                     octo_hash(&registers, sizeof registers, tracer_memory_hash(tracee)));
+}
+
 /* A program that has spun will do so in the same pages of code on its other nodes, after its
  * restarts and in later runs. This decides only how soon a loop is found, and never where it stops.
  */
@@ -190,15 +203,19 @@ bool spin_is_likely(const struct tracee *tracee, uint64_t computed_ns)
 /* If registers and memory return to the same values, only another thread can end the loop. The
  * thread then moves to the state of the cycle with the least rank, wherever it was stopped. Reading
  * all memory is slow, so it is done once for each cycle of instructions. */
-bool spin_probe(struct tracee *tracee, bool thorough)
+bool spin_probe(struct tracee *tracee, enum probe probe)
 {
+    const uint32_t most = probe == PROBE_SHORT      ? STEPS_SHORT
+                          : probe == PROBE_THOROUGH ? STEPS_MAX
+                          : probes_long_turns       ? STEPS_LONG
+                                                    : 0;
     const uint64_t first = registers_hash(tracee);
     struct rank least = rank_of(tracee);
     uint64_t cycle = 0;
     uint32_t length = 0;
 
     do {
-        if (++length > (thorough ? STEPS_MAX : STEPS_SHORT) || !tracee_step(tracee))
+        if (++length > most || !tracee_step(tracee))
             return false;
         least = rank_least(least, rank_of(tracee));
         cycle += octo_mix(tracee->registers.rip);

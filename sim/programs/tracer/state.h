@@ -135,6 +135,8 @@ struct traced_process {
     struct counters counters;
     uint64_t cycles[CYCLES_KEPT];            /* hashes of the loops in which it has spun */
     uint64_t marked_cpu_ns, marked_clock_ns; /* for STOP_SLOW */
+    uint64_t used_ns;                        /* of CPU time since that mark, at the latest look */
+    const char *program;                     /* its name, during tracer_run */
 };
 
 static inline struct shared_clock *clock_of(const struct traced_process *process)
@@ -152,6 +154,7 @@ struct tracee {
     int fatal_signal;                 /* with which the host has ended it, or 0 */
     uint8_t length;                   /* of the instruction that reads the counter */
     bool spins;                       /* Its latest stop was STOP_SPIN. */
+    bool has_long_turns;              /* Only PROBE_LONG has found that loop. */
     bool asks_core;                   /* That instruction is rdtscp. */
     uint64_t watched[TRACER_WATCHES]; /* the addresses in its debug registers, or 0 */
     struct user_regs_struct registers;
@@ -191,6 +194,11 @@ void tracee_abandon(struct tracee *tracee, const char *why);
 /* tracee_wait returns the next wait status of a thread, or of any in a process group if `tid` is
  * negative. It is 0 if there is no such thread. */
 int tracee_wait(pid_t tid);
+/* stop_describe returns false if the model need not know of the stop with this wait status. */
+bool stop_describe(struct tracee *tracee, int status, struct stop *stop);
+/* race_undo follows a stop that the watchdog's signal has raced with. It undoes that stop, which
+ * will then occur again, and takes the signal. */
+void race_undo(struct tracee *tracee, int status);
 /* status_is says whether a wait status is a stop with this ptrace event. */
 bool status_is(int status, int event);
 /* tracee_prepare sets a thread up to make a call in the real kernel; tracee_call also makes it,
@@ -332,9 +340,9 @@ uint64_t watchdog_end(void);
 void watchdog_continue(const struct tracee *tracee);
 uint64_t watchdog_ticks(void);
 uint64_t process_cpu_ns(pid_t pid);
-/* spin_probe returns true if a thread is in a loop that changes nothing. Unless it is `thorough`,
- * it finds only short ones. */
-bool spin_probe(struct tracee *tracee, bool thorough);
+/* spin_probe returns true if a thread is in a loop that changes nothing, and is short enough. */
+enum probe { PROBE_SHORT, PROBE_THOROUGH, PROBE_LONG };
+bool spin_probe(struct tracee *tracee, enum probe probe);
 /* spin_is_likely says whether a thorough probe is worth its time. */
 bool spin_is_likely(const struct tracee *tracee, uint64_t computed_ns);
 /* pause_answer performs a thread's next instruction, if that is a patched `pause`. With `runs_on`,

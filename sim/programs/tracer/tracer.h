@@ -63,7 +63,7 @@ enum stop_kind {
     STOP_FAULT,     /* signal */
     STOP_SPIN,      /* It is in a loop that only another thread can end. */
     STOP_ENDLESS,   /* loop; it has computed for too long; see tracer_run. */
-    STOP_SLOW,      /* Its process has exceeded TRACER_SLOW_SECONDS. */
+    STOP_SLOW,      /* slow_seconds, loop.is_early; see TRACER_SLOW_SECONDS. */
     STOP_PREEMPTED, /* Only the model gives a stop this kind. */
     STOP_MEMORY,    /* Its process exceeds TRACER_MEMORY_MIB. */
     STOP_LOST,      /* It cannot run on this host; see tracer_loss. */
@@ -80,6 +80,7 @@ struct loop {
     bool only_waits;  /* None of its jumps tests anything that it changes. */
     uint32_t period;  /* the instructions of one turn, if it only waits */
     uint64_t path;    /* a hash of their addresses */
+    bool is_early;    /* It has had less than the full limit (sim/results/patience.h). */
 };
 
 struct stop {
@@ -88,12 +89,13 @@ struct stop {
     uint64_t number, arguments[6];
     siginfo_t signal;
     struct loop loop;
+    uint32_t slow_seconds;
 };
 
 /* tracer_run lets a thread run until its next stop. That is STOP_ENDLESS after
  * tracer_endless_seconds of CPU time. It comes far sooner if the loop only waits, and `may_wait`
- * says that something else can change the thread's memory. */
-void tracer_run(struct tracee *tracee, bool may_wait, struct stop *stop);
+ * says that something else can change the thread's memory. `program` is its name for progress. */
+void tracer_run(struct tracee *tracee, const char *program, bool may_wait, struct stop *stop);
 uint32_t tracer_endless_seconds(void);
 /* tracer_loss returns NULL unless a thread is lost. tracer_refusal says why tracer_spawn or
  * tracer_clone has just failed. Each text names a cause and its remedy, until the next call. */

@@ -436,6 +436,7 @@ void process_exit(struct process *process, int status, bool reported)
     if (process->threads == NULL)
         return;
     const bool crashed = reported && crash_examine(process, status, &crash);
+    spins_judge(process);
     if (WIFEXITED(status))
         loops_judge(process, false);
     (void)futexes_release_all(process);

@@ -13,6 +13,7 @@
 #include "sim/programs/linux/containers/container.h"
 #include "sim/programs/linux/threads/threads.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/results/patience.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/quirks.h"
 
@@ -264,31 +265,35 @@ bool loop_learn(struct thread *thread)
 
 /* ---- Verdicts -------------------------------------------------------------------------------- */
 
-void loop_report(const struct thread *thread, uint64_t address)
+void loop_report(const struct thread *thread, const struct loop *loop)
 {
+    const uint64_t address = loop->address != 0 ? loop->address : thread->call.address;
     char place[PLACE_BYTES];
 
     (void)model_undecided(thread,
                           "computes without a system call in %s, and nothing ends that; "
                           "the limit is %u s, so "
-                          "give it less work, or let the loop sleep or call sched_yield",
-                          place_name(thread->process, address, place), tracer_endless_seconds());
+                          "give it less work, or let the loop sleep or call sched_yield%s",
+                          place_name(thread->process, address, place), tracer_endless_seconds(),
+                          loop->is_early ? PATIENCE_CLAUSE : "");
 }
 
 void loops_judge(const struct process *process, bool all)
 {
     for (const struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
         if (thread->loop != NULL && (all || !thread->loop->only_waits))
-            loop_report(thread, thread->loop->address);
+            loop_report(thread, thread->loop);
     }
 }
 
 void linux_loops_judge(const struct linux_model *model, bool all)
 {
-    for (uint32_t i = 0; model->loops != NULL && i < LINUX_COMPUTERS; i++) {
+    for (uint32_t i = 0; i < LINUX_COMPUTERS; i++) {
         for (const struct process *process =
                  model->computers[i] != NULL ? model->computers[i]->processes : NULL;
-             process != NULL; process = process->next)
+             process != NULL; process = process->next) {
+            spins_judge(process);
             loops_judge(process, all);
+        }
     }
 }

@@ -7,6 +7,7 @@
 #include "sim/programs/linux/meter.h"
 #include "sim/programs/linux/processes/starts.h"
 #include "sim/programs/linux/threads/threads.h"
+#include "sim/results/patience.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/quirks.h"
 #include "sim/programs/linux/disk/disk_calls.h"
@@ -24,13 +25,12 @@
 #define SPIN_MOST_NS     (20 * OCTO_MS)
 #define SPINS_LONG       3000u /* In a test, its sleeps grow again after this minute. */
 #define SPINS_DOUBLING   16u
-#define POLLS_FREE       1000u /* After so many idle polls, each takes POLL_NS more than the last. */
-#define POLL_NS          25u
+#define SPINS_PROBED     32u /* After so many stops in a row, a loop is probed less often. */
+#define POLL_NS          25u /* After POLLS_FREE, each poll takes this much more than the last. */
 #define POLL_MOST_NS     OCTO_MS
 #define YIELD_POLLS      100u /* A yield counts as so many. */
 #define READINGS         2000 /* of the clock, after which a thread yields */
 #define READINGS_IDLE    250  /* once it only polls */
-#define EVENTS_MAX       20000000u
 #define YOUNG_STEPS      100u
 #define YOUNG_TEST_STEPS 1000u /* in a program that is tested alone */
 #define FREE_READINGS    128u  /* of the time-stamp counter between two stops, at most */
@@ -195,12 +195,31 @@ static void counter_read(struct thread *thread)
     thread_pace(thread, 1);
 }
 
-/* Only another thread or a signal can end a loop that changes nothing, and each probe is slow. */
-static bool still_spins(const struct thread *thread)
+/* Says whether a process is the only one that can change its memory. */
+static bool memory_is_own(const struct process *process)
 {
-    return thread->call.kind == STOP_SPIN && thread->loop == NULL &&
-           thread->call.address == tracer_address(thread->tracee) &&
-           test_kind_of(model_of(thread)->settings.inputs)->ends_with_command;
+    FOR_MAPS (map, process->space, ALL_ADDRESSES) {
+        if (map->shared && map->inode != NULL && (map->stores || map->inode->writable))
+            return false;
+    }
+    return process->space->users == 1;
+}
+
+/* Only another thread or a signal can end a loop that changes nothing, and each probe is slow. A
+ * few remain, because the kernel also writes to memory, as when an asynchronous read completes. */
+static bool still_spins(const struct thread *thread, bool is_latest)
+{
+    const struct linux_model *const model = model_of(thread);
+
+    if (thread->call.kind != STOP_SPIN || thread->loop != NULL ||
+        thread->call.address != tracer_address(thread->tracee))
+        return false;
+    if (is_latest && test_kind_of(model->settings.inputs)->ends_with_command)
+        return true;
+    return !has_quirk(&model->world->options, QUIRK_SPINS_KEEP_THEIR_PACE) &&
+           (thread->spins > SPINS_PROBED || thread->process->threads->next == NULL) &&
+           (thread->spins % SPINS_PROBED != 0 || (thread->spins & (thread->spins - 1)) != 0) &&
+           thread->process->stepped == thread->id && memory_is_own(thread->process);
 }
 
 /* Runs a thread through a stretch (threads.h). `is_latest`: no other has run since its last. */
@@ -210,14 +229,14 @@ static void thread_compute(struct thread *thread, bool is_latest)
     const bool continues = thread->logged;
 
     thread->logged = false;
-    if ((is_latest && still_spins(thread)) || (!continues && preemption_at_start(thread)))
+    if (still_spins(thread, is_latest) || (!continues && preemption_at_start(thread)))
         return;
     preemption_leave(thread);
     named_follow(thread);
     const uint64_t from = tracer_address(thread->tracee);
     for (loops_begin(thread);;) {
         breakpoints_watch(thread);
-        tracer_run(thread->tracee, loop_may_wait(thread), stop);
+        tracer_run(thread->tracee, thread->process->name, loop_may_wait(thread), stop);
         meter_stop(thread);
         if (stop->kind == STOP_ENDLESS && loop_learn(thread))
             continue;
@@ -254,6 +273,7 @@ static bool thread_advance(struct thread *thread, bool is_latest)
     pages_guard(thread);
     linux_moment_tell(thread, LINUX_STRETCH_BEGINS);
     thread_compute(thread, is_latest);
+    thread->process->stepped = thread->id;
     linux_moment_tell(thread, LINUX_STRETCH_ENDS);
     thread->spins = stop->kind == STOP_SPIN ? thread->spins : 0;
     processor_gap_report(thread);
@@ -281,14 +301,14 @@ static bool thread_advance(struct thread *thread, bool is_latest)
         stop_record(thread, "is preempted");
         break;
     case STOP_ENDLESS:
-        loop_report(thread, stop->loop.address != 0 ? stop->loop.address : stop->address);
+        loop_report(thread, &stop->loop);
         break;
     case STOP_SLOW:
         (void)model_undecided(thread,
                               "computes for %u s in one second of virtual time, lately in %s; give "
-                              "it less work, or let it sleep while it waits",
-                              TRACER_SLOW_SECONDS,
-                              place_name(thread->process, stop->address, place));
+                              "it less work, or let it sleep while it waits%s",
+                              stop->slow_seconds, place_name(thread->process, stop->address, place),
+                              stop->loop.is_early ? PATIENCE_CLAUSE : "");
         break;
     case STOP_MEMORY:
         (void)model_undecided(thread, "uses more than %u MiB of memory", TRACER_MEMORY_MIB);
@@ -379,6 +399,7 @@ static void thread_step(struct thread *thread)
         if (thread->process == NULL || process->stopped || !thread_advance(thread, is_latest))
             return;
     }
+    process->stepped = thread->id;
     thread->wait = WAIT_NONE;
     int64_t result;
     if (!thread_is_starting(thread))
@@ -401,6 +422,7 @@ static void thread_step(struct thread *thread)
     if (!waited)
         thread_preempt_maybe(thread);
     call_pace(thread, result, waited);
+    spin_pace(thread, put_back ? CALL_RESTARTS : result, waited);
 }
 
 void linux_interrupt(struct linux_model *model)
@@ -471,9 +493,6 @@ void thread_item(struct linux_model *model, const struct octo_item *item)
         thread_schedule(thread, world->hosts[node].paused_until + latency_ns(thread));
     else if (pauses && world->now < resumes)
         thread_schedule(thread, resumes + latency_ns(thread));
-    else if (world->events >= EVENTS_MAX)
-        (void)model_undecided(
-            thread, "still runs after %u system calls of all programs; shorten 'time'", EVENTS_MAX);
-    else
+    else if (!calls_are_exhausted(thread))
         thread_run(thread);
 }

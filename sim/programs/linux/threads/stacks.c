@@ -80,20 +80,47 @@ bool place_is_library(const char *place)
            strstr(place, "libpthread") != NULL;
 }
 
-void thread_place(const struct thread *thread, char *text, size_t size)
+/* Names the innermost frame that is not `skipped`, or else the innermost of all. */
+static const char *place_outside(const struct thread *thread, bool (*skipped)(const char *),
+                                 char text[PLACE_BYTES])
 {
     struct stack_frame frames[FRAMES_MAX];
     const uint32_t count = stack_read(thread, frames, FRAMES_MAX);
-    char inner[PLACE_BYTES], outer[PLACE_BYTES];
-    const bool in_library = place_is_library(place_name(thread->process, frames[0].address, inner));
 
-    (void)snprintf(text, size, "%s", inner);
-    for (uint32_t i = 1; in_library && i < count; i++) {
-        if (!place_is_library(place_name(thread->process, frames[i].address, outer))) {
-            (void)snprintf(text, size, "%s, called from %s", inner, outer);
-            return;
-        }
+    for (uint32_t i = 0; i < count; i++) {
+        if (!skipped(place_name(thread->process, frames[i].address, text)))
+            return text;
     }
+    return place_name(thread->process, frames[0].address, text);
+}
+
+static bool place_wraps_calls(const char *place)
+{
+    static const char *const go[] = {"syscall.", "os.", "net.", "io.", "bufio."};
+
+    for (size_t i = 0; i < sizeof go / sizeof go[0]; i++) {
+        if (strncmp(place, go[i], strlen(go[i])) == 0)
+            return true;
+    }
+    return place_is_library(place);
+}
+
+const char *thread_own_place(const struct thread *thread, char text[PLACE_BYTES])
+{
+    return place_outside(thread, place_wraps_calls, text);
+}
+
+void thread_place(const struct thread *thread, char *text, size_t size)
+{
+    struct stack_frame frame;
+    char inner[PLACE_BYTES], outer[PLACE_BYTES];
+
+    (void)stack_read(thread, &frame, 1);
+    (void)place_name(thread->process, frame.address, inner);
+    if (strcmp(inner, place_outside(thread, place_is_library, outer)) == 0)
+        (void)snprintf(text, size, "%s", inner);
+    else
+        (void)snprintf(text, size, "%s, called from %s", inner, outer);
 }
 
 /* ---- Waits ----------------------------------------------------------------------------------- */
@@ -178,6 +205,20 @@ static bool deadlock_add(struct byte_string *text, const struct process *process
     return text->size > before;
 }
 
+/* False: no thread spins. */
+static bool spinner_add(struct byte_string *text, const struct computer *computer)
+{
+    for (const struct process *process = computer->processes; process != NULL;
+         process = process->next) {
+        for (const struct thread *thread = process->threads; thread != NULL;
+             thread = thread->next) {
+            if (spin_add(text, thread))
+                return true;
+        }
+    }
+    return false;
+}
+
 bool linux_deadlock(struct linux_model *model, uint32_t computer, char *text, size_t size)
 {
     struct byte_string found = {NULL, 0, 0};
@@ -188,8 +229,13 @@ bool linux_deadlock(struct linux_model *model, uint32_t computer, char *text, si
     if (process != NULL)
         (void)snprintf(text, size, "%s on %s has a deadlock%s", process->name,
                        process->computer->name, found.bytes);
+    const bool spins = process == NULL && spinner_add(&found, model->computers[computer]);
+    if (spins) {
+        names_clean(found.bytes);
+        (void)snprintf(text, size, "%s", found.bytes);
+    }
     model_free(model, found.bytes);
-    return process != NULL;
+    return process != NULL || spins;
 }
 
 static void stacks_add(struct byte_string *text, const struct process *process, size_t most)

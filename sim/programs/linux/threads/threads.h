@@ -62,11 +62,26 @@ bool loop_learn(struct thread *thread);
 bool loop_may_wait(const struct thread *thread);
 /* loop_reached says whether the stretch ends at the address of a loop. */
 bool loop_reached(struct thread *thread);
-/* loop_report makes the run undecided because a thread computes at an address. */
-void loop_report(const struct thread *thread, uint64_t address);
+/* loop_report makes the run undecided because a thread computes in a loop. */
+void loop_report(const struct thread *thread, const struct loop *loop);
 /* loops_judge does that if a thread of the process is in a loop that may be a finite computation,
  * or with `all` in any loop. */
 void loops_judge(const struct process *process, bool all);
+
+/* ---- spins.c --------------------------------------------------------------------------------- */
+
+#define POLLS_FREE 1000u /* After so many idle polls in a row, each takes longer than the last. */
+
+/* spin_pace follows each call that has ended, and delays a thread that repeats it in vain. */
+void spin_pace(struct thread *thread, int64_t result, bool waited);
+/* spin_add appends a sentence about a thread that spins, or returns false. */
+bool spin_add(struct byte_string *text, const struct thread *thread);
+/* spins_judge precedes the end of a process or a run, and warns of threads that still spin. */
+void spins_judge(const struct process *process);
+/* calls_are_exhausted precedes a thread's turn. If it returns true, it has made the run undecided.
+ * burst_end follows the run. */
+bool calls_are_exhausted(const struct thread *thread);
+void burst_end(struct linux_model *model);
 
 /* ---- sites.c --------------------------------------------------------------------------------- */
 
@@ -147,6 +162,9 @@ uint32_t call_chance_ppm(const struct thread *thread);
 const char *place_name(const struct process *process, uint64_t address, char text[PLACE_BYTES]);
 /* thread_place does so for a thread. If that is in a library of locks, it adds the caller. */
 void thread_place(const struct thread *thread, char *text, size_t size);
+/* thread_own_place names only the nearest caller outside of such libraries and of Go's packages
+ * for I/O, and returns `text`. */
+const char *thread_own_place(const struct thread *thread, char text[PLACE_BYTES]);
 /* place_is_library says whether such a text names the runtime or standard library of a language. */
 bool place_is_library(const char *place);
 /* stack_read writes at least one frame, the innermost first, and returns how many. The addresses of

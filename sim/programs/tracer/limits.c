@@ -1,0 +1,174 @@
+/* This lets a thread compute until its next stop, and ends that at the limits on CPU time and
+ * memory. */
+#include "kernel/kernel.h"
+#include "sim/programs/tracer/observe.h"
+#include "sim/programs/tracer/state.h"
+#include "sim/results/patience.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+
+#define PROBE_MOST_NS   320000000u /* The time between two probes doubles up to this. */
+#define WAITING_SECONDS 2u         /* of CPU time, after which a loop that only waits is endless */
+#define WAITING_NS      (WAITING_SECONDS * OCTO_SECOND)
+#define ENDLESS_SECONDS 30u         /* after which any computation is */
+#define LONG_PROBE_NS   OCTO_SECOND /* The first long probe comes then, and others ever later. */
+#define MEMORY_TICKS    8u          /* of the watchdog, between two looks at a process's size */
+
+static bool is_too_slow(struct traced_process *process, struct stop *stop)
+{
+    const uint64_t cpu_ns = process_cpu_ns(process->pid), now = clock_of(process)->monotonic_ns;
+    const uint64_t full_ns = patience_scale(PATIENCE_SECOND, TRACER_SLOW_SECONDS * OCTO_SECOND);
+    const uint64_t program = octo_hash(process->program, strlen(process->program), 0);
+
+    if (now - process->marked_clock_ns >= OCTO_SECOND || cpu_ns < process->marked_cpu_ns) {
+        patience_sufficed(PATIENCE_SECOND, process->used_ns);
+        process->marked_clock_ns = now;
+        process->marked_cpu_ns = cpu_ns;
+    }
+    process->used_ns = cpu_ns - process->marked_cpu_ns;
+    stop->slow_seconds = (uint32_t)((process->used_ns + OCTO_SECOND / 2) / OCTO_SECOND);
+    patience_tell(process->used_ns, full_ns, "%s has computed for %" PRIu32 " s", process->program,
+                  stop->slow_seconds);
+    stop->loop.is_early = process->used_ns <= full_ns;
+    if (stop->loop.is_early && (process->used_ns <= patience_short(PATIENCE_SECOND, full_ns) ||
+                                !patience_knows(PATIENCE_SECOND, program)))
+        return false;
+    patience_reached(PATIENCE_SECOND, program);
+    return true;
+}
+
+static bool limit_is_met(const struct tracee *tracee, struct stop *stop)
+{
+    struct tracer *const tracer = tracee->process->tracer;
+    const uint64_t tick = watchdog_ticks();
+
+    stop->kind = STOP_LOST;
+    if (tracee->lost || tick < tracer->memory_tick)
+        return tracee->lost;
+    tracer->memory_tick = tick + MEMORY_TICKS;
+    processor_claim(!tracer->never_traps); /* if a fault or a fork has ended that */
+    const bool large = memory_resident(tracee->tid) > (uint64_t)TRACER_MEMORY_MIB << 20;
+    stop->kind = large ? STOP_MEMORY : STOP_SLOW;
+    return large || is_too_slow(tracee->process, stop);
+}
+
+/* Runs a thread until it stops for the model, and returns 0, or until the watchdog stops it, and
+ * returns the CPU time that it has used. */
+static uint64_t run_watched(struct tracee *tracee, uint64_t limit_ns, struct stop *stop)
+{
+    for (watchdog_begin(tracee, limit_ns);; watchdog_continue(tracee)) {
+        const int status = observed_resume(tracee);
+        const uint64_t used_ns = watchdog_end();
+        tracee_load(tracee);
+        if (limit_is_met(tracee, stop))
+            return 0;
+        if (used_ns != 0 && WSTOPSIG(status) != SIGSTOP)
+            race_undo(tracee, status);
+        if (used_ns != 0 || stop_describe(tracee, status, stop))
+            return used_ns;
+    }
+}
+
+enum stopped_loops { LOOPS_ALL = 1, LOOPS_WAITING = 2, LOOPS_KNOWN = 4 };
+
+/* The registers are left out, because they also hold what the callers had in them. */
+static uint64_t loop_hash(const struct loop *loop)
+{
+    return octo_hash(loop->code, sizeof loop->code, octo_mix(loop->address) ^ loop->path);
+}
+
+/* The thread may still reach another stop between two samples. Returns false if it is to compute
+ * on. `reasons` says which loops it is stopped in, as bits of enum stopped_loops. */
+static bool run_sampled(struct tracee *tracee, unsigned reasons, struct stop *stop)
+{
+    struct loop_samples *samples = NULL;
+    uint32_t count = 0;
+
+    for (uint32_t tries = 0; tries < 2 * LOOP_SAMPLES && count < LOOP_SAMPLES; tries++) {
+        if (run_watched(tracee, watchdog_first_limit(), stop) == 0) {
+            free(samples);
+            return true;
+        }
+        count = loop_sample(tracee, &samples);
+    }
+    stop->kind = STOP_ENDLESS;
+    stop->loop = (struct loop){.address = 0};
+    if (count == LOOP_SAMPLES)
+        loop_describe(tracee, samples, &stop->loop);
+    const bool stops =
+        (reasons & LOOPS_ALL) != 0 || ((reasons & LOOPS_WAITING) != 0 && stop->loop.only_waits &&
+                                       loop_only_counts(tracee, samples));
+    free(samples);
+    if ((reasons & LOOPS_ALL) != 0)
+        patience_reached(PATIENCE_LOOP, loop_hash(&stop->loop));
+    stop->loop.is_early = !stops && (reasons & LOOPS_KNOWN) != 0 &&
+                          patience_knows(PATIENCE_LOOP, loop_hash(&stop->loop));
+    return stops || stop->loop.is_early;
+}
+
+uint32_t tracer_endless_seconds(void)
+{
+    const char *const text = getenv("OCTO_COMPUTE_SECONDS");
+    const uint64_t given = text != NULL ? strtoull(text, NULL, 10) : 0;
+
+    return given >= WAITING_SECONDS && given < ENDLESS_SECONDS ? (uint32_t)given : ENDLESS_SECONDS;
+}
+
+/* Returns true if the thread spins, and otherwise describes its stop.
+ *
+ * Only a thread that nothing else can release gets long probes. One precedes each description of a
+ * loop, so real time does not choose between the two. */
+static bool run_probed(struct tracee *tracee, bool may_wait, struct stop *stop)
+{
+    uint64_t limit_ns = watchdog_first_limit(), computed_ns = 0, peak_bytes = 0;
+    uint64_t probed_ns = 0, sampled_ns = 0;
+
+    tracee->has_long_turns = false;
+    for (uint64_t used_ns; (used_ns = run_watched(tracee, limit_ns, stop)) != 0;) {
+        const uint64_t full_ns = tracer_endless_seconds() * OCTO_SECOND;
+        const uint64_t short_ns = patience_short(PATIENCE_LOOP, full_ns);
+        computed_ns = memory_grows(tracee->tid, &peak_bytes) ? 0 : computed_ns + used_ns;
+        const bool counts = !observed_is_slowed(tracee);
+        const unsigned reasons =
+            (counts && computed_ns >= full_ns ? LOOPS_ALL : 0u) |
+            (counts && computed_ns >= octo_max_u64(short_ns, 2 * sampled_ns) ? LOOPS_KNOWN : 0u) |
+            (may_wait && sampled_ns < WAITING_NS && computed_ns >= WAITING_NS ? LOOPS_WAITING : 0u);
+        const bool is_long =
+            !may_wait &&
+            (reasons != 0 || computed_ns >= octo_max_u64(LONG_PROBE_NS, 4 * probed_ns));
+        if (spin_probe(tracee, spin_is_likely(tracee, computed_ns) ? PROBE_THOROUGH : PROBE_SHORT))
+            return true;
+        tracee->has_long_turns = is_long && spin_probe(tracee, PROBE_LONG);
+        if (tracee->has_long_turns)
+            return true;
+        if (reasons != 0 && run_sampled(tracee, reasons, stop))
+            break;
+        probed_ns = is_long ? computed_ns : probed_ns;
+        sampled_ns = reasons != 0 ? octo_max_u64(sampled_ns, computed_ns) : sampled_ns;
+        limit_ns *= limit_ns < PROBE_MOST_NS ? 2 : 1;
+    }
+    if (computed_ns != 0 && stop->kind <= STOP_FAULT)
+        patience_sufficed(PATIENCE_LOOP, computed_ns + limit_ns);
+    return false;
+}
+
+void tracer_run(struct tracee *tracee, const char *program, bool may_wait, struct stop *stop)
+{
+    octo_assert(tracee->length == 0);
+    tracee->process->program = program;
+    watches_arm(tracee);
+    tracee->spins =
+        (tracee->spins && spin_probe(tracee, tracee->has_long_turns ? PROBE_LONG : PROBE_SHORT)) ||
+        run_probed(tracee, may_wait, stop);
+    if (tracee->spins) {
+        stop->kind = STOP_SPIN;
+    } else if (stop->kind == STOP_ENDLESS || stop->kind == STOP_SLOW) {
+        /* That time is undone, or ends the run. */
+        tracee->process->used_ns = 0;
+        tracee->process->marked_cpu_ns = process_cpu_ns(tracee->process->pid);
+    }
+    stop->address = tracee->registers.rip;
+}

@@ -1,0 +1,155 @@
+/* Loops that are mistakes, and some that only look like one. The argument names the loop. */
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+static volatile unsigned long turns;
+static volatile sig_atomic_t alarmed;
+static char byte;
+
+/* Returns one end of a pipe whose other end is closed. */
+static int lone_end(int end)
+{
+    int ends[2];
+
+    if (pipe(ends) != 0)
+        exit(2);
+    close(ends[1 - end]);
+    return ends[end];
+}
+
+static void reading(void)
+{
+    for (const int end = lone_end(0); read(end, &byte, 1) == 0;) {
+    }
+}
+
+static void counting_reads(void)
+{
+    struct pollfd end = {lone_end(0), POLLIN, 0};
+
+    while (poll(&end, 1, -1) == 1 && read(end.fd, &byte, 1) == 0)
+        turns++;
+}
+
+static void giving_up(void)
+{
+    for (const int end = lone_end(0); turns < 100000 && read(end, &byte, 1) == 0;)
+        turns++;
+}
+
+static void timing_out(void)
+{
+    const time_t until = time(NULL) + 3;
+
+    for (const int end = lone_end(0); time(NULL) < until && read(end, &byte, 1) == 0;)
+        turns++;
+}
+
+static void writing(void)
+{
+    signal(SIGPIPE, SIG_IGN);
+    for (const int end = lone_end(1); write(end, &byte, 1) < 0;) {
+    }
+}
+
+static void polling(void)
+{
+    for (struct pollfd end = {lone_end(0), POLLIN, 0}; poll(&end, 1, -1) == 1;)
+        turns++;
+}
+
+static void awaiting_unlock(void)
+{
+    while (access("/tmp/lock", F_OK) == 0) {
+    }
+}
+
+/* A computation may look at a file for each item, as localtime does. */
+static void looking(void)
+{
+    for (struct stat status; turns < 150000 && stat("/", &status) == 0;)
+        turns++;
+}
+
+static void idling(void)
+{
+    while (!alarmed) {
+    }
+}
+
+static void alarm_note(int signal)
+{
+    alarmed = signal;
+}
+
+static void awaiting_alarm(void)
+{
+    signal(SIGALRM, alarm_note);
+    alarm(2);
+    idling();
+}
+
+/* A turn has thousands of instructions. */
+static void circling(void)
+{
+    while (!alarmed) {
+        for (unsigned i = 0; i < 1000; i++)
+            __asm__ volatile("" : "+r"(i));
+    }
+}
+
+static __attribute__((noinline)) void computing_for(unsigned long steps)
+{
+    for (unsigned long i = 0; i < steps; i++)
+        turns = turns * 3 + i;
+}
+
+static void computing(void)
+{
+    const char *const steps = getenv("STEPS");
+
+    computing_for(steps != NULL ? strtoul(steps, NULL, 10) : ~0ul);
+}
+
+/* These two never stop moving data, so nothing shows that they spin. */
+static void flooding(void)
+{
+    for (const int sink = open("/dev/null", O_WRONLY); write(sink, &byte, 1) == 1;) {
+    }
+}
+
+static void crawling(void)
+{
+    for (const int sink = open("/dev/null", O_WRONLY); write(sink, &byte, 1) == 1;)
+        computing_for(1000000);
+}
+
+int main(int count, char **words)
+{
+#define LOOP(name)  \
+    {               \
+#name, name \
+    }
+    static const struct {
+        const char *name;
+        void (*run)(void);
+    } loops[] = {LOOP(reading),  LOOP(counting_reads), LOOP(giving_up),       LOOP(timing_out),
+                 LOOP(writing),  LOOP(polling),        LOOP(awaiting_unlock), LOOP(looking),
+                 LOOP(idling),   LOOP(awaiting_alarm), LOOP(circling),        LOOP(computing),
+                 LOOP(flooding), LOOP(crawling)};
+
+    for (size_t i = 0; count == 2 && i < sizeof loops / sizeof loops[0]; i++) {
+        if (strcmp(words[1], loops[i].name) == 0) {
+            loops[i].run();
+            return 0;
+        }
+    }
+    return 2;
+}
