@@ -10,7 +10,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'debug/backward.c', 'debug/cursor.c', 'debug/exec.c', 'debug/follow.c', 'debug/forward.c', 'debug/inspector.c',
     'debug/sources.c', 'debug/stacks.c', 'debug/timeline.c', 'debug/until.c',
     'faults/actions.c', 'faults/aims.c', 'faults/avoid.c', 'faults/clients.c', 'faults/cluster.c', 'faults/damage.c',
-    'faults/events.c', 'faults/exits.c', 'faults/injector.c', 'faults/lines.c', 'faults/moments.c', 'faults/node.c',
+    'faults/events.c', 'faults/exits.c', 'faults/flapping.c', 'faults/injector.c', 'faults/lines.c', 'faults/moments.c', 'faults/node.c',
     'faults/operator.c', 'faults/policies.c', 'faults/replacements.c', 'faults/search.c',
     'faults/steps.c', 'faults/strategies.c', 'faults/ties.c', 'faults/windows.c',
     'faults/network.c', 'faults/network_policy.c', 'faults/conditions.c', 'faults/episode_load.c', 'faults/episode_rest.c', 'faults/episodes.c',

@@ -30,6 +30,7 @@ enum phase {
     PHASE_STOPPING, /* Clients have been asked to end. */
     PHASE_HEALTH,   /* The services have to be healthy again; see supervisor.h. */
     PHASE_CHECK,
+    PHASE_WATCH, /* The services show whether they have settled; see faults/flapping.c. */
     PHASE_DONE,
 };
 

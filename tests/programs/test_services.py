@@ -175,6 +175,25 @@ class Recovery(Services):
         self.assertEqual(self.verdict("touch up", **{"health-interval": "1m"}), "ok")
         self.assertEqual(self.verdict(":", health="rm odd || { touch odd; false; }"), "ok")
 
+    def flapping(self, again, **keys):
+        self.assertEqual(self.verdict(again, {"recovery": "60s"}, **{"health-interval": "5s", **keys}), "ok", self.latest["why"])
+        return " ".join(self.latest["flapping_services"])
+
+    def test_a_service_that_never_settles_is_a_warning(self):
+        self.assertRegex(self.flapping("while :; do sleep 25; touch up; sleep 6; rm up; done"),
+                         "^db1: unhealthy [5-9] times; its last line: stuck$")
+        self.assertEqual(self.flapping("touch up; sleep 25; rm up"), "db1: unhealthy; its last line: stuck")
+        self.assertRegex(self.flapping("touch up; sleep 20; echo lost; exit 1", restart="always"),
+                         "^db1: [0-9]+ exits, the last after 20 s; lost$")
+        self.tool("octo-sim", "test.yaml", "--seed", 1, "--fail-on-warning", status=1)
+
+    def test_a_service_that_settles_is_no_warning(self):
+        self.assertEqual(self.flapping("touch up"), "")
+        self.assertEqual(self.flapping("for i in 1 2 3 4; do rm -f up; sleep 25; touch up; sleep 6; done"), "")
+        self.assertEqual(self.flapping("touch up; echo >>starts; test $(wc -l <starts) = 5 || { sleep 20; exit 1; }",
+                                       restart="always"), "")
+        self.assertEqual(self.flapping(":", health="rm odd || { touch odd; false; }"), "")
+
     def test_lost_disk_excuses(self):
         self.assertEqual(self.verdict(":", first="test $OCTO_JOINS = 0 || exec sleep 1000", steps=["at 100ms erase disk of db"],
                                       **{"erase-budget": 1}), "ok")

@@ -82,14 +82,15 @@ static bool restarts_are_spent(const struct octo_world *world, octo_node_id id)
     return limit != 0 && node_of(world, id)->restarts >= limit;
 }
 
-/* A supervisor gives up when `recovery` ends. A rotten disk explains a panic at any time. */
+/* A supervisor gives up when `recovery` ends, except in the watch, which only warns. A rotten disk
+ * explains a panic at any time. */
 static enum exit_context context_of(const struct octo_world *world, octo_node_id id,
                                     enum ending ending)
 {
     const struct node *const node = node_of(world, id);
     const char *const restart = programs_text(run_of(world)->programs, id, PROGRAMS_RESTART);
     const bool supervised =
-        !world->quiet ||
+        !world->quiet || run_of(world)->phase == PHASE_WATCH ||
         world->now < octo_max_u64(world->quiet_since, host_late(world)) + recovery_time(world);
     const struct node_status status = node_status(world, id);
     const bool explained = ending == ENDS_IN_PANIC && is_rotten(world, id);

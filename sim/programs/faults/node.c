@@ -349,6 +349,7 @@ static void supervisor_restart(struct octo_world *world, octo_node_id id)
         node->back_off_ns = octo_min_u64(2 * node->back_off_ns, BACK_OFF_MOST_NS);
     (void)snprintf(name, sizeof name, "restarts of %s", linux_name(run->model, id));
     observations_add(&run->reached, OBSERVED_EXCUSE, name, 1);
+    flapping_exited(world, id);
     node_stopped(world, id, 0, "it has given up");
     node->restarts = restarts;
     node->waits_until = world->now + node->back_off_ns;

@@ -42,6 +42,16 @@ enum exit_context {
     EXIT_UNASKED,
 };
 
+/* How a service has fared since the faults have ended; see flapping.c. */
+struct relapses {
+    uint32_t unhealthy_count, exit_count;
+    uint64_t failures; /* of its latest health checks in a row */
+    bool is_unhealthy;
+    octo_time_ns failing_since, latest_at, ended_at;
+    octo_time_ns steady_ns; /* the longest time that has ended in a relapse */
+    char evidence[96];      /* of the latest */
+};
+
 struct node {
     enum node_computer computer;
     enum node_state state;
@@ -71,6 +81,7 @@ struct node {
     uint32_t health_failures;   /* since the start period of its present command */
     octo_time_ns health_since;  /* Its latest health check has begun or ended then. */
     char health_line[160];      /* what that has last printed, or how it has ended */
+    struct relapses relapses;
 };
 
 /* ---- node.c ---------------------------------------------------------------------------------- */

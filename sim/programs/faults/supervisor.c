@@ -17,7 +17,7 @@
 #define TIMEOUT_NS        (30 * OCTO_SECOND)
 #define PATIENCE_NS       (3600 * OCTO_SECOND) /* Retries prolong a start by at most this. */
 #define OPTIONAL_RETRIES  3u /* Docker's default; the wait for an optional node has to end. */
-#define RECHECK_NS        (5 * OCTO_SECOND)  /* the longest pause in PHASE_HEALTH */
+#define RECHECK_NS        (5 * OCTO_SECOND)  /* the longest pause from PHASE_HEALTH on */
 #define HOLD_NS           (10 * OCTO_SECOND) /* A check that begins sooner may miss the damage. */
 
 static const struct image_config *image_of(const struct octo_world *world, octo_node_id id)
@@ -270,6 +270,8 @@ static void health_ended(struct octo_world *world, octo_node_id id, const char *
     if (node->health_line[0] == '\0')
         (void)snprintf(node->health_line, sizeof node->health_line, "it %s", how);
     output_trace(world, id, "health", "the check %s", how);
+    if (failure == NULL || !is_in_start_period(world, id, world->now))
+        flapping_checked(world, id, failure == NULL, health_retries(world, id));
 }
 
 void health_exited(struct octo_world *world, const struct linux_exit *exit)
@@ -299,7 +301,7 @@ static void health_poll(struct octo_world *world, octo_node_id id, bool wanted)
         return;
     linux_kill_guests(run_of(world)->model, id, LINUX_HEALTH + id);
     octo_time_ns pause = health_interval(world, id, since);
-    if (run_of(world)->phase == PHASE_HEALTH)
+    if (run_of(world)->phase >= PHASE_HEALTH)
         pause = octo_min_u64(pause, RECHECK_NS);
     if (node->health_runs)
         health_ended(world, id, "times out");
@@ -505,8 +507,8 @@ void health_watch(struct octo_world *world)
     const struct programs_run *const run = run_of(world);
     const enum phase phase = run->phase;
 
-    if (phase < PHASE_WORK || phase > PHASE_HEALTH ||
-        (phase != PHASE_HEALTH && run->kind->has_clients) || !health_is_demanded(world))
+    if (phase < PHASE_WORK || phase == PHASE_CHECK || phase == PHASE_DONE ||
+        (phase < PHASE_HEALTH && run->kind->has_clients) || !health_is_demanded(world))
         return;
     for (uint32_t rest = nodes_obliged(world); rest != 0 && !world->over; rest &= rest - 1) {
         if (!host_is_paused(world, nodes_nth(rest, 0)))
@@ -515,8 +517,7 @@ void health_watch(struct octo_world *world)
     }
 }
 
-/* A health check may need any other service, and nobody repairs a disk. */
-static bool health_is_excused(const struct octo_world *world)
+bool health_is_excused(const struct octo_world *world)
 {
     bool excused = harmed(world, roles_in_service(world), HARM_DAMAGE | HARM_DISK_LOST, 0);
 

@@ -40,6 +40,19 @@ bool health_awaited(const struct octo_world *world, char why[OCTO_WHY_BYTES]);
 void health_judge(struct octo_world *world);
 bool has_health(const struct octo_world *world, octo_node_id id);
 
+/* health_is_excused says whether damage explains unhealthy services. A health check may need any
+ * other service, and nobody repairs a disk. */
+bool health_is_excused(const struct octo_world *world);
+
+/* These are in flapping.c. flapping_checked follows a health check, with the node's `retries` or 0,
+ * and flapping_exited precedes a restart by the supervisor. flapping_is_possible says whether the
+ * run has PHASE_WATCH. flapping_look returns true while that goes on, and then adds its warnings.
+ */
+void flapping_checked(struct octo_world *world, octo_node_id id, bool passed, uint64_t retries);
+void flapping_exited(struct octo_world *world, octo_node_id id);
+bool flapping_is_possible(const struct octo_world *world);
+bool flapping_look(struct octo_world *world);
+
 /* These take the lines and the exits of owners above LINUX_HEALTH. */
 void health_line(struct octo_world *world, uint32_t owner, const char *text);
 void health_exited(struct octo_world *world, const struct linux_exit *exit);

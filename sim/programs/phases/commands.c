@@ -63,7 +63,7 @@ static void client_command_ended(struct octo_world *world, uint32_t computer)
                                true)) { /* It may skip its tests, and check something else. */
         check_reach_note(world);
         check_passed(world, PROGRAMS_CHECKED_COMMAND);
-        phase_begin(world, PHASE_DONE);
+        checks_end(world);
     }
 }
 

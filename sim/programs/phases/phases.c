@@ -49,15 +49,20 @@ static void node_checks_look(struct octo_world *world)
     }
 }
 
+void checks_end(struct octo_world *world)
+{
+    phase_begin(world, flapping_is_possible(world) ? PHASE_WATCH : PHASE_DONE);
+}
+
 static void check_begin(struct octo_world *world)
 {
-    const struct programs_run *const run = run_of(world);
-
-    phase_begin(world, has(world, PROGRAMS_CHECK) ? PHASE_CHECK : PHASE_DONE);
-    if (run->phase == PHASE_CHECK) {
-        output_trace(world, FIRST_CLIENT, "check", "starts");
-        command_start(world, FIRST_CLIENT, PROGRAMS_CHECK);
+    if (!has(world, PROGRAMS_CHECK)) {
+        checks_end(world);
+        return;
     }
+    phase_begin(world, PHASE_CHECK);
+    output_trace(world, FIRST_CLIENT, "check", "starts");
+    command_start(world, FIRST_CLIENT, PROGRAMS_CHECK);
 }
 
 static void clients_end(struct octo_world *world)
@@ -145,4 +150,6 @@ void phase_look(struct octo_world *world)
         services_look(world);
     else if (run->phase == PHASE_CHECK)
         check_look(world, lasted);
+    else if (run->phase == PHASE_WATCH && !flapping_look(world))
+        phase_begin(world, PHASE_DONE);
 }

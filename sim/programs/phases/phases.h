@@ -20,6 +20,8 @@ void commands_begin(struct octo_world *world);
 void commands_item(struct octo_world *world, const struct octo_item *item);
 void command_exited(struct octo_world *world, const struct linux_exit *exit);
 void phase_look(struct octo_world *world);
+/* checks_end follows the last check of a run, which has passed. */
+void checks_end(struct octo_world *world);
 
 /* programs_draw (swarm.c) fills a zeroed world->swarm, and runs again at the end of a shared start.
  */
