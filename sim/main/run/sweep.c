@@ -319,6 +319,8 @@ static enum sim_exit trial_run(struct sweep *sweep)
         warnings_print(sweep, OBSERVED_LOST_AT_CLOSE, "");
         warnings_print(sweep, OBSERVED_EARLY_PROMISE, "");
         warnings_print(sweep, OBSERVED_HUNG_NODE, "");
+        warnings_print(sweep, OBSERVED_SPIN, "");
+        warnings_print(sweep, OBSERVED_FLAPPING, "");
         warnings_print(sweep, OBSERVED_MISSING_EVIDENCE, "a power loss of the shared volume");
     }
     const bool internal = ran && judge_is_internal_error(&outcome->sim.verdict);
