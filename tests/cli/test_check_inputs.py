@@ -19,9 +19,12 @@ from harness import ROOT, FolderCase, execute, take_paths
 sys.path.insert(0, str(ROOT / "tools/checks"))
 import versions
 from builds import Build
+from graph import portable
 from inputs import Check, Inputs
 from journal import Journal
 from report import Report
+from scripts import declared
+from stages import CATCHERS
 from tree import RECORD, Tree, source_files
 
 
@@ -141,6 +144,8 @@ class Scripts(Checkout):
                 ("copytree(ROOT / 'docs')", pages | {"docs/c/d.txt"}),
                 ("import harness\nopen(harness.ROOT / 'docs/b.md')", {"docs/b.md"}),
                 ("Path(__file__).with_name('data').read_text()", {"tests/x/data"}),
+                ("class A:\n    PAGE = ROOT / 'docs/a.md'\n    def read(self): open(self.PAGE)", {"docs/a.md"}),
+                ("def read():\n    page = DOCS / 'a.md'\n    open(page)\nDOCS = ROOT / 'docs'", {"docs/a.md"}),
                 ("sys.path.append(str(ROOT / 'docs'))", set()),
                 ("run(ROOT / 'examples/e/f/a.yaml')", {"examples/e/f/a.yaml", "examples/e/client"}),
                 ("# Reads: docs/a.md\nrun(cwd=ROOT); open(ROOT / 'docs/b.md')", pages)):
@@ -198,6 +203,22 @@ class Builds(Checkout):
             self.assertEqual({name for name in after if after[name] != before[name]}, {changed, ""}, files)
             before = after
 
+    def test_a_program_depends_on_what_meson_itself_reads_and_writes(self):
+        def project(version):
+            return (f"project('p', 'c')\nconfigure_file(output: 'version.h', configuration: {{'VERSION': {version}}})\n"
+                    "copy = [find_program('cp'), files('text')]\nrun_command(copy, '/dev/null', check: true)\n"
+                    "executable('one', custom_target(output: 'one.c', command: [copy, '@OUTPUT@']))\n"
+                    "executable('two', 'two.c')\n")
+        first = self.digests({"meson.build": project(1), "text": "", "two.c": "#include <version.h>\n"})
+        second = self.digests({"text": "\n"})
+        self.assertEqual((second["one"] == first["one"], second["two"]), (False, first["two"]))
+        self.assertNotEqual(self.digests({"meson.build": project(2)})["two"], first["two"])
+
+    def test_the_path_of_a_checkout_may_occur_inside_other_paths(self):
+        others = "tools/octo-sim ../octo/a.c sim/octo /usr/share/doc/octo/docs /octopus"
+        self.assertEqual(portable(f"/octo/a.c -I/octo -I/octo/b x=/octo/c {others} /octo", pathlib.Path("/octo")),
+                         f"a.c -I. -Ib x=c {others} .")
+
 
 class Project(FolderCase):
     """The inputs of the project's own tests."""
@@ -226,8 +247,16 @@ class Project(FolderCase):
     def test_data_selects_its_tests(self):
         for name, test in (("tests/released/8219142/farm.db", "released"), ("tests/histories/VERDICTS", "history"),
                            ("tests/golden/figure-8.trace", "golden"), ("scenarios/chaos.yaml", "world"),
+                           ("sim/release/1b6dbea-kernel.tar.xz", "upgrade-processes"), ("tools/sdk/meson.build", "headers"),
                            ("tests/run.py", "octod"), ("sim/view/page/style.css", "view-page")):
             self.assertIn(test, self.selected(name))
+
+    def test_the_paths_that_are_named_by_hand_exist(self):
+        """After a rename, such a path would stand for nothing."""
+        tree = self.inputs.tree
+        scripts = (tree.matching("*.py") | {"tools/octo-bugs"}) - {"tools/checks/scripts.py"}
+        paths = [path for name in scripts for kind in ("Reads", "Lists") for path in declared(tree.text(name), kind)]
+        self.assertEqual([path for path in (*paths, *CATCHERS) if not tree.matching(path)], [])
 
     def test_the_compiler_has_read_no_other_headers_than_were_found(self):
         graph, compared = self.inputs.graph(BUILD), 0

@@ -5,7 +5,7 @@ usage: test_installed.py BUILD PREFIX MESON LEASE_C COMPILER...
 
 The compiler's words are those for the programs; they bring the sanitizers' flags when Octo was built with them.
 """
-# Reads: examples/ scenarios/ tools/sdk/ docs/meson.build
+# Reads: examples/ scenarios/ tools/sdk/ sim/foreign/ meson.build docs/meson.build sim/farm/meson.build
 import ctypes
 import pathlib
 import re

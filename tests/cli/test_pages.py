@@ -3,7 +3,7 @@
 
 usage: test_pages.py OCTO-SIM BUILD MESON [unittest's arguments]
 """
-# Reads: docs/meson.build *.h
+# Reads: docs/meson.build tools/sdk/meson.build *.h
 # Lists: docs/ examples/ scenarios/
 import json
 import pathlib

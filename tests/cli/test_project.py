@@ -7,7 +7,7 @@ The classes differ in where Octo comes from. `Installed` installs BUILD into a f
 packages of HEAD and unpacks them, and `Subproject` lets Meson clone HEAD; both take minutes. `Slurm` needs a running
 Slurm (tools/farm/slurm-one-machine --run), and `Workflows` the linters actionlint and check-jsonschema.
 """
-# Reads: examples/project/ examples/ci/ tools/sdk/ docs/meson.build
+# Reads: examples/project/ examples/ci/ tools/sdk/ meson.build docs/meson.build sim/farm/meson.build
 import contextlib
 import os
 import pathlib

@@ -19,7 +19,15 @@ STANDARD = [b"errno.h", b"features.h", b"limits.h", b"signal.h", b"stdint.h", b"
 
 def portable(text: str, root: pathlib.Path) -> str:
     """The same in every checkout, wherever it and Python are."""
-    return re.sub(r"/[^\s'\"]*/python3[\d.]*\b", "python3", text.replace(f"{root}/", "").replace(str(root), "."))
+    def relative(match: re.Match[str]) -> str:
+        """A checkout at /octo is no part of tools/octo-sim or share/doc/octo/, but it is a part of -I/octo."""
+        before = text[max(match.start() - 3, 0):match.start()]
+        if re.search(r"[\w.+-]\Z", before) and not re.search(r"(?<![\w.])-[A-Z]\Z", before):
+            return match[0]
+        return "" if match[0].endswith("/") else "."
+
+    inside = re.sub(re.escape(str(root)) + r"(?:/|(?![\w.+-]))", relative, text)
+    return re.sub(r"/[^\s'\"]*/python3[\d.]*\b", "python3", inside)
 
 
 def paths_of(text: str) -> list[str]:
@@ -77,6 +85,8 @@ class Graph:
                 continue
             outputs, rest = re.split(r"(?<!\$): ", head, maxsplit=1)
             rule, *inputs = paths_of(rest)
+            if rule == "phony" and not inputs:
+                continue  # Meson lists the files that it has read in this way. They are sources.
             step = Step(hashlib.sha256(f"{head}{rules[rule]}{variables}".encode()).hexdigest(), inputs)
             self.steps.update(dict.fromkeys(paths_of(outputs), step))
         self.commands = " ".join(rules.values())
@@ -113,6 +123,8 @@ class Graph:
             else:
                 found.recipes.add(self.configured(path))
         found.compiled = self.includes.closure(found.compiled)
+        if found.compiled:  # No step names the headers that Meson has written, such as that of the version.
+            found.recipes.update(self.configured(header.name) for header in self.folder.glob("*.h"))
         for name in found.compiled:
             found.others.update(self.read_by(name))
         return found

@@ -70,7 +70,8 @@ class Script:
                 self.add_import(node)
             elif isinstance(node, ast.Assign) and isinstance(node.targets[0], ast.Name):
                 assignments.append((node.lineno, node.targets[0].id, node.value))
-        for _, name, value in sorted(assignments, key=lambda assignment: assignment[0]):
+        # Twice, because a function may use a name that is defined below it.
+        for _, name, value in sorted(assignments, key=lambda assignment: assignment[0]) * 2:
             if paths := self.value(value):
                 self.variables.setdefault(name, set()).update(paths)
         self.paths.update(self.used(module))
@@ -122,6 +123,8 @@ class Script:
                 return
             case ast.Name(ctx=ast.Store()):
                 return
+            case ast.ClassDef(body=body):  # Attributes are not followed.
+                yield from (path for part in body if isinstance(part, ast.Assign) for path in self.value(part.value))
             case ast.Name(id="__file__"):
                 yield "."
         if paths := self.value(node):

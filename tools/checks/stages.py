@@ -42,7 +42,7 @@ HARSH = ("--faults disk", *(f"--faults disk --io-errors {rate}" for rate in (5, 
 UPDATE_ADVICE = "If simulated runs have changed on purpose, run tools/check --update."
 # What decides whether a planted bug is caught, other than the runs themselves.
 CATCHERS = ("tests/bugs/", "tools/bugs/", "oracle/", "sim/octo/server/checks/", "sim/octo/strict/", "sim/octo/checks.c",
-            "sim/faults/exempt.*", "sim/faults/cases.*")
+            "sim/faults/exempt.*", "sim/faults/cases.*", "tests/drills/")
 # The programs that pages of the manual run, and the pages that run no unmodified programs.
 MANUAL_NEEDS = re.compile(r"tools/octo[\w-]*|examples/[\w-]+")
 LINKED_PAGES = "docs/kernel/", "docs/linked/", "docs/self-test.md", "docs/farm.md"
@@ -264,7 +264,7 @@ def bugs(scope: Scope) -> None:
 
 
 def catches(scope: Scope) -> None:
-    """the other two thirds of the planted bugs are caught; their only inputs are the bugs and the oracles"""
+    """the other two thirds of the planted bugs are caught; their only inputs are the bugs, the oracles and the drills"""
     for share in ("2/3", "3/3") * scope.remaining:
         # octo-bugs builds what it needs.
         scope.run(dataclasses.replace(share_of_bugs(scope, share), needs=(), inputs=CATCHERS, exact=True))
@@ -288,7 +288,7 @@ def docs(scope: Scope) -> None:
     needs = [folder / name for name in scope.report.journal.inputs.graph(folder).steps if MANUAL_NEEDS.fullmatch(name)]
     test = [sys.executable, "tests/cli/test_docs.py"]
     pages = [name for name in sorted(tree(scope).matching("*.md")) if name.startswith("docs/") or "/" not in name]
-    # That script can read any page, so each check names what it reads.
+    # That script can read any page, so each check names what it reads. The commands of a page name its tools.
     tools = "tests/cli/harness.py", "scenarios/", "examples/programs/etcd/"
     planter = "tools/octo-bugs", "tools/bugs/", "tests/bugs/*.bug"
     checks = [Check("the links of the manual", [*test, "--links", *pages], exact=True,
@@ -299,7 +299,8 @@ def docs(scope: Scope) -> None:
         if re.search(r"(?m)^\$ |^<!-- [a-z ]+: \S+ -->", text):
             checks.append(Check(f"the commands of {page}", [*test, folder, page], needs=needs, exact=True,
                                 inputs=[*tools, *planter * ("<!-- kernel bug:" in text),
-                                        *re.findall(r"<!-- (?:tested by|needs): (\S+)", text)],
+                                        *re.findall(r"<!-- (?:tested by|needs): (\S+)", text),
+                                        *re.findall(r"(?m)^\$ .*", text)],
                                 advice=UPDATE_ADVICE, linked=page.startswith(LINKED_PAGES), part="the manual"))
     scope.report.in_parallel(scope.due(checks))
 

@@ -12,7 +12,7 @@ The folders of PROGRAMS_LAYERS include and call only those below them, and assig
 
 Exit status 0 or 1.
 """
-# Reads: *.c *.h *.def
+# Reads: *.c *.h *.def tools/sdk/meson.build
 import concurrent.futures
 import fnmatch
 import os
