@@ -329,7 +329,7 @@ bool roles_fit(const struct entries *entries, const struct octo_scenario *scenar
     for (uint32_t i = 0; i < programs->cluster.role_count; i++)
         serves |= programs->cluster.roles[i].serves;
     const uint32_t serving = programs_serving(options);
-    if (roles != NULL && !serves && programs->workload != GENERATED_NONE &&
+    if (roles != NULL && !serves && test_kind_of(programs)->generates_operations &&
         (serving & ~programs_peers(options, nodes_nth(serving, 0))) != 0)
         return entries_refuse(
             entries, roles->line,

@@ -38,7 +38,7 @@ static bool has_warm_phase(const struct octo_sim_options *options)
 
     if (test_kind_of(programs)->drives_node)
         return false;
-    if (programs->workload != GENERATED_NONE || programs->texts[PROGRAMS_READY] != NULL ||
+    if (test_kind_of(programs)->generates_operations || programs->texts[PROGRAMS_READY] != NULL ||
         programs_start_is_ordered(programs))
         return true;
     if ((tuning->set >> OCTO_TUNE_FAULTS_FROM & 1) != 0 &&
@@ -123,7 +123,7 @@ bool programs_have_episodes(const struct octo_sim_options *options)
     const struct programs *const programs = programs_of(options);
     const uint32_t serving = programs_serving(options);
 
-    return programs_aim(options) && programs->workload != GENERATED_NONE &&
+    return programs_aim(options) && test_kind_of(programs)->generates_operations &&
            (serving & (serving - 1)) != 0 && programs->client_recovery == CLIENTS_ARE_REPLACED &&
            options->tuning.engine_values[PROGRAMS_AVAILABILITY] == 0;
 }

@@ -265,7 +265,7 @@ static void store_times_take(struct sweep *sweep, const struct octo_plan *record
     struct octo_plan *const plan = &sweep->plan;
     octo_time_ns last = 0;
 
-    if (programs_workload(&plan->options) != GENERATED_STORE || plan->count != 0)
+    if (!options_kind(&plan->options)->drives_node || plan->count != 0)
         return;
     for (uint32_t i = 0, count = 0; i < recording->count; i++) {
         if (recording->lines[i].key.purpose != OCTO_PLAN_OP)
@@ -402,9 +402,8 @@ static struct octo_plan_line fault_line(const struct octo_plan_line *point, enum
 /* A store first gets one failure of each change, which takes the most paths for the fewest runs. */
 static bool comes_first(const struct sweep *sweep, const struct octo_plan_line *point)
 {
-    return programs_workload(&sweep->plan.options) == GENERATED_STORE &&
-           point->at_ns >= sweep->opened_ns && point->key.purpose == OCTO_DECIDE_IO_FAULT &&
-           (point->bits >> IO_WRITE_FAILED & 1) != 0;
+    return options_kind(&sweep->plan.options)->drives_node && point->at_ns >= sweep->opened_ns &&
+           point->key.purpose == OCTO_DECIDE_IO_FAULT && (point->bits >> IO_WRITE_FAILED & 1) != 0;
 }
 
 static void fault_try(struct sweep *sweep, const struct octo_plan_line *point, enum io_fault fault)
@@ -437,7 +436,7 @@ static void fault_try(struct sweep *sweep, const struct octo_plan_line *point, e
  * creation matter least. */
 static uint32_t pass_of(const struct sweep *sweep, const struct octo_plan_line *point)
 {
-    if (programs_workload(&sweep->plan.options) != GENERATED_STORE)
+    if (!options_kind(&sweep->plan.options)->drives_node)
         return 0;
     return point->at_ns < sweep->opened_ns ? 2 : point->key.attempt >= RARE_ATTEMPTS;
 }
