@@ -222,6 +222,16 @@ for op in map(json.loads, sys.stdin):
         self.assertEqual(self.run_seed()["signature"],
                          "liveness: fewer nodes serve after healing than before the faults {ValueError: no entry #}")
 
+    def test_only_an_unhealthy_service_is_blamed(self):
+        throws = "echo Exception in thread io a.{}; exec sleep 999".format
+        (self.folder / "test.yaml").write_text(json.dumps({
+            "edition": 2, "mix": "none", "programs": {"time": "1s", "recovery": "2s"}, "steps": ["at 200ms restart n2"],
+            "roles": {"web": {"node": throws("HarmlessError"), "health": "true"},
+                      "worker": {"node": f"mkdir ran && exec sleep 999; touch stuck; {throws('QueueError')}",
+                                 "health": "test ! -e stuck"}}}))
+        self.assertEqual(self.run_seed()["signature"],
+                         "liveness: the service on # is not healthy after healing {a.QueueError}")
+
 
 class Known(Case):
     LOST = "echo octo: violated lost"
