@@ -433,7 +433,7 @@ _operations_, _excused_cases_
 	Only for programs: objects that map each function to its counts of _ok_, _fail_ and
 	_info_, and each excuse to its cases. Functions after the 32nd count as _(others)_.
 
-_probes_, _refused_calls_, _idle_clients_, _idle_nodes_, _unread_nodes_, _isolated_nodes_, _absent_nodes_, _missing_evidence_, _missed_faults_, _failed_actions_, _cpuid_leaks_
+_probes_, _refused_calls_, _idle_clients_, _idle_nodes_, _unread_nodes_, _isolated_nodes_, _absent_nodes_, _missing_evidence_, _missed_faults_, _failed_actions_, _cpuid_leaks_, _store_errors_, _lost_at_close_, _early_promises_
 	Only for programs: objects that map each probe and each refused call to its count, and the subject of each
 	warning to its runs (@manual@/docs/programs/reference.md).
 
