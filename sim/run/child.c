@@ -1,7 +1,9 @@
 /* Runs in child processes. */
 #include "sim/run/run.h"
 
+#include "oracle/verdict/verdict.h"
 #include "sim/base/child.h"
+#include "sim/base/panic.h"
 #include "sim/plan/folder.h"
 #include "sim/run/isolation/supervisor.h"
 #include "sim/run/stale.h"
@@ -69,6 +71,7 @@ static void replay_load(const void *context, void *data)
         error_set(result, SIM_EXIT_USAGE, error);
     } else if (octo_plan_fits(&plan, machine, error)) {
         stale_note_take(&plan, result);
+        result->options.host = plan.options.host;
         if (sim_crash_supervise(machine, replay_supervised, &replay) == SIM_EXIT_USAGE)
             error_set(result, SIM_EXIT_USAGE, "OCTO_ISOLATE or OCTO_CALLBACK_LIMIT is invalid");
     } else if (strcmp(plan.machine, machine->name) != 0 &&
@@ -88,6 +91,13 @@ void run_plan_file(const struct run_request *request, const char *path, struct r
     run_result_clear(result);
     error_set(result, SIM_EXIT_HARNESS, "the replay ended its process without a verdict");
     const int status = run_in_child(replay_load, &replay, result, sizeof *result);
+    /* An assertion that fails before the first step or after the last ends the process. */
+    if (status >= 0 && WIFEXITED(status) && WEXITSTATUS(status) == SIM_EXIT_HARNESS &&
+        result->options.host == OCTO_SIM_HOST_PROGRAMS) {
+        run_result_clear(result);
+        verdict_undecided(&result->sim.verdict,
+                          PANIC_INTERNAL_ERROR ": replay this plan alone to see the assertion");
+    }
     if (status >= 0 && !WIFSIGNALED(status))
         return;
     run_result_clear(result);

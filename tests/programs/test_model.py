@@ -138,11 +138,11 @@ class InternalErrors(Model):
     TRIP = ": trips the simulator"
     REASON = "internal error of the simulator: an assertion fails"
 
-    def tripped(self, name, *words, status=3):
-        variables = {"LD_PRELOAD": str(BUILD / "tests/libtrips.so"),
+    def tripped(self, name, *words, reason=REASON, **more):
+        variables = {**more, "LD_PRELOAD": str(BUILD / "tests/libtrips.so"),
                      "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
-        done = self.tool(name, *words, status=status, env=variables)
-        self.assertIn(self.REASON, done.stdout + done.stderr, words)
+        done = self.tool(name, *words, status=3, env=variables)
+        self.assertIn(reason, done.stdout + done.stderr, words)
         return done.stdout
 
     def test_an_assertion_of_the_simulator_is_no_failure_of_the_programs(self):
@@ -157,6 +157,8 @@ class InternalErrors(Model):
             self.tripped("octo-sim", "test.yaml", *words)
         for words in ["plans"], ["plans/a.plan"]:
             self.tripped("octo-sim", "--replay", *words)
+        self.tripped("octo-sim", "--replay", "plans", reason="replay this plan alone", TRIP_LATE="1")
+        self.tripped("octo-sim", "--replay", "plans/a.plan", reason="assertion failed", TRIP_LATE="1")
         self.tripped("octo-min", "--scenario", "test.yaml", "--seed", 1, "-o", "small.plan")
         self.tripped("octo-farm", "--scenario", "test.yaml", *seeds, "--db", "farm.db", "--junit", "farm.xml")
         self.assertRegex((self.folder / "farm.xml").read_text(), f"<failure[^>]*{self.REASON}")

@@ -2,9 +2,21 @@
  * command cannot be closed, and the simulator asserts that it can. */
 #include <dlfcn.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static FILE *marked;
+static int has_tripped;
+
+/* With TRIP_LATE, an assertion also fails after a run that has evidence to write. */
+FILE *fmemopen(void *buffer, size_t size, const char *mode)
+{
+    void *const symbol = dlsym(RTLD_NEXT, "fmemopen");
+    FILE *(*next)(void *, size_t, const char *);
+
+    memcpy(&next, &symbol, sizeof next);
+    return has_tripped && getenv("TRIP_LATE") != NULL ? NULL : next(buffer, size, mode);
+}
 
 int fputs(const char *text, FILE *stream)
 {
@@ -24,5 +36,6 @@ int fclose(FILE *stream)
     memcpy(&next, &symbol, sizeof next);
     if (fails)
         marked = NULL;
+    has_tripped |= fails;
     return next(stream) != 0 || fails ? EOF : 0;
 }
