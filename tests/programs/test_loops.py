@@ -1,5 +1,6 @@
 """Threads that wait by computing or polling. Each loop that changes its state costs seconds, so most are in Long."""
 import json
+import re
 import resource
 import subprocess
 import unittest
@@ -134,6 +135,13 @@ class Spins(Case):
         run = self.checked(f"{SPINS} giving_up && {SPINS} looking", "ok", recovery="5s")
         self.assertEqual(run["spinning_programs"], {})
 
+    def test_a_released_plan_keeps_the_old_pace(self):
+        self.scenario(check=f"touch /tmp/lock; (sleep 0.2; rm /tmp/lock) & {SPINS} awaiting_unlock", time="100ms")
+        events = self.run_seed("--record", "run.plan")["events"]
+        plan = self.folder / "run.plan"
+        plan.write_text(re.sub(r"(?m)^rules .*", "rules 4", plan.read_text()))
+        self.assertGreater(json.loads(self.tool("octo-sim", "--replay", plan, "--json").stdout)["events"], 1.5 * events)
+
     def test_busy_waits_pass_without_a_warning(self):
         for wait in f"touch /tmp/lock; (sleep 5; rm /tmp/lock) & {SPINS} awaiting_unlock", f"{SPINS} awaiting_alarm":
             with self.subTest(wait):
@@ -163,6 +171,7 @@ class Limits(Case):
         """A computation in the same code that ends by itself is not cut short."""
         runs, progress = self.search(f"STEPS=50000000 {SPINS} computing; {SPINS} computing", {**IMPATIENT, "OCTO_PROGRESS": "100ms"})
         self.assert_paid_once(runs, r"without a system call in computing\S* \(spins\)")
+        self.assertRegex(" ".join(runs[0]["spinning_programs"]), "^c1: computes without end in computing")
         self.assertIn("seed 1 of 1..3, 0 broken; spins has computed for 1 s", progress)
         self.assertEqual(self.run_seed(seed=3, env=IMPATIENT)["hash"], runs[2]["hash"])
 

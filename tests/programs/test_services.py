@@ -185,7 +185,10 @@ class Recovery(Services):
         self.assertEqual(self.flapping("touch up; sleep 25; rm up"), "db1: unhealthy; its last line: stuck")
         self.assertRegex(self.flapping("touch up; sleep 20; echo lost; exit 1", restart="always"),
                          "^db1: [0-9]+ exits, the last after 20 s; lost$")
-        self.tool("octo-sim", "test.yaml", "--seed", 1, "--fail-on-warning", status=1)
+        self.tool("octo-sim", "test.yaml", "--seed", 1, "--fail-on-warning", "--record", "run.plan", status=1)
+        plan = self.folder / "run.plan"
+        plan.write_text(re.sub(r"(?m)^rules .*", "rules 4", plan.read_text()))
+        self.assertEqual(json.loads(self.tool("octo-sim", "--replay", plan, "--json").stdout)["flapping_services"], {})
 
     def test_a_service_that_settles_is_no_warning(self):
         self.assertEqual(self.flapping("touch up"), "")

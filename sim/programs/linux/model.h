@@ -9,6 +9,7 @@
 
 #include "sim/programs/linux/processes/credentials.h"
 #include "sim/programs/linux/linux.h"
+#include "sim/programs/linux/threads/spins.h"
 #include "sim/programs/tracer/tracer.h"
 
 #include <errno.h>
@@ -263,25 +264,6 @@ struct thread_options {
     uint64_t cores, slack_ns;
 };
 
-#define SPIN_CALLS_KEPT 16u
-
-/* The evidence that a thread repeats system calls in vain; see threads/spins.c. */
-struct spin {
-    uint64_t recent[SPIN_CALLS_KEPT], recent_count; /* a ring of the hashes of calls */
-    uint64_t futile, dead_ends;                     /* counts of calls, which also fall */
-    octo_time_ns worked_at, drained_at;             /* when each of the two has last fallen */
-    uint64_t state, compared_call;                  /* hashes from the start of a round */
-    uint32_t comparisons, failed_rounds;
-    bool state_repeats;
-    bool fails; /* The latest dead end was an error. */
-    /* The rest is about the calls that have been delayed. */
-    uint64_t paced, step; /* their count, and the thread's `steps` at the latest */
-    octo_time_ns since, paced_until;
-    uint64_t number; /* The call that reports name has this number and result. */
-    int64_t result;
-    bool at_dead_end;
-};
-
 struct thread {
     struct thread *next;
     struct process *process; /* NULL: it has ended */
@@ -373,13 +355,9 @@ struct linux_model {
     uint64_t file_numbers;         /* the latest of struct file */
     struct input_answers *answers; /* of inputs.c, or NULL */
     uint64_t memory_hash;
-    struct loops *loops;   /* NULL: no thread has computed for too long */
+    struct loops *loops; /* NULL: no thread has computed for too long */
+    struct burst burst;
     bool has_met_dead_end; /* A thread has used up its calls at one; see threads/spins.c. */
-    struct burst {
-        uint64_t events; /* so far, during which virtual time has hardly passed */
-        uint64_t event;  /* The latest look was at this event and time. */
-        octo_time_ns at;
-    } burst;
     struct block *blocks, *freed;
     char path[PATH_BYTES]; /* the latest that the present call has read */
     bool path_is_lacked;   /* It has a name that /proc or /sys may have on another Linux. */
