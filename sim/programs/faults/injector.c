@@ -29,23 +29,22 @@ bool fault_is_ruled_out(const struct octo_world *world, enum octo_fault kind)
     return options->tuning.kinds[kind] == OCTO_SIM_KIND_OFF;
 }
 
-/* Returns what the scenario says about a fault that only programs have, or NULL. The action for
- * `check-episodes` is no fault. */
-static const struct programs_request *request_of(const struct octo_world *world,
-                                                 const struct fault *fault)
+/* This is for the faults that only programs have. The action for `check-episodes` is no fault. */
+static bool request_is_off(const struct octo_world *world, const struct fault *fault)
 {
     const struct programs_cluster *const cluster = &run_of(world)->programs->cluster;
 
     if (fault->action == OCTO_SIM_NETWORK)
-        return &cluster->faults[fault->network.kind];
+        return cluster->faults[fault->network.kind].kind == OCTO_SIM_KIND_OFF;
     if (fault->client != 0)
-        return &cluster->faults[client_fault_kind(fault)];
-    if (fault->action == OCTO_SIM_UPGRADE || fault->action == OCTO_SIM_ROLL_BACK)
-        return &cluster->faults[fault->action == OCTO_SIM_UPGRADE ? PROGRAMS_UPGRADE
-                                                                  : PROGRAMS_ROLLBACK];
-    if (fault->action == OCTO_SIM_RUN && cluster->actions[fault->number].effect != ACTION_CHECKS)
-        return &cluster->actions[fault->number].request;
-    return NULL;
+        return cluster->faults[client_fault_kind(fault)].kind == OCTO_SIM_KIND_OFF;
+    if (fault->action == OCTO_SIM_UPGRADE)
+        return cluster->faults[PROGRAMS_UPGRADE].kind == OCTO_SIM_KIND_OFF;
+    if (fault->action == OCTO_SIM_ROLL_BACK)
+        return cluster->faults[PROGRAMS_ROLLBACK].kind == OCTO_SIM_KIND_OFF;
+    return fault->action == OCTO_SIM_RUN &&
+           cluster->actions[fault->number].effect != ACTION_CHECKS &&
+           cluster->actions[fault->number].request.kind == OCTO_SIM_KIND_OFF;
 }
 
 /* A fault in a file operation has begun by now, so search.c has checked it there. A scenario that
@@ -57,8 +56,7 @@ static bool is_forbidden(const struct octo_world *world, const struct fault *fau
         (fault->origin == FROM_DECISION &&
          node_of(world, fault->node)->computer == COMPUTER_FAILING))
         return false;
-    const struct programs_request *const request = request_of(world, fault);
-    if ((request != NULL && request->kind == OCTO_SIM_KIND_OFF) ||
+    if (request_is_off(world, fault) ||
         (fault->majority && fault_is_ruled_out(world, OCTO_FAULT_MAJORITY_CRASH)))
         return true;
     return fault_is_ruled_out(world, fault->kind) &&
