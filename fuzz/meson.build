@@ -19,6 +19,7 @@ fuzzers = {
   'segment': files('fuzz_segment.c', 'replay.c') + wal_host,
   'ship': files('fuzz_ship.c', 'replay.c'),
   'snapshot': files('fuzz_snapshot.c', 'replay.c'),
+  'tests': files('fuzz_tests.c', 'replay.c') + test_reader_sources,
   'trace': files('fuzz_trace.c', 'replay.c'),
   'transport': files('fuzz_transport.c', 'replay.c'),
   'vote': files('fuzz_vote.c', 'replay.c') + wal_host,

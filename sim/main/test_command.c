@@ -171,6 +171,24 @@ static void kind_find(struct test_command *test)
         (getenv("CARGO_MANIFEST_DIR") != NULL && strstr(words[0], "/deps/") != NULL);
 }
 
+/* pytest obeys only its last -r, so the flag follows that of the user and repeats its letters. */
+static const char *pytest_flag(char *const *words, size_t *after)
+{
+    static char flag[64] = "";
+    const char *letters = "";
+
+    for (size_t i = *after + 1; words[i] != NULL && strcmp(words[i], "--") != 0; i++) {
+        const char *const at =
+            words[i][0] == '-' ? words[i] + 1 + strspn(words[i] + 1, "lqsvx") : "";
+        if (*at != 'r' || (at[1] == '\0' && words[i + 1] == NULL))
+            continue;
+        letters = at[1] != '\0' ? at + 1 : words[++i];
+        *after = i;
+    }
+    (void)snprintf(flag, sizeof flag, "-r%.40sfEp", letters);
+    return flag;
+}
+
 /* A fix shows only if the output names the tests that pass. This returns the flag for that, or
  * NULL, and the word that it has to follow. */
 static const char *naming_flag(const struct test_command *test, const struct program_file *program,
@@ -183,8 +201,14 @@ static const char *naming_flag(const struct test_command *test, const struct pro
         return NULL;
     if (tool_find(words, "pytest") >= 0) {
         *after = (size_t)tool_find(words, "pytest");
-        return "-rfEp";
+        return pytest_flag(words, after);
     }
+    *after = strcmp(file_name(words[0]), "npx") == 0 && words[1] != NULL;
+    if (strcmp(file_name(words[*after]), "jest") == 0)
+        return flag_find(words, "--verbose") == 0 ? "--verbose" : NULL;
+    if (strcmp(file_name(words[*after]), "vitest") == 0)
+        return flag_find(words, "--reporter") == 0 ? "--reporter=verbose" : NULL;
+    *after = 0;
     if (tool_find(words, "unittest") > 0) {
         while (words[*after + 1] != NULL)
             ++*after;

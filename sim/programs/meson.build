@@ -1,7 +1,9 @@
 # The engine for unmodified programs. It is not part of the installed archives.
 fatal_line_sources = files('logs/descriptions.c', 'logs/exceptions.c', 'logs/fatal_line.c', 'logs/uncaught.c')
+test_reader_sources = files('logs/test_launchers.c', 'logs/test_lines.c', 'logs/test_patterns.c', 'logs/test_reports.c',
+  'logs/test_table.c')
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
-  programs_sources = fatal_line_sources + files(
+  programs_sources = fatal_line_sources + test_reader_sources + files(
     'copier.c', 'engine.c', 'output.c', 'repeat.c', 'state.c',
     'clients/adapter.c', 'clients/clients.c', 'clients/trial.c',
     'compose/groups.c', 'compose/init.c', 'compose/keys.c', 'compose/load.c', 'compose/merge.c', 'compose/mounts.c',
@@ -54,7 +56,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/threads/preemptions.c', 'linux/threads/scheduler.c', 'linux/threads/sites.c', 'linux/threads/stacks.c',
     'linux/threads/spins.c', 'linux/threads/stalls.c',
     'linux/time/clocks.c', 'linux/time/timers.c',
-    'logs/sanitizers.c', 'logs/sdk_lines.c', 'logs/test_lines.c', 'logs/test_patterns.c',
+    'logs/sanitizers.c', 'logs/sdk_lines.c',
     'phases/commands.c', 'phases/phases.c', 'phases/serving.c', 'phases/setup.c', 'phases/shared_start.c',
     'phases/swarm.c', 'phases/warnings.c',
     'tracer/atomics.c', 'tracer/borrowed.c', 'tracer/copies.c', 'tracer/counters.c', 'tracer/decode.c',

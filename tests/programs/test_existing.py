@@ -20,6 +20,100 @@ GO = """=== RUN   TestJoin
     --- FAIL: TestExpiry2/short (0.03s)
 FAIL"""
 
+# A passing test prints this.
+QUOTED = "--- FAIL: TestQuoted (0.00s)\n1..1\nnot ok 1 - quoted"
+
+SUBTESTS = """SUBFAILED[a part] (i=1) t.py::test_a - assert 0
+FAILED t.py::test_a - contains 1 failed subtest
+SUBFAILED(i=1) t.py::C::test_b - AssertionError: 1 != 0
+PASSED t.py::C::test_b
+=== 3 failed, 1 passed in 0.48s ==="""
+
+NODE = QUOTED + """
+▶ store
+  ✔ sound (7.5ms)
+  ✖ joins (2 x) (4.6ms)
+  ▶ inner
+    ✖ expires (0.4ms)
+  ✖ inner (1.0ms)
+  ✖ later (0.1ms) # TODO
+✖ store (12.8ms)
+ℹ tests 4
+ℹ pass 1
+ℹ fail 2
+ℹ cancelled 0
+ℹ duration_ms 24.2
+
+✖ failing tests:
+
+test at a.test.js:4:3
+✖ joins (2 x) (4.6ms)
+  AssertionError: 1 == 2
+
+test at a.test.js:5:3
+✖ expires (0.4ms)
+  Error: gone"""
+
+JEST = """  console.log
+    --- FAIL: TestQuoted (0.00s)
+    ● a › b
+
+FAIL ./a.test.js (5.124 s)
+  ✓ top (29 ms)
+  store
+    ✓ sound
+    inner
+      ✕ joins (1 ms)
+
+  ● store › inner › joins
+
+    expect(received).toEqual(expected)
+
+FAIL ./b.test.js
+  ● Test suite failed to run
+
+    SyntaxError: no
+
+Tests:       1 failed, 2 passed, 3 total
+Ran all test suites."""
+
+VITEST = f""" RUN  v2.1.9 /a
+stdout | a.test.js > store > sound
+{QUOTED}
+ ✓ a.test.js > store > sound 2ms
+ FAIL  b.test.js [ b.test.js ]
+Error: no
+ FAIL  a.test.js > store > joins
+AssertionError: 1 is not 2
+      Tests  1 failed | 1 passed (2)"""
+
+CTEST = """Test project /a
+1: --- FAIL: TestQuoted (0.00s)
+1/3 Test #1: sound ............   Passed    0.02 sec
+2/3 Test #2: joins twice ......***Failed    0.01 sec
+wrong sum
+3/3 Test #3: dies .............***Exception: SegFault  0.05 sec
+33% tests passed, 2 tests failed out of 3"""
+
+MAVEN = f"""[INFO]  T E S T S
+{QUOTED}
+[ERROR] Tests run: 2, Failures: 1, Errors: 0, Skipped: 0, Time elapsed: 0.7 s <<< FAILURE! -- in org.ex.ATest
+[ERROR] org.ex.ATest.joins -- Time elapsed: 0 s <<< FAILURE!
+java.lang.AssertionError: 1 < 2
+[ERROR] Tests run: 2, Failures: 1, Errors: 0, Skipped: 0"""
+
+GRADLE = """> Task :test
+ATest > joins() FAILED
+    java.lang.AssertionError at ATest.java:5
+2 tests completed, 1 failed
+> Task :test FAILED
+BUILD FAILED in 9s"""
+
+REPORT = """<?xml version="1.0"?><!-- <a> --><testsuite name="org.ex.ATest">
+<testcase name="joins" classname="org.ex.ATest"><failure message="1 &lt; 2 >&#10;3">at</failure></testcase>
+<testcase classname='org.ex.ATest' name='sound'><system-out><![CDATA[<failure/>]]></system-out></testcase>
+<testcase name="later" classname="org.ex.ATest"><skipped/></testcase></testsuite>"""
+
 FORMATS = [
     (GO, {"TestExpiry2/short": "store_test.go:41: got 1, want 2"}),
     ("--- FAIL: TestA (0.03s)\n    a_test.go:4: \n        \tError Trace:\t/a/a_test.go:4\n        \tError:      \tNot equal\n"
@@ -45,6 +139,18 @@ FORMATS = [
     ("=== RUN   TestA\n    " + "a" * 400 + ".go:3: x\n    a.go:4: got 1\n--- FAIL: TestA (0.00s)", {"TestA": "a.go:4: got 1"}),
     ("--- FAIL: TestP (0.00s)\n    --- FAIL: TestP/a (0.00s)\n        p.go:3: got 1\n    p.go:9: leak\nFAIL",
      {"TestP/a": "p.go:3: got 1", "TestP": "p.go:9: leak"}),
+    ("=== test session starts ===\n____ test_a ____\nE   assert 0\n=== short test summary info ===\nSKIPPED [1] t.py:3: no\n"
+     "=== 1 failed, 1 skipped in 0.02s ===", {"test_a": "assert 0"}),
+    (SUBTESTS, {"t.py::test_a": "assert 0", "t.py::C::test_b": "AssertionError: 1 != 0"}),
+    (NODE, {"store > joins (2 x)": "AssertionError: 1 == 2", "store > inner > expires": "Error: gone"}),
+    (JEST, {"a.test.js > store > inner > joins": "expect(received).toEqual(expected)", "b.test.js": "SyntaxError: no"}),
+    (VITEST, {"b.test.js": "Error: no", "a.test.js > store > joins": "AssertionError: 1 is not 2"}),
+    (CTEST, {"joins twice": "Failed", "dies": "Exception: SegFault"}),
+    (CTEST.replace("wrong sum", "[ RUN      ] S.T\n[  FAILED  ] S.T (0 ms)"), {"S.T": "", "dies": "Exception: SegFault"}),
+    (CTEST.replace("joins twice", "S.T").replace("wrong sum", "[ RUN      ] S.T\na.cc:7: Failure\n[  FAILED  ] S.T (0 ms)"),
+     {"S.T": "a.cc:7: Failure", "dies": "Exception: SegFault"}),
+    (MAVEN, {"org.ex.ATest.joins": "java.lang.AssertionError: 1 < 2"}),
+    (GRADLE, {"ATest > joins()": "java.lang.AssertionError at ATest.java:5"}),
     ("something else\nis wrong", None),
 ]
 
@@ -233,6 +339,62 @@ class Existing(Case):
             self.assertEqual(run["signature"], f"test: {next(iter(failed))}" if failed else
                              "always: the test on # exits with status #: is wrong")
 
+    def reporting(self, text, report, status):
+        (self.folder / "report").write_text(report)
+        self.suite(text, status)
+        return "--", "sh", "-c", "mkdir -p out/a; cp report out/a/TEST-a.xml; ./suite"
+
+    def test_reports(self):
+        (self.folder / "TEST-stale.xml").write_text(REPORT.replace("joins", "stale"))
+        for text, failed in ((MAVEN, None), (GRADLE, None), ("no names", None), ("--- FAIL: TestA (0.00s)", {"TestA": ""})):
+            run = json.loads(self.sim("--seed", 1, "--json", *self.reporting(text, REPORT, 1), status=1).stdout)
+            self.assertEqual(run["failed_tests"], failed or {"org.ex.ATest.joins": "1 < 2 > 3"})
+        self.sim("--seeds", "2..2", *self.known("test: org.ex.ATest.joins"), *self.reporting(GRADLE, REPORT, 1), status=0)
+        self.sim("--seed", 1, *self.reporting("a fixture", REPORT, 0), status=0)
+        other = self.sim("--seed", 1, "--json", *self.reporting("x", f"<other>{REPORT}</other>", 1), status=1)
+        self.assertNotIn("failed_tests", json.loads(other.stdout))
+        self.sim("--seed", 2, "--record", "../bug.plan", *self.reporting(GRADLE, REPORT, 1), status=1)
+        for element, status in (("", 0), ("<skipped/>", 4)):
+            fixed = self.reporting("BUILD SUCCESSFUL in 1s", re.sub("<failure m.*</failure>", element, REPORT), 0)
+            self.sim("--verify", "../bug.plan", "--tries", 1, "--jobs", 1, *fixed, status=status)
+
+    def test_launchers_name_passed_tests(self):
+        for text, name in ((NODE, "store > sound"), (JEST, "a.test.js > store > sound"), (CTEST, "sound"),
+                           (VITEST, "a.test.js > store > sound")):
+            self.sim("--seed", 2, "--record", "../bug.plan", *self.suite(f"not ok 1 - {name}"), status=1)
+            others = self.known("test: *joins*", "test: *expires", "test: b.test.js", "test: dies")
+            self.sim("--verify", "../bug.plan", "--tries", 1, "--jobs", 1, *others, *self.suite(text), status=0)
+
+    def test_output_of_a_passing_test(self):
+        for before, after in (("=== RUN   TestA", "--- PASS: TestA (0.00s)\n--- FAIL: a (0.00s)\nFAIL"),
+                              ("=== test session starts ===", "FAILED t.py::a\n=== 1 failed, 1 passed in 0.1s ==="),
+                              ("=== test session starts ===\n=== PASSES ===\nFAILED t.py::b\n1 failed in 0.1s",
+                               "=== short test summary info ===\nFAILED t.py::a\n=== 1 failed, 1 passed in 0.1s ==="),
+                              ("running 2 tests", "test a ... FAILED\ntest result: FAILED. 1 passed; 1 failed")):
+            self.sim("--seeds", "2..2", *self.known("test: a", "test: t.py::a"), *self.suite(f"{before}\n{QUOTED}\n{after}"),
+                     status=0)
+        self.sim("--seed", 1, *self.suite(f"=== test session starts ===\n{QUOTED}\n=== 1 passed in 0.1s ===", 0), status=0)
+        after_another = f"--- FAIL: TestB (0.00s)\nFAIL\n=== test session starts ===\n{SUBTESTS}"
+        self.sim("--seeds", "2..2", *self.known("test: t.py::*"), *self.suite(after_another), status=1)
+        self.sim("--seeds", "2..2", *self.known("test: t.py::*"), *self.suite(SUBTESTS), status=0)
+
+    def test_closing_words_are_refused(self):
+        start = "always: the test on # exits with status #: "
+        for entry in (start + "Ran all test suites.", start + "  }", start + "Errors while running CTest; faults none",
+                      start + "[ERROR] -> [Help #]", start + "# actionable tasks: # executed", start + "FAIL",
+                      start + "==== # failed, # passed in #.# ====", "*Ran all test suites*"):
+            self.assertIn("known:1: these are a test runner's closing words",
+                          self.sim("--seeds", "2..2", *self.known(entry), "--", "true", status=2).stderr)
+        self.sim("--seeds", "2..2", *self.known(start + "is wrong"), *self.suite("is wrong"), status=0)
+
+    def test_added_flags(self):
+        for name, given, passed in (("pytest", "-x", "-rfEp -x"), ("pytest", "-rs a", "-rs -rsfEp a"),
+                                    ("pytest", "-ra -vr N -- -rb", "-ra -vr N -rNfEp -- -rb"), ("jest", "a", "--verbose a"),
+                                    ("vitest", "run", "--reporter=verbose run"), ("vitest", "--reporter=tap", "--reporter=tap")):
+            (self.folder / name).write_text('#!/bin/sh\necho "$@"\n')
+            (self.folder / name).chmod(0o755)
+            self.assertEqual(self.sim("--seed", 1, "--", f"./{name}", *given.split(), status=0).stdout, passed + "\n")
+
     def test_output_overrules_status_0(self):
         for text in ("1..1\nnot ok 1 - a", "1..2 # two\nok\nnot ok", "TAP version 13\nnot ok - a", "1..2\nok 1",
                      "1..1\nBail out!", GO, "FAILED t.py::a - x\n== 1 failed in 0.02s =="):
@@ -243,7 +405,12 @@ class Existing(Case):
     def test_no_test_is_not_ok(self):
         for text, status in [("testing: warning: no tests to run\nPASS", 0), ("--- SKIP: TestA (0.00s)\nPASS", 0),
                              ("test result: ok. 0 passed; 0 failed; 0 ignored", 0), ("== 3 deselected in 0.01s ==", 5),
-                             ("Ran 0 tests in 0.000s\n\nOK", 0), ("[  PASSED  ] 0 tests.", 0), ("1..0", 0)]:
+                             ("Ran 0 tests in 0.000s\n\nOK", 0), ("[  PASSED  ] 0 tests.", 0), ("1..0", 0),
+                             ("ℹ tests 0\nℹ pass 0\nℹ fail 0", 0), ("No tests found, exiting with code 1", 1),
+                             ("PASS ./a.js\nTests:       2 skipped, 2 total", 0), ("Test project /a\nNo tests were found!!!", 8),
+                             ("No test files found, exiting with code 1", 1), ("[INFO] No tests to run.", 0),
+                             ("1/1 Test #7: a ....***Skipped   0.01 sec\n100% tests passed, 0 tests failed out of 1", 0),
+                             ("> Task :test UP-TO-DATE", 0), ("> No tests found for given includes: [a]", 1)]:
             self.assertIn("no test ran", self.sim(*self.suite(text, status), status=4).stderr)
         self.assertIn("no test ran", self.sim(*self.suite("1..0", 0), "-test.paniconexit0", status=0).stderr)
         self.assertEqual(len(self.search(*self.suite("a: test", 0), "--list", status=0)[0]), 1)

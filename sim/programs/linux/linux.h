@@ -317,5 +317,14 @@ void linux_dump(const struct linux_model *model, uint32_t computer, const struct
  * linux_save_cores writes PREFIX.PROGRAM.PID.core for each process. They return 0 or an errno. */
 int linux_save(const struct linux_model *model, uint32_t computer, const char *path);
 int linux_save_cores(const struct linux_model *model, uint32_t computer, const char *prefix);
+/* linux_written_read gives a reader the files that a container has written, and does not change the
+ * run. Each file arrives in pieces, in order, from offset 0. */
+struct linux_file_reader {
+    const char *extension; /* of the files, with its dot */
+    void (*take)(void *context, uint64_t offset, const char *bytes, size_t size);
+    void *context;
+};
+void linux_written_read(const struct linux_model *model, uint32_t computer,
+                        const struct linux_file_reader *reader);
 
 #endif

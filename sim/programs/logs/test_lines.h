@@ -1,4 +1,4 @@
-/* This reads the output of Go's tests, libtest, pytest, unittest, GoogleTest and TAP. Private to
+/* This reads the output of test runners, and their reports in JUnit's XML. Private to
  * sim/programs/. */
 #ifndef OCTO_SIM_PROGRAMS_LOGS_TEST_LINES_H
 #define OCTO_SIM_PROGRAMS_LOGS_TEST_LINES_H
@@ -6,6 +6,9 @@
 #include "sim/results/tests.h"
 
 #define TESTS_TRACKED_MAX (TESTS_FAILED_MAX + 16u)
+#define TEST_FORMATS      14u
+#define TEST_TITLES_MAX   16u
+#define TEST_TAG_BYTES    2048u /* The rest of a tag of XML is ignored. */
 
 /* A zeroed one has read nothing. */
 struct test_reader {
@@ -13,10 +16,12 @@ struct test_reader {
     struct tracked_test {
         struct failed_test test;
         enum { TEST_FREE = 0, TEST_MENTIONED, TEST_RUNNING, TEST_FAILED } state;
-        uint8_t format, rank; /* The latter is that of its message. */
-        size_t indent;        /* of the line of its failure */
-        bool in_trace;        /* The stack trace of the crash names it. */
-        uint64_t order;       /* of its failure, or else of its latest mention */
+        uint8_t format, rank;  /* The latter is that of its message. */
+        size_t indent;         /* of the line of its failure */
+        bool in_trace;         /* The stack trace of the crash names it. */
+        bool only_in_parts;    /* So far, only its subtests have failed. */
+        uint32_t ctest_number; /* of the test of CTest that it is, or that has printed it; or 0 */
+        uint64_t order;        /* of its failure, or else of its latest mention */
     } tests[TESTS_TRACKED_MAX];
     uint64_t order;
     uint32_t current; /* 1 more than the index of the test that messages belong to, or 0 */
@@ -34,12 +39,46 @@ struct test_reader {
     bool ends_badly;     /* The latest summary reports a failure. */
     bool has_tap_plan, has_tap_failure;
     uint64_t tap_planned, tap_results; /* without those of subtests */
-    uint64_t named, counted;           /* failures, by their own lines and by the summaries */
+    bool fails_for_none; /* The runner says that it fails because it has found no test. */
+    bool is_parallel;    /* Go has paused a test. */
+    bool shows_passes;   /* pytest is printing the output of the tests that have passed. */
+
+    struct test_tally {
+        uint64_t since, opened;  /* the `order` of its first line, and of its opening one; or 0 */
+        uint64_t named, counted; /* failures, by their own lines and by the summaries */
+        bool has_unnamed;
+    } tallies[TEST_FORMATS];
+    uint64_t closed; /* the `order` of the latest closing line */
+
+    /* These belong to test_launchers.c. */
+    char titles[TEST_TITLES_MAX][TEST_NAME_BYTES]; /* the file and suites around the next test */
+    uint32_t title_count;
+    enum { TREE_NONE = 0, TREE_OF_JEST, TREE_AFTER_JEST, TREE_AFTER_NODE } tree;
+    bool file_fails;                     /* Jest says so of titles[0]. */
+    char awaited[TEST_NAME_BYTES];       /* the failed test whose message is the next line, or "" */
+    uint32_t ctest_number, ctest_latest; /* whose output the line is; the latest failure; or 0 */
+    uint32_t ctest_failed[TESTS_FAILED_MAX], ctest_failed_count; /* numbers of tests */
+};
+
+/* The place in one file of XML. A zeroed one is at its start. */
+struct test_report {
+    enum { IN_TEXT = 0, IN_TAG, IN_COMMENT, IN_CDATA, IN_OTHER_FILE } place;
+    char quote, last[2]; /* that encloses the value, or 0; the two latest bytes */
+    char tag[TEST_TAG_BYTES];
+    size_t tag_size;
+    bool has_root;
+    struct failed_test test; /* Its name is "" outside of a <testcase>. */
+    bool fails, is_skipped;
 };
 
 /* test_reader_line reads a line that has no control characters, and may be empty. It returns true
  * if one test has ended, or another has begun. */
 bool test_reader_line(struct test_reader *reader, const char *line);
+
+/* test_reader_report reads the next piece of a file, after all lines. It ignores a file that is no
+ * report in JUnit's XML. */
+void test_reader_report(struct test_reader *reader, struct test_report *report, const char *bytes,
+                        size_t size);
 
 /* test_reader_objects returns true if the output reports a failure, whatever the status says. */
 bool test_reader_objects(const struct test_reader *reader);

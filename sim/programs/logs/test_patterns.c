@@ -9,7 +9,8 @@
 
 /* A pattern matches a whole line. `*` is any text, `@` a word, `%` a number and `~` any spaces.
  * `{}` encloses the name of a test, and `<>` a message or, for unittest, the name of a method.
- * `^word*` ends a pattern with a word in any case. The first row that matches applies. */
+ * `^word*` ends a pattern with a word in any case, and a backslash makes the next byte plain. The
+ * first row that matches applies. */
 static const struct row rows[] = {
     {GO, BEGINS, "~=== RUN ~{@}"},
     {GO, RESUMES, "~=== CONT ~{@}"},
@@ -31,6 +32,7 @@ static const struct row rows[] = {
     {GO, BINARY_FAILS, "FAIL"},
     {GO, FAILS_UNNAMED, "FAIL ~@ [@ failed]"},
 
+    {LIBTEST, OPENS, "running % test*"},
     {LIBTEST, COUNTS, "test result: *. % passed; % failed*"},
     {LIBTEST, PASSES, "test {@}* ... ok"},
     {LIBTEST, FAILS, "test {@} ... FAILED*"},
@@ -45,6 +47,12 @@ static const struct row rows[] = {
     {LIBTEST, SILENCE, "failures:"},
     {LIBTEST, FAILS, "FAILED"},
 
+    {PYTEST, OPENS, "=@ test session starts =@"},
+    {PYTEST, SHOWS_PASSES, "=@ PASSES =@"},
+    {PYTEST, SILENCE, "=@ short test summary info =@"},
+    {PYTEST, PART_FAILS, "SUBFAILED* {@.py::@[*]} - <*>"},
+    {PYTEST, PART_FAILS, "SUBFAILED* {@.py::@} - <*>"},
+    {PYTEST, PART_FAILS, "SUBFAILED* {@.py::*}"},
     {PYTEST, FAILS, "FAILED {@::@[*]} - <*>"},
     {PYTEST, FAILS, "FAILED {@::@} - <*>"},
     {PYTEST, FAILS, "FAILED {@::*}"},
@@ -125,6 +133,73 @@ static const struct row rows[] = {
     {TAP, SAYS, " ~error: <*>"},
 };
 
+static const struct row launcher_rows[] = {
+    {NODE, SKIPS, "~﹣ *"},
+    {NODE, PASSES, "~✔ {*} (%.%ms)"},
+    {NODE, PASSES, "~✔ {*} (%ms)"},
+    {NODE, FAILS, "~✖ {*} (%.%ms)"},
+    {NODE, FAILS, "~✖ {*} (%ms)"},
+    {NODE, SUITE_BEGINS, "~▶ {*}"},
+    {NODE, COUNTS, "ℹ pass %"},
+    {NODE, COUNTS, "ℹ fail %"},
+    {NODE, COUNTS, "ℹ cancelled %"},
+    {NODE, CLOSES, "ℹ duration_ms @"},
+    {NODE, LISTS_FAILURES, "✖ failing tests:"},
+
+    {VITEST, OPENS, " RUN  v%.%*"},
+    {VITEST, PASSES, " ✓ {* \\> *} %ms"},
+    {VITEST, PASSES, " ✓ {* \\> *}"},
+    {VITEST, FAILS, " FAIL  {* \\> *}"},
+    {VITEST, FAILS, " FAIL  {*} [ * ]"},
+    {VITEST, COUNTS, "      Tests  * (%)"},
+    {VITEST, FAILS_UNNAMED, "     Errors  % error*"},
+    {VITEST, FAILS_FOR_NONE, "No test files found, exiting with code %"},
+
+    {JEST, OPENS, "  console.@"},
+    {JEST, FILE_PASSES, "~PASS ~{*.@} (%* s*)"},
+    {JEST, FILE_PASSES, "~PASS ~{*.@}"},
+    {JEST, FILE_FAILS, "~FAIL ~{*.@} (%* s*)"},
+    {JEST, FILE_FAILS, "~FAIL ~{*.@}"},
+    {JEST, PASSES, "  ~✓ {*} (% ms)"},
+    {JEST, PASSES, "  ~✓ {*} (%.% s)"},
+    {JEST, PASSES, "  ~✓ {*}"},
+    {JEST, NOISE, "  ~✕ *"},
+    {JEST, NOISE, "  ~○ *"},
+    {JEST, NOISE, "  ~✎ *"},
+    {JEST, SILENCE, "  ● Console"},
+    {JEST, SILENCE, "  ●  *"},
+    {JEST, FAILS, "  ● Test suite failed to run"},
+    {JEST, FAILS, "  ● {*}"},
+    {JEST, COUNTS, "Tests: ~*% total"},
+    {JEST, FAILS_FOR_NONE, "No tests found, exiting with code %"},
+
+    {CTEST, OPENS, "Test project *"},
+    {CTEST, PASSES, "*Test ~#%: {*} ..@ ~Passed ~%.% sec"},
+    {CTEST, SKIPS, "*Test ~#%: {*} ..@Skipped ~%.% sec"},
+    {CTEST, SKIPS, "*Test ~#%: {*} ..@Not Run (Disabled) ~%.% sec"},
+    {CTEST, FAILS, "*Test ~#%: {*} ..@\\*\\*\\*<*>~%.% sec"},
+    {CTEST, COUNTS, "%\\% tests passed*"},
+    {CTEST, FAILS_FOR_NONE, "No tests were found!!!"},
+
+    {MAVEN, OPENS, "[INFO]  T E S T S"},
+    {MAVEN, NOISE, "[@] Tests run: *Time elapsed*"},
+    {MAVEN, COUNTS, "[@] Tests run: %, Failures: %, Errors: %, Skipped: %*"},
+    {MAVEN, FAILS, "[ERROR] {*} -- Time elapsed: * \\<\\<\\< @!"},
+    {MAVEN, FAILS, "[ERROR] {*}  Time elapsed: * \\<\\<\\< @!"},
+    {MAVEN, FINDS_NONE, "[INFO] No tests to run."},
+    {MAVEN, SKIPS, "[INFO] Tests are skipped."},
+    {MAVEN, FAILS_FOR_NONE, "[ERROR] Failed to execute goal *: No tests *were executed!*"},
+
+    {GRADLE, FINDS_NONE, "\\> Task *:test NO-SOURCE"},
+    {GRADLE, SKIPS, "\\> Task *:test UP-TO-DATE"},
+    {GRADLE, SKIPS, "\\> Task *:test SKIPPED"},
+    {GRADLE, FAILS_FOR_NONE, "\\> No tests found for given includes: *"},
+    {GRADLE, OPENS, "\\> Task :*"},
+    {GRADLE, FAILS, "{@* \\> *} FAILED"},
+    {GRADLE, COUNTS, "% test* completed, % failed*"},
+    {GRADLE, CLOSES, "BUILD @ in %*"},
+};
+
 struct match {
     const char *marks[4]; /* the places of { } < >, or NULL */
     int steps;
@@ -141,7 +216,7 @@ static size_t wildcard_most(char wildcard, const char *text)
 static bool may_follow(char next, char letter)
 {
     return next == letter || next == '{' || next == '}' || next == '<' || next == '>' ||
-           next == '~' || next == '*' || next == '@' ||
+           next == '\\' || next == '~' || next == '*' || next == '@' ||
            (next == '%' && letter >= '0' && letter <= '9');
 }
 
@@ -158,7 +233,7 @@ static bool matches(const char *pattern, const char *text, struct match *match)
             text += strspn(text, " ");
         else if (*pattern == '^')
             return strncasecmp(text, pattern + 1, strcspn(pattern + 1, "*")) == 0;
-        else if (*pattern != *text++)
+        else if (*(pattern += *pattern == '\\') != *text++)
             return false;
     }
     if (*pattern == '\0')
@@ -181,10 +256,10 @@ static void part_copy(const char *const *marks, char part[LINE_BYTES])
                    marks[0] != NULL ? marks[0] : "");
 }
 
-const struct row *test_pattern_find(const char *line, char name[LINE_BYTES],
-                                    char message[LINE_BYTES])
+static const struct row *row_find(const struct row *row, size_t count, const char *line,
+                                  char name[LINE_BYTES], char message[LINE_BYTES])
 {
-    for (const struct row *row = rows; row < rows + sizeof rows / sizeof rows[0]; row++) {
+    for (const struct row *const end = row + count; row < end; row++) {
         struct match match = {.steps = 0};
         if (!matches(row->pattern, line, &match))
             continue;
@@ -193,4 +268,17 @@ const struct row *test_pattern_find(const char *line, char name[LINE_BYTES],
         return row;
     }
     return NULL;
+}
+
+const struct row *test_pattern_find(const char *line, char name[LINE_BYTES],
+                                    char message[LINE_BYTES])
+{
+    return row_find(rows, sizeof rows / sizeof rows[0], line, name, message);
+}
+
+const struct row *test_launcher_find(const char *line, char name[LINE_BYTES],
+                                     char message[LINE_BYTES])
+{
+    return row_find(launcher_rows, sizeof launcher_rows / sizeof launcher_rows[0], line, name,
+                    message);
 }

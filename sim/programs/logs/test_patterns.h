@@ -1,10 +1,25 @@
-/* The lines of test runners that mean something. Private to test_lines.c and test_patterns.c. */
+/* The lines of test runners that mean something. Private to the files test_*.c beside this one. */
 #ifndef OCTO_SIM_PROGRAMS_LOGS_TEST_PATTERNS_H
 #define OCTO_SIM_PROGRAMS_LOGS_TEST_PATTERNS_H
 
 #define LINE_BYTES 1024u /* The rest of a line is ignored. */
 
-enum format { GO = 1, LIBTEST, PYTEST, UNITTEST, GTEST, TAP };
+enum format {
+    GO = 1,
+    LIBTEST,
+    PYTEST,
+    UNITTEST,
+    GTEST,
+    TAP,
+    /* These are the launchers. */
+    NODE,
+    JEST,
+    VITEST,
+    CTEST,
+    MAVEN,
+    GRADLE,
+    REPORT, /* a file in JUnit's XML */
+};
 
 enum event {
     /* These are about the test that the line names, or else about the current one. */
@@ -15,6 +30,7 @@ enum event {
     PASSES,
     SKIPS,
     FAILS,
+    PART_FAILS,
     /* These are about messages. */
     SAYS,
     THREAD_PANICS,
@@ -24,6 +40,8 @@ enum event {
     SILENCE, /* What follows belongs to no test. */
     NOISE,
     /* These are about all tests. */
+    OPENS,
+    SHOWS_PASSES,
     FAILS_UNNAMED,
     FINDS_NONE,
     BINARY_PASSES,
@@ -33,6 +51,13 @@ enum event {
     COUNTS_ALL,
     COUNTS_SKIPS,
     PLANS,
+    /* Only launchers have these. */
+    FAILS_FOR_NONE,
+    CLOSES,
+    SUITE_BEGINS,
+    FILE_PASSES,
+    FILE_FAILS,
+    LISTS_FAILURES,
 };
 
 struct row {
@@ -45,5 +70,8 @@ struct row {
  * row, it writes the name and the message in the line, each of which may be empty. */
 const struct row *test_pattern_find(const char *line, char name[LINE_BYTES],
                                     char message[LINE_BYTES]);
+/* test_launcher_find is the same for the rows of launchers. */
+const struct row *test_launcher_find(const char *line, char name[LINE_BYTES],
+                                     char message[LINE_BYTES]);
 
 #endif

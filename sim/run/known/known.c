@@ -257,6 +257,37 @@ void sim_known_avoid(const struct sim_known *known, const char *path,
 
 /* ---- Entries --------------------------------------------------------------------------------- */
 
+/* A test runner ends with the same words whichever test has failed. */
+static bool is_closing_words(const char *entry)
+{
+    static const char *const starts[] = {
+        "always: the test on *: ", "always: the command 'check' on *: ", "\\*"};
+    static const char *const words[] = {
+        "Ran all test suites*",
+        "at *(node:internal/*",
+        "Duration *(transform *",
+        "Errors while running CTest*",
+        "Use ?--rerun-failed*",
+        "?(\\\\)\\[ERROR*\\[Help *",
+        "BUILD FAIL@(ED|URE)*",
+        "# actionable task*",
+        "*(=)*( )# @(failed|error|errors)?(, *) in #*",
+        "test result: FAILED*",
+        "FAILED (*=#*",
+    };
+    char head[SIM_PLAIN_BYTES], pattern[2 * WORD_BYTES];
+    bool is = false;
+
+    (void)snprintf(head, sizeof head, "%.*s", head_size(entry), entry);
+    for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++) {
+        for (size_t k = 0; k < sizeof words / sizeof words[0]; k++) {
+            (void)snprintf(pattern, sizeof pattern, "%s*( )%s", starts[i], words[k]);
+            is |= fnmatch(pattern, head, FNM_EXTMATCH) == 0;
+        }
+    }
+    return is || fnmatch("always: the test on * status #: *( )@(FAIL|})", head, FNM_EXTMATCH) == 0;
+}
+
 bool sim_known_read(struct sim_known *known, const char *path, char error[SIM_KNOWN_ERROR_BYTES])
 {
     memset(known, 0, sizeof *known);
@@ -281,6 +312,13 @@ bool sim_known_read(struct sim_known *known, const char *path, char error[SIM_KN
         if (strcspn(entry.text, BLANKS ";") == strlen(AVOID) &&
             strncmp(entry.text, AVOID, strlen(AVOID)) == 0 && !plan_add(known, path, &entry, error))
             return false;
+        if (is_closing_words(entry.text)) {
+            (void)snprintf(error, SIM_KNOWN_ERROR_BYTES,
+                           "%.300s:%u: these are a test runner's closing words, and would hide the "
+                           "failure of every test; list each failed test as 'test: NAME'",
+                           path, entry.line);
+            return false;
+        }
         if (!mistake_find(entry.text, word))
             continue;
         (void)snprintf(

@@ -203,6 +203,13 @@ static int parents_save(struct saving *saving)
     return error;
 }
 
+static bool is_written(const struct inode *inode)
+{
+    return (S_ISREG(inode->mode) ? !inode->uncopied
+                                 : S_ISLNK(inode->mode) && inode->input == NULL) &&
+           inode->writable && inode->mount == MOUNT_WORK;
+}
+
 /* Saves the files and links below a directory that a container has made or written on its disks. */
 static int changes_save(struct saving *saving, const struct inode *directory)
 {
@@ -215,15 +222,12 @@ static int changes_save(struct saving *saving, const struct inode *directory)
             continue;
         const struct inode *const inode =
             mount_cross(saving->computer, inode_of(entry->inodes[FS_CACHED]));
-        const bool changed =
-            S_ISREG(inode->mode) ? !inode->uncopied : S_ISLNK(inode->mode) && inode->input == NULL;
         if ((size_t)snprintf(saving->path + used, left, "/%s", entry->name) >= left)
             return ENAMETOOLONG;
         saving->made = octo_min_u64(saving->made, used);
         if (S_ISDIR(inode->mode)) /* Another container may have removed the source of a mount. */
             error = inode->node != NULL ? changes_save(saving, inode) : 0;
-        else if (changed && inode->writable && inode->mount == MOUNT_WORK &&
-                 (error = parents_save(saving)) == 0)
+        else if (is_written(inode) && (error = parents_save(saving)) == 0)
             error = -storage_save(saving->path, inode->mode, inode->handle, inode->target);
     }
     return error;
@@ -246,4 +250,45 @@ int linux_save(const struct linux_model *model, uint32_t computer, const char *p
          error == 0 && (entry = simfs_walk(top->node, entry)) != NULL;)
         error = entry_save(path, entry);
     return error;
+}
+
+/* ---- Reading what a container has written ---------------------------------------------------- */
+
+#define READ_DEPTH_MAX 64u          /* of folders */
+#define READ_BYTES_MAX (256u << 20) /* of a file */
+
+static void file_read(const struct inode *inode, const struct linux_file_reader *reader)
+{
+    char page[PAGE_BYTES];
+    int64_t size;
+
+    for (uint64_t at = 0; inode->handle != NO_HANDLE && at < inode->size && at < READ_BYTES_MAX &&
+                          (size = storage_read(inode->handle, at, page,
+                                               octo_min_u64(sizeof page, inode->size - at))) > 0;
+         at += (uint64_t)size)
+        reader->take(reader->context, at, page, (size_t)size);
+}
+
+static void folder_read(struct computer *computer, const struct inode *directory, uint32_t depth,
+                        const struct linux_file_reader *reader)
+{
+    for (const struct fs_entry *entry = directory->node->first; entry != NULL;
+         entry = entry->next) {
+        if (entry->inodes[FS_CACHED] == NULL || inode_of(entry->inodes[FS_CACHED])->hidden)
+            continue;
+        const struct inode *const inode = mount_cross(computer, inode_of(entry->inodes[FS_CACHED]));
+        const char *const dot = strrchr(entry->name, '.');
+        if (S_ISDIR(inode->mode) && inode->node != NULL && depth < READ_DEPTH_MAX)
+            folder_read(computer, inode, depth + 1, reader);
+        else if (S_ISREG(inode->mode) && is_written(inode) && dot != NULL &&
+                 strcmp(dot, reader->extension) == 0)
+            file_read(inode, reader);
+    }
+}
+
+void linux_written_read(const struct linux_model *model, uint32_t computer,
+                        const struct linux_file_reader *reader)
+{
+    if (model->computers[computer]->container != NULL)
+        folder_read(model->computers[computer], model->computers[computer]->root, 0, reader);
 }
