@@ -160,8 +160,9 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	Exit with status 1 instead of 0 if a run has a warning. In JUnit, the test _warning_
 	then fails instead of being skipped.
 
-*--stall* _TIME_, *--limit* _TIME_
-	For an existing test, whose command follows *--*, as in *octo-sim*(1).
+*--stall* _TIME_, *--limit* _TIME_, *--date* _YYYY-MM-DD_
+	For an existing test, whose command follows *--*, as in *octo-sim*(1). A resumed
+	farm keeps its date.
 
 *--require-complete*
 	Exit with status 3 instead of 0 if planned runs or shards are missing, or if a

@@ -76,7 +76,7 @@ Flags cannot be abbreviated. A value follows as the next word or after *=*.
 *--html* _FILE_
 	Write the run of the minimized plan as an HTML page (see *octo-view*(1)).
 
-*--stall* _TIME_, *--limit* _TIME_
+*--stall* _TIME_, *--limit* _TIME_, *--date* _YYYY-MM-DD_
 	For an existing test, whose command follows *--seed* _N_ *--*, as in *octo-sim*(1).
 
 *--same-seed*

@@ -239,6 +239,10 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	Fail if the test has not ended after _TIME_ of virtual time, from 100ms to 24h. The
 	default is 1h.
 
+*--date* _YYYY-MM-DD_
+	Start the test's clock on this day, at midnight in UTC. The default is the plan's date
+	with *--verify*, and otherwise *OCTO_DATE*, or the next midnight.
+
 *--print-scenario*
 	Print the scenario that the command stands for, and do not run it.
 
@@ -494,6 +498,9 @@ exceptions.
 *OCTO_CACHE*
 	The folder for the unpacked layers of container images. The default is
 	*$XDG_CACHE_HOME/octo*, or *~/.cache/octo*.
+
+*OCTO_DATE*
+	The default of *--date*.
 
 *OCTO_CPUID*
 	With the value *patch*, the instruction cpuid of unmodified programs is

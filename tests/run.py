@@ -58,6 +58,7 @@ if __name__ == "__main__":
     if not __debug__:
         sys.exit("the tests use assert statements: unset PYTHONOPTIMIZE")
     unittest.TextTestRunner.resultclass = Result
+    os.environ["OCTO_DATE"] = "2026-01-01"  # No run of an existing test depends on the day.
     os.environ["OCTO_PROGRESS"] = "off"  # No output depends on the speed of the computer.
     del sys.argv[0]
     sys.path[0] = os.path.dirname(os.path.abspath(sys.argv[0]))

@@ -36,7 +36,7 @@ class Command:
         self.supervisor = subprocess.Popen(
             [sys.executable, "-BS", pathlib.Path(__file__).resolve(), str(budget), *self.words], cwd=folder, text=True,
             errors="replace", stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self.log, start_new_session=True,
-            env=os.environ | {"OCTO_PROGRESS": "off"})
+            env=os.environ | {"OCTO_PROGRESS": "off", "OCTO_DATE": "2026-01-01"})
         # A caller that is busy with one line must not hold up the supervisor.
         self.lines: queue.SimpleQueue[tuple[float, str] | None] = queue.SimpleQueue()
         self.reader = threading.Thread(target=self.read, daemon=True)

@@ -365,10 +365,15 @@ static bool has_outputs(const struct farm_arguments *arguments)
     return false;
 }
 
+/* A farm that is resumed on another day keeps its date. */
 static bool test_take(struct farm_arguments *arguments)
 {
+    struct test_time *const date = &arguments->test.date;
     char error[OCTO_SCENARIO_ERROR_BYTES];
 
+    if (arguments->test.words != NULL && !date->given && arguments->db != NULL &&
+        !arguments->mended)
+        date->given = farm_inputs_date(arguments->db, &date->ns);
     if (test_command_save(&arguments->test, error))
         return arguments->test.words == NULL || scenario_take(arguments, arguments->test.scenario);
     farm_complain("%s", error);
@@ -413,6 +418,7 @@ static bool finish(struct farm_arguments *arguments)
     if (arguments->command == FARM_RUN && files != 0) {
         farm_complain("unexpected argument '%.60s': runs are given by flags; see --help",
                       arguments->files[0]);
+        test_dashes_advise(&arguments->test, "octo-farm", arguments->files[0]);
         return false;
     }
     if (arguments->mended && arguments->db == NULL) {

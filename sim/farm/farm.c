@@ -19,6 +19,7 @@
 #include "sim/farm/database/signatures.h"
 
 #include "sim/main/report/scenario_list.h"
+#include "sim/main/test_inputs.h"
 #include "sim/scenario/programs.h"
 
 #include <errno.h>
@@ -227,6 +228,10 @@ int octo_farm_main(int argc, char **argv, const struct octo_machine *machine)
     /* A copy that runs may need as much as its checkpoint. */
     checkpoints_memory_limit(arguments.no_checkpoints ? 0 : arguments.memory_bytes / 2);
     enum sim_exit status = dispatch(&arguments, machine);
+    if (status == SIM_EXIT_OK && !arguments.shown && test_input_is_unread(&arguments.test)) {
+        farm_complain(TEST_INPUT_REFUSAL);
+        status = SIM_EXIT_USAGE;
+    }
     errno = 0;
     if (fflush(stdout) != 0 || ferror(stdout) != 0) {
         farm_complain("cannot write to standard output: %s",

@@ -362,7 +362,7 @@ static bool file_take(struct sim_program *program)
     return true;
 }
 
-/* A fix is tested within the limits of its plan, unless the flags give others. */
+/* A fix is tested within the limits and on the date of its plan, unless the flags give others. */
 static void limits_inherit(struct sim_arguments *arguments)
 {
     struct test_command *const test = &arguments->test;
@@ -375,6 +375,8 @@ static void limits_inherit(struct sim_arguments *arguments)
             test->stall = (struct test_time){true, values[PROGRAMS_STALL]};
         if (!test->limit.given)
             test->limit = (struct test_time){true, values[PROGRAMS_TIME]};
+        if (!test->date.given)
+            test->date = (struct test_time){true, programs_date(programs_of(&plan.options))};
     }
     octo_plan_free(&plan);
 }

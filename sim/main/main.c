@@ -15,6 +15,7 @@
 #include "sim/main/run/sweep.h"
 #include "sim/main/run/trial.h"
 #include "sim/main/run/verify.h"
+#include "sim/main/test_inputs.h"
 #include "sim/results/cost.h"
 
 #include <errno.h>
@@ -148,8 +149,10 @@ int octo_sim_main(int argc, char **argv, const struct octo_machine *machine)
     }
     if (!sim_confirm_asked() && tool_run(&program, argc, argv, &tool_status))
         return tool_status;
-    if (!sim_arguments_parse(&program, argc, argv))
+    if (!sim_arguments_parse(&program, argc, argv)) {
+        test_dashes_advise(&program.arguments.test, program.name, program.arguments.file);
         return SIM_EXIT_USAGE;
+    }
     if (sim_confirm_asked() && program.arguments.many) /* The program ignores its command line. */
         return SIM_EXIT_USAGE;
     const enum sim_exit status = program.arguments.cost && !program.arguments.shown
@@ -157,6 +160,11 @@ int octo_sim_main(int argc, char **argv, const struct octo_machine *machine)
                                      : dispatch(&program);
     if (status == SIM_EXIT_OK && program.arguments.record == NULL && !program.arguments.shown)
         test_command_drop(&program.arguments.test);
+    if (status == SIM_EXIT_OK && !program.arguments.shown &&
+        test_input_is_unread(&program.arguments.test)) {
+        sim_complain(&program, TEST_INPUT_REFUSAL);
+        return SIM_EXIT_USAGE;
+    }
     errno = 0;
     if (fflush(stdout) != 0 || ferror(stdout) != 0) {
         sim_complain(&program, "cannot write to standard output: %s",

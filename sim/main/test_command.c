@@ -2,8 +2,10 @@
  * scenario, the plans of failures, and a copy of the program if its runner deletes it. */
 #include "sim/main/test_command.h"
 
+#include "common/text/text.h"
 #include "sim/base/cache.h"
 #include "sim/main/test_environment.h"
+#include "sim/main/test_inputs.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/source.h"
 
@@ -80,13 +82,29 @@ int test_command_split(struct test_command *test, int argc, char **argv)
     char path[PATH_MAX];
     int at = 1;
 
-    while (at < argc && strcmp(argv[at], "--") != 0)
-        at++;
+    for (; at < argc && strcmp(argv[at], "--") != 0; at++)
+        test->reads_input |= strstr(argv[at], "/dev/stdin") != NULL;
     if (at + 1 >= argc || argv[at + 1][0] == '-' ||
         (at + 2 == argc && !program_find(argv[at + 1], path) && access(argv[at + 1], F_OK) == 0))
         return argc;
     test->words = argv + at + 1;
     return at;
+}
+
+/* Some file systems make every file executable, even a scenario. */
+void test_dashes_advise(const struct test_command *test, const char *teller, const char *word)
+{
+    char path[PATH_MAX], start[5] = "", quoted[64];
+    FILE *const file =
+        test->words == NULL && word != NULL && program_find(word, path) ? fopen(path, "re") : NULL;
+
+    if (file == NULL)
+        return;
+    if (fread(start, 1, 4, file) == 4 &&
+        (strcmp(start, "\177ELF") == 0 || strncmp(start, "#!", 2) == 0))
+        octo_complain_as(teller, "to run '%s' as a test, put -- before it",
+                         command_quote(word, quoted, sizeof quoted));
+    (void)fclose(file);
 }
 
 /* ---- What kind of command it is -------------------------------------------------------------- */
@@ -287,7 +305,10 @@ static char *scenario_text(const struct draft *draft, const char *program)
     time_write(out, "stall",
                draft->test->lists ? (struct test_time){.given = true} : draft->test->stall,
                TEST_STALL_DEFAULT_NS);
-    char **const variables = test_environment_list();
+    char date[DATE_BYTES], **const variables = test_environment_list();
+    date_text(draft->test->date.ns, date);
+    if (strcmp(date, DATE_DEFAULT) != 0) /* Earlier releases wrote the same scenario. */
+        fprintf(out, "  date: %s\n", date);
     fputs(variables[0] != NULL ? "  test-environment:\n" : "", out);
     for (char **variable = variables; *variable != NULL; variable++) {
         item_write(out, *variable);
@@ -379,9 +400,11 @@ bool test_command_save(struct test_command *test, char error[OCTO_SCENARIO_ERROR
     struct draft draft = {.test = test, .folder = folder};
 
     if (test->words == NULL)
-        return (!test->stall.given && !test->limit.given) ||
-               refuse(error, "--stall and --limit are for a command after --; a scenario has the "
-                             "keys 'stall' and 'test-limit'");
+        return (!test->stall.given && !test->limit.given && !test->date.given) ||
+               refuse(error, "--stall, --limit and --date are for a command after --; a scenario "
+                             "has the keys 'stall', 'test-limit' and 'date'");
+    if (!test_inputs_take(test, error))
+        return false;
     if (!compiler_refuse(test->words, error))
         return false;
     if (!program_find(test->words[0], program.path))

@@ -6,6 +6,7 @@
 #include "common/command/command.h"
 #include "sim/plan.h"
 #include "sim/scenario.h"
+#include "sim/scenario/date.h"
 
 #include <limits.h>
 
@@ -15,7 +16,8 @@ struct test_command {
     struct test_time {
         bool given;
         octo_time_ns ns;
-    } stall, limit;
+    } stall, limit, date;
+    bool reads_input; /* A flag of Octo names standard input. */
 
     /* test_command_save sets these. */
     char scenario[OCTO_PLAN_SCENARIO_BYTES]; /* the path of its file */
@@ -34,14 +36,21 @@ struct test_command {
      .wants = "0, or a time up to 10s, as in 50ms"},                                               \
     {"limit", 0, "TIME", "fail if it has not ended after this much virtual time (default 1h)",     \
      COMMAND_CUSTOM, INTO(test.limit), .take = test_limit_take,                                    \
-     .wants = "a time from 100ms to 24h, as in 10m"}
+     .wants = "a time from 100ms to 24h, as in 10m"},                                            \
+    {"date", 0, "YYYY-MM-DD", "start its clock on this day (default: the next midnight in UTC)",   \
+     COMMAND_CUSTOM, INTO(test.date), .take = test_date_take, .wants = DATE_WANTS}
 /* clang-format on */
 bool test_stall_take(void *member, const char *value);
 bool test_limit_take(void *member, const char *value);
+bool test_date_take(void *member, const char *value);
 
 /* test_command_split sets test->words, and returns how many words come before `--`. No command
  * begins with a dash, or is one word that names a file or folder but no program. */
 int test_command_split(struct test_command *test, int argc, char **argv);
+
+/* test_dashes_advise follows the refusal of a command line whose first word without a flag is
+ * `word`, which may be NULL. If that is a program, it says that `--` is missing. */
+void test_dashes_advise(const struct test_command *test, const char *teller, const char *word);
 
 /* test_command_save writes the scenario into the cache, for the current folder and environment.
  * Without a command, it only refuses the flags. If it returns false, `error` says why. */

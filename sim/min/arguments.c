@@ -103,6 +103,8 @@ static uint32_t take_all(struct arguments *arguments, int argc, char **argv)
     struct command_given given = {.words = &arguments->plan};
     const enum command_verdict verdict = command_parse(&command, argc, argv, arguments, &given);
 
+    if (verdict == COMMAND_REFUSED || (verdict == COMMAND_RUN && given.groups != 0))
+        test_dashes_advise(&arguments->test, command.name, arguments->plan);
     if (verdict != COMMAND_RUN)
         exit(verdict == COMMAND_SHOWN ? EXIT_OK : EXIT_USAGE);
     return given.groups;

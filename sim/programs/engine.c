@@ -12,6 +12,7 @@
 #include "sim/programs/tracer/tracer.h"
 #include "sim/workload/clients.h"
 #include "sim/world/socket.h"
+#include "sim/scenario/date.h"
 #include "sim/scenario/quirks.h"
 
 #include <inttypes.h>
@@ -188,6 +189,7 @@ static bool create(struct octo_world *world)
                                       .inputs = run->programs,
                                       .shown = run->shown,
                                       .clients = run->client_count,
+                                      .date_ns = programs_date(run->programs),
                                       .traces_calls = world->hooks.diagnostics.calls,
                                       .hashes_memory = world->hooks.diagnostics.memory};
 

@@ -148,6 +148,7 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
     }
     size = line_clean(text, size);
     trial_line(world, computer, text);
+    clues_printed(world, computer, text);
     if (run->computers[computer].command == PROGRAMS_CHECK)
         (void)tests_line(world, text);
     KIND_CALL(line, world, computer, text);

@@ -86,7 +86,7 @@ def run_block(text, folder, update, problems, seeds):
         command, shown = with_seed(match[1]), match[2].splitlines()
         done = subprocess.run(command, shell=True, cwd=folder, text=True, timeout=WORK_SECONDS, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              env={**os.environ, "OCTO_PROGRESS": "off",
+                              env={**os.environ, "OCTO_PROGRESS": "off", "OCTO_DATE": "2026-01-01",
                                    "PATH": f"{folder}/build/tools:{os.environ['PATH']}"})
         printed = done.stdout
         if done.returncode != 0 and set(shown) <= {"..."}:

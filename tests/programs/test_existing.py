@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 """`octo-sim -- COMMAND`: existing tests, their names, stalls and secrets. Scripts print what the runners print."""
+import datetime
 import json
 import os
 import re
+import subprocess
 import sys
 import unittest
 
-from scenario import Case, execute
+from scenario import TOOLS, Case, execute
 
 GO = """=== RUN   TestJoin
     join_test.go:9: starting
@@ -307,7 +309,7 @@ class Existing(Case):
         done = self.sim("--seeds", "1..3", "--", "sh", "-c", script, "sh", "a '#'\n\"b", status=0,
                         env={"MINE": "yes", "SSH_AUTH_SOCK": "agent"})
         self.assertEqual(done.stdout, f"{self.folder.resolve()}\nold\nnew\nyes||a '#'\n\"b\n")
-        self.assertRegex(done.stderr, r"^seeds 1\.\.3: 3 runs, 3 ok[^\n]*\n$")
+        self.assertRegex(done.stderr, r"^The output of seed 3:\nseeds 1\.\.3: 3 runs, 3 ok[^\n]*\n$")
         self.assertEqual({path.name: path.read_text() for path in self.folder.iterdir()}, {"data": "old\n"})
 
     def test_printed_scenario_is_the_same_run(self):
@@ -328,6 +330,77 @@ class Existing(Case):
         self.assertIn("cannot start", self.sim("--", "./broken", status=2).stderr)
         (self.folder / "a.yaml").write_text("programs:\n  test: true\n  check: true\n")
         self.assertIn("cannot be combined with 'check'", self.sim("a.yaml", status=2).stderr)
+
+    def test_forgotten_dashes(self):
+        self.suite("")
+        for name, *words in (("octo-sim", "--seeds", "1..3", "sh", "suite"), ("octo-sim", "sh", "-x"), ("octo-sim", "sh"),
+                             ("octo-sim", "./suite"), ("octo-min", "--seed", 1, "sh", "suite"), ("octo-min", "--seed", 1, "sh"),
+                             ("octo-farm", "--seeds", "1..3", "sh", "suite")):
+            self.assertRegex(self.sim(*words, name=name, status=2).stderr, "to run '(sh|./suite)' as a test, put -- before it")
+        (self.folder / "a.yaml").write_text("nonsense: 1\n")
+        (self.folder / "a.yaml").chmod(0o755)
+        self.assertNotIn("put --", self.sim("./a.yaml", status=2).stderr)
+
+    def test_standard_input(self):
+        (self.folder / "tests.sh").write_text("false\n")
+        for name, *words in (("octo-sim",), ("octo-min", "--seed", 1), ("octo-farm", "--seeds", "1..1")):
+            with open(self.folder / "tests.sh") as file:
+                self.assertIn("standard input", self.sim(*words, "--", "sh", name=name, stdin=file, status=2).stderr)
+        (idle, writer), (master, terminal) = os.pipe(), os.openpty()
+        for descriptor in (idle, writer, master, terminal):
+            self.addCleanup(os.close, descriptor)
+        os.write(master, b"typed ahead\n")
+        for descriptor in (idle, terminal):
+            self.assertEqual(self.sim("--seed", 1, "--", "cat", stdin=descriptor, status=0).stdout, "")
+        self.sim("--seeds", "2..2", "--known", "/dev/stdin", *self.suite(GO), input="test: *\n", status=0)
+        # This input arrives once the run has begun, and the unread output keeps it from ending before that.
+        late = self.spawn("env", f"OCTO_CACHE={self.cache}", TOOLS / "octo-sim", "--seed", 1, "--", "seq", 100000,
+                          stdin=idle, stderr=subprocess.STDOUT)
+        late.stdout.readline()
+        os.write(writer, b"false\n")
+        self.assertIn("standard input", late.stdout.read())
+        self.assertEqual(late.wait(), 2)
+
+    def test_date(self):
+        def tomorrow():
+            return f"{datetime.datetime.now(datetime.timezone.utc).date() + datetime.timedelta(days=1)} 00:00\n"
+
+        words = "--", "sh", "-c", "date -u '+%F %R'; exit 1"
+        before = tomorrow()
+        self.assertIn(self.sim("--seed", 2, *words, env={"OCTO_DATE": ""}, status=1).stdout, (before, tomorrow()))
+        stated, other = "2031-05-06 00:00\n", {"OCTO_DATE": "2040-01-01"}
+        self.assertEqual(self.sim("--seed", 2, *words, env={"OCTO_DATE": "2031-05-06"}, status=1).stdout, stated)
+        run = self.sim("--seed", 2, "--date", "2031-05-06", "--json", "--record", "../a.plan", "--pack", "../a.bundle", *words,
+                       env=other, status=1)
+        for saved in ("../a.plan", "../a.bundle"):
+            self.assertEqual(self.sim(saved, env=other, status=1).stdout, stated)
+        self.assertEqual(execute("sh", "-c", json.loads(run.stdout)["replay"], cwd=self.folder, variables=other).stdout, stated)
+        for day in ("2031-05-06", "2026-01-01"):
+            for today in (day, "2040-01-01"):  # The second resumes the first.
+                farm = self.sim("--seeds", "2..2", "--jobs", 1, "--db", f"../{day}.db", *words, name="octo-farm",
+                                env={"OCTO_DATE": today}, status=1)
+                self.assertIn(f"{day} 00:00", farm.stdout)
+        again = "--tries", 1, "--jobs", 1, *words
+        self.assertIn(stated.strip(), self.sim("--verify", "../a.plan", *again, env=other, status=1).stdout)
+        self.assertIn("1999-12-31 00:00", self.sim("--verify", "../a.plan", "--date", "1999-12-31", *again, status=1).stdout)
+        plan = self.home / "a.plan"
+        plan.write_text(re.sub(r"(?m)^\| +date: .*\n", "", plan.read_text()))
+        self.assertEqual(self.sim(plan, env=other, status=1).stdout, "2026-01-01 00:00\n")
+        self.assertIn("2026-01-01 00:00", self.sim("--verify", plan, *again, env=other, status=1).stdout)
+        for bad in ("2031-02-30", "2031-5-6", "1979-12-31", "2200-01-01", "2031-05-06x", "today"):
+            self.assertIn("a date from", self.sim("--date", bad, "--", "true", status=2).stderr)
+        self.assertIn("OCTO_DATE needs", self.sim("--", "true", env={"OCTO_DATE": "x"}, status=2).stderr)
+
+    def test_date_of_a_scenario(self):
+        check = "test $(date -u +%Y) -ge 2030 || { echo certificate is not yet valid; exit 1; }"
+        self.scenario(check=check)
+        self.assertIn("the simulated date is 2026-01-01, and the key 'date'", self.sim("test.yaml", "--seed", 1, status=1).stdout)
+        self.scenario(check=check, date="2031-05-06")
+        self.sim("test.yaml", "--seed", 1, status=0)
+        self.scenario(check="exit 1")
+        self.assertNotIn("simulated date", self.sim("test.yaml", "--seed", 1, status=1).stdout)
+        self.scenario(check=check, date="soon")
+        self.assertIn("a date from", self.sim("test.yaml", status=2).stderr)
 
     def test_limit(self):
         self.assertRegex(self.sim("--limit", "2s", "--", "sleep", "5", status=1).stderr, r"--limit(.|\n)*thread \d+ \(sleep\)")
@@ -353,17 +426,17 @@ class Existing(Case):
         self.sim("--seed", 1, *self.reporting("a fixture", REPORT, 0), status=0)
         other = self.sim("--seed", 1, "--json", *self.reporting("x", f"<other>{REPORT}</other>", 1), status=1)
         self.assertNotIn("failed_tests", json.loads(other.stdout))
-        self.sim("--seed", 2, "--record", "../bug.plan", *self.reporting(GRADLE, REPORT, 1), status=1)
+        self.sim("--seed", 2, "-q", "-o", "../bug.plan", *self.reporting(GRADLE, REPORT, 1), name="octo-min", status=0)
         for element, status in (("", 0), ("<skipped/>", 4)):
             fixed = self.reporting("BUILD SUCCESSFUL in 1s", re.sub("<failure m.*</failure>", element, REPORT), 0)
-            self.sim("--verify", "../bug.plan", "--tries", 1, "--jobs", 1, *fixed, status=status)
+            self.sim("--verify", "../bug.plan", "--no-search", "--jobs", 1, *fixed, status=status)
 
     def test_launchers_name_passed_tests(self):
         for text, name in ((NODE, "store > sound"), (JEST, "a.test.js > store > sound"), (CTEST, "sound"),
                            (VITEST, "a.test.js > store > sound")):
-            self.sim("--seed", 2, "--record", "../bug.plan", *self.suite(f"not ok 1 - {name}"), status=1)
+            self.sim("--seed", 2, "-q", "-o", "../bug.plan", *self.suite(f"not ok 1 - {name}"), name="octo-min", status=0)
             others = self.known("test: *joins*", "test: *expires", "test: b.test.js", "test: dies")
-            self.sim("--verify", "../bug.plan", "--tries", 1, "--jobs", 1, *others, *self.suite(text), status=0)
+            self.sim("--verify", "../bug.plan", "--no-search", "--jobs", 1, *others, *self.suite(text), status=0)
 
     def test_output_of_a_passing_test(self):
         for before, after in (("=== RUN   TestA", "--- PASS: TestA (0.00s)\n--- FAIL: a (0.00s)\nFAIL"),

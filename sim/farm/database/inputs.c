@@ -63,14 +63,36 @@ static struct setting avoided_of(const struct octo_scenario *scenario)
 bool farm_inputs_keep(struct farm_store *store, const struct octo_scenario *scenario)
 {
     struct setting block;
+    char date_key[sizeof block.key];
 
     if (programs_of(&scenario->options) == NULL)
         return true;
     const struct setting avoided = avoided_of(scenario);
     (void)snprintf(block.key, sizeof block.key, FARM_BLOCK_KEY, scenario->name);
     (void)snprintf(block.value, sizeof block.value, "%u", farm_shard_block(&scenario->options));
+    const char *const stated = programs_of(&scenario->options)->texts[PROGRAMS_DATE];
+    (void)snprintf(date_key, sizeof date_key, "date %s", scenario->name);
     return farm_store_agree(store, avoided.key, avoided.value) &&
-           farm_store_agree(store, block.key, block.value);
+           farm_store_agree(store, block.key, block.value) &&
+           (stated == NULL || farm_store_agree(store, date_key, stated));
+}
+
+/* Whatever is wrong with the file is reported when the farm opens it. */
+bool farm_inputs_date(const char *path, uint64_t *date_ns)
+{
+    static const char query[] =
+        "SELECT ifnull((SELECT value FROM meta WHERE key LIKE 'date %'), '" DATE_DEFAULT "')"
+        " FROM meta WHERE key='scenarios'";
+    sqlite3 *database = NULL;
+    sqlite3_stmt *row = NULL;
+    const bool found = sqlite3_open_v2(path, &database, SQLITE_OPEN_READWRITE, NULL) == SQLITE_OK &&
+                       sqlite3_prepare_v2(database, query, -1, &row, NULL) == SQLITE_OK &&
+                       sqlite3_step(row) == SQLITE_ROW && sqlite3_column_text(row, 0) != NULL &&
+                       date_parse((const char *)sqlite3_column_text(row, 0), date_ns);
+
+    (void)sqlite3_finalize(row);
+    (void)sqlite3_close(database);
+    return found;
 }
 
 /* ---- Resuming -------------------------------------------------------------------------------- */

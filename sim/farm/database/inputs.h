@@ -25,6 +25,9 @@ const char *farm_build_text(void);
 bool farm_inputs_differ(struct farm_store *store, const struct farm_arguments *arguments,
                         char change[FARM_CHANGE_BYTES]);
 
+/* farm_inputs_date finds the date of the one scenario in a database. False: there is none. */
+bool farm_inputs_date(const char *path, uint64_t *date_ns);
+
 /* The following return false after printing an error. */
 
 /* farm_inputs_watch precedes the workers. It opens the log, if any scenario runs programs. */
@@ -33,8 +36,8 @@ bool farm_inputs_watch(const struct farm_arguments *arguments) OCTO_MUST_USE;
  * and no further result may be stored then. */
 bool farm_inputs_put(struct farm_store *store,
                      const struct farm_arguments *arguments) OCTO_MUST_USE;
-/* farm_inputs_keep writes to the table meta what the seeds of a scenario of programs avoid, and how
- * shards share them. It fails like farm_store_agree. */
+/* farm_inputs_keep writes to the table meta what the seeds of a scenario of programs avoid, how
+ * shards share them, and its date. It fails like farm_store_agree. */
 bool farm_inputs_keep(struct farm_store *store, const struct octo_scenario *scenario) OCTO_MUST_USE;
 
 /* farm_inputs_merge adds the facts of the attached database `other`, whose path is `from`. */

@@ -8,6 +8,7 @@
 #include "sim/run/known/known.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -112,6 +113,8 @@ static void output_show(struct test_search *search, const struct run_result *out
     if (search->shown || !seed_recall(search, outcome) || search->output == NULL)
         return;
     search->shown = true;
+    if (ftell(search->output) > 0 && !search->program->arguments.test.lists)
+        fprintf(stderr, "The output of seed %" PRIu64 ":\n", outcome->options.seed);
     rewind(search->output);
     for (size_t size; (size = fread(piece, 1, sizeof piece, search->output)) > 0;)
         (void)fwrite(piece, 1, size, out);

@@ -143,6 +143,7 @@ struct linux_settings {
     const char *environment[LINUX_VARIABLES_MAX];
     char hosts[LINUX_CLIENT + 1][LINUX_HOST_BYTES]; /* Nodes have these names, and "nN" too. */
     uint32_t clients, actions;
+    uint64_t date_ns;   /* since 1970, at which wall clocks start */
     bool aligns_starts; /* Released plans: see starts.h. */
     bool traces_calls;  /* The trace has a line for each system call. */
     bool hashes_memory;

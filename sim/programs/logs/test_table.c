@@ -173,7 +173,7 @@ void test_format_close(struct test_reader *reader, enum format format)
     const uint64_t opened = reader->tallies[format].opened;
 
     for (enum format other = GO; opened != 0 && other < REPORT; other++) {
-        if (other != format && reader->tallies[other].since > opened)
+        if (other != format && reader->tallies[other].since >= opened)
             test_format_forget(reader, other);
     }
     reader->tallies[format].opened = 0;

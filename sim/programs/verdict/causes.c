@@ -2,6 +2,7 @@
  * a remedy. Programs try much in vain without harm, so a file or a name counts only if the command
  * that wanted it has ended. */
 #include "sim/programs/verdict/verdict.h"
+#include "sim/scenario/date.h"
 
 #include <ctype.h>
 #include <limits.h>
@@ -438,6 +439,15 @@ void notes_write(const struct octo_world *world, FILE *out)
     const enum octo_property property = run->judgement->verdict.property;
     char name[SERVICE_HOST_BYTES];
 
+    if (run->clues->doubts_date != 0) {
+        char date[DATE_BYTES];
+        date_text(programs_date(run->programs), date);
+        fprintf(out,
+                "  note      %s says that a certificate or token is not valid at this time; the "
+                "simulated date is %s, and %s sets another\n",
+                computer_name(run, run->clues->doubts_date, name), date,
+                run->kind->reports_tests ? "--date or the key 'date'" : "the key 'date'");
+    }
     if (run->clues->hasty_client != 0) {
         fprintf(out,
                 "  note      %s answered 'fail', but its connection broke or timed out after the "

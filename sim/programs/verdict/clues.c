@@ -80,6 +80,19 @@ void clues_take(struct octo_world *world, const struct linux_clue *told)
     clue->is_loopback = told->is_loopback;
 }
 
+/* These are the words of the common libraries for TLS and for tokens. */
+void clues_printed(struct octo_world *world, uint32_t computer, const char *text)
+{
+    static const char *const words[] = {
+        "not yet valid",           "not valid yet",     "NotYetValid",      "NotValidYet",
+        "NOT_YET_VALID",           "not yet activated", "CERT_HAS_EXPIRED", "used before issued",
+        "certificate has expired", "CertificateExpired"};
+    struct clues *const clues = run_of(world)->clues;
+
+    for (size_t i = 0; clues->doubts_date == 0 && i < sizeof words / sizeof words[0]; i++)
+        clues->doubts_date = strstr(text, words[i]) != NULL ? computer : 0;
+}
+
 void clues_line(struct octo_world *world, uint32_t computer, const char *text, bool errors,
                 bool is_answer)
 {

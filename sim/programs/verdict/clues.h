@@ -38,6 +38,7 @@ struct clues {
     /* The latest data between a computer and another came from that computer. */
     bool awaits_reply[LINUX_COMPUTERS];
     uint32_t hasty_client; /* It has answered a cited operation with `fail`, without a reply. */
+    uint32_t doubts_date;  /* This computer has printed that a date is wrong, or 0. */
     struct clue kept[CLUE_KINDS][CLUES_KEPT];
 };
 
@@ -49,6 +50,9 @@ void clues_take(struct octo_world *world, const struct linux_clue *told);
 void clues_line(struct octo_world *world, uint32_t computer, const char *text, bool errors,
                 bool is_answer);
 void clues_exited(struct octo_world *world, const struct linux_exit *exit);
+
+/* clues_printed follows every line. */
+void clues_printed(struct octo_world *world, uint32_t computer, const char *text);
 
 /* clues_next returns the latest clue of a kind that is older than `after`, or NULL. `after` may be
  * NULL, and the computer 0 stands for all. */

@@ -61,7 +61,7 @@ static dev_t device_number(const struct file_kind *kind)
 static void place_status(const struct thread *thread, const struct place *place,
                          struct stat *status)
 {
-    const struct timespec start = timespec_of(WALL_START_NS);
+    const struct timespec start = timespec_of(model_of(thread)->settings.date_ns);
     const struct inode nameless = {.owner = thread->user.uid.files,
                                    .group = thread->user.gid.files,
                                    .accessed = start,

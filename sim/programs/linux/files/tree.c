@@ -45,7 +45,7 @@ static struct fs *memory_fs(struct linux_model *model)
 struct inode *inode_create(struct linux_model *model, uint32_t mode)
 {
     struct inode *const inode = model_alloc(model, sizeof *inode);
-    const struct timespec start = timespec_of(WALL_START_NS);
+    const struct timespec start = timespec_of(model->settings.date_ns);
 
     *inode = (struct inode){.next = model->inodes,
                             .mode = mode,

@@ -72,7 +72,8 @@ static struct inode *cache_replace(struct linux_model *model, struct inode *orig
 {
     if (original->stand_in != NULL && original->stand_in->padded)
         return original->stand_in;
-    struct inode *const inode = stand_in_create(model, original, timespec_of(WALL_START_NS));
+    struct inode *const inode =
+        stand_in_create(model, original, timespec_of(model->settings.date_ns));
     inode->input = original->input;
     inode->size = octo_align_up(original->size, CACHE_BYTES);
     inode->padded = true;

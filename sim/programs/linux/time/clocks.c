@@ -62,9 +62,11 @@ uint64_t computer_wall(struct computer *computer)
 {
     struct octo_world *const world = computer->model->world;
     const uint64_t clock = computer_clock(computer);
-    const uint64_t offset = computer->node != 0 ? host_wall(world, &world->hosts[computer->node],
-                                                            computer->clock_base_ns)
-                                                : WALL_START_NS + computer->clock_base_ns;
+    const uint64_t elapsed = computer->node != 0 ? host_wall(world, &world->hosts[computer->node],
+                                                             computer->clock_base_ns) -
+                                                       WALL_START_NS
+                                                 : computer->clock_base_ns;
+    const uint64_t offset = computer->model->settings.date_ns + elapsed;
 
     if (offset != computer->clock->wall_offset_ns) {
         computer->clock->wall_offset_ns = offset;
