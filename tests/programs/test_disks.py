@@ -125,7 +125,8 @@ class Disks(Case):
                 self.assertEqual(re.findall(r"(?m) log +write (-?\d+ \d+)$", trace)[:len(lines)], lines)
 
     def test_a_sweep_warns_of_a_promise_before_its_asynchronous_write_has_completed(self):
-        for mode, status in ("aio-early", 1), ("aio-waits", 0), ("aio-overlaps", 0):
+        for mode, status in (("aio-early", 1), ("aio-waits", 0), ("aio-overlaps", 0), ("aio-refills", 0),
+                             ("aio-sync-early", 1), ("aio-sync-waits", 0)):
             with self.subTest(mode):
                 self.writer(mode, "faults:\n  crash-at-io: on\n")
                 done = self.tool("octo-sim", "--scenario", "test.yaml", "--sweep", "plans", "--fail-on-warning", status=status)

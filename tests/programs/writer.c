@@ -1,4 +1,5 @@
-/* usage: writer errors | aio-early | aio-waits | aio-overlaps
+/* usage: writer errors | aio-early | aio-waits | aio-overlaps | aio-refills |
+ *               aio-sync-early | aio-sync-waits
  *
  * `errors` appends to a file with each call that can, and prints what each has returned and what
  * the file has gained. The others promise blocks that they write with io_submit. */
@@ -73,12 +74,27 @@ static void submit(aio_context_t context, int file, unsigned block)
         exit(2);
 }
 
-static void reap(aio_context_t context)
+static void reap(aio_context_t context, long result)
 {
     struct io_event event;
 
-    if (syscall(SYS_io_getevents, context, 1L, 1L, &event, NULL) != 1 || event.res != 4096)
+    if (syscall(SYS_io_getevents, context, 1L, 1L, &event, NULL) != 1 || event.res != result)
         exit(2);
+}
+
+static aio_context_t context_create(void)
+{
+    aio_context_t context = 0;
+
+    if (syscall(SYS_io_setup, 4, &context) != 0)
+        exit(2);
+    return context;
+}
+
+static void promise(unsigned block)
+{
+    printf("saved %u\n", block);
+    (void)fflush(stdout);
 }
 
 static void blocks(const char *order)
@@ -86,21 +102,50 @@ static void blocks(const char *order)
     const int file = open("log", O_WRONLY | O_DIRECT | O_DSYNC);
     const unsigned ahead = strcmp(order, "aio-overlaps") == 0;
     const int early = strcmp(order, "aio-early") == 0;
-    aio_context_t context = 0;
+    const aio_context_t context = context_create();
 
-    if (syscall(SYS_io_setup, 4, &context) != 0)
-        exit(2);
     if (ahead)
         submit(context, file, 0);
     for (unsigned block = 0; block < 2; block++) {
         submit(context, file, block + ahead);
         if (!early)
-            reap(context);
-        printf("saved %u\n", block);
-        (void)fflush(stdout);
+            reap(context, 4096);
+        promise(block);
         if (early)
-            reap(context);
+            reap(context, 4096);
     }
+}
+
+/* It keeps two requests in flight, takes both events, and then replaces each request. */
+static void refills(void)
+{
+    const int file = open("log", O_WRONLY | O_DIRECT | O_DSYNC);
+    const aio_context_t context = context_create();
+
+    for (unsigned block = 0; block < 2; block++)
+        submit(context, file, block);
+    for (unsigned block = 0; block < 2; block++)
+        reap(context, 4096);
+    for (unsigned block = 0; block < 2; block++) {
+        promise(block);
+        submit(context, file, block + 2);
+    }
+}
+
+/* It waits for its write, but perhaps not for the sync of that. */
+static void syncs(int early)
+{
+    const int file = open("log", O_WRONLY | O_DIRECT);
+    const aio_context_t context = context_create();
+    struct iocb request = {.aio_lio_opcode = IOCB_CMD_FDSYNC, .aio_fildes = (unsigned)file};
+
+    submit(context, file, 0);
+    reap(context, 4096);
+    if (syscall(SYS_io_submit, context, 1L, (struct iocb *[]){&request}) != 1)
+        exit(2);
+    if (!early)
+        reap(context, 0);
+    promise(0);
 }
 
 int main(int count, char **words)
@@ -109,6 +154,10 @@ int main(int count, char **words)
         return 2;
     if (strcmp(words[1], "errors") == 0)
         errors();
+    else if (strcmp(words[1], "aio-refills") == 0)
+        refills();
+    else if (strncmp(words[1], "aio-sync-", 9) == 0)
+        syncs(strcmp(words[1], "aio-sync-early") == 0);
     else
         blocks(words[1]);
     return 0;

@@ -3,8 +3,9 @@
  *
  * On Linux, a sync or a write with O_DIRECT is still in flight then, so a power loss could break a
  * promise that does not wait for its event. That gets a warning. A program with several requests in
- * flight may promise those that have completed, so a promise counts only if the process has made
- * such a request since its previous promise, and has taken the event of none. */
+ * flight may promise those that have completed, and Octo cannot tell which one a line is about. So
+ * each event that the process takes covers one promise, and a promise counts as early if it follows
+ * a new request and no event covers it. The event of a plain write does not stand for a sync. */
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/linux/memory/maps.h"
 #include "sim/programs/linux/disk/disk_calls.h"
@@ -16,20 +17,25 @@
 
 /* Its ID is the address of a page of zeros. Libraries look for Linux's ring of events there, and
  * make the system call if they do not recognize it. */
+/* What a request would still be doing on Linux after io_submit. A write with O_DSYNC is a sync. */
+enum flight { FLIGHT_NONE = 0, FLIGHT_WRITE, FLIGHT_SYNC, FLIGHTS };
+
 struct aio_context {
     struct aio_context *next; /* of its address space */
     guest_ptr id;
     uint32_t capacity;
     struct byte_queue events; /* Each chunk is a struct completion. */
-    /* Since the latest promise: the file of an asynchronous change, or "", and whether the event of
-     * any such change has been taken. */
+    /* The highest flight among the requests since the latest promise, and the file of that one. */
+    enum flight submitted;
     char changed[OCTO_FS_PATH_BYTES];
-    bool awaited;
+    /* For each flight, the promises that the latest events of it, or of a higher one, cover. */
+    uint64_t covered[FLIGHTS];
+    bool has_promised[FLIGHTS]; /* since the latest such event; the next begins a new count */
 };
 
 struct completion {
     struct io_event event;
-    uint64_t asynchronous; /* 1 if Linux would complete the change after io_submit, or 0 */
+    uint64_t flight; /* an enum flight */
 };
 
 /* Returns the link to a context, which holds NULL if there is none. */
@@ -110,10 +116,16 @@ static bool request_has_vector(const struct iocb *request)
            request->aio_lio_opcode == IOCB_CMD_PWRITEV;
 }
 
-static bool request_changes_later(const struct iocb *request, const struct file *file)
+static enum flight request_flight(const struct iocb *request, const struct file *file,
+                                  const struct transfer *transfer)
 {
-    return file->inode->disk != NULL && file->inode->node != NULL &&
-           (request_syncs(request) || (request_writes(request) && (file->flags & O_DIRECT) != 0));
+    if (file->inode->disk == NULL || file->inode->node == NULL)
+        return FLIGHT_NONE;
+    if (request_syncs(request))
+        return FLIGHT_SYNC;
+    if (!request_writes(request) || (file->flags & O_DIRECT) == 0)
+        return FLIGHT_NONE;
+    return ((file->flags | transfer->open_flags) & O_SYNC) != 0 ? FLIGHT_SYNC : FLIGHT_WRITE;
 }
 
 /* Returns 0 and completes the transfer, or returns the error that io_submit itself gives. */
@@ -178,15 +190,17 @@ static int64_t request_submit(struct thread *thread, struct aio_context *context
     const int64_t error = request_check(&request, file, &transfer);
     if (error != 0)
         return error;
-    const bool asynchronous = request_changes_later(&request, file);
-    if (asynchronous)
+    const enum flight flight = request_flight(&request, file, &transfer);
+    if (flight > context->submitted) {
+        context->submitted = flight;
         memcpy(context->changed, file->inode->node->path, sizeof context->changed);
+    }
     const struct io_event event = {.data = request.aio_data,
                                    .obj = address,
                                    .res = request_perform(&request, file, &transfer)};
     if (event.res == CALL_SETTLED || thread->process == NULL)
         return CALL_SETTLED;
-    const struct completion completion = {event, asynchronous};
+    const struct completion completion = {event, flight};
     byte_queue_add(&context->events,
                    chunk_create(model_of(thread), (const uint8_t *)&completion, sizeof completion));
     if (signals)
@@ -214,6 +228,14 @@ int64_t call_io_submit(struct thread *thread, guest_ptr id, int64_t count, guest
 
 /* ---- Events ---------------------------------------------------------------------------------- */
 
+static void event_taken(struct aio_context *context, enum flight flight)
+{
+    for (enum flight each = FLIGHT_WRITE; each <= flight; each++) {
+        context->covered[each] = 1 + (context->has_promised[each] ? 0 : context->covered[each]);
+        context->has_promised[each] = false;
+    }
+}
+
 int64_t call_io_getevents(struct thread *thread, guest_ptr id, int64_t least, int64_t most,
                           guest_ptr events, guest_ptr timeout)
 {
@@ -239,7 +261,7 @@ int64_t call_io_getevents(struct thread *thread, guest_ptr id, int64_t least, in
         if (guest_write(thread, events + (uint64_t)done * sizeof(struct io_event),
                         &completion.event, sizeof completion.event) != 0)
             return done > 0 ? done : -EFAULT;
-        context->awaited |= completion.asynchronous != 0;
+        event_taken(context, (enum flight)completion.flight);
         chunk_free(model_of(thread), byte_queue_pop(&context->events));
     }
     return done;
@@ -253,14 +275,18 @@ void aio_promise(const struct transfer *transfer, size_t size)
     if (thread->process == NULL || !model->settings.keeps_output)
         return;
     struct aio_context *const first = thread->process->space->aio_contexts;
-    bool awaited = false;
-    for (const struct aio_context *context = first; context != NULL; context = context->next)
-        awaited |= context->awaited;
+    bool covered[FLIGHTS] = {[FLIGHT_NONE] = true};
     for (struct aio_context *context = first; context != NULL; context = context->next) {
-        if (!awaited && context->changed[0] != '\0')
+        for (enum flight flight = FLIGHT_WRITE; flight < FLIGHTS; flight++) {
+            covered[flight] |= context->covered[flight] > 0;
+            context->covered[flight] -= context->covered[flight] > 0;
+            context->has_promised[flight] = true;
+        }
+    }
+    for (struct aio_context *context = first; context != NULL; context = context->next) {
+        if (!covered[context->submitted])
             model->settings.observer->promised_early(model->world, context->changed,
                                                      (const char *)transfer->bytes, size);
-        context->changed[0] = '\0';
-        context->awaited = false;
+        context->submitted = FLIGHT_NONE;
     }
 }
