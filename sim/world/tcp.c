@@ -165,6 +165,17 @@ static bool late_begin(struct octo_world *world, struct socket *socket, octo_tim
     return true;
 }
 
+/* Returns until when a later fault of a slow link goes on holding the awaited answer, or 0. The way
+ * to the peer matters only while the packet that has made the socket late is still on it. */
+static octo_time_ns late_prolonged(const struct octo_world *world, const struct socket *socket)
+{
+    const struct packet *const oldest = socket->other->first;
+
+    if (oldest != NULL && oldest->arrives <= socket->tcp.late_since)
+        return answer_held_until(world, socket);
+    return middlebox_acks_held_until(world, socket);
+}
+
 /* The link lets the answer pass, unless another fault has come since. */
 static void late_end(struct octo_world *world, struct socket *socket)
 {
@@ -274,7 +285,11 @@ static void expire(struct octo_world *world, void *context)
 
     octo_assert(socket->handler != NULL);
     if (world->now >= tcp->late_until) {
-        late_end(world, socket);
+        tcp->late_until = late_prolonged(world, socket);
+        if (tcp->late_until != 0)
+            schedule(world, socket);
+        else
+            late_end(world, socket);
         return;
     }
     if (world->now >= late_deadline(tcp) ||

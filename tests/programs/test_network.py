@@ -199,6 +199,17 @@ class Simulated(Peers, Case):
                     self.assertEqual(read, f"b'x' {delivered}\n")
                     self.assertEqual(self.printed("n1"), printed)
 
+    def test_slow_links_that_overlap_add_up(self):
+        """In the last case, the acknowledgement gets through at 6 s."""
+        writer = ("s.setsockopt(IPPROTO_TCP, TCP_USER_TIMEOUT, 6000); sleep(2); s.send(b'x')\n"
+                  "  try: s.recv(1)\n  except TimeoutError: print('timed out', now(), flush=True)")
+        out, back, late = "n1 to n2", "n2 to n1", "timed out 8\n"
+        for first, second, printed in (out, out, late), (back, back, late), (out, back, late), (back, out, ""):
+            with self.subTest(first=first, second=second):
+                self.pair(writer, "print(s.recv(9), flush=True)",
+                          [f"at 1s slow link {first} for 5s", f"at 4s slow link {second} for 7s"])
+                self.assertEqual(self.printed("n1"), printed)
+
     def test_a_slow_link_holds_keep_alives(self):
         waiter = ("s.setsockopt(SOL_SOCKET, SO_KEEPALIVE, 1)\n"
                   "  for name in TCP_KEEPIDLE, TCP_KEEPINTVL, TCP_KEEPCNT: s.setsockopt(IPPROTO_TCP, name, 2)\n"
