@@ -142,6 +142,9 @@ class Spins(Case):
         plan.write_text(re.sub(r"(?m)^rules .*", "rules 4", plan.read_text()))
         self.assertGreater(json.loads(self.tool("octo-sim", "--replay", plan, "--json").stdout)["events"], 1.5 * events)
 
+    def test_progress_in_shared_memory_is_no_repeating_state(self):
+        self.assertEqual(self.checked(f"{SPINS} sharing", "ok", recovery="5s")["spinning_programs"], {})
+
     def test_busy_waits_pass_without_a_warning(self):
         for wait in f"touch /tmp/lock; (sleep 5; rm /tmp/lock) & {SPINS} awaiting_unlock", f"{SPINS} awaiting_alarm":
             with self.subTest(wait):

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -78,6 +79,16 @@ static void looking(void)
         turns++;
 }
 
+/* Only shared memory shows its progress. */
+static void sharing(void)
+{
+    volatile unsigned *const done =
+        mmap(NULL, sizeof *done, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+    while (done != MAP_FAILED && access("/", F_OK) == 0 && ++*done < 20000) {
+    }
+}
+
 static void idling(void)
 {
     while (!alarmed) {
@@ -143,7 +154,7 @@ int main(int count, char **words)
     } loops[] = {LOOP(reading),  LOOP(counting_reads), LOOP(giving_up),       LOOP(timing_out),
                  LOOP(writing),  LOOP(polling),        LOOP(awaiting_unlock), LOOP(looking),
                  LOOP(idling),   LOOP(awaiting_alarm), LOOP(circling),        LOOP(computing),
-                 LOOP(flooding), LOOP(crawling)};
+                 LOOP(flooding), LOOP(crawling),       LOOP(sharing)};
 
     for (size_t i = 0; count == 2 && i < sizeof loops / sizeof loops[0]; i++) {
         if (strcmp(words[1], loops[i].name) == 0) {

@@ -142,6 +142,16 @@ static void work_note(struct spin *spin, octo_time_ns now)
     }
 }
 
+/* The hash of a state lacks shared memory, where a loop may keep its progress. */
+static bool state_is_private(const struct process *process)
+{
+    FOR_MAPS (map, process->space, ALL_ADDRESSES) {
+        if (map->stores)
+            return false;
+    }
+    return true;
+}
+
 /* Reading all memory is slow, so it happens in a few rounds of comparisons. */
 static void state_compare(struct thread *thread, uint64_t hash)
 {
@@ -149,6 +159,11 @@ static void state_compare(struct thread *thread, uint64_t hash)
 
     if (spin->comparisons > 0 && hash != spin->compared_call)
         return;
+    if (!state_is_private(thread->process)) {
+        spin->failed_rounds++;
+        spin->comparisons = 0;
+        return;
+    }
     const uint64_t state = tracer_state_hash(thread->tracee);
     if (spin->comparisons++ == 0) {
         spin->compared_call = hash;
