@@ -190,6 +190,11 @@ class Recovery(Services):
         plan.write_text(re.sub(r"(?m)^rules .*", "rules 4", plan.read_text()))
         self.assertEqual(json.loads(self.tool("octo-sim", "--replay", plan, "--json").stdout)["flapping_services"], {})
 
+    def test_the_watch_does_not_end_between_two_checks_or_two_relapses(self):
+        for up, down in (28, 100), (14, 14):
+            with self.subTest(up=up, down=down):
+                self.assertRegex(self.flapping(f"while :; do touch up; sleep {up}; rm up; sleep {down}; done"), "^db1: unhealthy")
+
     def test_a_service_that_settles_is_no_warning(self):
         self.assertEqual(self.flapping("touch up"), "")
         self.assertEqual(self.flapping("for i in 1 2 3 4; do rm -f up; sleep 25; touch up; sleep 6; done"), "")

@@ -82,7 +82,7 @@ static bool restarts_are_spent(const struct octo_world *world, octo_node_id id)
     return limit != 0 && node_of(world, id)->restarts >= limit;
 }
 
-/* A supervisor gives up when `recovery` ends, except in the watch, which only warns. A rotten disk
+/* A supervisor gives up when `recovery` ends, except in the watch for flapping. A rotten disk
  * explains a panic at any time. */
 static enum exit_context context_of(const struct octo_world *world, octo_node_id id,
                                     enum ending ending)

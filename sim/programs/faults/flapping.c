@@ -1,11 +1,11 @@
 /* One health check that passes does not show that a service has settled. So a run in which a
  * service has started again, or has become unhealthy after the faults, ends with a watch. That
- * follows `check`, and can only warn.
+ * follows `check`, and demands nothing new: a crash still fails the run, but flapping is a warning.
  *
  * A *relapse* is an exit that the supervisor answers with a restart, or as many failed checks in a
  * row as make Docker call a container unhealthy. A service has settled when it has run without one
- * for STEADY_NS, and for twice as long as between any two. It flaps if it has one after WATCH_NS.
- */
+ * for STEADY_NS, and for twice as long as between any two, and then passes a check. After a
+ * relapse, any failed check starts that time again. It flaps if it has a relapse after WATCH_NS. */
 #include "sim/programs/faults/faults.h"
 #include "sim/scenario/quirks.h"
 
@@ -45,7 +45,8 @@ void flapping_checked(struct octo_world *world, octo_node_id id, bool passed, ui
     if (!world->quiet)
         return;
     if (passed) {
-        relapses->ended_at = relapses->is_unhealthy ? world->now : relapses->ended_at;
+        if (relapses->failures > 0 && relapses->unhealthy_count > 0)
+            relapses->ended_at = world->now;
         relapses->is_unhealthy = false;
         relapses->failures = 0;
         return;
@@ -94,9 +95,10 @@ static bool has_settled(const struct octo_world *world, octo_node_id id)
     const struct node *const node = node_of(world, id);
     const octo_time_ns needed_ns =
         octo_min_u64(octo_max_u64(STEADY_NS, 2 * node->relapses.steady_ns), STEADY_MOST_NS);
+    const bool is_checked = node->reached[SERVICE_HEALTHY] && has_health(world, id);
 
     return node->state == NODE_RUNNING && node->relapses.failures == 0 &&
-           world->now >= steady_since(world, id) + needed_ns;
+           (is_checked ? node->health_passed : world->now) >= steady_since(world, id) + needed_ns;
 }
 
 bool flapping_look(struct octo_world *world)
