@@ -113,6 +113,10 @@ class Clients(ClientCase):
                 run = self.run_seed()
                 self.assertEqual(run["verdict"], verdict, run["why"])
                 self.assertRegex(run["why"] or "", why or "^$")
+                repeats = verdict != "undecided" and check in (asks, "exit 3")
+                self.assertEqual("failures of 'check' before a keep-alive" in run["excused_cases"], repeats)
+                if check == "exit 3":
+                    self.assertIn("must be able to run twice", self.tool("octo-sim", "test.yaml", "--seed", 1, status=1).stdout)
 
     def test_load_limits_the_rate(self):
         self.client(mix="none", more="", load="2/s", **{"client-recovery": "off"})

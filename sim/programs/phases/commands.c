@@ -6,6 +6,22 @@
 
 /* ---- Ending ---------------------------------------------------------------------------------- */
 
+/* A check that changes something may fail only because it is repeated, so the report says that. */
+static void check_failed(struct octo_world *world, const struct linux_exit *exit)
+{
+    struct programs_run *const run = run_of(world);
+
+    if (timers_excuse(world, "the command 'check' fails")) {
+        run->phases->check_repeats = true;
+        return;
+    }
+    if (run->phases->check_is_repeated)
+        evidence_set(world,
+                     "  hint      'check' has also failed while a TCP keep-alive was pending, "
+                     "and was repeated; it must be able to run twice\n");
+    tests_break(world, exit, "the command 'check'");
+}
+
 static bool client_exited(struct octo_world *world, const struct linux_exit *exit)
 {
     const enum phase phase = run_of(world)->phase;
@@ -20,10 +36,8 @@ static bool client_exited(struct octo_world *world, const struct linux_exit *exi
         return exit->first && phase == PHASE_CHECK;
     if (phase != PHASE_CHECK)
         exit_break(world, exit, OCTO_PROPERTY_CRASH, "the command 'client'");
-    else if (!timers_excuse(world, "the command 'check' fails"))
-        tests_break(world, exit, "the command 'check'");
     else
-        run_of(world)->phases->check_repeats = true;
+        check_failed(world, exit);
     return run_of(world)->phases->check_repeats;
 }
 

@@ -102,6 +102,9 @@ static void check_look(struct octo_world *world, octo_time_ns lasted)
         return;
     if (run->phases->check_repeats) {
         run->phases->check_repeats = false;
+        run->phases->check_is_repeated = true;
+        observations_add(&run->reached, OBSERVED_EXCUSE, "failures of 'check' before a keep-alive",
+                         1);
         memset(&run->judgement->tests, 0, sizeof run->judgement->tests);
         check_begin(world);
         return;

@@ -11,7 +11,8 @@ struct phases {
     bool start_is_late;         /* The end of the shared start has been put off. */
     bool cluster_set_up;        /* The command `setup-cluster` has passed. */
     bool ready;                 /* The command `ready` has passed. */
-    bool check_repeats; /* `check` has failed before a keep-alive fired, so it runs again. */
+    bool check_repeats;     /* `check` has failed before a keep-alive fired, so it runs again. */
+    bool check_is_repeated; /* That has happened. */
 };
 
 /* commands_begin precedes the first item. commands_item and command_exited pass an item of the
