@@ -212,6 +212,7 @@ Test(fatal_line, uncaught_exceptions_are_told_from_handled_ones)
         {"thread 'io' panicked at src/a.rs:2:5:\nno log: Failure { message: \"torn page\" }",
          "panicked at src/a.rs:#:#: no log: Failure: torn page"},
         {"ERROR retrying\n&Traceback (most recent call last):\n&  File\n&OSError: no file", ""},
+        {"Warning: unhandled option apple\nInfo: compacting pear", ""},
         {"WARN retrying\na.RetryException: refused\n at a.B", ""},
         {"INFO installed the uncaught exception handler\na\nb\nc\nd\na.RetryException: refused", ""},
         {NULL, NULL}});

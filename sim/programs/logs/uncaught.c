@@ -41,6 +41,19 @@ static bool is_heading(const struct uncaught *uncaught, const char *line, octo_t
     return line[0] != ' ' && (has_any(line, headings) || begins(line, "panic: "));
 }
 
+/* A logger's "Warning: unhandled option" looks like a class and its message. */
+static bool is_level(const char *word, size_t size)
+{
+    static const char *const levels[] = {"Trace",  "Debug", "Info",   "Note",
+                                         "Notice", "Warn",  "Warning"};
+
+    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
+        if (size == strlen(levels[i]) && begins(word, levels[i]))
+            return true;
+    }
+    return false;
+}
+
 /* Returns where an exception begins in a line, or NULL. A class may have any name, as in
  * "queue.Empty", if it is at the start. */
 static const char *exception_find(const char *line)
@@ -50,7 +63,7 @@ static const char *exception_find(const char *line)
     struct exception exception = {.at = 0};
 
     if ((line[size] == ':' || line[size] == '\0') && isupper((unsigned char)class[0]) &&
-        islower((unsigned char)class[1]))
+        islower((unsigned char)class[1]) && !is_level(line, size))
         return line;
     return exception_follow(&exception, line, 0) ? strstr(line, exception.text) : NULL;
 }
