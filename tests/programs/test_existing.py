@@ -443,13 +443,17 @@ class Existing(Case):
                               ("=== test session starts ===", "FAILED t.py::a\n=== 1 failed, 1 passed in 0.1s ==="),
                               ("=== test session starts ===\n=== PASSES ===\nFAILED t.py::b\n1 failed in 0.1s",
                                "=== short test summary info ===\nFAILED t.py::a\n=== 1 failed, 1 passed in 0.1s ==="),
+                              ("[ RUN      ] S.A\n[  FAILED  ] S.Quoted (0 ms)",
+                               "[       OK ] S.A (0 ms)\n[  FAILED  ] S.B (0 ms)\n[  PASSED  ] 1 test."),
                               ("running 2 tests", "test a ... FAILED\ntest result: FAILED. 1 passed; 1 failed")):
-            self.sim("--seeds", "2..2", *self.known("test: a", "test: t.py::a"), *self.suite(f"{before}\n{QUOTED}\n{after}"),
-                     status=0)
+            self.sim("--seeds", "2..2", *self.known("test: a", "test: t.py::a", "test: S.B"),
+                     *self.suite(f"{before}\n{QUOTED}\n{after}"), status=0)
         self.sim("--seed", 1, *self.suite(f"=== test session starts ===\n{QUOTED}\n=== 1 passed in 0.1s ===", 0), status=0)
         after_another = f"--- FAIL: TestB (0.00s)\nFAIL\n=== test session starts ===\n{SUBTESTS}"
         self.sim("--seeds", "2..2", *self.known("test: t.py::*"), *self.suite(after_another), status=1)
         self.sim("--seeds", "2..2", *self.known("test: t.py::*"), *self.suite(SUBTESTS), status=0)
+        for before, status in (("--- FAIL: TestB (0.00s)\nFAIL", 1), ("FAILED t.py::a\n1 failed in 0.1s", 1), ("", 0)):
+            self.sim("--seeds", "2..2", *self.known("test: store > *"), *self.suite(f"{before}\n{NODE}"), status=status)
 
     def test_closing_words_are_refused(self):
         start = "always: the test on # exits with status #: "

@@ -373,6 +373,8 @@ static void bounds_follow(struct test_reader *reader, const struct row *row, con
         test_format_open(reader, row->format);
     else if (event >= FINDS_NONE && event <= PLANS && (row->format != PYTEST || line[0] == '='))
         test_format_close(reader, row->format);
+    else if (event == COUNTS) /* of pytest -q, or of a test within pytest */
+        reader->closed = ++reader->order;
     if (row->format == PYTEST && line[0] == '=')
         reader->shows_passes = event == SHOWS_PASSES;
 }

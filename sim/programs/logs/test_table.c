@@ -177,7 +177,7 @@ void test_format_close(struct test_reader *reader, enum format format)
             test_format_forget(reader, other);
     }
     reader->tallies[format].opened = 0;
-    if (format != TAP && opened != 0)
+    if (format != TAP) /* Its plan may come first. */
         reader->closed = ++reader->order;
 }
 
