@@ -9,8 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define PANIC_BYTES  384u
-#define EXIT_HARNESS 3
+#define PANIC_BYTES 384u
 
 static _Thread_local jmp_buf *armed;
 static _Thread_local char text[PANIC_BYTES];
@@ -56,5 +55,5 @@ _Noreturn void octo_assert_failed(const char *expression, const char *file, int 
     }
     fprintf(stderr, "octo: assertion failed: %s%s\n", text,
             lacked_memory ? "; the host lacks memory" : "");
-    exit(EXIT_HARNESS);
+    exit(PANIC_EXIT_STATUS);
 }

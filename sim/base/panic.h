@@ -9,6 +9,8 @@
  * of the simulator. The run is undecided, and its reason begins with these words. Farms' databases
  * store them. */
 #define PANIC_INTERNAL_ERROR "internal error of the simulator"
+/* An assertion that fails outside a step ends its process with this status. */
+#define PANIC_EXIT_STATUS    3
 
 /* After panic_arm, a failed assertion jumps to `jump`, and panic_text returns its expression and
  * place. NULL disarms it. */

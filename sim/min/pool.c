@@ -6,6 +6,7 @@
  * not affect the result. */
 #include "sim/min/replay.h"
 
+#include "sim/base/panic.h"
 #include "sim/plan/tries.h"
 #include "sim/run/isolation/isolate.h"
 #include "sim/run/checkpoints.h"
@@ -307,6 +308,10 @@ static bool answer_take(struct min_pool *pool, uint32_t job, struct min_replay *
         const bool slow = !trapped && WIFSIGNALED(status) && WTERMSIG(status) == SIGPROF;
         overhead += slow ? TRIAL_EVENTS : order->traps.call.loops ? LOOP_EVENTS : DEATH_EVENTS;
         replay->overhead = overhead;
+        if (pool->best != NULL && WIFEXITED(status) && WEXITSTATUS(status) == PANIC_EXIT_STATUS) {
+            replay->internal_error = true;
+            (void)snprintf(replay->signature, sizeof replay->signature, PANIC_INTERNAL_ERROR);
+        }
         worker_replace(pool, job);
         if (!trapped || pool->failed || attempt == SIM_ISOLATE_ATTEMPTS)
             return true;

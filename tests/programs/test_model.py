@@ -163,12 +163,18 @@ class InternalErrors(Model):
         self.tripped("octo-farm", "--scenario", "test.yaml", *seeds, "--db", "farm.db", "--junit", "farm.xml")
         self.assertRegex((self.folder / "farm.xml").read_text(), f"<failure[^>]*{self.REASON}")
 
+    def test_it_is_reported_from_the_process_that_makes_the_images(self):
+        self.scenario(check="true", **{"setup-once": self.TRIP})
+        for variables in {}, {"TRIP_LATE": "1"}:
+            self.tripped("octo-sim", "test.yaml", "--seed", 1, reason="assertion fail", **variables)
+
     def test_it_is_neither_a_smaller_failure_nor_a_fix(self):
         """Only a run in which the node is not started again gets as far as `check`."""
         self.scenario(node="test ! -e old || $(cat $OCTO_FILES/then); touch old; exec sleep 1000", check=self.TRIP)
         (self.folder / "then").write_text("exit 1")
         (self.folder / "given").write_text("octo-plan 2\nscenario test.yaml\nrules 5\n\n"
                                            "crash by=n1 time=500ms fault=kill down=100ms\n")
+        self.tripped("octo-min", "given", "--jobs", 1, "-o", "small.plan", reason="internal error", TRIP_LATE="1")
         self.tripped("octo-min", "given", "--jobs", 1, "-o", "small.plan")
         self.assertRegex((self.folder / "small.plan").read_text(), "(?m)^expect crash")
         (self.folder / "then").write_text("true")

@@ -5,6 +5,7 @@
  * minimizer inherit. Each combination of a number of nodes and values of `vary` has a region of it,
  * with a header and then the image of each node. */
 #include "sim/base/child.h"
+#include "sim/base/panic.h"
 #include "sim/plan.h"
 #include "sim/programs/phases/phases.h"
 #include "sim/programs/tracer/storage.h"
@@ -13,6 +14,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define REGIONS (1ull << 22) /* With their images, all of them fit into 62 bits. */
@@ -135,13 +137,16 @@ static void maker_run(const struct octo_world *world)
     const pid_t child = sim_child_fork();
 
     if (child == 0) {
+        panic_arm(NULL); /* or a failed assertion would go on with the parent's run */
         region_lock(world);
         if (!header_read(world, &(struct header){.written = false}))
             images_make(world);
         _exit(0);
     }
-    if (child > 0)
-        (void)sim_child_wait(child);
+    const int status = child > 0 ? sim_child_wait(child) : 0;
+    const bool setup_kept_its_assertions =
+        !WIFEXITED(status) || WEXITSTATUS(status) != PANIC_EXIT_STATUS;
+    octo_assert(setup_kept_its_assertions);
 }
 
 /* ---- Using them ------------------------------------------------------------------------------ */
