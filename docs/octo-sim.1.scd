@@ -228,7 +228,8 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 *--* _COMMAND_ [_ARGUMENT_]...
 	Run an existing test in the current folder and environment, without changing any
 	file. Its output goes to standard output, and the report to standard error. With
-	*--verify*, the command replaces that of the plan. With *--gdb*, the words are for
+	*--verify*, the command replaces that of the plan; without one, *--verify* compiles
+	a test of Go or Cargo again. With *--gdb*, the words are for
 	gdb. See @manual@/docs/programs/existing-tests.md.
 
 *--stall* _TIME_

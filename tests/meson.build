@@ -412,6 +412,7 @@ programs_tests = {
   'released-examples': {'script': 'released', 'cases': ['Examples'], 'suites': ['slow']},
   'reports': {},
   'ruled-out': {},
+  'runners': {'cases': ['CTest'], 'suites': ['slow']},
   'runs': {},
   'sanitizers': {'cases': ['Sanitizers']},
   'services': {'suites': ['short']},

@@ -4,8 +4,10 @@
 
 #include "common/text/text.h"
 #include "sim/base/cache.h"
+#include "sim/main/test_build.h"
 #include "sim/main/test_environment.h"
 #include "sim/main/test_inputs.h"
+#include "sim/main/run/outcome.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/source.h"
 
@@ -21,8 +23,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define SCENARIO_FILE "test.yaml"
-#define GO_MARK       "test.paniconexit0" /* Every test binary of Go has this flag. */
+#define SCENARIO_FILE    "test.yaml"
+#define CACHE_REFUSAL    "cannot write to the cache: %s; OCTO_CACHE names another"
+#define COMPILER_REFUSAL "that would simulate the compiler; run: "
+#define GO_MARK          "test.paniconexit0" /* Every test binary of Go has this flag. */
 
 __attribute__((format(printf, 2, 3))) static bool refuse(char *error, const char *format, ...)
 {
@@ -88,6 +92,7 @@ int test_command_split(struct test_command *test, int argc, char **argv)
         (at + 2 == argc && !program_find(argv[at + 1], path) && access(argv[at + 1], F_OK) == 0))
         return argc;
     test->words = argv + at + 1;
+    test->own = argv;
     return at;
 }
 
@@ -156,24 +161,77 @@ static int tool_find(char *const *words, const char *tool)
                : -1;
 }
 
-static bool compiler_refuse(char *const *words, char *error)
+static void word_write(const char *word, FILE *out)
 {
-    const char *const verb = words[1] != NULL && words[1][0] == '+' ? words[2] : words[1];
+    char quoted[PATH_MAX];
 
-    if (verb != NULL && tool_find(words, "go") == 0 && strcmp(verb, "test") == 0)
-        return refuse(error, "that would simulate the compiler; let Go start Octo: "
-                             "go test -exec 'octo-sim --seeds 1..100 --' ...");
-    if (verb != NULL && tool_find(words, "cargo") == 0 &&
-        (strcmp(verb, "test") == 0 || strcmp(verb, "t") == 0 || strcmp(verb, "nextest") == 0))
-        return refuse(error, "that would simulate the compiler; let Cargo start Octo: "
-                             "CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_RUNNER='octo-sim --seeds "
-                             "1..100 --' cargo test ...");
-    return true;
+    sim_shell_word(word, quoted, sizeof quoted);
+    fprintf(out, " %s", quoted);
+}
+
+/* Writes Octo's own words as one for the shell. The runner starts them in each package's folder, so
+ * the paths that exist become absolute. */
+static void runner_write(const struct test_command *test, FILE *out)
+{
+    char path[PATH_MAX], words[PATH_MAX] = "", quoted[PATH_MAX];
+
+    for (char *const *word = test->own; word < test->words; word++) {
+        const bool is_path = word == test->own ? strchr(*word, '/') != NULL
+                                               : strcmp(word[-1], "--verify") == 0 ||
+                                                     strcmp(word[-1], "--known") == 0;
+        const char *const text = is_path && realpath(*word, path) != NULL ? path : *word;
+        const char *const quote = strchr(text, ' ') != NULL ? "\"" : "";
+        (void)snprintf(words + strlen(words), sizeof words - strlen(words), "%s%s%.1000s%s",
+                       word > test->own ? " " : "", quote, text, quote);
+    }
+    sim_shell_word(words, quoted, sizeof quoted);
+    fputs(quoted, out);
+}
+
+/* The advice is the user's own command, turned inside out. */
+static bool compiler_refuse(const struct test_command *test, char *error)
+{
+    char *const *const words = test->words;
+    const char *const verb = words[1] != NULL && words[1][0] == '+' ? words[2] : words[1];
+    const bool is_go = verb != NULL && tool_find(words, "go") == 0 && strcmp(verb, "test") == 0;
+    char *advice = NULL;
+    size_t size = 0;
+
+    if (!is_go &&
+        (verb == NULL || tool_find(words, "cargo") != 0 ||
+         (strcmp(verb, "test") != 0 && strcmp(verb, "t") != 0 && strcmp(verb, "nextest") != 0)))
+        return true;
+    FILE *const out = open_memstream(&advice, &size);
+    octo_assert(out != NULL);
+    fputs(is_go ? "go test -exec " : CARGO_RUNNER_NAME "=", out);
+    runner_write(test, out);
+    for (char *const *word = is_go ? words + 2 : words; *word != NULL; word++)
+        word_write(*word, out);
+    const bool written = fclose(out) == 0;
+    octo_assert(written);
+    const bool fits = size < OCTO_SCENARIO_ERROR_BYTES - sizeof COMPILER_REFUSAL;
+    if (!fits) /* A part of a command would be useless. */
+        fprintf(stderr, "%s\n", advice);
+    (void)refuse(error, COMPILER_REFUSAL "%s", fits ? advice : "the line above");
+    free(advice);
+    return false;
 }
 
 static bool is_temporary(const char *program)
 {
     return strstr(program, "/go-build") != NULL || strstr(program, "/rustdoctest") != NULL;
+}
+
+enum test_runner test_runner_of(char *const *words, char *const *variables)
+{
+    if (flag_find(words, "-" GO_MARK) != 0)
+        return RUNNER_GO;
+    for (; variables != NULL && *variables != NULL; variables++) {
+        if (strncmp(*variables, "CARGO_MANIFEST_DIR=", strlen("CARGO_MANIFEST_DIR=")) == 0 &&
+            (strstr(words[0], "/deps/") != NULL || strcmp(file_name(words[0]), "rust_out") == 0))
+            return RUNNER_CARGO;
+    }
+    return RUNNER_NONE;
 }
 
 static void kind_find(struct test_command *test)
@@ -184,9 +242,7 @@ static void kind_find(struct test_command *test)
 
     for (size_t i = 0; i < sizeof listing / sizeof listing[0]; i++)
         test->lists |= flag_find(words, listing[i]) != 0;
-    test->under_runner =
-        is_temporary(words[0]) || flag_find(words, "-" GO_MARK) != 0 ||
-        (getenv("CARGO_MANIFEST_DIR") != NULL && strstr(words[0], "/deps/") != NULL);
+    test->under_runner = is_temporary(words[0]) || test_runner_of(words, environ) != RUNNER_NONE;
 }
 
 /* pytest obeys only its last -r, so the flag follows that of the user and repeats its letters. */
@@ -275,6 +331,7 @@ struct draft {
     const struct test_command *test;
     const char *folder, *flag;
     size_t flag_after;
+    char build[TEST_BUILD_BYTES];
 };
 
 /* The name must not depend on the build, because entries of --known have it. Cargo ends that of a
@@ -300,6 +357,10 @@ static char *scenario_text(const struct draft *draft, const char *program)
     }
     fputs("  test-folder: ", out);
     source_scalar_write(draft->folder, out);
+    if (draft->build[0] != '\0') {
+        fputs("\n  test-build: ", out);
+        source_scalar_write(draft->build, out);
+    }
     fprintf(out, "\n  test-user: %s\n", geteuid() == 0 ? "root" : TEST_USER);
     time_write(out, "test-limit", draft->test->limit, TEST_LIMIT_DEFAULT_NS);
     time_write(out, "stall",
@@ -381,7 +442,8 @@ static bool files_save(struct test_command *test, const struct draft *draft,
         strchr(folder, '#') != NULL)
         return refuse(error, "a test needs a cache for its plans: set OCTO_CACHE to a folder whose "
                              "path has fewer than 90 bytes, and no '#'");
-    (void)snprintf(copy, sizeof copy, "%s%.*s", folder, NAME_MAX, name);
+    (void)snprintf(test->copy, sizeof test->copy, "%s", name);
+    (void)snprintf(copy, sizeof copy, "%s%s", folder, test->copy);
     text = scenario_text(draft, copies ? copy : test->words[0]);
     const bool saved =
         (copies ? folder_enter(test, folder) && file_put(copy, program->bytes, program->size, 0755)
@@ -405,7 +467,7 @@ bool test_command_save(struct test_command *test, char error[OCTO_SCENARIO_ERROR
                              "has the keys 'stall', 'test-limit' and 'date'");
     if (!test_inputs_take(test, error))
         return false;
-    if (!compiler_refuse(test->words, error))
+    if (!compiler_refuse(test, error))
         return false;
     if (!program_find(test->words[0], program.path))
         return refuse(error, "cannot start the test: '%s' is no program%s",
@@ -414,12 +476,56 @@ bool test_command_save(struct test_command *test, char error[OCTO_SCENARIO_ERROR
     if (getcwd(folder, sizeof folder) == NULL)
         return refuse(error, "cannot find the current folder: %s", strerror(errno));
     kind_find(test);
+    if (test->under_runner)
+        test_build_describe(test->words[0], draft.build);
     program_map(&program);
     draft.flag = naming_flag(test, &program, &draft.flag_after);
     const bool saved = files_save(test, &draft, &program, error);
     if (program.bytes != NULL)
         (void)munmap(program.bytes, program.size);
     return saved;
+}
+
+/* The folder is named by the binary, so that the plan of a failure finds the same one again. */
+static bool binary_keep(struct test_command *built, struct program_file *program,
+                        char path[PATH_MAX])
+{
+    char folder[PATH_MAX];
+
+    program_map(program);
+    if (program->bytes == NULL)
+        return false;
+    const bool kept = folder_name(octo_hash(program->bytes, program->size, 0), folder) &&
+                      (size_t)snprintf(built->scenario, sizeof built->scenario, "%s" SCENARIO_FILE,
+                                       folder) < sizeof built->scenario &&
+                      (size_t)snprintf(path, PATH_MAX, "%s%s", folder, built->copy) < PATH_MAX &&
+                      folder_enter(built, folder) &&
+                      file_put(path, program->bytes, program->size, 0755);
+    const int problem = errno;
+    (void)munmap(program->bytes, program->size);
+    errno = problem;
+    return kept;
+}
+
+bool test_command_build(struct test_command *built, const struct programs *programs,
+                        char program[PATH_MAX], char error[OCTO_SCENARIO_ERROR_BYTES])
+{
+    const struct service *const service = &programs->test.service;
+    const char *const build = programs->texts[PROGRAMS_TEST_BUILD];
+    struct program_file output = {.bytes = NULL};
+    char name[64];
+
+    if (strncmp(build, "go ", 3) != 0)
+        return test_build_run(build, service->folder, program, error);
+    (void)snprintf(built->copy, sizeof built->copy, "%s", file_name(service->command[0]));
+    (void)snprintf(name, sizeof name, "tests/new-%ld", (long)getpid());
+    if (!cache_path(name, output.path, sizeof output.path) || !cache_folders_make(output.path))
+        return refuse(error, CACHE_REFUSAL, strerror(errno));
+    const bool kept =
+        test_build_run(build, service->folder, output.path, error) &&
+        (binary_keep(built, &output, program) || refuse(error, CACHE_REFUSAL, strerror(errno)));
+    (void)unlink(output.path);
+    return kept;
 }
 
 void test_command_drop(const struct test_command *test)
@@ -436,9 +542,9 @@ void test_command_drop(const struct test_command *test)
         count++;
     if (listing != NULL)
         (void)closedir(listing);
-    if (count != 4) /* the two files, "." and ".." */
+    if (count != 3u + (access(test->scenario, F_OK) == 0)) /* with the copy, "." and ".." */
         return;
-    (void)unlinkat(test->lock, file_name(test->words[0]), 0);
+    (void)unlinkat(test->lock, test->copy, 0);
     (void)unlinkat(test->lock, SCENARIO_FILE, 0);
     (void)rmdir(folder);
 }

@@ -13,6 +13,7 @@
 /* A zeroed one has no command. */
 struct test_command {
     char *const *words; /* up to NULL; or NULL */
+    char *const *own;   /* Octo's program and flags, up to "--" */
     struct test_time {
         bool given;
         octo_time_ns ns;
@@ -24,6 +25,7 @@ struct test_command {
     bool under_runner;                       /* `go test -exec` or Cargo has started Octo. */
     bool lists;                              /* It only lists its tests. */
     int lock;                                /* on the folder of a copied program */
+    char copy[NAME_MAX + 1];                 /* the name of that program */
     bool owns_copy;                          /* This process has made that folder. */
 };
 
@@ -56,6 +58,18 @@ void test_dashes_advise(const struct test_command *test, const char *teller, con
  * Without a command, it only refuses the flags. If it returns false, `error` says why. */
 bool test_command_save(struct test_command *test,
                        char error[OCTO_SCENARIO_ERROR_BYTES]) OCTO_MUST_USE;
+
+/* test_runner_of says which tool has started a recorded command. `variables` may be NULL. */
+enum test_runner { RUNNER_NONE = 0, RUNNER_GO, RUNNER_CARGO };
+enum test_runner test_runner_of(char *const *words, char *const *variables);
+
+/* test_command_build compiles the test of a scenario that has `test-build`, and writes the path of
+ * the binary. Go's is kept in the cache, for test_command_drop with the zeroed *built. False:
+ * `error` says what has failed. */
+struct programs;
+bool test_command_build(struct test_command *built, const struct programs *programs,
+                        char program[PATH_MAX],
+                        char error[OCTO_SCENARIO_ERROR_BYTES]) OCTO_MUST_USE;
 
 /* test_command_drop removes what test_command_save has copied, unless a plan or another process may
  * need it. */

@@ -29,6 +29,11 @@ static const char recorded[] =
     "CARGO_PKG_@(NAME|VERSION|VERSION_@(MAJOR|MINOR|PATCH|PRE)|AUTHORS|DESCRIPTION|HOMEPAGE|"
     "REPOSITORY|LICENSE|LICENSE_FILE|README|RUST_VERSION))";
 
+/* These say who the user is, and where the tools are installed. */
+static const char of_computer[] =
+    "@(PATH|HOME|USER|LOGNAME|SHELL|TMPDIR|GOROOT|GOPATH|PYTHONHOME|VIRTUAL_ENV|PYENV_ROOT|"
+    "PYENV_VERSION|CONDA_PREFIX|JAVA_HOME|SSL_CERT_FILE|SSL_CERT_DIR)?(=*)";
+
 /* A scenario is UTF-8 without control characters. */
 static bool is_text(const char *value)
 {
@@ -71,6 +76,36 @@ char **test_environment_list(void)
         if (fnmatch(recorded, item, FNM_EXTMATCH) == 0 && is_text(item + size + 1))
             item[size] = '=';
         list[used++] = item;
+    }
+    qsort(list, used, sizeof *list, text_compare);
+    return list;
+}
+
+char **test_environment_renew(char *const *planned)
+{
+    char **const own = test_environment_list();
+    size_t count = 0, used = 0;
+
+    while (planned != NULL && planned[count] != NULL)
+        count++;
+    while (own[used] != NULL)
+        used++;
+    char **const list = calloc(count + used + 1, sizeof *list);
+    octo_assert(list != NULL);
+    used = 0;
+    for (char **item = own; *item != NULL; item++) {
+        if (fnmatch(of_computer, *item, FNM_EXTMATCH) == 0)
+            list[used++] = *item;
+        else
+            free(*item);
+    }
+    free(own);
+    for (size_t i = 0; i < count; i++) {
+        if (fnmatch(of_computer, planned[i], FNM_EXTMATCH) == 0)
+            continue;
+        list[used] = strdup(planned[i]);
+        octo_assert(list[used] != NULL);
+        used++;
     }
     qsort(list, used, sizeof *list, text_compare);
     return list;

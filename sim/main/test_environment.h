@@ -7,4 +7,8 @@
  * NULL. The caller frees each, and the list. */
 char **test_environment_list(void);
 
+/* test_environment_renew returns such a list with the items of `planned`, which may be NULL. Those
+ * that describe a computer, such as PATH and HOME, come from this process instead. */
+char **test_environment_renew(char *const *planned);
+
 #endif

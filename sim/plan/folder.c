@@ -3,7 +3,9 @@
  * paths, and any choice that may be wrong gets a note. */
 #include "sim/plan/folder.h"
 
+#include "sim/base/project.h"
 #include "sim/plan/parse.h"
+#include "sim/plan/portable.h"
 #include "sim/scenario/source.h"
 
 #include <limits.h>
@@ -14,20 +16,6 @@
 
 /* All folders here are absolute, and have no slash at their end. "" is none. */
 
-static bool is_within(const char *path, const char *folder)
-{
-    const size_t size = strlen(folder);
-
-    return size > 0 && strncmp(path, folder, size) == 0 && strchr("/", path[size]) != NULL;
-}
-
-static void name_remove(char *path)
-{
-    char *const slash = strrchr(path, '/');
-
-    *(slash != NULL ? slash : path) = '\0';
-}
-
 /* Writes the folder of the file `name`, as seen from `base`. False: there is no such file. */
 static bool folder_of(const char *base, const char *name, char folder[PATH_MAX])
 {
@@ -35,7 +23,7 @@ static bool folder_of(const char *base, const char *name, char folder[PATH_MAX])
 
     if ((size_t)snprintf(path, sizeof path, "%s/%s", base, name) < sizeof path &&
         access(path, F_OK) == 0) {
-        name_remove(path);
+        folder_leave(path);
         if (realpath(path[0] != '\0' ? path : "/", folder) != NULL)
             return true;
     }
@@ -43,29 +31,14 @@ static bool folder_of(const char *base, const char *name, char folder[PATH_MAX])
     return false;
 }
 
-static bool is_checkout(const char *folder)
-{
-    char found[PATH_MAX];
-
-    return folder_of(folder, ".git", found) || folder_of(folder, ".hg", found) ||
-           folder_of(folder, ".jj", found);
-}
-
-static void checkout_of(const char *folder, char top[PATH_MAX])
-{
-    (void)snprintf(top, PATH_MAX, "%s", folder);
-    while (top[0] != '\0' && !is_checkout(top))
-        name_remove(top);
-}
-
 /* Says whether a path is in the checkout of a folder or, without version control, in the folder. */
 static bool belongs_to(const char *path, const char *folder)
 {
     char own[PATH_MAX], other[PATH_MAX];
 
-    checkout_of(path, own);
-    checkout_of(folder, other);
-    return strcmp(own, other) == 0 && (own[0] != '\0' || is_within(path, folder));
+    checkout_find(path, own);
+    checkout_find(folder, other);
+    return strcmp(own, other) == 0 && (own[0] != '\0' || folder_contains(folder, path));
 }
 
 /* Looks for the longest end of a scenario's path, in the plan's folder and then above it. It stays
@@ -76,12 +49,12 @@ static bool nearby_find(const char *start, const char *path, char found[PATH_MAX
     struct stat facts;
 
     (void)snprintf(base, sizeof base, "%s", start);
-    for (; stat(base, &facts) == 0 && (facts.st_mode & S_ISVTX) == 0; name_remove(base)) {
+    for (; stat(base, &facts) == 0 && (facts.st_mode & S_ISVTX) == 0; folder_leave(base)) {
         for (const char *end = path; end != NULL && *end != '\0'; end = strchr(end + 1, '/')) {
             if (strstr(end, "../") == NULL && folder_of(base, end, found))
                 return true;
         }
-        if (is_checkout(base))
+        if (folder_is_checkout(base))
             break;
     }
     return false;
@@ -283,8 +256,8 @@ char *plan_scenario_changed(const struct octo_plan *plan, bool *is_current)
     char path[PATH_MAX + OCTO_PLAN_SCENARIO_BYTES], error[OCTO_SCENARIO_ERROR_BYTES];
     struct octo_scenario scenario;
 
-    *is_current = !programs->place.embedded;
-    if (!programs->place.embedded || programs->folder == NULL)
+    *is_current = !programs->place.embedded || plan_is_of_command(plan);
+    if (*is_current || programs->folder == NULL)
         return NULL;
     (void)snprintf(path, sizeof path, "%s/%s", programs->folder,
                    slash != NULL ? slash + 1 : plan->scenario);

@@ -38,7 +38,17 @@ bool plan_skim(struct octo_plan *plan, const char *path,
 bool plan_unbundle(struct octo_plan *plan, const char *path,
                    char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
 
-/* plan_reread (read.c) overwrites *out with a plan of programs as it would be read with the file
+/* plan_text_read (read.c) is octo_plan_read for a text in memory, which may be NULL if that is
+ * exhausted. */
+struct plan_text_origin {
+    const char *folder;   /* of the plan, or NULL */
+    const char *scenario; /* This file replaces the embedded lines; or NULL. */
+    bool prefers_here;    /* See plan_folders_find. */
+};
+bool plan_text_read(struct octo_plan *plan, char *text, const struct plan_text_origin *from,
+                    char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
+
+/* plan_reread (reread.c) overwrites *out with a plan of programs as it would be read with the file
  * `scenario` in place of its copy, or with that copy if this is NULL. With PLAN_SCENARIO, *out has
  * no lines, and the options from which seeds start. Those include what flags such as --nodes have
  * changed in the copy, unless the file refuses that. False: `error` says why it cannot. Call

@@ -73,12 +73,43 @@ static bool start_read(struct octo_sim_options *options, const char *value)
     return false;
 }
 
+/* Python opens "a/__pycache__/b.cpython-311.pyc" in place of "a/b.py", which the user edits. */
+static void source_name(char *path)
+{
+    char *const cache = strstr(path, "/__pycache__/");
+
+    if (cache == NULL || strlen(path) < 4 || strcmp(path + strlen(path) - 4, ".pyc") != 0)
+        return;
+    const char *const name = cache + strlen("/__pycache__/");
+    const size_t size = strcspn(name, ".");
+    memmove(cache + 1, name, size);
+    memcpy(cache + 1 + size, ".py", sizeof ".py");
+}
+
+static void inputs_write(const struct programs *programs, FILE *file)
+{
+    char path[PATH_MAX], *paths = NULL;
+    uint64_t digest;
+
+    for (const char *line = programs->cache->inputs; line != NULL && *line != '\0';
+         line = strchr(line, '\n') + 1) {
+        (void)snprintf(path, sizeof path, "%.*s", (int)strcspn(line, "\n"), line);
+        source_name(path);
+        programs_add_line(&paths, path);
+    }
+    for (char *rest = paths; rest != NULL && *rest != '\0';) {
+        const char *const input = strsep(&rest, "\n");
+        if (programs_support()->digest(programs, input, &digest))
+            fprintf(file, "input %016" PRIx64 " %s\n", digest, input);
+    }
+    free(paths);
+}
+
 void plan_programs_write(const struct octo_sim_options *options, FILE *file)
 {
     const struct programs *const programs = programs_of(options);
     const uint64_t *const values = options->tuning.engine_values;
     char path[PATH_MAX];
-    uint64_t digest;
 
     if (programs == NULL)
         return;
@@ -102,12 +133,7 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
     if (values[PROGRAMS_TRACE_HASH] != 0)
         fprintf(file, "trace-hash %016" PRIx64 "\n", values[PROGRAMS_TRACE_HASH]);
     fprintf(file, "processor %016" PRIx64 "\n", programs_support()->processor());
-    for (const char *line = programs->cache->inputs; line != NULL && *line != '\0';
-         line = strchr(line, '\n') + 1) {
-        (void)snprintf(path, sizeof path, "%.*s", (int)strcspn(line, "\n"), line);
-        if (programs_support()->digest(programs, path, &digest))
-            fprintf(file, "input %016" PRIx64 " %s\n", digest, path);
-    }
+    inputs_write(programs, file);
 }
 
 static bool input_compare(struct programs *programs, const char *value)

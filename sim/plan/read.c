@@ -3,6 +3,7 @@
 #include "sim/plan/bundle.h"
 #include "sim/plan/folder.h"
 #include "sim/plan/parse.h"
+#include "sim/plan/portable.h"
 #include "sim/plan/waits.h"
 #include "sim/plan/routine.h"
 
@@ -20,6 +21,7 @@ struct named {
     const char *folder; /* the plan's folder, with its '/'; "": unknown or current */
     const char *file;   /* The text of this file replaces the embedded lines; or NULL. */
     const char *here;   /* A relative path counts from this folder; NULL: from the current one. */
+    bool prefers_here;  /* See plan_folders_find. */
     struct scenario_origin *origin;
     char *text;
     size_t size;
@@ -286,6 +288,7 @@ static bool line_add(struct octo_plan *plan, struct octo_plan_line *line, uint32
 /* The reader's state between lines. */
 struct reading {
     struct named named;
+    struct plan_folders folders;
     uint32_t operations;
     octo_time_ns no_return;         /* This header becomes the last line of the plan. */
     char routine[VIEW_KINDS_BYTES]; /* likewise */
@@ -311,6 +314,11 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
         return plan->scenario[0] == '\0' && named->origin->bundle == NULL && text[6] == ' '
                    ? plan_bundle_open(named->origin, text + 7, named->folder, reason)
                    : plan_refuse(reason, text, "bundle needs a file, once, and before 'scenario'");
+    if (plan_is_header(text, "project"))
+        return (plan->scenario[0] == '\0' && text[7] == ' ' &&
+                plan_folders_find(&reading->folders, text + 8, named->folder,
+                                  named->prefers_here)) ||
+               plan_refuse(reason, text, "project needs a hexadecimal digest, before 'scenario'");
     if (strncmp(text, "routine ", 8) == 0)
         return (text[8 + strspn(text + 8, "0123456789abcdef ")] == '\0' &&
                 (size_t)snprintf(reading->routine, sizeof reading->routine, "%s", text + 8) <
@@ -357,12 +365,17 @@ static bool text_read(struct octo_plan *plan, FILE *file, struct named where,
         line_trim(text);
         if ((number == 1 && !first_line(text, plan, why, sizeof why)) || why[0] != '\0')
             break;
-        if (number > 1 && text[0] != '\0' && !line_take(text, &number, &reading, plan, reason))
+        char *const whole = plan_folders_expand(&reading.folders, text);
+        const bool taken = number == 1 || text[0] == '\0' ||
+                           line_take(whole != NULL ? whole : text, &number, &reading, plan, reason);
+        free(whole);
+        if (!taken)
             break;
     }
     if (why[0] == '\0' && reason[0] == '\0' && !named_take(&reading.named, "", plan, reason))
         number = reading.named.line;
     free(reading.named.text);
+    plan_folders_note(&reading.folders, plan);
     if (!plan_routine_set(plan, reading.routine) ||
         (reading.no_return != OCTO_NEVER && !plan_no_return_set(plan, reading.no_return)))
         (void)snprintf(reason, sizeof reason, "out of memory");
@@ -514,85 +527,22 @@ bool plan_unbundle(struct octo_plan *plan, const char *path, char error[OCTO_PLA
     return read;
 }
 
-/* Returns the text of a plan, which the caller frees, or NULL. */
-static char *text_of(const struct octo_plan *plan)
+bool plan_text_read(struct octo_plan *plan, char *text, const struct plan_text_origin *from,
+                    char error[OCTO_PLAN_ERROR_BYTES])
 {
-    char *text = NULL;
-    size_t size = 0;
-    FILE *const file = open_memstream(&text, &size);
-    const bool wrote = file != NULL && octo_plan_write(plan, file, "");
-
-    if (file != NULL && fclose(file) == 0 && wrote)
-        return text;
-    free(text);
-    return NULL;
-}
-
-static bool has_line(const char *text, const char *line, size_t size)
-{
-    while (*text != '\0' && strncmp(text, line, size) != 0)
-        text += strcspn(text, "\n") + 1;
-    return *text != '\0';
-}
-
-/* Keeps the lines that say which scenario runs where. `bare` is NULL, or the text of a plan with
- * only those. The headers that differ from it have come from flags, and stay too. */
-static void scenario_lines_keep(char *text, const char *bare)
-{
-    static const char *const kept[] = {"octo-plan", "scenario", "|", "folder", "env"};
-    static const char *const flags[] = {"nodes", "faults", "io-errors-ppm", "file-system"};
-    char *out = text;
-
-    for (const char *line = text; *line != '\0';) {
-        const size_t size = strcspn(line, "\n") + 1;
-        bool keeps = false;
-        for (size_t i = 0; i < sizeof kept / sizeof kept[0]; i++)
-            keeps |= plan_is_header(line, kept[i]);
-        for (size_t i = 0; bare != NULL && i < sizeof flags / sizeof flags[0]; i++)
-            keeps |= plan_is_header(line, flags[i]) && !has_line(bare, line, size);
-        if (keeps)
-            out = (char *)memmove(out, line, size) + size;
-        line += size;
-    }
-    *out = '\0';
-}
-
-static bool reread(struct octo_plan *out, const struct octo_plan *plan, const char *scenario,
-                   enum plan_part part, const char *bare, char error[OCTO_PLAN_ERROR_BYTES])
-{
-    const char *const place = programs_of(&plan->options)->place.plan;
     struct scenario_origin origin = {.use = USE_IN_PLAN};
-    char folder[PATH_MAX + 1], *const text = text_of(plan);
-
-    *out = (struct octo_plan){.count = 0};
-    (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "out of memory");
-    (void)snprintf(folder, sizeof folder, "%s/", place != NULL ? place : ".");
-    if (text != NULL && part == PLAN_SCENARIO)
-        scenario_lines_keep(text, bare);
+    char folder[PATH_MAX + 1];
     FILE *const file = text != NULL ? fmemopen(text, strlen(text), "r") : NULL;
-    const bool read =
-        file != NULL &&
-        plan_read(out, file, NULL,
-                  (struct named){.folder = folder, .file = scenario, .origin = &origin}, error);
+    const struct named where = {.folder = folder,
+                                .file = from->scenario,
+                                .origin = &origin,
+                                .prefers_here = from->prefers_here};
+
+    *plan = (struct octo_plan){.count = 0};
+    (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "out of memory");
+    (void)snprintf(folder, sizeof folder, "%s/", from->folder != NULL ? from->folder : ".");
+    const bool read = file != NULL && plan_read(plan, file, NULL, where, error);
     if (file != NULL)
         (void)fclose(file);
-    free(text);
-    return read;
-}
-
-bool plan_reread(struct octo_plan *out, const struct octo_plan *plan, const char *scenario,
-                 enum plan_part part, char error[OCTO_PLAN_ERROR_BYTES])
-{
-    if (part == PLAN_WHOLE)
-        return reread(out, plan, scenario, part, NULL, error);
-    /* If the copy is valid only with its flags, all of them stay. */
-    char *const bare = reread(out, plan, NULL, part, NULL, error) ? text_of(out) : NULL;
-    octo_plan_free(out);
-    bool read = reread(out, plan, scenario, part, bare != NULL ? bare : "", error);
-    free(bare);
-    if (!read && scenario != NULL) {
-        octo_plan_free(out);
-        read = reread(out, plan, scenario, part, NULL, error);
-    }
     return read;
 }

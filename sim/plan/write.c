@@ -3,6 +3,7 @@
 #include "sim/plan/bundle.h"
 #include "sim/plan/folder.h"
 #include "sim/plan/parse.h"
+#include "sim/plan/portable.h"
 #include "sim/plan/routine.h"
 #include "sim/plan/tries.h"
 
@@ -184,7 +185,23 @@ static bool text_write(const struct octo_plan *plan, bool unbound, FILE *file, c
 
 bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build)
 {
-    return text_write(plan, false, file, build);
+    char *text = NULL;
+    size_t size = 0;
+
+    if (programs_of(&plan->options) == NULL)
+        return text_write(plan, false, file, build);
+    FILE *const local = open_memstream(&text, &size);
+    bool wrote = local != NULL && text_write(plan, false, local, build);
+    wrote = local != NULL && fclose(local) == 0 && wrote;
+    if (wrote)
+        plan_portable_write(plan, text, file);
+    free(text);
+    return wrote && fflush(file) == 0 && ferror(file) == 0;
+}
+
+bool plan_write_local(const struct octo_plan *plan, FILE *file)
+{
+    return text_write(plan, false, file, "");
 }
 
 bool plan_write_unbound(const struct octo_plan *plan, FILE *file, const char *build)

@@ -191,11 +191,13 @@ struct programs_place {
     char *plan, *recorded; /* the folder that it is in; its header `folder` */
     char *note;
     bool embedded; /* It has the text of its scenario. */
+    bool portable; /* It has the header `project`. */
 };
 
 /* What this process has found out about a scenario's programs. It changes no run. */
 struct programs_cache {
     char *inputs;             /* the paths that its runs have depended on, one per line, or NULL */
+    char *project;            /* See programs_project. */
     int images;               /* an in-memory file for the output of `setup-once` */
     uint64_t region;          /* of `images`, for the world of this process */
     struct plan_rate **rates; /* see sim/plan/rate.c */
@@ -243,6 +245,11 @@ struct programs {
     struct programs_test test;
     struct programs_cluster cluster;
 };
+
+/* programs_project (test.c) returns the top of the project that an existing test runs in, or NULL.
+ * programs_project_has says whether an input is a part of it that the user edits or builds. */
+const char *programs_project(const struct programs *programs);
+bool programs_project_has(const struct programs *programs, const char *path);
 
 /* test_variables_named (test.c) returns the names in `test-environment` that have no value there,
  * or those of them that this process lacks, with spaces between them. The caller frees that. */

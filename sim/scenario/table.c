@@ -169,6 +169,7 @@ static void programs_free(struct programs *programs)
     for (uint32_t i = 0; i < programs->cache->rate_count; i++)
         free(programs->cache->rates[i]);
     free(programs->cache->rates);
+    free(programs->cache->project);
     free(programs->cache);
     free(programs);
 }

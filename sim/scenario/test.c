@@ -1,4 +1,5 @@
 /* This reads the keys of test.h. */
+#include "sim/base/project.h"
 #include "sim/scenario/accepted.h"
 #include "sim/scenario/keys.h"
 
@@ -109,6 +110,36 @@ bool test_folder_imply(struct entries *entries)
     }
     entry->text = path;
     return true;
+}
+
+/* A plan's reader may still change the scenario's folder, so this is for sealed scenarios. */
+const char *programs_project(const struct programs *programs)
+{
+    const char *const folder = programs->test.service.folder;
+    char top[PATH_MAX];
+
+    if (folder == NULL || strcmp(folder, "/") == 0 || strpbrk(folder, "\n\r\t") != NULL)
+        return NULL;
+    if (programs->cache->project == NULL) {
+        project_find(folder, top);
+        const bool is_above = programs->folder != NULL && programs->folder[1] != '\0' &&
+                              folder_contains(programs->folder, top) && !folder_is_checkout(top);
+        programs->cache->project = strdup(is_above ? programs->folder : top);
+    }
+    return programs->cache->project;
+}
+
+/* Installed packages have thousands of files. Even the digest of a file such as .env may tell a
+ * secret. */
+bool programs_project_has(const struct programs *programs, const char *path)
+{
+    const char *const project = programs_project(programs);
+
+    if (project == NULL || !folder_contains(project, path))
+        return false;
+    path += strlen(project);
+    return strstr(path, "/.") == NULL && strstr(path, "/node_modules/") == NULL &&
+           strstr(path, "/site-packages/") == NULL;
 }
 
 char *test_variables_named(const struct programs *programs, bool only_unset)

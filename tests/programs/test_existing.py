@@ -4,6 +4,7 @@ import datetime
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import unittest
@@ -546,6 +547,56 @@ class Existing(Case):
         self.sim("--seed", 2, "-q", "-o", "../bug.plan", *quiet, name="octo-min", status=0)
         self.assertEqual(answer("test_a (m.C.test_a) ... ok\nRan 1 test in 0.001s\n\nOK"), "fixed")
         self.assertEqual(answer("Ran 2 tests in 0.001s\n\nOK"), "cannot_tell")
+
+    def test_plan_follows_its_project(self):
+        first = self.folder = self.home / "it's: #1"
+        (first / ".git").mkdir(parents=True)
+        self.suite("--- FAIL: TestA (0.00s)")
+        self.sim("--seed", 2, "-q", "-o", "bug.plan", "--", first / "suite", name="octo-min", status=0)
+        self.assertNotIn(str(self.home), (first / "bug.plan").read_text())
+        self.sim("--seed", 2, "--pack", "bug.bundle", "--", first / "suite", status=1)
+        shutil.copytree(first, self.home / "copy")
+        self.suite("--- PASS: TestA (0.00s)\nPASS", 0)
+        self.sim("--verify", "bug.plan", "--no-search", status=0)
+        self.assertIn(f"runs in {self.home}/copy", self.sim("--verify", "../copy/bug.plan", status=1).stderr)
+        self.folder = self.home / "copy"
+        self.sim("--verify", "bug.bundle", status=1)
+        self.assertIn(f"path has changed to {self.folder}", self.sim("bug.plan", status=1).stderr)
+        shutil.rmtree(first)
+        (self.folder / ".git").rmdir()
+        self.sim("--verify", "bug.plan", status=1)
+
+    def test_verify_takes_the_tools_of_this_computer(self):
+        self.suite("--- FAIL: TestA (0.00s)")
+        self.sim("--seed", 2, "-q", "-o", "bug.plan", "--", "suite", name="octo-min", env={"PATH": f"{self.folder}:/bin"}, status=0)
+        project, self.folder = self.folder, self.home / "tools"
+        self.folder.mkdir()
+        self.suite("--- PASS: TestA (0.00s)\nPASS", 0)
+        for words, status in (["--verify", "bug.plan", "--no-search"], 0), (["bug.plan"], 1):
+            self.sim(*words, cwd=project, env={"PATH": f"{self.folder}:/bin"}, status=status)
+
+    def test_verify_repeats_only_a_known_build(self):
+        self.sim("--seed", 2, "-q", "-o", "bug.plan", *self.suite("--- FAIL: TestA (0.00s)"), "-test.paniconexit0",
+                 name="octo-min", env={"GOFLAGS": "-race"}, status=0)
+        plan = self.folder / "bug.plan"
+        self.assertIn(f"go test -exec 'octo-sim --verify {plan} --'", self.sim("--verify", "bug.plan", status=4).stdout)
+        text = plan.read_text()
+        for build in "true .", "go -toolexec=true .", "cargo --config=a.toml src/lib.rs", "go":
+            plan.write_text(text.replace("|   test-user", f"|   test-build: {build}\n|   test-user"))
+            self.assertIn("repeats no such build", self.sim("--verify", "bug.plan", env={"GOFLAGS": "-race"}, status=4).stdout)
+        self.assertIn("GOFLAGS, which is not set", self.sim("--verify", "bug.plan", status=4).stdout)
+
+    def test_replay_names_what_has_changed(self):
+        (self.folder / "cases").mkdir()
+        (self.folder / "limit").write_text("0\n")
+        script = 'test -e local.conf || test "$(ls cases | wc -l)" != "$(cat limit)"'
+        plan = self.search("--seeds", "2..2", "--", "sh", "-c", script, status=1)[0][0]["plan"]
+        self.assertNotIn("changed", self.sim(plan, cwd=self.home, status=1).stderr)
+        for name, named in ("cases/new", "cases"), ("local.conf", ""), ("limit", "limit"):
+            (self.folder / name).write_text("")
+            self.assertRegex(self.sim(plan, status=0).stderr, f"warning: .*; {re.escape(str(self.folder / named))} has changed"
+                                                              f".*\n  next +.*octo-sim --verify {re.escape(plan)}\n")
+            (self.folder / name).unlink()
 
     def built(self, name, source, *flags):
         self.needs("cc")

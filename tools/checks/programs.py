@@ -93,6 +93,16 @@ def suites(scope: Scope) -> None:
                               ("Go", "go/syscall" if scope.quick else "go/*")))
 
 
+def runners(scope: Scope) -> None:
+    """with Go, Cargo, pytest, Jest and CTest, the printed commands lead from a search to a fix in another clone"""
+    RELEASE.make(scope.report, "tools/octo-sim", "tools/octo-min", "tools/octo-farm")
+    cases, jest = ["CTest", "Go"], RELEASE.folder / "jest"
+    if not scope.quick:
+        cases += ["Cargo", "Pytest"]
+        cases += ["Jest"] * install(scope, jest, ["npm", "install", "--no-audit", "--prefix", jest, "jest@29.7.0"])
+    scope.report.in_parallel(Check(f"runners: {case}", test("runners", case)) for case in cases)
+
+
 def installed_servers(scope: Scope) -> dict[str, pathlib.Path]:
     """Installs the servers of tests/programs/shipped. Returns each scenario by its name."""
     return {path.stem: path for path in sorted(SHIPPED.glob("*/*.yaml"))
@@ -254,6 +264,7 @@ STAGES: list[Stage] = [
     programs,
     threads,
     suites,
+    runners,
     servers,
     defects,
     store,

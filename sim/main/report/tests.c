@@ -79,6 +79,34 @@ static void sums_print(const struct sim_program *program, const struct sim_sums 
     sim_news_print(out, &sums->observations);
 }
 
+/* Prints the commands for the first failure, and prefers one that needs no stall. */
+static void next_print(const struct sim_program *program)
+{
+    const struct test_search *const search = program->tests;
+    const struct test_finding *first = NULL;
+    char tool[PATH_MAX], minimizer[PATH_MAX], plan[PATH_MAX], name[PATH_MAX];
+
+    for (uint32_t i = search->count; i-- > 0;) {
+        const struct test_finding *const finding = &search->findings[i];
+        if (finding->plan != NULL &&
+            (first == NULL || finding->stall_ns == 0 || first->stall_ns != 0))
+            first = finding;
+    }
+    if (first == NULL)
+        return;
+    sim_shell_word(program->path, tool, sizeof tool);
+    (void)snprintf(name, sizeof name, "%.*socto-min", (int)(program->name - program->path),
+                   program->path);
+    sim_shell_word(name, minimizer, sizeof minimizer);
+    sim_shell_word(first->plan, plan, sizeof plan);
+    sim_shell_word(strrchr(first->plan, '/') + 1, name, sizeof name);
+    fprintf(program->out,
+            "  replay    %s %s\n"
+            "  minimize  %s %s -o %s\n"
+            "  verify    %s --verify %s\n",
+            tool, plan, minimizer, plan, name, tool, name);
+}
+
 void sim_tests_report(const struct sim_program *program, const struct sim_sums *sums)
 {
     const struct test_search *const search = program->tests;
@@ -93,9 +121,7 @@ void sim_tests_report(const struct sim_program *program, const struct sim_sums *
         (arguments->fail_on_warning && sums->warned))
         sums_print(program, sums);
     if (count > 0 && !arguments->quiet)
-        fputs("  next      octo-sim PLAN replays a saved plan, and octo-min PLAN -o bug.plan says "
-              "why it fails;\n            octo-sim --verify bug.plan -- COMMAND checks a fix\n",
-              out);
+        next_print(program);
 }
 
 void sim_test_undecided_report(const struct sim_program *program, const struct run_result *outcome,

@@ -190,8 +190,9 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
         line_add(&line, " --env %s", setting);
     }
     if (arguments->replay != NULL) {
-        sim_shell_word(arguments->replay, word, sizeof word);
-        line_add(&line, " --replay %s", word);
+        char path[1024];
+        sim_shell_word(arguments->replay, path, sizeof path);
+        line_add(&line, " --replay %s", path);
         return;
     }
     if (arguments->scenario_name != NULL) {

@@ -1,5 +1,6 @@
 #include "sim/main/run/plan_folder.h"
 
+#include "sim/main/run/replay.h"
 #include "sim/run/known/known.h"
 #include "common/json/json.h"
 
@@ -130,8 +131,10 @@ static void trial_print(const struct sim_program *program, const char *path,
         trial->replay.caveat[0] == '\0')
         return;
     sim_line_print(program->out, result_texts[result], path);
-    if (trial->replay.caveat[0] != '\0')
+    if (trial->replay.caveat[0] != '\0') {
         sim_line_print(program->out, "  warning", trial->replay.caveat);
+        sim_verify_advise(program, "  next     ", path);
+    }
     if (signature[0] != '\0')
         sim_line_print(program->out, "  failure", signature);
     if (result == PASSED || result == KNOWN)

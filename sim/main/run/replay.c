@@ -1,13 +1,33 @@
 #include "sim/main/run/replay.h"
 
+void sim_verify_advise(const struct sim_program *program, const char *label, const char *path)
+{
+    char tool[PATH_MAX], plan[PATH_MAX];
+
+    sim_shell_word(program->path, tool, sizeof tool);
+    sim_shell_word(path, plan, sizeof plan);
+    fprintf(program->out, "%s%s --verify %s\n", label, tool, plan);
+}
+
+/* --verify cannot read standard input. */
+static void next_print(const struct sim_program *program)
+{
+    const char *const path = program->arguments.replay;
+
+    if (path != NULL && strcmp(path, "-") != 0)
+        sim_verify_advise(program, "  next      ", path);
+    else
+        fputs("  next      --verify in place of --replay says whether it is fixed\n", program->out);
+}
+
 void sim_replay_warn(const struct sim_program *program, const struct run_result *outcome)
 {
     if (outcome->replay.variables[0] != '\0')
         sim_complain(program, "note: %s", outcome->replay.variables);
-    if (!program->arguments.json && outcome->replay.caveat[0] != '\0')
-        fprintf(program->out,
-                "warning: %s\n  next      --verify in place of --replay says whether it is fixed\n",
-                outcome->replay.caveat);
+    if (program->arguments.json || outcome->replay.caveat[0] == '\0')
+        return;
+    fprintf(program->out, "warning: %s\n", outcome->replay.caveat);
+    next_print(program);
 }
 
 void sim_replay_notes(const struct sim_program *program, const struct octo_plan *plan)
@@ -24,4 +44,7 @@ void sim_replay_notes(const struct sim_program *program, const struct octo_plan 
     for (const char *line = programs->changes; *line != '\0'; line = strchr(line, '\n') + 1)
         sim_complain(program, "note: since the plan was made, %.*s", (int)strcspn(line, "\n"),
                      line);
+    if (programs->texts[PROGRAMS_TEST_BUILD] != NULL)
+        sim_complain(program,
+                     "note: a replay builds nothing; --verify builds and tests today's code");
 }

@@ -14,9 +14,7 @@
 #define SHORT_RUN_EVENTS 8000u
 #define FACTOR_MOST      4u
 
-__attribute__((format(printf, 3, 4))) static void answer(struct verification *result,
-                                                         enum verify_answer given,
-                                                         const char *format, ...)
+bool verifier_answer(struct verification *result, enum verify_answer given, const char *format, ...)
 {
     va_list values;
 
@@ -24,6 +22,7 @@ __attribute__((format(printf, 3, 4))) static void answer(struct verification *re
     va_start(values, format);
     (void)vsnprintf(result->summary, sizeof result->summary, format, values);
     va_end(values);
+    return false;
 }
 
 /* ---- Runs ------------------------------------------------------------------------------------ */
@@ -138,12 +137,12 @@ static void stages_run(struct verifier *verifier)
     struct run_survey survey = try_watch(NULL, &own);
     struct moved_operation *const moved = moved_operation_create(&verifier->plan, &survey);
     char *const changed =
-        verifier->request->scenario != NULL
+        verifier->request->command != NULL
             ? NULL
             : plan_scenario_changed(&verifier->plan, &verifier->evidence->is_today);
 
     evidence_begin(verifier);
-    verifier->evidence->is_today |= changed != NULL || verifier->request->scenario != NULL;
+    verifier->evidence->is_today |= changed != NULL || verifier->request->command != NULL;
     if (changed != NULL)
         (void)snprintf(
             result->hint, sizeof result->hint,
@@ -226,23 +225,6 @@ static bool expects(const struct octo_plan *plan, const char *signature)
              strcmp(plan->expect + size, " without a message") == 0));
 }
 
-static bool command_replace(struct octo_plan *plan, const char *scenario,
-                            char error[OCTO_PLAN_ERROR_BYTES])
-{
-    struct octo_plan given = *plan;
-
-    if (scenario == NULL)
-        return true;
-    if (options_kind(&given.options)->id != KIND_EXISTING) {
-        (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
-                       "a command after -- needs a plan that was made with one");
-        return false;
-    }
-    const bool read = plan_reread(plan, &given, scenario, PLAN_WHOLE, error);
-    octo_plan_free(&given);
-    return read;
-}
-
 static void child_verify(const void *context, void *data)
 {
     struct verify_request own = *(const struct verify_request *)context, *const request = &own;
@@ -257,20 +239,22 @@ static void child_verify(const void *context, void *data)
     if (request->signature != NULL && !expects(plan, request->signature)) {
         result->answer = VERIFY_SKIPPED;
     } else if (loaded && programs_of(&plan->options) == NULL) {
-        answer(result, VERIFY_INVALID,
-               "--verify is for plans of programs; test others with --replay and --strict");
+        (void)verifier_answer(
+            result, VERIFY_INVALID,
+            "--verify is for plans of programs; test others with --replay and --strict");
     } else if (!loaded || !plan_unbundle(plan, request->path, error) ||
-               !command_replace(plan, request->scenario, error) ||
                !octo_plan_fits(plan, request->batch.run.machine, error)) {
-        answer(result, VERIFY_INVALID, "%s", error);
-    } else {
-        const char *const note = plan_folder_note(plan);
-        (void)snprintf(result->note, sizeof result->note, "%s", note != NULL ? note : "");
+        (void)verifier_answer(result, VERIFY_INVALID, "%s", error);
+    } else if (verifier_test_prepare(&verifier)) {
+        if (plan_folder_note(plan) != NULL)
+            (void)snprintf(result->note, sizeof result->note, "%s", plan_folder_note(plan));
         (void)snprintf(result->scenario, sizeof result->scenario, "%s", plan_scenario_name(plan));
         request->batch.run.sought = plan;
         stages_run(&verifier);
         conclude(&verifier);
     }
+    if (!result->saved)
+        test_command_drop(&verifier.built);
     octo_plan_free(&verifier.failing);
     octo_plan_free(plan);
 }
@@ -278,7 +262,7 @@ static void child_verify(const void *context, void *data)
 void sim_plan_verify(const struct verify_request *request, struct verification *result)
 {
     *result = (struct verification){.saved = false};
-    answer(result, VERIFY_NO_VERDICT, "a try ended the simulator's process");
+    (void)verifier_answer(result, VERIFY_NO_VERDICT, "a try ended the simulator's process");
     if (run_in_child(child_verify, request, result, sizeof *result) < 0)
-        answer(result, VERIFY_NO_VERDICT, "%s", strerror(errno));
+        (void)verifier_answer(result, VERIFY_NO_VERDICT, "%s", strerror(errno));
 }

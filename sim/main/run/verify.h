@@ -16,11 +16,11 @@ void verify_seeds_destroy(struct verify_seeds *seeds);
 
 struct verify_request {
     struct batch_settings batch;
-    const char *path;      /* of a plan or a bundle */
-    const char *scenario;  /* This file has a `test`, which replaces that of the plan; or NULL. */
-    const char *signature; /* that the plan has to expect; NULL: any */
-    const char *saves;     /* the file for the plan of a run that fails, or NULL */
-    uint32_t tries;        /* 0: as many as the plan's rate needs, and the search */
+    const char *path;                   /* of a plan or a bundle */
+    const struct test_command *command; /* It replaces the plan's `test`; or NULL. */
+    const char *signature;              /* that the plan has to expect; NULL: any */
+    const char *saves;                  /* the file for the plan of a run that fails, or NULL */
+    uint32_t tries;                     /* 0: as many as the plan's rate needs, and the search */
     bool no_search;
     struct verify_seeds *seeds; /* may be NULL */
     /* Unless this is NULL, the child process calls it after each run. */

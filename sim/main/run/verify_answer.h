@@ -7,7 +7,7 @@
 
 /* Among several plans, the last of these that any has is the worst. */
 enum verify_answer {
-    VERIFY_SKIPPED, /* The plan is not for the signature that was asked for. */
+    VERIFY_SKIPPED, /* The plan is for another signature, or another package. */
     VERIFY_FIXED,
     VERIFY_KNOWN,
     VERIFY_CANNOT_TELL,

@@ -173,7 +173,7 @@ static enum verify_answer plan_verify(struct course *course, const struct sim_kn
 
     (void)snprintf(beside, sizeof beside, "%.*s" SAVED_ENDING, PATH_MAX, path);
     request.batch.run.known = known;
-    request.scenario = arguments->test.words != NULL ? arguments->test.scenario : NULL;
+    request.command = arguments->test.words != NULL ? &arguments->test : NULL;
     course->path = path;
     progress_show(course, &result.evidence);
     sim_plan_verify(&request, &result);

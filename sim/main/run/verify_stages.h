@@ -14,9 +14,15 @@ struct verifier {
     uint32_t factor; /* Short runs are cheap, so they get this multiple of the usual counts. */
     /* This is the plan of the finding. If that is a seed, it has only the options. */
     struct octo_plan failing;
+    struct test_command built; /* has the cache's folder for a binary that has been built anew */
 };
 
 /* ---- verify.c ---- */
+
+/* verifier_answer sets an answer that rests on no run, and returns false. */
+__attribute__((format(printf, 3, 4))) bool verifier_answer(struct verification *result,
+                                                           enum verify_answer given,
+                                                           const char *format, ...);
 
 /* verifier_take adds a run of `plan` to the evidence. The caller sets the first three members of
  * `run`. It returns whether further runs can change the answer. */
@@ -27,6 +33,10 @@ bool verifier_take(struct verifier *verifier, struct verify_run run,
  * *report, and whatever the caller has added to that. */
 void verifier_scout(const struct verifier *verifier, const struct octo_plan *plan,
                     const struct run_survey *survey, struct try_report *report);
+
+/* ---- verify_test.c: this accepts any plan of programs, and answers if it returns false ---- */
+
+bool verifier_test_prepare(struct verifier *verifier) OCTO_MUST_USE;
 
 /* ---- verify_variants.c: `moved` has seen the plan's own run ---- */
 

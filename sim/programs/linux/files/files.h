@@ -390,6 +390,8 @@ void inode_map(struct inode *inode, bool stores);
 void inode_unmap(struct computer *computer, struct inode *inode, bool stores);
 /* inode_report tells the observer that the run depends on a file, if it is an input. */
 void inode_report(struct linux_model *model, struct inode *inode);
+/* inode_report_own does so only for a file or folder of the user's. */
+void inode_report_own(struct linux_model *model, struct inode *inode);
 /* inode_path writes an absolute path. False: it has none, or that is too long. */
 bool inode_path(const struct inode *inode, char path[PATH_BYTES]);
 

@@ -62,8 +62,7 @@ static int listing_take(struct file *file)
 
     if (error != 0)
         return error;
-    if (directory->users)
-        inode_report(model, directory);
+    inode_report_own(model, directory);
     const uint32_t count =
         directory->proc.entry != NULL ? proc_list(file->computer, directory, &numbers) : 0;
     listing_free(file);

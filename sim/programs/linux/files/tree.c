@@ -7,6 +7,7 @@
 #include "sim/programs/linux/containers/container.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/programs/linux/disk/disk_calls.h"
+#include "sim/scenario/programs.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -185,6 +186,13 @@ void inode_report(struct linux_model *model, struct inode *inode)
     inode->reported = true;
 }
 
+void inode_report_own(struct linux_model *model, struct inode *inode)
+{
+    if (inode->users || (inode->input != NULL && !inode->reported &&
+                         programs_project_has(model->settings.inputs, inode->input)))
+        inode_report(model, inode);
+}
+
 uint64_t input_number(const struct inode *directory, const void *name, size_t size)
 {
     return HOST_NUMBER | (octo_hash(name, size, directory->number) & (HOST_NUMBER - 1));
@@ -233,8 +241,7 @@ int64_t inode_open(const struct thread *thread, struct inode *inode)
     inode->handle = handle;
     if (inode->opened++ == 0 && inode->disk != NULL)
         inode->node->descriptors++;
-    if (inode->users)
-        inode_report(model_of(thread), inode);
+    inode_report_own(model_of(thread), inode);
     return 0;
 }
 
@@ -390,6 +397,8 @@ struct inode *directory_find(struct linux_model *model, struct inode *directory,
         inputs_note_name(
             model->settings.inputs, directory->input, name,
             &(struct input_name){exists ? facts.mode : 0, exists ? facts.target : NULL});
+    if (!exists && !directory->users) /* A new file there would change the run. */
+        inode_report_own(model, directory);
     if (!exists)
         return NULL;
     return directory->writable ? overlay_input(model, directory, key, &facts)
