@@ -174,7 +174,7 @@ class InternalErrors(Model):
         (self.folder / "then").write_text("exit 1")
         (self.folder / "given").write_text("octo-plan 2\nscenario test.yaml\nrules 5\n\n"
                                            "crash by=n1 time=500ms fault=kill down=100ms\n")
-        self.tripped("octo-min", "given", "--jobs", 1, "-o", "small.plan", reason="internal error", TRIP_LATE="1")
+        self.tripped("octo-min", "given", "--jobs", 1, "-o", "small.plan", reason="internal error", TRIP_LATE="children")
         self.tripped("octo-min", "given", "--jobs", 1, "-o", "small.plan")
         self.assertRegex((self.folder / "small.plan").read_text(), "(?m)^expect crash")
         (self.folder / "then").write_text("true")

@@ -4,18 +4,29 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static FILE *marked;
 static int has_tripped;
+static pid_t first_process;
 
-/* With TRIP_LATE, an assertion also fails after a run that has evidence to write. */
+__attribute__((constructor)) static void begin(void)
+{
+    first_process = getpid();
+}
+
+/* With TRIP_LATE, an assertion also fails after a run that has evidence to write. With the
+ * value "children", it does so only in forked processes. */
 FILE *fmemopen(void *buffer, size_t size, const char *mode)
 {
     void *const symbol = dlsym(RTLD_NEXT, "fmemopen");
+    const char *const late = getenv("TRIP_LATE");
     FILE *(*next)(void *, size_t, const char *);
 
     memcpy(&next, &symbol, sizeof next);
-    return has_tripped && getenv("TRIP_LATE") != NULL ? NULL : next(buffer, size, mode);
+    if (has_tripped && late != NULL && (strcmp(late, "children") != 0 || getpid() != first_process))
+        return NULL;
+    return next(buffer, size, mode);
 }
 
 int fputs(const char *text, FILE *stream)
