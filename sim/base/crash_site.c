@@ -1,5 +1,6 @@
 #include "sim/base/crash_site.h"
 
+#include "sim/base/texts.h"
 #include "sim/elf/elf.h"
 #include "sim/elf/rust_names.h"
 
@@ -48,9 +49,8 @@ static bool is_runtime_file(const char *path)
         "libc++",  "libgcc",  "ld-",     "linux-vdso", "libasan",    "libubsan",
         "libtsan", "liblsan", "libstd-", "libclang",   "vgpreload_",
     };
-    const char *const slash = strrchr(path, '/');
 
-    return starts_with_any(slash != NULL ? slash + 1 : path, prefixes, COUNT(prefixes));
+    return starts_with_any(last_name(path), prefixes, COUNT(prefixes));
 }
 
 /* Runtimes may also be linked into the program. */

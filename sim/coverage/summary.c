@@ -4,6 +4,7 @@
  * genhtml drops a file without lines, so each function also gives one. Functions without a source
  * are numbered, as the lines of a file with the module's name and NO_SOURCE. */
 #include "sim/coverage/coverage.h"
+#include "sim/base/texts.h"
 #include "sim/elf/elf.h"
 
 #include <fnmatch.h>
@@ -68,13 +69,6 @@ static void name_set(char name[COVERAGE_NAME_BYTES], const char *text)
     *name = '\0';
 }
 
-static const char *after_folders(const char *path)
-{
-    const char *const slash = strrchr(path, '/');
-
-    return slash != NULL ? slash + 1 : path;
-}
-
 /* ---- Entries --------------------------------------------------------------------------------- */
 
 static bool matches(const char *pattern, const char *path)
@@ -92,7 +86,7 @@ static size_t project_find(const struct coverage_module *module, const char **pa
             !matches("@(main|main.main|_ZN*4main17h*|_RNvC*4main)", symbol))
             continue;
         *path = module->text + module->points[i].source;
-        const size_t folder = (size_t)(after_folders(*path) - *path);
+        const size_t folder = (size_t)(last_name(*path) - *path);
         for (size_t at = folder, depth = 0; at-- > 0 && depth < 3; depth += (*path)[at] == '/') {
             if (strncmp(*path + at, "/cmd/", 5) == 0 || strncmp(*path + at, "/src/", 5) == 0)
                 return at + 1;
@@ -240,7 +234,7 @@ static void member_set(struct member *member, const struct entry *function)
     }
     elf_symbol_readable(function->symbol, name, sizeof name);
     name[prefix_size(name)] = '\0';
-    (void)snprintf(part, sizeof part, "%s* in %.80s", name, after_folders(function->file));
+    (void)snprintf(part, sizeof part, "%s* in %.80s", name, last_name(function->file));
     name_set(member->part, part);
 }
 
@@ -271,8 +265,8 @@ static void parts_add(struct entries functions, struct coverage_rows *parts)
         if (largest == NULL)
             continue;
         const char *const symbol = largest->symbol; /* Go's has the path of its package. */
-        elf_symbol_readable(strchr(symbol, '[') == NULL ? after_folders(symbol) : symbol,
-                            row.remark, sizeof row.remark);
+        elf_symbol_readable(strchr(symbol, '[') == NULL ? last_name(symbol) : symbol, row.remark,
+                            sizeof row.remark);
         rows_add(parts, &row);
     }
     free(members);

@@ -3,10 +3,9 @@
 #ifndef OCTO_SIM_ELF_ELF_H
 #define OCTO_SIM_ELF_ELF_H
 
-#include "kernel/kernel.h"
+#include "sim/base/arrays.h"
 
 #include <elf.h>
-#include <stdlib.h>
 
 /* ---- file.c ---- */
 
@@ -44,15 +43,6 @@ bool elf_symbol_at(const uint8_t *file, size_t size, uint64_t address,
                    struct code_function *function, size_t *offset);
 
 /* ---- symbols.c ---- */
-
-/* array_grown makes space for one more item in an array of `count`, which it alone has grown. */
-static inline void *array_grown(void *items, size_t count, size_t item_bytes)
-{
-    if ((count & (count - 1)) == 0)
-        items = realloc(items, (count == 0 ? 1 : 2 * count) * item_bytes);
-    octo_assert(items != NULL);
-    return items;
-}
 
 struct functions {
     struct code_function *items; /* They are sorted, and do not overlap. The caller frees them. */

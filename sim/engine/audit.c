@@ -6,7 +6,6 @@
 #include "sim/faults/exempt.h"
 #include "sim/workload/clients.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
 #define LOOKS_PER_TIMEOUT 4u

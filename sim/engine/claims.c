@@ -1,7 +1,6 @@
 /* This relates the faults that an engine claims to survive to the world's kinds of fault, and
  * refuses options that do not fit the engine. */
 #include "sim/engine/node.h"
-#include "sim/faults/claim.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -16,8 +16,6 @@
 #include "sim/world/network.h"
 #include "sim/world/trap.h"
 
-#include <inttypes.h>
-
 #define USUAL_TARGET_PPM 750000u /* The client asks the node that it expects to serve it. */
 #define QUICK_ATTEMPTS   2u      /* After this many refusals it pauses. */
 

@@ -11,7 +11,6 @@
 #include "sim/workload/clients.h"
 #include "sim/world/trap.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 #define STEPS_BASE          1000000u

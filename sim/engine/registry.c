@@ -1,8 +1,6 @@
 /* This validates and keeps the user's engine. The rest of the simulator gets commands and their
  * text from a state machine and its tests, so the engine's model is presented as those. */
 #include "sim/engine/node.h"
-#include "sim/faults/claim.h"
-#include "sim/world/trap.h"
 
 #include <stdio.h>
 

@@ -25,7 +25,6 @@
 #include <errno.h>
 #include <signal.h>
 #include <time.h>
-#include <unistd.h>
 
 #define COMMIT_NS OCTO_SECOND
 #define BAR_WIDTH 24u

@@ -6,7 +6,6 @@
  * stay the same when earlier operations are removed. */
 #include "sim/files/volume.h"
 #include "sim/decisions/table.h"
-#include "sim/scenario/programs.h"
 #include "sim/world/survey.h"
 #include "sim/world/vacuous.h"
 #include "sim/scenario/quirks.h"

@@ -2,7 +2,6 @@
  * synced. */
 #include "sim/files/volume.h"
 
-#include "sim/faults/schedule.h"
 #include "sim/scenario/trigger.h"
 
 #include <inttypes.h>

@@ -3,6 +3,7 @@
  * No value written to the key may be a prefix of a longer one, so that a value can be split in only
  * one way. */
 #include "sim/history/appends.h"
+#include "sim/base/arrays.h"
 #include "sim/history/edn_value.h"
 #include "sim/history/reader.h"
 
@@ -128,20 +129,13 @@ static bool tokens_make(struct placing *placing)
  * does not sort after the text. */
 static const struct token *token_find(const struct placing *placing, const char *at, uint32_t size)
 {
-    uint32_t low = 0;
-    uint32_t high = placing->token_count;
+    uint32_t after = 0;
 
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        const struct token *token = &placing->tokens[middle];
-        if (compare(token->at, token->size, at, size) <= 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    if (low == 0)
+    BINARY_SEARCH(after, placing->token_count,
+                  compare(placing->tokens[after].at, placing->tokens[after].size, at, size) > 0);
+    if (after == 0)
         return NULL;
-    const struct token *token = &placing->tokens[low - 1];
+    const struct token *token = &placing->tokens[after - 1];
     return begins_with(at, size, token->at, token->size) ? token : NULL;
 }
 

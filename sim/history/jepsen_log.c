@@ -42,18 +42,13 @@ static bool is_letter(char byte)
     return (byte | 0x20) >= 'a' && (byte | 0x20) <= 'z';
 }
 
-static inline bool is_blank(char byte)
-{
-    return byte == ' ' || byte == '\t' || byte == '\r';
-}
-
 static struct history_slice trim(const struct history *history, struct history_slice slice)
 {
-    while (slice.size > 0 && is_blank(history->text[slice.at])) {
+    while (slice.size > 0 && is_plain_blank(history->text[slice.at])) {
         slice.at++;
         slice.size--;
     }
-    while (slice.size > 0 && is_blank(history->text[slice.at + slice.size - 1]))
+    while (slice.size > 0 && is_plain_blank(history->text[slice.at + slice.size - 1]))
         slice.size--;
     return slice;
 }
@@ -66,10 +61,10 @@ static struct history_slice word_cut(const struct history *history, struct histo
     const uint32_t end = begin + line->size;
     uint32_t at = begin;
 
-    while (at < end && (text[at] > ' ' || !is_blank(text[at])))
+    while (at < end && (text[at] > ' ' || !is_plain_blank(text[at])))
         at++;
     const struct history_slice word = {begin, at - begin};
-    while (at < end && is_blank(text[at]))
+    while (at < end && is_plain_blank(text[at]))
         at++;
     *line = (struct history_slice){at, end - at};
     return word;

@@ -1,5 +1,6 @@
 /* The offsets at which lines end, and a binary search in them. */
 #include "sim/history/lines.h"
+#include "sim/base/arrays.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -22,17 +23,10 @@ struct lines history_lines_make(const struct history *history)
 
 uint32_t history_lines_find(const struct lines *lines, uint32_t offset)
 {
-    uint32_t low = 0;
-    uint32_t high = lines->count;
+    uint32_t at = 0;
 
     if (lines->ends == NULL)
         return history_line(lines->history, offset);
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (lines->ends[middle] < offset)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low + 1;
+    BINARY_SEARCH(at, lines->count, lines->ends[at] >= offset);
+    return at + 1;
 }

@@ -1,4 +1,5 @@
 #include "sim/history/lost_append.h"
+#include "sim/base/arrays.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -54,16 +55,10 @@ static int by_invocation(const void *a, const void *b)
 
 static uint32_t read_after(const struct search *search, uint64_t time)
 {
-    uint32_t low = 0, high = search->read_count;
+    uint32_t at = 0;
 
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (search->reads[middle].invoked > time)
-            high = middle;
-        else
-            low = middle + 1;
-    }
-    return low < search->read_count ? search->reads[low].number : NONE;
+    BINARY_SEARCH(at, search->read_count, search->reads[at].invoked > time);
+    return at < search->read_count ? search->reads[at].number : NONE;
 }
 
 static bool may_be_overwritten(const struct search *search, uint32_t witness, uint32_t read)

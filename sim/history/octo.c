@@ -1,5 +1,6 @@
 /* The reader of Octo's own format, which write.h describes. */
 #include "sim/history/reader.h"
+#include "sim/base/texts.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -22,11 +23,6 @@ struct reading {
 
 /* ---- Words ----------------------------------------------------------------------------------- */
 
-static bool is_blank(char byte)
-{
-    return byte == ' ' || byte == '\t' || byte == '\r';
-}
-
 /* Splits a line into words. Returns false if there are more than any valid line has. */
 static bool words_cut(struct line *line, uint32_t end)
 {
@@ -35,14 +31,14 @@ static bool words_cut(struct line *line, uint32_t end)
 
     line->count = 0;
     for (;;) {
-        while (at < end && is_blank(text[at]))
+        while (at < end && is_plain_blank(text[at]))
             at++;
         if (at == end)
             return true;
         if (line->count == WORDS_MAX)
             return false;
         const uint32_t begin = at;
-        while (at < end && !is_blank(text[at]))
+        while (at < end && !is_plain_blank(text[at]))
             at++;
         line->words[line->count] = (struct history_slice){begin, at - begin};
         line->count++;
@@ -63,24 +59,15 @@ static bool number_read(const struct history *history, struct history_slice word
     return true;
 }
 
-static int nibble(char digit)
-{
-    if (digit >= '0' && digit <= '9')
-        return digit - '0';
-    if (digit >= 'A' && digit <= 'F')
-        return digit - 'A' + 10;
-    return digit >= 'a' && digit <= 'f' ? digit - 'a' + 10 : -1;
-}
-
 bool history_unescape(const char *word, uint32_t size, char *bytes, uint32_t *count)
 {
     *count = 0;
     for (uint32_t i = 0; i < size; i++) {
         char byte = word[i];
         if (byte == '%') {
-            if (size - i < 3 || nibble(word[i + 1]) < 0 || nibble(word[i + 2]) < 0)
+            if (size - i < 3 || hex_digit(word[i + 1]) < 0 || hex_digit(word[i + 2]) < 0)
                 return false;
-            byte = (char)(16 * nibble(word[i + 1]) + nibble(word[i + 2]));
+            byte = (char)(16 * hex_digit(word[i + 1]) + hex_digit(word[i + 2]));
             i += 2;
         }
         bytes[*count] = byte;

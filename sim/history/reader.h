@@ -56,4 +56,9 @@ bool history_parse_octo(struct history *history, const struct history_options *o
 bool history_parse_edn(struct history *history, const struct history_options *options);
 bool history_parse_log(struct history *history, const struct history_options *options);
 
+static inline bool is_plain_blank(char byte)
+{
+    return byte == ' ' || byte == '\t' || byte == '\r';
+}
+
 #endif

@@ -2,7 +2,6 @@
 
 #include "oracle/verdict/verdict.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
 /* A table that doubles when it is full, and halves when a quarter is used, stays within this. */

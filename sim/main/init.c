@@ -1,6 +1,5 @@
 #include "sim/main/init.h"
 
-#include "common/command/command.h"
 #include "sim/base/host_memory.h"
 #include "sim/scenario/builtin.h"
 #include "sim/scenario/programs.h"

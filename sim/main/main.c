@@ -1,5 +1,6 @@
 /* octo_sim_main is the whole program octo-sim, for any state machine. */
 #include "common/output/output.h"
+#include "sim/base/texts.h"
 #include "sim/machine/previous.h"
 #include "sim/main/arguments.h"
 #include "sim/main/init.h"
@@ -134,12 +135,8 @@ static bool tool_run(struct sim_program *program, int argc, char **argv, int *st
 int octo_sim_main(int argc, char **argv, const struct octo_machine *machine)
 {
     const char *path = argc > 0 && argv[0][0] != '\0' ? argv[0] : "octo-sim";
-    const char *slash = strrchr(path, '/');
-    struct sim_program program = {.path = path,
-                                  .name = slash == NULL ? path : slash + 1,
-                                  .argv = argv,
-                                  .machine = machine,
-                                  .out = stdout};
+    struct sim_program program = {
+        .path = path, .name = last_name(path), .argv = argv, .machine = machine, .out = stdout};
     const char *unfit = previous_unfit(machine);
     int tool_status;
 

@@ -52,8 +52,8 @@ struct cuts {
     struct loss *losses;
     uint32_t loss_count;
     uint32_t surprises[CUT_KINDS]; /* Each adds half to the risk of its kind. */
-    bool *chosen, *taken;           /* by number */
-    octo_u128 value;                /* of `chosen` */
+    bool *chosen, *taken;          /* by number */
+    octo_u128 value;               /* of `chosen` */
 };
 
 static void *allocate(size_t count, size_t size)
@@ -304,7 +304,7 @@ static bool is_suspect(const struct cuts *cuts, uint32_t index, uint32_t last_fa
 
     return min_is_operation(line) ? cuts->with_operations
                                   : index != last_fault && !min_is_luck(line) &&
-                                        !plan_line_is_wait(line) && !min_is_outcome(line);
+                                        !plan_line_is_wait(line) && !plan_is_outcome(line);
 }
 
 static bool chosen_try(const struct cuts *cuts)

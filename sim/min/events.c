@@ -1,5 +1,6 @@
 /* Keeps what a run of programs does, as typed events. */
 #include "sim/min/follow.h"
+#include "sim/base/arrays.h"
 #include "sim/min/replay.h"
 
 #include <stdlib.h>
@@ -14,11 +15,7 @@ static void event_add(struct min_events *events, struct min_event added)
 
     if (events->count == EVENTS_MAX)
         return;
-    if (events->count == events->capacity) {
-        events->capacity = 2 * events->capacity + 1024;
-        events->items = realloc(events->items, events->capacity * sizeof *events->items);
-        octo_assert(events->items != NULL);
-    }
+    events->items = array_grown(events->items, events->count, sizeof *events->items);
     added.texts = malloc(text + target + 1);
     octo_assert(added.texts != NULL);
     if (event->text != NULL)
@@ -64,11 +61,7 @@ static void site_take(void *context, octo_time_ns now, const struct octo_key *ke
     (void)faults;
     if (events->site_count == EVENTS_MAX)
         return;
-    if (events->site_count == events->site_capacity) {
-        events->site_capacity = 2 * events->site_capacity + 1024;
-        events->sites = realloc(events->sites, events->site_capacity * sizeof *events->sites);
-        octo_assert(events->sites != NULL);
-    }
+    events->sites = array_grown(events->sites, events->site_count, sizeof *events->sites);
     events->sites[events->site_count++] = (struct min_site){*key, now, events->count, false};
 }
 

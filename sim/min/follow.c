@@ -47,11 +47,6 @@ uint32_t min_last_fault(const struct octo_plan *plan)
     return min_fault_at(plan, min_faults(plan) - 1);
 }
 
-bool min_is_outcome(const struct octo_plan_line *line)
-{
-    return line->key.purpose == OCTO_DECIDE_FILE_KEPT || line->key.purpose == OCTO_DECIDE_FILE_LOST;
-}
-
 struct octo_plan min_plan_copy(const struct octo_plan *plan)
 {
     struct octo_plan copy;
@@ -111,7 +106,7 @@ static bool is_orphan(const struct octo_plan_line *line, bool fault_follows)
 {
     const uint8_t purpose = line->key.purpose;
 
-    return line->key.incarnation > 1 && min_is_small(line) && !min_is_outcome(line) &&
+    return line->key.incarnation > 1 && min_is_small(line) && !plan_is_outcome(line) &&
            (!fault_follows || purpose == OCTO_DECIDE_PREEMPTION || purpose == OCTO_DECIDE_CLOCK ||
             (plan_line_may_float(line) && !min_is_error(line)));
 }
@@ -140,7 +135,7 @@ void min_fault_remove(struct octo_plan *plan, uint32_t index)
         line.key.incarnation -= own && line.key.incarnation > 1;
         const bool goes = min_is_anchor(&line)
                               ? i < next && awaits_election(plan, &line) == (i > index)
-                              : own && min_is_outcome(&line) && line.at_ns <= fault.at_ns;
+                              : own && plan_is_outcome(&line) && line.at_ns <= fault.at_ns;
         if (i != index && !goes)
             plan->lines[plan->count++] = line;
     }

@@ -9,6 +9,7 @@
 #define OCTO_SIM_MIN_FOLLOW_H
 
 #include "sim/min/min.h"
+#include "sim/plan/variants.h"
 #include "sim/plan/waits.h"
 
 #define MIN_FEW_FAULTS 5u
@@ -35,9 +36,9 @@ struct min_site {
 
 struct min_events {
     struct min_event *items; /* in their order; only the first million */
-    size_t count, capacity;
+    size_t count;
     struct min_site *sites; /* likewise */
-    size_t site_count, site_capacity;
+    size_t site_count;
     struct min_citations cited;
     struct min_times *times; /* only during min_events_record */
     uint64_t loose; /* Bit n: the nth fault from the last needs no event (min_anchors_probe). */
@@ -113,8 +114,6 @@ bool min_is_operation(const struct octo_plan_line *line);
 uint32_t min_faults(const struct octo_plan *plan);
 uint32_t min_fault_at(const struct octo_plan *plan, uint32_t number);
 uint32_t min_last_fault(const struct octo_plan *plan);
-/* min_is_outcome says whether a line names one change at a power loss by its count. */
-bool min_is_outcome(const struct octo_plan_line *line);
 
 /* These three end the program if memory is exhausted. min_line_insert puts a line before the others
  * of its time. */

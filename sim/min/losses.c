@@ -132,7 +132,8 @@ static bool patterns_set(struct octo_plan *plan, uint32_t index, const struct pa
     plan->count = index + 1;
     for (uint32_t i = index + 1; i < count; i++) {
         const struct octo_plan_line *const line = &plan->lines[i];
-        if (!min_is_outcome(line) || !is_part_of(&plan->lines[index], line->key.actor, line->at_ns))
+        if (!plan_is_outcome(line) ||
+            !is_part_of(&plan->lines[index], line->key.actor, line->at_ns))
             plan->lines[plan->count++] = *line;
     }
     return text.used < PLAN_PATTERN_BYTES;

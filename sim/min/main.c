@@ -4,7 +4,6 @@
 #include "sim/base/host_memory.h"
 #include "sim/engine/registry.h"
 #include "sim/run/checkpoints.h"
-#include "sim/main/run/confirm.h"
 #include "sim/main/run/pack.h"
 #include "sim/run/tries/tries.h"
 #include "sim/min/follow.h"

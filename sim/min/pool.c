@@ -17,7 +17,6 @@
 #include <sys/time.h>
 #include <sys/wait.h>
 #include <time.h>
-#include <unistd.h>
 
 #define JOBS_MAX    64u
 #define CACHE_SLOTS (1u << 16)

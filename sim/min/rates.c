@@ -2,7 +2,6 @@
  * several schedules, and keeps the one that fails most often. Those schedules are not the ones of
  * the recorded rate, which the choice would inflate. */
 #include "sim/min/follow.h"
-#include "sim/min/replay.h"
 #include "sim/plan/tries.h"
 #include "sim/scenario/programs.h"
 
@@ -92,7 +91,7 @@ static void peer_add(struct octo_plan *plan)
 
 static bool is_counted(const struct octo_plan_line *line)
 {
-    return min_is_small(line) && !min_is_outcome(line) && !min_is_error(line) &&
+    return min_is_small(line) && !plan_is_outcome(line) && !min_is_error(line) &&
            line->key.purpose != OCTO_DECIDE_CLOCK;
 }
 

@@ -16,7 +16,7 @@ static const struct {
     uint32_t times, per;
 } factors[NOTCHES] = {{4, 1}, {1, 4}, {16, 1}, {1, 16}, {1, 256}};
 
-static bool is_outcome(const struct octo_plan_line *line)
+bool plan_is_outcome(const struct octo_plan_line *line)
 {
     return line->key.purpose == OCTO_DECIDE_FILE_KEPT || line->key.purpose == OCTO_DECIDE_FILE_LOST;
 }
@@ -56,10 +56,10 @@ static bool losses_change(struct octo_plan *plan, uint32_t notch)
     for (uint32_t i = 0; i < count; i++) {
         struct octo_plan_line line = plan->lines[i];
         changed |= notch == 0 ? patterns_widen(plan, &line)
-                              : plan_line_has(&line, VALUE_LOSES) || is_outcome(&line);
+                              : plan_line_has(&line, VALUE_LOSES) || plan_is_outcome(&line);
         if (notch > 0)
             plan_line_unset(&line, VALUE_LOSES);
-        if (notch == 0 || !is_outcome(&line))
+        if (notch == 0 || !plan_is_outcome(&line))
             plan->lines[plan->count++] = line;
     }
     return changed && notch < 2;
@@ -74,7 +74,7 @@ static bool nth_change(struct octo_plan *plan, int64_t addend)
     for (uint32_t i = 0; i < count; i++) {
         struct octo_plan_line line = plan->lines[i];
         uint64_t *const nth = &line.key.identity[1];
-        if (is_outcome(&line) && *nth != 0) {
+        if (plan_is_outcome(&line) && *nth != 0) {
             if (addend < 0 && *nth <= (uint64_t)-addend)
                 continue;
             *nth += (uint64_t)addend;

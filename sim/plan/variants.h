@@ -34,4 +34,7 @@ bool plan_variant_make(struct octo_plan *out, const struct octo_plan *plan,
 /* plan_variant_text returns a clause that follows "a try". */
 const char *plan_variant_text(const struct plan_variant *variant);
 
+/* plan_is_outcome says whether a line names one change at a power loss by its count. */
+bool plan_is_outcome(const struct octo_plan_line *line);
+
 #endif

@@ -1,5 +1,6 @@
 #include "sim/results/assertions.h"
 
+#include "sim/base/texts.h"
 #include "sim/sim.h"
 
 #include <stdatomic.h>
@@ -74,11 +75,6 @@ void assertions_merge(struct assertion_sets *sets, const struct assertion_sets *
     }
 }
 
-static int name_compare(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 static void names_collect(struct assertion_list *list, const struct assertion_sets *sets, bool held)
 {
     const uint32_t first = list->count;
@@ -88,7 +84,7 @@ static void names_collect(struct assertion_list *list, const struct assertion_se
              bits &= bits - 1)
             list->names[list->count++] = table->names[64 * i + (uint32_t)__builtin_ctzll(bits)];
     }
-    qsort((void *)(list->names + first), list->count - first, sizeof *list->names, name_compare);
+    qsort((void *)(list->names + first), list->count - first, sizeof *list->names, text_compare);
 }
 
 const struct assertion_list *assertions_list(const struct assertion_sets *sets)

@@ -2,7 +2,6 @@
 
 #include "sim/scenario/keys.h"
 
-#include <stdlib.h>
 #include <time.h>
 
 void date_text(uint64_t date_ns, char text[DATE_BYTES])

@@ -1,5 +1,6 @@
 /* This reads the keys of a role that service.h has. */
 #include "sim/scenario/keys.h"
+#include "sim/base/texts.h"
 
 #include <arpa/inet.h>
 #include <stdlib.h>
@@ -26,14 +27,6 @@ static bool item_refuse(const struct apply *apply, const char *wants, const char
 {
     return ENTRY_REFUSE(apply, "'%s' of '%s' needs %s, not '%.60s'", apply->entry->key,
                         apply->entry->group, wants, item);
-}
-
-static char *text_copy(const char *text)
-{
-    char *const copy = strdup(text);
-
-    octo_assert(copy != NULL);
-    return copy;
 }
 
 bool line_key_read(const struct apply *apply)

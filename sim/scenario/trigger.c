@@ -1,6 +1,7 @@
 /* This reads, matches and writes the patterns of events. */
 #include "sim/scenario/trigger.h"
 
+#include "sim/base/texts.h"
 #include "sim/scenario/values.h"
 
 #include <fnmatch.h>
@@ -208,9 +209,7 @@ static void phrase_write(const char *line, char out[SHOWN_BYTES])
 
 static void file_write(const char *path, char out[SHOWN_BYTES])
 {
-    const char *const slash = strrchr(path, '/');
-
-    if (snprintf(out, SHOWN_BYTES, "%s", slash != NULL ? slash + 1 : path) >= (int)SHOWN_BYTES)
+    if (snprintf(out, SHOWN_BYTES, "%s", last_name(path)) >= (int)SHOWN_BYTES)
         out[SHOWN_BYTES - 2] = '*';
     for (char *at = out; (at = strpbrk(at, "'[\\")) != NULL;)
         *at = '?';

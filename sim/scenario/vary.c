@@ -3,8 +3,6 @@
 
 #include "sim/scenario/keys.h"
 
-#include <stdlib.h>
-
 #define SHELL_PLAIN "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_0123456789./+-@%:"
 
 _Static_assert(ENTRY_KEY_BYTES + ENTRY_VALUE_BYTES <= VARY_SETTING_BYTES, "every setting fits");

@@ -3,6 +3,7 @@
  * and runs over a real transport do not. There, the match is the oldest message with the same text
  * between the same nodes that has not arrived yet. */
 #include "sim/view/model.h"
+#include "sim/base/arrays.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -114,14 +115,9 @@ static bool name_of(struct text words, uint64_t *event, uint32_t *number)
 
 static uint32_t find_by_name(const struct view *view, uint64_t event, uint32_t number)
 {
-    uint32_t first = 0, end = view->messages.count;
-    while (first < end) {
-        const uint32_t middle = first + (end - first) / 2;
-        if (event_of(view, middle) < event)
-            first = middle + 1;
-        else
-            end = middle;
-    }
+    uint32_t first = 0;
+
+    BINARY_SEARCH(first, view->messages.count, event_of(view, first) >= event);
     const uint64_t row = (uint64_t)first + number - 1;
     if (row >= view->messages.count || event_of(view, (uint32_t)row) != event)
         return VIEW_NONE;
@@ -231,14 +227,10 @@ bool messages_affected(struct view *view, const struct parts *parts, uint32_t li
 static bool down_between(const struct view *view, const struct message_row *message)
 {
     const struct state_row *const states = view->states.rows;
-    uint32_t first = 0, end = view->states.count;
-    while (first < end) { /* states are sorted by start time */
-        const uint32_t middle = first + (end - first) / 2;
-        if (states[middle].from <= message->arrived)
-            first = middle + 1;
-        else
-            end = middle;
-    }
+    uint32_t first = 0;
+
+    /* States are sorted by start time. */
+    BINARY_SEARCH(first, view->states.count, states[first].from > message->arrived);
     while (first-- > 0) {
         if (states[first].node == message->to)
             return states[first].role == '-' || states[first].from > message->sent;

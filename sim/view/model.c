@@ -332,11 +332,6 @@ static bool deal(struct view *view, const struct parts *parts, uint32_t line)
     return true;
 }
 
-static bool is_effect(enum view_what what)
-{
-    return what >= WHAT_SEND && what <= WHAT_OTHER_DONE;
-}
-
 /* A line that cannot be parsed gets the time of the previous line. */
 static bool take(struct view *view, struct text text)
 {

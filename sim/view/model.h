@@ -351,4 +351,9 @@ bool is_cluster_event(struct text word);
 /* roles_rename replaces the words n1, n2 and so on by the names that their roles give them. */
 void roles_rename(const struct view *view, char *text, size_t size);
 
+static inline bool is_effect(enum view_what what)
+{
+    return what >= WHAT_SEND && what <= WHAT_OTHER_DONE;
+}
+
 #endif

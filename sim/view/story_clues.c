@@ -4,6 +4,7 @@
  * A kind of line is routine if the run prints it before its first fault, or if the same plan prints
  * it without faults. Such a line is told only if it is no warning and describes a node's state. */
 #include "sim/view/output.h"
+#include "sim/base/texts.h"
 #include "sim/view/routine.h"
 #include "sim/view/story_programs.h"
 
@@ -60,11 +61,6 @@ struct clues {
 };
 
 /* ---- Words ----------------------------------------------------------------------------------- */
-
-static bool begins(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
 
 /* Says whether a word of the text begins with one of the stems, each of which ends with a bar. */
 static bool mentions(const char *text, const char *stems)
@@ -124,11 +120,11 @@ static bool is_frame(const char *text)
     const size_t digits = strspn(text, "0123456789"), word = strcspn(text, " ");
     const char *const place = strstr(text, ".go:");
 
-    return begins(text, "at ") || begins(text, "File \"") || begins(text, "... ") ||
-           begins(text, "goroutine ") || begins(text, "created by ") ||
+    return begins_with(text, "at ") || begins_with(text, "File \"") || begins_with(text, "... ") ||
+           begins_with(text, "goroutine ") || begins_with(text, "created by ") ||
            (text[0] == '#' && isdigit((unsigned char)text[1])) ||
-           (digits > 0 && begins(text + digits, ": ") && strstr(text, "::") != NULL) ||
-           (place != NULL && (text[word] == '\0' || begins(text + word, " +0x"))) ||
+           (digits > 0 && begins_with(text + digits, ": ") && strstr(text, "::") != NULL) ||
+           (place != NULL && (text[word] == '\0' || begins_with(text + word, " +0x"))) ||
            (strcspn(text, "(") < word && text[strlen(text) - 1] == ')');
 }
 
@@ -137,14 +133,14 @@ static bool is_frame(const char *text)
 static bool is_panic(const char *text, enum log_level level)
 {
     return level == LEVEL_FATAL || strstr(text, "panicked at ") != NULL ||
-           begins(text, "fatal error: ") || begins(text, "Exception in thread ") ||
+           begins_with(text, "fatal error: ") || begins_with(text, "Exception in thread ") ||
            strstr(text, "Sanitizer: ") != NULL || strstr(text, "WARNING: DATA RACE") != NULL;
 }
 
 /* The innermost frames of a panic only raise it. */
 static bool is_machinery(const char *text)
 {
-    return begins(text, "stack backtrace:") ||
+    return begins_with(text, "stack backtrace:") ||
            (is_frame(text) &&
             mentions(text,
                      "runtime.|runtime/|panic|goroutine |log/log.go|logger|zap|rustc/|unwind|"));
@@ -190,7 +186,7 @@ static uint32_t panic_find_head(const struct choice *choice, uint32_t end)
             return row;
         since = outputs[row].level == LEVEL_ERROR ? 0 : since + 1;
         error = since == 0 ? row : error;
-        if (traced == VIEW_NONE && since <= 2 && begins(text, "at "))
+        if (traced == VIEW_NONE && since <= 2 && begins_with(text, "at "))
             traced = error;
     }
     return traced;

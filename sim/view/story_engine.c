@@ -8,6 +8,7 @@
  * 3. The other events that had a request, a note or a reply: those of the verdict's nodes first,
  *    and the latest first. */
 #include "sim/view/story_engine.h"
+#include "sim/view/model.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -46,11 +47,6 @@ static struct text split(struct text *text, const char *mark)
 static bool has(struct text text, const char *words)
 {
     return memmem(text.at, text.size, words, strlen(words)) != NULL;
-}
-
-static bool is_effect(enum view_what what)
-{
-    return what >= WHAT_SEND && what <= WHAT_OTHER_DONE;
 }
 
 bool engine_is_event(const struct story *story, uint32_t line)

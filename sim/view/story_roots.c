@@ -2,6 +2,7 @@
  * the faults and restarts around them. A stall has no violating event; its story starts at what
  * the nodes and the waiting client were still repeating when the run ended. */
 #include "sim/view/story.h"
+#include "sim/base/arrays.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -61,15 +62,10 @@ static bool is_meant(const struct story *story, const struct step *step)
 
 static uint32_t event_start(const struct story *story, uint64_t event)
 {
-    uint32_t first = 0, end = story->end;
-    while (first < end) {
-        const uint32_t middle = first + (end - first) / 2;
-        if (view_line_at(story->view, middle)->event < event)
-            first = middle + 1;
-        else
-            end = middle;
-    }
-    return first;
+    uint32_t at = 0;
+
+    BINARY_SEARCH(at, story->end, view_line_at(story->view, at)->event >= event);
+    return at;
 }
 
 /* Adds one step of each kind in the event: the first that covers a named entry, or else the

@@ -5,7 +5,6 @@
 
 #include <ctype.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define ROUND_LINES 10u   /* of one round */
 #define ROUND_REACH 4096u /* A round ends within this many lines of the trace. */

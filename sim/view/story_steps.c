@@ -1,5 +1,6 @@
 /* Steps: what each line of a trace means, and how to find the lines of one kind. */
 #include "sim/view/story.h"
+#include "sim/base/arrays.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -476,15 +477,10 @@ struct parts story_read(struct story *story, uint32_t line)
 /* The position in story->order of the first step of this kind at or after `line`. */
 static uint32_t position_of(const struct story *story, enum step_kind kind, uint32_t line)
 {
-    uint32_t first = story->starts[kind], end = story->starts[kind + 1];
-    while (first < end) {
-        const uint32_t middle = first + (end - first) / 2;
-        if (story->order[middle] < line)
-            first = middle + 1;
-        else
-            end = middle;
-    }
-    return first;
+    uint32_t at = story->starts[kind];
+
+    BINARY_SEARCH(at, story->starts[kind + 1], story->order[at] >= line);
+    return at;
 }
 
 static bool matches(const struct story *story, uint32_t line, const struct query *query)

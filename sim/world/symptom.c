@@ -6,7 +6,6 @@
 #include "sim/world/trap.h"
 
 #include <ctype.h>
-#include <stdlib.h>
 
 #define KIND_WORDS 3u /* "3 pays 5", "account 3 deposit": later words are usually arguments */
 

@@ -1,5 +1,6 @@
 #include "sim/farm/database/counts.h"
 
+#include "sim/main/report/json.h"
 #include "sim/scenario/expected.h"
 
 /* ---- Names ------------------------------------------------------------------------------------
@@ -24,16 +25,6 @@ static void names_text(char *out, size_t capacity, size_t count, const char *(*n
     }
 }
 
-static const char *fault_name(size_t at)
-{
-    return octo_fault_text((enum octo_fault)at);
-}
-
-static const char *probe_name(size_t at)
-{
-    return octo_mark_text((enum octo_mark)at);
-}
-
 static size_t own_probe_count(void)
 {
     uint32_t count = 0;
@@ -45,11 +36,6 @@ static size_t own_probe_count(void)
 static const char *own_probe_name(size_t at)
 {
     return octo_own_mark_text((uint32_t)at);
-}
-
-static const char *excuse_name(size_t at)
-{
-    return sim_excuse_text((enum octo_excuse)at);
 }
 
 /* If all scenarios run programs, this keeps the kinds of fault that they should have. */
@@ -68,7 +54,7 @@ static bool possible_faults_agree(struct farm_store *store, const struct farm_ar
     for (size_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
         if (possible[fault])
             (void)snprintf(text + strlen(text), sizeof text - strlen(text), "%s ",
-                           fault_name(fault));
+                           sim_fault_name(fault));
     }
     return farm_store_agree(store, "possible faults", text);
 }
@@ -81,9 +67,9 @@ bool farm_counts_agree(struct farm_store *store, const struct farm_arguments *ar
         size_t count;
     } kinds[] = {
         {"features", sim_feature_text, SIM_FEATURE_COUNT},
-        {"faults", fault_name, OCTO_FAULT_COUNT},
-        {"marks", probe_name, OCTO_MARK_COUNT},
-        {"excuses", excuse_name, OCTO_EXCUSE_COUNT},
+        {"faults", sim_fault_name, OCTO_FAULT_COUNT},
+        {"marks", sim_probe_name, OCTO_MARK_COUNT},
+        {"excuses", sim_excuse_name, OCTO_EXCUSE_COUNT},
         {"checks", counted_check_text, COUNTED_CHECK_COUNT},
     };
     static char text[1 << 14];

@@ -1,4 +1,5 @@
 #include "sim/farm/database/listings.h"
+#include "sim/base/texts.h"
 
 #include <fnmatch.h>
 #include <limits.h>
@@ -28,13 +29,6 @@ static sqlite3_stmt *directory_query(const struct directory *directory, const ch
     (void)sqlite3_bind_text(statement, 1, directory->scenario, -1, SQLITE_STATIC);
     (void)sqlite3_bind_text(statement, 2, directory->key, -1, SQLITE_STATIC);
     return statement;
-}
-
-static const char *last_name(const char *path)
-{
-    const char *const slash = strrchr(path, '/');
-
-    return slash != NULL ? slash + 1 : path;
 }
 
 /* Copies the next name of a listing, and moves on. False: there is none. */

@@ -16,11 +16,6 @@ static const char *some_text(sqlite3_stmt *statement, int column)
     return found == NULL ? "" : found;
 }
 
-static uint64_t number(sqlite3_stmt *statement, int column)
-{
-    return (uint64_t)sqlite3_column_int64(statement, column);
-}
-
 static bool next(struct farm_rows *rows)
 {
     if (rows->statement != NULL && farm_store_step(rows->store, rows->statement))
@@ -48,8 +43,8 @@ static struct farm_notes notes_at(const struct farm_rows *rows, int column)
                                .no_plan = text(rows->statement, column + 3),
                                .kept = text(rows->statement, column + 4),
                                .text = text(rows->statement, column + 5),
-                               .known = number(rows->statement, column + 6) != 0};
-    const bool earlier = number(rows->statement, column) != 0;
+                               .known = number_at(rows->statement, column + 6) != 0};
+    const bool earlier = number_at(rows->statement, column) != 0;
     if (rows->store->known_of != NULL)
         notes.status = notes.known ? "known" : earlier ? "open" : "new";
     else if (rows->store->has_baseline)
@@ -120,13 +115,13 @@ bool farm_rows_next(struct farm_rows *rows, struct farm_run *run)
         .property = text(row, 5),
         .signature = text(row, 6),
         .why = text(row, 7),
-        .seed = number(row, 8),
-        .nodes = size_of(some_text(row, 4), " --nodes ", number(row, 9)),
-        .ops = size_of(some_text(row, 4), " --ops ", number(row, 10)),
-        .wall_ns = number(row, 11),
+        .seed = number_at(row, 8),
+        .nodes = size_of(some_text(row, 4), " --nodes ", number_at(row, 9)),
+        .ops = size_of(some_text(row, 4), " --ops ", number_at(row, 10)),
+        .wall_ns = number_at(row, 11),
         .ended_ms = sqlite3_column_int64(row, 12),
         .broke = sqlite3_column_type(row, 13) != SQLITE_NULL,
-        .event = number(row, 13),
+        .event = number_at(row, 13),
         .ended = sqlite3_column_type(row, 14) != SQLITE_NULL,
         .hash = text(row, 14),
         .counts = {some_text(row, 15), some_text(row, 16), second_part(some_text(row, 16)),
@@ -134,7 +129,7 @@ bool farm_rows_next(struct farm_rows *rows, struct farm_run *run)
         .availability = second_part(some_text(row, 15)),
         .cases = second_part(second_part(some_text(row, 15))),
     };
-#define NUMBER_TAKE(name) run->name = number(row, column++);
+#define NUMBER_TAKE(name) run->name = number_at(row, column++);
     FARM_NUMBERS(NUMBER_TAKE)
 #undef NUMBER_TAKE
     if (run->signature != NULL)
@@ -211,16 +206,16 @@ bool farm_groups_next(struct farm_rows *rows, struct farm_group *group)
     if (!next(rows))
         return false;
     *group = (struct farm_group){
-        .runs = number(row, 0),
-        .scenarios = number(row, 1),
+        .runs = number_at(row, 0),
+        .scenarios = number_at(row, 1),
         .signature = some_text(row, 2),
         .property = text(row, 3),
         .verdict = some_text(row, 4),
         .scenario = some_text(row, 5),
         .why = some_text(row, 6),
         .replay = some_text(row, 7),
-        .seed = number(row, 8),
-        .place = number(row, 9),
+        .seed = number_at(row, 8),
+        .place = number_at(row, 9),
         .first_ms = sqlite3_column_int64(row, 10),
         .notes = notes_at(rows, 11),
     };
@@ -247,9 +242,9 @@ bool farm_former_groups_next(struct farm_rows *rows, struct farm_former_group *g
     *group = (struct farm_former_group){
         .signature = some_text(row, 0),
         .replay = some_text(row, 1),
-        .runs = number(row, 2),
-        .passed = number(row, 3),
-        .status = number(row, 3) != 0 ? "fixed" : "unconfirmed",
+        .runs = number_at(row, 2),
+        .passed = number_at(row, 3),
+        .status = number_at(row, 3) != 0 ? "fixed" : "unconfirmed",
     };
     if (farm_replay_host(group->replay) != OCTO_SIM_HOST_PROGRAMS)
         return true;
@@ -273,7 +268,7 @@ bool farm_causes_next(struct farm_rows *rows, struct farm_cause *cause)
     sqlite3_stmt *row = rows->statement;
     if (!next(rows))
         return false;
-    *cause = (struct farm_cause){some_text(row, 0), number(row, 1)};
+    *cause = (struct farm_cause){some_text(row, 0), number_at(row, 1)};
     return true;
 }
 
@@ -293,9 +288,9 @@ void farm_spans_read(const struct farm_summary *summary, struct farm_store *stor
     (void)sqlite3_bind_int64(row, 2, summary->end_ms);
     (void)sqlite3_bind_int64(row, 3, count);
     while (farm_store_step(store, row)) {
-        const uint64_t at = number(row, 0);
+        const uint64_t at = number_at(row, 0);
         if (at < count)
-            spans[at] = (struct farm_span){number(row, 1), number(row, 2)};
+            spans[at] = (struct farm_span){number_at(row, 1), number_at(row, 2)};
     }
     (void)sqlite3_finalize(row);
 }

@@ -130,4 +130,10 @@ struct farm_span {
 void farm_spans_read(const struct farm_summary *summary, struct farm_store *store,
                      struct farm_span *spans, uint32_t count);
 
+/* number_at returns a column of the present row. */
+static inline uint64_t number_at(sqlite3_stmt *statement, int column)
+{
+    return (uint64_t)sqlite3_column_int64(statement, column);
+}
+
 #endif

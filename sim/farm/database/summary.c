@@ -28,11 +28,6 @@ uint64_t farm_tally_failed(const struct farm_tally *tally)
     return tally->broken + tally->crash + tally->hang + tally->memory;
 }
 
-static uint64_t number(sqlite3_stmt *statement, int column)
-{
-    return (uint64_t)sqlite3_column_int64(statement, column);
-}
-
 static void copy(char *out, size_t capacity, sqlite3_stmt *statement, int column)
 {
     const char *text = (const char *)sqlite3_column_text(statement, column);
@@ -64,21 +59,21 @@ static void take_scenario(struct farm_scenario *scenario, sqlite3_stmt *row)
 {
     copy(scenario->name, sizeof scenario->name, row, 0);
     copy(scenario->summary, sizeof scenario->summary, row, 1);
-    scenario->planned = number(row, 2);
-    scenario->excused_max_ppm = number(row, 3);
-    scenario->undecided_max_ppm = number(row, 4);
+    scenario->planned = number_at(row, 2);
+    scenario->excused_max_ppm = number_at(row, 3);
+    scenario->undecided_max_ppm = number_at(row, 4);
     scenario->tally = (struct farm_tally){
-        .runs = number(row, 5),
-        .ok = number(row, 6),
-        .broken = number(row, 7),
-        .undecided = number(row, 8),
-        .crash = number(row, 9),
-        .hang = number(row, 10),
-        .memory = number(row, 11),
-        .excused = number(row, 12),
-        .events = number(row, 13),
-        .wall_ns = number(row, 14),
-        .known = number(row, 15),
+        .runs = number_at(row, 5),
+        .ok = number_at(row, 6),
+        .broken = number_at(row, 7),
+        .undecided = number_at(row, 8),
+        .crash = number_at(row, 9),
+        .hang = number_at(row, 10),
+        .memory = number_at(row, 11),
+        .excused = number_at(row, 12),
+        .events = number_at(row, 13),
+        .wall_ns = number_at(row, 14),
+        .known = number_at(row, 15),
     };
     const struct farm_tally *tally = &scenario->tally;
     scenario->too_excused = above(tally->excused, tally->runs, scenario->excused_max_ppm);
@@ -130,7 +125,7 @@ static void check_runs(const struct farm_summary *summary, struct farm_store *st
     const struct farm_tally *total = &summary->total;
     sqlite3_stmt *row = farm_store_prepare(store, "SELECT count(*) FROM run");
     const bool counted = farm_store_step(store, row);
-    if (counted && (number(row, 0) != total->runs ||
+    if (counted && (number_at(row, 0) != total->runs ||
                     total->runs != total->ok + total->undecided + farm_tally_failed(total)))
         farm_store_damaged(store, "a run has an unknown scenario or verdict");
     (void)sqlite3_finalize(row);

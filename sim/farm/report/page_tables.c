@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "sim/base/texts.h"
 #include "sim/farm/database/known.h"
 #include "sim/farm/database/variation.h"
 #include "sim/farm/report/markup.h"
@@ -230,8 +231,7 @@ static void put_picture_line(FILE *out, const struct farm_group *group)
 /* Links to a file in the directory of the page. */
 static void put_link(FILE *out, const char *path)
 {
-    const char *const slash = strrchr(path, '/');
-    const char *const name = slash == NULL ? path : slash + 1;
+    const char *const name = last_name(path);
     fputs("<a href=\"", out);
     for (const char *at = name; *at != '\0'; at++) {
         const bool plain = (*at >= 'a' && *at <= 'z') || (*at >= 'A' && *at <= 'Z') ||

@@ -1,6 +1,7 @@
 #include "sim/main/report/cost.h"
 
 #include "common/json/json.h"
+#include "sim/base/texts.h"
 #include "sim/results/cost.h"
 
 #include <fnmatch.h>
@@ -78,15 +79,6 @@ static int row_compare(const void *left, const void *right)
     return memcmp(&one->names, &other->names, sizeof one->names);
 }
 
-/* Programs choose these names. */
-static void name_clean(char *text)
-{
-    for (; *text != '\0'; text++) {
-        if (*text < ' ' || *text > '~')
-            *text = '?';
-    }
-}
-
 static size_t rows_sort(struct cost_row *rows)
 {
     size_t count = 0;
@@ -94,6 +86,7 @@ static size_t rows_sort(struct cost_row *rows)
     for (struct cost_row *row = rows; row <= rows + COST_ROWS; row++) {
         if (row->ns == 0 && row->stops == 0)
             continue;
+        /* Programs choose these names. */
         name_clean(row->names.name);
         name_clean(row->names.detail);
         name_clean(row->names.place);

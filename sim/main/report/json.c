@@ -16,17 +16,17 @@ static void put_map(struct octo_json *object, const char *name, size_t count,
     octo_json_close(&map);
 }
 
-static const char *fault_text(size_t fault)
+const char *sim_fault_name(size_t fault)
 {
     return octo_fault_text((enum octo_fault)fault);
 }
 
-static const char *probe_text(size_t probe)
+const char *sim_probe_name(size_t probe)
 {
     return octo_mark_text((enum octo_mark)probe);
 }
 
-static const char *excuse_text(size_t excuse)
+const char *sim_excuse_name(size_t excuse)
 {
     return sim_excuse_text((enum octo_excuse)excuse);
 }
@@ -34,9 +34,9 @@ static const char *excuse_text(size_t excuse)
 static void put_maps(struct octo_json *object, const uint64_t *faults, const uint64_t *probes,
                      const uint64_t *excuses)
 {
-    put_map(object, "faults", OCTO_FAULT_COUNT, fault_text, faults);
-    put_map(object, "marks", OCTO_MARK_COUNT, probe_text, probes);
-    put_map(object, "excuses", OCTO_EXCUSE_COUNT, excuse_text, excuses);
+    put_map(object, "faults", OCTO_FAULT_COUNT, sim_fault_name, faults);
+    put_map(object, "marks", OCTO_MARK_COUNT, sim_probe_name, probes);
+    put_map(object, "excuses", OCTO_EXCUSE_COUNT, sim_excuse_name, excuses);
 }
 
 static void put_cases(struct octo_json *object, const struct case_counts *cases)

@@ -18,4 +18,9 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
 /* sim_json_scenario prints one line about a scenario. */
 void sim_json_scenario(const struct sim_program *program, const struct octo_scenario *scenario);
 
+/* These name a fault, a probe and an excuse by its index, as the JSON and the farm do. */
+const char *sim_fault_name(size_t fault);
+const char *sim_probe_name(size_t probe);
+const char *sim_excuse_name(size_t excuse);
+
 #endif

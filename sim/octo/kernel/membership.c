@@ -1,5 +1,6 @@
 /* The leader is asked for one membership change after another (see sim/octo/membership.c). */
 #include "sim/octo/kernel/engine.h"
+#include "sim/faults/schedule.h"
 
 #define EACH_LEAST_NS (50 * OCTO_MS) /* This is the time from one change to the next. */
 #define EACH_MOST_NS  OCTO_SECOND
@@ -9,11 +10,6 @@ enum { CHURN_PACE = 1, CHURN_CHANGE = 2 };
 
 /* Parts of the bits of a change. */
 enum { PART_ADDS = 1, PART_GOES = 3, PART_VOTERS = 4, PART_OUTDATED = 5 };
-
-static uint64_t part(uint64_t bits, uint32_t number)
-{
-    return octo_mix(bits ^ octo_mix(number));
-}
 
 static uint64_t churn_bits(struct octo_world *world, uint8_t detail, uint64_t turn)
 {
@@ -57,17 +53,17 @@ static struct octo_members_change set_choose(const struct octo_world *world,
     const uint32_t impaired = slots_of(world, members, world->budget.impaired);
 
     if (octo_members_count(left) > churn_voters(world) &&
-        octo_strikes(part(bits, PART_GOES), 200000)) {
-        uint64_t skip = octo_range(part(bits, PART_GOES + 16), octo_members_count(left));
+        octo_strikes(schedule_part(bits, PART_GOES), 200000)) {
+        uint64_t skip = octo_range(schedule_part(bits, PART_GOES + 16), octo_members_count(left));
         uint32_t rest = left;
         for (; skip > 0; skip--)
             rest &= rest - 1;
         left &= ~(rest & -rest);
     }
-    if (octo_strikes(part(bits, PART_OUTDATED), 200000))
+    if (octo_strikes(schedule_part(bits, PART_OUTDATED), 200000))
         left &= ~slots_of(world, members, replicas_of(world)->outdated);
-    uint32_t voters = left & (uint32_t)part(bits, PART_VOTERS);
-    if (octo_strikes(part(bits, PART_VOTERS + 16), 300000))
+    uint32_t voters = left & (uint32_t)schedule_part(bits, PART_VOTERS);
+    if (octo_strikes(schedule_part(bits, PART_VOTERS + 16), 300000))
         voters = left;
     while (2 * octo_members_count(voters & impaired) >= octo_members_count(voters) &&
            (voters & impaired) != 0)
@@ -94,7 +90,7 @@ static void change_ask(struct octo_world *world, octo_node_id leader, uint64_t t
 
     replica_members(world, leader, &members);
     const octo_node_id next =
-        octo_strikes(part(bits, PART_ADDS), 600000) ? joining(world, &members) : 0;
+        octo_strikes(schedule_part(bits, PART_ADDS), 600000) ? joining(world, &members) : 0;
     const uint32_t wanted = octo_members_bit(octo_slot(next));
     if (next != 0 && (octo_members_all(&members) & wanted) == 0)
         change =

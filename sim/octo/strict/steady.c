@@ -4,7 +4,6 @@
  *
  * Each member in turn gets a write, a read, the command `snapshot`, and a command that it has to
  * forward to the leader. */
-#include "sim/octo/server/clients/clients.h"
 #include "sim/octo/server/operator/state.h"
 #include "sim/octo/strict/strict.h"
 #include "sim/workload/clients.h"

@@ -1,4 +1,5 @@
 #include "sim/elf/elf.h"
+#include "sim/base/texts.h"
 #include "sim/programs/coverage/modules.h"
 
 #include <fnmatch.h>
@@ -58,7 +59,7 @@ const char *scope_interpreter(const char *path)
 
 bool scope_has_module(const char *path)
 {
-    const char *const slash = strrchr(path, '/'), *const name = slash != NULL ? slash + 1 : path;
+    const char *const name = last_name(path);
 
     if (matches("?(/usr)/bin/*", path) && is_listed(utilities, name, ""))
         return false;
@@ -67,16 +68,12 @@ bool scope_has_module(const char *path)
     return !matches("*/@(lib-dynload|jvm|openjdk*)/*", path) && strcmp(name, "java") != 0;
 }
 
-static bool begins(const char *text, const char *start)
-{
-    return strncmp(text, start, strlen(start)) == 0;
-}
-
 bool scope_has_source(const char *path, const char *go_runtime)
 {
-    if (begins(path, "/usr/include/") || begins(path, "/usr/lib/gcc/") || begins(path, "/rustc/") ||
-        begins(path, "/rust/deps/") || strstr(path, "/rustlib/src/") != NULL ||
-        strchr(path, '<') != NULL || strstr(path, "_cgo_") != NULL)
+    if (begins_with(path, "/usr/include/") || begins_with(path, "/usr/lib/gcc/") ||
+        begins_with(path, "/rustc/") || begins_with(path, "/rust/deps/") ||
+        strstr(path, "/rustlib/src/") != NULL || strchr(path, '<') != NULL ||
+        strstr(path, "_cgo_") != NULL)
         return false;
     if (go_runtime == NULL || strlen(go_runtime) < strlen(GO_RUNTIME))
         return true;
@@ -91,8 +88,8 @@ bool scope_has_symbol(const char *symbol, bool has_source)
 
     if (strstr(symbol, ".cold") != NULL && matches("+([!./]).?(*.)cold*([.0-9])", symbol))
         return false;
-    if (is_listed(" _start __restore_rt ", symbol, "") || begins(symbol, "Builtins_") ||
-        begins(symbol, "go:"))
+    if (is_listed(" _start __restore_rt ", symbol, "") || begins_with(symbol, "Builtins_") ||
+        begins_with(symbol, "go:"))
         return false;
     if (has_source)
         return true;

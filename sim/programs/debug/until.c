@@ -2,6 +2,7 @@
  * process, that is the last mark at which it lives. For an anomaly in the history, it is the first
  * mark after the wrong operation. */
 #include "sim/programs/debug/debug.h"
+#include "sim/base/arrays.h"
 #include "sim/programs/verdict/verdict.h"
 
 #include <stdlib.h>
@@ -21,20 +22,16 @@ static struct {
     } exits[LINUX_COMPUTERS];            /* the latest of each */
     struct mark panics[LINUX_COMPUTERS]; /* where each has printed its latest panic */
     struct mark *lines;                  /* the first mark after each line of the history */
-    size_t line_count, line_capacity;
+    size_t line_count;
     size_t blamed; /* as for until_blame, or 0 */
 } own;
 
 static void lines_note(size_t count)
 {
-    if (count > own.line_capacity) {
-        own.line_capacity = 2 * count;
-        struct mark *const lines = realloc(own.lines, own.line_capacity * sizeof *lines);
-        octo_assert(lines != NULL);
-        own.lines = lines;
-    }
-    while (own.line_count < count)
+    while (own.line_count < count) {
+        own.lines = array_grown(own.lines, own.line_count, sizeof *own.lines);
         own.lines[own.line_count++] = followed.mark;
+    }
 }
 
 /* A line that has no mark yet belongs to the verdict's own moment. */

@@ -114,8 +114,6 @@ void network_move(struct octo_world *world, octo_node_id id);
 const char *line_inject(struct octo_world *world, const struct octo_plan_line *line);
 void line_record(const struct octo_world *world, const struct fault *fault);
 void line_aim_record(const char *aim);
-/* lines_moved is `moved` of struct world_injector. */
-void lines_moved(struct octo_world *world);
 /* line_terminate injects a released plan's line `engine what=restart` for this tick. */
 void line_terminate(struct octo_world *world, uint64_t tick);
 

@@ -121,11 +121,6 @@ const char *line_inject(struct octo_world *world, const struct octo_plan_line *l
     return fault_inject(world, &fault);
 }
 
-void lines_moved(struct octo_world *world)
-{
-    KIND_CALL(moved, world);
-}
-
 /* The node and the downtime follow from the line's random bits. */
 void line_terminate(struct octo_world *world, uint64_t tick)
 {

@@ -3,7 +3,6 @@
  * A seed selects some of the names, however often each occurs. A rare line late in a failover thus
  * gets as many faults as the first line after a restart. */
 #include "sim/programs/faults/policies.h"
-#include "sim/scenario/programs.h"
 #include "sim/scenario/quirks.h"
 
 #define NAME_WORDS      24u /* A name depends on this many words of a text. */

@@ -179,6 +179,11 @@ static void fault_counted(struct octo_world *world, enum octo_fault kind, uint32
         search_follow(world, &(struct fault){.origin = FROM_DECISION, .kind = kind, .node = actor});
 }
 
+static void lines_moved(struct octo_world *world)
+{
+    KIND_CALL(moved, world);
+}
+
 const struct world_injector programs_injector = {item_handle, line_inject,    injector_heal,
                                                  lines_moved, kind_is_forced, fault_counted};
 

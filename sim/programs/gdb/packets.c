@@ -1,4 +1,5 @@
 #include "sim/programs/gdb/packets.h"
+#include "sim/base/texts.h"
 
 #include <limits.h>
 #include <stdarg.h>
@@ -96,15 +97,6 @@ void packet_add_binary(struct packet *packet, const void *bytes, size_t size)
 
 /* ---- Fields ---------------------------------------------------------------------------------- */
 
-static int digit_of(char letter)
-{
-    if (letter >= '0' && letter <= '9')
-        return letter - '0';
-    if (letter >= 'A' && letter <= 'F')
-        return letter - 'A' + 10;
-    return letter >= 'a' && letter <= 'f' ? letter - 'a' + 10 : -1;
-}
-
 bool field_word(const char **text, const char *word)
 {
     if (strncmp(*text, word, strlen(word)) != 0)
@@ -116,12 +108,12 @@ bool field_word(const char **text, const char *word)
 bool field_numbers(const char **text, uint64_t *numbers, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        if ((i > 0 && !field_word(text, ",")) || digit_of(**text) < 0)
+        if ((i > 0 && !field_word(text, ",")) || hex_digit(**text) < 0)
             return false;
-        for (numbers[i] = 0; digit_of(**text) >= 0; ++*text) {
+        for (numbers[i] = 0; hex_digit(**text) >= 0; ++*text) {
             if (numbers[i] >> 60 != 0)
                 return false;
-            numbers[i] = numbers[i] << 4 | (uint64_t)digit_of(**text);
+            numbers[i] = numbers[i] << 4 | (uint64_t)hex_digit(**text);
         }
     }
     return true;
@@ -151,7 +143,7 @@ size_t field_bytes(const char **text, void *bytes, size_t most)
 {
     size_t count = 0;
 
-    for (; count < most && digit_of((*text)[0]) >= 0 && digit_of((*text)[1]) >= 0; *text += 2)
-        ((uint8_t *)bytes)[count++] = (uint8_t)(16 * digit_of((*text)[0]) + digit_of((*text)[1]));
+    for (; count < most && hex_digit((*text)[0]) >= 0 && hex_digit((*text)[1]) >= 0; *text += 2)
+        ((uint8_t *)bytes)[count++] = (uint8_t)(16 * hex_digit((*text)[0]) + hex_digit((*text)[1]));
     return count;
 }

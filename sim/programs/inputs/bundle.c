@@ -1,6 +1,7 @@
 #include "sim/programs/inputs/bundle.h"
 
 #include "kernel/kernel.h"
+#include "sim/base/arrays.h"
 #include "sim/programs/tracer/storage.h"
 
 #include <errno.h>
@@ -386,16 +387,10 @@ void bundle_free(struct bundle *bundle)
 
 uint32_t bundle_seek(const struct bundle *bundle, const char *path)
 {
-    uint32_t low = 0, high = bundle->entry_count;
+    uint32_t at = 0;
 
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (strcmp(bundle->entries[middle].path, path) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    BINARY_SEARCH(at, bundle->entry_count, strcmp(bundle->entries[at].path, path) >= 0);
+    return at;
 }
 
 const struct bundle_entry *bundle_find(const struct bundle *bundle, const char *path)

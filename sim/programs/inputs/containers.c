@@ -1,5 +1,6 @@
 /* The inputs of containers: their images, and the sources of their bind mounts. */
 #include "sim/programs/inputs/images/image.h"
+#include "sim/base/texts.h"
 #include "sim/programs/inputs/sources.h"
 #include "sim/programs/tracer/storage.h"
 
@@ -117,8 +118,7 @@ static const struct container_image *store_ask(const struct programs *programs, 
     if (opened == NULL) {
         opened = malloc(sizeof *opened);
         octo_assert(opened != NULL);
-        *opened = (struct opened){opened_images, strdup(path), strdup(name), NULL, ""};
-        octo_assert(opened->path != NULL && opened->name != NULL);
+        *opened = (struct opened){opened_images, text_copy(path), text_copy(name), NULL, ""};
         opened->image = image_open(path, name[0] != '\0' ? name : NULL, opened->error);
         opened_images = opened;
     }

@@ -3,10 +3,10 @@
  * The log is a file in memory, because `setup-once` runs in a child process. Each record is
  * appended by one write, and is followed by its key and the target of a link, with terminators. */
 #include "sim/programs/inputs/sources.h"
+#include "sim/base/texts.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/programs/tracer/tracer.h"
 
-#include <errno.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -146,14 +146,6 @@ static bool content_add(struct packing *packing, struct bundle_entry *entry, uin
         (void)crypto_generichash_update(&state, piece, (size_t)size);
     (void)crypto_generichash_final(&state, content->digest, DIGEST_BYTES);
     return stamp_of(content->handle) == stamp || changed(packing, entry->path);
-}
-
-static char *text_copy(const char *text)
-{
-    char *const copy = strdup(text);
-
-    octo_assert(copy != NULL);
-    return copy;
 }
 
 /* The top of a tree is listed without having been examined. */

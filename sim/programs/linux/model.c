@@ -6,7 +6,6 @@
 #include "sim/programs/linux/threads/threads.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/programs/tracer/spin.h"
-#include "sim/scenario/programs.h"
 #include "sim/world/timer.h"
 #include "sim/scenario/quirks.h"
 

@@ -39,16 +39,12 @@ void serving_configure(struct octo_world *world);
 void serving_await(struct octo_world *world);
 void serving_look(struct octo_world *world);
 void serving_ready_exited(struct octo_world *world, const struct linux_exit *exit);
-/* serving_ready_ended follows serving_ready_exited in an item; both also serve `setup-cluster`.
- * serving_is_prepared says whether only `ready` or a first operation is still awaited. */
+/* serving_ready_ended follows serving_ready_exited in an item; both also serve `setup-cluster`. */
 void serving_ready_ended(struct octo_world *world);
-bool serving_is_prepared(const struct octo_world *world);
 
 /* ---- setup.c: the command `setup-once` ------------------------------------------------------- */
 
 bool setup_prepare(struct programs_cache *cache);
-/* setup_combination hashes the number of nodes and the values of `vary`. It never returns 0. */
-uint64_t setup_combination(const struct octo_world *world);
 /* setup_begin makes the images unless they exist, and ends the run if the command fails. */
 void setup_begin(struct octo_world *world);
 

@@ -72,7 +72,8 @@ void serving_configure(struct octo_world *world)
     swarm->faults_from_ns = swarm->faults_to_ns = swarm->faults_end_ns = FAR_NS;
 }
 
-bool serving_is_prepared(const struct octo_world *world)
+/* Says whether only `ready` or a first operation is still awaited. */
+static bool serving_is_prepared(const struct octo_world *world)
 {
     return run_of(world)->cluster->services_up &&
            (run_of(world)->phases->cluster_set_up || !has(world, PROGRAMS_SETUP_CLUSTER));
@@ -87,8 +88,7 @@ static void stage_begin(struct octo_world *world)
     if (!serving_is_prepared(world)) {
         command_start(world, FIRST_CLIENT, PROGRAMS_SETUP_CLUSTER);
     } else if (awaits_setup(run)) {
-        if (!kind_of_run(world)
-                 ->drives_clients) /* Often it is a client that finds the system ready. */
+        if (!run->kind->drives_clients) /* Often it is a client that finds the system ready. */
             KIND_CALL(clients_start, world);
     } else if (has(world, PROGRAMS_READY)) {
         command_start(world, FIRST_CLIENT, PROGRAMS_READY);

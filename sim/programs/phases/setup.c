@@ -33,7 +33,8 @@ static uint64_t clues_offset(const struct octo_world *world, const struct header
     return image_offset(world, 0) + sizeof *header + header->inputs_size;
 }
 
-uint64_t setup_combination(const struct octo_world *world)
+/* Hashes the number of nodes and the values of `vary`. It never returns 0. */
+static uint64_t setup_combination(const struct octo_world *world)
 {
     uint64_t hash = octo_mix(world->options.node_count);
 

@@ -1,5 +1,6 @@
 /* This gathers the observations of a run, so that a report can say what it has not tested. */
 #include "sim/programs/faults/avoid.h"
+#include "sim/base/texts.h"
 #include "sim/programs/phases/phases.h"
 
 #include <ctype.h>
@@ -75,7 +76,7 @@ static void functions_observe(const struct programs_run *run, struct observation
                        without_module(function->error));
         if (strlen(name) >= OBSERVATION_NAME_BYTES)
             memcpy(name + OBSERVATION_NAME_BYTES - sizeof "...", "...", sizeof "...");
-        observations_add(out, OBSERVED_FAILING_FUNCTION, printable(name), 1);
+        observations_add(out, OBSERVED_FAILING_FUNCTION, name_clean(name), 1);
     }
 }
 

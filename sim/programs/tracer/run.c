@@ -8,7 +8,6 @@
 
 #include <asm/prctl.h>
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>

@@ -5,6 +5,7 @@
  * A patch turns the first byte of the opcode into `hlt`. That faults just as a trapped cpuid does,
  * and the bytes after it still say what the instruction was. */
 #include "kernel/kernel.h"
+#include "sim/base/arrays.h"
 #include "sim/programs/tracer/code.h"
 #include "sim/programs/tracer/decode.h"
 
@@ -74,21 +75,6 @@ static void candidates_find(void *context, const struct code_function *range)
         if (search->file[at] == OPCODE_ESCAPE)
             candidate_add(search, at, to);
     }
-}
-
-/* Returns the index of the first candidate from `offset` on. */
-static size_t candidate_from(const struct search *search, size_t offset)
-{
-    size_t low = 0;
-
-    for (size_t high = search->count; low < high;) {
-        const size_t middle = low + (high - low) / 2;
-        if (search->candidates[middle].offset < offset)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
 }
 
 /* ---- Functions ------------------------------------------------------------------------------- */
@@ -196,9 +182,10 @@ static void function_judge(void *context, const struct code_function *range)
     struct search *const search = context;
     const size_t from = range->from, to = range->to;
     struct function function = {.code = search->file + from, .size = to - from};
-    size_t index = candidate_from(search, from);
+    size_t index = 0;
 
     octo_assert(from < to && to <= search->size);
+    BINARY_SEARCH(index, search->count, search->candidates[index].offset >= from);
     if (index == search->count || search->candidates[index].offset >= to ||
         search->candidates[index].finding != FOUND_NOTHING || function.size > FUNCTION_BYTES_MAX ||
         search->decoded > DECODED_BYTES_MAX)

@@ -1,5 +1,6 @@
 #include "sim/programs/tracer/traps.h"
 
+#include "sim/base/arrays.h"
 #include "sim/programs/tracer/code.h"
 #include "sim/programs/tracer/decode.h"
 #include "sim/programs/tracer/state.h"
@@ -104,16 +105,10 @@ uint32_t tracer_points_place(int handle, const struct functions *functions,
 /* Returns the index of the first point from `offset` on. */
 static uint32_t point_from(const struct coverage_module *module, uint64_t offset)
 {
-    uint32_t low = 0;
+    uint32_t at = 0;
 
-    for (uint32_t high = module->count; low < high;) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (module->points[middle].offset < offset)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    BINARY_SEARCH(at, module->count, module->points[at].offset >= offset);
+    return at;
 }
 
 /* storage_write would give a run from a checkpoint a file of its own. */

@@ -1,5 +1,6 @@
 /* This gives the history of a run to its checker, and turns what that finds into the verdict. */
 #include "sim/history/judge.h"
+#include "sim/base/arrays.h"
 #include "sim/history/finding.h"
 #include "sim/history/lost_append.h"
 #include "sim/programs/debug/debug.h"
@@ -18,16 +19,10 @@
 
 static const struct history_event *event_at(const struct printed_history *history, uint32_t offset)
 {
-    size_t low = 0, high = history->event_count;
+    size_t next = 1;
 
-    while (high - low > 1) {
-        const size_t middle = low + (high - low) / 2;
-        if (history->events[middle].at <= offset)
-            low = middle;
-        else
-            high = middle;
-    }
-    return &history->events[low];
+    BINARY_SEARCH(next, history->event_count, history->events[next].at > offset);
+    return &history->events[next - 1];
 }
 
 /* Writes "c2 at 4.512 s: read [a 17]" for the completion of an operation. */

@@ -2,6 +2,7 @@
  *
  * The order of the lines is the order of the history, because one thread runs at a time. */
 #include "common/output/output.h"
+#include "sim/base/arrays.h"
 #include "sim/faults/claim.h"
 #include "sim/history/edn.h"
 #include "sim/programs/verdict/verdict.h"
@@ -46,14 +47,14 @@ static bool printed_parse(const char *text, struct printed *printed)
     return text != end && printed->type < TYPES;
 }
 
-static void *grown(void *items, size_t *capacity, size_t wanted, size_t item_bytes)
+/* Makes space for so many more bytes of text. */
+static void text_reserve(struct printed_history *history, size_t bytes)
 {
-    if (wanted <= *capacity)
-        return items;
-    *capacity = 2 * wanted + 64;
-    items = realloc(items, *capacity * item_bytes);
-    octo_assert(items != NULL);
-    return items;
+    if (history->size + bytes <= history->capacity)
+        return;
+    history->capacity = 2 * (history->size + bytes) + 64;
+    history->text = realloc(history->text, history->capacity);
+    octo_assert(history->text != NULL);
 }
 
 bool operations_refuse(struct octo_world *world, const char *format, ...)
@@ -83,8 +84,8 @@ static struct history_process *process_of(struct programs_run *run, uint32_t com
             process->printed == printed)
             return process;
     }
-    history->processes = grown(history->processes, &history->process_capacity,
-                               history->process_count + 1, sizeof *history->processes);
+    history->processes =
+        array_grown(history->processes, history->process_count, sizeof *history->processes);
     history->processes[history->process_count] =
         (struct history_process){computer, incarnation, printed, history->next_number++, 0, false};
     return &history->processes[history->process_count++];
@@ -96,17 +97,15 @@ static void event_add(struct octo_world *world, const struct history_process *pr
     struct printed_history *const history = &run_of(world)->judgement->history;
     const size_t most = strlen(printed->function) + 32;
 
-    history->events = grown(history->events, &history->event_capacity, history->event_count + 1,
-                            sizeof *history->events);
-    history->events[history->event_count++] = (struct history_event){world->now,
-                                                                     world->events,
-                                                                     (uint32_t)history->size,
-                                                                     process->pending - 1,
-                                                                     process->computer,
-                                                                     node,
-                                                                     false,
-                                                                     false};
-    history->text = grown(history->text, &history->capacity, history->size + most, 1);
+    history->events = array_grown(history->events, history->event_count, sizeof *history->events);
+    history->events[history->event_count++] =
+        (struct history_event){.time = world->now,
+                               .event = world->events,
+                               .at = (uint32_t)history->size,
+                               .operation = process->pending - 1,
+                               .computer = process->computer,
+                               .node = node};
+    text_reserve(history, most);
     history->size +=
         (size_t)snprintf(history->text + history->size, most, "%u %s %s\n", process->number,
                          type_words[printed->type], printed->function);
@@ -366,7 +365,7 @@ void operations_mark(struct octo_world *world, uint32_t event, const char *mark)
     struct printed printed;
     char words[32];
 
-    history->text = grown(history->text, &history->capacity, history->size + sizeof words, 1);
+    text_reserve(history, sizeof words);
     char *const line = history->text + history->events[event].at, *const end = strchr(line, '\n');
     *end = '\0';
     const bool parsed = printed_parse(line, &printed);

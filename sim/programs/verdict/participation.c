@@ -1,5 +1,6 @@
 /* This follows which clients and nodes take part in a run, and why operations fail. */
 #include "sim/programs/verdict/verdict.h"
+#include "sim/base/texts.h"
 
 #include <inttypes.h>
 
@@ -23,21 +24,12 @@ void service_received(struct octo_world *world, uint32_t computer, uint32_t send
     computers[computer].heard_event = world->events;
 }
 
-const char *printable(char *name)
-{
-    for (char *at = name; *at != '\0'; at++) {
-        if (*at < ' ' || *at > '~')
-            *at = '?';
-    }
-    return name;
-}
-
 void service_refused(struct octo_world *world, const char *what, const char *program)
 {
     char name[OBSERVATION_NAME_BYTES];
 
     (void)snprintf(name, sizeof name, "%.45s (%s)", what, program);
-    observations_add(&run_of(world)->reached, OBSERVED_REFUSAL, printable(name), 1);
+    observations_add(&run_of(world)->reached, OBSERVED_REFUSAL, name_clean(name), 1);
 }
 
 void service_unwatched(struct octo_world *world, const char *program)
@@ -45,7 +37,7 @@ void service_unwatched(struct octo_world *world, const char *program)
     char name[OBSERVATION_NAME_BYTES];
 
     (void)snprintf(name, sizeof name, "%s", program);
-    observations_add(&run_of(world)->reached, OBSERVED_CPUID_LEAK, printable(name), 1);
+    observations_add(&run_of(world)->reached, OBSERVED_CPUID_LEAK, name_clean(name), 1);
 }
 
 /* Promises differ in their numbers, so a run quotes only its first. */
@@ -62,7 +54,7 @@ void service_promised_early(struct octo_world *world, const char *path, const ch
     (void)snprintf(name, sizeof name, "'%.*s' during I/O on %.22s", (int)shown, text,
                    slash != NULL ? slash + 1 : path);
     if (count == 0)
-        observations_add(all, OBSERVED_EARLY_PROMISE, printable(name), 1);
+        observations_add(all, OBSERVED_EARLY_PROMISE, name_clean(name), 1);
 }
 
 octo_node_id service_heard(const struct octo_world *world, uint32_t computer, uint64_t since)

@@ -37,9 +37,9 @@ struct printed_history {
     char *text; /* in the log format of octo-check, with numbers of processes that are unique */
     size_t size, capacity;
     struct history_event *events;
-    size_t event_count, event_capacity;
+    size_t event_count;
     struct history_process *processes;
-    size_t process_count, process_capacity;
+    size_t process_count;
     uint32_t next_number;
     uint32_t prompt; /* This many operations completed at the very event of their invocation. */
     uint64_t invoked_event;
@@ -129,8 +129,6 @@ void service_promised_early(struct octo_world *world, const char *path, const ch
 /* service_complaint returns a clause for the end of a reason, "; the last error, of c1 ...", or
  * "". */
 const char *service_complaint(const struct octo_world *world, char text[COMPLAINT_BYTES]);
-/* printable replaces each character of a name that is not printable ASCII, and returns it. */
-const char *printable(char *name);
 /* service_fault_missed says whether the scenario asks for a kind that has not occurred. */
 bool service_fault_missed(const struct octo_world *world, enum octo_fault fault);
 

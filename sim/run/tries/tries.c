@@ -1,6 +1,7 @@
 /* This watches one run of a batch, and says whether it counts as evidence of a fix. */
 #include "sim/run/tries/tries.h"
 
+#include "sim/base/texts.h"
 #include "sim/decisions/table.h"
 #include "sim/run/failed_tests.h"
 #include "sim/run/isolation/supervisor.h"
@@ -173,11 +174,6 @@ static bool assertion_held(const struct trial *trial, uint64_t hash, char *why)
             return true;
     }
     return miss(why, "no program reached the assertion that was false");
-}
-
-static bool begins_with(const char *text, const char *start)
-{
-    return strncmp(text, start, strlen(start)) == 0;
 }
 
 /* A run that passes has served, and its commands have ended well. A program prints nothing while a

@@ -1,6 +1,7 @@
 /* A line is first checked against the grammar of JSON (RFC 8259). The value of an answer is then
  * read in the one shape that its operation allows. */
 #include "sim/workload/generated/answer.h"
+#include "sim/base/arrays.h"
 #include "sim/workload/generated/store_text.h"
 
 #include <ctype.h>
@@ -223,11 +224,7 @@ static void error_take(struct json json, struct answer *answer)
 
 static int64_t *number_append(struct answer *answer)
 {
-    if (answer->count == answer->capacity) {
-        answer->capacity = 2 * answer->capacity + 64;
-        answer->numbers = realloc(answer->numbers, answer->capacity * sizeof *answer->numbers);
-        octo_assert(answer->numbers != NULL);
-    }
+    answer->numbers = array_grown(answer->numbers, answer->count, sizeof *answer->numbers);
     return &answer->numbers[answer->count++];
 }
 

@@ -20,7 +20,7 @@ struct answer {
      * has its `first`, if it gives one. A store has the numbers of its keys and values, alternating
      * in a scan. Those are -1 for a text that Octo has not written. */
     int64_t *numbers;
-    size_t count, capacity;
+    size_t count;
     size_t ends[GENERATED_PARTS_MAX];
     char foreign[ANSWER_FOREIGN_BYTES]; /* the beginning and the size of the first such text */
     char error[ANSWER_TEXT_BYTES];      /* the client's, on one line, or "" */

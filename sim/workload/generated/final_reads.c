@@ -1,6 +1,7 @@
 /* The position of a node is an offset in a log, and otherwise the least key that is left to read.
  */
 #include "sim/workload/generated/final_reads.h"
+#include "sim/base/arrays.h"
 
 #include <stdlib.h>
 
@@ -11,17 +12,12 @@
 /* Returns the index of the first element that is not below this one. */
 static size_t element_place(const struct final_reads *reads, int64_t key, int64_t value)
 {
-    size_t low = 0, high = reads->count;
+    const struct final_element *const elements = reads->elements;
+    size_t at = 0;
 
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        const struct final_element *const element = &reads->elements[middle];
-        if (element->key != key ? element->key < key : element->value < value)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    BINARY_SEARCH(at, reads->count,
+                  elements[at].key != key ? elements[at].key > key : elements[at].value >= value);
+    return at;
 }
 
 static struct final_element *element_find(const struct final_reads *reads, int64_t key,
@@ -63,11 +59,7 @@ void final_reads_invoked(struct final_reads *reads, const struct generated_op *o
     for (const struct generated_part *part = op->parts; part < op->parts + op->count; part++) {
         if (!part->writes || element_find(reads, part->key, part->value) != NULL)
             continue;
-        if (reads->count == reads->capacity) {
-            reads->capacity = 2 * reads->capacity + 64;
-            reads->elements = realloc(reads->elements, reads->capacity * sizeof *reads->elements);
-            octo_assert(reads->elements != NULL);
-        }
+        reads->elements = array_grown(reads->elements, reads->count, sizeof *reads->elements);
         const size_t at = element_place(reads, part->key, part->value);
         memmove(reads->elements + at + 1, reads->elements + at,
                 (reads->count++ - at) * sizeof *reads->elements);
@@ -152,13 +144,6 @@ static bool awaits_fresh(const struct final_reads *reads)
     return reads->fresh != 0 && !reads->read_back;
 }
 
-static int by_number(const void *left, const void *right)
-{
-    const int64_t a = *(const int64_t *)left, b = *(const int64_t *)right;
-
-    return (a > b) - (a < b);
-}
-
 /* Returns the first key to read from `least` on, or NO_KEY. Each node is read at least once. */
 static int64_t key_from(const struct final_reads *reads, int64_t least)
 {
@@ -207,7 +192,7 @@ static bool key_is_whole(const struct final_reads *reads, const struct generated
     size_t from = part > 0 ? part_end(reads, answer, part - 1) : 0;
 
     if (from < to)
-        qsort(answer->numbers + from, to - from, sizeof *answer->numbers, by_number);
+        qsort(answer->numbers + from, to - from, sizeof *answer->numbers, int64_compare);
     for (size_t at = element_place(reads, key, INT64_MIN);
          at < reads->count && reads->elements[at].key == key; at++) {
         struct final_element *const element = &reads->elements[at];

@@ -25,7 +25,7 @@ struct final_bank {
 struct final_reads {
     enum generated_kind kind;
     struct final_element *elements; /* sorted by key and value */
-    size_t count, capacity;
+    size_t count;
     int64_t log_end;  /* This follows the highest offset that any client has seen. */
     uint64_t missing; /* acknowledged elements that have not been returned */
     uint64_t excused; /* The caller sets this: so many may be missing from a queue. */

@@ -1,5 +1,6 @@
 #include "sim/workload/generated/op_lines.h"
 
+#include "sim/base/arrays.h"
 #include "sim/decisions/table.h"
 #include "sim/plan/tries.h"
 #include "sim/scenario/programs.h"
@@ -75,13 +76,6 @@ static const char *line_flaw(const struct octo_plan *plan, const struct octo_pla
     return op->node > plan->options.node_count ? "the cluster has no such node" : NULL;
 }
 
-static int by_number(const void *left, const void *right)
-{
-    const int64_t a = *(const int64_t *)left, b = *(const int64_t *)right;
-
-    return (a > b) - (a < b);
-}
-
 /* `values` has space for every part of every line. */
 static bool lines_fit(const struct octo_plan *plan, int64_t *values,
                       char error[OCTO_PLAN_ERROR_BYTES])
@@ -106,7 +100,7 @@ static bool lines_fit(const struct octo_plan *plan, int64_t *values,
                 values[count++] = op.parts[k].value;
         }
     }
-    qsort(values, count, sizeof *values, by_number);
+    qsort(values, count, sizeof *values, int64_compare);
     for (size_t i = 1; i < count; i++) {
         if (values[i] == values[i - 1]) {
             (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,

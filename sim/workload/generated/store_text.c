@@ -1,7 +1,5 @@
 #include "sim/workload/generated/store_text.h"
 
-#include "sim/world/world.h"
-
 #include <inttypes.h>
 #include <string.h>
 

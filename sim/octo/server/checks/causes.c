@@ -27,11 +27,6 @@ static octo_time_ns timeout_ns(struct octo_world *world, octo_node_id machine)
     return cluster_settings(world, machine)->options.request_timeout_ms * OCTO_MS;
 }
 
-static octo_time_ns election_ns(const struct octo_world *world)
-{
-    return replicas_of(world)->config.election_timeout_ns;
-}
-
 bool cause_elapsed(const struct octo_world *world, octo_node_id machine, octo_time_ns since,
                    octo_time_ns span)
 {

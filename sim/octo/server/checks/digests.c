@@ -4,11 +4,8 @@
  * another state. Its keys stay as they are, because the other oracles would report them first. That
  * node may stop, and so may nodes with newer code than it has. Any other alarm or stop is a
  * violation. After two stops, the operator starts a node with `digest-check: alarm`. */
-#include "sim/machine/guard.h"
 #include "sim/octo/server/state.h"
 #include "sim/octo/strict/strict.h"
-
-#include <inttypes.h>
 
 #define COMPARED_PPM  750000u
 #define CORRUPTED_PPM 50000u /* This is the share of the digests that are computed. */

@@ -73,4 +73,9 @@ void watcher_queried(struct octo_world *world, octo_node_id machine,
 void watcher_told(struct octo_world *world, const struct sent *sent, enum octo_fate outcome,
                   const uint8_t *result, uint32_t size);
 
+static inline octo_time_ns election_ns(const struct octo_world *world)
+{
+    return replicas_of(world)->config.election_timeout_ns;
+}
+
 #endif

@@ -43,11 +43,6 @@ static bool watches(const struct watcher *watcher, octo_node_id machine)
     return watcher->connection != NULL && watcher->connection->machine == machine;
 }
 
-static octo_time_ns election_ns(const struct octo_world *world)
-{
-    return replicas_of(world)->config.election_timeout_ns;
-}
-
 /* ---- Requests -------------------------------------------------------------------------------- */
 
 static void await_write(struct octo_world *world, struct watcher *watcher)

@@ -1,7 +1,6 @@
 /* The milder form of the fault apply-crash: the state machine reports a local failure, and leaves
  * its state without the command. The oracles would notice any later use of that state. The process
  * goes on, and restarts its kernel. */
-#include "sim/faults/exempt.h"
 #include "sim/machine/guard.h"
 #include "sim/octo/server/state.h"
 

@@ -1,6 +1,5 @@
 /* The event loop of a simulated process (server/server.h), its directory and its library calls. */
 #include "sim/faults/exempt.h"
-#include "sim/machine/guard.h"
 #include "sim/octo/server/clients/state.h"
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/state.h"

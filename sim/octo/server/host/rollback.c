@@ -2,8 +2,6 @@
 #include "sim/octo/server/backups/backups.h"
 #include "sim/octo/server/state.h"
 
-#include <inttypes.h>
-
 static struct rollback *rollback_of(const struct octo_world *world, octo_node_id machine)
 {
     return &machine_of(world, machine)->rollback;

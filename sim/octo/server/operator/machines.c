@@ -35,7 +35,8 @@ const struct octo_node *machine_kernel(const struct octo_world *world, octo_node
     return server == NULL ? NULL : octo_server_kernel(server);
 }
 
-uint32_t machines_of(const struct octo_world *world, uint32_t slots)
+/* Returns the machines in a set of slots of the committed membership. */
+static uint32_t machines_of(const struct octo_world *world, uint32_t slots)
 {
     const struct octo_members *members = operator_members(world);
     uint32_t machines = 0;

@@ -417,8 +417,6 @@ const struct octo_members *operator_members(const struct octo_world *world);
 /* machine_kernel returns the machine's running or halted kernel, or NULL. */
 const struct octo_node *machine_kernel(const struct octo_world *world, octo_node_id machine);
 
-/* machines_of returns the machines in a set of slots of the committed membership. */
-uint32_t machines_of(const struct octo_world *world, uint32_t slots);
 uint32_t machines_members(const struct octo_world *world);
 uint32_t machines_voters(const struct octo_world *world);
 uint32_t machines_spare(const struct octo_world *world);

@@ -6,8 +6,6 @@
 #include "sim/octo/strict/strict.h"
 #include "sim/workload/clients.h"
 
-#include <inttypes.h>
-
 #define RETRY_NS            (10 * OCTO_MS) /* This doubles with each failure, */
 #define RETRY_DOUBLINGS_MAX 5u             /* at most this often. */
 #define FORCE_ONE_IN        6u

@@ -16,7 +16,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define LAYERS     "layers-1" /* The number is that of the format. */

@@ -1,5 +1,6 @@
 /* The files of a folder or of a tar file. Of the latter, only the headers are read. */
 #include "kernel/kernel.h"
+#include "sim/base/texts.h"
 #include "sim/programs/inputs/images/image.h"
 #include "sim/programs/tracer/storage.h"
 
@@ -109,8 +110,7 @@ struct store *store_open(const char *path, char error[IMAGE_ERROR_BYTES])
     octo_assert(store != NULL);
     store->handle = handle;
     if (storage_examine_open(handle, &facts) == 0 && S_ISDIR(facts.mode)) {
-        store->folder = strdup(path);
-        octo_assert(store->folder != NULL);
+        store->folder = text_copy(path);
         return store;
     }
     struct archive *const tar = archive_read_new();

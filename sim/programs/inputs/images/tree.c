@@ -1,6 +1,7 @@
 /* This applies layers to a tree in memory, as "Image Layer Filesystem Changeset" in the OCI Image
  * Format Specification describes. A symbolic link in a layer's path is followed within the tree. */
 #include "kernel/kernel.h"
+#include "sim/base/texts.h"
 #include "sim/programs/inputs/images/image.h"
 #include "sim/programs/tracer/storage.h"
 
@@ -167,25 +168,18 @@ static struct name *directory_walk(struct walk *walk, struct name *at, const cha
     return at;
 }
 
-static const char *last_of(const char *path)
-{
-    const char *const slash = strrchr(path, '/');
-
-    return slash != NULL ? slash + 1 : path;
-}
-
 static struct name *parent_of(struct image_tree *tree, const char *path, bool creates)
 {
-    return directory_walk(&(struct walk){tree, creates, 0}, &tree->root, path, last_of(path));
+    return directory_walk(&(struct walk){tree, creates, 0}, &tree->root, path, last_name(path));
 }
 
 /* A whiteout hides only what lower layers have, wherever it comes in its own. */
 static void whiteout_apply(struct image_tree *tree, const char *path)
 {
-    const char *const hidden = last_of(path) + strlen(WHITEOUT);
+    const char *const hidden = last_name(path) + strlen(WHITEOUT);
     struct name *const parent = parent_of(tree, path, false);
 
-    if (parent == NULL || strcmp(last_of(path), OPAQUE) == 0) {
+    if (parent == NULL || strcmp(last_name(path), OPAQUE) == 0) {
         names_sweep(parent, tree->layer);
         return;
     }
@@ -199,7 +193,8 @@ static bool link_apply(struct image_tree *tree, struct name *name, const char *t
 {
     const struct name *const parent = parent_of(tree, target, false);
     const struct name *const original =
-        parent != NULL ? name_find(tree, parent, last_of(target), strlen(last_of(target))) : NULL;
+        parent != NULL ? name_find(tree, parent, last_name(target), strlen(last_name(target)))
+                       : NULL;
 
     if (mode_of(original) == 0 || S_ISDIR(mode_of(original)))
         return image_fail(tree->error, "has a hard link to %.100s, which is no file", target);
@@ -209,7 +204,7 @@ static bool link_apply(struct image_tree *tree, struct name *name, const char *t
 
 static bool entry_apply(struct image_tree *tree, const struct layer_entry *entry)
 {
-    const char *const path = entry->texts, *const last = last_of(path);
+    const char *const path = entry->texts, *const last = last_name(path);
 
     if (strncmp(last, WHITEOUT, strlen(WHITEOUT)) == 0) {
         whiteout_apply(tree, path);

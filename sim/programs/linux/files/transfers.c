@@ -1,7 +1,6 @@
 /* read and write in all their forms. This copies between the program and the kind of file, and
  * waits where the kind would. */
 #include "sim/programs/linux/calls.h"
-#include "sim/scenario/programs.h"
 #include "sim/scenario/quirks.h"
 #include "sim/programs/linux/disk/disk_calls.h"
 

@@ -5,6 +5,7 @@
  * gets an inode when a program first looks at its name. Inode numbers, owners, link counts and the
  * times of directories never come from the host. */
 #include "sim/programs/linux/containers/container.h"
+#include "sim/base/texts.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/programs/linux/disk/disk_calls.h"
 #include "sim/scenario/programs.h"
@@ -405,11 +406,6 @@ struct inode *directory_find(struct linux_model *model, struct inode *directory,
                                : input_add(model, directory, key, &facts);
 }
 
-static int name_compare(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 /* The faults of a disk depend on the order of its inodes, which must not be that of the host. */
 int directory_complete(struct linux_model *model, struct inode *directory)
 {
@@ -420,7 +416,7 @@ int directory_complete(struct linux_model *model, struct inode *directory)
         return 0;
     const int error = input_list(model, directory->input, &names, &count);
     if (directory->writable && count > 0)
-        qsort(names, count, sizeof *names, name_compare);
+        qsort(names, count, sizeof *names, text_compare);
     for (size_t i = 0; i < count; i++) {
         struct inode *const inode = directory_find(model, directory, names[i]);
         if (inode != NULL)

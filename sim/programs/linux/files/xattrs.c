@@ -2,6 +2,7 @@
  * "user.". inode->xattrs is a row of entries, each with a name, its terminator, the size of the
  * value in two bytes, and the value. */
 #include "sim/programs/linux/calls.h"
+#include "sim/base/texts.h"
 
 #include <sys/syscall.h>
 #include <sys/xattr.h>
@@ -54,11 +55,6 @@ static void entry_remove(struct thread *thread, struct inode *inode, const struc
     notify_use(thread->computer, inode, IN_ATTRIB);
 }
 
-static bool has_prefix(const char *name, const char *prefix)
-{
-    return strncmp(name, prefix, strlen(prefix)) == 0;
-}
-
 /* Reads a name, and returns 0 if the user may read or write that attribute of the inode. */
 static int name_read(const struct thread *thread, const struct inode *inode, guest_ptr address,
                      bool writes, char name[XATTR_NAME_BYTES])
@@ -69,10 +65,10 @@ static int name_read(const struct thread *thread, const struct inode *inode, gue
         return error == -EFAULT ? error : -ERANGE;
     if (writes && inode != NULL && inode_is_read_only(inode))
         return -EROFS;
-    if (!has_prefix(name, "user.") && !has_prefix(name, "trusted.") &&
-        !has_prefix(name, "security."))
+    if (!begins_with(name, "user.") && !begins_with(name, "trusted.") &&
+        !begins_with(name, "security."))
         return -EOPNOTSUPP;
-    if (!has_prefix(name, "user.") || inode == NULL ||
+    if (!begins_with(name, "user.") || inode == NULL ||
         (!S_ISREG(inode->mode) && !S_ISDIR(inode->mode)))
         return writes ? -EPERM : -ENODATA;
     if (writes && (inode->mode & S_ISVTX) != 0 && !user_owns(&thread->user, inode))
@@ -130,7 +126,7 @@ int64_t call_setxattr(struct thread *thread, uint64_t target, guest_ptr name, gu
     if (size > VALUE_BYTES_MAX)
         return -E2BIG;
     error = name_read(thread, inode, name, true, text);
-    if (error == -EOPNOTSUPP && has_prefix(text, "system.posix_acl_") && size > PLAIN_ACL_BYTES)
+    if (error == -EOPNOTSUPP && begins_with(text, "system.posix_acl_") && size > PLAIN_ACL_BYTES)
         return model_refuse(thread, EOPNOTSUPP, "access control lists");
     if (error != 0 || (error = guest_read(thread, value, model->scratch, size)) != 0)
         return error;

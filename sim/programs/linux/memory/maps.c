@@ -1,5 +1,6 @@
 /* The table of memory maps, and the life of an address space. */
 #include "sim/programs/linux/threads/threads.h"
+#include "sim/base/arrays.h"
 
 #define STACK_COUNTED_BYTES (132u << 10) /* The limits count a stack at its first size. */
 
@@ -8,16 +9,10 @@
 /* Returns the index of the first map that ends after an address, or the count. */
 static uint32_t index_of(const struct address_space *space, uint64_t address)
 {
-    uint32_t low = 0, high = space->count;
+    uint32_t at = 0;
 
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (space->maps[middle].end <= address)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    BINARY_SEARCH(at, space->count, space->maps[at].end > address);
+    return at;
 }
 
 struct map *maps_find(const struct address_space *space, uint64_t address)

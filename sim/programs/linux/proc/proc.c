@@ -51,7 +51,8 @@ static bool view_find(struct computer *computer, const struct proc_name *name,
 {
     const int id = name->thread != 0 ? name->thread : name->process;
 
-    *view = (struct proc_view){.computer = computer, .descriptor = name->descriptor};
+    *view = (struct proc_view){
+        .entry = name->entry, .computer = computer, .descriptor = name->descriptor};
     if (name->process == 0)
         return true;
     if ((view->process = process_named(computer, name->process)) == NULL)

@@ -11,6 +11,7 @@
 
 /* This is what one file describes, and its text. */
 struct proc_view {
+    const struct proc_entry *entry;
     struct computer *computer;
     struct process *process; /* NULL outside of /proc/PID */
     struct thread *thread;   /* that of /proc/PID/task/TID, or the first; NULL for a zombie */
@@ -44,6 +45,9 @@ struct proc_entry {
     const char *text;
     void (*describe)(struct proc_view *view);
     uint64_t number;
+    struct {
+        int domain, type;
+    } sockets; /* that a file of /proc/net lists */
     /* It takes what is written, and returns 0 or a negative errno. NULL: the file is read-only. */
     int (*store)(const struct proc_view *view, const char *text);
     enum proc_kind kind;

@@ -26,8 +26,9 @@ static void inet_print(struct proc_view *view, int domain, struct inet inet)
     PRINT(view, ":%04X ", inet.port);
 }
 
-static void bindings_print(struct proc_view *view, int domain, int type)
+static void bindings_describe(struct proc_view *view)
 {
+    const int domain = view->entry->sockets.domain, type = view->entry->sockets.type;
     uint32_t count = 0;
 
     PRINT(view,
@@ -47,36 +48,6 @@ static void bindings_print(struct proc_view *view, int domain, int type)
               facts.number);
         PRINT(view, type == SOCK_DGRAM ? " 0\n" : " 20 0 0 10 -1\n");
     }
-}
-
-static void tcp_describe(struct proc_view *view)
-{
-    bindings_print(view, AF_INET, SOCK_STREAM);
-}
-
-static void tcp6_describe(struct proc_view *view)
-{
-    bindings_print(view, AF_INET6, SOCK_STREAM);
-}
-
-static void udp_describe(struct proc_view *view)
-{
-    bindings_print(view, AF_INET, SOCK_DGRAM);
-}
-
-static void udp6_describe(struct proc_view *view)
-{
-    bindings_print(view, AF_INET6, SOCK_DGRAM);
-}
-
-static void raw_describe(struct proc_view *view)
-{
-    bindings_print(view, AF_INET, SOCK_RAW);
-}
-
-static void raw6_describe(struct proc_view *view)
-{
-    bindings_print(view, AF_INET6, SOCK_RAW);
 }
 
 /* The zeros of an abstract name are shown as "@". */
@@ -201,15 +172,15 @@ const struct proc_entry proc_net_entries[] = {
     {"proc/net/netlink", .describe = netlink_describe},
     {"proc/net/packet",
      .text = "sk               RefCnt Type Proto  Iface R Rmem   User   Inode\n"},
-    {"proc/net/raw", .describe = raw_describe},
-    {"proc/net/raw6", .describe = raw6_describe},
+    {"proc/net/raw", .describe = bindings_describe, .sockets = {AF_INET, SOCK_RAW}},
+    {"proc/net/raw6", .describe = bindings_describe, .sockets = {AF_INET6, SOCK_RAW}},
     {"proc/net/route", .describe = route_describe},
     {"proc/net/snmp", .describe = snmp_describe},
     {"proc/net/sockstat", .describe = sockstat_describe},
-    {"proc/net/tcp", .describe = tcp_describe},
-    {"proc/net/tcp6", .describe = tcp6_describe},
-    {"proc/net/udp", .describe = udp_describe},
-    {"proc/net/udp6", .describe = udp6_describe},
+    {"proc/net/tcp", .describe = bindings_describe, .sockets = {AF_INET, SOCK_STREAM}},
+    {"proc/net/tcp6", .describe = bindings_describe, .sockets = {AF_INET6, SOCK_STREAM}},
+    {"proc/net/udp", .describe = bindings_describe, .sockets = {AF_INET, SOCK_DGRAM}},
+    {"proc/net/udp6", .describe = bindings_describe, .sockets = {AF_INET6, SOCK_DGRAM}},
     {"proc/net/unix", .describe = unix_describe},
 
     {CORE "rmem_default", .number = OTHER_BUFFER_BYTES},

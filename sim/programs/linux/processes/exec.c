@@ -1,5 +1,6 @@
 /* execve. The model finds the program and the interpreters of scripts, and loader.c loads it. */
 #include "sim/programs/linux/calls.h"
+#include "sim/base/texts.h"
 #include "sim/programs/linux/clues.h"
 #include "sim/programs/linux/processes/launch.h"
 #include "sim/programs/linux/processes/loader.h"
@@ -80,9 +81,8 @@ static int arguments_read(const struct thread *thread, uint64_t address, uint64_
 static void process_name(struct thread *thread, const char *path)
 {
     struct process *const process = thread->process;
-    const char *const slash = strrchr(path, '/');
 
-    (void)snprintf(process->name, sizeof process->name, "%.15s", slash != NULL ? slash + 1 : path);
+    (void)snprintf(process->name, sizeof process->name, "%.15s", last_name(path));
     memcpy(thread->comm, process->name, sizeof thread->comm);
     memcpy(thread->name, process->name, sizeof thread->name);
 }

@@ -2,7 +2,6 @@
 
 #include "sim/programs/linux/memory/maps.h"
 #include "sim/programs/tracer/storage.h"
-#include "sim/scenario/programs.h"
 #include "sim/scenario/quirks.h"
 
 #include <sys/syscall.h>

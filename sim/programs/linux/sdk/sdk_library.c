@@ -3,7 +3,6 @@
  * a copy with two more segments: a new table of segments, and a hook to which the symbol of
  * SDK_FUNCTION points. The hook passes the line to the model, and jumps to the real function. */
 #include "sim/elf/elf.h"
-#include "sim/programs/linux/memory/maps.h"
 #include "sim/programs/linux/sdk/stand_ins.h"
 #include "sim/programs/tracer/storage.h"
 

@@ -1,18 +1,12 @@
 #include "sim/programs/linux/sdk/stand_ins.h"
 
+#include "sim/base/texts.h"
 #include "sim/programs/linux/containers/container.h"
 #include "sim/programs/linux/memory/maps.h"
 #include "sim/scenario/quirks.h"
 
 #define CACHE_NAME  "ld.so.cache"
 #define CACHE_BYTES (64ull << 20) /* Most caches have less than a hundredth of that. */
-
-static const char *last_name(const char *path)
-{
-    const char *const slash = strrchr(path, '/');
-
-    return slash != NULL ? slash + 1 : path;
-}
 
 /* The loaders of glibc and musl use these flags. That of glibc makes its calls itself, so a call
  * from glibc's C library is the program's. */

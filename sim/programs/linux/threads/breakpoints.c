@@ -1,5 +1,6 @@
 /* The breakpoints of an address space, in a table that is sorted by address. */
 #include "sim/programs/linux/threads/threads.h"
+#include "sim/base/arrays.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/programs/tracer/traps.h"
 
@@ -7,16 +8,10 @@
 
 static uint32_t index_from(const struct address_space *space, uint64_t address)
 {
-    uint32_t low = 0;
+    uint32_t at = 0;
 
-    for (uint32_t high = space->breakpoint_count; low < high;) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (space->breakpoints[middle].address < address)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    BINARY_SEARCH(at, space->breakpoint_count, space->breakpoints[at].address >= address);
+    return at;
 }
 
 struct breakpoint *breakpoint_find(const struct address_space *space, uint64_t address)

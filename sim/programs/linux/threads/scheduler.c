@@ -8,7 +8,6 @@
 #include "sim/programs/linux/processes/starts.h"
 #include "sim/programs/linux/threads/threads.h"
 #include "sim/results/patience.h"
-#include "sim/scenario/programs.h"
 #include "sim/scenario/quirks.h"
 #include "sim/programs/linux/disk/disk_calls.h"
 

@@ -5,7 +5,6 @@
  * woken or started another. Otherwise it would always finish its next steps before that one runs.
  * For the same reason it may be preempted before a system call, while another is ready to run.
  */
-#include "sim/decisions/table.h"
 #include "sim/programs/linux/threads/threads.h"
 #include "sim/scenario/programs.h"
 
