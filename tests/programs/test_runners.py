@@ -240,7 +240,7 @@ class Pytest(Journey):
 class Jest(Journey):
     def test_journey(self):
         self.begin(JEST, "node")
-        jest = BUILD / "jest/node_modules/jest/bin/jest.js"
+        jest = (BUILD / "jest").resolve() / "node_modules/.bin/jest"
         if not jest.exists():
             self.skipTest(f"{jest} is not installed")
         self.follow(f"{STALLS} {jest}", ("lease.js", "> 30", "> 3000"))

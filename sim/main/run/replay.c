@@ -39,12 +39,12 @@ void sim_replay_notes(const struct sim_program *program, const struct octo_plan 
     (void)fflush(program->out);
     if (programs->place.note != NULL)
         sim_complain(program, "note: %s", programs->place.note);
+    if (programs->texts[PROGRAMS_TEST_BUILD] != NULL)
+        sim_complain(program,
+                     "note: a replay builds nothing; --verify builds and tests today's code");
     if (programs->changes == NULL)
         return;
     for (const char *line = programs->changes; *line != '\0'; line = strchr(line, '\n') + 1)
         sim_complain(program, "note: since the plan was made, %.*s", (int)strcspn(line, "\n"),
                      line);
-    if (programs->texts[PROGRAMS_TEST_BUILD] != NULL)
-        sim_complain(program,
-                     "note: a replay builds nothing; --verify builds and tests today's code");
 }
