@@ -177,7 +177,7 @@ def help_problems(build):
 
 def main():
     words = [word for word in sys.argv[1:] if word != "--update"]
-    if not words:
+    if words in ([], ["--links"]):
         print(__doc__)
         return 2
     build = pathlib.Path(words[0]).resolve()

@@ -56,8 +56,9 @@ extern struct followed followed;
 void follow_run(struct octo_world *world);
 _Noreturn void follow_stop(void);
 
-/* The engine calls these for any world. If follow_hears, it passes events to the listener. */
+/* The engine calls these for any world. If follow_hears, it passes events to follow_event. */
 bool follow_hears(const struct octo_world *world);
+void follow_event(const struct node_event *event, uint32_t rank);
 void follow_exit(const struct octo_world *world, const struct linux_exit *exit);
 
 /* ---- until.c --------------------------------------------------------------------------------- */

@@ -57,6 +57,11 @@ bool follow_hears(const struct octo_world *world)
     return world == followed.world && followed.listener->event != NULL;
 }
 
+void follow_event(const struct node_event *event, uint32_t rank)
+{
+    followed.listener->event(event, rank);
+}
+
 void follow_exit(const struct octo_world *world, const struct linux_exit *exit)
 {
     if (world == followed.world && followed.listener->exited != NULL)

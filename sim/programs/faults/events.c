@@ -55,7 +55,7 @@ void event_tell(struct octo_world *world, const struct node_event *event)
     if (event->kind == EVENT_LINE)
         exits_listen(world, event->node, event->text);
     if (follow_hears(world) && follows_setup(world, event))
-        followed.listener->event(event, rank_of(world, event->node));
+        follow_event(event, rank_of(world, event->node));
     if (avoid_hears(world, event->kind) && follows_setup(world, event))
         avoid_listen(world, event, rank_of(world, event->node));
     if (!run_hears(world, event->kind, event->before))
