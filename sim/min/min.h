@@ -372,9 +372,10 @@ struct min_times {
 };
 
 /* min_times_begin prepares *times for a run of the plan, and min_times_take is its survey's
- * `traced`. min_no_return_find makes that run itself unless *times has been filled. */
+ * `traced`, with `times` as the context. min_no_return_find makes that run itself unless *times has
+ * been filled. */
 void min_times_begin(struct min_times *times, const struct octo_plan *plan);
-void min_times_take(void *times, const struct trace_event *event);
+void min_times_take(void *context, const struct trace_event *event);
 struct min_no_return min_no_return_find(const struct min_search *search, struct min_times *times);
 
 /* min_no_return_mark gives the plan the point, unless it is only known within a wide interval. It

@@ -141,8 +141,10 @@ static void tag_add(struct test_reader *reader, struct test_report *report, char
         tag_take(reader, report);
         return;
     }
-    if (byte == report->quote || (report->quote == '\0' && (byte == '"' || byte == '\'')))
-        report->quote ^= byte;
+    if (byte == report->quote)
+        report->quote = '\0';
+    else if (report->quote == '\0' && (byte == '"' || byte == '\''))
+        report->quote = byte;
     if (report->tag_size + 1 < sizeof report->tag) {
         report->tag[report->tag_size++] = byte;
         report->tag[report->tag_size] = '\0';
