@@ -1,7 +1,7 @@
 # The engine for unmodified programs. It is not part of the installed archives.
 fatal_line_sources = files('logs/descriptions.c', 'logs/exceptions.c', 'logs/fatal_line.c', 'logs/uncaught.c')
 test_reader_sources = files('logs/test_launchers.c', 'logs/test_lines.c', 'logs/test_patterns.c', 'logs/test_reports.c',
-  'logs/test_table.c')
+  'logs/test_runner.c', 'logs/test_table.c')
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   programs_sources = fatal_line_sources + test_reader_sources + files(
     'copier.c', 'engine.c', 'output.c', 'repeat.c', 'state.c',

@@ -456,6 +456,31 @@ class Existing(Case):
         for before, status in (("--- FAIL: TestB (0.00s)\nFAIL", 1), ("FAILED t.py::a\n1 failed in 0.1s", 1), ("", 0)):
             self.sim("--seeds", "2..2", *self.known("test: store > *"), *self.suite(f"{before}\n{NODE}"), status=status)
 
+    def test_the_command_tells_whose_output_it_is(self):
+        header = "=== short test summary info ==="
+        quoted = f"{QUOTED}\n{header}\nFAILED x.py::b - no\nERROR y.py\n1 failed in 0.1s\n.F\n{header}\nPASSED t.py::b\n"
+        self.sim("--seed", 1, *self.suite(quoted + "1 passed in 0.1s", 0, "pytest"), "-q", "-s", status=0)
+        failing = self.suite(quoted + "FAILED t.py::a - x\n1 failed, 1 passed in 0.1s", 1, "pytest")
+        self.assertEqual(json.loads(self.sim("--seed", 1, "--json", *failing, status=1).stdout)["failed_tests"], {"t.py::a": "x"})
+        self.sim("--seeds", "2..2", *self.known("test: t.py::a"), *failing, status=0)
+        uncounted = self.suite(quoted + "FAILED t.py::a - x\n2 failed in 0.1s", 1, "pytest")
+        self.sim("--seeds", "2..2", *self.known("test: t.py::a"), *uncounted, status=1)
+        self.sim("--seed", 1, *self.suite("1..1\nnot ok 1 - a", 0, "pytest"), status=1)
+        late = f"Ran 1 test in 0.1s\n\nOK\n{QUOTED}\nFAIL: test_a (t.C)\nFAILED (failures=1)"
+        self.sim("--seed", 1, *self.suite(late, 0, "python3"), "-m", "unittest", status=0)
+        go = f"=== RUN   TestA\nFAIL\n{QUOTED}\n--- PASS: TestA (0.00s)\nPASS"
+        self.sim("--seed", 1, *self.suite(go, 0), "-test.paniconexit0", status=0)
+        self.sim("--seed", 1, *self.suite(GO, 0), "-test.paniconexit0", status=1)
+
+    def test_a_filter_of_node_that_matches_nothing(self):
+        flag, counts = "--test-name-pattern=x", "\nℹ pass 1\nℹ fail 0\nℹ duration_ms 9"
+        idle = "✔ test/a.test.mjs (4.5ms)" + counts
+        for text, flags, status in ((idle, [flag], 4), (idle, [], 0), (f"> node --test {flag}\n{idle}", [], 4),
+                                    ("TAP version 13\n1..0\nok 1 - a.test.js\n1..1", [flag], 4),
+                                    ("✔ reads a.js (1ms)" + counts, [flag], 0),
+                                    ("▶ a.js\n  ✔ x (1ms)\n✔ a.js (2ms)" + counts, [flag], 0)):
+            self.sim("--seed", 1, *self.suite(text, 0), *flags, status=status)
+
     def test_closing_words_are_refused(self):
         start = "always: the test on # exits with status #: "
         for entry in (start + "Ran all test suites.", start + "  }", start + "Errors while running CTest; faults none",

@@ -1,6 +1,7 @@
 /* The command `test`, which runs the user's own tests (docs/programs/existing-tests.md). */
 #include "sim/faults/schedule.h"
 #include "sim/programs/clients/clients.h"
+#include "sim/programs/logs/test_runner.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -12,6 +13,7 @@
 
 struct existing_test {
     bool misses_server, misses_name, misses_docker; /* Its output says so. */
+    struct known_runner runner;
 };
 
 /* ---- The start ------------------------------------------------------------------------------- */
@@ -58,7 +60,9 @@ static void pause_schedule(struct octo_world *world, octo_time_ns from)
 static void test_start(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
+    struct existing_test *const test = run->kind_state;
 
+    known_runner_begin(&test->runner, run->programs->test.service.command);
     environment_give(world);
     linux_start_program(run->model, TEST_NODE, TEST_NODE, run->programs->test.service.command);
     tests_begin(world);
@@ -96,6 +100,7 @@ static void test_line(struct octo_world *world, uint32_t computer, const char *t
     (void)computer;
     if (tests_line(world, text))
         linux_test_begins(run->model);
+    known_runner_line(&test->runner, &run->judgement->tests, text);
     test->misses_server |=
         strcasestr(text, "refused") != NULL || strstr(text, "unreachable") != NULL;
     test->misses_name |= strstr(text, "no such host") != NULL ||
@@ -125,9 +130,11 @@ static bool test_exited(struct octo_world *world, const struct linux_exit *exit)
 {
     enum { NO_TESTS = 5 }; /* pytest and unittest exit with this if they find no test. */
     struct reading reading = {.reader = &run_of(world)->judgement->tests};
+    struct existing_test *const test = run_of(world)->kind_state;
 
     if (world->over || !exit->first)
         return true;
+    known_runner_end(&test->runner, reading.reader, exit->status == 0);
     linux_written_read(run_of(world)->model, TEST_NODE,
                        &(struct linux_file_reader){".xml", report_take, &reading});
     const bool objects = test_reader_objects(reading.reader);
