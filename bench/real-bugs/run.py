@@ -171,7 +171,7 @@ def findings(settings: Settings, bug: Bug) -> Report:
         subject = subject_make(bug, settings.build, install(settings.cache, bug, NEWEST), folder)
         for plan in finding_plans(bug):
             run = subject.run("--replay", subject.plan_adopt(plan))
-            forms = run["signature"], run["signature"].partition(" {")[0]  # A plan may lack the description.
+            forms = run["signature"], str(run["signature"]).partition(" {")[0]  # A plan may lack the description.
             passed &= any(f"expect {form}" in plan.read_text().splitlines() for form in forms)
             lines.append(f"{plan.name}: {run['why'] or run['verdict']}")
     return passed, lines
