@@ -231,6 +231,8 @@ int octo_farm_main(int argc, char **argv, const struct octo_machine *machine)
         farm_complain(TEST_INPUT_REFUSAL);
         status = SIM_EXIT_USAGE;
     }
+    if (status == SIM_EXIT_OK && !arguments.shown && test_input_may_come(&arguments.test))
+        farm_complain(TEST_INPUT_NOTE);
     errno = 0;
     if (fflush(stdout) != 0 || ferror(stdout) != 0) {
         farm_complain("cannot write to standard output: %s",

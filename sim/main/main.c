@@ -162,6 +162,9 @@ int octo_sim_main(int argc, char **argv, const struct octo_machine *machine)
         sim_complain(&program, TEST_INPUT_REFUSAL);
         return SIM_EXIT_USAGE;
     }
+    if (status == SIM_EXIT_OK && !program.arguments.shown &&
+        test_input_may_come(&program.arguments.test))
+        sim_complain(&program, TEST_INPUT_NOTE);
     errno = 0;
     if (fflush(stdout) != 0 || ferror(stdout) != 0) {
         sim_complain(&program, "cannot write to standard output: %s",

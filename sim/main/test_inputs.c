@@ -2,6 +2,7 @@
 
 #include "sim/scenario/date.h"
 
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
@@ -33,6 +34,15 @@ bool test_input_is_unread(const struct test_command *test)
     if (S_ISREG(input.st_mode))
         return input.st_size > lseek(STDIN_FILENO, 0, SEEK_CUR);
     return ioctl(STDIN_FILENO, FIONREAD, &waiting) == 0 && waiting > 0;
+}
+
+bool test_input_may_come(const struct test_command *test)
+{
+    struct stat input;
+
+    return test->words != NULL && !test->reads_input && fstat(STDIN_FILENO, &input) == 0 &&
+           (S_ISFIFO(input.st_mode) || S_ISSOCK(input.st_mode)) &&
+           poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, 0) == 0;
 }
 
 bool test_inputs_take(struct test_command *test, char error[OCTO_SCENARIO_ERROR_BYTES])

@@ -16,5 +16,9 @@ bool test_input_is_unread(const struct test_command *test);
 #define TEST_INPUT_REFUSAL                                                                     \
     "the test would not get this standard input: let it read a file, as in -- sh -c 'COMMAND " \
     "<FILE', or add </dev/null"
+/* test_input_may_come says whether standard input is a pipe that somebody can still write to. */
+bool test_input_may_come(const struct test_command *test);
+#define TEST_INPUT_NOTE \
+    "note: standard input is still open, but the test has read none of it; </dev/null hides this"
 
 #endif

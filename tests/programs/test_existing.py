@@ -352,7 +352,8 @@ class Existing(Case):
             self.addCleanup(os.close, descriptor)
         os.write(master, b"typed ahead\n")
         for descriptor in (idle, terminal):
-            self.assertEqual(self.sim("--seed", 1, "--", "cat", stdin=descriptor, status=0).stdout, "")
+            done = self.sim("--seed", 1, "--", "cat", stdin=descriptor, status=0)
+            self.assertEqual((done.stdout, "standard input is still open" in done.stderr), ("", descriptor == idle))
         self.sim("--seeds", "2..2", "--known", "/dev/stdin", *self.suite(GO), input="test: *\n", status=0)
         # This input arrives once the run has begun, and the unread output keeps it from ending before that.
         late = self.spawn("env", f"OCTO_CACHE={self.cache}", TOOLS / "octo-sim", "--seed", 1, "--", "seq", 100000,
