@@ -2,8 +2,9 @@
  * replaces it by a line that names a function. The loosest forms come first: a line for every site
  * and every hit still holds when the function has been edited.
  *
- * A function deep in a standard library says little, and may serve every thread. So for such a
- * place this first tries the program's own functions that the thread would have reached next. */
+ * A function deep in a standard library says little, and may serve every thread. The dynamic loader
+ * has no names at all. So for such a place this first tries the program's own functions that the
+ * thread would have reached next. */
 #include "sim/plan/preemptions.h"
 #include "sim/min/follow.h"
 #include "sim/plan/tries.h"
@@ -208,7 +209,7 @@ static void line_name(struct min_search *search, const struct octo_plan_line *li
     memcpy(naming.places[2].function, naming.places[1].caller, PLAN_FUNCTION_BYTES);
     const bool is_own = naming.places[0].is_own;
     const bool in_library = !is_own && naming.places[0].function[0] != '\0';
-    if (in_library)
+    if (!is_own)
         ahead_try(&naming, pass != PASS_EACH);
     if (pass == PASS_GUESS && line->key.detail == PLAN_PREEMPTION_AT_SITE && !in_library)
         form_try(&naming, &loosest, true);

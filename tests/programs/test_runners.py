@@ -214,7 +214,7 @@ class Go(Journey):
     def test_farm_is_the_runner(self):
         self.begin(GO, "go")
         command = re.search(r"`(go test [^`]*octo-farm[^`]*)`", MANUAL.read_text())[1]
-        report = self.shell(command.replace("--for 1m", "--seeds 1..48") + " -tags shop", 1)
+        report = self.shell(command.replace("--for 1m", "--seeds 1..160") + " -tags shop", 1)
         self.assertEqual(sorted(re.findall(r"(?m)^(ok|FAIL)\s+example", report)), ["FAIL", "ok", "ok"], report)
         self.clone()
         self.assertIn(": still fails: ", self.shell("octo-sim --verify plans", 1))
@@ -258,7 +258,7 @@ class CTest(Journey):
         steps = re.search(r"(?s)\n## In CI\n.*?```sh\n(.*?)```", MANUAL.read_text())[1]
         self.assertIn("--for 5m", steps)
         self.begin(CTEST, "cc", "cmake", "ninja")
-        self.shell(steps.replace("--for 5m", "--seeds 1..32"), 1)
+        self.shell(steps.replace("--for 5m", "--seeds 1..160"), 1)
         self.assertTrue(list(self.folder.glob("plans/*.plan")))
         self.clone()
         shutil.rmtree(self.home / "first")
