@@ -124,10 +124,12 @@ class Build:
     def leftovers(self, report: Report, target: str, tests: Sequence[Test]) -> list[Check]:
         """Checks that compile the parts of a target that these tests do not need."""
         steps = report.journal.inputs.graph(self.folder).steps
+        linked = {name for step in steps.values() if step is not steps.get(target) for name in step.inputs
+                  if name.endswith(".a")}
         needed = {path for test in tests for path in test.check.needs}
         return [Check(f"{self.name}: {name} is built without warnings", ["test", "-e", self.folder / name])
                 for name in steps[target].inputs
-                if self.folder / name not in needed and not name.startswith("meson-")] if target else []
+                if self.folder / name not in needed and name not in linked and not name.startswith("meson-")] if target else []
 
     def run_untimed_tests(self, report: Report, tests: Sequence[Test], group: str) -> None:
         """Some tests run alone only to spare the timed ones. They get a lane of their own here, so no core is idle."""
