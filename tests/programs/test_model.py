@@ -139,8 +139,9 @@ class InternalErrors(Model):
     REASON = "internal error of the simulator: an assertion fails"
 
     def tripped(self, name, *words, reason=REASON, **more):
+        """The assertion jumps past the code that would free the stream's buffer, so that leaks."""
         variables = {**more, "LD_PRELOAD": str(BUILD / "tests/libtrips.so"),
-                     "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+                     "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0:detect_leaks=0"}
         done = self.tool(name, *words, status=3, env=variables)
         self.assertIn(reason, done.stdout + done.stderr, words)
         return done.stdout
