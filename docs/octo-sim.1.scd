@@ -301,8 +301,9 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	With *--dump*, also save a core file of each process of that node.
 
 *--sweep* _FOLDER_
-	For programs: try a power loss, a kill and each disk error at each file operation in turn, as far as
+	For programs: try a power loss, a kill and each disk error at each file operation, as far as
 	the scenario enables them, and write a plan for each signature that fails into this folder.
+	Its points come in such an order that a sweep that is cut short has sampled the whole run.
 	It takes *--seed* or *--seeds*, *--keep-going*, *--known* and *--fail-on-warning*.
 
 *--calls*

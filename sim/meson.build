@@ -102,6 +102,8 @@ sim_sources = elf_sources + files(
   'main/run/single.c',
   'main/report/summary.c',
   'main/run/sweep.c',
+  'main/run/sweep_order.c',
+  'main/run/sweep_points.c',
   'main/run/test_search.c',
   'main/report/tests.c',
   'main/test_build.c',

@@ -202,6 +202,15 @@ class Disks(Case):
                 plan, = (self.folder / "plans").iterdir()
                 self.assertIn("its last line: lost", self.tool("octo-sim", "--replay", plan, status=1).stdout)
 
+    def test_the_first_points_of_a_sweep_are_in_every_part_of_the_run(self):
+        """The state is bad during a quarter of 400 writes, which holds one of the eighths that eight points sample."""
+        for first in 1, 150, 300:
+            with self.subTest(first):
+                self.scenario(node=f"exec 3>file; for i in $(seq 400); do echo $i >&3; case $i in {first}) : >bad; sync .;; "
+                              f"{first + 100}) rm bad; sync .;; esac; done; echo saved", more="faults:\n  crash-at-io: on\n",
+                              **{"check-node": "test ! -e bad"})
+                self.assertIn(self.sweep(status=1)[-1]["points"], range(1, 9))
+
     def test_a_sweep_goes_on_after_a_known_failure(self):
         self.saver("write")
         (self.folder / "known").write_text("always: *\n")

@@ -2,27 +2,17 @@
  * several outcomes of the changes that are unsynced there. Every trial is a plan on the calm base,
  * so a failure can be replayed or minimized without the sweep.
  *
- * The power fails just before an operation. That leaves the same files as a power loss just after
- * the previous operation, and the program has promised at least as much by then.
- *
- * The same run lists the points at which an operation can fail, or its node be killed. Each gets
- * every such fault that the scenario enables. One crash then leads into a recovery, whose first
- * points are tried in the same ways.
- *
  * A trial begins at a checkpoint before its point. */
 #include "sim/main/run/sweep.h"
 
 #include "oracle/verdict/verdict.h"
 #include "sim/files/volume.h"
-#include "sim/main/report/groups.h"
 #include "sim/main/report/json.h"
-#include "sim/main/report/progress.h"
 #include "sim/main/report/report.h"
-#include "sim/run/checkpoints.h"
 #include "sim/main/run/interruption.h"
+#include "sim/main/run/sweep_state.h"
 #include "sim/scenario/programs.h"
 #include "sim/base/host_limits.h"
-#include "sim/world/survey.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -31,122 +21,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define SINGLES_MAX     8u /* This many of the newest changes are each lost individually. */
-#define LINES_MAX       4u /* most lines in a trial's plan */
-#define RECOVERY_POINTS 64u
-#define AFTER_ERROR_NS  (OCTO_MS / 5) /* A power loss interrupts the handling of an error. */
-#define STORE_TAIL_NS \
-    (500 * OCTO_MS) /* The faults of a store end this long after its operations. */
-#define RARE_ATTEMPTS 2u
-#define DOWN_NS       (100 * OCTO_MS)
-
-/* The changes that are unsynced at a point. */
-struct changes {
-    struct octo_key keys[SINGLES_MAX]; /* from the newest */
-    uint32_t count;                    /* This includes those that do not fit. */
-    uint32_t newest_outcomes;          /* bits of enum fs_outcome */
-};
-
-/* This is the context of a trial's survey. */
-struct trial {
-    struct octo_key point;
-    struct changes changes;
-};
-
-struct sweep {
-    struct sim_progress progress;
-    const struct sim_program *program;
-    struct sim_block block;
-    struct checkpoints *cache;
-    struct sim_groups groups;
-    struct octo_plan plan;   /* of the current trial */
-    uint32_t prefix;         /* So many of its lines lead into a recovery. */
-    struct octo_plan points; /* a line for each point; `bits` of an io-fault are its faults */
-    uint32_t faults;         /* that the scenario enables, as bits of enum io_fault */
-    bool cuts_power;
-    octo_time_ns opened_ns; /* A store has answered its first operation by then. */
-    struct trial trial;
-    struct run_result outcome;    /* of the latest run */
-    struct observations warnings; /* that have been printed */
-    uint64_t swept, failed, runs, broken, undecided, internal_errors;
-    enum sim_exit error; /* The sweep itself has failed, unless this is SIM_EXIT_OK. */
-};
-
-static bool is_over(const struct sweep *sweep)
-{
-    return sweep->error != SIM_EXIT_OK ||
-           (sweep->broken > sweep->groups.known_runs && !sweep->program->arguments.keep_going);
-}
-
-static void line_add(struct octo_plan *plan, const struct octo_plan_line *line)
-{
-    const bool added = octo_plan_add(plan, line);
-
-    octo_assert(added);
-}
-
-/* ---- What the file system asks --------------------------------------------------------------- */
-
-static bool is_wanted(const struct sweep *sweep, const struct octo_key *key)
-{
-    if (sweep->prefix == 0)
-        return true;
-    const struct octo_key *const crash = &sweep->plan.lines[0].key;
-    return key->actor == crash->actor && key->incarnation == crash->incarnation + 1 &&
-           sweep->points.count < RECOVERY_POINTS;
-}
-
-static void site_seen(void *context, octo_time_ns now, const struct octo_key *key, uint32_t faults)
-{
-    struct sweep *const sweep = context;
-    struct octo_plan_line line = {.key = *key, .at_ns = now, .readable = true};
-
-    if ((faults & sweep->faults) == 0 || !is_wanted(sweep, key))
-        return;
-    line.bits = faults & sweep->faults;
-    line_add(&sweep->points, &line);
-}
-
-/* A point after an acknowledgement is needed only if no operation follows it on its node. */
-static void point_seen(void *context, octo_time_ns now, const struct octo_key *key,
-                       uint32_t outcomes)
-{
-    struct sweep *const sweep = context;
-    struct octo_plan *const points = &sweep->points;
-    struct octo_plan_line line = {.key = *key, .at_ns = now, .readable = true};
-    uint32_t last = points->count;
-
-    (void)outcomes;
-    if (key->purpose != OCTO_DECIDE_CRASH_AT_IO || !sweep->cuts_power || !is_wanted(sweep, key))
-        return;
-    if (key->detail != FS_DETAIL_ACK)
-        plan_line_set(&line, VALUE_HOW, 0);
-    plan_line_set(&line, VALUE_DOWN, DOWN_NS);
-    while (last > 0 && (points->lines[last - 1].key.actor != key->actor ||
-                        points->lines[last - 1].key.purpose != key->purpose))
-        last--;
-    if (last > 0 && points->lines[last - 1].key.detail == FS_DETAIL_ACK)
-        points->lines[last - 1] = line;
-    else
-        line_add(points, &line);
-}
-
-static void change_seen(void *context, octo_time_ns now, const struct octo_key *key,
-                        uint32_t outcomes)
-{
-    struct trial *const trial = context;
-    struct changes *const changes = &trial->changes;
-
-    (void)now;
-    if (key->purpose != OCTO_DECIDE_FILE_KEPT || key->actor != trial->point.actor ||
-        key->incarnation != trial->point.incarnation)
-        return;
-    if (changes->count == 0)
-        changes->newest_outcomes = outcomes;
-    if (changes->count < SINGLES_MAX)
-        changes->keys[changes->count] = *key;
-    changes->count++;
-}
+/* The faults of a store end this long after its operations. */
+#define STORE_TAIL_NS (500 * OCTO_MS)
 
 /* ---- Trials ---------------------------------------------------------------------------------- */
 
@@ -217,8 +93,10 @@ static void sums_print(const struct sim_program *program, const struct sweep *sw
     if (!json && sim_groups_wanted(program))
         sim_groups_report(program, &sweep->groups, NULL);
     if (!json && interrupted)
-        fprintf(program->out, "interrupted in the sweep of seed %" PRIu64 "\n",
-                sweep->plan.options.seed);
+        fprintf(program->out,
+                "interrupted in the sweep of seed %" PRIu64
+                ", after a sample of %u of its %u points\n",
+                sweep->plan.options.seed, sweep->tried[0], sweep->points[0].count);
 }
 
 static void interruption_report(const struct sim_program *program, void *sweep)
@@ -247,15 +125,6 @@ static bool plan_run(struct sweep *sweep, const struct run_survey *survey,
     if (ran)
         missed_check(&sweep->outcome);
     return ran;
-}
-
-static bool plan_try(struct sweep *sweep)
-{
-    const struct run_survey survey = {
-        .context = &sweep->trial, .context_bytes = sizeof sweep->trial, .asked = change_seen};
-
-    sweep->trial = (struct trial){.point = sweep->plan.lines[sweep->prefix].key};
-    return plan_run(sweep, &survey, NULL);
 }
 
 /* A store that had all of `time` would be idle for most of it, and have all its files written back.
@@ -294,22 +163,20 @@ static void warnings_print(struct sweep *sweep, enum observation_kind kind, cons
     }
 }
 
-/* Runs sweep->plan, unless the sweep is over. A plan without a point lists the points. Any other is
- * recorded only if its result is reported. */
-static enum sim_exit trial_run(struct sweep *sweep)
+/* A plan with a point is recorded only if its result is reported. */
+enum sim_exit sweep_trial_run(struct sweep *sweep)
 {
     const struct sim_program *const program = sweep->program;
     struct run_result *const outcome = &sweep->outcome;
     const bool lists = sweep->plan.count == sweep->prefix;
-    const struct run_survey listing = {
-        .context = sweep, .asked = point_seen, .may_fail = site_seen};
+    const struct run_survey survey = lists ? sweep_listing(sweep) : sweep_trial_survey(sweep);
     struct octo_plan recording = {0};
 
-    if (is_over(sweep))
+    if (sweep_is_over(sweep))
         return SIM_EXIT_UNDECIDED;
     sim_interruption_prepare(program, interruption_report, sweep);
     sim_run_announce(program, &sweep->plan.options);
-    bool ran = lists ? plan_run(sweep, &listing, &recording) : plan_try(sweep);
+    bool ran = plan_run(sweep, &survey, lists ? &recording : NULL);
     const enum sim_exit status = ran ? run_status(outcome) : SIM_EXIT_HARNESS;
     const uint64_t wall_ns = outcome->wall_ns;
     sweep->runs += ran;
@@ -343,158 +210,12 @@ static enum sim_exit trial_run(struct sweep *sweep)
     return sweep->error = SIM_EXIT_HARNESS;
 }
 
-/* Runs the current point. One change has `outcome`, unless it is NULL, and the others are all kept
- * or all lost. */
-static void state_try(struct sweep *sweep, bool others_kept, const struct octo_key *change,
-                      enum fs_outcome outcome)
-{
-    const struct octo_key *const point = &sweep->plan.lines[sweep->prefix].key;
-    const struct octo_plan_line others = {.key = {.purpose = OCTO_DECIDE_FILE_KEPT,
-                                                  .detail = FS_DETAIL_OTHERS,
-                                                  .actor = point->actor,
-                                                  .incarnation = point->incarnation},
-                                          .readable = true};
-
-    sweep->plan.count = sweep->prefix + 1;
-    if (others_kept)
-        line_add(&sweep->plan, &others);
-    if (change != NULL) {
-        struct octo_plan_line line = {.key = *change, .readable = true};
-        if (outcome == FS_LOST)
-            line.key.purpose = OCTO_DECIDE_FILE_LOST;
-        else
-            plan_line_set(&line, VALUE_HOW, outcome - FS_WHOLE);
-        if (outcome > FS_WHOLE)
-            plan_line_set(&line, VALUE_SEED, octo_mix(sweep->runs) % (2 * FS_TEAR_SECTORS));
-        line_add(&sweep->plan, &line);
-    }
-    (void)trial_run(sweep);
-}
-
-static void power_try(struct sweep *sweep, const struct octo_plan_line *point)
-{
-    sweep->swept++;
-    sweep->plan.count = sweep->prefix;
-    line_add(&sweep->plan, point);
-    (void)trial_run(sweep); /* All are lost. */
-    const struct changes changes = sweep->trial.changes;
-    if (changes.count == 0)
-        return;
-    state_try(sweep, true, NULL, FS_WHOLE);
-    for (enum fs_outcome damage = FS_WHOLE + 1; damage <= FS_GARBAGE; damage++) {
-        if ((changes.newest_outcomes >> damage & 1) != 0)
-            state_try(sweep, true, &changes.keys[0], damage);
-    }
-    if (changes.count > 2)
-        state_try(sweep, false, &changes.keys[0], FS_WHOLE);
-    for (uint32_t i = 0; changes.count > 1 && i < changes.count && i < SINGLES_MAX; i++)
-        state_try(sweep, true, &changes.keys[i], FS_LOST);
-}
-
-static struct octo_plan_line fault_line(const struct octo_plan_line *point, enum io_fault fault)
-{
-    struct octo_plan_line line = {.key = point->key, .at_ns = point->at_ns, .readable = true};
-
-    plan_line_set(&line, VALUE_HOW, fault);
-    return line;
-}
-
-/* A store first gets one failure of each change, which takes the most paths for the fewest runs. */
-static bool comes_first(const struct sweep *sweep, const struct octo_plan_line *point)
-{
-    return options_kind(&sweep->plan.options)->drives_node && point->at_ns >= sweep->opened_ns &&
-           point->key.purpose == OCTO_DECIDE_IO_FAULT && (point->bits >> IO_WRITE_FAILED & 1) != 0;
-}
-
-static void fault_try(struct sweep *sweep, const struct octo_plan_line *point, enum io_fault fault)
-{
-    const uint32_t lasting = 1u << IO_WRITE_FAILED | 1u << IO_NO_SPACE | 1u << IO_READ_FAILED;
-    const uint32_t harmful =
-        1u << IO_WRITE_FAILED | 1u << IO_PARTLY_WRITTEN | 1u << IO_PAGES_DROPPED;
-    struct octo_plan_line line = fault_line(point, fault);
-    struct octo_plan_line crash =
-        plan_timed_line(OCTO_DECIDE_CRASH, OCTO_FAULT_POWER_LOSS, point->key.actor);
-
-    sweep->plan.count = sweep->prefix;
-    line_add(&sweep->plan, &line);
-    if (fault != IO_WRITE_FAILED || !comes_first(sweep, point))
-        (void)trial_run(sweep);
-    crash.at_ns = point->at_ns + AFTER_ERROR_NS;
-    plan_line_set(&crash, VALUE_DOWN, DOWN_NS);
-    if ((harmful >> fault & 1) != 0 && sweep->cuts_power && crash.at_ns < sweep->plan.quiet_ns) {
-        line_add(&sweep->plan, &crash);
-        (void)trial_run(sweep);
-    }
-    sweep->plan.count = sweep->prefix;
-    plan_line_set(&line, VALUE_OPERATIONS, IO_FAULT_LASTS);
-    line_add(&sweep->plan, &line);
-    if ((lasting >> fault & 1) != 0)
-        (void)trial_run(sweep);
-}
-
-/* Then come the first operations of each kind on each file of a store. Those of its
- * creation matter least. */
-static uint32_t pass_of(const struct sweep *sweep, const struct octo_plan_line *point)
-{
-    if (!options_kind(&sweep->plan.options)->drives_node)
-        return 0;
-    return point->at_ns < sweep->opened_ns ? 2 : point->key.attempt >= RARE_ATTEMPTS;
-}
-
-static void points_try(struct sweep *sweep)
-{
-    uint32_t done = 0;
-
-    for (uint32_t i = 0; i < sweep->points.count && !is_over(sweep); i++) {
-        const struct octo_plan_line line = fault_line(&sweep->points.lines[i], IO_WRITE_FAILED);
-        sweep->plan.count = sweep->prefix;
-        line_add(&sweep->plan, &line);
-        if (comes_first(sweep, &sweep->points.lines[i]) && line.at_ns < sweep->plan.quiet_ns)
-            (void)trial_run(sweep);
-    }
-    for (uint32_t i = 0; i < 3 * sweep->points.count && !is_over(sweep); i++) {
-        const struct octo_plan_line *const point = &sweep->points.lines[i % sweep->points.count];
-        if (pass_of(sweep, point) != i / sweep->points.count ||
-            point->at_ns >= sweep->plan.quiet_ns)
-            continue;
-        (void)sim_progress_show(&sweep->progress, "seed %" PRIu64 ", %spoint %u of %u",
-                                sweep->plan.options.seed, sweep->prefix > 0 ? "recovery, " : "",
-                                ++done, sweep->points.count);
-        if (point->key.purpose == OCTO_DECIDE_CRASH_AT_IO) {
-            power_try(sweep, point);
-            continue;
-        }
-        sweep->failed++;
-        for (uint64_t rest = point->bits; rest != 0; rest &= rest - 1)
-            fault_try(sweep, point, (enum io_fault)__builtin_ctzll(rest));
-    }
-}
-
-/* The crash comes at two thirds of the points, so that a recovery has much to do. */
-static void recovery_sweep(struct sweep *sweep)
-{
-    sweep->plan.count = 0;
-    for (uint32_t i = sweep->points.count * 2 / 3;
-         i < sweep->points.count && sweep->plan.count == 0; i++) {
-        const struct octo_plan_line *const point = &sweep->points.lines[i];
-        const struct octo_plan_line kill = fault_line(point, IO_KILL);
-        if (point->at_ns >= sweep->plan.quiet_ns)
-            return;
-        if (sweep->cuts_power ? point->key.purpose == OCTO_DECIDE_CRASH_AT_IO
-                              : (point->bits >> IO_KILL & 1) != 0)
-            line_add(&sweep->plan, sweep->cuts_power ? point : &kill);
-    }
-    sweep->prefix = sweep->plan.count;
-    sweep->points.count = 0;
-    if (sweep->prefix > 0 && trial_run(sweep) == SIM_EXIT_OK)
-        points_try(sweep);
-}
-
 static void seed_sweep(struct sweep *sweep, uint64_t seed)
 {
     const struct sim_program *const program = sweep->program;
 
-    sweep->plan.count = sweep->points.count = sweep->prefix = 0;
+    sweep_plan_begin(sweep, NULL);
+    sweep->points[0].count = sweep->points[1].count = sweep->tried[0] = sweep->tried[1] = 0;
     sweep->plan.options = program->arguments.options;
     octo_sim_options_seed(&sweep->plan.options, seed);
     sweep->plan.options.tuning.engine_values[PROGRAMS_START] = PROGRAMS_START_OWN;
@@ -505,19 +226,17 @@ static void seed_sweep(struct sweep *sweep, uint64_t seed)
     sweep->plan.base = OCTO_BASE_CALM;
     sweep->plan.quiet_ns = sweep->plan.stage_ns =
         sweep->plan.options.tuning.engine_values[PROGRAMS_TIME];
-    const enum sim_exit listed = trial_run(sweep);
+    const enum sim_exit listed = sweep_trial_run(sweep);
     if (listed == SIM_EXIT_UNDECIDED)
         return;
     if (listed == SIM_EXIT_OK) /* Its other warnings say nothing about the trials. */
         warnings_print(sweep, OBSERVED_MISSING_EVIDENCE, "");
-    if (listed == SIM_EXIT_OK && sweep->points.count == 0) {
+    if (listed == SIM_EXIT_OK && sweep->points[0].count == 0) {
         sim_complain(program, "nothing to sweep: within the programs' 'time', no node changes or "
                               "syncs a file in its working directory");
         sweep->error = SIM_EXIT_USAGE;
     }
-    points_try(sweep);
-    if (sweep->broken == sweep->groups.known_runs && sweep->failed > 0)
-        recovery_sweep(sweep);
+    sweep_rounds_run(sweep);
     sim_progress_clear(&sweep->progress);
 }
 
@@ -551,7 +270,7 @@ static enum sim_exit seeds_sweep(struct sweep *sweep)
         sim_complain(sweep->program, "no address space for a world: %s", sim_limit_of_memory());
         return SIM_EXIT_HARNESS;
     }
-    for (uint64_t seed = arguments->many ? arguments->first : last; !is_over(sweep); seed++) {
+    for (uint64_t seed = arguments->many ? arguments->first : last; !sweep_is_over(sweep); seed++) {
         seed_sweep(sweep, seed);
         if (seed == last)
             break;
@@ -559,7 +278,8 @@ static enum sim_exit seeds_sweep(struct sweep *sweep)
     checkpoints_destroy(sweep->cache);
     sim_block_unmap(&sweep->block);
     octo_plan_free(&sweep->plan);
-    octo_plan_free(&sweep->points);
+    octo_plan_free(&sweep->points[0]);
+    octo_plan_free(&sweep->points[1]);
     return sweep->error != SIM_EXIT_OK ? sweep->error : sums_report(sweep);
 }
 
