@@ -112,6 +112,22 @@ bool plan_line_set_command(struct octo_plan *plan, struct octo_plan_line *line,
            (enough || plan_line_set_bytes(plan, line, VALUE_BYTES, command.bytes, command.size));
 }
 
+static bool line_is_for_machine(const struct octo_plan_line *line,
+                                char error[OCTO_PLAN_ERROR_BYTES])
+{
+    static const enum plan_value foreign[] = {VALUE_NODE, VALUE_SLOT, VALUE_ID, VALUE_TIMEOUT};
+
+    for (size_t i = 0; i < sizeof foreign / sizeof foreign[0]; i++) {
+        if (line->key.purpose != OCTO_PLAN_OP || !plan_line_has(line, foreign[i]))
+            continue;
+        (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
+                       "op accepts %s= only in a scenario of programs with a 'workload'",
+                       plan_value_info(foreign[i])->name);
+        return false;
+    }
+    return true;
+}
+
 bool octo_plan_fits(const struct octo_plan *plan, const struct octo_machine *machine,
                     char error[OCTO_PLAN_ERROR_BYTES])
 {
@@ -129,11 +145,8 @@ bool octo_plan_fits(const struct octo_plan *plan, const struct octo_machine *mac
         return op_lines_fit(plan, error);
     for (uint32_t i = 0; i < plan->count; i++) {
         const struct octo_plan_line *line = &plan->lines[i];
-        if (line->key.purpose == OCTO_PLAN_OP && plan_line_has(line, VALUE_NODE)) {
-            (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
-                           "op accepts node= only in a scenario of programs with a 'workload'");
+        if (!line_is_for_machine(line, error))
             return false;
-        }
         if (!plan_line_has(line, VALUE_COMMAND) || plan_line_has(line, VALUE_BYTES))
             continue;
         const struct plan_bytes text = plan_line_bytes(plan->data, line, VALUE_COMMAND);

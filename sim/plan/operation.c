@@ -110,6 +110,26 @@ static bool has_value(const struct generated_op *op)
     return op->parts[0].writes || op->function == FUNCTION_POLL;
 }
 
+static void json_end_put(const struct generated_op *op, char text[GENERATED_TEXT_BYTES],
+                         uint32_t *size)
+{
+    if (op->id != 0)
+        put(text, size, ",\"id\":%u", op->id);
+    if (op->holder != 0)
+        put(text, size, ",\"holder\":%u", op->holder);
+    if (op->timeout_ms != 0)
+        put(text, size, ",\"timeout_ms\":%u", op->timeout_ms);
+    put(text, size, "}\n");
+}
+
+uint32_t generated_op_json_end(const struct generated_op *op, char text[GENERATED_TEXT_BYTES])
+{
+    uint32_t size = 0;
+
+    json_end_put(op, text, &size);
+    return size;
+}
+
 uint32_t generated_op_json(const struct generated_op *op, const char *host,
                            char text[GENERATED_TEXT_BYTES])
 {
@@ -134,7 +154,8 @@ uint32_t generated_op_json(const struct generated_op *op, const char *host,
     }
     if (functions[op->function].kind == GENERATED_REGISTER)
         put(text, &size, ",\"key\":%" PRId64, first->key);
-    put(text, &size, ",\"node\":\"%s\"}\n", host);
+    put(text, &size, ",\"node\":\"%s\"", host);
+    json_end_put(op, text, &size);
     return size;
 }
 

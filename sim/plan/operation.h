@@ -58,7 +58,8 @@ enum generated_function {
 };
 
 #define GENERATED_PARTS_MAX  16u
-#define GENERATED_TEXT_BYTES 672u /* for any form of an operation */
+#define GENERATED_TEXT_BYTES 768u /* for any form of an operation */
+#define GENERATED_SLOTS_MAX  16u  /* operations that are under way in one process */
 
 /* The keys and values of a plan are below this. The operations that Octo adds write larger ones. */
 #define GENERATED_VALUE_LIMIT INT64_C(1000000000)
@@ -83,7 +84,11 @@ struct generated_op {
     octo_node_id node;
     int64_t expected; /* by a compare-and-set */
     int64_t from, to; /* the accounts of a transfer, which differ */
-    uint32_t count;   /* Only a transaction or a batch has more than one part. */
+    /* workload/generated/callers.h sets these. A process has one operation at a time in each slot,
+     * from 0. The others are 0 if the client does not get them. */
+    uint32_t slot, id, timeout_ms;
+    uint32_t holder; /* of a release: the `id` of its acquire */
+    uint32_t count;  /* Only a transaction or a batch has more than one part. */
     struct generated_part parts[GENERATED_PARTS_MAX];
 };
 
@@ -114,6 +119,8 @@ const char *generated_op_examples(enum generated_kind kind);
  * is the name of its node. That of a store is in workload/generated/store_text.h. */
 uint32_t generated_op_json(const struct generated_op *op, const char *host,
                            char text[GENERATED_TEXT_BYTES]);
+/* generated_op_json_end writes the end of such a line: `id`, `timeout_ms` and the closing brace. */
+uint32_t generated_op_json_end(const struct generated_op *op, char text[GENERATED_TEXT_BYTES]);
 /* generated_op_edn writes the value of the invocation. */
 void generated_op_edn(const struct generated_op *op, FILE *out);
 

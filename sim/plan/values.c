@@ -315,7 +315,9 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
     };
 
     if (line->key.purpose == OCTO_PLAN_OP)
-        return form(V(NODE) | V(READ) | V(REPEAT) | accepted[OCTO_DECIDE_CLIENT_COMMAND], NULL);
+        return form(V(NODE) | V(READ) | V(REPEAT) | V(SLOT) | V(ID) | V(TIMEOUT) |
+                        accepted[OCTO_DECIDE_CLIENT_COMMAND],
+                    NULL);
     if (line->timed)
         return timed_form(line);
     switch (line->key.purpose) {

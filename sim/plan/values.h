@@ -81,7 +81,10 @@ enum plan_type {
     V(AIM, "aim", TEXT, 0, 127)                                               \
     V(TRIGGER, "trigger", TEXT, 0, PLAN_PATTERN_BYTES - 1)                    \
     V(LOSES, "loses", TEXT, 0, PLAN_PATTERN_BYTES - 1)                        \
-    V(CONNECTIONS, "connections", NUMBER, 1, 65536)
+    V(CONNECTIONS, "connections", NUMBER, 1, 65536)                           \
+    V(SLOT, "slot", NUMBER, 1, 65536)                                         \
+    V(ID, "id", NUMBER, 1, 999999999)                                         \
+    V(TIMEOUT, "timeout", DURATION, OCTO_MS, PLAN_DURATION_MAX)
 
 enum plan_value {
     VALUE_UNUSED = 0,

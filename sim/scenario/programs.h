@@ -229,6 +229,7 @@ struct programs {
     enum generated_kind workload;
     uint32_t functions;   /* that are generated, as bits of enum generated_function */
     uint64_t min_serving; /* 0: not given */
+    uint64_t concurrency; /* 0: not given, so operations have no `id` */
     bool preempts, aims, power_losses, hangs_fail, has_long_outages; /* from their keys */
     bool time_is_stated, recovery_is_stated, clients_are_stated;
     bool states_edition; /* This is only for the note of a report. */

@@ -8,6 +8,7 @@
 void adapter_create(struct octo_world *world)
 {
     run_of(world)->clients->planned = op_lines_begin(&run_of(world)->clients->lines, world);
+    callers_draw(&run_of(world)->clients->callers, world);
 }
 
 void adapter_moved(struct octo_world *world)
@@ -30,7 +31,7 @@ void adapter_history_add(struct octo_world *world, uint32_t number, const struct
     FILE *const out = open_memstream(&line, &size);
 
     octo_assert(out != NULL);
-    fprintf(out, "0 :%s :%s ", types[answer != NULL ? answer->type : 0],
+    fprintf(out, "%u :%s :%s ", op->slot, types[answer != NULL ? answer->type : 0],
             generated_function_name(op->function));
     if (value != NULL)
         fputs(value, out);
@@ -47,10 +48,12 @@ void adapter_history_add(struct octo_world *world, uint32_t number, const struct
 }
 
 enum answer_result adapter_read(struct octo_world *world, uint32_t computer,
-                                const struct generated_op *op, const char *text, size_t size)
+                                const struct generated_op *const *ops, uint32_t count,
+                                const char *text, size_t size)
 {
     const struct programs_run *const run = run_of(world);
-    const enum answer_result result = answer_read(op, text, size, &run->clients->answer);
+    const enum answer_result result = answer_find(ops, count, text, size, &run->clients->answer);
+    const struct generated_op *const op = run->clients->answer.op;
 
     if (result != ANSWER_MALFORMED)
         return result;

@@ -402,7 +402,7 @@ void operations_seal(struct octo_world *world)
         run->judgement->history.event_count == 0)
         return;
     run->judgement->history.has_final = run->judgement->history.unread = true;
-    unanswered_add(world, process_of(run, FIRST_CLIENT, 1), read);
+    unanswered_add(world, process_of(run, FIRST_CLIENT, GENERATED_SLOTS_MAX), read);
 }
 
 /* ---- Jepsen's EDN ---------------------------------------------------------------------------- */

@@ -149,17 +149,18 @@ static size_t escapes_decode(const char *text, size_t size, char *copy)
 
 /* ---- The members of an answer ---------------------------------------------------------------- */
 
-enum member { MEMBER_TYPE, MEMBER_VALUE, MEMBER_ERROR, MEMBER_FIRST, MEMBERS };
+enum member { MEMBER_TYPE, MEMBER_VALUE, MEMBER_ERROR, MEMBER_FIRST, MEMBER_ID, MEMBERS };
 
 struct members {
     struct json of[MEMBERS]; /* `at` is NULL if the member is absent. */
-    bool repeated;
+    uint32_t repeated;       /* as bits */
 };
 
 /* Returns false if the line is not exactly one object. */
 static bool members_find(struct json json, struct members *members)
 {
-    static const char *const names[MEMBERS] = {"\"type\"", "\"value\"", "\"error\"", "\"first\""};
+    static const char *const names[MEMBERS] = {"\"type\"", "\"value\"", "\"error\"", "\"first\"",
+                                               "\"id\""};
 
     if (!json_take(&json, "{"))
         return false;
@@ -178,7 +179,7 @@ static bool members_find(struct json json, struct members *members)
         for (enum member member = 0; member < MEMBERS; member++) {
             if (!json_is(name, names[member]))
                 continue;
-            members->repeated |= members->of[member].at != NULL;
+            members->repeated |= (uint32_t)(members->of[member].at != NULL) << member;
             members->of[member] = (struct json){value, json.at};
         }
     } while (json_take(&json, ","));
@@ -408,12 +409,32 @@ static enum answer_result malformed(struct answer *answer, const char *what, con
     return ANSWER_MALFORMED;
 }
 
-static enum answer_result line_read(const struct generated_op *op, const char *text, size_t size,
-                                    struct answer *answer)
+/* Sets `op` of the answer, or else its `error`. */
+static void id_match(const struct generated_op *const *ops, uint32_t count, struct json json,
+                     struct answer *answer)
+{
+    int64_t id = 0;
+
+    if (json.at == NULL || !integer_take(&json, &id)) {
+        (void)malformed(answer, json.at == NULL ? "'id' is missing" : "'id' is no integer",
+                        "; with 'concurrency', an answer repeats the 'id' of its operation");
+        return;
+    }
+    for (uint32_t i = 0; i < count; i++)
+        answer->op = ops[i]->id == id ? ops[i] : answer->op;
+    if (answer->op == NULL)
+        (void)snprintf(answer->error, sizeof answer->error,
+                       "the 'id' %" PRId64 " is unknown or has been answered before; an "
+                       "operation that is under way has the 'id' %u",
+                       id, ops[0]->id);
+}
+
+static enum answer_result line_read(const struct generated_op *const *ops, uint32_t count,
+                                    const char *text, size_t size, struct answer *answer)
 {
     static const char mark[] = "\xef\xbb\xbf"; /* .NET begins its output with a byte-order mark. */
     struct json json = {text, text + size};
-    struct members members = {.repeated = false};
+    struct members members = {.repeated = 0};
 
     (void)json_take(&json, mark);
     if (!members_find(json, &members))
@@ -426,10 +447,17 @@ static enum answer_result line_read(const struct generated_op *op, const char *t
     answer->count = 0;
     answer->foreign[0] = '\0';
     memset(answer->ends, 0, sizeof answer->ends);
-    if (op == NULL)
+    if (count == 0)
         return malformed(answer, "it has no operation to answer; ",
                          "each gets one answer, and logs in JSON belong on standard error");
-    if (members.repeated)
+    if (ops[0]->id != 0)
+        id_match(ops, count, members.of[MEMBER_ID], answer);
+    else
+        answer->op = ops[0];
+    const struct generated_op *const op = answer->op;
+    if (op == NULL)
+        return ANSWER_MALFORMED;
+    if ((members.repeated & ~((uint32_t)(op->id == 0) << MEMBER_ID)) != 0)
         return malformed(answer, "a member occurs twice", "");
     error_take(members.of[MEMBER_ERROR], answer);
     struct json first = members.of[MEMBER_FIRST];
@@ -446,16 +474,24 @@ static enum answer_result line_read(const struct generated_op *op, const char *t
                      wanted);
 }
 
+enum answer_result answer_find(const struct generated_op *const *ops, uint32_t count,
+                               const char *text, size_t size, struct answer *answer)
+{
+    answer->op = NULL;
+    if (size == 0 || memchr(text, '\\', size) == NULL)
+        return line_read(ops, count, text, size, answer);
+    char *const copy = malloc(size);
+    octo_assert(copy != NULL);
+    const enum answer_result result =
+        line_read(ops, count, copy, escapes_decode(text, size, copy), answer);
+    free(copy);
+    return result;
+}
+
 enum answer_result answer_read(const struct generated_op *op, const char *text, size_t size,
                                struct answer *answer)
 {
-    if (size == 0 || memchr(text, '\\', size) == NULL)
-        return line_read(op, text, size, answer);
-    char *const copy = malloc(size);
-    octo_assert(copy != NULL);
-    const enum answer_result result = line_read(op, copy, escapes_decode(text, size, copy), answer);
-    free(copy);
-    return result;
+    return answer_find(&op, op != NULL, text, size, answer);
 }
 
 /* ---- EDN ------------------------------------------------------------------------------------- */

@@ -14,6 +14,7 @@ enum answer_type { ANSWER_OK = 1, ANSWER_FAIL, ANSWER_INFO };
 /* A zeroed one is ready for answer_read, which reuses its memory. */
 struct answer {
     enum answer_type type;
+    const struct generated_op *op; /* that answer_find has matched it with, or NULL */
     /* These are what an `ok` returns: one number, or none for null; the elements of a set; the
      * offsets and values of a poll, or the accounts and balances of a bank, alternating; or the
      * lists of a transaction's reads, of which that of part i ends at ends[i]. A poll that fails
@@ -36,6 +37,11 @@ enum answer_result {
 /* answer_read reads a line of standard output. `op` is in flight, or NULL if none is. */
 enum answer_result answer_read(const struct generated_op *op, const char *text, size_t size,
                                struct answer *answer);
+
+/* answer_find does so for a process that has `count` operations in flight. If they have an `id`,
+ * the answer belongs to the one whose `id` it repeats. Otherwise there is at most one. */
+enum answer_result answer_find(const struct generated_op *const *ops, uint32_t count,
+                               const char *text, size_t size, struct answer *answer);
 
 /* answer_error_set copies as much of a text as fits, and makes it safe for a history. */
 void answer_error_set(struct answer *answer, const char *text);

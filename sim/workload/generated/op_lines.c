@@ -17,6 +17,24 @@ uint32_t op_line_client(const struct octo_plan_line *line)
     return line->key.actor > OCTO_ACTOR_CLIENT ? line->key.actor - OCTO_ACTOR_CLIENT - 1 : 0;
 }
 
+static uint64_t value_or(const struct octo_plan_line *line, enum plan_value name, uint64_t usual)
+{
+    return plan_line_has(line, name) ? plan_line_value(line, name) : usual;
+}
+
+static uint32_t slot_of(const struct octo_plan_line *line)
+{
+    return (uint32_t)value_or(line, VALUE_SLOT, 1) - 1;
+}
+
+static void value_change(struct octo_plan_line *line, enum plan_value name, uint64_t value)
+{
+    if (value != 0)
+        plan_line_set(line, name, value);
+    else
+        plan_line_unset(line, name);
+}
+
 bool op_line_read(enum generated_kind kind, const uint8_t *data, const struct octo_plan_line *line,
                   struct generated_op *op)
 {
@@ -25,8 +43,10 @@ bool op_line_read(enum generated_kind kind, const uint8_t *data, const struct oc
     const struct plan_bytes text = plan_line_bytes(data, line, VALUE_COMMAND);
     if (!generated_op_parse(kind, (const char *)text.bytes, text.size, op))
         return false;
-    op->node =
-        plan_line_has(line, VALUE_NODE) ? (octo_node_id)plan_line_value(line, VALUE_NODE) : 1;
+    op->node = (octo_node_id)value_or(line, VALUE_NODE, 1);
+    op->slot = slot_of(line);
+    op->id = (uint32_t)value_or(line, VALUE_ID, 0);
+    op->timeout_ms = (uint32_t)(value_or(line, VALUE_TIMEOUT, 0) / OCTO_MS);
     return true;
 }
 
@@ -36,6 +56,9 @@ bool op_line_write(struct octo_plan *plan, struct octo_plan_line *line,
     char text[GENERATED_TEXT_BYTES];
 
     plan_line_set(line, VALUE_NODE, op->node);
+    value_change(line, VALUE_SLOT, op->slot != 0 ? op->slot + 1 : 0);
+    value_change(line, VALUE_ID, op->id);
+    value_change(line, VALUE_TIMEOUT, op->timeout_ms * OCTO_MS);
     return plan_line_set_bytes(plan, line, VALUE_COMMAND, text, generated_op_text(op, text));
 }
 
@@ -61,11 +84,19 @@ void op_lines_record(const struct octo_world *world, uint32_t client, const stru
 static const char *line_flaw(const struct octo_plan *plan, const struct octo_plan_line *line,
                              struct generated_op *op, char text[OCTO_PLAN_ERROR_BYTES])
 {
-    const enum generated_kind kind = programs_of(&plan->options)->workload;
+    const struct programs *const programs = programs_of(&plan->options);
+    const enum generated_kind kind = programs->workload;
 
     if (plan_line_has(line, VALUE_BYTES) || plan_line_has(line, VALUE_READ) ||
         plan_line_has(line, VALUE_RESULT) || plan_line_has(line, VALUE_MALFORMED))
-        return "it may have only by=, time=, node=, command= and repeat=";
+        return "it may have only by=, time=, node=, slot=, id=, timeout=, command= and repeat=";
+    if (programs->concurrency == 0 && (plan_line_has(line, VALUE_ID) || slot_of(line) != 0))
+        return "slot= and id= need the key 'concurrency'";
+    if (slot_of(line) >= octo_max_u64(programs->concurrency, 1))
+        return "its slot is above the scenario's 'concurrency'";
+    if (plan_line_has(line, VALUE_TIMEOUT) &&
+        (!programs->deadlines || plan_line_value(line, VALUE_TIMEOUT) % OCTO_MS != 0))
+        return "timeout= needs 'deadlines: on', and whole milliseconds";
     if (!op_line_read(kind, plan->data, line, op)) {
         (void)snprintf(text, OCTO_PLAN_ERROR_BYTES, "expected %s, and numbers below %" PRId64,
                        generated_op_examples(kind), GENERATED_VALUE_LIMIT);
@@ -74,6 +105,33 @@ static const char *line_flaw(const struct octo_plan *plan, const struct octo_pla
     if (op_line_client(line) >= programs_client_count(&plan->options))
         return "the plan has no such client";
     return op->node > plan->options.node_count ? "the cluster has no such node" : NULL;
+}
+
+/* This sorts the numbers. Returns one that occurs twice, or NULL. */
+static const int64_t *repeated_find(int64_t *numbers, size_t count)
+{
+    qsort(numbers, count, sizeof *numbers, int64_compare);
+    for (size_t i = 1; i < count; i++) {
+        if (numbers[i] == numbers[i - 1])
+            return &numbers[i];
+    }
+    return NULL;
+}
+
+static bool ids_fit(const struct octo_plan *plan, int64_t *ids, char error[OCTO_PLAN_ERROR_BYTES])
+{
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        if (plan_line_has(&plan->lines[i], VALUE_ID))
+            ids[count++] = (int64_t)plan_line_value(&plan->lines[i], VALUE_ID);
+    }
+    const int64_t *const twice = repeated_find(ids, count);
+    if (twice != NULL)
+        (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
+                       "two operations of the plan have id=%" PRId64 "; leave it out of one",
+                       *twice);
+    return twice == NULL;
 }
 
 /* `values` has space for every part of every line. */
@@ -100,16 +158,11 @@ static bool lines_fit(const struct octo_plan *plan, int64_t *values,
                 values[count++] = op.parts[k].value;
         }
     }
-    qsort(values, count, sizeof *values, int64_compare);
-    for (size_t i = 1; i < count; i++) {
-        if (values[i] == values[i - 1]) {
-            (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
-                           "the plan writes %" PRId64 " twice, but values have to be unique",
-                           values[i]);
-            return false;
-        }
-    }
-    return true;
+    const int64_t *const twice = repeated_find(values, count);
+    if (twice != NULL)
+        (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
+                       "the plan writes %" PRId64 " twice, but values have to be unique", *twice);
+    return twice == NULL;
 }
 
 bool op_lines_fit(const struct octo_plan *plan, char error[OCTO_PLAN_ERROR_BYTES])
@@ -118,7 +171,8 @@ bool op_lines_fit(const struct octo_plan *plan, char error[OCTO_PLAN_ERROR_BYTES
         malloc(((size_t)plan_operations(plan) * GENERATED_PARTS_MAX + 1) * sizeof *values);
 
     (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "out of memory");
-    const bool fits = values != NULL && lines_fit(plan, values, error);
+    const bool fits =
+        values != NULL && lines_fit(plan, values, error) && ids_fit(plan, values, error);
     free(values);
     return fits;
 }
@@ -138,7 +192,8 @@ bool op_lines_begin(struct op_lines *lines, const struct octo_world *world)
         return false;
     for (uint32_t client = 0; client < GENERATOR_CLIENTS_MAX; client++) {
         lines->next[client] = line_after(world->plan, client, 0);
-        lines->running[client] = world->plan->operation_count;
+        for (uint32_t slot = 0; slot < GENERATED_SLOTS_MAX; slot++)
+            lines->running[client][slot] = world->plan->operation_count;
     }
     return true;
 }
@@ -149,15 +204,19 @@ void op_lines_move(struct op_lines *lines, const struct octo_world *world,
     const struct octo_world_plan *const plan = world->plan;
 
     for (uint32_t client = 0; client < GENERATOR_CLIENTS_MAX; client++) {
-        uint32_t next = line_after(plan, client, 0), running = plan->operation_count;
+        uint32_t next = line_after(plan, client, 0), was[GENERATED_SLOTS_MAX];
+        memcpy(was, lines->running[client], sizeof was);
+        for (uint32_t slot = 0; slot < GENERATED_SLOTS_MAX; slot++)
+            lines->running[client][slot] = plan->operation_count;
         for (uint32_t old = line_after(former, client, 0); old < lines->next[client];
              old = line_after(former, client, old + 1)) {
             octo_assert(next < plan->operation_count);
-            running = old == lines->running[client] ? next : running;
+            const uint32_t slot = slot_of(&former->operations[old].line);
+            if (was[slot] == old)
+                lines->running[client][slot] = next;
             next = line_after(plan, client, next + 1);
         }
         lines->next[client] = next;
-        lines->running[client] = running;
     }
 }
 
@@ -173,8 +232,19 @@ octo_time_ns op_lines_due(const struct op_lines *lines, const struct octo_world 
         return plan_due(plan, plan->operations[next].line.at_ns);
     if (next == 0)
         return 0;
-    const uint32_t other = op_line_client(&plan->operations[next - 1].line);
-    return lines->next[other] > next - 1 && lines->running[other] != next - 1 ? 0 : OCTO_NEVER;
+    const struct octo_plan_line *const before = &plan->operations[next - 1].line;
+    const uint32_t other = op_line_client(before);
+    return lines->next[other] > next - 1 && lines->running[other][slot_of(before)] != next - 1
+               ? 0
+               : OCTO_NEVER;
+}
+
+uint32_t op_lines_slot(const struct op_lines *lines, const struct octo_world *world,
+                       uint32_t client)
+{
+    const uint32_t next = lines->next[client];
+
+    return next < world->plan->operation_count ? slot_of(&world->plan->operations[next].line) : 0;
 }
 
 struct generated_op op_lines_peek(const struct op_lines *lines, const struct octo_world *world,
@@ -197,22 +267,23 @@ void op_lines_take(struct op_lines *lines, const struct octo_world *world, uint3
 
     entry->began_ns = world->now;
     entry->course = due != 0 && world->now - due > LATE_NS ? OP_BEGUN : OP_BEGUN | OP_ON_TIME;
-    lines->running[client] = lines->next[client];
+    lines->running[client][slot_of(&entry->line)] = lines->next[client];
     lines->next[client] = line_after(world->plan, client, lines->next[client] + 1);
 }
 
-void op_lines_ended(struct op_lines *lines, const struct octo_world *world, uint32_t client)
+void op_lines_ended(struct op_lines *lines, const struct octo_world *world, uint32_t client,
+                    uint32_t slot)
 {
-    lines->running[client] = world->plan->operation_count;
+    lines->running[client][slot] = world->plan->operation_count;
 }
 
 void op_lines_answered(const struct op_lines *lines, const struct octo_world *world,
-                       uint32_t client, bool delivered, bool ok)
+                       uint32_t client, uint32_t slot, bool delivered, bool ok)
 {
-    struct plan_entry *const entry = &world->plan->operations[lines->running[client]];
+    struct plan_entry *const entry = &world->plan->operations[lines->running[client][slot]];
     struct generated_op op;
 
-    octo_assert(lines->running[client] < world->plan->operation_count);
+    octo_assert(lines->running[client][slot] < world->plan->operation_count);
     if (delivered || ok)
         entry->course |= ok ? OP_DELIVERED | OP_SUCCEEDED : OP_DELIVERED;
     if (ok &&

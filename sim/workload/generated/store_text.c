@@ -38,6 +38,8 @@ static void value_json(const struct generated_part *part, FILE *out)
 
 void store_op_json(const struct generated_op *op, FILE *out)
 {
+    char end[GENERATED_TEXT_BYTES];
+
     fprintf(out, "{\"f\":\"%s\"", generated_function_name(op->function));
     if (op->function == FUNCTION_PUT || op->function == FUNCTION_GET ||
         op->function == FUNCTION_DELETE)
@@ -51,7 +53,7 @@ void store_op_json(const struct generated_op *op, FILE *out)
         value_json(&op->parts[i], out);
         fputs(i + 1 == op->count ? "]]" : "]", out);
     }
-    fputs("}\n", out);
+    (void)fwrite(end, 1, generated_op_json_end(op, end), out);
 }
 
 /* Reads a number without leading zeros, or returns -1. */

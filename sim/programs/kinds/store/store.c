@@ -288,7 +288,7 @@ static void work_begin(struct octo_world *world)
     }
     store_close(world);
     if (side->planned)
-        op_lines_ended(&side->lines, world, 0);
+        op_lines_ended(&side->lines, world, 0, op.slot);
 }
 
 /* The second crash shows whether the store keeps what it has written after the first. */
@@ -381,9 +381,9 @@ static void operation_end(struct octo_world *world, struct answer *answer)
     trial_answered(world, NODE, &store->op, answer);
     if (store->purpose == STORE_WORKS && side->planned) {
         /* A fix may refuse what the failure has acknowledged in spite of an error. */
-        op_lines_answered(&side->lines, world, 0, true,
+        op_lines_answered(&side->lines, world, 0, store->op.slot, true,
                           answer->type == ANSWER_OK || may_refuse(world));
-        op_lines_ended(&side->lines, world, 0);
+        op_lines_ended(&side->lines, world, 0, store->op.slot);
     }
     store->due += store->purpose == STORE_WORKS ? world->now - store->began : 0;
     store->purpose = STORE_IDLE;
@@ -430,7 +430,7 @@ static bool store_line(struct octo_world *world, uint32_t computer, const char *
 {
     struct store_run *const store = store_of(world);
     const struct generated_op *const op = store->purpose != STORE_IDLE ? &store->op : NULL;
-    const enum answer_result result = adapter_read(world, computer, op, text, size);
+    const enum answer_result result = adapter_read(world, computer, &op, op != NULL, text, size);
 
     store->garbled |= result == ANSWER_NOT_JSON;
     if (result != ANSWER_READ)

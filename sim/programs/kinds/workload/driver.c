@@ -239,7 +239,7 @@ static void line_begin(struct octo_world *world, uint32_t number)
     if (holds || op.function != FUNCTION_RELEASE)
         operation_begin(world, number, op, PURPOSE_WORK);
     else
-        op_lines_ended(lines, world, number);
+        op_lines_ended(lines, world, number, op.slot);
 }
 
 static void line_end(struct octo_world *world, uint32_t number, bool ok)
@@ -249,8 +249,9 @@ static void line_end(struct octo_world *world, uint32_t number, bool ok)
         run_of(world)->judgement->deliveries.computers[FIRST_CLIENT + number].delivered_at >
         driver->clients[number].began;
 
-    op_lines_answered(&run_of(world)->clients->lines, world, number, delivered, ok);
-    op_lines_ended(&run_of(world)->clients->lines, world, number);
+    op_lines_answered(&run_of(world)->clients->lines, world, number,
+                      driver->clients[number].op.slot, delivered, ok);
+    op_lines_ended(&run_of(world)->clients->lines, world, number, driver->clients[number].op.slot);
 }
 
 static void next_begin(struct octo_world *world, uint32_t number)
@@ -379,8 +380,8 @@ bool driver_line(struct octo_world *world, uint32_t computer, const char *text, 
 
     if (run_of(world)->phase > PHASE_FINAL)
         return false;
-    const enum answer_result result =
-        adapter_read(world, computer, client->busy ? &client->op : NULL, text, size);
+    const struct generated_op *const op = &client->op;
+    const enum answer_result result = adapter_read(world, computer, &op, client->busy, text, size);
     client->garbled |= result == ANSWER_NOT_JSON;
     if (result == ANSWER_READ) {
         operation_end(world, computer - FIRST_CLIENT, &run_of(world)->clients->answer, false);
