@@ -74,8 +74,15 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	summary of the runs that have ended, and dies of that signal. In JSON, that
 	summary has _interrupted_: true.
 
+*--for* _TIME_
+	Search for this long, for example 90s, 10m or 2h: the seeds from 1 upwards, or those of *--seeds*.
+	It also limits a *--sweep*, of one *--seed* or of one seed after another. Runs that have begun are finished,
+	and there is at least one. A failure ends the search sooner, unless you give *--keep-going*.
+
 *--keep-going*
-	With *--seeds* or *--sweep*, continue after a failure.
+	With *--seeds*, *--for* or *--sweep*, continue after a failure. For programs and engines of your own, the
+	report groups the failures by signature and by the harshest sort of fault in their runs, and shows the
+	mildest first. In JSON, the summary has them in _failures_.
 
 *--jobs* _N_
 	Run the seeds in _N_ processes: 1 to 256. The report and the status are those of one job,
@@ -91,8 +98,8 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 *--known* _FILE_
 	With *--seeds*, *--sweep* or a folder of plans, expect the failures whose signatures are in _FILE_: they neither stop the runs nor change the exit
 	status. Each line is a signature or a shell pattern, which may end with the limits *; scenario* _NAMES_ and
-	*; faults* _KINDS_. The report of *--seeds* ends with the failures grouped by
-	signature, and with the entries that matched none.
+	*; faults* _KINDS_. The report of *--seeds* ends with the groups of
+	failures, and with the entries that matched none.
 
 	For programs, a line *avoid* _PLAN_ names a minimized plan, from the folder of _FILE_. Its failure is expected,
 	and most seeds leave out the loss or the fault that it needs. The report counts that, and JSON does in _avoided_.
@@ -302,9 +309,9 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 
 *--sweep* _FOLDER_
 	For programs: try a power loss, a kill and each disk error at each file operation, as far as
-	the scenario enables them, and write a plan for each signature that fails into this folder.
+	the scenario enables them, and write a plan for each group of failures into this folder.
 	Its points come in such an order that a sweep that is cut short has sampled the whole run.
-	It takes *--seed* or *--seeds*, *--keep-going*, *--known* and *--fail-on-warning*.
+	It takes *--seed* or *--seeds*, *--for*, *--keep-going*, *--known* and *--fail-on-warning*.
 
 *--calls*
 	For programs: add a line to the trace for each system call.
@@ -407,6 +414,9 @@ _events_
 
 _virtual_ns_, _wall_ns_
 	The duration of the run in virtual time and in real time, in nanoseconds.
+
+_cpu_ns_
+	The CPU time of the simulator and the programs. A run from a checkpoint counts only what follows that.
 
 _used_bytes_
 	The memory that the simulation used at the end of the run.

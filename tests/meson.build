@@ -415,6 +415,7 @@ programs_tests = {
   'runners': {'cases': ['CTest'], 'suites': ['slow']},
   'runs': {},
   'sanitizers': {'cases': ['Sanitizers']},
+  'searches': {},
   'services': {'suites': ['short']},
   'signatures': {},
   'sizes': {'script': 'disks', 'cases': ['Sizes'], 'suites': ['slow']},

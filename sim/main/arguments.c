@@ -1,6 +1,7 @@
 #include "sim/main/arguments.h"
 
 #include "sim/engine/registry.h"
+#include "sim/run/world_memory.h"
 #include "sim/run/known/known.h"
 #include "sim/main/flag_checks.h"
 #include "sim/main/init.h"
@@ -97,7 +98,10 @@ static const struct command_flag flags[] = {
     SIM_SEED_FLAG,
     {"seeds", 0, "A..B", "run the seeds from A to B, inclusive", COMMAND_CUSTOM, .take = seeds_take,
      .wants = "A..B with whole numbers A <= B up to 18446744073709551615, as in 1..1000"},
-    {"keep-going", 0, "", "with --seeds, continue after a failure", COMMAND_SWITCH,
+    {"for", 0, "TIME",
+     "search for this time (90s, 10m, 2h): the seeds from 1 upwards, those of --seeds, or a sweep",
+     COMMAND_CUSTOM, INTO(for_ns), .take = sim_duration_take, .wants = "a time as 90s, 10m or 2h"},
+    {"keep-going", 0, "", "with --seeds or --for, continue after a failure", COMMAND_SWITCH,
      INTO(keep_going)},
     {"jobs", 0, "N",
      "run the seeds in N processes, with the same results: 1 to 256 (default 1; with --verify, one "
@@ -275,6 +279,7 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
         .about = about,
         .examples = "  %1$s --seed 42\n"
                     "  %1$s test.yaml --seeds 1..100 --jobs 4\n"
+                    "  %1$s test.yaml --for 5m --keep-going\n"
                     "  %1$s --seeds 1..100 -- pytest tests/test_cluster.py\n"
                     "  %1$s bug.plan --html bug.html\n",
         .notes = ending,
@@ -480,6 +485,14 @@ bool sim_inspection_fits(const struct sim_program *program)
     return true;
 }
 
+uint64_t sim_time_left_ns(const struct sim_program *program)
+{
+    const uint64_t for_ns = program->arguments.for_ns;
+
+    return for_ns == 0 ? UINT64_MAX
+                       : for_ns - octo_min_u64(for_ns, sim_clock_ns() - program->began_ns);
+}
+
 void sim_avoidances_take(struct sim_arguments *arguments)
 {
     arguments->options.tuning.engine_values[SCENARIO_NUMBER] =
@@ -527,6 +540,11 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
     if ((arguments->file != NULL && !file_take(program)) || !test_take(program))
         return false;
     programs_outputs()[0] = NULL;
+    if (arguments->for_ns != 0 && !arguments->many && (given & SIM_GIVEN_SEED) == 0) {
+        arguments->many = true;
+        arguments->first = 1;
+        arguments->last = SIM_TIMED_LAST;
+    }
     if (arguments->scenario_name != NULL && !take_scenario(program, argc, argv, &given))
         return false;
     if (!octo_sim_host_narrow(&arguments->options, error)) {

@@ -12,6 +12,7 @@
 
 #define SIM_COMMANDS_MAX 16u
 #define SIM_JOBS_MAX     256u
+#define SIM_TIMED_LAST   UINT32_MAX /* the last seed of --for without --seeds */
 
 struct sim_arguments {
     struct octo_sim_options options;
@@ -23,6 +24,7 @@ struct sim_arguments {
     bool list_scenarios, schema, print_scenario;
     bool many; /* --seeds first .. last, both included */
     uint64_t first, last;
+    uint64_t for_ns; /* 0: no limit */
     bool keep_going;
     uint32_t jobs;                        /* 0: not given */
     const char *known;                    /* NULL: none */
@@ -77,6 +79,7 @@ struct sim_program {
     struct cost_account *cost;     /* of --cost, or NULL */
     const struct sim_known *known; /* of --known, for seeds and single plans; or NULL */
     struct test_search *tests;     /* during a search of a `test`; otherwise NULL */
+    uint64_t began_ns;             /* of the search, by sim_clock_ns */
     bool stdout_is_taken;          /* by a flag with the value - */
     FILE *out;                     /* where the report goes */
     bool colour;                   /* use colour on `out` */
@@ -89,6 +92,9 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv) OCT
 /* sim_inspection_fits checks the flags that apply only to programs, once the host is known, and
  * creates the folder of --keep. It reports errors like sim_arguments_parse. */
 bool sim_inspection_fits(const struct sim_program *program) OCTO_MUST_USE;
+
+/* sim_time_left_ns returns what is left of the time of --for, or UINT64_MAX without that flag. */
+uint64_t sim_time_left_ns(const struct sim_program *program);
 
 /* sim_avoidances_take gives the options what sim_known_avoid has given to those of the scenario. */
 void sim_avoidances_take(struct sim_arguments *arguments);

@@ -130,6 +130,23 @@ static const char *jobs_flaw(const struct sim_arguments *arguments)
     return NULL;
 }
 
+/* Returns why --for does not go with the other flags, or NULL. */
+static const char *for_flaw(const struct sim_arguments *arguments)
+{
+    if (arguments->for_ns == 0)
+        return NULL;
+    if (arguments->replay != NULL || arguments->verify != NULL || arguments->trial)
+        return "--for limits a search of seeds or a sweep, so it cannot be combined with a plan, "
+               "--verify and --try";
+    if (!arguments->many && arguments->sweep == NULL)
+        return "--for is for many runs, and --seed makes one: leave it out, or give --seeds A..B";
+    if (arguments->record != NULL || arguments->pack != NULL || arguments->trace != NULL ||
+        arguments->html != NULL || arguments->history != NULL || arguments->keep != NULL ||
+        sim_stops(arguments) || arguments->dump != 0 || arguments->branches)
+        return "--for makes many runs: to record or inspect one, give --seed N in its place";
+    return NULL;
+}
+
 bool sim_flags_fit(const struct sim_program *program, uint32_t given)
 {
     const struct sim_arguments *arguments = &program->arguments;
@@ -137,7 +154,9 @@ bool sim_flags_fit(const struct sim_program *program, uint32_t given)
     const bool several = arguments->many || arguments->sweep != NULL;
     const char *text = NULL;
 
-    if (arguments->trial && sim_trial_flaw(arguments) != NULL)
+    if (for_flaw(arguments) != NULL)
+        text = for_flaw(arguments);
+    else if (arguments->trial && sim_trial_flaw(arguments) != NULL)
         text = sim_trial_flaw(arguments);
     else if (verify_flaw(arguments, given) != NULL)
         text = verify_flaw(arguments, given);

@@ -76,6 +76,7 @@ static enum sim_exit dispatch(struct sim_program *program)
     program->colour = wants_colour(program->out);
     if (!sim_coverage_begin(program))
         return SIM_EXIT_USAGE;
+    program->began_ns = sim_clock_ns();
     if (arguments->sweep != NULL || arguments->many)
         sim_interruption_watch(program);
     const enum sim_exit done = arguments->sweep != NULL ? sim_sweep(program)

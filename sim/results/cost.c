@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/wait.h>
 #include <time.h>
 
 #define SEARCHED_ROWS 64u
@@ -60,6 +61,25 @@ uint64_t cost_total_ns(void)
     if (getrusage(RUSAGE_SELF, &own) != 0 || getrusage(RUSAGE_CHILDREN, &children) != 0)
         return 0;
     return usage_ns(&own) + usage_ns(&children);
+}
+
+uint64_t *cost_unwaited_ns(void)
+{
+    static uint64_t tally;
+
+    return &tally;
+}
+
+pid_t cost_wait(pid_t process, int *status)
+{
+    struct rusage used = {0}, before = {0}, after = {0};
+
+    (void)getrusage(RUSAGE_CHILDREN, &before);
+    const pid_t waited = wait4(process, status, __WALL, &used);
+    if (waited > 0 && !WIFSTOPPED(*status) && getrusage(RUSAGE_CHILDREN, &after) == 0 &&
+        usage_ns(&after) == usage_ns(&before))
+        *cost_unwaited_ns() += usage_ns(&used);
+    return waited;
 }
 
 void cost_confirmation_add(struct cost_account *account, uint64_t before_ns)

@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #define COST_ROWS 8192u /* of a table; a last row stands for all that do not fit */
 
@@ -46,6 +47,12 @@ struct cost_row *cost_row(struct cost_account *account, enum cost_table table, u
  * of the descendants that have been waited for. */
 uint64_t cost_own_ns(void);
 uint64_t cost_total_ns(void);
+/* Runs from checkpoints use processes that others wait for, so cost_total_ns lacks them. This tally
+ * has their CPU time, and a fork inherits it. cost_wait is waitpid for a traced process, and adds
+ * to the tally if that has ended as the child of another. */
+uint64_t *cost_unwaited_ns(void);
+pid_t cost_wait(pid_t process, int *status);
+
 /* If there is an account, this books a run that has repeated a failure since that total. */
 void cost_confirmation_add(struct cost_account *account, uint64_t before_ns);
 

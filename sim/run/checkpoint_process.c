@@ -1,5 +1,6 @@
 /* The runners of a cache of checkpoints. */
 #include "sim/decisions/table.h"
+#include "sim/results/cost.h"
 #include "sim/run/checkpoint_board.h"
 #include "sim/world/world.h"
 
@@ -60,8 +61,11 @@ static bool checkpoint_leave(void)
     holder->bytes = board->last_bytes;
     holder->used = board->runs;
     holder->pid = getpid();
-    if (holder_become(world, &board->family) &&
-        !past_continue(world, request_source(&board->request)))
+    *cost_unwaited_ns() += cost_total_ns();
+    if (!holder_become(world, &board->family))
+        return true;
+    *cost_unwaited_ns() = 0; /* This is another run. */
+    if (!past_continue(world, request_source(&board->request)))
         holder_abandon("the plan does not fit into the memory of the copy");
     return true;
 }
@@ -95,6 +99,7 @@ _Noreturn void checkpoint_runner(const struct checkpoint_settings *settings,
 
     own.settings = settings;
     own.board = board;
+    *cost_unwaited_ns() = 0;
     past_watch();
     if (!run_open(&run, &board->request))
         _exit(1);
@@ -108,6 +113,7 @@ _Noreturn void checkpoint_runner(const struct checkpoint_settings *settings,
     run.request = board->request; /* A copy goes on with a later one. */
     run_finish(&run, &board->result);
     holder_children_reap();
+    board->result.cpu_ns = *cost_unwaited_ns(); /* The owner adds that of this process. */
     board->done = true;
     _exit(0);
 }

@@ -1,6 +1,8 @@
 /* The owner's side of a cache of checkpoints: it chooses where a run begins, and what is kept. */
 #include "sim/run/checkpoint_board.h"
 
+#include "sim/results/cost.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -245,7 +247,9 @@ static bool cache_run(struct checkpoints *cache, const struct run_request *reque
         space_make(cache, NULL, (uint32_t)octo_min_u64(cache->settings.starts, HOLDERS_MAX));
     board->order = *order;
     request_post(board, request);
+    const uint64_t before_ns = cost_total_ns();
     runner_await(cache, holder);
+    board->result.cpu_ns += cost_total_ns() - before_ns;
     if (board->family.why[0] != '\0' || !board->done)
         note_set(cache, board->family.why[0] != '\0' ? board->family.why
                                                      : "a copy of the simulator has died");

@@ -54,6 +54,7 @@ struct run_result {
     uint64_t excuses[OCTO_EXCUSE_COUNT];
     struct case_counts cases;
     uint64_t wall_ns;
+    uint64_t cpu_ns;  /* of the simulator and the programs, since the checkpoint if there was one */
     bool stopped;     /* The request stopped the run before its end. */
     bool missed_stop; /* The run ended without a failure before the request's `until`. */
     int signal;       /* that killed a `supervised` run in a user's callback, or 0 */

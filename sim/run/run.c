@@ -3,6 +3,7 @@
 #include "sim/decisions/table.h"
 #include "sim/faults/exempt.h"
 #include "sim/plan/folder.h"
+#include "sim/results/cost.h"
 #include "sim/run/failed_tests.h"
 #include "sim/run/isolation/supervisor.h"
 #include "sim/run/known/known.h"
@@ -29,7 +30,8 @@ bool run_open(struct run *run, const struct run_request *request)
         request->survey != NULL && request->survey->sees_start ? request->survey : NULL,
         request->cost, request->diagnostics};
 
-    *run = (struct run){.request = *request, .began_ns = sim_clock_ns()};
+    *run = (struct run){
+        .request = *request, .began_ns = sim_clock_ns(), .began_cpu_ns = cost_total_ns()};
     run->request.options = options;
     if (request->watch == NULL && request->survey != NULL && request->survey->traced != NULL)
         run->request.watch = &without_text;
@@ -83,6 +85,8 @@ void run_end(struct run *run, struct run_result *result)
     run_result_clear(result);
     result->options = *request->options;
     result->wall_ns = sim_clock_ns() - run->began_ns;
+    const uint64_t cpu_ns = cost_total_ns(); /* A fork begins at 0 again. */
+    result->cpu_ns = cpu_ns - octo_min_u64(cpu_ns, run->began_cpu_ns);
     world_read(world, result);
     if (request->supervised)
         result->signal = sim_crash_settle(result);

@@ -56,7 +56,7 @@ struct run {
     struct run_request request;
     struct octo_world *world; /* until run_close */
     struct sim_block own_block;
-    uint64_t began_ns;
+    uint64_t began_ns, began_cpu_ns;
 };
 
 /* run_open creates the world, or fails like run_make. The recording is per thread, so only one run

@@ -26,7 +26,7 @@ class Jobs(FolderCase):
         self.assertEqual(one.returncode, many.returncode, many.stderr)
         for pair in zip(one.stdout.splitlines(), many.stdout.splitlines(), strict=True):
             if not re.match("  (wall time|.* per second) ", pair[0]):
-                self.assertEqual(*(re.sub(r'"wall_ns":\d+', "", line) for line in pair))
+                self.assertEqual(*(re.sub(r'"(wall|cpu)_ns":\d+', "", line) for line in pair))
         return one.returncode, one.stdout
 
     def test_ranges(self):

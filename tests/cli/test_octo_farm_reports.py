@@ -165,7 +165,7 @@ class Reports(FolderCase):
         for line in (lines[0], lines[-2]):
             words = shlex.split(line["replay"])
             again = json.loads(run(*words[1:], "--json", program=SIM).stdout)
-            same = [key for key in again if key not in ("replay", "build", "wall_ns", "complete")]
+            same = [key for key in again if key not in ("replay", "build", "wall_ns", "cpu_ns", "complete")]
             self.assertEqual({key: again[key] for key in same}, {key: line[key] for key in same})
 
     def test_a_host_overrides_that_of_the_scenarios(self):

@@ -17,7 +17,7 @@ PROGRAM, = take_paths(1)
 HOSTS = ("kernel", "server")
 SMALL = ["--nodes", "3", "--ops", "60"]
 FIELDS = {"seed": int, "nodes": int, "scenario": str, "host": str, "ops": int, "build": str, "verdict": str,
-          "replay": str, "hash": str, "events": int, "virtual_ns": int, "wall_ns": int,
+          "replay": str, "hash": str, "events": int, "virtual_ns": int, "wall_ns": int, "cpu_ns": int,
           "acked": int, "failed": int, "unknown": int, "elections": int, "crashes": int,
           "impaired": int, "lies_told": int, "lies_ended": int,
           "faults": dict, "marks": dict, "excuses": dict, "availability": dict}
@@ -165,7 +165,7 @@ class Usage(unittest.TestCase):
         self.assertEqual(help_flags(), {
             "--env", "--history", "--keep", "--sweep", "--calls", "--memory-hash", "--cost", "--coverage", "--coverage-only",
             "--no-checkpoints", "--counters", "--jobs", "--schema", "--init",
-            "--seed", "--seeds", "--keep-going", "--known", "--fail-on-warning", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
+            "--seed", "--seeds", "--for", "--keep-going", "--known", "--fail-on-warning", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
             "--io-errors", "--crash-cycles", "--machine-memory", "--file-system", "--unbounded", "--trace", "--try", "--html", "--record", "--replay", "--strict",
             "--pack", "--near", "--verify", "--tries", "--no-search", "--stall", "--limit", "--date", "--print-scenario", "--exec", "--stacks", "--gdb",
             "--known", "--fail-on-warning", "--branch", "--until", "--dump", "--check-determinism", "--json", "--quiet", "--help", "--version"})

@@ -148,7 +148,7 @@ class Reading(Case):
 class Jobs(Case):
     def test_seeds_that_share_a_start_have_the_results_of_one_job(self):
         self.scenario(nodes=2, mix="swarm", client=CLIENT, clients=1, ready="true", time="2s")
-        texts = [re.sub(r'"wall_ns":\d+', "", self.tool("octo-sim", "test.yaml", "--seeds", "11..22", "--json", "--keep-going",
+        texts = [re.sub(r'"(wall|cpu)_ns":\d+', "", self.tool("octo-sim", "test.yaml", "--seeds", "11..22", "--json", "--keep-going",
                                                         "--jobs", jobs).stdout) for jobs in (1, 2)]
         self.assertEqual(len(texts[0].splitlines()), 13)
         self.assertEqual(*texts)

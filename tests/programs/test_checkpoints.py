@@ -78,7 +78,7 @@ class Checkpoints(Case):
         self.assertRegex(done.stderr, f"^{note}$")
         runs = [json.loads(line) for line in done.stdout.splitlines()[:-1]]
         self.assertTrue(runs)
-        return [{key: value for key, value in run.items() if key not in ("wall_ns", "replay")} for run in runs]
+        return [{key: value for key, value in run.items() if key not in ("wall_ns", "cpu_ns", "replay")} for run in runs]
 
     def farm(self, *words):
         done = self.tool("octo-farm", "--scenario", "test.yaml", "--ndjson", "runs.json", *words)

@@ -17,38 +17,68 @@ bool sim_groups_read(const struct sim_program *program, struct sim_groups *group
     return false;
 }
 
+static bool is_same_bug(const struct sim_group *one, const struct sim_group *other)
+{
+    return strcmp(one->signature, other->signature) == 0 && one->limited == other->limited;
+}
+
+/* A bug may have had many former signatures, and any of them makes all its runs known. */
+static void known_share(struct sim_groups *groups, struct sim_group *added)
+{
+    for (struct sim_group *group = groups->groups; group < groups->groups + groups->count;
+         group++) {
+        if (!is_same_bug(group, added))
+            continue;
+        groups->known_runs += added->known && !group->known ? group->runs : 0;
+        group->known = added->known |= group->known;
+    }
+}
+
+/* Returns the group like *added. If that is new and does not fit, it is *added itself, so that
+ * further failures are reported one by one. */
+static struct sim_group *group_get(struct sim_groups *groups, struct sim_group *added,
+                                   enum sim_novelty *novelty)
+{
+    struct sim_group *group = groups->groups, *const end = groups->groups + groups->count;
+
+    *novelty = SIM_FAILURE_NEW;
+    for (; group < end && group->sort <= added->sort; group++) {
+        if (!is_same_bug(group, added))
+            continue;
+        *novelty = group->sort == added->sort ? SIM_FAILURE_REPEATED : SIM_FAILURE_HARSHER;
+        if (*novelty == SIM_FAILURE_REPEATED)
+            return group;
+    }
+    if (groups->count == SIM_GROUPS_MAX)
+        return added;
+    memmove(group + 1, group, (size_t)(end - group) * sizeof *group);
+    groups->count++;
+    *group = *added;
+    return group;
+}
+
 static enum sim_novelty finding_add(struct sim_groups *groups, const struct run_result *outcome,
                                     struct verdict_finding finding)
 {
-    struct sim_group added = {
-        .runs = 1, .seed = outcome->options.seed, .causes = outcome->sim.engine_causes};
+    const struct sim_known_run run = {groups->scenario, outcome->sim.faults};
+    struct sim_group added = {.seed = outcome->options.seed,
+                              .causes = outcome->sim.engine_causes,
+                              .sort = sim_harshest_sort(run.faults)};
+    enum sim_novelty novelty;
 
     memcpy(added.signature, finding.signature, sizeof added.signature);
     added.known = sim_known_use(&groups->known, finding.signature, NULL);
     added.known |= sim_known_use(&groups->known, finding.former, NULL);
-    const struct sim_known_run run = {groups->scenario, outcome->sim.faults};
     added.limited = sim_known_use(&groups->known, finding.signature, &run) && !added.known;
     added.known |= added.limited;
-    for (uint32_t i = 0; i < groups->count; i++) {
-        struct sim_group *const group = &groups->groups[i];
-        if (strcmp(group->signature, added.signature) != 0 || group->limited != added.limited)
-            continue;
-        /* A bug may have had many former signatures, and any of them makes all its runs known. */
-        groups->known_runs += added.known && !group->known ? group->runs : 0;
-        group->known |= added.known;
-        groups->known_runs += group->known;
-        group->runs++;
-        sim_offer_add(&group->offer, run.faults);
-        sim_vary_count(&group->vary, &outcome->options);
-        group->causes &= added.causes;
-        return group->known ? SIM_FAILURE_KNOWN : SIM_FAILURE_REPEATED;
-    }
-    groups->known_runs += added.known;
-    sim_offer_add(&added.offer, run.faults);
-    sim_vary_count(&added.vary, &outcome->options);
-    if (groups->count < SIM_GROUPS_MAX) /* Further failures are reported one by one. */
-        groups->groups[groups->count++] = added;
-    return added.known ? SIM_FAILURE_KNOWN : SIM_FAILURE_NEW;
+    known_share(groups, &added);
+    struct sim_group *const group = group_get(groups, &added, &novelty);
+    groups->known_runs += group->known;
+    group->runs++;
+    group->causes &= outcome->sim.engine_causes;
+    sim_offer_add(&group->offer, run.faults);
+    sim_vary_count(&group->vary, &outcome->options);
+    return group->known ? SIM_FAILURE_KNOWN : novelty;
 }
 
 /* The verdict is known only if all failed tests are, so it decides for the run. */
@@ -96,15 +126,17 @@ static void offers_print(FILE *out, const struct sim_groups *groups)
 void sim_groups_report(const struct sim_program *program, const struct sim_groups *groups,
                        const struct sim_vary_tally *runs)
 {
-    const char *heading = "failures by signature\n      runs  first seed\n";
+    const char *heading =
+        "failures by signature, the mildest faults first\n      runs  first seed  harshest fault\n";
     char causes[CAUSES_TEXT_BYTES];
 
     for (uint32_t i = 0; i < groups->count; i++) {
         const struct sim_group *const group = &groups->groups[i];
         if (program->tests != NULL || (group->known && program->arguments.quiet))
             continue;
-        fprintf(program->out, "%s%10llu  %10llu  %s%s\n", heading, (unsigned long long)group->runs,
-                (unsigned long long)group->seed, group->signature, group->known ? "  (known)" : "");
+        fprintf(program->out, "%s%10llu  %10llu  %-18s  %s%s\n", heading,
+                (unsigned long long)group->runs, (unsigned long long)group->seed,
+                sim_sort_text(group->sort), group->signature, group->known ? "  (known)" : "");
         if (user_engine() != NULL)
             fprintf(program->out, "%24sfaults in all of these: %s\n", "",
                     user_causes_text(group->causes, causes));
@@ -115,6 +147,24 @@ void sim_groups_report(const struct sim_program *program, const struct sim_group
         heading = "";
     }
     offers_print(program->out, groups);
+}
+
+void sim_groups_json(struct octo_json *object, const struct sim_groups *groups)
+{
+    if (groups->count == 0)
+        return;
+    struct octo_json list = octo_json_open_list(object, "failures");
+    for (const struct sim_group *group = groups->groups; group < groups->groups + groups->count;
+         group++) {
+        struct octo_json item = octo_json_open(&list, NULL);
+        octo_json_text(&item, "signature", group->signature);
+        octo_json_text(&item, "harshest_fault", sim_sort_text(group->sort));
+        octo_json_number(&item, "runs", group->runs);
+        octo_json_number(&item, "seed", group->seed);
+        octo_json_bool(&item, "known", group->known);
+        octo_json_close(&item);
+    }
+    octo_json_close(&list);
 }
 
 void sim_groups_report_unused(const struct sim_program *program, const struct sim_groups *groups)

@@ -169,6 +169,7 @@ void sim_json_run(const struct sim_program *program, const struct run_result *ou
     octo_json_number(&object, "deliveries", result->deliveries);
     octo_json_number(&object, "virtual_ns", result->virtual_ns);
     octo_json_number(&object, "wall_ns", outcome->wall_ns);
+    octo_json_number(&object, "cpu_ns", outcome->cpu_ns);
     octo_json_number(&object, "used_bytes", result->used_bytes);
     octo_json_number(&object, "acked", result->acked);
     octo_json_number(&object, "failed", result->failed);
@@ -193,6 +194,26 @@ void sim_json_run(const struct sim_program *program, const struct run_result *ou
     octo_json_line(&object);
 }
 
+/* Sums up the groups with the signature of one. It returns false unless that is their first. */
+static bool signature_sum(const struct sim_groups *groups, const struct sim_group *first,
+                          struct sim_group *sum)
+{
+    *sum = (struct sim_group){.runs = 0};
+    for (const struct sim_group *group = groups->groups; group < groups->groups + groups->count;
+         group++) {
+        if (strcmp(group->signature, first->signature) != 0)
+            continue;
+        if (group < first)
+            return false;
+        sum->runs += group->runs;
+        for (uint32_t i = 0; i < VARY_VARIABLES_MAX; i++) {
+            for (uint32_t j = 0; j < VARY_VALUES_MAX; j++)
+                sum->vary.runs[i][j] += group->vary.runs[i][j];
+        }
+    }
+    return true;
+}
+
 /* Only a scenario with `vary` has these members. */
 static void put_variation(struct octo_json *object, const struct octo_sim_options *options,
                           const struct sim_sums *sums, const struct sim_groups *groups)
@@ -203,9 +224,12 @@ static void put_variation(struct octo_json *object, const struct octo_sim_option
     struct octo_json map = octo_json_open(object, "groups");
     for (const struct sim_group *group = groups->groups; group < groups->groups + groups->count;
          group++) {
+        struct sim_group sum;
+        if (!signature_sum(groups, group, &sum))
+            continue;
         struct octo_json member = octo_json_open(&map, group->signature);
-        octo_json_number(&member, "runs", group->runs);
-        sim_variation_json(&member, sim_variation_of(options, &sums->vary_runs, &group->vary));
+        octo_json_number(&member, "runs", sum.runs);
+        sim_variation_json(&member, sim_variation_of(options, &sums->vary_runs, &sum.vary));
         octo_json_close(&member);
     }
     octo_json_close(&map);
@@ -220,7 +244,7 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
     octo_json_bool(&object, "summary", true);
     octo_json_number(&object, "first", arguments->first);
     octo_json_number(&object, "last", sums->last);
-    octo_json_bool(&object, "complete", sums->last == arguments->last && !sums->interrupted);
+    octo_json_bool(&object, "complete", sums->complete);
     if (sums->interrupted)
         octo_json_bool(&object, "interrupted", true);
     put_cluster(&object, program, &arguments->options);
@@ -250,6 +274,7 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
     put_commands(&object, &sums->kinds);
     if (arguments->options.host == OCTO_SIM_HOST_PROGRAMS)
         sim_observations_json(&object, &sums->observations);
+    sim_groups_json(&object, groups);
     put_variation(&object, &arguments->options, sums, groups);
     if (program->tests != NULL)
         sim_findings_json(&object, program->tests);

@@ -506,7 +506,7 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
     fprintf(program->out, ", %s %s)\n", arguments->scenario_name != NULL ? "scenario" : "faults",
             arguments->scenario_name != NULL ? arguments->scenario.name
                                              : octo_sim_faults_text(arguments->options.faults));
-    if (sums->last != arguments->last && !sums->interrupted) {
+    if (!sums->complete && !sums->interrupted) {
         const unsigned long long next = sums->last + 1;
         fprintf(program->out,
                 "  stopped at the first failure, before seed %llu; --keep-going continues\n", next);

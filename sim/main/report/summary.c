@@ -102,8 +102,7 @@ void sim_summary_sums(const struct sim_program *program, const struct sim_sums *
     ran_print(program->out, sums->virtual_ns, sums->wall_ns, sums->events, sums->elections);
     sim_summary_faults(program->out, sums->faults);
     /* A search that has stopped early has not had the time for most kinds. */
-    for (enum octo_fault fault = 0;
-         sums->last == program->arguments.last && fault < OCTO_FAULT_COUNT; fault++) {
+    for (enum octo_fault fault = 0; sums->complete && fault < OCTO_FAULT_COUNT; fault++) {
         if (sums->faults[fault] == 0 && fault_is_expected(&program->arguments.options, fault))
             sim_list_add(&never, "%s", octo_fault_text(fault));
     }

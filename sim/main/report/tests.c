@@ -68,7 +68,7 @@ static void sums_print(const struct sim_program *program, const struct sim_sums 
             " broken, %" PRIu64 " undecided (%.1f s of virtual time in %.1f s)\n",
             arguments->first, sums->last, sums->runs, sums->ok, sums->broken, sums->undecided,
             (double)sums->virtual_ns / 1e9, (double)sums->wall_ns / 1e9);
-    if (sums->last != arguments->last && !sums->interrupted && test_search_has_race(search))
+    if (!sums->complete && !sums->interrupted && test_search_has_race(search))
         fprintf(out, "  stopped before seed %" PRIu64 "; --keep-going continues\n", sums->last + 1);
     for (uint32_t i = 0; i < search->count; i++) {
         if (search->findings[i].known)

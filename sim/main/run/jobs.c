@@ -87,7 +87,8 @@ static void tasks_run(void *context)
     while (cache != NULL && kinds != NULL &&
            sim_worker_receive(worker->socket, &task, sizeof task)) {
         for (*kinds = task.kinds; task.count-- > 0; task.seed++) {
-            if (!seed_run(jobs, cache, task.seed, task.count > 0) || kinds_broke_run(kinds))
+            const bool more = task.count > 0 || jobs->program->arguments.for_ns != 0;
+            if (!seed_run(jobs, cache, task.seed, more) || kinds_broke_run(kinds))
                 return;
             slot_of(jobs, task.seed)->kinds = *kinds;
             sim_worker_send(worker->socket, &task.seed, sizeof task.seed);
@@ -136,19 +137,33 @@ static void workers_start(struct sim_jobs *jobs, uint64_t seed)
     jobs->next = seed;
 }
 
+/* With --for, the tasks shrink, so that all workers are done soon after the time is over. */
+static uint64_t task_limit(const struct sim_jobs *jobs, uint64_t seed)
+{
+    const struct sim_arguments *const arguments = &jobs->program->arguments;
+    const uint64_t left_ns = sim_time_left_ns(jobs->program), taken = seed - arguments->first;
+
+    if (arguments->for_ns == 0)
+        return jobs->task_seeds;
+    if (left_ns == 0)
+        return jobs->next == seed;
+    const uint64_t each_ns = taken > 0 ? (arguments->for_ns - left_ns) / taken : UINT64_MAX;
+    return octo_min_u64(jobs->task_seeds, 1 + left_ns / octo_max_u64(each_ns, 1) / jobs->count / 2);
+}
+
 /* `seed` is the first whose slot is still needed. */
 static void tasks_send(struct sim_jobs *jobs, uint64_t seed, const struct command_kinds *kinds)
 {
     const uint64_t last = jobs->program->arguments.last;
 
     for (uint32_t i = 0; i < jobs->count && !jobs->broken; i++) {
-        const uint64_t ahead = jobs->next - seed;
-        if (ahead > last - seed || ahead + jobs->task_seeds > jobs->slot_count)
+        const uint64_t ahead = jobs->next - seed, limit = task_limit(jobs, seed);
+        if (limit == 0 || ahead > last - seed || ahead + jobs->task_seeds > jobs->slot_count)
             return;
         if (jobs->shares[i].count != 0)
             continue;
         const uint64_t in_group = PROGRAMS_GROUP_SEEDS - (jobs->next - 1) % PROGRAMS_GROUP_SEEDS;
-        const uint64_t most = octo_min_u64(jobs->task_seeds, in_group);
+        const uint64_t most = octo_min_u64(limit, in_group);
         const struct task task = {jobs->next, 1 + octo_min_u64(most - 1, last - jobs->next),
                                   *kinds};
         jobs->shares[i] = (struct share){task.seed, task.count};
@@ -216,6 +231,11 @@ bool sim_jobs_take(struct sim_jobs *jobs, uint64_t seed, struct run_result *resu
     kinds_merge(kinds, &slot->kinds);
     jobs->note = slot->note;
     return true;
+}
+
+bool sim_jobs_have_begun(const struct sim_jobs *jobs, uint64_t seed)
+{
+    return jobs != NULL && jobs->started && jobs->next != seed;
 }
 
 void sim_jobs_pause(struct sim_jobs *jobs)

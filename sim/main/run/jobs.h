@@ -22,6 +22,10 @@ void sim_jobs_destroy(struct sim_jobs *jobs);
 bool sim_jobs_take(struct sim_jobs *jobs, uint64_t seed, struct run_result *result,
                    struct command_kinds *kinds) OCTO_MUST_USE;
 
+/* sim_jobs_have_begun says whether a worker has got the seed that is to be taken next. None gets a
+ * new one when the time of --for is over. It accepts NULL. */
+bool sim_jobs_have_begun(const struct sim_jobs *jobs, uint64_t seed);
+
 /* sim_jobs_pause ends the workers until the next sim_jobs_take, so that the caller can make runs
  * of programs. It accepts NULL. */
 void sim_jobs_pause(struct sim_jobs *jobs);

@@ -233,15 +233,39 @@ static bool search_ends(const struct many *many)
            ((fails || many->sums.different != 0) && !many->program->arguments.keep_going);
 }
 
+static void progress_show(struct many *many)
+{
+    const struct sim_arguments *const arguments = &many->program->arguments;
+
+    if (arguments->for_ns != 0)
+        (void)sim_progress_show(
+            &many->progress, "seed %" PRIu64 ", %" PRIu64 " s left, %" PRIu64 " broken", many->seed,
+            (uint64_t)(sim_time_left_ns(many->program) / OCTO_SECOND), many->sums.broken);
+    else
+        (void)sim_progress_show(&many->progress,
+                                "seed %" PRIu64 " of %" PRIu64 "..%" PRIu64 ", %" PRIu64 " broken",
+                                many->seed, arguments->first, arguments->last, many->sums.broken);
+}
+
+static void minimizable_take(struct sim_sums *sums, const struct run_result *outcome)
+{
+    const uint32_t sort = sim_harshest_sort(outcome->sim.faults);
+
+    if ((sums->minimizable && sums->minimizable_sort <= sort) ||
+        !sim_is_minimizable(outcome, sums->ok > 0))
+        return;
+    sums->minimizable = true;
+    sums->minimizable_seed = outcome->options.seed;
+    sums->minimizable_sort = sort;
+}
+
 static bool run_all(struct many *many)
 {
     const struct sim_arguments *arguments = &many->program->arguments;
     for (;; many->seed++) {
         struct octo_sim_options options = arguments->options;
         octo_sim_options_seed(&options, many->seed);
-        (void)sim_progress_show(&many->progress,
-                                "seed %" PRIu64 " of %" PRIu64 "..%" PRIu64 ", %" PRIu64 " broken",
-                                options.seed, arguments->first, arguments->last, many->sums.broken);
+        progress_show(many);
         if (many->sums.runs == 0 || sim_clock_ns() - many->prepared_ns >= PREPARE_NS ||
             run_status(&many->outcome) != SIM_EXIT_OK) {
             sim_interruption_prepare(many->program, interruption_report, many);
@@ -257,18 +281,18 @@ static bool run_all(struct many *many)
                                              : SIM_FAILURE_NEW;
         many->sums.known = many->groups.known_runs;
         many->signal = novelty == SIM_FAILURE_KNOWN ? 0 : many->signal;
-        if (!many->sums.minimizable && novelty != SIM_FAILURE_KNOWN &&
-            sim_is_minimizable(&many->outcome, many->sums.ok > 0)) {
-            many->sums.minimizable = true;
-            many->sums.minimizable_seed = options.seed;
-        }
+        if (novelty != SIM_FAILURE_KNOWN && run_status(&many->outcome) == SIM_EXIT_BROKEN)
+            minimizable_take(&many->sums, &many->outcome);
         if (many->program->tests != NULL && run_status(&many->outcome) == SIM_EXIT_BROKEN) {
             sim_progress_clear(&many->progress);
             sim_jobs_pause(many->jobs);
             test_search_take(many->program->tests, &many->outcome, &many->sums);
         }
         report(many, novelty);
-        if (options.seed == arguments->last || search_ends(many))
+        many->sums.complete =
+            options.seed == arguments->last || (sim_time_left_ns(many->program) == 0 &&
+                                                !sim_jobs_have_begun(many->jobs, options.seed + 1));
+        if (many->sums.complete || search_ends(many))
             return true;
         sim_coverage_update(many->program, many->sums.runs);
     }
@@ -306,7 +330,7 @@ static enum sim_exit run_and_sum(void *context)
     judge_sums(program, &many->sums);
     sums_report(program, many);
     sim_interruption_prepare(program, NULL, NULL);
-    if (many->sums.last == program->arguments.last)
+    if (many->sums.complete)
         sim_groups_report_unused(program, &many->groups);
     if (sim_report_is_short(program) && program->tests == NULL && !program->arguments.json &&
         !program->arguments.quiet)

@@ -14,6 +14,7 @@ struct sim_sums {
     uint32_t engine_checks;   /* the checks that any run used */
     uint64_t calm;            /* runs in which no fault occurred */
     bool interrupted;         /* A signal ends the search during the next seed. */
+    bool complete;            /* The search has used up its seeds, or the time of --for. */
     uint64_t last;            /* seed of the last run made */
     /* wall_ns spans from the start of the first run to the end of the last. */
     uint64_t events, virtual_ns, wall_ns;
@@ -29,8 +30,9 @@ struct sim_sums {
     struct case_counts cases;
     struct sim_properties properties;
     bool warned;
-    bool minimizable; /* A failure is not known, and has this seed as its first. */
+    bool minimizable; /* A failure is not known. The first of the mildest sort has this seed. */
     uint64_t minimizable_seed;
+    uint32_t minimizable_sort;
     struct octo_sim_availability availability; /* The wait and the bound are maxima. */
     size_t used_bytes;                         /* the most that any run used */
     char unmet[OCTO_SCENARIO_ERROR_BYTES]; /* an unmet requirement on all runs together; "": none */

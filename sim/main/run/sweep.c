@@ -69,34 +69,49 @@ static void missed_check(struct run_result *outcome)
                                    "--check-determinism shows where they differ");
 }
 
+static void sums_json(FILE *out, const struct sweep *sweep, bool interrupted)
+{
+    struct octo_json object = octo_json_to(out);
+
+    octo_json_bool(&object, "summary", true);
+    octo_json_number(&object, "points", sweep->swept);
+    octo_json_number(&object, "error_points", sweep->failed);
+    octo_json_number(&object, "runs", sweep->runs);
+    octo_json_number(&object, "broken", sweep->broken);
+    octo_json_number(&object, "undecided", sweep->undecided);
+    if (interrupted)
+        octo_json_bool(&object, "interrupted", true);
+    if (sweep->is_out_of_time)
+        octo_json_bool(&object, "out_of_time", true);
+    sim_groups_json(&object, &sweep->groups);
+    octo_json_line(&object);
+}
+
 static void sums_print(const struct sim_program *program, const struct sweep *sweep,
                        bool interrupted)
 {
-    const bool json = program->arguments.json;
-
+    const bool speaks = !program->arguments.quiet || interrupted;
     char errors[64] = "";
 
+    if (program->arguments.json) {
+        sums_json(program->out, sweep, interrupted);
+        return;
+    }
     if (sweep->failed > 0)
         (void)snprintf(errors, sizeof errors, ", and errors or kills came at %" PRIu64 ",",
                        sweep->failed);
-    if (json)
-        fprintf(program->out,
-                "{\"summary\":true,\"points\":%" PRIu64 ",\"error_points\":%" PRIu64
-                ",\"runs\":%" PRIu64 ",\"broken\":%" PRIu64 ",\"undecided\":%" PRIu64 "%s}\n",
-                sweep->swept, sweep->failed, sweep->runs, sweep->broken, sweep->undecided,
-                interrupted ? ",\"interrupted\":true" : "");
-    else if (!program->arguments.quiet || interrupted)
+    if (speaks)
         fprintf(program->out,
                 "the power failed at %" PRIu64 " points%s in %" PRIu64 " runs: %" PRIu64
                 " broken, %" PRIu64 " undecided\n",
                 sweep->swept, errors, sweep->runs, sweep->broken, sweep->undecided);
-    if (!json && sim_groups_wanted(program))
+    if (sim_groups_wanted(program))
         sim_groups_report(program, &sweep->groups, NULL);
-    if (!json && interrupted)
+    if (interrupted || (speaks && sweep->is_out_of_time))
         fprintf(program->out,
-                "interrupted in the sweep of seed %" PRIu64
-                ", after a sample of %u of its %u points\n",
-                sweep->plan.options.seed, sweep->tried[0], sweep->points[0].count);
+                "%s in the sweep of seed %" PRIu64 ", after a sample of %u of its %u points\n",
+                interrupted ? "interrupted" : "the time was over", sweep->plan.options.seed,
+                sweep->tried[0], sweep->points[0].count);
 }
 
 static void interruption_report(const struct sim_program *program, void *sweep)
@@ -178,8 +193,10 @@ enum sim_exit sweep_trial_run(struct sweep *sweep)
     sim_run_announce(program, &sweep->plan.options);
     bool ran = plan_run(sweep, &survey, lists ? &recording : NULL);
     const enum sim_exit status = ran ? run_status(outcome) : SIM_EXIT_HARNESS;
-    const uint64_t wall_ns = outcome->wall_ns;
+    const uint64_t wall_ns = outcome->wall_ns, cpu_ns = outcome->cpu_ns;
     sweep->runs += ran;
+    sweep->has_tried |= !lists;
+    sweep->is_out_of_time = sweep->has_tried && sim_time_left_ns(program) == 0;
     sweep->broken += status == SIM_EXIT_BROKEN;
     if (status == SIM_EXIT_OK) {
         warnings_print(sweep, OBSERVED_STORE_ERROR, "");
@@ -193,12 +210,14 @@ enum sim_exit sweep_trial_run(struct sweep *sweep)
     const bool internal = ran && judge_is_internal_error(&outcome->sim.verdict);
     sweep->undecided += status == SIM_EXIT_UNDECIDED;
     sweep->internal_errors += internal;
+    /* A seed does not repeat a trial, so each group needs its plan. */
     if (status == SIM_EXIT_BROKEN
-            ? sim_groups_add(&sweep->groups, outcome) == SIM_FAILURE_NEW
+            ? sim_groups_add(&sweep->groups, outcome) <= SIM_FAILURE_HARSHER
             : status == SIM_EXIT_UNDECIDED &&
                   (internal ? sweep->internal_errors : sweep->undecided) == 1) {
         ran = lists || plan_run(sweep, NULL, &recording);
         outcome->wall_ns = wall_ns;
+        outcome->cpu_ns = cpu_ns;
         if (ran)
             failure_report(sweep, outcome, &recording);
     }
@@ -252,7 +271,7 @@ static enum sim_exit sums_report(const struct sweep *sweep)
     search.found[FOUND_INTERNAL_ERROR] = sweep->internal_errors > 0;
     search.found[FOUND_UNDECIDED] = sweep->undecided > 0;
     /* A known failure before the first file operation leaves nothing swept. */
-    search.found[FOUND_NOT_TESTED] = sweep->swept + sweep->failed == 0;
+    search.found[FOUND_NOT_TESTED] = !sweep->has_tried;
     search.found[FOUND_WARNING] = sweep->warnings.count > 0;
     return sim_judge(sweep->program, &search);
 }
@@ -272,15 +291,16 @@ static enum sim_exit seeds_sweep(struct sweep *sweep)
     }
     for (uint64_t seed = arguments->many ? arguments->first : last; !sweep_is_over(sweep); seed++) {
         seed_sweep(sweep, seed);
-        if (seed == last)
+        if (seed == last || sim_time_left_ns(sweep->program) == 0)
             break;
     }
     checkpoints_destroy(sweep->cache);
     sim_block_unmap(&sweep->block);
+    const enum sim_exit status = sweep->error != SIM_EXIT_OK ? sweep->error : sums_report(sweep);
     octo_plan_free(&sweep->plan);
     octo_plan_free(&sweep->points[0]);
     octo_plan_free(&sweep->points[1]);
-    return sweep->error != SIM_EXIT_OK ? sweep->error : sums_report(sweep);
+    return status;
 }
 
 uint32_t sim_sweep_faults(const struct octo_sim_options *options)

@@ -72,7 +72,7 @@ static void point_try(struct sweep *sweep, const struct octo_plan_line *point,
                             sweep->plan.options.seed, sweep->prefix > 0 ? "recovery, " : "",
                             sweep->tried[sweep->prefix] + 1, sweep->points[sweep->prefix].count);
     sweep_point_try(sweep, point);
-    sweep->tried[sweep->prefix] += !sweep_is_over(sweep);
+    sweep->tried[sweep->prefix]++;
 }
 
 static void round_run(struct sweep *sweep, uint32_t round)

@@ -38,7 +38,8 @@ struct sweep {
     uint32_t tried[2]; /* of those points */
     uint32_t faults;   /* that the scenario enables, as bits of enum io_fault */
     bool cuts_power;
-    octo_time_ns opened_ns; /* A store has answered its first operation by then. */
+    bool has_tried, is_out_of_time; /* A trial has had a point; one has ended after --for. */
+    octo_time_ns opened_ns;         /* A store has answered its first operation by then. */
     struct trial trial;
     struct run_result outcome;    /* of the latest run */
     struct observations warnings; /* that have been printed */
@@ -48,7 +49,7 @@ struct sweep {
 
 static inline bool sweep_is_over(const struct sweep *sweep)
 {
-    return sweep->error != SIM_EXIT_OK ||
+    return sweep->error != SIM_EXIT_OK || sweep->is_out_of_time ||
            (sweep->broken > sweep->groups.known_runs && !sweep->program->arguments.keep_going);
 }
 

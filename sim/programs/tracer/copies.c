@@ -7,6 +7,7 @@
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/borrowed.h"
 #include "sim/programs/tracer/state.h"
+#include "sim/results/cost.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -150,6 +151,9 @@ const char *tracer_freeze(struct tracer *tracer, uint64_t most, uint64_t *bytes)
     rewinds_end();
     watchdog_stop();
     threads_freeze(tracer, threads);
+    for (struct traced_process *process = tracer->processes; process != NULL;
+         process = process->next)
+        *cost_unwaited_ns() += process_cpu_ns(process->pid); /* Its copies begin at 0. */
     return NULL;
 }
 

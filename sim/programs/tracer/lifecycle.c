@@ -7,6 +7,7 @@
 #include "sim/programs/tracer/state.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/base/host_limits.h"
+#include "sim/results/cost.h"
 #include "sim/results/patience.h"
 
 #include <asm/prctl.h>
@@ -370,6 +371,15 @@ void tracer_exit(struct tracee *tracee)
     free(tracee);
 }
 
+static void process_reap(pid_t pid)
+{
+    int status = 0;
+
+    do
+        (void)ptrace(PTRACE_CONT, pid, NULL, NULL);
+    while (TEMP_FAILURE_RETRY(cost_wait(pid, &status)) > 0 && WIFSTOPPED(status));
+}
+
 static void process_kill(struct traced_process **link)
 {
     struct traced_process *const process = *link;
@@ -381,7 +391,7 @@ static void process_kill(struct traced_process **link)
             reap(tracee->tid);
         free(tracee);
     }
-    reap(process->pid);
+    process_reap(process->pid);
     *link = process->next;
     free(process->strings);
     free(process);

@@ -74,6 +74,11 @@ bool sim_known_use(struct sim_known *known, const char *signature, const struct 
  * It returns false after the last. */
 bool sim_known_next_unused(const struct sim_known *known, struct sim_known_entry *entry);
 
+/* sim_harshest_sort (known_offer.c) returns the harshest sort among a run's counts of faults: 0 for
+ * none, and more for a harsher one. sim_sort_text names a sort. */
+uint32_t sim_harshest_sort(const uint64_t *faults);
+const char *sim_sort_text(uint32_t sort);
+
 /* The faults of the runs of one failure (known_offer.c). A zeroed one has no runs. */
 struct sim_offer {
     bool kinds[OCTO_FAULT_COUNT], unknown;

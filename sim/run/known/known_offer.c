@@ -1,4 +1,5 @@
-/* This proposes an entry of --known that covers the runs of one failure, and little else. */
+/* The sorts of fault, from the harshest, and an entry of --known that covers the runs of one
+ * failure and little else. */
 #include "sim/run/known/known.h"
 
 #include <fnmatch.h>
@@ -6,17 +7,36 @@
 
 /* Most runs have many kinds of fault. The entry names those of the first family that occurred in
  * every run, because a graver fault is the more likely cause. */
-static const char *const families[] = {
-    "disk-@(*-error|rot*|unreadable|no-space|wipe|swap)",
-    "@(power-loss|kill|terminate|crash-*|majority-crash|operator-restart)",
-    "@(partition-*|node-*|pause)",
-    "*",
+static const struct {
+    const char *name, *kinds;
+} families[] = {
+    {"disk error", "@(disk-@(*-error|rot*|unreadable|no-space|wipe|swap)|open-failed)"},
+    {"power loss", "@(power-loss|crash-at-io)"},
+    {"kill or restart", "@(power-loss|kill|terminate|crash-*|majority-crash|operator-restart)"},
+    {"partition or pause", "@(partition-*|node-*|pause)"},
+    {"other", "*"},
 };
 #define FAMILIES (sizeof families / sizeof families[0])
 
 static bool belongs(enum octo_fault fault, size_t family)
 {
-    return fnmatch(families[family], octo_fault_text(fault), FNM_EXTMATCH) == 0;
+    return fnmatch(families[family].kinds, octo_fault_text(fault), FNM_EXTMATCH) == 0;
+}
+
+uint32_t sim_harshest_sort(const uint64_t *faults)
+{
+    for (size_t family = 0; family < FAMILIES; family++) {
+        for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
+            if (faults[fault] > 0 && belongs(fault, family))
+                return (uint32_t)(FAMILIES - family);
+        }
+    }
+    return 0;
+}
+
+const char *sim_sort_text(uint32_t sort)
+{
+    return sort == 0 ? SIM_KNOWN_NO_FAULT : families[FAMILIES - sort].name;
 }
 
 void sim_offer_add(struct sim_offer *offer, const uint64_t *faults)

@@ -1,0 +1,113 @@
+#!/usr/bin/env python3
+"""Searches of programs: their limit of time, the CPU time of their runs, and the groups of their failures.
+
+usage: test_searches.py BUILD
+"""
+import json
+import resource
+import time
+import unittest
+
+from scenario import Case
+
+BUSY = "i=0; while [ $i -lt 20000 ]; do i=$((i + 1)); done"
+
+
+class SearchCase(Case):
+    def search(self, *words, status=0):
+        """Returns the runs and the summary."""
+        *runs, summary = map(json.loads, self.tool("octo-sim", "--json", *words, status=status).stdout.splitlines())
+        return runs, summary
+
+
+class Time(SearchCase):
+    def test_seeds_go_on_until_the_time_is_over(self):
+        self.scenario(check="true", more="seeds: 1\n")
+        for words in ["test.yaml"], ["test.yaml", "--jobs", 2], ["--nodes", 1, "--ops", 20], ["--", "true"]:
+            with self.subTest(words):
+                began = time.monotonic()
+                runs, summary = self.search("--for", "1s", *words)
+                self.assertGreaterEqual(time.monotonic() - began, 1)
+                self.assertEqual([run["seed"] for run in runs], list(range(1, summary["last"] + 1)))
+                self.assertTrue(summary["complete"])
+
+    def test_a_range_or_a_failure_ends_the_search_sooner(self):
+        self.scenario(check="true")
+        self.assertEqual([run["seed"] for run in self.search("test.yaml", "--for", "1h", "--seeds", "5..6")[0]], [5, 6])
+        self.assertNotIn("stopped", self.tool("octo-sim", "test.yaml", "--for", "1s", status=0).stdout)
+        self.scenario(check="false")
+        self.assertIn("stopped at the first failure, before seed 2", self.tool("octo-sim", "test.yaml", "--for", "1h", status=1).stdout)
+        self.assertTrue(self.search("test.yaml", "--for", "1s", "--keep-going", status=1)[1]["complete"])
+
+    def test_a_sweep_says_how_far_it_has_come(self):
+        self.scenario(node="exec 3>file; for i in $(seq 3000); do echo $i >&3; done; echo saved",
+                      more="faults:\n  crash-at-io: on\n", **{"check-node": "true"})
+        words = "test.yaml", "--sweep", "plans", "--for", "1s"
+        self.assertRegex(self.tool("octo-sim", *words, "--seed", 3, status=0).stdout,
+                         r"the time was over in the sweep of seed 3, after a sample of \d+ of its 300\d points")
+        summary = self.search(*words)[1]
+        self.assertTrue(summary["out_of_time"] and summary["points"] > 0, summary)
+
+    def test_flags_for_one_run_are_refused(self):
+        self.scenario(check="true")
+        self.run_seed("--record", "a.plan")
+        for words in (["test.yaml", "--seed", 1], ["test.yaml", "--try"], ["a.plan"], ["--verify", "a.plan"],
+                      ["test.yaml", "--trace", "trace"], ["test.yaml", "--record", "b.plan"], ["test.yaml", "--until", "1s"]):
+            self.assertRegex(self.tool("octo-sim", "--for", "1s", *words, status=2).stderr, "^octo-sim: --for ")
+        for time_given in "0s", "5", "soon":
+            self.assertIn("a time as 90s", self.tool("octo-sim", "test.yaml", "--for", time_given, status=2).stderr)
+
+    def test_the_runs_have_most_of_the_cpu_time_of_a_search(self):
+        """The node computes before and after the end of the start that the seeds share."""
+        self.scenario(node=f"{BUSY}; sleep 0.5; {BUSY}; exec sleep 1000", ready="true", check="true",
+                      more="edition: 2\n")
+        for words in [], ["--no-checkpoints"]:
+            with self.subTest(words):
+                before = resource.getrusage(resource.RUSAGE_CHILDREN)
+                runs, _ = self.search("test.yaml", "--seeds", "1..6", *words)
+                after = resource.getrusage(resource.RUSAGE_CHILDREN)
+                used = after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
+                share = sum(run["cpu_ns"] for run in runs) / 1e9 / used
+                self.assertTrue(0.6 < share <= 1.01, share)
+
+
+class Groups(SearchCase):
+    def forgets(self, faults):
+        """The node fails whenever it starts again."""
+        self.scenario(node="mkdir ran || exit 9; sync .; for i in 1 2 3 4 5 6 7 8; do echo $i >>file; sleep 0.1; done; "
+                      "exec sleep 1000", mix="swarm", more=faults, **{"check-node": "true"})
+
+    def test_a_failure_after_a_kill_is_not_among_those_after_power_losses(self):
+        self.forgets("")
+        for last in (16, 64):
+            runs, summary = self.search("test.yaml", "--seeds", f"1..{last}", "--keep-going", status=1)
+            sorts = [group["harshest_fault"] for group in summary["failures"]]
+            if {"kill or restart", "power loss"} <= set(sorts):
+                break
+        self.assertLess(sorts.index("kill or restart"), sorts.index("power loss"))
+        self.assertEqual(sum(group["runs"] for group in summary["failures"]), summary["broken"])
+        mildest, harsher = (summary["failures"][sorts.index(sort)] for sort in ("kill or restart", "power loss"))
+        self.assertEqual(mildest["signature"], harsher["signature"])
+        for group, cuts_power in (mildest, False), (harsher, True):
+            faults = runs[group["seed"] - 1]["faults"]
+            self.assertEqual(faults["power-loss"] + faults["crash-at-io"] > 0, cuts_power)
+
+        words = "test.yaml", "--seeds", f"1..{last}", "--keep-going"
+        report = self.tool("octo-sim", *words, status=1).stdout
+        self.assertRegex(report, rf"(?s)harshest fault\n.* {mildest['seed']}  kill or restart .* {harsher['seed']}  power loss ")
+        self.assertRegex(report, rf"(?m)^seed {mildest['seed']}: broken")
+        self.assertRegex(report, rf"octo-min .*--seed {summary['failures'][0]['seed']} ")
+        entry, = (line for line in report.splitlines() if "; faults power-loss" in line and "kill" not in line)
+        (self.folder / "known").write_text(entry)
+        known = {group["harshest_fault"]: group["known"] for group in self.search(*words, "--known", "known", status=1)[1]["failures"]}
+        self.assertEqual((known["kill or restart"], known["power loss"]), (False, True))
+
+    def test_a_sweep_writes_a_plan_for_each_group(self):
+        self.forgets("faults:\n  crash-at-io: on\n  kill: on\n")
+        runs, summary = self.search("test.yaml", "--sweep", "plans", "--keep-going", status=1)
+        self.assertEqual([group["harshest_fault"] for group in summary["failures"]], ["kill or restart", "power loss"])
+        self.assertEqual((len(runs), len(list((self.folder / "plans").iterdir()))), (2, 2))
+
+
+if __name__ == "__main__":
+    unittest.main()
