@@ -15,6 +15,7 @@ NEWEST = "newest"  # a third release, which is searched for unknown defects
 SCENARIO = "scenario.yaml"
 MANIFEST = "test.toml"
 FLAKY = "flaky"  # the kind whose tests are those of the projects themselves
+SECONDS, SECONDS_OF_KIND = 60, {"replicated": 120, "servers": 120}  # of CPU time, for a search
 MANIFEST_KEYS: dict[str, type] = {
     "bugs": list, "debian": list, "pypi": list, "npm": list, "npm-before": datetime.date, "go": list,
     "go-programs": list, "go-replace": list, "go-tags": list, "cgo": bool, "cargo": dict, "opt-level": int,
@@ -30,6 +31,7 @@ class Bug:
     name: str
     folder: pathlib.Path  # of its kind
     entry: Table
+    changes: tuple[tuple[str, str], ...] = ()  # keys of the section `programs`, with other values than the test's
 
     @property
     def is_set_aside(self) -> bool:
@@ -38,6 +40,15 @@ class Bug:
     @property
     def is_flaky(self) -> bool:
         return self.folder.name == FLAKY
+
+    @property
+    def releases(self) -> list[str]:
+        """A bug may have no fixed release."""
+        return [release for release in RELEASES if release in self.entry]
+
+    @property
+    def seconds(self) -> float:
+        return SECONDS_OF_KIND.get(self.folder.name, SECONDS)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -72,9 +83,11 @@ def bugs_read(root: pathlib.Path) -> list[Bug]:
         for name, entry in toml_read(path).items():
             if not isinstance(entry, dict) or not re.fullmatch(r"\w[\w.-]*", name) or name in bugs:
                 raise Problem(f"{path}: '{name}' must be a table with a plain name that no other bug has")
-            for key in "registry", "package", *RELEASES, *entry.keys() & {NEWEST}:
+            for key in "registry", "package", "buggy", *entry.keys() & {"fixed", NEWEST}:
                 if not isinstance(entry.get(key), str):
                     raise Problem(f"{path}: {name} needs the string '{key}'")
+            if not entry.keys() & {"fixed", "minimized"}:
+                raise Problem(f"{path}: {name} needs the string 'fixed', or a table 'minimized'")
             if entry["registry"] not in REGISTRIES:
                 raise Problem(f"{path}: the registry of {name} must be one of {', '.join(REGISTRIES)}")
             bugs[name] = Bug(name, path.parent, entry)

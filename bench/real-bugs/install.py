@@ -1,10 +1,11 @@
 """Assembles the folder that a scenario sees as $OCTO_FILES, from the layers of its packages and from its sources."""
 import pathlib
 import re
+from collections.abc import Sequence
 
 import packages
 from cache import Cache
-from catalog import SCENARIO, Bug, test_read
+from catalog import SCENARIO, Bug, Problem, test_read
 
 CALM = "calm.yaml"
 COMMAND = "command"  # the file with a flaky test's command
@@ -29,6 +30,18 @@ def layers_link(layers: list[pathlib.Path], folder: pathlib.Path) -> None:
 def without_faults(scenario: str) -> str:
     """`--faults none` leaves the section `faults` on, so this removes it."""
     return re.sub(r"(?m)^faults:.*\n(?:(?:[ #].*)?\n)*", "", scenario + "\n")
+
+
+def with_changes(scenario: str, changes: Sequence[tuple[str, str]]) -> str:
+    """Sets keys of the section `programs`, whose lines are indented by two spaces."""
+    if not changes:
+        return scenario
+    if not (section := re.search(r"(?m)^programs:.*\n((?:(?:[ #].*)?\n)*)", scenario)):
+        raise Problem("its scenario has no section 'programs'")
+    lines = section[1]
+    for key, value in changes:
+        lines = f"  {key}: {value}\n" + re.sub(rf"(?m)^  {re.escape(key)}:.*\n(?:   .*\n)*", "", lines)
+    return scenario[:section.start(1)] + lines + scenario[section.end(1):]
 
 
 def install(cache: Cache, bug: Bug, release: str) -> pathlib.Path:
@@ -57,10 +70,12 @@ def install(cache: Cache, bug: Bug, release: str) -> pathlib.Path:
     def test_make(out: pathlib.Path) -> None:
         layers_link([programs], out)
         if test.scenario:
-            packages.files_copy({SCENARIO: test.scenario}, out)
-            (out / CALM).write_text(without_faults(test.scenario.read_text()))
+            scenario = with_changes(test.scenario.read_text(), bug.changes)
+            (out / SCENARIO).write_text(scenario)
+            (out / CALM).write_text(without_faults(scenario))
         else:
             (out / COMMAND).write_text(command + "\n")
             (out / SCENARIO).write_text(CHECK_SCENARIO.format(command))
 
-    return cache.layer(f"{bug.name}-{release}", [programs.parent.name, test.scenario or command, debian], test_make)
+    inputs = [programs.parent.name, test.scenario or command, debian, *bug.changes]
+    return cache.layer(f"{bug.name}-{release}", inputs, test_make)

@@ -5,10 +5,12 @@ The exit status is 1 if something could not be installed or run, or if fewer bug
 It is 2 for bad usage.
 """
 import argparse
+import dataclasses
 import functools
 import math
 import os
 import pathlib
+import re
 import shlex
 import signal
 import sys
@@ -19,7 +21,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import TypeVar
 
 from cache import Cache, default_folder, locked
-from catalog import FLAKY, NEWEST, RELEASES, Bug, Problem, bugs_read
+from catalog import FLAKY, NEWEST, Bug, Problem, bugs_read
 from flaky import baselines, subject_make
 from install import install
 from score import Measurement, Score, Settings, judged
@@ -28,6 +30,12 @@ from symptom import Symptom
 
 Result = TypeVar("Result")
 Report = tuple[bool, list[str]]  # whether all went well, and the lines to print
+
+
+def change_read(word: str) -> tuple[str, str]:
+    if not (match := re.fullmatch(r"([a-z-]+)=(.+)", word)):
+        raise argparse.ArgumentTypeError(f"'{word}' is not of the form KEY=VALUE")
+    return match[1], match[2]
 
 
 def arguments() -> tuple[argparse.Namespace, list[Bug]]:
@@ -46,8 +54,11 @@ def arguments() -> tuple[argparse.Namespace, list[Bug]]:
     add("--only", action="append", metavar="NAME|KIND", help="this bug or this kind; may be repeated")
     add("--set-aside", action="store_true",
         help="score the set-aside bugs instead, and print only their total; --only then takes only kinds")
+    add("--set", type=change_read, action="append", default=[], dest="changes", metavar="KEY=VALUE",
+        help="give each scenario this key of the section `programs`, as in disk-errors=off; may be repeated")
     add("--first-seed", type=int, default=1, metavar="N", help="default: 1")
-    add("--seconds", type=float, default=60, metavar="S", help="the CPU time for each search; default: 60")
+    add("--seconds", type=float, metavar="S",
+        help="the CPU time for each search; default: 120 for replicated systems and servers, and otherwise 60")
     add("--at-least", type=int, default=0, metavar="N", help="fail if fewer bugs are found")
     add("--jobs", type=int, default=1, metavar="N", help="so many bugs at a time; default: 1")
     add("--cache", type=pathlib.Path, default=default_folder(), metavar="FOLDER", help="default: %(default)s")
@@ -61,7 +72,8 @@ def arguments() -> tuple[argparse.Namespace, list[Bug]]:
             if not os.access(options.build / "tools" / tool, os.X_OK):
                 parser.error(f"{options.build}/tools/{tool} is missing")
         options.build = options.build.resolve()
-    if not 0 <= options.first_seed <= LAST_SEED or not 0 < options.seconds < math.inf or options.jobs < 1:
+    is_time = options.seconds is None or 0 < options.seconds < math.inf
+    if not 0 <= options.first_seed <= LAST_SEED or not is_time or options.jobs < 1:
         parser.error("--first-seed must be a seed, and --seconds and --jobs must be positive")
     modes = {installed: options.install, tried: options.tries, aimed: options.aimed, compared: options.baselines,
              newest: options.newest, findings: options.findings}
@@ -95,7 +107,7 @@ def bugs_choose(options: argparse.Namespace, bugs: list[Bug]) -> list[Bug]:
         raise Problem("there are no such bugs" + " with an aimed plan" * options.aimed +
                       " among the flaky tests" * options.baselines + " with a newest release" * options.newest +
                       " with a finding" * options.findings)
-    return chosen
+    return [dataclasses.replace(bug, changes=tuple(options.changes)) for bug in chosen]
 
 
 def each(bugs: list[Bug], jobs: int, work: Callable[[Bug], Result]) -> Iterator[tuple[Bug, Result | Problem]]:
@@ -115,12 +127,12 @@ def show(heading: str, lines: list[str]) -> None:
 
 
 def installed(settings: Settings, bug: Bug) -> Report:
-    return True, [f"{release} {bug.entry[release]}: {install(settings.cache, bug, release)}" for release in RELEASES]
+    return True, [f"{release} {bug.entry[release]}: {install(settings.cache, bug, release)}" for release in bug.releases]
 
 
 def tried(settings: Settings, bug: Bug) -> Report:
     passed, lines = True, []
-    for release in RELEASES:
+    for release in bug.releases:
         folder = install(settings.cache, bug, release)
         with tempfile.TemporaryDirectory() as scratch:
             subject = subject_make(bug, settings.build, folder, pathlib.Path(scratch))
@@ -136,7 +148,7 @@ def tried(settings: Settings, bug: Bug) -> Report:
 def aimed(settings: Settings, bug: Bug) -> Report:
     """The plan has to show the symptom in the buggy release. The result of the fixed one is for the reader."""
     symptom, shown, lines = Symptom(bug.entry.get("match")), [], []
-    for release in RELEASES:
+    for release in bug.releases:
         with tempfile.TemporaryDirectory() as scratch:
             subject = subject_make(bug, settings.build, install(settings.cache, bug, release), pathlib.Path(scratch))
             run = judged(subject, symptom, "--replay", subject.plan_adopt(aimed_plan(bug)))
@@ -147,7 +159,7 @@ def aimed(settings: Settings, bug: Bug) -> Report:
 
 def compared(settings: Settings, bug: Bug) -> Report:
     return True, baselines(bug, settings.build, install(settings.cache, bug, "buggy"), settings.first_seed,
-                           settings.budget)
+                           settings.budget(bug))
 
 
 def newest(settings: Settings, bug: Bug) -> Report:
@@ -156,7 +168,7 @@ def newest(settings: Settings, bug: Bug) -> Report:
     with locked(folder):
         subject = subject_make(bug, settings.build, install(settings.cache, bug, NEWEST), folder)
         subject.start_check(None)
-        search = subject.search(Symptom({"property": "(?!)"}), settings.first_seed, settings.budget)
+        search = subject.search(Symptom({"property": "(?!)"}), settings.first_seed, settings.budget(bug))
     lines = [f"{bug.entry[NEWEST]}, {search.runs} runs, {search.undecided} undecided: {folder}"]
     for signature, count in search.others.items():
         lines += [f"runs {count}: {signature}", f"  {search.replays[signature]}"]

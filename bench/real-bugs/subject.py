@@ -20,6 +20,7 @@ SWEEP_SHARE = 0.5  # of the budget, at most
 VERDICT_STATUSES = (0, 1, 4, meter.STOPPED)
 USAGE_STATUS = 2
 LINK = "files"
+RUNS = "runs.jsonl"  # the runs of all searches of a release, each with the CPU seconds that its search had used
 
 
 @dataclasses.dataclass
@@ -31,6 +32,16 @@ class Search:
     replays: dict[str, str] = dataclasses.field(default_factory=dict)  # of the first of each
     undecided: int = 0
     defects: list[str] = dataclasses.field(default_factory=list)  # of Octo itself
+
+    def extend(self, later: "Search") -> None:
+        """Adds a search that has gone on after this one's find, which thereby becomes another failure."""
+        for signature, count in [*([(self.find["signature"], 1)] if self.find else []), *later.others.items()]:
+            self.others[signature] = self.others.get(signature, 0) + count
+        self.seconds += later.seconds
+        self.runs += later.runs
+        self.find, self.replays = later.find, later.replays | self.replays
+        self.undecided += later.undecided
+        self.defects += later.defects
 
 
 def failure_text(command: meter.Command) -> str:
@@ -106,10 +117,10 @@ class Subject:
                 return
         raise Problem(f"the {self.folder.name} release does not pass without faults: {run['why']}")
 
-    def search(self, symptom: Symptom, first_seed: int, budget: float) -> Search:
+    def search(self, symptom: Symptom, first_seed: int, budget: float, may_sweep: bool = True) -> Search:
         """Ends at the first failure with the symptom, and leaves it as find.plan and find.log."""
         search, seed, last = Search(), first_seed, min(first_seed + self.most_seeds - 1, LAST_SEED)
-        if is_crash_test((self.folder / LINK / SCENARIO).read_text()):
+        if may_sweep and is_crash_test((self.folder / LINK / SCENARIO).read_text()):
             shutil.rmtree(self.folder / "sweep", ignore_errors=True)
             self.runs_judge(search, symptom, ["--seed", seed, "--sweep", "sweep"], budget * SWEEP_SHARE)
         while search.find is None and search.seconds < budget and seed <= last:
@@ -128,6 +139,8 @@ class Subject:
                         search.runs, search.undecided = run["runs"], run["undecided"]
                 elif seconds <= budget:
                     search.runs = sweep_position(run) if sweeps else search.runs + 1
+                    with open(self.folder / RUNS, "a") as runs:
+                        print(json.dumps(run | {"search_seconds": round(search.seconds + seconds, 2)}), file=runs)
                     if self.is_find(search, symptom, run):
                         search.find = run | {"sweep": sweeps}
                         search.seconds += seconds
