@@ -20,7 +20,7 @@ sys.path.insert(0, str(BENCH))
 import meter  # noqa: E402
 from cache import Cache  # noqa: E402
 from catalog import Problem, bugs_read  # noqa: E402
-from install import without_faults  # noqa: E402
+from install import with_changes, without_faults  # noqa: E402
 from score import Measurement, Settings  # noqa: E402
 from symptom import Symptom  # noqa: E402
 
@@ -85,9 +85,9 @@ class Runner(FolderCase):
         return self.home / name
 
     def bugs(self, buggy=1, fixed=2, match='{why = "missing"}', more=""):
-        common = f'registry = "conda"\npackage = "store"\nbuggy = "{buggy}"\nfixed = "{fixed}"\nreport = "{SECRET}"\n'
-        self.write("bugs/storage/bugs.toml", f"[hidden]\n{common}match = {match}\nset-aside = true\n"
-                                             f"[unsynced]\n{common}match = {match}\n{more}\n")
+        common = f'registry = "conda"\npackage = "store"\nbuggy = "{buggy}"\nreport = "{SECRET}"\nmatch = {match}\n'
+        self.write("bugs/storage/bugs.toml", f'[hidden]\n{common}fixed = "{fixed or 2}"\nset-aside = true\n'
+                                             f"[unsynced]\n{common}" + f'fixed = "{fixed}"\n' * bool(fixed) + more)
 
     def score(self, *words, status=0, seed=LAST_SEED):
         done = execute(sys.executable, "-B", BENCH / "run.py", BUILD, "--bugs", self.home / "bugs", "--cache",
@@ -171,6 +171,44 @@ class Runner(FolderCase):
         self.assertIn("found 0 of 1", self.score())
         self.bugs(fixed=1, more=f'told-apart = {{{find["hash"]} = "another cause"}}')
         self.assertRegex(self.score(), r"(?s)told apart: another cause.*found 1 of 1")
+
+    def test_a_find_counts_by_its_minimized_plan(self):
+        self.bugs(fixed=None)
+        self.assertIn("needs the string 'fixed', or a table 'minimized'", self.score(status=2))
+        rule = 'minimized = {plan = "^expect .*missing", output = "^looked for it", unless = {faults = "pause"}}'
+        self.bugs(fixed=None, more=rule)
+        self.assertRegex(self.score(), r"(?s)unsynced: found.*find-1.plan, its minimized plan, shows the cause\n")
+        [folder] = self.results()
+        self.assertRegex((folder / "find-1.plan").read_text(), r"(?m)^rate ")
+        self.assertEqual(self.score("--try", "--only", "unsynced").count(": ok"), 2)
+
+        made = (folder / "find-1.plan").stat().st_mtime_ns
+        self.bugs(fixed=None, more='minimized = {plan = "^partition "}')
+        self.assertRegex(self.score(), r"(?s)does not show the cause.*found 0 of 1")
+        self.assertEqual(((folder / "find-1.plan").stat().st_mtime_ns, self.results()), (made, [folder]))
+
+        self.bugs(more=rule)
+        self.assertRegex(self.score(), r"(?s)the fixed release lacks the symptom with it.*found 1 of 1")
+        self.bugs(fixed=1, more=rule)
+        self.assertRegex(self.score(), r"(?s)gives the fixed release the symptom too.*found 0 of 1")
+
+    def test_a_search_goes_on_after_a_find_with_another_cause(self):
+        self.write("bugs/storage/driver/check.sh", 'read -r promise || exit 0\necho "the file is missing"; exit 1\n')
+        self.write("bugs/storage/shared/scenario.yaml", re.sub(r"(?m)^faults:\n.*\n", "", SCENARIO) + "steps:\n"
+                   "  - at 50ms restart n1\n")
+        self.bugs(fixed=None, more='minimized = {plan = "^seed 3$"}')
+        text = self.score(seed=1)
+        self.assertRegex(text, r"(?s)seed 1, .*not show.*seed 2, .*not show.*seed 3, .*shows the cause.*runs 2: .*3 runs")
+        [runs] = self.home.glob("cache/results/*/buggy/runs.jsonl")
+        self.assertEqual([int(json.loads(line)["seed"]) for line in runs.read_text().splitlines()], [1, 2, 3])
+        self.bugs(fixed=None, more='minimized = {plan = "^seed 5$"}')
+        self.assertRegex(self.score(seed=1), r"(?s)unsynced: not counted.*4 runs")
+
+    def test_a_key_is_set_for_one_score(self):
+        self.bugs()
+        self.assertIn("found 1 of 1", self.score())
+        self.assertIn("found 0 of 1", self.score("--set", "check-node=exit 0"))
+        self.assertIn("not of the form KEY=VALUE", self.score("--set", "check-node", status=2))
 
     def fixed_search_replace(self, **members):
         [path] = self.results()[-1].glob("search-fixed*.json")
@@ -260,7 +298,8 @@ class Parts(FolderCase):
             self.assertEqual(Symptom(match).is_shown(run, lambda: "first\nsecond\n"), shown, match)
         self.assertFalse(Symptom({"why": ""}).is_shown(run | {"verdict": "undecided"}, self.fail))
         self.assertFalse(Symptom({"why": "torn", "output": "first"}).is_shown(run, self.fail))
-        for match in None, {}, [], {"reason": "x"}, {"why": "("}, {"why": []}, {"why": 1}, {"unless": {"why": "x"}}:
+        for match in None, {}, [], {"reason": "x"}, {"why": "("}, {"why": []}, {"why": 1}, {"unless": {"why": "x"}}, \
+                {"plan": "x"}:
             self.assertRaises(Problem, Symptom, match)
 
     def test_the_scenarios_are_those_of_init(self):
@@ -270,11 +309,11 @@ class Parts(FolderCase):
             return {pair for pair in pairs if pair[0] not in own}
 
         own = {"name", "summary", "host", "nodes", "node", "invoke", "workload", "functions", "network", "setup-once"}
-        queue, cluster = {"client-recovery", "recovery"}, {"time", "recovery", "latency", "load", "client-nodes", "consistency"}
-        departures = {"asynq": queue, "bullmq": queue, "dramatiq": queue, "rq": queue,
-                      "jgroups-raft": cluster | {"edition"},
-                      "redis": cluster | {"edition", "setup-cluster", "ready"}}
-        for kind, template, usual in ("storage", "store", set()), ("clients", "client", set()), ("replicated", "server", cluster):
+        queue, cluster = {"client-recovery", "recovery"}, {"time", "recovery", "consistency"}
+        departures = {"asynq": queue, "bullmq": queue, "dramatiq": queue, "rq": queue, "nsq": {"duplicates"},
+                      "garage": cluster | {"setup-cluster"}, "redis": cluster | {"setup-cluster", "ready"}}
+        for kind, template, usual in (("storage", "store", set()), ("clients", "client", set()),
+                                      ("replicated", "server", cluster), ("servers", "server", cluster)):
             first = settings(ROOT / "examples/programs/first" / template / "octo.yaml")
             for path in (BENCH / kind).glob("*/*.yaml"):
                 if "check-node" not in path.read_text():
@@ -284,6 +323,12 @@ class Parts(FolderCase):
         for faults in "faults: {kill: on}\n", "faults:\n  kill: on\n\n# too\n  pause: on\n":
             self.assertEqual(without_faults(f"a: 1\n{faults}b:\n  faults: 2").strip(), "a: 1\nb:\n  faults: 2")
             self.assertEqual(without_faults(f"a: 1\n{faults}".strip()), "a: 1\n")
+
+    def test_a_change_replaces_a_key_of_programs_only(self):
+        scenario = "a:\n  b: 1\nprograms:  # c\n  b: |\n    two\n    lines\n  bb: 2\nd:\n  b: 3\n"
+        self.assertEqual(with_changes(scenario, [("b", "on"), ("e", "off")]),
+                         "a:\n  b: 1\nprograms:  # c\n  e: off\n  b: on\n  bb: 2\nd:\n  b: 3\n")
+        self.assertRaises(Problem, with_changes, "a: 1\n", [("b", "on")])
 
     def test_the_budget_covers_an_orphan_in_another_session(self):
         script = "(setsid sh -c 'echo $$; while :; do :; done' &); exec sleep 1000"

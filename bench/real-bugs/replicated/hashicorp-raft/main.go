@@ -155,8 +155,8 @@ func main() {
 	config.HeartbeatTimeout = 500 * time.Millisecond
 	config.ElectionTimeout = 500 * time.Millisecond
 	config.SnapshotInterval = time.Second
-	config.SnapshotThreshold = 50
-	config.TrailingLogs = 20
+	config.SnapshotThreshold = 20
+	config.TrailingLogs = 5
 
 	store := must(openStore())
 	snapshots := must(raft.NewFileSnapshotStore(".", 2, os.Stderr))

@@ -8,5 +8,5 @@ programs:
   workload: set
   consistency: linearizable
   invoke: python3 -S $OCTO_FILES/client.py lines
-network:
-  latency: 20ms
+  client-nodes: any
+  load: 40/s

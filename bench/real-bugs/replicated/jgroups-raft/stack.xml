@@ -15,7 +15,7 @@
     <MFC/>
     <FRAG4/>
     <raft.ELECTION/>
-    <raft.RAFT members="n1,n2,n3" raft_id="${name}" log_dir="${data}" log_use_fsync="true" max_log_size="1000"
+    <raft.RAFT members="n1,n2,n3" raft_id="${name}" log_dir="${data}" log_use_fsync="true" max_log_size="500"
                resend_interval="200"/>
     <raft.REDIRECT/>
 </config>

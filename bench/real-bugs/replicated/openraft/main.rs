@@ -180,8 +180,8 @@ async fn main() {
         heartbeat_interval: 150,
         election_timeout_min: 450,
         election_timeout_max: 900,
-        snapshot_policy: SnapshotPolicy::LogsSinceLast(50),
-        max_in_snapshot_log_to_keep: 20,
+        snapshot_policy: SnapshotPolicy::LogsSinceLast(20),
+        max_in_snapshot_log_to_keep: 5,
         ..Config::default()
     };
     let (config, machine) = (Arc::new(config.validate().unwrap()), Machine::open());

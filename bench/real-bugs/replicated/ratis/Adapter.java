@@ -108,11 +108,11 @@ final class Adapter extends Server {
         properties.set("raft.server.rpc.timeout.max", "1000ms");
         properties.set("raft.server.leaderelection.leader.step-down.wait-time", "2s");
         properties.set("raft.server.snapshot.auto.trigger.enabled", "true");
-        properties.set("raft.server.snapshot.auto.trigger.threshold", "100");
+        properties.set("raft.server.snapshot.auto.trigger.threshold", "20");
         properties.set("raft.server.log.purge.upto.snapshot.index", "true");
-        properties.set("raft.server.log.purge.gap", "50");
-        properties.set("raft.server.log.segment.size.max", "4KB"); // Only whole segments are purged.
-        properties.set("raft.server.log.preallocated.size", "4KB");
+        properties.set("raft.server.log.purge.gap", "10");
+        properties.set("raft.server.log.segment.size.max", "1KB"); // Only whole segments are purged.
+        properties.set("raft.server.log.preallocated.size", "1KB");
         properties.set("raft.server.log.appender.wait-time.min", "100ms"); // Otherwise, it retries every 10 ms.
         properties.set("raft.client.rpc.request.timeout", TIMEOUT_MS + "ms");
 

@@ -1,6 +1,7 @@
 name: redis
 summary: Redis Cluster keeps every write that a primary and its replica both have, and recovers on every node
 host: programs
+edition: 2
 nodes: 6
 programs:
   node: >
@@ -16,5 +17,5 @@ programs:
   workload: set
   functions: add  # A read among faults could return an add that no replica has, which a failover may drop.
   invoke: python3 -S $OCTO_FILES/client.py redis
-network:
-  latency: 20ms
+  client-nodes: any
+  load: 40/s

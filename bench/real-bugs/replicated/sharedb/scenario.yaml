@@ -7,5 +7,5 @@ programs:
   node: exec node $OCTO_FILES/adapter.js
   workload: set
   invoke: python3 -S $OCTO_FILES/client.py lines
-network:
-  latency: 20ms
+  client-nodes: any
+  load: 40/s

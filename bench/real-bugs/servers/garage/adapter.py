@@ -1,0 +1,68 @@
+"""Performs the workload `set` on a bucket of Garage, whose keys are the elements. `adapter.py form` makes the bucket."""
+import hashlib
+import hmac
+import json
+import re
+import sys
+import time
+from typing import Any
+
+import web
+from answers import Operation, serve
+
+S3_PORT, ADMIN_PORT = 3900, 3903
+NODES = "n1", "n2", "n3"
+BUCKET = "set"
+KEY_ID, SECRET = "GK" + "1" * 24, "2" * 64  # made up for this test
+LAYOUT_SECONDS = 2  # until all nodes have a new layout
+
+
+def admin(node: str, name: str, body: object = None) -> Any:
+    method, text = ("GET", "") if body is None else ("POST", json.dumps(body))
+    return json.loads(web.request((node, ADMIN_PORT), method, f"/v2/{name}", text, {"Authorization": "Bearer test"}))
+
+
+def form() -> None:
+    ids = [name for node in NODES for name in admin(node, "GetNodeInfo?node=self")["success"]]
+    admin("n1", "UpdateClusterLayout", {"roles": [{"id": name, "zone": "z", "capacity": 10**9, "tags": []} for name in ids]})
+    admin("n1", "ApplyClusterLayout", {"version": 1})
+    time.sleep(LAYOUT_SECONDS)
+    admin("n1", "ImportKey", {"accessKeyId": KEY_ID, "secretAccessKey": SECRET})
+    bucket = admin("n1", "CreateBucket", {"globalAlias": BUCKET})["id"]
+    admin("n1", "AllowBucketKey", {"bucketId": bucket, "accessKeyId": KEY_ID, "permissions": {"read": True, "write": True}})
+
+
+def s3(node: str, method: str, path: str, query: str = "") -> str:
+    """Signs the request with version 4 of AWS's signatures, which needs the members of `query` in order."""
+    now, payload = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()), "UNSIGNED-PAYLOAD"
+    headers = {"host": node, "x-amz-content-sha256": payload, "x-amz-date": now}
+    names, scope = ";".join(headers), f"{now[:8]}/garage/s3/aws4_request"
+    canonical = "\n".join([method, path, query, *map(":".join, headers.items()), "", names, payload])
+    signed = "\n".join(["AWS4-HMAC-SHA256", now, scope, hashlib.sha256(canonical.encode()).hexdigest()])
+    key = f"AWS4{SECRET}".encode()
+    for part in *scope.split("/"), signed:
+        key = hmac.digest(key, part.encode(), "sha256")
+    headers["Authorization"] = f"AWS4-HMAC-SHA256 Credential={KEY_ID}/{scope}, SignedHeaders={names}, Signature={key.hex()}"
+    return web.request((node, S3_PORT), method, f"{path}?{query}", "x" * (method == "PUT"), headers)
+
+
+def elements(node: str) -> list[int]:
+    keys: list[str] = []
+    while True:
+        page = s3(node, "GET", f"/{BUCKET}", "list-type=2" + (f"&start-after={keys[-1]}" if keys else ""))
+        keys += re.findall("<Key>(.*?)</Key>", page)
+        if "<IsTruncated>true" not in page:
+            return list(map(int, keys))
+
+
+def perform(op: Operation) -> object:
+    if op["f"] == "read":
+        return elements(op["node"])
+    s3(op["node"], "PUT", f"/{BUCKET}/{op['value']}")
+    return None
+
+
+if sys.argv[1:] == ["form"]:
+    form()
+else:
+    serve(perform)

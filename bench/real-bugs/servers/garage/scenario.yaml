@@ -1,0 +1,13 @@
+name: garage
+summary: a bucket of Garage with three replicas lists what it has acknowledged, and recovers on every node
+host: programs
+edition: 2
+nodes: 3
+programs:
+  setup-once: sh $OCTO_FILES/setup.sh
+  node: exec $OCTO_FILES/conda/bin/garage -c garage.toml server
+  setup-cluster: python3 -S $OCTO_FILES/adapter.py form
+  workload: set
+  invoke: python3 -S $OCTO_FILES/adapter.py
+  client-nodes: any
+  load: 40/s
