@@ -60,8 +60,8 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 
 *--try*
 	For programs: make one run without faults, steps or preemptions. Show the listeners, each
-	function with its answer, and an orderly restart of each node. After a failure, print the
-	last ten lines of each program.
+	function with its answer, each action, and an orderly restart of each node. After a failure,
+	print the last ten lines of each program.
 
 *--seed* _N_
 	Run this seed: 0 to 18446744073709551615. The default is 1.

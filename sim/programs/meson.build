@@ -5,7 +5,7 @@ test_reader_sources = files('logs/test_launchers.c', 'logs/test_lines.c', 'logs/
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   programs_sources = fatal_line_sources + test_reader_sources + files(
     'copier.c', 'engine.c', 'output.c', 'repeat.c', 'state.c',
-    'clients/adapter.c', 'clients/clients.c', 'clients/trial.c',
+    'clients/adapter.c', 'clients/clients.c', 'clients/trial.c', 'clients/trial_actions.c',
     'compose/groups.c', 'compose/init.c', 'compose/keys.c', 'compose/load.c', 'compose/merge.c', 'compose/mounts.c',
     'compose/services.c',
     'coverage/debug_info.c', 'coverage/points.c', 'coverage/scope.c',
@@ -15,7 +15,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'faults/events.c', 'faults/exits.c', 'faults/flapping.c', 'faults/injector.c', 'faults/lines.c', 'faults/moments.c', 'faults/node.c',
     'faults/operator.c', 'faults/policies.c', 'faults/replacements.c', 'faults/search.c',
     'faults/steps.c', 'faults/strategies.c', 'faults/ties.c', 'faults/windows.c',
-    'faults/network.c', 'faults/network_policy.c', 'faults/conditions.c', 'faults/episode_load.c', 'faults/episode_rest.c', 'faults/episodes.c',
+    'faults/network.c', 'faults/network_policy.c', 'faults/conditions.c', 'faults/episode_load.c', 'faults/episode_operator.c', 'faults/episode_rest.c', 'faults/episodes.c',
     'faults/availability.c', 'faults/launch.c', 'faults/supervisor.c',
     'gdb/choice.c', 'gdb/conditions.c', 'gdb/connection.c', 'gdb/files.c', 'gdb/packets.c', 'gdb/queries.c',
     'gdb/server.c', 'gdb/session.c',

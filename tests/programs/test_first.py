@@ -128,6 +128,30 @@ class Trials(FirstCase):
         self.scenario(workload="set", invoke=answers)
         self.assert_shows(self.trial(status=1), "the function 'add' keeps failing", "a replica")
 
+    def test_each_action_runs_once(self):
+        self.scenario(nodes=4, spares=0, check="true", settle="100ms", more="""faults: {never: off, compact: on}
+actions:
+  join: {run: 'test $OCTO_TARGET = n1', before: start}
+  never: 'false'
+  compact: 'true'
+  picky: test $OCTO_TARGET = n3
+  leave: {run: 'true', after: stop}
+""")
+        text = self.trial()
+        self.assertEqual(re.findall(r"the action '(\w+)' succeeds", text), ["compact", "picky", "leave", "join"])
+        self.assert_shows(text, "n1 is the target of the action 'picky'\nthe action 'picky' fails: it exits with status 1",
+                          "n3 is the target of the action 'picky'", "n4 starts again", "try: ok")
+
+    def test_it_says_why_an_action_fails(self):
+        for action, lines in [
+                ("echo no such member; exit 7", ["the action 'act' fails without any fault", "status 7", "of act\n    no such member"]),
+                ("{run: sleep 100, timeout: 1s}", ["the action 'act' fails without any fault", "its 'timeout'"]),
+                ("{run: 'true', after: start}\n  leave: {run: 'true', after: stop}", ["the action 'act' finds no target", "see 'spares'"]),
+                ("{run: 'true', after: stop}", ["the action 'act' finds no target", "see 'stop-budget'"]),
+                ("{run: 'true', on: leader}", ["the action 'act' finds no target", "the text of 'leader'"])]:
+            self.scenario(check="true", leader="leads", recovery="1s", more=f"actions:\n  act: {action}\n")
+            self.assert_shows(self.trial(status=1), "try: broken", *lines)
+
     def test_faults_steps_and_requirements_are_off(self):
         self.scenario(mix="swarm", node="echo data >data; sync; echo saved; exec sleep 1000", more=(
             "edition: 2\nfaults: {power-loss: on, disk-write-error: on}\nrequire: {power-loss: 2}\n"

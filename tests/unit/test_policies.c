@@ -1,5 +1,6 @@
 /* The policies for programs, in a world that has no process: only times, counts and downtimes. */
 #include "sim/programs/faults/policies.h"
+#include "sim/scenario/quirks.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -41,6 +42,7 @@ static void begin(uint64_t seed, uint32_t nodes, enum octo_fault kind, struct st
                                           .faults_from_ns = FROM_NS,
                                           .faults_to_ns = TO_NS,
                                           .faults_end_ns = TO_NS}};
+    world.options.tuning.engine_values[PROGRAMS_RULES] = PROGRAMS_NEWEST_RULES - 1;
     world.swarm.on[kind] = true;
     policies = (struct policies){
         .decider = &world, .aims = true, .strategy = strategy, .selected_ppm = 1000000};
@@ -410,6 +412,94 @@ Test(policies, an_outage_lasts_until_a_failover_and_later_ones_follow_its_time)
         measured += ms > 2500; /* The first guess gives no such length. */
     }
     cr_assert_geq(measured, 5);
+}
+
+/* Returns false unless the first episode has one fault, whose follower awaits a compaction. */
+static bool lag_open(uint64_t seed)
+{
+    episode_open(seed, OCTO_FAULT_KILL);
+    episode->clients = 3;
+    advance_to_fault();
+    return episode->lags_until != 0 && episode->stage == EPISODE_SETTLES;
+}
+
+static void writes_succeed(uint32_t count)
+{
+    while (count-- > 0)
+        episode_answered(&policies, &world, &(struct episode_answer){LEADER, 1, world.now});
+}
+
+static void file_delete(octo_node_id id)
+{
+    episode_listen(&policies, &world,
+                   &(struct node_event){.kind = EVENT_DELETE, .node = id, .text = "/log"});
+}
+
+Test(policies, a_follower_stays_away_until_a_peer_has_compacted)
+{
+    uint32_t lags[2] = {0};
+
+    for (uint64_t seed = 1; seed <= 10ull * SEEDS; seed++) {
+        if (!lag_open(seed))
+            continue;
+        const octo_time_ns began = seen.times[0], failover = episode->failover_ns;
+        const octo_node_id id = episode->target;
+        const bool compacts = lags[1] < lags[0];
+        file_delete(LEADER); /* The follower has missed nothing yet. */
+        writes_succeed(200);
+        file_delete(id);
+        advance(began + 3 * failover);
+        cr_assert(id != LEADER && seen.down_until[id] > world.now);
+        writes_succeed(200);
+        if (compacts)
+            file_delete(LEADER);
+        advance(began + 5 * failover);
+        cr_assert_eq(episode->return_is_due && episode->count == 1, !compacts);
+        advance(began + 8 * failover);
+        cr_assert(!episode->return_is_due || episode->count > 1);
+        lags[compacts]++;
+    }
+    cr_assert_geq(lags[1], 3);
+}
+
+Test(policies, an_action_runs_on_the_leader_while_a_follower_lags)
+{
+    uint32_t lags = 0;
+
+    scenario.action_count = 1;
+    cluster.actions[0].ppm = 1;
+    for (uint64_t seed = 1; seed <= 10ull * SEEDS; seed++) {
+        if (!lag_open(seed))
+            continue;
+        const uint32_t before = seen.count;
+        uint32_t runs = 0;
+        writes_succeed(200);
+        advance(world.now + 3 * episode->failover_ns);
+        for (uint32_t i = before; i < seen.count; i++)
+            runs += seen.faults[i].action == OCTO_SIM_RUN && seen.faults[i].node == LEADER;
+        cr_assert_eq(runs, 1);
+        lags++;
+    }
+    cr_assert_geq(lags, 3);
+}
+
+Test(policies, actions_accompany_the_faults_of_episodes)
+{
+    uint32_t met = 0;
+
+    scenario.action_count = 1;
+    cluster.actions[0].ppm = 1;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        episode_open(seed, OCTO_FAULT_KILL);
+        const uint32_t before = seen.count;
+        advance_to_fault();
+        const struct fault *const last = &seen.faults[seen.count - 1];
+        if (seen.count < before + 2 || last->action != OCTO_SIM_RUN)
+            continue;
+        cr_assert_neq(last->node, seen.faults[before].node);
+        met++;
+    }
+    cr_assert_geq(met, SEEDS / 8);
 }
 
 Test(policies, an_outage_is_not_prolonged_into_the_past)

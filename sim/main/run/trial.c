@@ -66,7 +66,12 @@ static void options_calm(struct octo_sim_options *options)
     programs->preempts = programs->aims = false;
     memset(programs->survives, 0, sizeof programs->survives);
     memset(programs->cluster.faults, 0, sizeof programs->cluster.faults);
-    programs->cluster.action_count = programs->cluster.awaited = 0;
+    programs->cluster.awaited = 0;
+    for (uint32_t i = 0; i < programs->cluster.action_count; i++) {
+        struct programs_request *const request = &programs->cluster.actions[i].request;
+        if (request->kind != OCTO_SIM_KIND_OFF) /* Only the trial runs them. */
+            *request = (struct programs_request){.kind = OCTO_SIM_KIND_DRAWN};
+    }
     if (test_kind_of(programs)->generates_operations)
         options->tuning.engine_values[PROGRAMS_CLIENTS] = 1;
     /* The only client has to be able to look for the primary. */
@@ -101,7 +106,7 @@ static const char *step_text(struct transcript *transcript, const struct trace_e
     if (trace_is(event, "check"))
         return "the command 'check' starts";
     if (!trace_is(event, "try") && !trace_is(event, "exit") && !trace_is(event, "close") &&
-        !trace_is(event, "serves") && !trace_is(event, "leader"))
+        !trace_is(event, "serves") && !trace_is(event, "leader") && !trace_is(event, "spare"))
         return NULL;
     return strncmp(text, "it ", 3) == 0 ? text + 3 : text;
 }

@@ -79,11 +79,15 @@ void trial_tails_write(const struct octo_world *world, FILE *out)
     const struct programs_run *const run = run_of(world);
     char name[SERVICE_HOST_BYTES];
 
-    for (uint32_t computer = 1; is_on(world) && computer < FIRST_ACTION; computer++) {
+    for (uint32_t computer = 1; is_on(world) && computer < LINUX_COMPUTERS; computer++) {
         const struct trial_tail *const tail = &run->clients->trial.tails[computer];
-        if (run->computers[computer].incarnation == 0 && tail->count == 0)
+        const bool acts = computer >= FIRST_ACTION;
+        if ((run->computers[computer].incarnation == 0 && tail->count == 0) ||
+            (acts && (run->clients->trial.acted >> (computer - FIRST_ACTION) & 1) != 0))
             continue;
-        fprintf(out, "  output    of %s%s\n", computer_name(run, computer, name),
+        fprintf(out, "  output    of %s%s\n",
+                acts ? run->programs->cluster.actions[computer - FIRST_ACTION].name
+                     : computer_name(run, computer, name),
                 tail->count == 0           ? ": none"
                 : tail->count > TAIL_LINES ? ", its last lines"
                                            : "");
@@ -103,7 +107,8 @@ static bool is_news(struct octo_world *world, const void *outcome, size_t size)
         if (trial->shown[i] == hash)
             return false;
     }
-    if (trial->stage == TRIAL_RESTARTS || trial->shown_count == TRIAL_SHOWN_MAX)
+    if ((trial->stage != TRIAL_WORKS && trial->stage != TRIAL_OVER) ||
+        trial->shown_count == TRIAL_SHOWN_MAX)
         return false;
     trial->shown[trial->shown_count++] = hash;
     return true;
@@ -283,7 +288,7 @@ static void work_look(struct octo_world *world)
         if (is_late || !clients_run(run))
             trial_end(world);
     } else if (kind_of_run(world)->generates_operations || waited >= WORK_NS) {
-        trial->stage = TRIAL_RESTARTS;
+        trial->stage = TRIAL_ACTS;
     }
 }
 
@@ -340,6 +345,8 @@ void trial_look(struct octo_world *world)
         return;
     if (trial_of(world)->stage == TRIAL_WORKS)
         work_look(world);
+    if (trial_of(world)->stage == TRIAL_ACTS && trial_actions_look(world, trial_of(world)))
+        trial_of(world)->stage = TRIAL_RESTARTS;
     if (trial_of(world)->stage == TRIAL_RESTARTS)
         restarts_look(world);
 }

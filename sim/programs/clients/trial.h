@@ -1,7 +1,7 @@
 /* The run of --try, in which the scenario has no faults, and its time does not end by itself.
  * Private to sim/programs/.
  *
- *     start --> each function once --> restart each node in good order --> the usual end
+ *     start --> each function once --> each action once --> restart each node --> the usual end
  *
  * Without a workload, the programs work for a moment instead of the second stage. The trial tells
  * its course in lines of the trace, of the kind "try". All functions accept any world. */
@@ -14,7 +14,7 @@
 #define TRIAL_SHOWN_MAX 64u
 
 struct trial {
-    enum { TRIAL_WORKS = 0, TRIAL_RESTARTS, TRIAL_OVER } stage;
+    enum { TRIAL_WORKS = 0, TRIAL_ACTS, TRIAL_RESTARTS, TRIAL_OVER } stage;
     octo_time_ns since; /* of its latest progress */
 
     uint32_t done;     /* places in the order of functions */
@@ -22,6 +22,12 @@ struct trial {
     octo_time_ns due;
     int64_t values, written; /* the latest that it has used, and of a register the present one */
     octo_node_id asked;      /* 0: the node that has served first */
+
+    uint32_t acted;      /* the set of actions that have succeeded */
+    uint32_t action;     /* the latest that has begun, */
+    octo_node_id target; /* and its node */
+    bool acting;         /* Its end has not been noted. */
+    uint32_t failures;   /* of that action */
 
     octo_node_id restarted;       /* the latest, or 0 */
     uint32_t incarnation;         /* that it had before */
@@ -38,6 +44,9 @@ bool trial_create(struct octo_world *world);
 
 /* trial_look is called periodically. */
 void trial_look(struct octo_world *world);
+
+/* trial_actions_look, of trial_actions.c, returns true once each action has succeeded. */
+bool trial_actions_look(struct octo_world *world, struct trial *trial);
 
 /* In a trial, these replace the generator: trial_due returns when the next operation is due, or
  * OCTO_NEVER. trial_next returns it, for a client whose process is at the node `present`, or 0.

@@ -165,6 +165,12 @@ void action_begin(struct octo_world *world, uint32_t number, octo_node_id target
                &(struct node_event){.kind = EVENT_ACTION, .node = target, .text = action->name});
 }
 
+static void failure_note(struct octo_world *world, uint32_t number, const char *why)
+{
+    (void)snprintf(state_of(world, number)->failure, ACTION_FAILURE_BYTES, "%.*s",
+                   (int)ACTION_FAILURE_BYTES - 1, why);
+}
+
 bool action_exited(struct octo_world *world, const struct linux_exit *exit)
 {
     const uint32_t number = exit->computer - FIRST_ACTION;
@@ -182,6 +188,7 @@ bool action_exited(struct octo_world *world, const struct linux_exit *exit)
     }
     state_of(world, number)->succeeded = exit->status == 0;
     exit_describe(world, exit, "it", why, sizeof why);
+    failure_note(world, number, why);
     output_trace(world, state_of(world, number)->target, "action", "%s %s%s",
                  action_of(world, number)->name, exit->status == 0 ? "succeeds" : "fails; ",
                  exit->status == 0 ? "" : why);
@@ -217,6 +224,7 @@ void action_ended(struct octo_world *world, uint32_t computer)
 
 static void action_abort(struct octo_world *world, uint32_t number, const char *why)
 {
+    failure_note(world, number, why);
     if (!state_of(world, number)->succeeded)
         output_trace(world, state_of(world, number)->target, "action", "%s fails; %s",
                      action_of(world, number)->name, why);

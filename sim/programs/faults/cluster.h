@@ -10,11 +10,14 @@ _Static_assert(PROGRAMS_ACTIONS_MAX <= LINUX_ACTIONS_MAX, "every action has a co
 _Static_assert(PROGRAMS_CLIENTS_MAX <= NETWORK_CLIENTS_MAX, "every client can be cut off");
 _Static_assert(PROGRAMS_NAME_BYTES <= LINUX_HOST_BYTES, "every host name fits");
 
+#define ACTION_FAILURE_BYTES 256u
+
 struct action_state {
     uint32_t ppm; /* Seeds draw it at this rate in each window. */
     uint32_t runs, successes;
-    octo_node_id target; /* 0: it does not run now */
-    bool succeeded;      /* Its command has just exited with status 0. */
+    octo_node_id target;                /* 0: it does not run now */
+    bool succeeded;                     /* Its command has just exited with status 0. */
+    char failure[ACTION_FAILURE_BYTES]; /* why its latest run has failed, as a sentence */
 };
 
 /* Steps last until they end, and other faults until these times. */

@@ -77,19 +77,18 @@ static void failover_note(struct policies *policies, const struct octo_world *wo
     episode->is_measured = true;
 }
 
-/* Until a failover has been seen, an outage of the leader goes on. What waits for its end moves.
- * Returns false if a brief crash has replaced the outage, and has long ended. */
+/* What waits for the end of the outage moves. Returns false if a brief crash has replaced the
+ * outage, and has long ended. */
 static bool outage_prolong(struct policies *policies, const struct octo_world *world,
-                           struct proposals *out)
+                           octo_time_ns more, struct proposals *out)
 {
     struct episode *const episode = &policies->episode;
     struct intent *const next = &policies->intents[SLOT_EPISODE];
-    const octo_time_ns more = (episode->returns_ns - episode->injected_ns) / 2;
 
     if (episode->returns_ns + more <= world->now)
         return false;
-    out->faults[out->count++] = episode->outage;
-    out->faults[0].length_ns =
+    out->faults[out->count] = episode->outage;
+    out->faults[out->count++].length_ns =
         octo_min_u64(episode->returns_ns + more, world->swarm.faults_end_ns) - world->now;
     episode->listens_ns += episode->listens_ns >= episode->returns_ns ? more : 0;
     next->at_ns += next->at_ns != 0 && episode->stage == EPISODE_LISTENS ? more : 0;
@@ -109,6 +108,7 @@ static octo_time_ns return_due(const struct episode *episode, const struct octo_
                                   : OCTO_NEVER;
 }
 
+/* Until a failover has been seen, an outage of the leader goes on. */
 static void return_meet(struct policies *policies, const struct run_view *view,
                         struct proposals *out)
 {
@@ -116,7 +116,8 @@ static void return_meet(struct policies *policies, const struct run_view *view,
 
     if (episode->awaits_failover && !episode->is_measured &&
         episode->returns_ns < view->world->swarm.faults_end_ns &&
-        outage_prolong(policies, view->world, out))
+        outage_prolong(policies, view->world, (episode->returns_ns - episode->injected_ns) / 2,
+                       out))
         return;
     failover_note(policies, view->world, episode->returns_ns - episode->injected_ns);
     episode->return_is_due = false;
@@ -153,6 +154,11 @@ void episode_load_wake(struct policies *policies, const struct run_view *view,
     struct episode *const episode = &policies->episode;
     const octo_time_ns gap = octo_max_u64(episode->failover_ns / TICKS, OCTO_MS);
 
+    /* This decides early, because the next fault may come shortly before the return. */
+    if (episode_lag_lasts(policies, view, out) &&
+        world->now + episode->failover_ns / 2 >= episode->returns_ns &&
+        episode->returns_ns < world->swarm.faults_end_ns)
+        (void)outage_prolong(policies, world, episode->failover_ns, out);
     if (world->now >= return_due(episode, world)) {
         return_meet(policies, view, out);
     } else if (!rests(episode)) {
@@ -188,6 +194,7 @@ void episode_load_follow(struct policies *policies, const struct run_view *view,
     episode->returns_ns = now + fault->length_ns;
     episode->return_is_due = fault->length_ns != 0;
     episode->awaits_failover = false;
+    episode->lags_until = 0;
 }
 
 /* A new leader is read before it knows what is committed. It serves a little after its election. */
@@ -196,6 +203,7 @@ void episode_listen(struct policies *policies, const struct octo_world *world,
 {
     struct episode *const episode = &policies->episode;
 
+    episode_lag_listen(episode, event);
     if (event->kind == EVENT_SYNC)
         episode_notice(policies, world, TRIGGER_SYNC, event);
     if (event->kind == EVENT_OPERATION && episode->clients == 0) /* It may have been a write. */
@@ -235,6 +243,7 @@ void episode_answered(struct policies *policies, const struct octo_world *world,
             read_want(episode, world, episode->deposed, true);
     }
     episode->backlog -= episode->backlog > 0;
+    episode->missed_writes++;
     for (uint32_t i = 0; i < octo_min_u64(episode->backlog, 2); i++)
         episode_want(episode,
                      (struct episode_op){.node = answer->node, .writes = true, .key = KEY_ANY});

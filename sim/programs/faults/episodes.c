@@ -9,8 +9,9 @@
  * 3. The node that was hit becomes the target, and the next fault is drawn. Many chains end by
  *    making the target the leader, because only then do clients see its state.
  *
- * Meanwhile idle clients write to the target's peers, and read from it (episode_load.c). Episodes
- * only propose (policies.h). Their faults and operations become ordinary lines of a plan. */
+ * Meanwhile idle clients write to the target's peers, and read from it (episode_load.c), and the
+ * operator acts (episode_operator.c). Episodes only propose (policies.h). Their faults and
+ * operations become ordinary lines of a plan. */
 #include "sim/programs/faults/policies.h"
 
 #include <stdio.h>
@@ -129,14 +130,14 @@ static const struct opening {
 
 /* ---- Draws ----------------------------------------------------------------------------------- */
 
-static uint64_t bits_draw(struct episode *episode)
+uint64_t episode_bits(struct episode *episode)
 {
     return episode->bits = octo_mix(episode->bits + OCTO_SPLITMIX_STEP);
 }
 
 uint64_t episode_draw(struct episode *episode, uint64_t bound)
 {
-    return octo_range(bits_draw(episode), bound);
+    return octo_range(episode_bits(episode), bound);
 }
 
 static bool eighths(struct episode *episode, uint32_t chance)
@@ -157,7 +158,7 @@ static octo_time_ns length_draw(struct episode *episode, bool brief)
 {
     const octo_time_ns failover = episode->failover_ns;
 
-    return brief ? time_scaled(bits_draw(episode), failover / 16 + 1, failover / 2 + 1)
+    return brief ? time_scaled(episode_bits(episode), failover / 16 + 1, failover / 2 + 1)
                  : failover * 6 / 5 + 1 + low_draw(episode, failover * 13 / 10 + 1);
 }
 
@@ -205,7 +206,8 @@ static void fault_arm(struct policies *policies, const struct octo_world *world,
         episode->listens_ns += failover / 8;
         until = octo_max_u64(returns, world->now + failover);
     } else if (row->timing == AT_RETURN) {
-        const octo_time_ns shift = time_scaled(bits_draw(episode), OCTO_MS, failover / 4 + OCTO_MS);
+        const octo_time_ns shift =
+            time_scaled(episode_bits(episode), OCTO_MS, failover / 4 + OCTO_MS);
         until = eighths(episode, 6) ? returns - octo_min_u64(returns, shift) : returns + shift;
     } else if (row->timing == AFTER_RETURN) {
         episode->listens_ns = returns + (name == FAULT_RESTART ? failover / 4 : 0);
@@ -228,6 +230,7 @@ bool episode_torn(struct policies *policies, const struct octo_world *world,
     episode->return_is_due = true;
     episode->awaits_failover &= episode->outage.node == fault->node;
     episode->backlog = 0;
+    episode->lags_until = 0;
     fault_arm(policies, world, FAULT_TORN);
     return true;
 }
@@ -263,7 +266,7 @@ void episode_notice(struct policies *policies, const struct octo_world *world,
     episode_stage_begin(policies, world, EPISODE_INJECTS,
                         world->now + (event->before || delays(episode->fault) || eighths(episode, 4)
                                           ? US
-                                          : time_soon(world, bits_draw(episode), 0) / 2));
+                                          : time_soon(world, episode_bits(episode), 0) / 2));
     struct intent *const intent = &policies->intents[SLOT_EPISODE];
     intent->node = event->node;
     intent->peer = event->peer;
@@ -276,19 +279,19 @@ void episode_notice(struct policies *policies, const struct octo_world *world,
 
 /* ---- The opening ----------------------------------------------------------------------------- */
 
-static octo_node_id peer_pick(struct episode *episode, const struct run_view *view,
-                              octo_node_id favourite)
+octo_node_id episode_peer_pick(struct episode *episode, const struct run_view *view,
+                               octo_node_id favourite)
 {
     const uint32_t others = view->serving & ~(1u << episode->target);
 
     return node_pick((others & view->awake) != 0 ? others & view->awake : others, favourite,
-                     CERTAIN_PPM, bits_draw(episode));
+                     CERTAIN_PPM, episode_bits(episode));
 }
 
 static void clock_step_draw(struct episode *episode)
 {
     const octo_time_ns size = octo_min_u64(
-        time_scaled(bits_draw(episode), episode->failover_ns / 2 + 1, 32 * episode->failover_ns),
+        time_scaled(episode_bits(episode), episode->failover_ns / 2 + 1, 32 * episode->failover_ns),
         episode->step_most_ns);
 
     episode->stepped = size != 0 ? episode->target : 0;
@@ -313,11 +316,11 @@ static void episode_begin(struct policies *policies, const struct run_view *view
                                   OPENING_COUNT);
     const struct opening *const opening = &OPENINGS[episode->opening];
     episode->target = eighths(episode, opening->on_leader) || nodes == 1u << leader
-                          ? node_pick(nodes, leader, CERTAIN_PPM, bits_draw(episode))
-                          : nodes_pick(nodes & ~(1u << leader), bits_draw(episode));
-    episode->peer = peer_pick(episode, view, leader);
+                          ? node_pick(nodes, leader, CERTAIN_PPM, episode_bits(episode))
+                          : nodes_pick(nodes & ~(1u << leader), episode_bits(episode));
+    episode->peer = episode_peer_pick(episode, view, leader);
     episode->fault_count = episode->backlog = 0;
-    episode->returns_ns = 0;
+    episode->returns_ns = episode->lags_until = 0;
     episode->return_is_due = episode->awaits_failover = false;
     for (uint32_t rest = view->serving & view->awake; rest != 0; rest &= rest - 1) {
         const octo_node_id id = nodes_nth(rest, 0);
@@ -336,28 +339,6 @@ static void episode_begin(struct policies *policies, const struct run_view *view
         policies->intents[SLOT_LOAD].at_ns = world->now + episode->failover_ns / 8 + 1;
 }
 
-/* The target is one of `nodes`. One that has crashed is the second choice, after the target. */
-static void action_propose(struct episode *episode, const struct run_view *view, uint32_t nodes,
-                           struct proposals *out)
-{
-    const uint32_t count = view->scenario->action_count;
-    const uint64_t first = episode_draw(episode, count + 1);
-
-    for (uint32_t i = 0; i < count && out->count == 0; i++) {
-        const uint32_t number = (uint32_t)((first + i) % count);
-        const uint32_t targets = view->action_targets[number] & nodes;
-        if (view->cluster->actions[number].ppm == 0 || targets == 0)
-            continue;
-        const octo_node_id id = node_pick(
-            targets, (targets >> episode->target & 1) != 0 ? episode->target : episode->harmed,
-            750000, bits_draw(episode));
-        struct fault *const fault = propose(out, OCTO_FAULT_COUNT, id, 0);
-        fault->action = OCTO_SIM_RUN;
-        fault->number = number;
-        episode->peer = id != episode->target ? peer_pick(episode, view, id) : episode->peer;
-    }
-}
-
 /* The first fault meets writes in flight, unless those would block all free clients. */
 static void episode_open(struct policies *policies, const struct run_view *view,
                          struct proposals *out)
@@ -372,7 +353,9 @@ static void episode_open(struct policies *policies, const struct run_view *view,
     for (uint64_t i = 0; i < writes; i++)
         episode_write(episode, (view->serving >> leader & 1) != 0 ? leader : episode->peer);
     if (eighths(episode, opening->action))
-        action_propose(episode, view, ~0u, out);
+        episode_act(episode, view, ~0u, out);
+    else if (episode->is_measured || episode->count > 1) /* It could spoil the measurement. */
+        episode_act_beside(episode, view, out);
     episode->has_acted = out->count > 0;
     if (eighths(episode, opening->backlog))
         episode->backlog = backlog_draw(episode);
@@ -421,11 +404,11 @@ static void third_propose(struct policies *policies, const struct run_view *view
 {
     struct episode *const episode = &policies->episode;
     const octo_node_id leader = leader_guess(policies, view);
-    struct intent aimed = {.bits = bits_draw(episode), .outage_ns = length};
+    struct intent aimed = {.bits = episode_bits(episode), .outage_ns = length};
 
     aimed.node = nodes_pick(view->up & roles_peers(view->world, leader) &
                                 ~(1u << leader | 1u << episode->target),
-                            bits_draw(episode));
+                            episode_bits(episode));
     if (aimed.node != 0)
         aims_at(policies, view, use, &aimed, out);
 }
@@ -472,7 +455,8 @@ static void outage_note(struct policies *policies, const struct run_view *view,
         now >= policies->harmed_until && policies->server != 0 && !episode->has_acted;
     const octo_node_id former = episode->target;
     episode->target = aimed->node;
-    episode->peer = peer_pick(episode, view, former != aimed->node ? former : episode->peer);
+    episode->peer =
+        episode_peer_pick(episode, view, former != aimed->node ? former : episode->peer);
     episode->outage = *fault;
     episode->injected_ns = now;
     episode->returns_ns = now + fault->length_ns;
@@ -491,7 +475,7 @@ static enum fault_name promotion_advance(struct policies *policies, const struct
         (roles_peers(view->world, leader) >> episode->target & 1) == 0)
         return NO_FAULT;
     if (episode->fault == FAULT_PROMOTE)
-        action_propose(episode, view, 1u << episode->target, out);
+        episode_act(episode, view, 1u << episode->target, out);
     if (out->count > 0)
         return FAULT_SIDELINE;
     third_propose(policies, view, FOR_ISOLATION, episode->failover_ns / 2 + OCTO_MS, out);
@@ -507,7 +491,7 @@ static enum fault_name fault_propose(struct policies *policies, const struct run
     const struct fault_row *const row = &FAULTS[episode->fault];
     const octo_node_id leader = leader_guess(policies, view);
     const bool brief = eighths(episode, row->brief), delay = delays(episode->fault);
-    struct intent aimed = {.bits = bits_draw(episode), .node = episode->target};
+    struct intent aimed = {.bits = episode_bits(episode), .node = episode->target};
 
     aimed.outage_ns = length_draw(episode, brief);
     if (row->victim == HITS_LEADER)
@@ -550,7 +534,12 @@ static enum fault_name fault_propose(struct policies *policies, const struct run
     const bool snapshots =
         delay || delays(next) || (next == FAULT_CATCH_UP && aimed.node != leader);
     episode->backlog = lags && eighths(episode, snapshots ? 7 : 1) ? backlog_draw(episode) : 0;
+    episode->lags_until = 0;
+    if (out->count == 1 && isolates(out->faults) && aimed.node != leader && !brief)
+        episode_lag_begin(episode, view->world);
     episode->is_sparse = episode->backlog == 0 && eighths(episode, 6);
+    if (out->count > 0 && !episode->awaits_failover && episode->lags_until == 0)
+        episode_act_beside(episode, view, out);
     return next;
 }
 
@@ -561,7 +550,7 @@ static void chain_advance(struct policies *policies, const struct run_view *view
     enum fault_name next = NO_FAULT;
 
     if (episode->fault == FAULT_ACTION)
-        action_propose(episode, view, 1u << episode->target, out);
+        episode_act(episode, view, 1u << episode->target, out);
     else if (episode->fault == FAULT_PROMOTE || episode->fault == FAULT_SIDELINE)
         next = promotion_advance(policies, view, out);
     else

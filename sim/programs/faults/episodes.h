@@ -80,6 +80,12 @@ struct episode {
     bool is_sparse;       /* The ordinary load stops meanwhile, so that logs are not compacted. */
     bool awaits_failover; /* It has taken a leader away, and nobody has taken over. */
 
+    /* episode_operator.c */
+    octo_time_ns lags_until; /* The target stays away for a compaction, at most so long; or 0. */
+    uint32_t missed_writes;  /* since that outage began */
+    uint32_t leader_actions; /* This set has run on the leader since then. */
+    bool has_compacted;      /* A peer has renamed or deleted a file after enough writes. */
+
     /* episode_load.c */
     octo_time_ns written_ns; /* The latest acknowledged write began then, */
     int64_t written_key;     /* and had this key. */
@@ -112,8 +118,30 @@ void episode_notice(struct policies *policies, const struct octo_world *world,
  * will crash that node again, once it has written a little more. */
 bool episode_torn(struct policies *policies, const struct octo_world *world,
                   const struct fault *fault);
-/* episode_draw returns a number below `bound`. */
+/* episode_bits returns random bits, and episode_draw a number below `bound`. */
+uint64_t episode_bits(struct episode *episode);
 uint64_t episode_draw(struct episode *episode, uint64_t bound);
+
+/* episode_peer_pick returns a node that serves, other than the target, and if possible `favourite`.
+ */
+octo_node_id episode_peer_pick(struct episode *episode, const struct run_view *view,
+                               octo_node_id favourite);
+
+/* ---- episode_operator.c ---------------------------------------------------------------------- */
+
+/* episode_act proposes an action on one of `nodes`, unless none is possible. episode_act_beside
+ * may add one to the faults in *out, which may be none. */
+void episode_act(struct episode *episode, const struct run_view *view, uint32_t nodes,
+                 struct proposals *out);
+void episode_act_beside(struct episode *episode, const struct run_view *view,
+                        struct proposals *out);
+/* episode_lag_begin follows the outage of a follower, and may let it last until a peer has
+ * compacted its log. episode_lag_listen follows an event. episode_lag_lasts is called periodically,
+ * returns whether the target should still stay away, and may propose an action. */
+void episode_lag_begin(struct episode *episode, const struct octo_world *world);
+void episode_lag_listen(struct episode *episode, const struct node_event *event);
+bool episode_lag_lasts(struct policies *policies, const struct run_view *view,
+                       struct proposals *out);
 
 /* ---- episode_rest.c -------------------------------------------------------------------------- */
 

@@ -194,7 +194,8 @@ void warnings_observe(const struct octo_world *world, struct observations *out)
         const bool serves = (programs_serving(&world->options) >> id & 1) != 0;
         if ((roles_in_service(world) >> id & 1) == 0 || service_of(world, id)->job)
             continue;
-        if (!run->computers[id].served && run->census->operated && serves)
+        if (!run->computers[id].served && run->census->operated && serves &&
+            !run->programs->is_trial) /* That asks only one node, until the final reads. */
             computer_observe(run, out, OBSERVED_IDLE_NODE, id);
         if (!run->computers[id].connected &&
             (world->options.node_count > 1 || kind_of_run(world)->drives_clients))
