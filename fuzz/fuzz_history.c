@@ -111,6 +111,11 @@ static void workload_seeds(const char *directory)
               "0 :invoke :add [1 :a]\n1 :invoke :add [1 2]\n0 :ok :add\n1 :info :add\n"
               "0 :invoke :read [1 nil]\n0 :ok :read [1 #{:a 2}]\n"
               "0 :invoke :read [1 nil] :final\n0 :ok :read [1 [2]]\n");
+    SEED_TEXT(directory, "removes",
+              "0 :invoke :add 1\n0 :ok :add 1\n1 :invoke :add 2\n1 :info :add 2\n"
+              "0 :invoke :read nil\n0 :ok :read [1 2]\n:admin :info :remove :n3\n"
+              "0 :invoke :remove 1\n2 :invoke :remove 2\n0 :ok :remove 1\n2 :info :remove 2\n"
+              "0 :invoke :read nil\n0 :ok :read []\n0 :invoke :read nil\n0 :ok :read [1] :final\n");
     SEED_TEXT(directory, "transactions",
               "[{\"type\":\"invoke\",\"value\":[[\"r\",1,null],[\"append\",2,1]],\"process\":0},\n"
               "{\"type\":\"invoke\",\"value\":[[\"r\",2,null],[\"append\",1,1]],\"process\":1},\n"

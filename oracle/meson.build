@@ -23,6 +23,7 @@ oracle_sources = files(
   'history/requirements.c',
   'history/search.c',
   'history/set.c',
+  'history/set_removals.c',
   'history/store.c',
   'history/value.c',
   'image/compare.c',

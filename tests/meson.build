@@ -65,6 +65,7 @@ unit_tests = {
   'history_bank': [hook, oracle],
   'history_ops': [hook, oracle],
   'history_redelivery': [hook, oracle],
+  'history_removals': [hook, oracle],
   'identity': [hook, vfs],
   'image': [hook, oracle],
   'image_segments': [hook, oracle],
@@ -187,7 +188,8 @@ optimized_units = ['history', 'image', 'limits', 'oracles_end', 'pile_model', 's
   'wal_misread', 'wal_sweep']
 # These test code that the simulator of programs uses. The others run with sanitizers in tools/check --long.
 sanitized_units = ['command', 'fatal_line', 'files', 'generated', 'history', 'history_bank', 'history_ops',
-  'history_redelivery', 'judge', 'linearizable', 'list_append', 'plan', 'plan_programs', 'policies', 'scenario',
+  'history_redelivery', 'history_removals',
+  'judge', 'linearizable', 'list_append', 'plan', 'plan_programs', 'policies', 'scenario',
   'sites', 'text', 'verdict', 'verify', 'view']
 sanitized_units += ['drills_clients', 'drills_forged', 'drills_kernel', 'drills_server'] # Their input is malformed.
 foreach name, needs : unit_tests
@@ -337,7 +339,7 @@ test('file-protocols', python, args: [runner, files('files/test_protocols.py'), 
 guests = []
 foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without': ['programs/without.c'],
     'thread-loops': ['programs/threads/loops.c'], 'thread-races': ['programs/threads/races.c'],
-    'spins': ['programs/threads/spins.c'],
+    'spins': ['programs/threads/spins.c'], 'replicated-set': ['programs/replicated_set.c'],
     'linux-processor': ['programs/processor.c'], 'copied': ['programs/copied.c'], 'pager': ['programs/pager.c'],
     'store': ['programs/store.c'], 'linux-writer': ['programs/writer.c'], 'client': ['programs/client.c'],
     'linux-saver': ['programs/saver.c'], 'quorum': ['programs/quorum.c'], 'workloads': ['programs/workloads.c'],
@@ -410,6 +412,7 @@ programs_tests = {
   'recovery': {'cases': ['Clients', 'Workloads', 'Backlogs']},
   'released': {'cases': ['Recorded'], 'suites': ['short']},
   'released-examples': {'script': 'released', 'cases': ['Examples'], 'suites': ['slow']},
+  'removes': {},
   'reports': {},
   'ruled-out': {},
   'runners': {'cases': ['CTest'], 'suites': ['slow']},

@@ -21,6 +21,7 @@ enum octo_op_function {
     OCTO_OP_RELEASE,
     OCTO_OP_TRANSFER,
     OCTO_OP_ABANDON, /* It receives an element of a queue, and never acknowledges it. */
+    OCTO_OP_REMOVE,  /* from a set */
     /* These are of a store. The `list` of each but the last three has keys and values. */
     OCTO_OP_CHANGE, /* a put, a delete or a batch; the value OCTO_OP_NIL deletes */
     OCTO_OP_GET,
@@ -63,7 +64,7 @@ struct octo_op {
     bool undelivered; /* No byte of this INFO dequeue can reach a node, so it excuses nothing. */
     uint32_t process; /* Processes are numbered from 0, without gaps. */
     uint32_t invoked, completed; /* distinct positions, in real-time order; INFO never completes */
-    int64_t value;  /* the element that is added, sent or enqueued; a poll's offset; an amount */
+    int64_t value;  /* the element that is written or removed; a poll's offset; an amount */
     int64_t result; /* a send's offset, a dequeued element, a fencing token, a poll's `first` */
     const struct octo_micro_op *micro_ops; /* of a transaction */
     /* The elements of a set; the offsets and values of a poll, or the accounts and balances of a
@@ -127,8 +128,8 @@ struct octo_ops_finding {
     uint32_t stale_reads; /* of a set, which are counted even where they are allowed */
     uint32_t redelivered; /* abandoned elements of a queue that were dequeued afterwards */
     /* Missing elements of a queue, compacted records of a log, holds of a lock with an unknown
-     * end, or final reads of a bank that differ from its acknowledged transfers. A valid history
-     * says nothing about these. */
+     * end, elements of a set that may or may not be removed, or final reads of a bank that differ
+     * from its acknowledged transfers. A valid history says nothing about these. */
     uint32_t excused;
     /* 1 more than the element of a set, a log or a queue that is lost or skipped, or else 0 */
     uint64_t missing;

@@ -1,6 +1,7 @@
-/* A set that only grows. A read is complete if it has as many of the elements that were known at
- * its invocation as there are, so the time is linear in the size of the reads. */
-#include "oracle/history/checker.h"
+/* A set. Its elements that nobody removes only grow in number. A read is complete if it has as many
+ * of those that were known at its invocation as there are, so the time is linear in the size of the
+ * reads. set_removals.c judges the other elements. */
+#include "oracle/history/set_removals.h"
 
 #include <stdlib.h>
 
@@ -19,13 +20,14 @@ struct member {
 
 struct read {
     uint32_t op;
-    uint32_t size;   /* distinct elements */
+    uint32_t size;   /* distinct elements that nobody removes */
     uint32_t newest; /* the last add to be invoked among its elements, or the read itself */
 };
 
 struct set {
     struct checker checker;
     struct elements elements;
+    struct removals removals;
     struct member *members;
     struct timeline timelines[EVIDENCE_KINDS];
     struct read *reads; /* those that are OK */
@@ -47,8 +49,10 @@ static bool read_add(struct set *set, uint32_t number)
         if (!octo_elements_observe(&set->checker, &set->elements, number, op->list[i], &element))
             return false;
         struct member *const member = &set->members[element];
-        read.size += member->last_read != number;
         read.newest = (uint32_t)octo_max_u64(read.newest, set->elements.items[element].first);
+        if (set->removals.is_removed[element])
+            continue;
+        read.size += member->last_read != number;
         member->last_read = number;
         if (!is_before(set, member->since[KNOWN], op->completed))
             member->since[KNOWN] = number;
@@ -67,7 +71,8 @@ static bool reads_collect(struct set *set)
     if (set->members == NULL || set->reads == NULL)
         return false;
     for (uint32_t i = 0; i < count; i++) {
-        const uint32_t add = set->elements.items[i].acknowledged;
+        const uint32_t add =
+            set->removals.is_removed[i] ? OCTO_OP_NEVER : set->elements.items[i].acknowledged;
         set->members[i] = (struct member){.since = {add, add}, .last_read = OCTO_OP_NEVER};
     }
     for (uint32_t i = 0; i < checker->count; i++) {
@@ -115,6 +120,17 @@ static uint32_t first_missing(const struct set *set, enum evidence kind, uint32_
     }
 }
 
+/* A remove that says `fail` although it has taken effect looks like a loss. */
+static void failed_remove_cite(struct checker *checker, int64_t value, uint32_t read)
+{
+    while (read-- > 0) {
+        if (checker->ops[read].function == OCTO_OP_REMOVE && checker->ops[read].value == value) {
+            octo_checker_cite(checker, read, "fails, so it had no effect");
+            return;
+        }
+    }
+}
+
 static bool loss_report(struct set *set, uint32_t read, bool final, uint32_t missing)
 {
     struct checker *const checker = &set->checker;
@@ -129,6 +145,7 @@ static bool loss_report(struct set *set, uint32_t read, bool final, uint32_t mis
         lacked++;
     octo_checker_cite(checker, add, "acknowledges %" PRId64, value);
     octo_checker_cite(checker, had, "is the last read that has %" PRId64, value);
+    failed_remove_cite(checker, value, read);
     if (lacked < read)
         octo_checker_cite(checker, lacked, "is the first read after that without %" PRId64, value);
     octo_checker_cite(checker, read, "is %s read, and lacks %" PRId64,
@@ -156,7 +173,7 @@ static bool losses_check(struct set *set, struct last_read last)
         if (missing > 0)
             return loss_report(set, read, last.final, missing);
     }
-    return true;
+    return octo_removals_check(&set->removals, set->removals.final, last.final);
 }
 
 /* An add with an unknown outcome has taken effect once a read has returned its element. */
@@ -172,6 +189,7 @@ static void sightings_check(struct set *set, uint32_t last)
     const int64_t value = set->elements.items[element].value;
     octo_checker_cite(checker, set->elements.items[element].first, "adds %" PRId64, value);
     octo_checker_cite(checker, set->members[element].since[KNOWN], "returns %" PRId64, value);
+    failed_remove_cite(checker, value, last);
     octo_checker_cite(checker, last, "is the last final read, and lacks %" PRId64, value);
     checker->finding->missing = (uint64_t)value + 1;
     (void)octo_checker_report(
@@ -185,6 +203,7 @@ static void stale_reads_count(struct set *set)
     for (uint32_t i = 0; i < set->read_count; i++) {
         const uint32_t read = set->reads[i].op;
         set->checker.finding->stale_reads +=
+            set->removals.is_stale[read] ||
             read_load(set, read, KNOWN, set->checker.ops[read].invoked) > 0;
     }
 }
@@ -232,7 +251,8 @@ static bool subset_check(struct set *set, uint32_t smaller, uint32_t larger)
     (void)read_load(set, larger, KNOWN, 0);
     for (uint32_t i = 0; i < op->count; i++) {
         const int64_t value = op->list[i];
-        if (set->members[octo_numbering_find(&set->elements.numbering, value)].stamp == set->stamp)
+        const uint32_t element = octo_numbering_find(&set->elements.numbering, value);
+        if (set->members[element].stamp == set->stamp || set->removals.is_removed[element])
             continue;
         octo_checker_cite(checker, smaller, "has %" PRId64, value);
         octo_checker_cite(checker, larger, "lacks %" PRId64 ", but is not smaller", value);
@@ -242,13 +262,16 @@ static bool subset_check(struct set *set, uint32_t smaller, uint32_t larger)
     return true;
 }
 
-/* The history is linearizable if every read is recent, and the reads form a chain of subsets. */
+/* Without removes, the history is linearizable if every read is recent, and the reads form a chain
+ * of subsets. */
 static bool linearizability_check(struct set *set)
 {
     for (uint32_t i = 0; i < set->read_count; i++) {
         if (!recency_check(set, &set->reads[i]))
             return false;
     }
+    if (!octo_removals_check(&set->removals, set->removals.first, false))
+        return false;
     qsort(set->reads, set->read_count, sizeof *set->reads, by_size);
     for (uint32_t i = 1; i < set->read_count; i++) {
         if (!subset_check(set, set->reads[i - 1].op, set->reads[i].op))
@@ -265,12 +288,17 @@ void octo_check_set(const struct octo_ops *history, const struct octo_ops_option
                                    .aborted = "failed-but-present"}};
     struct last_read last;
 
+    set.removals = (struct removals){
+        .checker = &set.checker, .elements = &set.elements, .linearizable = options->linearizable};
     if (!octo_checker_begin(&set.checker, history, scratch, finding) ||
         !octo_checker_last_read(&set.checker, OCTO_OP_READ, &last) ||
-        !octo_elements_collect(&set.checker, &set.elements, OCTO_OP_ADD) || !reads_collect(&set))
+        !octo_elements_collect(&set.checker, &set.elements, OCTO_OP_ADD) ||
+        !octo_removals_collect(&set.removals) || !reads_collect(&set) ||
+        !octo_removals_follow(&set.removals, last))
         return;
     stale_reads_count(&set);
-    if (octo_timeline_count(&set.timelines[KNOWN], history->ops[last.op].completed + 1) > 0)
+    if (set.removals.is_evidence ||
+        octo_timeline_count(&set.timelines[KNOWN], history->ops[last.op].completed + 1) > 0)
         octo_checker_count_evidence(&set.checker);
     /* A stale read that is no final read gives a violation here, and only "undecided" as a loss. */
     if (last.final && !losses_check(&set, last))

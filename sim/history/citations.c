@@ -14,9 +14,10 @@
 static const char *operation_text(const struct history *history, uint32_t number,
                                   char out[OPERATION_BYTES])
 {
-    static const char *const names[] = {
-        "",        "txn",      "add",     "read",   "send", "poll", "enqueue", "dequeue", "acquire",
-        "release", "transfer", "abandon", "change", "get",  "scan", "sync",    "compact", "open"};
+    static const char *const names[] = {"",         "txn",     "add",     "read",    "send",
+                                        "poll",     "enqueue", "dequeue", "acquire", "release",
+                                        "transfer", "abandon", "remove",  "change",  "get",
+                                        "scan",     "sync",    "compact", "open"};
     static const char *const outcomes[] = {"", "", " (failed)", " (indeterminate)"};
     _Static_assert(sizeof names / sizeof names[0] == OCTO_OP_OPEN + 1, "every function has a name");
     const struct octo_op *const op = &history->ops[number];

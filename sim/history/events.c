@@ -385,6 +385,7 @@ static void finish(struct pairing *pairing)
             operation->returned = OCTO_NEVER;
         if (operation->kind != OCTO_HISTORY_DELETE)
             continue;
+        history->sources[i].is_delete = true;
         operation->kind = OCTO_HISTORY_WRITE;
         operation->value = value_of(pairing, "", 0, true);
     }

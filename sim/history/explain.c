@@ -139,9 +139,10 @@ static const char *operation_text(const struct history *history, uint32_t number
     char expected[HISTORY_SHOWN_BYTES];
     char value[HISTORY_SHOWN_BYTES];
     const bool is_cas = operation->kind == OCTO_HISTORY_CAS;
-    const bool has_value = operation->kind != OCTO_HISTORY_DELETE;
+    const bool has_value = operation->kind != OCTO_HISTORY_DELETE && !source->is_delete;
 
-    (void)snprintf(out, TEXT_BYTES, "%s%s%s%s%s%s", name_of(history, operation->kind),
+    (void)snprintf(out, TEXT_BYTES, "%s%s%s%s%s%s",
+                   source->is_delete ? "delete" : name_of(history, operation->kind),
                    is_cas ? " " : "",
                    is_cas ? history_shown(history, source->expected, expected) : "",
                    operation->kind == OCTO_HISTORY_READ ? " -> "

@@ -17,6 +17,8 @@ const char *history_excuse_text(enum history_model model)
 {
     if (model == HISTORY_MODEL_QUEUE)
         return "elements that an indeterminate dequeue may have taken";
+    if (model == HISTORY_MODEL_SET)
+        return "elements that a remove may or may not have taken";
     if (model == HISTORY_MODEL_BANK)
         return "final reads that indeterminate transfers may explain";
     return model == HISTORY_MODEL_LOG ? "compacted records"

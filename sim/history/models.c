@@ -39,6 +39,7 @@ static const struct function {
     {"set", OCTO_HISTORY_WRITE, false},
     {"compare-and-set", OCTO_HISTORY_CAS, false},
     {"add", EVENT_OPS + OCTO_OP_ADD, false},
+    {"remove", EVENT_OPS + OCTO_OP_REMOVE, false},
     {"send", EVENT_OPS + OCTO_OP_SEND, false},
     {"poll", EVENT_OPS + OCTO_OP_POLL, false},
     {"enqueue", EVENT_OPS + OCTO_OP_ENQUEUE, false},
@@ -83,8 +84,8 @@ bool events_refuse_kind(struct history *history, uint32_t at, struct history_sli
 
     return history_refuse(history, at,
                           "the function %s cannot be checked; expected read, write, cas, get, put, "
-                          "append, delete, txn, add, send, poll, enqueue, dequeue, drain, "
-                          "abandon, acquire, release or transfer",
+                          "append, delete, txn, add, remove, send, poll, enqueue, dequeue, "
+                          "drain, abandon, acquire, release or transfer",
                           word.size == 0 ? "an event without :f"
                                          : history_shown(history, word, shown));
 }
@@ -145,6 +146,7 @@ static enum history_model model_of(uint8_t kind)
         [OCTO_HISTORY_APPEND] = HISTORY_MODEL_KV,
         [EVENT_OPS + OCTO_OP_TXN] = HISTORY_MODEL_LIST_APPEND,
         [EVENT_OPS + OCTO_OP_ADD] = HISTORY_MODEL_SET,
+        [EVENT_OPS + OCTO_OP_REMOVE] = HISTORY_MODEL_SET,
         [EVENT_OPS + OCTO_OP_SEND] = HISTORY_MODEL_LOG,
         [EVENT_OPS + OCTO_OP_POLL] = HISTORY_MODEL_LOG,
         [EVENT_OPS + OCTO_OP_ENQUEUE] = HISTORY_MODEL_QUEUE,
@@ -161,9 +163,14 @@ static enum history_model model_of(uint8_t kind)
                : models[kind];
 }
 
+static bool is_named_remove(const struct history *history, const struct event *event)
+{
+    return event->kind == EVENT_OPS + OCTO_OP_REMOVE && events_is_named(history, event->process);
+}
+
 /* The first invocation other than a read gives the family, because sets have reads too. A process
  * with a name may inject faults, so it counts only if no process with a number decides. What it
- * transfers or abandons may be the leadership, so that never counts. */
+ * transfers, abandons or removes may be the leadership or a node, so that never counts. */
 static enum history_model model_detect(const struct history *history, const struct events *events)
 {
     enum history_model model = HISTORY_MODEL_SEEN;
@@ -180,7 +187,8 @@ static enum history_model model_detect(const struct history *history, const stru
         decided = !events_is_named(history, event->process);
         if (decided ||
             (model == HISTORY_MODEL_SEEN && event->kind != EVENT_OPS + OCTO_OP_TRANSFER &&
-             event->kind != EVENT_OPS + OCTO_OP_ABANDON))
+             event->kind != EVENT_OPS + OCTO_OP_ABANDON &&
+             event->kind != EVENT_OPS + OCTO_OP_REMOVE))
             model = model_of(event->kind);
     }
     if (model >= HISTORY_MODEL_SET)
@@ -197,7 +205,7 @@ static bool is_bank(const struct history *history, const struct events *events)
 
     for (uint32_t i = 0; i < events->count; i++) {
         const struct event *event = &events->items[i];
-        if (event->kind == EVENT_OPS + OCTO_OP_TRANSFER)
+        if (event->kind == EVENT_OPS + OCTO_OP_TRANSFER || is_named_remove(history, event))
             continue;
         if (event->kind != OCTO_HISTORY_READ)
             return false;
@@ -232,21 +240,39 @@ static bool model_refuse(struct history *history, const struct event *event)
                           history_model_names[model_of(event->kind)]);
 }
 
-bool events_model_settle(struct history *history, struct events *events,
-                         const struct history_options *options)
+/* An operator removes nodes from a cluster. So a process with a name is a client of a set only if
+ * it also adds or reads, or removes an element. This collects the clients. */
+static bool set_clients_find(const struct history *history, const struct events *events,
+                             struct table *clients)
 {
-    char shown[HISTORY_SHOWN_BYTES];
+    struct table added = {.count = 0};
+    bool good = true;
+
+    for (uint32_t i = 0; i < events->count && good; i++) {
+        const struct event *event = &events->items[i];
+        const uint64_t value = octo_hash(history->text + event->value.at, event->value.size, 0);
+        if (event->kind == EVENT_OPS + OCTO_OP_ADD && event->type == EVENT_INVOKE)
+            good = table_put(&added, value, 1);
+        if (good && is_in_model(history, event->kind) &&
+            (!is_named_remove(history, event) || table_get(&added, value) != 0))
+            good = table_put(clients, events_process(history, event), 1);
+    }
+    table_free(&added);
+    return good;
+}
+
+/* Drops the events that are not of the model. `clients` are those of a set. */
+static bool events_filter(struct history *history, struct events *events,
+                          const struct table *clients)
+{
     uint32_t kept = 0;
 
-    history->model =
-        options->model != HISTORY_MODEL_SEEN ? options->model : model_detect(history, events);
-    if (options->model == HISTORY_MODEL_SEEN && options->initial == NULL &&
-        is_bank(history, events))
-        history->model = HISTORY_MODEL_BANK;
     for (uint32_t i = 0; i < events->count; i++) {
         const struct event *event = &events->items[i];
         const bool same_family = !history_has_ops(history) && event->kind < EVENT_OPS;
-        if (is_in_model(history, event->kind))
+        const bool operates = is_named_remove(history, event) &&
+                              table_get(clients, events_process(history, event)) == 0;
+        if (is_in_model(history, event->kind) && !operates)
             events->items[kept++] = *event;
         else if (same_family || !events_is_named(history, event->process))
             return model_refuse(history, event);
@@ -254,6 +280,27 @@ bool events_model_settle(struct history *history, struct events *events,
             return history_exhausted(history);
     }
     events->count = kept;
+    return true;
+}
+
+bool events_model_settle(struct history *history, struct events *events,
+                         const struct history_options *options)
+{
+    char shown[HISTORY_SHOWN_BYTES];
+    struct table clients = {.count = 0};
+
+    history->model =
+        options->model != HISTORY_MODEL_SEEN ? options->model : model_detect(history, events);
+    if (options->model == HISTORY_MODEL_SEEN && options->initial == NULL &&
+        is_bank(history, events))
+        history->model = HISTORY_MODEL_BANK;
+    const bool filtered =
+        (history->model != HISTORY_MODEL_SET || set_clients_find(history, events, &clients) ||
+         history_exhausted(history)) &&
+        events_filter(history, events, &clients);
+    table_free(&clients);
+    if (!filtered)
+        return false;
     for (uint32_t i = 0; i < events->count && events->others.count > 0; i++) {
         const struct event *event = &events->items[i];
         const uint32_t other = table_get(&events->others, events_process(history, event));

@@ -448,6 +448,7 @@ bool op_invocation_read(struct op_reader *reader, struct history_slice value, st
     case OCTO_OP_TXN:
         return transaction_invoke(reader, value, op);
     case OCTO_OP_ADD:
+    case OCTO_OP_REMOVE:
     case OCTO_OP_SEND:
     case OCTO_OP_ENQUEUE:
         return op_element_read(reader, value, &op->value);
@@ -505,6 +506,7 @@ bool op_completion_read(struct op_reader *reader, struct history_slice value, st
     case OCTO_OP_COMPACT:
     case OCTO_OP_OPEN:
     case OCTO_OP_ADD:
+    case OCTO_OP_REMOVE:
     case OCTO_OP_ENQUEUE:
     case OCTO_OP_RELEASE:
     case OCTO_OP_TRANSFER:

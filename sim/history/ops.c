@@ -52,8 +52,8 @@ static enum keying keying_detect(const struct history *history, const struct eve
             continue;
         members = members && !op_is_nil(history, event->key);
         pairs = pairs && edn_pair(history->text, event->value, pair);
-        shown = shown || (function != OCTO_OP_ADD && function != OCTO_OP_SEND &&
-                          function != OCTO_OP_ENQUEUE);
+        shown = shown || (function != OCTO_OP_ADD && function != OCTO_OP_REMOVE &&
+                          function != OCTO_OP_SEND && function != OCTO_OP_ENQUEUE);
     }
     return members ? KEYS_MEMBER : pairs && shown ? KEYS_PAIRS : KEYS_NONE;
 }

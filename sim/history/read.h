@@ -78,6 +78,7 @@ struct history_source {
     struct history_slice expected; /* CAS */
     uint32_t called;               /* offset of its call */
     uint32_t answered;             /* offset of its answer; the same if one line has both */
+    bool is_delete;                /* It has become a WRITE of an absent or empty value. */
 };
 
 /* A write or other update that certainly had no effect. */

@@ -103,6 +103,26 @@ static void faults_guess(struct octo_plan *plan, const struct citations *cited)
     }
 }
 
+/* A remove is performed only if the latest read on its node has returned the element. This says
+ * whether a line is the last read before a cited remove, on the same node and by the same client.
+ */
+static bool precedes_remove(const struct octo_plan *plan, const struct citations *cited,
+                            uint32_t index)
+{
+    const struct generated_op read = op_at(plan, index);
+
+    for (uint32_t i = index + 1; i < plan->count && read.function == FUNCTION_READ_SET; i++) {
+        if (op_line_client(&plan->lines[i]) != op_line_client(&plan->lines[index]))
+            continue;
+        const struct generated_op op = op_at(plan, i);
+        if (op.node != read.node || op.function == FUNCTION_READ_SET)
+            break;
+        if (op.function == FUNCTION_REMOVE && min_citations_of(cited->given, &plan->lines[i]) > 0)
+            return true;
+    }
+    return false;
+}
+
 /* This keeps only the parts whose key so many cited operations use. */
 static bool guess_try(struct min_search *search, const struct citations *cited, uint32_t uses)
 {
@@ -117,8 +137,10 @@ static bool guess_try(struct min_search *search, const struct citations *cited, 
         struct octo_plan_line line = best->lines[i];
         const struct generated_op whole = op_at(best, i);
         struct generated_op op = whole;
+        const bool is_kept =
+            min_citations_of(cited->given, &line) > 0 || precedes_remove(best, cited, i);
         op.count = 0;
-        for (uint32_t k = 0; k < whole.count && min_citations_of(cited->given, &line) > 0; k++) {
+        for (uint32_t k = 0; k < whole.count && is_kept; k++) {
             if (key_uses(cited, 0, whole.parts[k].key) >= uses)
                 op.parts[op.count++] = whole.parts[k];
         }

@@ -44,7 +44,7 @@ uint32_t generated_functions_of(enum generated_kind kind)
         return 1u << FUNCTION_PUT | 1u << FUNCTION_GET;
     for (enum generated_function function = 0; function < FUNCTION_COUNT; function++)
         bits |= (uint32_t)(functions[function].kind == kind) << function;
-    return bits & ~(1u << FUNCTION_ABANDON);
+    return bits & ~(1u << FUNCTION_REMOVE | 1u << FUNCTION_DELETE_KEY | 1u << FUNCTION_ABANDON);
 }
 
 struct generated_op generated_op_of(enum generated_function function, int64_t key, int64_t value)
@@ -60,6 +60,12 @@ bool generated_op_writes(const struct generated_op *op)
     for (uint32_t i = 0; i < op->count; i++)
         writes |= op->parts[i].writes;
     return writes;
+}
+
+bool generated_op_removes(const struct generated_op *op)
+{
+    return op->function == FUNCTION_REMOVE || op->function == FUNCTION_DELETE_KEY ||
+           op->function == FUNCTION_DELETE;
 }
 
 /* ---- Writing --------------------------------------------------------------------------------- */
@@ -107,7 +113,8 @@ uint32_t generated_op_text(const struct generated_op *op, char text[GENERATED_TE
 
 static bool has_value(const struct generated_op *op)
 {
-    return op->parts[0].writes || op->function == FUNCTION_POLL;
+    return (op->parts[0].writes && op->function != FUNCTION_DELETE_KEY) ||
+           op->function == FUNCTION_POLL;
 }
 
 static void json_end_put(const struct generated_op *op, char text[GENERATED_TEXT_BYTES],
@@ -198,7 +205,7 @@ void generated_op_edn(const struct generated_op *op, FILE *out)
         fprintf(out, "[%" PRId64 " [%" PRId64 " %" PRId64 "]]", first->key, op->expected,
                 first->value);
     } else if (functions[op->function].kind == GENERATED_REGISTER) {
-        fprintf(out, first->writes ? "[%" PRId64 " %" PRId64 "]" : "[%" PRId64 " nil]", first->key,
+        fprintf(out, has_value(op) ? "[%" PRId64 " %" PRId64 "]" : "[%" PRId64 " nil]", first->key,
                 first->value);
     } else if (op->function == FUNCTION_TRANSFER) {
         fprintf(out, "{:from %" PRId64 ", :to %" PRId64 ", :amount %" PRId64 "}", op->from, op->to,
@@ -312,8 +319,9 @@ bool generated_op_parse(enum generated_kind kind, const char *text, size_t size,
 const char *generated_op_examples(enum generated_kind kind)
 {
     static const char *const examples[] = {
-        [GENERATED_REGISTER] = "'read KEY', 'write KEY VALUE' or 'cas KEY EXPECTED VALUE'",
-        [GENERATED_SET] = "'add VALUE' or 'read'",
+        [GENERATED_REGISTER] =
+            "'read KEY', 'write KEY VALUE', 'cas KEY EXPECTED VALUE' or 'delete KEY'",
+        [GENERATED_SET] = "'add VALUE', 'remove VALUE' or 'read'",
         [GENERATED_LIST_APPEND] = "'txn r KEY, append KEY VALUE' with up to 16 parts",
         [GENERATED_LOG] = "'send VALUE' or 'poll OFFSET'",
         [GENERATED_QUEUE] = "'enqueue VALUE', 'dequeue' or 'abandon'",

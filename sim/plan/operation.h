@@ -30,6 +30,8 @@ enum generated_kind {
     F(CAS,      "cas",     REGISTER,    true,  "kev") \
     F(READ_SET, "read",    SET,         false, "") \
     F(ADD,      "add",     SET,         true,  "v") \
+    F(REMOVE,   "remove",  SET,         true,  "v") \
+    F(DELETE_KEY, "delete", REGISTER,   true,  "k") \
     F(TXN,      "txn",     LIST_APPEND, false, "") \
     F(POLL,     "poll",    LOG,         false, "o") \
     F(SEND,     "send",    LOG,         true,  "v") \
@@ -98,7 +100,8 @@ extern const char *const generated_kind_names[];
 const char *generated_function_name(enum generated_function function);
 /* generated_function_find returns FUNCTION_COUNT if the workload has no such function.
  * generated_functions_of returns those that every client of it knows, as bits. A client gets
- * `abandon`, and a store more than `put` and `get`, only if its scenario names them. */
+ * `abandon`, `remove` and `delete`, and a store more than `put` and `get`, only if its scenario
+ * names them. */
 enum generated_function generated_function_find(enum generated_kind kind, const char *name,
                                                 size_t size);
 uint32_t generated_functions_of(enum generated_kind kind);
@@ -106,6 +109,8 @@ uint32_t generated_functions_of(enum generated_kind kind);
 /* generated_op_of returns an operation of one part. That of a transaction reads. */
 struct generated_op generated_op_of(enum generated_function function, int64_t key, int64_t value);
 bool generated_op_writes(const struct generated_op *op);
+/* generated_op_removes says whether it is a write that takes a value away, and stores none. */
+bool generated_op_removes(const struct generated_op *op);
 
 /* generated_op_text writes a plan's form, such as "txn r 1, append 2 7", and returns its size.
  * generated_op_parse reads that, and leaves `node` 0. It returns false for any other text. */

@@ -36,6 +36,28 @@ bool workload_key_read(const struct apply *apply)
 
 /* ---- The keys together ----------------------------------------------------------------------- */
 
+/* A function that takes values away needs one that stores them, and one that looks for them. */
+static bool companions_fit(const struct entries *entries, uint32_t functions)
+{
+    static const struct {
+        enum generated_function function, write, read;
+    } needs[] = {
+        {.function = FUNCTION_ABANDON, .write = FUNCTION_ENQUEUE, .read = FUNCTION_DEQUEUE},
+        {.function = FUNCTION_REMOVE, .write = FUNCTION_ADD, .read = FUNCTION_READ_SET},
+        {.function = FUNCTION_DELETE_KEY, .write = FUNCTION_WRITE, .read = FUNCTION_READ},
+    };
+
+    for (size_t i = 0; i < sizeof needs / sizeof needs[0]; i++) {
+        if ((functions >> needs[i].function & 1) != 0 &&
+            (functions >> needs[i].write & functions >> needs[i].read & 1) == 0)
+            return entries_refuse(
+                entries, entry_line(entries, "functions"), "'functions' needs %s and %s with %s",
+                generated_function_name(needs[i].write), generated_function_name(needs[i].read),
+                generated_function_name(needs[i].function));
+    }
+    return true;
+}
+
 /* Commas or spaces separate the names. */
 static bool functions_read(const struct entries *entries, struct programs *programs)
 {
@@ -63,10 +85,7 @@ static bool functions_read(const struct entries *entries, struct programs *progr
                 (programs->functions & (1u << FUNCTION_GET | 1u << FUNCTION_SCAN)) != 0) ||
                entries_refuse(entries, entry_line(entries, "functions"),
                               "'functions' of a store needs put, and get or scan");
-    if ((programs->functions & ~all) != 0 && (programs->functions & all) != all)
-        return entries_refuse(entries, entry_line(entries, "functions"),
-                              "'functions' needs enqueue and dequeue with abandon");
-    return true;
+    return companions_fit(entries, programs->functions);
 }
 
 bool workload_keys_fit(const struct entries *entries, struct octo_scenario *scenario)

@@ -52,6 +52,11 @@ STALE_SET = op("add", 1) + op("read", None, []) + op("read", None, [1])
 STALE_LIST = op("txn", [["append", 1, 1]]) + op("txn", [["r", 1, None]], [["r", 1, []]])
 WRITE_SKEW = overlap(op("txn", [["r", "x", None], ["append", "y", 1]]), op("txn", [["r", "y", None], ["append", "x", 1]], process=1))
 LOST = op("add", 1) + op("add", 2) + op("read", None, [1, 2]) + op("read", None, [1]) + op("read", None, [1])
+KEPT = op("add", 2)  # This is the evidence where the other element is excused.
+HAS, LACKS = op("read", None, [1, 2]), op("read", None, [2])
+ADDED = KEPT + op("add", 1) + HAS
+REMOVED = ADDED + op("remove", 1)
+ATOMIC = ["--consistency", "linearizable"]
 TRANSFER = {"from": 0, "to": 1, "amount": 3}
 MOVED = op("transfer", TRANSFER)
 OPENING = ["--initial", "[100 0]"]
@@ -68,6 +73,29 @@ def got(key, value):
 
 # What it is, the events, the flags, and the anomaly, "ok" or "undecided".
 HISTORIES = [
+    ("a removed element", REMOVED + LACKS, ATOMIC, "ok"),
+    ("an element that comes back", REMOVED + LACKS + HAS, [], "resurrected"),
+    ("a replica that keeps it", REMOVED + op("read", None, [1, 2], final=True) + op("read", None, [2], final=True), [], "resurrected"),
+    ("a replica that lags", REMOVED + HAS + LACKS, [], "ok"),
+    ("a lag that is forbidden", REMOVED + HAS + LACKS, ATOMIC, "resurrected"),
+    ("a removed element in a read that is not final", REMOVED + HAS + op("read", outcome="fail"), [], "undecided"),
+    ("a remove that has failed", ADDED + op("remove", 1, outcome="fail") + LACKS, [], "lost"),
+    ("a remove that may have happened", ADDED + op("remove", 1, outcome="info") + LACKS, [], "ok"),
+    ("or not", ADDED + op("remove", 1, outcome="info") + LACKS + HAS, [], "ok"),
+    ("but not both", ADDED + op("remove", 1, outcome="info") + LACKS + HAS, ATOMIC, "resurrected"),
+    ("only such a remove", op("add", 1) + op("remove", 1, outcome="info") + op("read", None, []), [], "undecided"),
+    ("an add that lands after the remove", KEPT + op("add", 1, outcome="info") + op("remove", 1) + LACKS + HAS, ATOMIC, "ok"),
+    ("an add that has landed before", KEPT + op("add", 1, outcome="info") + HAS + op("remove", 1) + HAS, [], "resurrected"),
+    ("an add that was retried", op("add", 1, outcome="info") + REMOVED + HAS, ATOMIC, "ok"),
+    ("a remove that has seen one of two adds", op("add", 1) + REMOVED + HAS, [], "ok"),
+    ("two reads after an add and a remove that overlap",
+     KEPT + overlap(op("add", 1), op("remove", 1, process=1)) + overlap(HAS, op("read", None, [2], process=1)), ATOMIC, "incompatible-reads"),
+    ("an element that is added again", REMOVED + op("add", 1) + HAS, ATOMIC, "ok"),
+    ("and is lost", REMOVED + op("add", 1) + LACKS, [], "lost"),
+    ("an element that goes before its remove", ADDED + LACKS + op("remove", 1) + LACKS, ATOMIC, "stale-read"),
+    ("an operator who removes a node", op("remove", "n3", process="admin")[1:] + ADDED, [], "ok"),
+    ("a client with a name that only removes", ADDED + op("remove", 1, process="cleaner") + LACKS, [], "ok"),
+    ("removes from independent sets", op("add", [5, 1]) + op("remove", [5, 1]) + op("read", [5, None], [5, [1]]), [], "resurrected"),
     ("a store", PUT + op("batch", BATCH) + op("delete", [2, None]) + OPEN + op("scan", None, [[1, 20]]), STORE, "ok"),
     ("a write that a restart loses", PUT + OPEN + got(1, None), STORE, "lost"),
     ("a write that is not visible at once", PUT + SYNC + op("put", [1, 11]) + got(1, 10), STORE, "stale"),

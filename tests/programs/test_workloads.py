@@ -347,7 +347,7 @@ class Plans(Workloads):
 
     def test_wrong_lines_are_refused(self):
         self.served("set")
-        for lines, why in [(['op command="append 1"'], "expected 'add VALUE' or 'read'"), (['op by=c4 command="read"'], "no such client"),
+        for lines, why in [(['op command="append 1"'], "expected 'add VALUE', 'remove VALUE' or 'read'"), (['op by=c4 command="read"'], "no such client"),
                            (['op node=n3 command="read"'], "no such node"), (['op command="add 1" repeat=2'], "writes 1 twice"),
                            (['op command="add 99999999999999999999"'], "numbers below")]:
             self.plan(*lines)

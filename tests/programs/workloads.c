@@ -16,6 +16,7 @@
  *     expires     a lock has a lease of 600 ms, and no token
  *     tears       a read of a bank lacks the credit of the latest transfer, for 5 ms
  *     hoards      a queue keeps back an abandoned element even after its connection has ended
+ *     undeletes   the deletes of a register are not restored from the journal
  *     compacts    the log keeps its last 20 records
  *
  * test_evidence.py describes further flaws, most of which begin when n1 restarts.
@@ -173,6 +174,7 @@ static void register_do(const char *function, const char *value, long key)
     while (at >= 0 && items[at].key != key)
         at--;
     if (*function == 'r') {
+        at = at >= 0 && items[at].value == 0 ? -1 : at; /* A delete writes 0. */
         SAY(at < 0 ? "{\"type\":\"ok\",\"value\":null}" : "{\"type\":\"ok\",\"value\":%ld}",
             at < 0 ? 0 : items[at].value);
         return;
@@ -471,7 +473,8 @@ static void journal_open(void)
     FILE *const old = fopen("journal", "r");
 
     for (long key, value; old != NULL && fscanf(old, "%ld %ld", &key, &value) == 2;) {
-        append(key, value);
+        if (value != 0 || !has("undeletes"))
+            append(key, value);
         head = has("queue") && key == 1 ? value : head;
     }
     journal = fopen("journal", "a");

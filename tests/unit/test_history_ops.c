@@ -116,6 +116,7 @@ static bool state_step(struct state *state, const struct octo_op *op, int64_t ch
     case OCTO_OP_TXN:
     case OCTO_OP_TRANSFER:
     case OCTO_OP_ABANDON:
+    case OCTO_OP_REMOVE:
     case OCTO_OP_CHANGE:
     case OCTO_OP_GET:
     case OCTO_OP_SCAN:

@@ -15,13 +15,16 @@ struct trial_tail {
     char lines[TAIL_LINES][TAIL_BYTES];
 };
 
-/* Each read follows a write, and something is left for the reads after the restart. */
+/* Each read follows a write, and something is left for the reads after the restart. The first
+ * REMOVING places count only for a workload with `remove` or `delete`. */
+#define REMOVING 6u
 static const enum generated_function ORDER[] = {
-    FUNCTION_WRITE,    FUNCTION_CAS,     FUNCTION_READ,    FUNCTION_ADD,     FUNCTION_READ_SET,
-    FUNCTION_TXN,      FUNCTION_SEND,    FUNCTION_POLL,    FUNCTION_ENQUEUE, FUNCTION_DEQUEUE,
-    FUNCTION_ENQUEUE,  FUNCTION_ABANDON, FUNCTION_ACQUIRE, FUNCTION_RELEASE, FUNCTION_TRANSFER,
-    FUNCTION_BALANCES, FUNCTION_PUT,     FUNCTION_GET,     FUNCTION_BATCH,   FUNCTION_DELETE,
-    FUNCTION_SCAN,     FUNCTION_COMPACT, FUNCTION_SYNC};
+    FUNCTION_WRITE,    FUNCTION_DELETE_KEY, FUNCTION_READ,    FUNCTION_ADD,     FUNCTION_READ_SET,
+    FUNCTION_REMOVE,   FUNCTION_WRITE,      FUNCTION_CAS,     FUNCTION_READ,    FUNCTION_ADD,
+    FUNCTION_READ_SET, FUNCTION_TXN,        FUNCTION_SEND,    FUNCTION_POLL,    FUNCTION_ENQUEUE,
+    FUNCTION_DEQUEUE,  FUNCTION_ENQUEUE,    FUNCTION_ABANDON, FUNCTION_ACQUIRE, FUNCTION_RELEASE,
+    FUNCTION_TRANSFER, FUNCTION_BALANCES,   FUNCTION_PUT,     FUNCTION_GET,     FUNCTION_BATCH,
+    FUNCTION_DELETE,   FUNCTION_SCAN,       FUNCTION_COMPACT, FUNCTION_SYNC};
 #define ORDER_COUNT (sizeof ORDER / sizeof ORDER[0])
 
 static struct trial *trial_of(const struct octo_world *world)
@@ -173,9 +176,11 @@ void trial_listens(struct octo_world *world, uint32_t computer, const char *addr
 /* Returns the place of the next function in ORDER, or ORDER_COUNT. */
 static uint32_t place_next(const struct octo_world *world)
 {
-    uint32_t place = trial_of(world)->done;
+    const uint32_t functions = run_of(world)->programs->functions;
+    const bool removes = (functions & (1u << FUNCTION_REMOVE | 1u << FUNCTION_DELETE_KEY)) != 0;
+    uint32_t place = (uint32_t)octo_max_u64(trial_of(world)->done, removes ? 0 : REMOVING);
 
-    while (place < ORDER_COUNT && (run_of(world)->programs->functions >> ORDER[place] & 1) == 0)
+    while (place < ORDER_COUNT && (functions >> ORDER[place] & 1) == 0)
         place++;
     return place;
 }
@@ -198,7 +203,9 @@ static struct generated_op op_of(struct trial *trial, enum generated_function fu
         op.parts[op.count++] = (struct generated_part){true, 3, ++trial->values, FILLING_BYTES};
     } else if (function == FUNCTION_DELETE) {
         op.parts[0].key = 2;
-    } else if (generated_op_writes(&op)) {
+    } else if (function == FUNCTION_REMOVE) {
+        op.parts[0].value = trial->written;
+    } else if (generated_op_writes(&op) && function != FUNCTION_DELETE_KEY) {
         op.parts[0] = write;
     }
     op.expected = trial->written;
@@ -209,8 +216,9 @@ static struct generated_op op_of(struct trial *trial, enum generated_function fu
 struct generated_op trial_next(struct octo_world *world, octo_node_id present)
 {
     struct trial *const trial = trial_of(world);
+    const uint32_t place = place_next(world);
     const bool has_keys = (KEYED >> run_of(world)->programs->workload & 1) != 0;
-    struct generated_op op = op_of(trial, ORDER[place_next(world)], has_keys ? 1 : 0);
+    struct generated_op op = op_of(trial, ORDER[place], !has_keys ? 0 : place < REMOVING ? 2 : 1);
 
     if (trial->asked == 0)
         trial->asked = present;
@@ -239,6 +247,21 @@ static bool is_settled(const struct generated_op *op, const struct answer *answe
             answer->error[0] == '\0');
 }
 
+/* A remove becomes a read until its node has returned the element. */
+static void lookup_end(struct octo_world *world, const struct answer *answer)
+{
+    struct trial *const trial = trial_of(world);
+    const char *const error = run_of(world)->clients->functions[FUNCTION_REMOVE].error;
+
+    for (size_t i = 0; i < answer->count; i++) {
+        if (answer->numbers[i] == trial->written)
+            return;
+    }
+    trial->due = world->now + adapter_backoff(&trial->setbacks, PAUSE_MAX_NS);
+    if (trial->setbacks >= 2 * ATTEMPTS)
+        function_fail(world, "finds no read that returns its element", error);
+}
+
 /* Only a primary may take a write, so the nodes are asked in turn. */
 void trial_ended(struct octo_world *world, const struct generated_op *op,
                  const struct answer *answer)
@@ -247,8 +270,14 @@ void trial_ended(struct octo_world *world, const struct generated_op *op,
     const uint32_t nodes = programs_serving(&world->options) & roles_in_service(world);
 
     trial->since = world->now;
+    if (answer->type == ANSWER_OK && op->function == FUNCTION_READ_SET &&
+        ORDER[place_next(world)] == FUNCTION_REMOVE) {
+        lookup_end(world, answer);
+        return;
+    }
     if (is_settled(op, answer)) {
-        trial->written = op->function == FUNCTION_WRITE ? op->parts[0].value : trial->written;
+        if (op->function == FUNCTION_WRITE || op->function == FUNCTION_ADD)
+            trial->written = op->parts[0].value;
         trial->done = place_next(world) + 1;
         trial->setbacks = 0;
         return;

@@ -169,8 +169,8 @@ static bool is_write(const struct printed_history *history, const struct printed
                      const struct history_event *invocation)
 {
     static const char *const writes[] = {
-        ":write", ":cas",  ":put",     ":append",  ":delete",   ":set",  ":compare-and-set",
-        ":add",   ":send", ":enqueue", ":acquire", ":transfer", ":batch"};
+        ":write", ":cas",  ":put",     ":append",  ":delete",   ":set",   ":compare-and-set",
+        ":add",   ":send", ":enqueue", ":acquire", ":transfer", ":batch", ":remove"};
     const char *const line = history->text + invocation->at;
 
     for (size_t i = 0; i < sizeof writes / sizeof writes[0]; i++) {
@@ -441,8 +441,9 @@ static void settings_write(const struct octo_world *world, FILE *file)
         [HISTORY_LACKS_FINAL_READS] = "final-reads", [HISTORY_LACKS_WRITES] = "writes"};
     const struct programs_run *const run = run_of(world);
     const struct programs *const programs = run->programs;
+    const bool deletes = (programs->functions >> FUNCTION_DELETE_KEY & 1) != 0; /* as `kv` does */
     const char *const settings[][2] = {
-        {":model :", kind_of_run(world)->drives_clients && run->census->writes
+        {":model :", kind_of_run(world)->drives_clients && run->census->writes && !deletes
                          ? NULL
                          : operations_model(world)},
         {":isolation :", programs->texts[PROGRAMS_ISOLATION]},

@@ -33,7 +33,7 @@ static bool is_conflict(const struct generated_op *op, const struct answer *answ
 {
     return answer->type == ANSWER_FAIL &&
            (op->function == FUNCTION_CAS || op->function == FUNCTION_TRANSFER ||
-            op->function == FUNCTION_ACQUIRE);
+            op->function == FUNCTION_ACQUIRE || generated_op_removes(op));
 }
 
 /* A poll returns offsets and values in turn. */
@@ -64,7 +64,7 @@ static void values_note(struct streaks *streaks, const struct generated_op *op, 
         other->peers |= 1u << op->node;
     }
     for (uint32_t i = 0; i < op->count; i++) {
-        if (op->parts[i].writes)
+        if (op->parts[i].writes && !generated_op_removes(op))
             streaks->writes[streaks->write_count++ % STREAK_WRITES_KEPT] =
                 (struct streak_write){op->parts[i].value, began, op->node};
     }

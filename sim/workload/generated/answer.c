@@ -364,6 +364,13 @@ static const char *value_read(const struct generated_op *op, struct json json,
                    : "an integer or null";
     case FUNCTION_READ_SET:
         return given && list_add(&json, number_add, answer) ? NULL : "a list of integers";
+    case FUNCTION_DELETE_KEY: /* A client that does not know these two may take them for reads. */
+        return given && integer_take(&json, &(int64_t){0})
+                   ? "left out or null; an integer is the answer to a read"
+                   : NULL;
+    case FUNCTION_REMOVE:
+        return given && json_peek(&json) == '[' ? "left out or null; a list is the answer to a read"
+                                                : NULL;
     case FUNCTION_SEND:
         return given && offset_add(&json, answer) ? NULL : "the offset, an integer from 0";
     case FUNCTION_POLL:

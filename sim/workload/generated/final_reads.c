@@ -30,6 +30,24 @@ static struct final_element *element_find(const struct final_reads *reads, int64
                : NULL;
 }
 
+/* An add with an unknown outcome may have been sent twice, and so could undo the remove. */
+bool final_reads_may_remove(const struct final_reads *reads, const struct generated_op *op)
+{
+    const struct final_element *const element = element_find(reads, 0, op->parts[0].value);
+
+    return element != NULL && element->acknowledged && !element->removed &&
+           (element->holders >> op->node & 1) != 0;
+}
+
+static struct final_element *element_of_remove(const struct final_reads *reads,
+                                               const struct generated_op *op)
+{
+    struct final_element *const element = element_find(reads, 0, op->parts[0].value);
+
+    octo_assert(element != NULL); /* final_reads_may_remove has allowed it. */
+    return element;
+}
+
 /* A transfer widens the bounds of its accounts when it begins, and its outcome narrows them. */
 static void bounds_widen(struct final_bank *bank, const struct generated_op *op, int64_t amount)
 {
@@ -56,6 +74,10 @@ void final_reads_invoked(struct final_reads *reads, const struct generated_op *o
         bounds_widen(&reads->bank, op, op->parts[0].value);
         return;
     }
+    if (op->function == FUNCTION_REMOVE) {
+        element_of_remove(reads, op)->removes++;
+        return;
+    }
     for (const struct generated_part *part = op->parts; part < op->parts + op->count; part++) {
         if (!part->writes || element_find(reads, part->key, part->value) != NULL)
             continue;
@@ -77,16 +99,21 @@ static size_t part_end(const struct final_reads *reads, const struct answer *ans
 static bool returns_note(struct final_reads *reads, const struct generated_op *op,
                          const struct answer *answer)
 {
+    const uint16_t node = (uint16_t)(1u << op->node);
     bool reveals = false;
     size_t at = 0;
 
     if (op->function != FUNCTION_READ_SET && op->function != FUNCTION_TXN &&
         op->function != FUNCTION_DEQUEUE)
         return false;
+    for (size_t i = 0; op->function == FUNCTION_READ_SET && i < reads->count; i++)
+        reads->elements[i].holders &= (uint16_t)~node;
     for (uint32_t i = 0; i < op->count; i++) {
         for (; at < part_end(reads, answer, i); at++) {
             struct final_element *const element =
                 element_find(reads, op->parts[i].key, answer->numbers[at]);
+            if (element != NULL)
+                element->holders |= node;
             if (element == NULL || element->returned)
                 continue;
             element->returned = true;
@@ -118,6 +145,10 @@ void final_reads_note(struct final_reads *reads, const struct generated_op *op,
 {
     if (op->function == FUNCTION_TRANSFER)
         bounds_narrow(&reads->bank, op, answer->type);
+    if (op->function == FUNCTION_REMOVE) {
+        element_of_remove(reads, op)->removes -= answer->type == ANSWER_FAIL;
+        element_of_remove(reads, op)->removed |= answer->type == ANSWER_OK;
+    }
     if (answer->type != ANSWER_OK)
         return;
     if (op->function == FUNCTION_ABANDON && answer->count > 0)
@@ -182,7 +213,8 @@ struct generated_op final_reads_next(const struct final_reads *reads, int64_t po
     return op;
 }
 
-/* Says whether a part of an answer has all elements of its key that were acknowledged or read. */
+/* Says whether a part of an answer has all elements of its key that were acknowledged or read, and
+ * none that was removed. One whose removal is indeterminate may be there or not. */
 static bool key_is_whole(const struct final_reads *reads, const struct generated_op *op,
                          struct answer *answer, uint32_t part, struct final_step *step)
 {
@@ -200,6 +232,13 @@ static bool key_is_whole(const struct final_reads *reads, const struct generated
         while (from < to && answer->numbers[from] < element->value)
             from++;
         const bool has = from < to && answer->numbers[from] == element->value;
+        if (element->removes > 0) {
+            whole &= !(has && element->removed);
+            step->gains |= had && !has && element->removed;
+            element->nodes =
+                (uint16_t)((element->nodes & ~(1u << op->node)) | (uint32_t)has << op->node);
+            continue;
+        }
         whole &= has || !(element->acknowledged || element->returned);
         step->gains |= has && !had;
         step->drops |= had && !has;

@@ -12,6 +12,9 @@ struct final_element {
     bool acknowledged; /* or abandoned. Otherwise it may or may not have been written. */
     bool returned;     /* by a read of a set or a list, or by a dequeue */
     uint16_t nodes;    /* These have returned it in their final reads. */
+    uint16_t holders;  /* The latest read of a set on each of these nodes has returned it. */
+    bool removed;      /* A remove has succeeded, so no final read may have it. */
+    uint32_t removes;  /* those that have not failed; with any, a final read may lack it */
 };
 
 struct final_bank {
@@ -41,6 +44,10 @@ void final_reads_invoked(struct final_reads *reads, const struct generated_op *o
 void final_reads_note(struct final_reads *reads, const struct generated_op *op,
                       const struct answer *answer);
 
+/* final_reads_may_remove says whether the element of a remove is acknowledged, is not known to be
+ * removed, and was in the latest read on the operation's node. */
+bool final_reads_may_remove(const struct final_reads *reads, const struct generated_op *op);
+
 /* final_reads_expect limits the reads to key 0, and makes them wait for a value of at least
  * `fresh`, or for new balances. Nodes begin again at position 0, except in a log. */
 void final_reads_expect(struct final_reads *reads, int64_t fresh);
@@ -57,8 +64,8 @@ enum final_progress {
 
 struct final_step {
     enum final_progress progress;
-    bool binds;   /* What the answer lacks is lost. */
-    bool gains;   /* It has an element that this node had not returned in its final reads. */
+    bool binds;   /* What the answer lacks is lost, and a removed element in it has come back. */
+    bool gains;   /* It has a new element for this node's final reads, or has shed a removed one. */
     bool drops;   /* It lacks one that this node had. */
     bool reveals; /* It has an element that was not known, so other nodes have to be read again. */
 };

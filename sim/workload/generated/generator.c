@@ -103,6 +103,9 @@ void generator_redraw(struct generator *generator, struct octo_world *world)
                                : 0;
     generator->write_ppm = (uint32_t)(keyed ? swarm_between(world, ITEM_WRITES, 300000, 700000)
                                             : swarm_between(world, ITEM_WRITES, 500000, 900000));
+    if (allows(generator, FUNCTION_REMOVE) || allows(generator, FUNCTION_DELETE_KEY))
+        generator->remove_ppm =
+            100000 + (uint32_t)octo_range(swarm_bits(world, ITEM_WRITES, 1), 300000);
     generator->parts_max = (uint32_t)swarm_between(world, ITEM_PARTS, 3, 6);
     generator->key_count =
         (uint32_t)swarm_scaled(world, ITEM_KEYS, lists || bank ? 2 : 1, GENERATOR_KEYS_MAX);
@@ -241,12 +244,20 @@ static struct generated_op transaction_choose(struct generator *generator, bool 
     return op;
 }
 
+/* A workload without such a function takes no bits for it. */
+static bool removes(const struct generator *generator, uint64_t *bits)
+{
+    return generator->remove_ppm != 0 && chance(bits, generator->remove_ppm);
+}
+
 /* Most compare-and-sets expect the latest value, so that many succeed. */
 static struct generated_op register_choose(struct generator *generator, bool writes, uint64_t *bits)
 {
     struct generated_op op = {.function = writes ? FUNCTION_WRITE : FUNCTION_READ, .count = 1};
 
     op.parts[0] = part_choose(generator, writes, bits, &op.expected);
+    if (writes && op.expected != 0 && removes(generator, bits))
+        return generated_op_of(FUNCTION_DELETE_KEY, op.parts[0].key, 0);
     if (writes && allows(generator, FUNCTION_CAS) &&
         (!allows(generator, FUNCTION_WRITE) || (op.expected != 0 && chance(bits, 400000))))
         op.function = FUNCTION_CAS;
@@ -275,8 +286,8 @@ static bool abandons(const struct generator *generator, uint64_t *bits)
            chance(bits, 250000 / (1 + 2 * generator->abandoned));
 }
 
-static struct generated_op op_choose(struct generator *generator,
-                                     const struct generator_client *client, uint64_t *bits)
+static struct generated_op op_choose(struct generator *generator, struct generator_client *client,
+                                     uint64_t *bits)
 {
     const enum generated_kind kind = generator->settings.kind;
     const bool can_write = (generator->settings.functions & ~(1u << reading[kind])) != 0;
@@ -292,6 +303,9 @@ static struct generated_op op_choose(struct generator *generator,
         return transfer_choose(generator, bits);
     if (!writes && abandons(generator, bits))
         return generated_op_of(FUNCTION_ABANDON, 0, 0);
+    if (writes && client->removable_count > 0 && client->removable_at == client->node &&
+        removes(generator, bits))
+        return generated_op_of(FUNCTION_REMOVE, 0, client->removable[--client->removable_count]);
     if (writes && kind != GENERATED_LOCK)
         return generated_op_of(writing[kind], 0, ++generator->last_value);
     /* A log has to keep its old records too, so some polls start again. */
@@ -364,6 +378,30 @@ static void values_learn(struct generator *generator, struct generator_client *c
     }
 }
 
+/* The remove of a new element races with its replication, and that of an old one has to reach
+ * snapshots and compacted files. The values of probes do not fit into a plan. */
+static void removable_choose(struct generator_client *client, const struct generated_op *op,
+                             const struct answer *answer, uint64_t *bits)
+{
+    int64_t newest = 0;
+
+    for (size_t i = 0; i < answer->count; i++) {
+        if (answer->numbers[i] > newest && answer->numbers[i] < GENERATED_VALUE_LIMIT)
+            newest = answer->numbers[i];
+    }
+    client->removable_at = op->node;
+    client->removable_count = 0;
+    for (uint32_t i = 0; i < GENERATOR_REMOVABLE_MAX && newest != 0; i++) {
+        const int64_t value =
+            chance(bits, 150000) ? newest : answer->numbers[below(bits, answer->count)];
+        bool is_new = value > 0 && value <= newest;
+        for (uint32_t k = 0; k < client->removable_count; k++)
+            is_new &= client->removable[k] != value;
+        if (is_new)
+            client->removable[client->removable_count++] = value;
+    }
+}
+
 /* A follower reads at most about as often as all writers write. */
 static void followers_wake(struct generator *generator, const struct octo_world *world,
                            const struct generated_op *op)
@@ -433,6 +471,8 @@ void generator_ended(struct generator *generator, struct octo_world *world, uint
     uint64_t bits = client_decide(generator, world, number, CHOICE_AFTERWARDS);
 
     values_learn(generator, client, op, answer);
+    if (ok && op->function == FUNCTION_READ_SET && allows(generator, FUNCTION_REMOVE))
+        removable_choose(client, op, answer, &bits);
     if (ok && writes)
         followers_wake(generator, world, op);
     if (writes || generator->settings.kind == GENERATED_LOCK || generator->settings.impatient) {

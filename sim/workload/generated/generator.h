@@ -7,8 +7,9 @@
 #include "sim/sim.h"
 #include "sim/workload/generated/answer.h"
 
-#define GENERATOR_CLIENTS_MAX 64u
-#define GENERATOR_KEYS_MAX    8u /* are in use at a time */
+#define GENERATOR_CLIENTS_MAX   64u
+#define GENERATOR_KEYS_MAX      8u /* are in use at a time */
+#define GENERATOR_REMOVABLE_MAX 4u /* elements that a client takes from one read */
 
 /* An impatient client begins its next operation this soon after one that has not succeeded. */
 #define GENERATOR_RETRY_NS (50 * OCTO_MS)
@@ -38,6 +39,10 @@ struct generator_client {
     uint32_t moves;    /* to other nodes since one has */
     int64_t offset;    /* of its next poll */
     int64_t follows;   /* It reads this key next. 0: any. */
+    /* It may remove these elements at the node that has returned them in its latest read. */
+    int64_t removable[GENERATOR_REMOVABLE_MAX];
+    uint32_t removable_count;
+    octo_node_id removable_at;
 };
 
 struct generator {
@@ -46,6 +51,7 @@ struct generator {
     octo_time_ns spread_ns; /* If this is not 0, all bursts begin within it. */
     uint32_t burst;
     uint32_t write_ppm;
+    uint32_t remove_ppm; /* of the writes; 0 without `remove` or `delete` */
     uint32_t parts_max;
     uint32_t key_count, key_writes; /* A key is retired after so many writes. */
     bool skewed;                    /* Each key is used half as often as the one before it. */

@@ -198,6 +198,7 @@ static void operation_begin(struct octo_world *world, uint32_t number, struct ge
 
     op.node = op.function == FUNCTION_RELEASE || stays ? client->node : op.node;
     octo_assert(op.node >= 1 && op.node <= world->options.node_count);
+    remove_guard(world, &op);
     if (purpose == PURPOSE_WORK)
         op_lines_record(world, number, &op);
     if (client->node == 0 || (client->node != op.node && !run_of(world)->programs->clients_move))
@@ -323,8 +324,9 @@ static void operation_end(struct octo_world *world, uint32_t number, struct answ
     struct driver *const driver = driver_of(world);
     struct driver_client *const client = &driver->clients[number];
     const struct generated_op *const op = &client->op;
-    const bool ok = answer->type == ANSWER_OK;
 
+    remove_answered(world, op, client->began, answer);
+    const bool ok = answer->type == ANSWER_OK;
     client->busy = false;
     run_of(world)->computers[FIRST_CLIENT + number].is_lost = lost;
     client->ended = world->now;

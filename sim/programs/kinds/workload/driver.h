@@ -56,7 +56,8 @@ struct driver {
     octo_time_ns loaded_until; /* The operations so far have used up `load` until then. */
     enum { TEST_AWAITED = 0, TEST_RUNS, TEST_OVER } test_stage;
     octo_time_ns test_since;
-    char test_failure[OCTO_WHY_BYTES]; /* the first, or "" */
+    char test_failure[OCTO_WHY_BYTES];               /* the first, or "" */
+    octo_time_ns read_began[OCTO_SIM_NODES_MAX + 1]; /* of each node's latest read of a set */
     struct recovery recovery;
     struct driver_client clients[GENERATOR_CLIENTS_MAX];
 };
@@ -80,6 +81,14 @@ bool driver_exited(struct octo_world *world, const struct linux_exit *exit);
 void driver_replace(struct octo_world *world, uint32_t number, const char *why);
 /* driver_finished says whether the clients have done all the work of this phase. */
 bool driver_finished(const struct octo_world *world);
+
+/* ---- removes.c ---- */
+
+/* remove_guard takes each operation before it begins, and turns a remove that its node may rightly
+ * ignore into a read. remove_answered takes each answer first, and may turn `ok` into `info`. */
+void remove_guard(const struct octo_world *world, struct generated_op *op);
+void remove_answered(struct octo_world *world, const struct generated_op *op, octo_time_ns began,
+                     struct answer *answer);
 
 /* ---- recovery_test.c: `client-recovery` ---- */
 
