@@ -323,6 +323,7 @@ sim_sources = elf_sources + files(
   'workload/generated/final_reads.c',
   'workload/generated/generator.c',
   'workload/generated/op_lines.c',
+  'workload/generated/replica_state.c',
   'workload/generated/store_load.c',
   'workload/generated/store_text.c',
   'workload/kinds.c',

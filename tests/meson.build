@@ -392,6 +392,7 @@ programs_tests = {
   'debugging': {'cases': ['Until', 'Commands', 'Sources']},
   'disks': {'cases': ['Disks']},
   'dns': {'suites': ['short']},
+  'ending': {},
   'entries': {'cases': ['Redis'], 'suites': ['slow']},
   'evidence': {'suites': ['slow']},
   'faults': {},

@@ -26,6 +26,7 @@ enum user_decision {
     ENGINE_REORDERING = 1,
     ENGINE_QUEUE_KEPT = 2, /* Queued writes of the Raft store survive a crash. */
     ENGINE_RESTART = 3,
+    ENGINE_LAST_RESTART = 4, /* of programs */
     ENGINE_ACTION = 8, /* Each action adds its index. */
 };
 

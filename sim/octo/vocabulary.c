@@ -25,7 +25,8 @@ static const char *user_detail(uint8_t detail)
 {
     static const char *const names[ENGINE_ACTION] = {[ENGINE_REORDERING] = "reordering",
                                                      [ENGINE_QUEUE_KEPT] = "writes-kept",
-                                                     [ENGINE_RESTART] = "restart"};
+                                                     [ENGINE_RESTART] = "restart",
+                                                     [ENGINE_LAST_RESTART] = "last-restart"};
 
     if (detail < ENGINE_ACTION)
         return names[detail];
@@ -237,6 +238,8 @@ struct plan_form vocabulary_form(uint8_t purpose, uint8_t detail)
     case OCTO_DECIDE_OPERATOR:
         return operator_form(detail);
     case OCTO_DECIDE_ENGINE:
+        if (detail == ENGINE_LAST_RESTART)
+            return (struct plan_form){.accepted = V(HOW), .words = "terminate kill power-loss"};
         return (struct plan_form){.random = detail != ENGINE_REORDERING};
     /* These happen or do not, and have no parameters. */
     case OCTO_DECIDE_SECTOR:

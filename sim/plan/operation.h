@@ -22,7 +22,8 @@ enum generated_kind {
 
 /* The table lists (name, text, workload, whether it writes, its arguments). An argument
  * is a key, an expected value, a value, its size, an offset, or the account from or to which money
- * moves. An adapter never gets `reopen`, but the end of its input. */
+ * moves. An adapter never gets `reopen`, but the end of its input. `local` belongs to no workload,
+ * and is in no plan or history. */
 /* clang-format off */
 #define GENERATED_FUNCTIONS(F) \
     F(READ,     "read",    REGISTER,    false, "k") \
@@ -49,7 +50,8 @@ enum generated_kind {
     F(SCAN,     "scan",    STORE,       false, "") \
     F(COMPACT,  "compact", STORE,       false, "") \
     F(SYNC,     "sync",    STORE,       false, "") \
-    F(REOPEN,   "reopen",  STORE,       false, "")
+    F(REOPEN,   "reopen",  STORE,       false, "") \
+    F(LOCAL,    "local",   NONE,        false, "")
 /* clang-format on */
 
 enum generated_function {

@@ -26,6 +26,7 @@ enum phase {
     PHASE_SETUP,    /* Nodes run `setup`. No fault is injected, and no client runs. */
     PHASE_STARTING, /* The run waits until the cluster serves; see serving_awaited. */
     PHASE_WORK,     /* Clients work, through the faults and then until the cluster has recovered. */
+    PHASE_READY,    /* `ready` has to pass again. Without a workload, this follows PHASE_STOPPING. */
     PHASE_FINAL,    /* The clients of a workload show that it has recovered. */
     PHASE_STOPPING, /* Clients have been asked to end. */
     PHASE_HEALTH,   /* The services have to be healthy again; see supervisor.h. */
@@ -125,6 +126,11 @@ static inline uint64_t programs_value(const struct octo_world *world, enum progr
 static inline bool liveness_is_on(const struct octo_world *world)
 {
     return (world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) == 0;
+}
+
+static inline bool ready_again_is_due(const struct octo_world *world)
+{
+    return run_of(world)->programs->ready_again && liveness_is_on(world);
 }
 
 static inline bool has(const struct octo_world *world, enum programs_text command)

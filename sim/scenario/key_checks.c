@@ -136,3 +136,10 @@ bool checks_plain_nodes(const struct programs *programs)
         checks &= !programs->cluster.roles[i].service.container;
     return checks;
 }
+
+bool has_ready_command(const struct programs *programs)
+{
+    const char *const ready = programs->texts[PROGRAMS_READY];
+
+    return ready != NULL && strcmp(ready, PROGRAMS_SDK_SETUP) != 0;
+}

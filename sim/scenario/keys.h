@@ -99,6 +99,7 @@ bool keys_fit_kind(const struct entries *entries, const struct programs *program
 bool keys_fit_model(const struct entries *entries, const struct programs *programs);
 bool keys_fit_needs(const struct entries *entries, const struct programs *programs);
 bool checks_plain_nodes(const struct programs *programs);
+bool has_ready_command(const struct programs *programs);
 
 /* The readers of the keys whose type does not say all, by file */
 /* key_readers.c */

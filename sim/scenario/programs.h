@@ -228,6 +228,7 @@ struct programs {
     bool makes_images;                    /* This process runs that command, as `setup`. */
     enum generated_kind workload;
     uint32_t functions;   /* that are generated, as bits of enum generated_function */
+    bool compares;        /* `functions` also has `local`. */
     uint64_t min_serving; /* 0: not given */
     uint64_t concurrency; /* 0: not given, so operations have no `id` */
     bool preempts, aims, power_losses, hangs_fail, has_long_outages; /* from their keys */
@@ -351,7 +352,8 @@ bool programs_fit(const struct octo_sim_options *options,
     C(AVAILABILITY, "availability", "the key 'availability'", AVAILABILITY) \
     C(CONSISTENCY, "consistency", "a set, list-append, log, queue, lock or store that is written and read", CONSISTENCY) \
     C(ASSERTIONS, "assertions", "programs that use an SDK of Antithesis", ALWAYS) \
-    C(HEALTH, "health", "services with health checks, and 'health-recovery'", LIVENESS)
+    C(HEALTH, "health", "services with health checks, and 'health-recovery'", LIVENESS) \
+    C(CONVERGENCE, "convergence", "a workload with the function 'local'", CONVERGENCE)
 /* clang-format on */
 enum programs_check {
 #define PROGRAMS_CHECK_ENUM(name, text, how, property) PROGRAMS_CHECKED_##name,

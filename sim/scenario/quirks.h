@@ -48,6 +48,7 @@ enum { PROGRAMS_NEWEST_RULES = 5 };
     Q(HELD_PACKETS_ARE_ACKNOWLEDGED, 1, 4) /* A slow link fires no timer of TCP. */ \
     Q(RULED_OUT_FAULTS_OCCUR, 1, 4)       /* The injector does not check for `off`. */ \
     Q(EPISODES_RARELY_ACT, 1, 4)          /* and no follower awaits a compaction */ \
+    Q(STUCK_NODES_ARE_RESTARTED, 1, 4)    /* in every seed */ \
     Q(ERROR_QUEUES_STAY_EMPTY, 1, 4)      /* of IP_RECVERR */ \
     Q(LIBRARY_CACHE_MOVES_MAPS, 1, 3)     /* The size of /etc/ld.so.cache decides addresses. */
 /* clang-format on */

@@ -66,6 +66,11 @@ static bool functions_read(const struct entries *entries, struct programs *progr
 
     programs->functions = text == NULL ? all : 0;
     for (size_t size = 0; text != NULL && value_part_next(&text, &size);) {
+        if (test_kind_of(programs)->drives_clients && size == strlen("local") &&
+            memcmp(text, "local", size) == 0) {
+            programs->compares = true;
+            continue;
+        }
         const enum generated_function function =
             generated_function_find(programs->workload, text, size);
         if (function == FUNCTION_COUNT || function == FUNCTION_REOPEN)
@@ -75,6 +80,11 @@ static bool functions_read(const struct entries *entries, struct programs *progr
                                   text, generated_op_examples(programs->workload));
         programs->functions |= 1u << function;
     }
+    if (programs->functions == 0 && programs->compares)
+        return entries_refuse(entries, entry_line(entries, "functions"),
+                              "'functions' needs the workload's own functions beside 'local'; its "
+                              "operations are %s",
+                              generated_op_examples(programs->workload));
     if (programs->functions == 0 ||
         (programs->workload == GENERATED_LOCK && programs->functions != all))
         return entries_refuse(entries, entry_line(entries, "functions"), "'functions' needs %s",

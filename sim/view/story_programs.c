@@ -140,7 +140,8 @@ static enum part part_of(struct parts parts)
         return parts.node != 0 ? PART_TRIGGER : PART_NONE;
     if (is_cluster_event(parts.word))
         return PART_FAULT;
-    return parts.time > 0 && text_among(parts.word, "boot calm leader exit check control")
+    return parts.time > 0 && text_among(parts.word, "boot calm leader exit check control differs "
+                                                    "unready restart")
                ? PART_EVENT
                : PART_NONE;
 }

@@ -156,6 +156,10 @@ static void sentence_write(const struct choice *choice, uint32_t line, char *tex
         story_add(text, "n%u%s", parts.node, damage);
         return;
     }
+    if (text_is(parts.word, "restart")) {
+        story_add(text, "%.*s", (int)parts.detail.size, parts.detail.at);
+        return;
+    }
     if (parts.what == WHAT_CALM) {
         story_add(text, "faults end, and every link is open");
         return;
@@ -291,6 +295,10 @@ static void line_write(const struct choice *choice, uint32_t line, char *text)
 
     if (text_among(parts.word, "log exit action")) {
         quotation_write(choice->story, parts, text);
+        return;
+    }
+    if (text_is(parts.word, "differs")) { /* It has the hosts' names, and the programs' data. */
+        story_add(text, "the replicas differ: %.*s", (int)parts.detail.size, parts.detail.at);
         return;
     }
     if (choice->parts[line] == PART_FILE || choice->parts[line] == PART_FILE_NAME)

@@ -85,10 +85,15 @@ static long now_ms(void)
 
 #define SAY(...) snprintf(answer + strlen(answer), LINE - strlen(answer), __VA_ARGS__)
 
-static int dial(const char *host)
+static int node_of(const char *request)
+{
+    return atoi(strpbrk(strstr(request, "\"node\":\""), "123456789"));
+}
+
+static int dial(int node)
 {
     const struct sockaddr_in address = {
-        AF_INET, htons(PORT), {htonl(0x0a000000u + (unsigned)atoi(host + 1))}, {0}};
+        AF_INET, htons(PORT), {htonl(0x0a000000u + (unsigned)node)}, {0}};
     const int file = socket(AF_INET, SOCK_STREAM, 0);
 
     if (connect(file, (const struct sockaddr *)&address, sizeof address) == 0)
@@ -125,12 +130,24 @@ static bool ask(int file, const char *request)
     return false;
 }
 
+/* The shell command in LOCAL answers a REQUEST for `local`. NODE is the number in its host name. */
+static void local_do(const char *request)
+{
+    char command[64];
+
+    snprintf(command, sizeof command, "NODE=%d; eval \"$LOCAL\"", node_of(request));
+    if (setenv("REQUEST", request, 1) != 0 || system(command) != 0)
+        exit(1);
+}
+
 static int invoke(void)
 {
     char request[700];
 
     for (int file = -1; fgets(request, sizeof request, stdin) != NULL;) {
-        if (file < 0 && (file = dial(strstr(request, "\"node\":\"") + 8)) < 0) {
+        if (strstr(request, "\"local\"") != NULL) {
+            local_do(request);
+        } else if (file < 0 && (file = dial(node_of(request))) < 0) {
             printf("{\"type\":\"%s\",\"error\":\"no connection\"}\n",
                    getenv("UNSURE") != NULL ? "info" : "fail");
         } else if (ask(file, request)) {
@@ -366,7 +383,7 @@ static long hidden_from(int node)
 
 static void perform_flawed(const char *request, int file, long snapshot)
 {
-    const int node = atoi(strstr(request, "\"node\":\"n") + 9);
+    const int node = node_of(request);
     const bool writes = is_write(request);
     const long before = count, hidden = writes ? 0 : hidden_from(node);
 
@@ -423,7 +440,7 @@ static bool pass_on(struct connection *connection)
         strcpy(answer, cached);
         return true;
     }
-    if (has("standby") || (connection->upstream < 0 && (connection->upstream = dial("n1")) < 0)) {
+    if (has("standby") || (connection->upstream < 0 && (connection->upstream = dial(1)) < 0)) {
         strcpy(answer, "{\"type\":\"fail\",\"error\":\"no primary\"}\n");
         return true;
     }

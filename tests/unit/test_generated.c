@@ -2,6 +2,7 @@
 #include "sim/history/read.h"
 #include "sim/decision.h"
 #include "sim/workload/generated/answer.h"
+#include "sim/workload/generated/replica_state.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>
@@ -217,4 +218,90 @@ Test(generated, a_mutated_line_is_refused_or_gives_a_readable_history)
     }
     cr_assert(answers > 100 && ops > 100);
     answer_free(&answer);
+}
+
+/* ---- Answers to `local` ---------------------------------------------------------------------- */
+
+static const struct {
+    const char *odd, *usual, *difference; /* NULL: they are equal */
+} states[] = {
+    {"[3, 1,2,1]", "[1,2,3]", NULL},
+    {"{\"b\":[[2,1],null],\"a\":true}", "{\"a\":true,\"b\":[[],[1,2]]}", NULL},
+    {"[-0,1.50,12e2,0.001,1e40]", "[0,15E-1,1200,1e-3,10e+39]", NULL},
+    {"\"\\u00e4\\/\\n\\ud83d\\ude00\"", "\"\xc3\xa4/\\u000a\xf0\x9f\x98\x80\"", NULL},
+    {"9007199254740993", "9007199254740992",
+     "n3 has 9007199254740993, but n1 and n2 have 9007199254740992"},
+    {"\"1\"", "1", "n3 has \"1\", but n1 and n2 have 1"},
+    {"{}", "[]", "n3 has {}, but n1 and n2 have []"},
+    {"null", "[10,9,8,7,6]", "n3 lacks 6, 7, 8 and 2 more, which n1 and n2 have"},
+    {"{\"a\":{\"b\":[1,2]}}", "{\"a\":{\"b\":[1]}}",
+     "under \"a\".\"b\", n3 has 2, which n1 and n2 lack"},
+    {"{\"a\":1}", "{\"a\":1,\"b\":2}", "n3 lacks \"b\":2, which n1 and n2 have"},
+};
+#define STATES (sizeof states / sizeof states[0])
+
+/* Returns false if an answer with this value is refused. */
+static bool state_of(const char *value, size_t size, struct replica_state *state)
+{
+    const struct generated_op op = generated_op_of(FUNCTION_LOCAL, 0, 0);
+    struct answer answer = {.count = 0};
+    char line[1000];
+
+    (void)snprintf(line, sizeof line, "{\"type\":\"ok\",\"value\":%.*s}", (int)size, value);
+    const bool read = answer_read(&op, line, strlen(line), &answer) == ANSWER_READ;
+    if (read)
+        *state = replica_state_read(answer.state);
+    answer_free(&answer);
+    return read;
+}
+
+static const char *difference_of(const struct replica_state *odd, const struct replica_state *usual)
+{
+    static char text[REPLICA_TEXT_BYTES];
+
+    return replica_states_equal(odd, usual)
+               ? NULL
+               : replica_difference((struct replica_group){odd, "n3", false},
+                                    (struct replica_group){usual, "n1 and n2", true}, text);
+}
+
+Test(generated, states_of_replicas_compare_by_meaning)
+{
+    for (size_t i = 0; i < STATES; i++) {
+        struct replica_state odd, usual;
+        cr_assert(state_of(states[i].odd, strlen(states[i].odd), &odd));
+        cr_assert(state_of(states[i].usual, strlen(states[i].usual), &usual));
+        const char *const difference = difference_of(&odd, &usual);
+        cr_assert_str_eq(difference != NULL ? difference : "",
+                         states[i].difference != NULL ? states[i].difference : "", "%s: %s",
+                         states[i].odd, difference);
+        replica_state_free(&odd);
+        replica_state_free(&usual);
+    }
+}
+
+Test(generated, a_mutated_state_is_refused_or_equals_its_own_text)
+{
+    uint32_t accepted = 0;
+    char text[REPLICA_TEXT_BYTES];
+
+    for (uint64_t seed = 0; seed < MUTATIONS * STATES; seed++) {
+        const char *const original = states[seed % STATES].odd;
+        struct replica_state state, other;
+        size_t size;
+        char *const value = mutated(original, octo_mix(seed), &size);
+        if (state_of(value, size, &state)) {
+            accepted++;
+            (void)replica_state_text(&state, text);
+            if (!state_of(text, strlen(text), &other) || difference_of(&state, &other) != NULL)
+                cr_assert_fail("seed %llu: %.*s", (unsigned long long)seed, (int)size, value);
+            replica_state_free(&other);
+            (void)state_of(original, strlen(original), &other);
+            (void)difference_of(&state, &other);
+            replica_state_free(&other);
+            replica_state_free(&state);
+        }
+        free(value);
+    }
+    cr_assert(accepted > 1000);
 }

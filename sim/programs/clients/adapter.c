@@ -28,8 +28,10 @@ void adapter_history_add(struct octo_world *world, uint32_t number, const struct
     static const char *const types[] = {"invoke", "ok", "fail", "info"};
     char *line = NULL;
     size_t size = 0;
-    FILE *const out = open_memstream(&line, &size);
 
+    if (op->function == FUNCTION_LOCAL)
+        return;
+    FILE *const out = open_memstream(&line, &size);
     octo_assert(out != NULL);
     fprintf(out, "%u :%s :%s ", op->slot, types[answer != NULL ? answer->type : 0],
             generated_function_name(op->function));
@@ -52,9 +54,16 @@ enum answer_result adapter_read(struct octo_world *world, uint32_t computer,
                                 const char *text, size_t size)
 {
     const struct programs_run *const run = run_of(world);
-    const enum answer_result result = answer_find(ops, count, text, size, &run->clients->answer);
-    const struct generated_op *const op = run->clients->answer.op;
+    enum answer_result result = answer_find(ops, count, text, size, &run->clients->answer);
+    const struct generated_op *op = run->clients->answer.op;
 
+    /* The comparison can do without a node, so a timeout would hide this. */
+    if (result == ANSWER_NOT_JSON && count > 0 && ops[0] != NULL &&
+        ops[0]->function == FUNCTION_LOCAL) {
+        op = ops[0];
+        answer_error_set(&run->clients->answer, "that is not JSON, or it nests too deeply");
+        result = ANSWER_MALFORMED;
+    }
     if (result != ANSWER_MALFORMED)
         return result;
     char request[GENERATED_TEXT_BYTES] = "";

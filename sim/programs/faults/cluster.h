@@ -4,6 +4,7 @@
 #define OCTO_SIM_PROGRAMS_FAULTS_CLUSTER_H
 
 #include "sim/programs/faults/injector.h"
+#include "sim/programs/faults/last_restart.h"
 #include "sim/programs/linux/linux.h"
 
 _Static_assert(PROGRAMS_ACTIONS_MAX <= LINUX_ACTIONS_MAX, "every action has a computer");
@@ -44,6 +45,7 @@ struct cluster_run {
     octo_time_ns outage_ns; /* of the longest fault that lasted a minute, if `long-outage` is on */
     bool services_up;       /* All nodes have started and are healthy, and all jobs have ended. */
     bool last_check;        /* The nodes have been stopped for their last `check-node`. */
+    struct last_restart last_restart;
     struct link_faults links[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
     struct step_run steps[OCTO_SIM_STEPS_MAX];
 };
@@ -64,6 +66,9 @@ bool cluster_busy(const struct octo_world *world);
  * returns when the last fault has ended, in the healing phase. Recovery counts from then. */
 bool nodes_are_back(const struct octo_world *world);
 octo_time_ns healed_at(const struct octo_world *world);
+/* nodes_in_doubt returns the nodes in service that an action has failed to remove, or may have
+ * failed to add. They may or may not be members. */
+uint32_t nodes_in_doubt(const struct octo_world *world);
 /* cluster_count counts a kind as a probe. cluster_lacks says whether the scenario turns it on, and
  * it has not occurred. */
 void cluster_count(struct octo_world *world, enum programs_fault fault);

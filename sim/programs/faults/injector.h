@@ -45,6 +45,7 @@ enum {
     ITEM_ACTION,
     ITEM_STEP_TARGET,
     ITEM_STEP_DAMAGE = 250,
+    ITEM_SPARING = 254,
 };
 
 enum fault_origin { FROM_POLICY, FROM_PLAN, FROM_STEP, FROM_DECISION };
@@ -106,6 +107,11 @@ void network_apply(struct octo_world *world, const struct fault *fault);
  * moves. */
 void network_severed(struct octo_world *world, uint32_t computer, uint32_t peer, uint32_t size);
 void network_move(struct octo_world *world, octo_node_id id);
+
+/* ---- stuck.c --------------------------------------------------------------------------------- */
+
+/* stuck_node_is_spared says whether this seed draws no restart of a kind for a node now. */
+bool stuck_node_is_spared(const struct octo_world *world, octo_node_id id, enum octo_fault kind);
 
 /* ---- lines.c --------------------------------------------------------------------------------- */
 

@@ -73,6 +73,10 @@ static void shell_start(struct octo_world *world, uint32_t computer, enum progra
                 run->cluster->clients[computer - FIRST_CLIENT].starts++);
     if (command == PROGRAMS_CHECK_NODE)
         fputs("exec <" LINUX_OUTPUT "; ", out);
+    if (command == PROGRAMS_READY && run->programs->ready_again) {
+        fputs("export OCTO_MEMBERS", out);
+        hosts_export(world, programs_serving(&world->options) & roles_in_service(world), out);
+    }
     if (command == PROGRAMS_CHECK && run->kind->has_clients) {
         fputs("export OCTO_HISTORY=/tmp/" HISTORY_NAME "; ", out);
         operations_offer(world, computer);

@@ -329,7 +329,7 @@ static void check_ended(struct octo_world *world, octo_node_id id)
     run_of(world)->computers[id].command = PROGRAMS_NODE;
     node_of(world, id)->state = NODE_FINISHED;
     if (!run_of(world)->cluster->last_check || has(world, PROGRAMS_CHECK) ||
-        health_is_demanded(world))
+        health_is_demanded(world) || ready_again_is_due(world))
         command_begin(world, id, NODE_RUNNING);
 }
 

@@ -27,6 +27,10 @@ static bool client_exited(struct octo_world *world, const struct linux_exit *exi
     const enum phase phase = run_of(world)->phase;
     const enum programs_text command = run_of(world)->computers[exit->computer].command;
 
+    if (command == PROGRAMS_READY && phase == PHASE_READY && exit->first) {
+        ready_again_exited(world, exit);
+        return true;
+    }
     if (command == PROGRAMS_READY || command == PROGRAMS_SETUP_CLUSTER) {
         if (exit->first && phase == PHASE_STARTING)
             serving_ready_exited(world, exit);

@@ -65,16 +65,35 @@ static void check_begin(struct octo_world *world)
     command_start(world, FIRST_CLIENT, PROGRAMS_CHECK);
 }
 
+static void health_begin(struct octo_world *world)
+{
+    if (run_of(world)->judgement->stall[0] == '\0' && health_is_demanded(world))
+        phase_begin(world, PHASE_HEALTH);
+    else
+        check_begin(world);
+}
+
+/* A workload has PHASE_READY before its final reads, and begins it itself. */
+static void ready_look(struct octo_world *world)
+{
+    if (!ready_again_look(world))
+        return;
+    if (kind_of_run(world)->drives_clients)
+        phase_begin(world, PHASE_FINAL);
+    else
+        health_begin(world);
+}
+
 static void clients_end(struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);
 
     for (uint32_t i = 0; i < run->client_count; i++)
         linux_kill(run->model, FIRST_CLIENT + i);
-    if (run->judgement->stall[0] == '\0' && health_is_demanded(world))
-        phase_begin(world, PHASE_HEALTH);
+    if (run->judgement->stall[0] == '\0' && ready_again_is_due(world) && !run->kind->drives_clients)
+        phase_begin(world, PHASE_READY);
     else
-        check_begin(world);
+        health_begin(world);
 }
 
 static void services_look(struct octo_world *world)
@@ -149,6 +168,8 @@ void phase_look(struct octo_world *world)
         serving_look(world);
     else if (run->phase == PHASE_STOPPING && (lasted >= CLIENT_STOP_NS || !clients_run(run)))
         clients_end(world);
+    else if (run->phase == PHASE_READY)
+        ready_look(world);
     else if (run->phase == PHASE_HEALTH)
         services_look(world);
     else if (run->phase == PHASE_CHECK)

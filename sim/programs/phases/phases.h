@@ -13,6 +13,9 @@ struct phases {
     bool ready;                 /* The command `ready` has passed. */
     bool check_repeats;     /* `check` has failed before a keep-alive fired, so it runs again. */
     bool check_is_repeated; /* That has happened. */
+    struct ready_again {
+        bool has_begun, passed;
+    } ready_again;
 };
 
 /* commands_begin precedes the first item. commands_item and command_exited pass an item of the
@@ -41,6 +44,12 @@ void serving_look(struct octo_world *world);
 void serving_ready_exited(struct octo_world *world, const struct linux_exit *exit);
 /* serving_ready_ended follows serving_ready_exited in an item; both also serve `setup-cluster`. */
 void serving_ready_ended(struct octo_world *world);
+
+/* ---- ready_again.c: PHASE_READY -------------------------------------------------------------- */
+
+/* ready_again_look is called periodically, and returns true when the next phase may begin. */
+bool ready_again_look(struct octo_world *world);
+void ready_again_exited(struct octo_world *world, const struct linux_exit *exit);
 
 /* ---- setup.c: the command `setup-once` ------------------------------------------------------- */
 

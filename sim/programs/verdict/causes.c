@@ -439,6 +439,11 @@ void notes_write(const struct octo_world *world, FILE *out)
     const enum octo_property property = run->judgement->verdict.property;
     char name[SERVICE_HOST_BYTES];
 
+    if (run->judgement->restarted_at != 0)
+        fprintf(out,
+                "  note      the nodes had passed the final reads before their last restart, at "
+                "%" PRIu64 " ms; 'last-restart: off' leaves that out\n",
+                run->judgement->restarted_at / (uint64_t)OCTO_MS);
     if (run->clues->doubts_date != 0) {
         char date[DATE_BYTES];
         date_text(programs_date(run->programs), date);

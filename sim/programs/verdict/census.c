@@ -128,6 +128,16 @@ static uint32_t nodes_excused(const struct octo_world *world)
     return ~roles_in_service(world) | nodes_harmed(world, HARM_DAMAGE | HARM_DISK_LOST, true);
 }
 
+uint32_t census_damaged(const struct octo_world *world)
+{
+    return nodes_harmed(world, HARM_DAMAGE | HARM_DISK_LOST, false);
+}
+
+uint32_t census_failing(const struct octo_world *world)
+{
+    return nodes_harmed(world, 0, true);
+}
+
 uint32_t census_required(const struct octo_world *world, uint32_t serving)
 {
     const struct programs_run *const run = run_of(world);
@@ -224,6 +234,8 @@ bool census_judge(struct octo_world *world)
     else if (run->judgement->gap == HISTORY_LACKS_FINAL_READS)
         (void)operations_refuse(
             world, "no node completed the final reads, so a loss would go unnoticed%s", complaint);
+    else if (run->judgement->withheld[0] != '\0')
+        (void)operations_refuse(world, "%s", run->judgement->withheld);
     return !world->over;
 }
 

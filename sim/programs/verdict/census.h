@@ -46,6 +46,11 @@ void census_answered(struct octo_world *world, const struct generated_op *op, oc
 /* census_sent follows the arrival of a node's data at another computer. */
 void census_sent(struct octo_world *world, octo_node_id id);
 
+/* These return the nodes in service whose disks have rotted or were erased, and those that have had
+ * an error of their disk or memory since their start. */
+uint32_t census_damaged(const struct octo_world *world);
+uint32_t census_failing(const struct octo_world *world);
+
 /* census_required returns how many nodes have to serve, if those of `serving` do: at least 1.
  * census_suffices says whether they are enough, counts the excuses, and describes the lack. */
 uint32_t census_required(const struct octo_world *world, uint32_t serving);

@@ -17,7 +17,7 @@
 #define SHOWN_BYTES  120
 #define CITED_MAX    40u
 
-static const struct history_event *event_at(const struct printed_history *history, uint32_t offset)
+const struct history_event *event_at(const struct printed_history *history, uint32_t offset)
 {
     size_t next = 1;
 
@@ -129,6 +129,7 @@ static void violation_report(struct octo_world *world, const struct history *his
     if (newer != NULL)
         operation_cite(world, newer);
     operation_cite(world, &history->sources[judgement->blocked]);
+    holders_explain_register(world, history, judgement->blocked, newer);
     answer_blame(world, history->sources[judgement->blocked].answered);
     world_break(world, OCTO_PROPERTY_LINEARIZABLE,
                 "no order of the operations explains %s; it is %s%s%s", kinds[blocked->kind],
@@ -151,16 +152,22 @@ static bool has_evidence(const struct history *history)
     return writes && observes;
 }
 
-static void history_search(struct octo_world *world, const struct history *history)
+static void order_search(const struct history *history, struct history_judgement *judgement)
 {
-    struct programs_run *const run = run_of(world);
-    struct history_judgement judgement;
     struct octo_arena scratch;
     const bool mapped = history_scratch_map(&scratch, SEARCH_BYTES);
 
     octo_assert(mapped);
-    history_judge(history, scratch, SEARCH_STEPS, &judgement);
+    history_judge(history, scratch, SEARCH_STEPS, judgement);
     history_scratch_unmap(&scratch);
+}
+
+static void history_search(struct octo_world *world, const struct history *history)
+{
+    struct programs_run *const run = run_of(world);
+    struct history_judgement judgement;
+
+    order_search(history, &judgement);
     if (judgement.verdict == OCTO_LINEARIZABLE)
         check_judged(world, PROGRAMS_CHECKED_LINEARIZABLE,
                      has_evidence(history) ? history->count : 0);
@@ -278,6 +285,7 @@ static void anomaly_report(struct octo_world *world, const struct history *histo
     check_judged(world, PROGRAMS_CHECKED_CONSISTENCY, octo_max_u64(finding->checked, 1));
     evidence_keep(run_of(world), history, finding);
     run_of(world)->judgement->missing = finding->missing;
+    holders_explain(world, history, finding);
     anomaly_blame(world, history, finding);
     world_break(
         world, OCTO_PROPERTY_CONSISTENCY, SAY_NAME("%s") "; %s%s", finding->anomaly, finding->why,
@@ -396,6 +404,23 @@ bool operations_show_anomaly(struct octo_world *world)
     history_finding_free(&finding);
     history_free(&history);
     return finding.verdict == OCTO_OPS_VIOLATED;
+}
+
+bool operations_lack_order(struct octo_world *world)
+{
+    struct history history = {.count = 0};
+    bool lacks = false;
+
+    if (!is_checked(world) || run_of(world)->programs->workload != GENERATED_REGISTER)
+        return false;
+    if (history_read(world, &history)) {
+        struct history_judgement judgement;
+        order_search(&history, &judgement);
+        lacks = judgement.verdict == OCTO_NOT_LINEARIZABLE;
+        history_judgement_free(&judgement);
+    }
+    history_free(&history);
+    return lacks;
 }
 
 void check_judged(struct octo_world *world, enum programs_check check, uint64_t cases)

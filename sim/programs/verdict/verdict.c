@@ -112,6 +112,53 @@ void evidence_set(struct octo_world *world, const char *format, ...)
     va_end(list);
 }
 
+void evidence_add(struct octo_world *world, const char *format, ...)
+{
+    char *const evidence = run_of(world)->judgement->evidence;
+    const size_t used = strlen(evidence);
+    va_list list;
+
+    va_start(list, format);
+    (void)vsnprintf(evidence + used, PROGRAMS_EVIDENCE_BYTES - used, format, list);
+    va_end(list);
+    verdict_text_clean(evidence + used);
+}
+
+void verdict_withhold(struct octo_world *world, const char *format, ...)
+{
+    va_list list;
+
+    va_start(list, format);
+    if (run_of(world)->judgement->withheld[0] == '\0')
+        (void)vsnprintf(run_of(world)->judgement->withheld, OCTO_WHY_BYTES, format, list);
+    va_end(list);
+}
+
+void verdict_final_note(struct octo_world *world)
+{
+    run_of(world)->judgement->final_since = world->now;
+}
+
+void verdict_restart_note(struct octo_world *world)
+{
+    run_of(world)->judgement->restarted_at = world->now;
+}
+
+const char *nodes_name(const struct octo_world *world, uint32_t nodes, char text[NODE_NAMES_BYTES])
+{
+    char name[SERVICE_HOST_BYTES];
+    size_t size = 0;
+
+    text[0] = '\0';
+    for (; nodes != 0 && size < NODE_NAMES_BYTES; nodes &= nodes - 1)
+        size += (size_t)snprintf(text + size, NODE_NAMES_BYTES - size, "%s%s",
+                                 size == 0               ? ""
+                                 : host_count(nodes) > 1 ? ", "
+                                                         : " and ",
+                                 computer_name(run_of(world), nodes_nth(nodes, 0), name));
+    return text;
+}
+
 const char *last_line_clause(const struct octo_world *world, uint32_t computer,
                              char text[OCTO_WHY_BYTES])
 {
@@ -141,7 +188,8 @@ static const char *stall_clause(const struct octo_world *world, char text[OCTO_W
         if (linux_deadlock(run_of(world)->model, id, text, OCTO_WHY_BYTES))
             return deadlock_clause(world, id, text);
     }
-    if (run_of(world)->phase == PHASE_STARTING && has(world, PROGRAMS_READY) &&
+    if ((run_of(world)->phase == PHASE_STARTING || run_of(world)->phase == PHASE_READY) &&
+        has(world, PROGRAMS_READY) &&
         linux_runs(run_of(world)->model, FIRST_CLIENT))
         return deadlock_clause(world, FIRST_CLIENT, text);
     return "";

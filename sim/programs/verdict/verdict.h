@@ -10,7 +10,8 @@
 #include "sim/programs/verdict/clues.h"
 #include "sim/programs/verdict/deliveries.h"
 
-#define COMPLAINT_BYTES 224u
+#define COMPLAINT_BYTES  224u
+#define NODE_NAMES_BYTES 160u
 
 /* A line that a client has printed about an operation. */
 struct history_event {
@@ -65,6 +66,9 @@ struct judgement {
     struct octo_verdict verdict;
     uint32_t checks;            /* bits of enum programs_check */
     char stall[OCTO_WHY_BYTES]; /* Liveness is violated for this reason, once `check` has run. */
+    char withheld[OCTO_WHY_BYTES]; /* The run is undecided for this reason, unless it fails. */
+    octo_time_ns final_since;      /* The latest final reads of a workload began then, or 0. */
+    octo_time_ns restarted_at;     /* `last-restart` has last taken a node down then, or 0. */
     struct printed_history history;
     enum history_gap gap; /* what the final reads have left out */
     struct deliveries deliveries;
@@ -92,6 +96,16 @@ bool stall_note(struct octo_world *world, const char *why);
 /* evidence_set replaces the indented lines that follow the verdict in a report. */
 __attribute__((format(printf, 2, 3))) void evidence_set(struct octo_world *world,
                                                         const char *format, ...);
+__attribute__((format(printf, 2, 3))) void evidence_add(struct octo_world *world,
+                                                        const char *format, ...);
+/* verdict_withhold lets a run go on, but keeps it from passing. */
+__attribute__((format(printf, 2, 3))) void verdict_withhold(struct octo_world *world,
+                                                            const char *format, ...);
+/* These set `final_since` and `restarted_at`. */
+void verdict_final_note(struct octo_world *world);
+void verdict_restart_note(struct octo_world *world);
+/* nodes_name writes and returns the names of a set, as in "n1, n2 and n3". */
+const char *nodes_name(const struct octo_world *world, uint32_t nodes, char text[NODE_NAMES_BYTES]);
 /* deadlock_clause keeps the stacks of a computer's threads as evidence, and writes a clause about
  * its deadlock, or "". last_line_clause writes one about its last line, or "". */
 const char *deadlock_clause(const struct octo_world *world, uint32_t computer,
@@ -192,13 +206,26 @@ void operations_end(struct octo_world *world);
 
 /* operations_judge returns false if it has ended the run. */
 bool operations_judge(struct octo_world *world);
-/* operations_show_anomaly says whether that would find `consistency` violated now. */
+/* operations_show_anomaly says whether that would find `consistency` violated now, and
+ * operations_lack_order whether it would find `linearizable` violated. */
 bool operations_show_anomaly(struct octo_world *world);
+bool operations_lack_order(struct octo_world *world);
+/* event_at returns the event that has an offset of the history's text. */
+const struct history_event *event_at(const struct printed_history *history, uint32_t offset);
 /* operations_model returns the name of the history's model, or NULL if it is to be detected. */
 const char *operations_model(const struct octo_world *world);
 /* operations_initial returns the initial value of that model in EDN, or NULL for its default. */
 const char *operations_initial(const struct octo_world *world);
 /* check_judged adds to the cases of a check and of its property, whether they held or not. */
 void check_judged(struct octo_world *world, enum programs_check check, uint64_t cases);
+
+/* ---- holders.c ------------------------------------------------------------------------------- */
+
+/* These add to the evidence which nodes have a write that a final read lacks. The read `blocked` of
+ * a register has begun after the operation `newer`, which may be NULL. */
+void holders_explain(struct octo_world *world, const struct history *history,
+                     const struct octo_ops_finding *finding);
+void holders_explain_register(struct octo_world *world, const struct history *history,
+                              uint32_t blocked, const struct history_source *newer);
 
 #endif

@@ -392,6 +392,10 @@ static const char *value_read(const struct generated_op *op, struct json json,
     case FUNCTION_SCAN:
         return given && list_add(&json, pair_add, answer) ? NULL
                                                           : "a list of [key, value] with strings";
+    case FUNCTION_LOCAL:
+        free(answer->state);
+        answer->state = given ? strndup(json.at, (size_t)(json.end - json.at)) : NULL;
+        return answer->state != NULL ? NULL : "the replica's state, as any JSON value";
     case FUNCTION_PUT:
     case FUNCTION_DELETE:
     case FUNCTION_BATCH:
@@ -598,5 +602,6 @@ void answer_edn(const struct generated_op *op, const struct answer *answer, FILE
 void answer_free(struct answer *answer)
 {
     free(answer->numbers);
+    free(answer->state);
     *answer = (struct answer){.numbers = NULL};
 }

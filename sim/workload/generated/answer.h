@@ -24,6 +24,7 @@ struct answer {
     size_t count;
     size_t ends[GENERATED_PARTS_MAX];
     char foreign[ANSWER_FOREIGN_BYTES]; /* the beginning and the size of the first such text */
+    char *state;                        /* what an `ok` to `local` returns, as JSON */
     char error[ANSWER_TEXT_BYTES];      /* the client's, on one line, or "" */
 };
 

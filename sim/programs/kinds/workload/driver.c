@@ -311,7 +311,8 @@ static void final_end(struct octo_world *world, uint32_t number, struct answer *
     const bool written = fclose(out) == 0;
     octo_assert(written);
     adapter_history_add(world, number, &client->op, answer, value);
-    if (driver_of(world)->recovery.stage == STAGE_READ) /* --try shows no later stage. */
+    /* --try shows no other stage. */
+    if (driver_of(world)->recovery.stage == STAGE_READ || client->op.function == FUNCTION_LOCAL)
         trial_answered(world, FIRST_CLIENT + number, &client->op, answer);
     free(value);
     recovery_taken(world);

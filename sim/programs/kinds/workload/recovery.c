@@ -77,7 +77,7 @@ static bool is_wanted(const struct octo_world *world, octo_node_id id)
 
     if (recovery->nodes[id].ended)
         return false;
-    return recovery->stage == STAGE_READ ||
+    return recovery->stage == STAGE_READ || recovery->stage == STAGE_COMPARE ||
            (recovery->stage == STAGE_READ_BACK && (recovery->read >> id & 1) != 0) ||
            !enough_serve(world, recovery->complete);
 }
@@ -105,7 +105,7 @@ octo_node_id recovery_target(const struct octo_world *world, octo_node_id own, u
 
 bool recovery_goes_on(const struct octo_world *world)
 {
-    bool wanted = false;
+    bool wanted = recovery_of(world)->stage == STAGE_RELEASE;
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         wanted |= is_wanted(world, id);
@@ -136,6 +136,11 @@ struct generated_op recovery_next(struct octo_world *world, octo_node_id id)
         node->position = 0;
     node->repeats = false;
     node->busy = true;
+    if (recovery->stage == STAGE_COMPARE) {
+        struct generated_op local = generated_op_of(FUNCTION_LOCAL, 0, 0);
+        local.node = id;
+        return local;
+    }
     struct generated_op op = recovery->stage == STAGE_WRITE
                                  ? write_choose(world)
                                  : final_reads_next(&recovery->reads, node->position);
@@ -179,6 +184,11 @@ bool recovery_take(struct octo_world *world, const struct generated_op *op, octo
     const bool last = began >= stage_end(world);
     const bool defers = last && (timers_are_pending(world) || backlog_shrinks(world));
 
+    if (recovery->stage == STAGE_COMPARE) {
+        *node = (struct recovery_node){.ended = true};
+        comparison_take(world, &recovery->comparison, op->node, answer);
+        return false;
+    }
     recovery->reads.excused = deliveries_excuses(world);
     const struct final_step step =
         recovery->stage == STAGE_WRITE
@@ -226,6 +236,8 @@ static void stage_begin(struct octo_world *world, enum recovery_stage stage)
     const uint32_t serving = programs_serving(&world->options) & roles_in_service(world);
 
     text_request(world, 0, stage == STAGE_READ ? "final" : "recover", "%s", texts[stage]);
+    if (stage == STAGE_READ)
+        verdict_final_note(world);
     recovery->stage = stage;
     recovery->since = world->now;
     recovery->answered = recovery->gains = 0;
@@ -249,9 +261,27 @@ static void stage_begin(struct octo_world *world, enum recovery_stage stage)
     driver_wake(world);
 }
 
+/* Begins a stage in which the nodes of a set are asked once, at the time `due`. */
+static void round_begin(struct octo_world *world, enum recovery_stage stage, uint32_t nodes,
+                        octo_time_ns due)
+{
+    struct recovery *const recovery = recovery_of(world);
+
+    if (recovery->stage != stage)
+        recovery->since = world->now;
+    recovery->stage = stage;
+    recovery->round_since = due;
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        recovery->nodes[id] = (struct recovery_node){.due = due, .ended = (nodes >> id & 1) == 0};
+    driver_wake(world);
+}
+
 void recovery_begin(struct octo_world *world)
 {
-    stage_begin(world, STAGE_READ);
+    if (ready_again_is_due(world))
+        round_begin(world, STAGE_RELEASE, 0, 0);
+    else
+        stage_begin(world, STAGE_READ);
 }
 
 /* A node's last answer stands if its later attempts have failed. But a deposed primary may answer
@@ -290,8 +320,9 @@ static bool demand(struct octo_world *world, bool holds, const char *failure,
     if (!holds)
         (void)snprintf(why, OCTO_WHY_BYTES,
                        "%.200s; %" PRIu64
-                       " ms have passed, and %u of %u operations succeeded before",
+                       " ms have passed%s, and %u of %u operations succeeded before",
                        failure, (world->now - recovery->since) / (uint64_t)OCTO_MS,
+                       run_of(world)->judgement->restarted_at != 0 ? " after the last restart" : "",
                        world->clients->acked, world->clients->begun);
     return holds;
 }
@@ -354,28 +385,19 @@ static bool some_lack(const struct octo_world *world)
     return lack;
 }
 
-bool recovery_advance(struct octo_world *world, char why[OCTO_WHY_BYTES])
+/* Returns true if another of the three stages that read and write has begun. */
+static bool operations_advance(struct octo_world *world, char why[OCTO_WHY_BYTES])
 {
     struct recovery *const recovery = recovery_of(world);
-    bool continues = false;
 
-    why[0] = '\0';
     if (some_lack(world) && timers_await(world, 0)) {
         stage_begin(world, recovery->stage);
         return true;
     }
     last_answers_bind(world);
-    switch (recovery->stage) {
-    case STAGE_READ:
-        continues = reads_judge(world, why);
-        break;
-    case STAGE_WRITE:
-        continues = write_judge(world, why);
-        break;
-    case STAGE_READ_BACK:
-        continues = read_back_judge(world, why);
-        break;
-    }
+    const bool continues = (recovery->stage == STAGE_READ    ? reads_judge
+                            : recovery->stage == STAGE_WRITE ? write_judge
+                                                             : read_back_judge)(world, why);
     if (why[0] != '\0' && timers_await(world, 0)) {
         operations_gap_set(world, HISTORY_WHOLE);
         stage_begin(world, recovery->stage);
@@ -386,4 +408,100 @@ bool recovery_advance(struct octo_world *world, char why[OCTO_WHY_BYTES])
     else if (generator_writes(generator_of(world)) && !run_of(world)->census->wrote)
         operations_gap_set(world, HISTORY_LACKS_WRITES);
     return continues;
+}
+
+/* ---- The comparison and the last restart ----------------------------------------------------- */
+
+/* Each of these three returns true if it has begun a stage or a round. */
+static bool restart_begin(struct octo_world *world)
+{
+    if (world->over || !last_restart_next(world))
+        return false;
+    round_begin(world, STAGE_RESTART, 0, 0);
+    return true;
+}
+
+static bool compare_begin(struct octo_world *world)
+{
+    struct recovery *const recovery = recovery_of(world);
+
+    if (!run_of(world)->programs->compares ||
+        (world->options.tuning.unjudged >> OCTO_PROPERTY_CONVERGENCE & 1) != 0)
+        return false;
+    text_request(world, 0, "recover", "the replicas are compared");
+    comparison_begin(world, &recovery->comparison, recovery->read);
+    recovery->round_count = 0;
+    round_begin(world, STAGE_COMPARE, recovery->comparison.open, world->now);
+    return true;
+}
+
+static bool compare_advance(struct octo_world *world)
+{
+    struct recovery *const recovery = recovery_of(world);
+    struct comparison *const comparison = &recovery->comparison;
+
+    comparison_round_end(world, comparison);
+    if (comparison->open == 0)
+        return false;
+    if (recovery->round_since >= stage_end(world) && !timers_await(world, 0)) {
+        comparison_judge(world, comparison, recovery->since);
+        return false;
+    }
+    round_begin(world, STAGE_COMPARE, comparison->open,
+                octo_min_u64(world->now + adapter_backoff(&recovery->round_count, PAUSE_MAX_NS),
+                             stage_end(world)));
+    return true;
+}
+
+/* Only what has been written stays known. */
+static void reads_repeat(struct octo_world *world)
+{
+    struct recovery *const recovery = recovery_of(world);
+    struct final_reads *const reads = &recovery->reads;
+
+    recovery->rounds = recovery->read = 0;
+    recovery->dropped = reads->read_back = false;
+    reads->fresh = 0;
+    reads->drained = 0;
+    memset(reads->bank.former, 0, sizeof reads->bank.former);
+    for (size_t i = 0; i < reads->count; i++)
+        reads->elements[i].nodes = 0;
+    stage_begin(world, STAGE_READ);
+}
+
+/* A run that has failed or lacks its evidence needs no further stage. */
+static bool asks_for_more(struct octo_world *world, const char *why)
+{
+    const struct programs_run *const run = run_of(world);
+
+    return (run->programs->compares || run->programs->restarts_last) && why[0] == '\0' &&
+           recovery_of(world)->read != 0 && run->judgement->gap == HISTORY_WHOLE &&
+           !operations_show_anomaly(world) && !operations_lack_order(world) && !world->over;
+}
+
+bool recovery_advance(struct octo_world *world, char why[OCTO_WHY_BYTES])
+{
+    why[0] = '\0';
+    switch (recovery_of(world)->stage) {
+    case STAGE_RELEASE:
+        phase_begin(world, PHASE_READY);
+        driver_replace(world, 0, "");
+        round_begin(world, STAGE_READY, 0, 0);
+        return true;
+    case STAGE_READY:
+        stage_begin(world, STAGE_READ);
+        return true;
+    case STAGE_COMPARE:
+        return compare_advance(world) || restart_begin(world);
+    case STAGE_RESTART:
+        if (last_restart_is_over(world))
+            reads_repeat(world);
+        return true;
+    case STAGE_READ:
+    case STAGE_WRITE:
+    case STAGE_READ_BACK:
+        break;
+    }
+    return operations_advance(world, why) ||
+           (asks_for_more(world, why) && (compare_begin(world) || restart_begin(world)));
 }

@@ -1,8 +1,12 @@
 /* After the faults, a generated workload has to show that the cluster has recovered
  * (docs/programs/workloads.md). Private to sim/programs/.
  *
- *     read everything -> write a new value -> read it back
- *                               ^------------------' if nobody has returned it
+ *     ready -> read everything -> write a new value -> read it back -> compare -> restart
+ *                     ^                  ^-----------------'                         |
+ *                     |                    if nobody has returned it                 |
+ *                     '--------------------------------------------------------------'
+ *
+ * The first stage needs `ready-again`, and the last two `local` and `last-restart`.
  *
  * Each stage has `recovery` for its attempts. The reads come first, because a write may repair a
  * replica, or reuse the offset of a lost record. This chooses the operations and their nodes, and
@@ -10,10 +14,19 @@
 #ifndef OCTO_SIM_PROGRAMS_KINDS_WORKLOAD_RECOVERY_H
 #define OCTO_SIM_PROGRAMS_KINDS_WORKLOAD_RECOVERY_H
 
+#include "sim/programs/kinds/workload/comparison.h"
 #include "sim/sim.h"
 #include "sim/workload/generated/final_reads.h"
 
-enum recovery_stage { STAGE_READ = 1, STAGE_WRITE, STAGE_READ_BACK };
+enum recovery_stage {
+    STAGE_RELEASE = 1, /* `ready` needs the computer of a client, which may hold a lock. */
+    STAGE_READY,
+    STAGE_READ,
+    STAGE_WRITE,
+    STAGE_READ_BACK,
+    STAGE_COMPARE,
+    STAGE_RESTART,
+};
 
 /* The attempts on one node, in this stage. */
 struct recovery_node {
@@ -42,13 +55,16 @@ struct recovery {
     bool dropped;           /* An answer has lacked what its node had returned before. */
     bool is_excused; /* The latest has come at the end of the stage, but what it lacks may still
                         come. */
+    octo_time_ns round_since; /* The latest round of STAGE_COMPARE was due then, */
+    uint32_t round_count;     /* and so many came before it. */
+    struct comparison comparison;
     struct final_reads reads;
     struct recovery_node nodes[OCTO_SIM_NODES_MAX + 1];
 };
 
 /* recovery_begin begins the first stage. recovery_advance is called when the clients have nothing
  * left to do. It returns true if it has begun another stage. Otherwise it writes why liveness is
- * violated, or "". */
+ * violated, or "". It may also end the run. */
 void recovery_begin(struct octo_world *world);
 bool recovery_advance(struct octo_world *world, char why[OCTO_WHY_BYTES]);
 

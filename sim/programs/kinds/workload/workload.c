@@ -5,6 +5,7 @@
 static void destroy(struct octo_world *world)
 {
     final_reads_free(&driver_of(world)->recovery.reads);
+    comparison_free(&driver_of(world)->recovery.comparison);
 }
 
 static void redraw(struct octo_world *world, octo_time_ns added_ns)
@@ -28,7 +29,7 @@ static void look(struct octo_world *world)
         recovery_begin(world);
         return;
     }
-    if (recovery_advance(world, why))
+    if (recovery_advance(world, why) || world->over)
         return;
     if (why[0] != '\0')
         commands_stalled(world, why);

@@ -1,0 +1,108 @@
+#include "sim/engine/registry.h"
+#include "sim/programs/faults/faults.h"
+
+#define RESTART_PPM 500000u
+
+/* These are in the order of the words of `how=`. */
+static const enum octo_fault KINDS[] = {OCTO_FAULT_TERMINATE, OCTO_FAULT_KILL,
+                                        OCTO_FAULT_POWER_LOSS};
+#define KIND_CHOICES (sizeof KINDS / sizeof KINDS[0])
+
+/* Returns the choices that the scenario allows, as bits. The mildest kind that it does not turn off
+ * needs no request, unless that is a power loss. */
+static uint32_t choices_allowed(const struct octo_world *world)
+{
+    uint32_t allowed = 0;
+
+    for (uint32_t i = 0; i < KIND_CHOICES; i++) {
+        if (!fault_is_ruled_out(world, KINDS[i]) && !fault_is_used_up(world, KINDS[i]) &&
+            (programs_enable(&world->options, KINDS[i]) ||
+             (allowed == 0 && KINDS[i] != OCTO_FAULT_POWER_LOSS)))
+            allowed |= 1u << i;
+    }
+    return allowed;
+}
+
+static uint32_t nodes_allowed(const struct octo_world *world)
+{
+    uint32_t nodes = roles_allowed(world, TARGET_CRASH) & roles_in_service(world);
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        nodes &= ~((uint32_t)service_of(world, id)->job << id);
+    if (target_of(world, TARGET_CRASH) == OCTO_SIM_TARGET_FOLLOWER)
+        nodes &= ~(1u << host_leader(world));
+    return nodes;
+}
+
+/* A rule of `avoid` cannot veto a part of one decision, so a search with any has none. The run of
+ * --try has restarted each node already. */
+static void decide(struct octo_world *world, struct last_restart *restart)
+{
+    const struct programs_run *const run = run_of(world);
+    const struct octo_key key = {.purpose = OCTO_DECIDE_ENGINE, .detail = ENGINE_LAST_RESTART};
+    const uint32_t allowed = choices_allowed(world), nodes = nodes_allowed(world);
+    uint64_t bits;
+
+    restart->decided = true;
+    if (!run->programs->restarts_last || run->programs->is_trial || allowed == 0 || nodes == 0 ||
+        !world_chance(world, &key, run->avoid == NULL ? RESTART_PPM : 0, false, &bits))
+        return;
+    const uint32_t drawn = nodes_pick(allowed << 1, octo_mix(bits)) - 1;
+    const uint64_t how = world_value(world, VALUE_HOW, drawn);
+    restart->kind =
+        KINDS[how < KIND_CHOICES && (allowed >> how & 1) != 0
+                  ? how
+                  : plan_value_refused(world, VALUE_HOW, drawn)];
+    restart->left = nodes;
+}
+
+static bool may_all_stop(const struct octo_world *world)
+{
+    const struct programs_cluster *const cluster = &run_of(world)->programs->cluster;
+    bool may = !fault_is_ruled_out(world, OCTO_FAULT_MAJORITY_CRASH) &&
+               !fault_is_used_up(world, OCTO_FAULT_MAJORITY_CRASH) &&
+               target_of(world, TARGET_CRASH) != OCTO_SIM_TARGET_TURN &&
+               cluster->counts.stop_budget >= world->options.node_count;
+
+    for (uint32_t i = 0; i < cluster->role_count; i++)
+        may &= cluster->roles[i].counts.stop_budget >= cluster->roles[i].count;
+    return may;
+}
+
+bool last_restart_next(struct octo_world *world)
+{
+    static const enum octo_sim_action actions[OCTO_FAULT_COUNT] = {
+        [OCTO_FAULT_TERMINATE] = OCTO_SIM_TERMINATE,
+        [OCTO_FAULT_KILL] = OCTO_SIM_STOP,
+        [OCTO_FAULT_POWER_LOSS] = OCTO_SIM_POWER_LOSS};
+    struct last_restart *const restart = &run_of(world)->cluster->last_restart;
+    bool restarted = false;
+
+    if (!restart->decided)
+        decide(world, restart);
+    while (restart->left != 0 && !world->over && !fault_is_used_up(world, restart->kind) &&
+           (!restarted || may_all_stop(world))) {
+        const octo_node_id id = nodes_nth(restart->left, 0);
+        restart->left &= ~(1u << id);
+        if (!restarted)
+            text_request(world, 0, "restart", "the final reads have passed; the last restart begins");
+        restarted |= fault_inject(world, &(struct fault){.origin = FROM_DECISION,
+                                                         .action = actions[restart->kind],
+                                                         .kind = restart->kind,
+                                                         .node = id,
+                                                         .length_ns = FAULT_RESTART_NS}) == NULL;
+    }
+    if (restarted)
+        verdict_restart_note(world);
+    return restarted;
+}
+
+bool last_restart_is_over(const struct octo_world *world)
+{
+    bool over = nodes_are_back(world);
+
+    for (uint32_t rest = roles_in_service(world); rest != 0; rest &= rest - 1)
+        over &= world->now >= run_of(world)->computers[nodes_nth(rest, 0)].started +
+                                  programs_value(world, PROGRAMS_SETTLE);
+    return over;
+}

@@ -1,0 +1,21 @@
+/* With `last-restart`, some seeds restart the nodes once they have passed the final reads
+ * (docs/programs/workloads.md). That is one decision, and so one line of the plan. Private to
+ * sim/programs/. */
+#ifndef OCTO_SIM_PROGRAMS_FAULTS_LAST_RESTART_H
+#define OCTO_SIM_PROGRAMS_FAULTS_LAST_RESTART_H
+
+#include "sim/sim.h"
+
+struct last_restart {
+    bool decided;
+    enum octo_fault kind;
+    uint32_t left; /* These nodes have yet to restart, with bit n for node n. */
+};
+
+/* last_restart_next restarts all nodes, or the next one if the scenario does not let them be down
+ * together. It returns false if there is nothing more to restart. last_restart_is_over says whether
+ * the nodes run again, and have had `settle`. */
+bool last_restart_next(struct octo_world *world);
+bool last_restart_is_over(const struct octo_world *world);
+
+#endif

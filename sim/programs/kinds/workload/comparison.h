@@ -1,0 +1,38 @@
+/* With the function `local`, the replicas of each role have to agree after the faults
+ * (docs/programs/workloads.md). Private to sim/programs/.
+ *
+ * A round asks each node once, and recovery.c repeats it while a role is open. Only answers of one
+ * round are compared, because an idle cluster may still change. They are not in the history. */
+#ifndef OCTO_SIM_PROGRAMS_KINDS_WORKLOAD_COMPARISON_H
+#define OCTO_SIM_PROGRAMS_KINDS_WORKLOAD_COMPARISON_H
+
+#include "sim/sim.h"
+#include "sim/workload/generated/answer.h"
+#include "sim/workload/generated/replica_state.h"
+
+/* A set of nodes has bit n for node n. A zeroed comparison is empty. */
+struct comparison {
+    uint32_t open;     /* the nodes of the roles that need another round */
+    uint32_t excused;  /* These may differ, or stay silent. */
+    uint32_t answered; /* in this round */
+    uint32_t agreed;   /* in the latest round of their role that had two answers */
+    uint32_t disputed; /* These took part in a round that differed, and have not all agreed since. */
+    struct compared_node {
+        struct replica_state answer, disputed;
+        octo_time_ns disputed_at;
+        char error[ANSWER_TEXT_BYTES]; /* of its latest attempt, or "" */
+    } nodes[OCTO_SIM_NODES_MAX + 1];
+};
+
+/* comparison_begin opens the roles that have replicas. The nodes of `read` have completed the final
+ * reads. comparison_take takes an answer, and comparison_round_end closes the roles that agree. */
+void comparison_begin(struct octo_world *world, struct comparison *comparison, uint32_t read);
+void comparison_take(struct octo_world *world, struct comparison *comparison, octo_node_id id,
+                     const struct answer *answer);
+void comparison_round_end(struct octo_world *world, struct comparison *comparison);
+/* comparison_judge judges the roles that are still open after the last round, and may end the run.
+ * The first round began at `since`. */
+void comparison_judge(struct octo_world *world, struct comparison *comparison, octo_time_ns since);
+void comparison_free(struct comparison *comparison);
+
+#endif

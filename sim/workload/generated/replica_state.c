@@ -1,0 +1,367 @@
+#include "sim/workload/generated/replica_state.h"
+#include "sim/base/arrays.h"
+#include "sim/base/texts.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#define BLANKS       " \t\r"
+#define ZEROS_MAX    24  /* A number that would need more zeros is written with an exponent. */
+#define EXPONENT_MAX 15u /* digits; a number with more stays as it was written */
+#define ITEM_BYTES   64u /* of a value within a sentence */
+#define ITEMS_SHOWN  3u
+
+/* NOLINTBEGIN(misc-no-recursion): answer_read has bounded the depth. */
+
+/* ---- Scalars --------------------------------------------------------------------------------- */
+
+static uint32_t code_unit(const char *digits)
+{
+    uint32_t unit = 0;
+
+    for (size_t i = 0; i < 4; i++)
+        unit = 16 * unit + (uint32_t)hex_digit(digits[i]);
+    return unit;
+}
+
+/* *at follows the backslash. */
+static uint32_t escape_take(const char **at)
+{
+    static const char letters[] = "\"\\/bfnrt", meanings[] = "\"\\/\b\f\n\r\t";
+
+    if (**at != 'u')
+        return (uint32_t)meanings[strchr(letters, *(*at)++) - letters];
+    const uint32_t high = code_unit(*at + 1);
+    *at += 5;
+    if (high >> 10 != 0xd800 >> 10 || !begins_with(*at, "\\u") ||
+        code_unit(*at + 2) >> 10 != 0xdc00 >> 10)
+        return high;
+    const uint32_t low = code_unit(*at + 2);
+    *at += 6;
+    return 0x10000 + ((high & 0x3ff) << 10) + (low & 0x3ff);
+}
+
+/* Control characters and lone surrogates stay escaped. */
+static char *character_put(char *out, uint32_t code)
+{
+    if (code < ' ' || code >> 11 == 0xd800 >> 11)
+        return out + sprintf(out, "\\u%04x", code);
+    if (code == '"' || code == '\\')
+        *out++ = '\\';
+    const uint32_t more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
+    *out++ = (char)(more == 0 ? code : 0xff80u >> more | code >> 6 * more);
+    for (uint32_t i = more; i-- > 0;)
+        *out++ = (char)(0x80 | (code >> 6 * i & 0x3f));
+    return out;
+}
+
+static char *string_take(const char **at)
+{
+    const char *end = *at + 1;
+
+    while (*end != '"')
+        end += *end == '\\' ? 2 : 1;
+    char *const text = malloc(3 * (size_t)(end - *at) + 2), *out = text;
+    octo_assert(text != NULL);
+    while (*at <= end) {
+        const char byte = *(*at)++;
+        if (byte == '\\')
+            out = character_put(out, escape_take(at));
+        else
+            *out++ = byte;
+    }
+    *out = '\0';
+    return text;
+}
+
+/* Writes the number `digits` times ten to the power of `exponent`. */
+static void decimal_put(char *out, const char *digits, int count, long long exponent)
+{
+    static const char zeros[ZEROS_MAX + 1] = "000000000000000000000000";
+    const long long whole = count + exponent;
+
+    if (exponent > ZEROS_MAX || whole < -ZEROS_MAX)
+        (void)sprintf(out, "%.*se%lld", count, digits, exponent);
+    else if (exponent >= 0)
+        (void)sprintf(out, "%.*s%.*s", count, digits, (int)exponent, zeros);
+    else if (whole > 0)
+        (void)sprintf(out, "%.*s.%.*s", (int)whole, digits, (int)-exponent, digits + whole);
+    else
+        (void)sprintf(out, "0.%.*s%.*s", (int)-whole, zeros, count, digits);
+}
+
+/* A float would take two large revisions for one. */
+static char *number_spell(char *written)
+{
+    const size_t sign = *written == '-', mantissa = strcspn(written, "eE");
+    const char *const power = written + mantissa + (written[mantissa] != '\0');
+    const char *const point = strchr(written, '.');
+
+    if (strlen(power + strspn(power, "+-0")) > EXPONENT_MAX)
+        return written;
+    long long exponent =
+        strtoll(power, NULL, 10) - (point != NULL ? written + mantissa - point - 1 : 0);
+    char *const text = malloc(mantissa + ZEROS_MAX + 8);
+    int count = 0;
+    octo_assert(text != NULL);
+    for (size_t i = sign; i < mantissa; i++) {
+        if (written[i] != '.' && (written[i] != '0' || count > 0))
+            written[count++] = written[i];
+    }
+    for (; count > 0 && written[count - 1] == '0'; count--)
+        exponent++;
+    text[0] = '-';
+    if (count == 0)
+        decimal_put(text, "0", 1, 0);
+    else
+        decimal_put(text + sign, written, count, exponent);
+    free(written);
+    return text;
+}
+
+/* ---- Lists and objects ----------------------------------------------------------------------- */
+
+/* Shorter texts come first, so that integers are in their order. */
+static int text_order(const char *one, const char *other)
+{
+    const size_t size = strlen(one), other_size = strlen(other);
+
+    return size != other_size ? (size > other_size ? 1 : -1) : strcmp(one, other);
+}
+
+static int state_order(const void *left, const void *right)
+{
+    const struct replica_state *const one = left, *const other = right;
+    int order = one->name != NULL && other->name != NULL ? text_order(one->name, other->name) : 0;
+
+    if (order != 0 || one->type != other->type)
+        return order != 0 ? order : (int)one->type - (int)other->type;
+    if (one->type == STATE_SCALAR)
+        return text_order(one->text, other->text);
+    for (size_t i = 0; i < one->count && i < other->count && order == 0; i++)
+        order = state_order(&one->items[i], &other->items[i]);
+    return order != 0 ? order : (one->count > other->count) - (one->count < other->count);
+}
+
+bool replica_states_equal(const struct replica_state *one, const struct replica_state *other)
+{
+    return state_order(one, other) == 0;
+}
+
+static void items_sort(struct replica_state *state)
+{
+    size_t kept = 0;
+
+    if (state->count > 1)
+        qsort(state->items, state->count, sizeof *state->items, state_order);
+    for (size_t i = 0; i < state->count; i++) {
+        if (kept > 0 && replica_states_equal(&state->items[kept - 1], &state->items[i]))
+            replica_state_free(&state->items[i]);
+        else
+            state->items[kept++] = state->items[i];
+    }
+    state->count = kept;
+}
+
+/* The text is valid, so its separators need no check. */
+static char token_find(const char **at)
+{
+    *at += strspn(*at, BLANKS ",:");
+    return **at;
+}
+
+static struct replica_state value_take(const char **at)
+{
+    const char first = token_find(at);
+    struct replica_state state = {.type = first == '{' ? STATE_OBJECT : STATE_LIST};
+
+    if (first == '"')
+        return (struct replica_state){.type = STATE_SCALAR, .text = string_take(at)};
+    if (first != '[' && first != '{') {
+        const size_t size = strcspn(*at, BLANKS ",]}");
+        *at += size;
+        if (first == 'n')
+            return state;
+        char *const word = strndup(*at - size, size);
+        octo_assert(word != NULL);
+        return (struct replica_state){
+            .type = STATE_SCALAR, .text = first == 't' || first == 'f' ? word : number_spell(word)};
+    }
+    for (++*at; token_find(at) != (first == '[' ? ']' : '}');) {
+        char *const name = first == '{' ? string_take(at) : NULL;
+        state.items = array_grown(state.items, state.count, sizeof *state.items);
+        state.items[state.count] = value_take(at);
+        state.items[state.count++].name = name;
+    }
+    ++*at;
+    items_sort(&state);
+    state.text = first == '[' && state.count == 0 ? text_copy("[]") : NULL;
+    return state;
+}
+
+struct replica_state replica_state_read(const char *json)
+{
+    return value_take(&json);
+}
+
+void replica_state_free(struct replica_state *state)
+{
+    for (size_t i = 0; i < state->count; i++)
+        replica_state_free(&state->items[i]);
+    free(state->items);
+    free(state->name);
+    free(state->text);
+    *state = (struct replica_state){.name = NULL};
+}
+
+/* ---- Words ----------------------------------------------------------------------------------- */
+
+/* A text that ends with "..." once it is full. */
+struct words {
+    char *text;
+    size_t size, capacity;
+};
+
+__attribute__((format(printf, 2, 3))) static void say(struct words *words, const char *format, ...)
+{
+    va_list list;
+
+    if (words->size >= words->capacity)
+        return;
+    va_start(list, format);
+    words->size +=
+        (size_t)vsnprintf(words->text + words->size, words->capacity - words->size, format, list);
+    va_end(list);
+    if (words->size < words->capacity)
+        return;
+    size_t cut = words->capacity - sizeof "...";
+    while (cut > 0 && (words->text[cut] & 0xc0) == 0x80)
+        cut--;
+    memcpy(words->text + cut, "...", sizeof "...");
+}
+
+static void value_say(struct words *words, const struct replica_state *state)
+{
+    const bool is_object = state->type == STATE_OBJECT;
+
+    if (!is_object && state->count == 0) {
+        say(words, "%s", state->text != NULL ? state->text : "null");
+        return;
+    }
+    say(words, is_object ? "{" : "[");
+    for (size_t i = 0; i < state->count && words->size < words->capacity; i++) {
+        say(words, "%s%s%s", i > 0 ? "," : "", is_object ? state->items[i].name : "",
+            is_object ? ":" : "");
+        value_say(words, &state->items[i]);
+    }
+    say(words, is_object ? "}" : "]");
+}
+
+/* NOLINTEND(misc-no-recursion) */
+
+const char *replica_state_text(const struct replica_state *state, char text[REPLICA_TEXT_BYTES])
+{
+    value_say(&(struct words){text, 0, REPLICA_TEXT_BYTES}, state);
+    return text;
+}
+
+static void item_say(struct words *words, const struct replica_state *state, bool named)
+{
+    char text[ITEM_BYTES];
+    struct words item = {text, 0, sizeof text};
+
+    if (named && state->name != NULL)
+        say(&item, "%s:", state->name);
+    value_say(&item, state);
+    say(words, "%s", text);
+}
+
+/* Counts the items of `one` that `other` lacks, and keeps the first few. */
+static size_t surplus_find(const struct replica_state *one, const struct replica_state *other,
+                           const struct replica_state *first[ITEMS_SHOWN])
+{
+    size_t count = 0;
+
+    for (size_t i = 0, at = 0; i < one->count; i++) {
+        while (at < other->count && state_order(&other->items[at], &one->items[i]) < 0)
+            at++;
+        if (at < other->count && replica_states_equal(&other->items[at], &one->items[i]))
+            continue;
+        if (count++ < ITEMS_SHOWN)
+            first[count - 1] = &one->items[i];
+    }
+    return count;
+}
+
+static void surplus_say(struct words *words, const struct replica_state *first[ITEMS_SHOWN],
+                        size_t count)
+{
+    for (size_t i = 0; i < count && i < ITEMS_SHOWN; i++) {
+        say(words, "%s", i == 0 ? " " : i + 1 < count ? ", " : " and ");
+        item_say(words, first[i], true);
+    }
+    if (count > ITEMS_SHOWN)
+        say(words, " and %zu more", count - ITEMS_SHOWN);
+}
+
+static const char *have(struct replica_group group)
+{
+    return group.is_plural ? "have" : "has";
+}
+
+static const char *lack(struct replica_group group)
+{
+    return group.is_plural ? "lack" : "lacks";
+}
+
+/* Moves both groups to the first member that both have, with different values. */
+static bool member_enter(struct replica_group *odd, struct replica_group *usual)
+{
+    const struct replica_state *const one = odd->state, *const other = usual->state;
+
+    if (one->type != STATE_OBJECT || other->type != STATE_OBJECT)
+        return false;
+    for (size_t i = 0, at = 0; i < one->count && at < other->count;) {
+        const int order = text_order(one->items[i].name, other->items[at].name);
+        if (order == 0 && !replica_states_equal(&one->items[i], &other->items[at])) {
+            odd->state = &one->items[i];
+            usual->state = &other->items[at];
+            return true;
+        }
+        i += order <= 0;
+        at += order >= 0;
+    }
+    return false;
+}
+
+const char *replica_difference(struct replica_group odd, struct replica_group usual,
+                               char text[REPLICA_TEXT_BYTES])
+{
+    struct words words = {text, 0, REPLICA_TEXT_BYTES};
+    const struct replica_state *missing[ITEMS_SHOWN], *extra[ITEMS_SHOWN];
+
+    octo_assert(!replica_states_equal(odd.state, usual.state));
+    while (member_enter(&odd, &usual))
+        say(&words, "%s%s", words.size == 0 ? "under " : ".", odd.state->name);
+    say(&words, "%s%s ", words.size > 0 ? ", " : "", odd.names);
+    if (odd.state->type != usual.state->type || odd.state->type == STATE_SCALAR) {
+        say(&words, "%s ", have(odd));
+        item_say(&words, odd.state, false);
+        say(&words, ", but %s %s ", usual.names, have(usual));
+        item_say(&words, usual.state, false);
+        return text;
+    }
+    const size_t missing_count = surplus_find(usual.state, odd.state, missing);
+    const size_t extra_count = surplus_find(odd.state, usual.state, extra);
+    if (missing_count > 0) {
+        say(&words, "%s", lack(odd));
+        surplus_say(&words, missing, missing_count);
+        say(&words, ", which %s %s%s", usual.names, have(usual), extra_count > 0 ? ", and " : "");
+    }
+    if (extra_count > 0) {
+        say(&words, "%s", have(odd));
+        surplus_say(&words, extra, extra_count);
+        say(&words, ", which %s %s", usual.names, lack(usual));
+    }
+    return text;
+}

@@ -1,0 +1,289 @@
+"""The stricter end of a run: `ready-again`, the function `local` and `last-restart` (docs/programs/workloads.md).
+
+The server is that of workloads.c. Its client answers `local` with the shell command in LOCAL.
+"""
+import json
+import re
+import shlex
+import shutil
+import unittest
+
+from scenario import BUILD, Case
+
+WRITES = {"register": "write 1 {}", "set": "add {}", "list-append": "txn append 1 {}", "log": "send {}",
+          "queue": "enqueue {}", "bank": "transfer 0 1 {}", "lock": "acquire"}
+RESTART = [f"crash by=n{node} time=400ms fault=kill down=50ms" for node in (1, 2, 3)]
+LAST_RESTART = "engine what=last-restart how=terminate"
+SERVER = "$OCTO_FILES/workloads serve"
+DIFFER = "convergence: the replicas differ"
+UNREADY = "liveness: the command 'ready' does not pass again after the faults"
+ONCE = "[ ! -e passed ] && : >passed"
+
+
+def says(*lines):
+    """Returns a command that prints the first line for n1, the second for n2, and so on."""
+    cases = " ".join(f"{node}) printf '%s\\n' {shlex.quote(line)};;" for node, line in enumerate(lines, 1))
+    return f"case $NODE in {cases} esac"
+
+
+def ok(value):
+    return f'{{"type":"ok","value":{value}}}'
+
+
+def holds(*values):
+    return says(*map(ok, values))
+
+
+class Ending(Case):
+    def setUp(self):
+        super().setUp()
+        shutil.copy(BUILD / "tests/workloads", self.folder)
+
+    def served(self, workload="set", flaws="", local=None, **keys):
+        self.workload = workload
+        if local is not None:
+            keys = {"functions": "add, read, local", **keys}
+        self.scenario(**{"nodes": 3, "workload": workload, "time": "500ms", "recovery": "500ms", "timeout": "200ms",
+                         "settle": "100ms", "load": "20/s", "node": f"exec {SERVER} {workload} {flaws}",
+                         "invoke": f"LOCAL={shlex.quote(local or '')} exec $OCTO_FILES/workloads invoke", **keys})
+
+    def replay(self, *lines, expect="ok"):
+        """Runs three writes and these lines, and keeps the report and the trace."""
+        ops = [f'op time=200ms command="{WRITES[self.workload].format(value)}"' for value in (1, 2, 3)]
+        (self.folder / "hand.plan").write_text("\n".join(["octo-plan 2", "scenario test.yaml", "rules 5", "", *lines, *ops, ""]))
+        done = self.tool("octo-sim", "--replay", "hand.plan", "--json", "--trace", "trace", "--history", "run.edn")
+        self.assertTrue(done.stdout, done.stderr)
+        run = json.loads(done.stdout)
+        self.trace = (self.folder / "trace").read_text()
+        self.assertRegex(run["signature"] if run["verdict"] == "broken" else run["verdict"], f"^({expect})$", run["why"])
+        return run
+
+    def report(self):
+        return self.tool("octo-sim", "--replay", "hand.plan").stdout
+
+    def minimized(self, signature):
+        """Returns the lines of the plan, and the story."""
+        seed = self.failing_run(signature)["seed"]
+        story = self.tool("octo-min", "--scenario", "test.yaml", "--seed", seed, "-o", "min.plan", status=0).stdout
+        self.tool("octo-sim", "--replay", "min.plan", "--strict", status=1)
+        return re.findall(r"(?m)^(?:op|crash|engine) .*", (self.folder / "min.plan").read_text()), story
+
+
+class Replicas(Ending):
+    def test_equal_states_agree_in_one_round(self):
+        for values in (["[1,2,3]", "[3, 1, 2]", "[2,2,3,1]"], ["null", "[]", "null"], ["10", "1e1", "10.0"],
+                       ['{"a":[1,2],"b":"\\u00e4"}', '{"b":"ä","a":[2,1]}', '{"a":[1,2],"b":"ä"}']):
+            with self.subTest(values):
+                self.served(local=holds(*values))
+                self.replay()
+                self.assertRegex(self.report(), "checks that were on: .*convergence")
+                self.assertEqual(len(re.findall(r" local +answers", self.trace)), 3)
+                self.assertNotIn("local", (self.folder / "run.edn").read_text())
+
+    def test_the_report_shows_the_difference(self):
+        for values, words in ((["[1,2,3]", "[3,2,1]", "[1,4]"], "n3 lacks 2 and 3, which n1 and n2 have, and has 4, which n1 and n2 lack"),
+                              (['"ab"', '"cd"', '"cd"'], 'n1 has "ab", but n2 and n3 have "cd"'),
+                              (['{"k":{"rev":7}}', '{"k":{"rev":8}}', '{"k":{"rev":7}}'], 'under "k"."rev", n2 has 8, but')):
+            with self.subTest(words):
+                self.served(local=holds(*values))
+                self.assertIn(words.replace('"', "'"), self.replay(expect=DIFFER)["why"])
+        self.assertIn('    n1 and n3: {"k":{"rev":7}}\n    n2: {"k":{"rev":8}}\n', self.report())
+
+    def test_a_replica_has_recovery_to_catch_up(self):
+        local = (f"if [ $NODE != 3 ]; then {holds(2, 2)}; else [ -e asked ] || date +%s >asked; "
+                 f"if [ $(date +%s) -lt $(($(cat asked) + 3)) ]; then {holds(1, 1, 1)}; else {holds(2, 2, 2)}; fi; fi")
+        for recovery, expect in ("1s", DIFFER), ("5s", "ok"):
+            self.served(local=local, recovery=recovery, clients=1)
+            self.replay(expect=expect)
+
+    def test_only_answers_of_one_round_are_compared(self):
+        self.served(local="echo >>n$NODE; echo '{\"type\":\"ok\",\"value\":'$(($(wc -l <n$NODE) + NODE / 3))}", clients=1)
+        self.replay(expect=DIFFER)
+
+    def test_fewer_than_two_answers_are_undecided(self):
+        refusal = '{"type":"fail","error":"no such command"}'
+        self.served(local=says(ok(1), refusal, refusal))
+        self.assertRegex(self.replay(expect="undecided")["why"], "fewer than two of n1, n2 and n3 .* for n2: no such command")
+        self.served(local=holds(1), nodes=1)
+        self.assertIn("'local' needs a role with two nodes", self.replay(expect="undecided")["why"])
+
+    def test_a_silent_replica_is_a_warning(self):
+        self.served(local=holds(1, 1))
+        self.replay()
+        self.assertIn("an answer of n3 to 'local'", self.report())
+
+    def test_a_bad_answer_is_undecided_and_quoted(self):
+        for line in '{"type":"ok"}', '{"type":"ok","value":[1,2}', '{"type":"ok","value":1,"value":2}':
+            with self.subTest(line):
+                self.served(local=says(ok(1), ok(1), line))
+                why = self.replay(expect="undecided")["why"]
+                self.assertIn(line.replace('"', "'"), why)
+                self.assertIn("local", why)
+
+    def test_a_loss_is_not_hidden_by_a_missing_comparison(self):
+        self.served(flaws="forgets", local="exit 1")
+        self.replay(*RESTART, expect="consistency: lost")
+
+    def test_min_serving_excuses_only_a_node_that_does_not_serve(self):
+        for flaws, expect in ("demotes", "ok"), ("", DIFFER):
+            self.served(flaws=flaws, local=holds(2, 2, 1), **{"min-serving": 2})
+            self.replay(*RESTART, expect=expect)
+
+    def test_each_role_is_compared_by_itself(self):
+        roles = {name: {"count": 2, "serves": "on", "node": f"exec {SERVER} set"} for name in ("db", "web")}
+        for value, expect in (2, "ok"), (3, DIFFER):
+            local = f"case $REQUEST in *db*) {holds(1, 1)};; *) {holds(2, value)};; esac"
+            self.served(local=local, more=f"roles: {json.dumps(roles)}\n")
+            path = self.folder / "test.yaml"
+            path.write_text(re.sub(r"(?m)^(nodes|  node):.*\n", "", path.read_text()))
+            run = self.replay(expect=expect)
+        self.assertIn("web2 has 3, but web1 has 2", run["why"])
+
+    def test_the_check_can_be_turned_off(self):
+        self.served(local=holds(1, 2, 3), more="oracles:\n  convergence: off\n")
+        self.replay()
+
+    def test_local_needs_other_functions(self):
+        self.served(local="", functions="local")
+        self.assertIn("beside 'local'", self.tool("octo-sim", "test.yaml", status=2).stderr)
+
+    def test_try_shows_it_and_says_why_it_fails(self):
+        self.served(local=holds(7, 7, 7), ready="true", **{"ready-again": "on", "last-restart": "on"})
+        shown = self.tool("octo-sim", "test.yaml", "--try", status=0).stdout
+        self.assertRegex(shown, r'(?s)passes again.*\{"f":"local","value":null,"node":"n2"\}\n[^\n]*' + re.escape(ok(7)))
+        self.served(local=says(*['{"type":"fail","error":"no such command"}'] * 3))
+        self.assertRegex(self.tool("octo-sim", "test.yaml", "--try", status=4).stdout, "(?s)cannot be compared.*no such command")
+
+    def test_a_difference_is_minimized_and_told(self):
+        self.served(local=holds("[1]", "[1]", "[]"))
+        lines, story = self.minimized(DIFFER)
+        self.assertLessEqual(len(lines), 1, lines)
+        self.assertRegex(story, "(?s)What happens.*the replicas differ: n3 lacks 1, which n1 and n2 have")
+
+
+class Losses(Ending):
+    def test_the_report_tells_a_lagging_replica_from_a_loss_everywhere(self):
+        for workload in "register", "set", "list-append", "log":
+            for flaws, words in (("empties", "n3 lacks .*, but n1 and n2 still have it: n3 only lags"),
+                                 ("forgets", "n1, n2 and n3 lack .*: every node has lost it"),
+                                 ("truncates demotes", "n1 and n2 lack .*, and n3 could not be read")):
+                with self.subTest(flaws, workload=workload):
+                    self.served(workload, flaws)
+                    self.replay(*RESTART, expect="consistency: lost|linearizable: .*")
+                    self.assertRegex(self.report(), f"(?m)^  replicas  {words}")
+
+    def test_a_lagging_replica_does_not_hide_a_loss(self):
+        self.served("set", "empties truncates")
+        self.replay(*RESTART, expect="consistency: lost")
+        self.assertRegex(self.report(), "every node (that was read )?has lost (3|it)")
+
+
+class ReadyAgain(Ending):
+    def again(self, ready, **keys):
+        self.served(ready=ready, **{"ready-again": "on", **keys})
+
+    def test_it_is_asked_for_only_on_request(self):
+        self.served(ready=ONCE)
+        self.replay()
+        self.again(f"{ONCE} || {{ echo n3 is stuck; false; }}")
+        self.replay(expect=UNREADY)
+        self.assertIn("n3 is stuck", self.report())
+        self.again(ONCE, more="oracles:\n  liveness: off\n")
+        self.replay()
+
+    def test_it_is_repeated_and_a_hung_attempt_is_replaced(self):
+        for second in "false", "sleep 1000":
+            self.again(f"echo >>count; [ $(wc -l <count) != 2 ] || {second}")
+            self.replay()
+        self.again(f"{ONCE} || sleep 1000")
+        self.assertIn("its last attempt does not end", self.replay(expect=UNREADY)["why"])
+
+    def test_it_gets_the_members(self):
+        self.again('[ "$OCTO_MEMBERS" = "n1 n2 n3" ]')
+        self.replay()
+
+    def test_a_client_releases_its_lock_first(self):
+        self.again("true", workload="lock")
+        self.replay()
+        self.assertIn("passes again", self.trace)
+
+    def test_it_works_without_a_workload(self):
+        for ready, signature in ("true", None), (ONCE, UNREADY):
+            self.scenario(ready=ready, client="echo 0 :invoke :write 1; echo 0 :ok :write 1", recovery="500ms",
+                          **{"ready-again": "on"})
+            run = self.run_seed()
+            self.assertEqual((run["verdict"], run["signature"]), ("broken" if signature else "ok", signature), run["why"])
+
+    def test_it_needs_a_command(self):
+        self.served(**{"ready-again": "on"})
+        self.assertIn("a command as 'ready'", self.tool("octo-sim", "test.yaml", status=2).stderr)
+
+    def test_a_failure_is_minimized_and_told(self):
+        self.again(ONCE)
+        self.assertRegex(self.minimized(UNREADY)[1], "(?s)What happens.*runs the command 'ready', which does not pass")
+
+
+class LastRestart(Ending):
+    def last(self, *words, **keys):
+        self.served(*words, **{"last-restart": "on", **keys})
+
+    def test_the_stages_have_their_order(self):
+        self.last(local=holds(1, 1, 1), ready="true", **{"ready-again": "on"})
+        self.replay(LAST_RESTART)
+        reads = ["the final reads begin", "the replicas are compared"]
+        self.assertEqual(re.findall("|".join(["passes again", "the last restart begins", *reads]), self.trace),
+                         ["passes again", *reads, "the last restart begins", *reads])
+
+    def test_a_correct_server_passes_and_one_that_forgets_fails(self):
+        for workload in WRITES:
+            with self.subTest(workload):
+                self.last(workload)
+                self.assertEqual(self.replay(LAST_RESTART)["faults"]["terminate"], 3)
+                if workload != "queue":  # The final reads have drained it.
+                    self.last(workload, "forgets")
+                    self.replay()
+                    self.replay(LAST_RESTART, expect="consistency: .*|linearizable: .*")
+                    self.assertIn("'last-restart: off' leaves that out", self.report())
+
+    def test_nodes_have_to_come_back(self):
+        self.last("set", "strands")
+        self.assertIn("after the last restart", self.replay(LAST_RESTART, expect="liveness: fewer nodes serve .*")["why"])
+
+    def test_replicas_are_compared_again(self):
+        self.last(local=f"echo >>n$NODE; if [ $(wc -l <n$NODE) = 1 ]; then {holds(1, 1, 1)}; else {holds(1, 1, 0)}; fi", clients=1)
+        self.replay()
+        self.assertIn("since the last restart", self.replay(LAST_RESTART, expect=DIFFER)["why"])
+
+    def test_a_budget_makes_the_nodes_restart_in_turn(self):
+        self.last(**{"stop-budget": 1})
+        self.replay(LAST_RESTART)
+        self.assertEqual(self.trace.count("the final reads begin"), 4)
+
+    def test_some_seeds_have_it_and_only_with_kinds_that_are_allowed(self):
+        self.last(more="faults:\n  terminate: off\n")
+        self.assert_seeds_show({(), (("kill", 3),)}, lambda seed: {tuple(
+            (kind, count) for kind, count in self.run_seed(seed=seed)["faults"].items() if count)}, least=6)
+
+    def test_the_minimizer_keeps_it_only_if_it_is_needed(self):
+        self.last("set", "forgets", nodes=1)
+        lines, story = self.minimized("consistency: lost")
+        self.assertEqual([line.split(" how")[0] for line in lines if not line.startswith("op")], ["engine what=last-restart"])
+        self.assertRegex(story, "(?s)What happens.*the last restart begins")
+
+
+class StuckNodes(Ending):
+    def test_some_seeds_spare_a_node_that_has_stopped_answering(self):
+        """In its second start, the server stops for good. The first kill is required, and so spares nothing."""
+        self.served(nodes=1, time="10s", load="5/s", more="faults:\n  kill: on\nschedule:\n  down: 50ms\n",
+                    node=f"echo >>starts; [ $(wc -l <starts) = 2 ] && {{ sleep 0.5; kill -STOP $$; }} & exec {SERVER} set")
+
+        def outcome(seed):
+            run = self.run_seed("--trace", "trace", seed=seed)
+            spared = "the node has stopped answering" in (self.folder / "trace").read_text()
+            return {(spared, run["property"] if run["verdict"] == "broken" else run["verdict"])} if spared or run["faults"]["kill"] > 1 else set()
+
+        self.assert_seeds_show({(True, "liveness"), (False, "ok")}, outcome, only=False)
+
+
+if __name__ == "__main__":
+    unittest.main()
