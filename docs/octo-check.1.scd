@@ -43,7 +43,7 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 
 *-m*, *--model* _MODEL_
 	Use the model _register_ (read, write), _cas-register_ (read, write, cas), _kv_
-	(get, put, append, delete, cas; keys are initially empty), _set_ (add, read),
+	(get, put, append, delete, cas; keys are initially empty), _set_ (add, remove, read),
 	_list-append_ (txn), _log_ (send, poll), _queue_ (enqueue, dequeue, drain,
 	abandon), _bank_ (transfer, read), _store_ (put, get, delete, batch, scan, sync,
 	compact, open) or _lock_ (acquire, release; also called _mutex_).
@@ -55,7 +55,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 
 *--consistency* _LEVEL_
 	With _eventual_, the default, stale reads of a set before the final reads are
-	only counted. With _linearizable_, they are violations. Registers are always
+	only counted. With _linearizable_, they are violations, and a removed element
+	is _resurrected_ in any later read, not only in a final one. Registers are always
 	checked for linearizability. A history of another model is refused.
 
 *--duplicates*
@@ -139,7 +140,8 @@ _level_, _checked_, _stale\_reads_
 	the number of operations that were evidence, and the stale reads of a set.
 
 _excused_
-	The missing elements of a queue, compacted records of a log, holds of a lock
+	The missing elements of a queue, elements of a set that may or may not be
+	removed, compacted records of a log, holds of a lock
 	with an unknown end, or inexact final reads of a bank, if there are any.
 
 _anomaly_, _why_, _cycle_, _citations_

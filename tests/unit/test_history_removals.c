@@ -130,6 +130,30 @@ Test(history_removals, the_verdict_is_that_of_a_search)
     cr_assert(valid > SEEDS / 10 && valid < SEEDS - SEEDS / 10);
 }
 
+/* With more writes the check may miss a violation, but it reports none that has an order. */
+Test(history_removals, no_anomaly_has_an_order)
+{
+    enum { COUNT = 9 };
+    uint32_t found = 0;
+
+    for (uint32_t seed = 0; seed < SEEDS; seed++) {
+        random_state = seed;
+        for (uint32_t i = 0; i < COUNT; i++) {
+            ops[i] = op_around(i);
+            if (i == 0 || draw(3) == 0)
+                ops[i].function = i == 0 || draw(2) == 0 ? OCTO_OP_ADD : OCTO_OP_REMOVE;
+            else
+                read_fill(&ops[i], draw(2));
+        }
+        const uint32_t count = final_read_add(COUNT, draw(2));
+        const bool is_found = anomaly_of(count, &LINEARIZABLE)[0] != '\0';
+        cr_assert(is_found || anomaly_of(count, &EVENTUAL)[0] == '\0', "seed %u", seed);
+        cr_assert(!is_found || !has_order(count, 0, 0), "seed %u", seed);
+        found += is_found;
+    }
+    cr_assert(found > SEEDS / 10);
+}
+
 /* ---- Replicas -------------------------------------------------------------------------------- */
 
 /* Each add has its step as a tag. A remove cancels the tags that its replica has seen. */
