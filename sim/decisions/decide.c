@@ -2,6 +2,7 @@
 #include "sim/world/guard.h"
 #include "sim/base/host_memory.h"
 #include "sim/decisions/table.h"
+#include "sim/plan/key_words.h"
 
 /* If a run failed before its healing phase, a replay that does not fail continues for this long. */
 #define AFTER_BREAK_NS (2 * OCTO_SECOND)
@@ -38,7 +39,7 @@ static bool is_listening(const struct octo_world *world, const struct plan_entry
 }
 
 /* A line that floats takes the first message of its link from its time on, or the nth operation on
- * its file. */
+ * its file. It takes a call on a connection only if it names that. */
 static struct plan_slot *slot_find(const struct octo_world *world, struct octo_key key)
 {
     const struct octo_world_plan *const plan = world->plan;
@@ -55,7 +56,8 @@ static struct plan_slot *slot_find(const struct octo_world *world, struct octo_k
         struct plan_slot *const slot = &plan->floating[i];
         const struct octo_key *const own = &slot->entry->line.key;
         if (slot->matched || own->purpose != key.purpose || own->actor != key.actor ||
-            own->target != key.target || (own->detail != 0 && own->detail != key.detail) ||
+            own->target != key.target ||
+            (own->detail != key.detail && (own->detail != 0 || plan_key_is_call(&key))) ||
             (own->identity[0] != 0 && own->identity[0] != key.identity[0]) ||
             !is_listening(world, slot->entry))
             continue;

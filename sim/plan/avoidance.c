@@ -47,6 +47,10 @@ static enum avoided_fault fault_of(const struct octo_plan_line *line)
         return AVOIDED_RELEASE;
     case OCTO_DECIDE_CLIENT_FAULT:
         return AVOIDED_CLIENT;
+    case OCTO_DECIDE_CLOCK:
+        return AVOIDED_CLOCK_STEP;
+    case OCTO_DECIDE_NETWORK:
+        return plan_line_value(line, VALUE_HOW) == PLAN_HOW_RESET ? AVOIDED_RESETS : AVOIDED_COUNT;
     default:
         return AVOIDED_COUNT;
     }

@@ -28,7 +28,8 @@
     F(CRASH, "crash") F(POWER_LOSS, "power loss") F(SHUTDOWN, "shutdown") F(PAUSE, "pause") \
     F(PARTITION, "partition") F(FULL_DISK, "full disk") F(SLOW_DISK, "slow disk") \
     F(WIPE, "erased disk") F(ROT, "damaged sector") F(ACTION, "action") \
-    F(RELEASE, "change of release") F(CLIENT, "fault of a client")
+    F(RELEASE, "change of release") F(CLIENT, "fault of a client") \
+    F(CLOCK_STEP, "step of a clock") F(RESETS, "reset of connections")
 /* clang-format on */
 enum avoided_fault {
 #define AVOIDED_ENUM(name, noun) AVOIDED_##name,

@@ -17,6 +17,13 @@ bool plan_key_is_message(const struct octo_key *key)
            key->purpose <= OCTO_DECIDE_MESSAGE_CORRUPTED;
 }
 
+bool plan_key_is_call(const struct octo_key *key)
+{
+    return key->purpose == OCTO_DECIDE_CONNECTION_RESET &&
+           key->detail >= plan_call_detail(0, false) &&
+           key->detail < plan_call_detail(CONNECTION_CALL_COUNT, false);
+}
+
 static bool is_stream(const struct octo_key *key)
 {
     return (plan_key_is_message(key) || key->purpose == OCTO_DECIDE_STREAM ||
@@ -63,7 +70,7 @@ const struct plan_key_names *plan_key_names_of(const struct octo_key *key)
         return &plan_key_names[9];
     if (key->purpose == OCTO_DECIDE_PREEMPTION)
         return &plan_key_names[key->detail == PLAN_PREEMPTION_AT_SITE ? 8 : 7];
-    if (is_stream(key))
+    if (is_stream(key) || plan_key_is_call(key))
         return &plan_key_names[6];
     if (plan_key_is_message(key))
         return &plan_key_names[!plan_key_among_nodes(key) ? 2 : vocabulary_is_users() ? 0 : 1];
@@ -122,9 +129,14 @@ static const char *other_word(uint8_t purpose, uint8_t detail)
 
 const char *plan_key_detail_word(const struct octo_key *key, uint8_t detail)
 {
+#define CALL_WORDS(name, word, noun) "dialed-before-" word, "accepted-before-" word,
+    static const char *const calls[] = {CONNECTION_CALLS(CALL_WORDS)};
+#undef CALL_WORDS
     const char *word = NULL;
 
-    if (is_stream(&(struct octo_key){.purpose = key->purpose, .detail = detail}))
+    if (plan_key_is_call(&(struct octo_key){.purpose = key->purpose, .detail = detail}))
+        word = calls[detail - plan_call_detail(0, false)];
+    else if (is_stream(&(struct octo_key){.purpose = key->purpose, .detail = detail}))
         word = detail == OCTO_STREAM_DIALED ? "dialed" : "accepted";
     else if (plan_key_is_message(key))
         word = plan_key_among_nodes(key) ? vocabulary_message(detail) : packet_word(detail);

@@ -9,6 +9,30 @@
 enum { CLOCK_OFFSET = 1, CLOCK_DRIFT = 2, CLOCK_STEP = 3 };
 enum { DAMAGE_BUDGET = 1 };
 
+/* A reset may come just before these calls on a connection. The table lists (name, word in a plan,
+ * noun in a story). Plans rely on the order. */
+/* clang-format off */
+#define CONNECTION_CALLS(C) \
+    C(READ, "read", "read") C(WRITE, "write", "write") C(CONNECT, "connect", "connect returns") \
+    C(ACCEPT, "accept", "accept") C(SHUTDOWN, "shutdown", "shutdown") \
+    C(PEER, "getpeername", "getpeername") C(OPTION, "sockopt", "getsockopt or setsockopt") \
+    C(CLOSE, "close", "close")
+/* clang-format on */
+enum connection_call {
+#define CONNECTION_CALL_ENUM(name, word, noun) CONNECTION_##name,
+    CONNECTION_CALLS(CONNECTION_CALL_ENUM)
+#undef CONNECTION_CALL_ENUM
+        CONNECTION_CALL_COUNT,
+};
+
+/* plan_call_detail returns the detail of the CONNECTION_RESET decision before a call of the end
+ * that has dialed, or accepted. plan_key_is_call says whether a key has such a detail. */
+static inline uint8_t plan_call_detail(enum connection_call call, bool accepted)
+{
+    return (uint8_t)(OCTO_STREAM_ACCEPTED + 1u + 2u * call + accepted);
+}
+bool plan_key_is_call(const struct octo_key *key);
+
 bool plan_key_is_window(const struct octo_key *key);
 bool plan_key_is_message(const struct octo_key *key);
 bool plan_key_is_disk(const struct octo_key *key);

@@ -233,14 +233,15 @@ static bool is_computer(uint8_t actor)
            (actor > OCTO_ACTOR_CLIENT && actor <= OCTO_ACTOR_CLIENT + PROGRAMS_CLIENTS_MAX);
 }
 
-/* Returns what is wrong with a timed action, upgrade, wait or fault of a client, or NULL. */
+/* Returns what is wrong with a timed line that only programs have, or NULL. */
 static const char *operator_check(const struct octo_plan_line *line)
 {
     const struct octo_key *key = &line->key;
 
     if (key->purpose == OCTO_DECIDE_ACTION && key->actor != 0)
         return "an action takes no by=; node= names its target";
-    if (key->purpose == OCTO_DECIDE_RELEASE && !is_node(key->actor))
+    if ((key->purpose == OCTO_DECIDE_RELEASE || key->purpose == OCTO_DECIDE_CLOCK) &&
+        !is_node(key->actor))
         return "a timed line needs by= with its node";
     if (key->purpose == OCTO_DECIDE_CLIENT_FAULT &&
         (key->actor <= OCTO_ACTOR_CLIENT || key->actor > OCTO_ACTOR_CLIENT + PROGRAMS_CLIENTS_MAX))
@@ -267,7 +268,7 @@ static const char *timed_check(struct octo_plan_line *line)
     if (!partition && !crash && key->purpose != OCTO_DECIDE_PAUSE &&
         key->purpose != OCTO_DECIDE_DAMAGE)
         return "time= goes only with crash, partition, pause, damage, action, release, "
-               "client-fault, network, wait and op";
+               "client-fault, network, clock, wait and op";
     if (line->fault == 0 && !line->none && (partition || key->purpose == OCTO_DECIDE_PAUSE))
         line->fault = partition ? OCTO_FAULT_PARTITION_SYMMETRIC : OCTO_FAULT_PAUSE;
     const struct octo_plan_line window = {

@@ -4,6 +4,7 @@
 #include "sim/scenario/programs.h"
 #include "sim/plan/preemptions.h"
 #include "sim/plan/file_words.h"
+#include "sim/plan/key_words.h"
 
 #include <stdlib.h>
 
@@ -237,10 +238,12 @@ static struct plan_form timed_form(const struct octo_plan_line *line)
         timed = (struct plan_form){V(DOWN), V(HOW), "rollback upgrade", false};
     else if (line->key.purpose == OCTO_DECIDE_CLIENT_FAULT)
         timed = (struct plan_form){0, V(HOW) | V(FOR), "kill pause partition", false};
-    else if (line->key.purpose == OCTO_DECIDE_NETWORK) /* in the order of enum programs_fault */
-        timed =
-            (struct plan_form){V(FOR) | V(DOWN) | V(CONNECTIONS) | V(SIZE) | V(SEED), V(HOW),
-                               "connection-lost connection-cut link-slow address-change", false};
+    else if (line->key.purpose == OCTO_DECIDE_CLOCK)
+        timed.required = V(STEP);
+    else if (line->key.purpose == OCTO_DECIDE_NETWORK)
+        timed = (struct plan_form){
+            V(FOR) | V(DOWN) | V(CONNECTIONS) | V(SIZE) | V(SEED), V(HOW),
+            "connection-lost connection-cut link-slow address-change connection-reset", false};
     else if (line->fault == OCTO_FAULT_DISK_WIPE)
         timed.required = V(DOWN);
     else if (line->fault == OCTO_FAULT_DISK_SWAP)
@@ -355,7 +358,7 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
             "network");
     case OCTO_DECIDE_BRANCH:
     case OCTO_DECIDE_CONNECTION_RESET:
-        return (struct plan_form){.accepted = V(FROM), .random = true};
+        return (struct plan_form){.accepted = V(FROM), .random = !plan_key_is_call(&line->key)};
     case OCTO_DECIDE_MESSAGE_DUPLICATED: /* These happen or do not, and have no parameters. */
     case OCTO_DECIDE_CLIENT_READ:
     case OCTO_DECIDE_CLIENT_TOLD:

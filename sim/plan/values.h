@@ -7,6 +7,7 @@
 
 #define PLAN_DURATION_MAX   (3600 * OCTO_SECOND)
 #define PLAN_CLOCK_MAX      (2 * 86400 * OCTO_SECOND)
+#define PLAN_STEP_MAX       (30 * 86400 * OCTO_SECOND)
 #define PLAN_TIME_MAX       (365 * 86400 * OCTO_SECOND)
 #define PLAN_TIME_MAX_TEXT  "31536000s (365 days)"
 #define PLAN_COMMAND_BYTES  4096u /* command_bytes_max of a simulated node */
@@ -55,7 +56,7 @@ enum plan_type {
     V(EVERY, "every", DURATION, OCTO_MS, PLAN_DURATION_MAX)                   \
     V(CAMPAIGN, "campaign-every", DURATION, OCTO_MS, PLAN_DURATION_MAX)       \
     V(OFFSET, "offset", DURATION, 0, PLAN_CLOCK_MAX)                          \
-    V(STEP, "step", SHIFT, 0, PLAN_CLOCK_MAX)                                 \
+    V(STEP, "step", SHIFT, 0, PLAN_STEP_MAX)                                  \
     V(DRIFT, "drift-ppm", SIGNED, 0, OCTO_SIM_DRIFT_MAX_PPM)                  \
     V(SIZE, "size", NUMBER, 1, 65536)                                         \
     V(SECTORS, "sectors", NUMBER, 1, 1024)                                    \
@@ -269,11 +270,13 @@ static inline uint64_t plan_usual_choice(uint64_t random)
  * of the text, or NULL if there is no such name. */
 const char *plan_node_parse(const char *text, octo_node_id *id);
 
-/* operator_decides says whether a purpose is a family that the engine injects itself. */
+#define PLAN_HOW_RESET 4u /* `how=connection-reset` of a line `network` */
+
+/* operator_decides says whether the timed lines of a purpose are only for programs. */
 static inline bool operator_decides(enum octo_decision purpose)
 {
     return (purpose >= OCTO_DECIDE_ACTION && purpose <= OCTO_DECIDE_CLIENT_FAULT) ||
-           purpose == OCTO_DECIDE_NETWORK;
+           purpose == OCTO_DECIDE_NETWORK || purpose == OCTO_DECIDE_CLOCK;
 }
 
 /* The state of a client is the detail of its decisions. */

@@ -181,6 +181,7 @@ static bool create(struct octo_world *world)
                                                    .unfinished = line_unfinished,
                                                    .io_fault = node_io_fault,
                                                    .severed = network_severed,
+                                                   .resets = reset_precedes,
                                                    .clue = clue,
                                                    .promised_early = service_promised_early,
                                                    .spins = spins};

@@ -148,7 +148,8 @@ bool survives_key_read(const struct apply *apply)
             return value_refuse(apply,
                                 "disk errors such as disk-write-error, disk-full or disk-rot, "
                                 "permanent faults such as node-deaf, or look-up-failed, "
-                                "client-pause, upgrade, connection-lost or address-change");
+                                "client-pause, upgrade, connection-lost, address-change or "
+                                "clock-step");
         *(kind_is_on_request(fault) ? &apply->programs->survives[fault] : &request->survived) =
             true;
     }

@@ -131,16 +131,19 @@ struct programs_request {
     F(CLIENT_CRASH, "client-crash") F(CLIENT_PAUSE, "client-pause") \
     F(CLIENT_PARTITION, "client-partition") F(UPGRADE, "upgrade") F(ROLLBACK, "rollback") \
     F(CONNECTION_LOST, "connection-lost") F(CONNECTION_CUT, "connection-cut") \
-    F(LINK_SLOW, "link-slow") F(ADDRESS_CHANGE, "address-change")
+    F(LINK_SLOW, "link-slow") F(ADDRESS_CHANGE, "address-change") F(CLOCK_STEP, "clock-step")
 /* clang-format on */
 enum programs_fault {
 #define PROGRAMS_FAULT_ENUM(name, text) PROGRAMS_##name,
     PROGRAMS_FAULTS(PROGRAMS_FAULT_ENUM)
 #undef PROGRAMS_FAULT_ENUM
         PROGRAMS_FAULT_COUNT,
+    /* Steps and timed lines have this fault of the network too. The world's kind requests it. */
+    PROGRAMS_CONNECTION_RESET,
 };
 
 #define PROGRAMS_FIRST_NETWORK_FAULT PROGRAMS_CONNECTION_LOST
+#define PROGRAMS_LAST_NETWORK_FAULT  PROGRAMS_ADDRESS_CHANGE
 
 /* An action may do one of these with its target. */
 enum action_effect {

@@ -49,6 +49,9 @@ enum { PROGRAMS_NEWEST_RULES = 5 };
     Q(RULED_OUT_FAULTS_OCCUR, 1, 4)       /* The injector does not check for `off`. */ \
     Q(EPISODES_RARELY_ACT, 1, 4)          /* and no follower awaits a compaction */ \
     Q(STUCK_NODES_ARE_RESTARTED, 1, 4)    /* in every seed */ \
+    Q(RESETS_COME_ONLY_IN_WRITES, 1, 4)   /* unless a line names another call */ \
+    Q(OUTAGES_OF_ROLES_SPARE_CLIENTS, 1, 4) \
+    Q(CALM_CLOCKS_HAVE_OFFSETS, 1, 4)     /* in a plan without the header `start` */ \
     Q(ERROR_QUEUES_STAY_EMPTY, 1, 4)      /* of IP_RECVERR */ \
     Q(LIBRARY_CACHE_MOVES_MAPS, 1, 3)     /* The size of /etc/ld.so.cache decides addresses. */
 /* clang-format on */

@@ -51,6 +51,7 @@ static const struct {
 } network_verbs[] = {
     {"lose", "connections", PROGRAMS_CONNECTION_LOST},
     {"cut", "connections", PROGRAMS_CONNECTION_CUT},
+    {"reset", "connections", PROGRAMS_CONNECTION_RESET},
     {"slow", "link", PROGRAMS_LINK_SLOW},
     {"change", "address", PROGRAMS_ADDRESS_CHANGE},
 };
@@ -253,7 +254,7 @@ static bool take_verb(struct sentence *sentence, uint8_t *action)
             "a step needs stop, terminate, power off, start, restart, upgrade, "
             "roll back, run, pause, cut, heal, fill disk, fail disk, slow disk, "
             "corrupt, truncate, erase log, step clock, lose connections, cut connections, "
-            "slow link or change address");
+            "reset connections, slow link or change address");
     return refuse(sentence,
                   "a step needs stop, power off, start, restart, upgrade, pause, cut, heal, fill "
                   "disk, hang disk, fail disk, slow disk, erase log or step clock");
@@ -293,13 +294,15 @@ static bool take_peer(struct sentence *sentence)
 static bool take_clock(struct sentence *sentence, struct octo_sim_step *step)
 {
     octo_time_ns by = 0;
-    static const char wants[] = "'step clock' needs an amount, up to a day: 'by 5s', 'by -5s'";
+    const char *const wants = sentence->programs != NULL
+                                  ? "'step clock' needs an amount, up to 720h: 'by 5s', 'by -48h'"
+                                  : "'step clock' needs an amount, up to a day: 'by 5s', 'by -5s'";
 
     if (!take(sentence, "by") || next(sentence) == NULL)
         return refuse(sentence, wants);
     const bool back = next(sentence)[0] == '-';
     sentence->words[sentence->at] += back || next(sentence)[0] == '+';
-    if (!take_time(sentence, CLOCK_MOST, &by))
+    if (!take_time(sentence, sentence->programs != NULL ? PLAN_STEP_MAX : CLOCK_MOST, &by))
         return refuse(sentence, wants);
     step->clock_ns = back ? -(int64_t)by : (int64_t)by;
     return true;

@@ -14,6 +14,7 @@
 #define SLOW_US        2000000.0 /* A slow disk counts as this much further from the failure. */
 #define SILENT_US      5000000.0 /* A node is silent if another sends so long after it, */
 #define ANSWER_US      1000000.0 /* and it does not follow within this time. */
+#define SMALL_SHIFT_NS 120000000000ll /* Seeds draw smaller offsets of clocks. */
 #define SMALL_MAX      4u
 #define CLUES_LEAST    4u /* So many lines are reserved for output. */
 
@@ -110,8 +111,19 @@ uint32_t author_of(struct parts parts)
     return VIEW_NODES + (acts ? ACTION_AUTHORS : 0) + (uint32_t)text_digits(&name);
 }
 
+bool is_clock_step(struct parts parts)
+{
+    const int64_t shift = (int64_t)text_detail(parts.detail);
+    const struct text name = text_word(&parts.detail);
+
+    return text_is(name, "clock-step") ||
+           (text_is(name, "clock-offset") && (shift > SMALL_SHIFT_NS || shift < -SMALL_SHIFT_NS));
+}
+
 static bool is_small_fault(struct parts parts)
 {
+    if (is_clock_step(parts))
+        return false;
     const struct text name = text_word(&parts.detail);
 
     return (name.size > 8 && memcmp(name.at, "message-", 8) == 0) ||
@@ -177,7 +189,8 @@ static double distance_of(const struct choice *choice, uint32_t line)
     return least;
 }
 
-/* Lost data matters for longer than other faults, and a slow disk seldom does. */
+/* Lost data and a stepped clock matter for longer than other faults, and a slow disk seldom does.
+ */
 static double distance_weighted(const struct choice *choice, uint32_t line)
 {
     const double distance = distance_of(choice, line);
@@ -186,9 +199,9 @@ static double distance_weighted(const struct choice *choice, uint32_t line)
         return distance;
     struct text detail = story_read(choice->story, line).detail;
     const struct text name = text_word(&detail);
-    return text_is(name, "disk-slow")               ? distance + SLOW_US
-           : text_among(name, "disk-wipe disk-rot") ? distance / 8
-                                                    : distance;
+    return text_is(name, "disk-slow")                          ? distance + SLOW_US
+           : text_among(name, "disk-wipe disk-rot clock-step") ? distance / 8
+                                                               : distance;
 }
 
 static uint32_t part_count(const struct choice *choice, enum part part)

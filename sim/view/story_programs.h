@@ -52,6 +52,9 @@ struct choice {
 /* choice_tell adds a line to the story, unless it is VIEW_NONE or the story is full. */
 void choice_tell(struct choice *choice, uint32_t line);
 
+/* is_clock_step says whether the line of a fault moves a wall clock by minutes or more. */
+bool is_clock_step(struct parts parts);
+
 /* author_of returns 1 to 15 for a line of a node, and more for one of a client or an action. */
 uint32_t author_of(struct parts parts);
 

@@ -110,6 +110,36 @@ static void crash_at_io_write(struct story *story, uint32_t line, uint32_t node,
         story_add(text, "loses power");
 }
 
+static void clock_step_write(struct parts parts, char *text)
+{
+    static const struct {
+        const char *name;
+        uint64_t ms;
+    } units[] = {
+        {"days", 86400000}, {"hours", 3600000}, {"minutes", 60000}, {"s", 1000}, {"ms", 1}};
+    const uint64_t shift = text_detail(parts.detail);
+    const bool back = (int64_t)shift < 0;
+    const uint64_t ms = (back ? -shift : shift) / 1000000;
+    size_t unit = 0;
+
+    while (units[unit].ms > 1 && ms < 2 * units[unit].ms)
+        unit++;
+    story_add(text, "the wall clock of n%u jumps %s by %.3g %s", parts.node,
+              back ? "back" : "forward", (double)ms / (double)units[unit].ms, units[unit].name);
+}
+
+/* The line after such a fault says where the reset came. Returns false if there is none. */
+static bool reset_write(struct story *story, uint32_t line, char *text)
+{
+    if (line + 1 >= story->end || !text_is(story_read(story, line + 1).word, "reset"))
+        return false;
+    const struct parts parts = story_read(story, line + 1);
+    if (parts.node != 0)
+        story_add(text, "n%u ", parts.node);
+    story_add(text, "%.*s", (int)parts.detail.size, parts.detail.at);
+    return true;
+}
+
 static void fault_write(const struct choice *choice, uint32_t line, struct parts parts, char *text)
 {
     struct story *const story = choice->story;
@@ -117,7 +147,11 @@ static void fault_write(const struct choice *choice, uint32_t line, struct parts
         story->steps[line].kind != STEP_NONE && choice->parts[line] != PART_SMALL_FAULT;
     const struct text name = text_word(&parts.detail);
 
-    if (text_is(name, "crash-at-io"))
+    if (text_is(name, "connection-reset") && reset_write(story, line, text))
+        return;
+    if (is_clock_step(story_read(story, line)))
+        clock_step_write(story_read(story, line), text);
+    else if (text_is(name, "crash-at-io"))
         crash_at_io_write(story, line, parts.node, text);
     else if (has_step)
         story_sentence(story, line, 0, text);

@@ -1,5 +1,5 @@
 /* What the boxes between two computers do to TCP streams: a NAT forgets one, a proxy closes one in
- * the middle of a write, and a queue holds the packets of one direction. */
+ * the middle of a write, a firewall resets one, and a queue holds the packets of one direction. */
 #include "sim/faults/exempt.h"
 #include "sim/world/stream.h"
 
@@ -51,8 +51,6 @@ bool sockets_link_pick(const struct octo_world *world, uint64_t bits, bool idle,
     }
     *link = picked != NULL ? (struct socket_link){picked->ends[0].actor, picked->ends[1].actor}
                            : world->sockets->last_link;
-    if (octo_mix(~bits) % 2 == 0)
-        *link = (struct socket_link){link->to, link->from};
     return link->from != 0 && allows(world, link->from) && allows(world, link->to);
 }
 
@@ -196,6 +194,56 @@ bool middlebox_takes(struct octo_world *world, struct socket *from, const uint8_
         return true;
     }
     return false;
+}
+
+/* ---- A connection is reset ------------------------------------------------------------------- */
+
+/* The other end of `socket` gets the reset. */
+static void reset_send(struct octo_world *world, struct socket *socket)
+{
+    harms_link(world, socket->machine, socket->other->machine,
+               world->now + socket_latency_ns(world, socket));
+    socket_tcp_broken(world, socket->stream);
+    socket_signal(world, socket, PACKET_RESET);
+    socket->shut = socket->other->shut = true;
+}
+
+void sockets_reset(struct octo_world *world, struct socket_link link, uint32_t most,
+                   octo_time_ns until)
+{
+    if (until > world->now)
+        rule_add(world, (struct link_rule){.link = link, .resets_until = until});
+    for (struct socket *end;
+         most > 0 && (end = receiver_pick(world, link, false, OCTO_NEVER)) != NULL; most--) {
+        reset_send(world, end);
+        socket_signal(world, end->other, PACKET_RESET);
+    }
+}
+
+bool socket_resets_repeat(const struct octo_world *world, const struct socket *socket)
+{
+    for (uint32_t i = 0; i < rule_count(world); i++) {
+        const struct link_rule *const rule = &world->sockets->link_rules[i];
+        if (world->now < rule->resets_until &&
+            link_has(rule->link, socket->actor, socket->other->actor))
+            return true;
+    }
+    return false;
+}
+
+bool socket_can_reset(const struct socket *socket)
+{
+    const struct stream *const stream = socket->stream;
+
+    return stream->path != STREAM_LOCAL && !stream->lost && !stream->broken && !stream->severed &&
+           is_open(socket) && socket->other->handler != NULL && !(socket->shut && socket->ended);
+}
+
+void socket_reset_now(struct octo_world *world, struct socket *socket)
+{
+    octo_assert(socket_can_reset(socket));
+    reset_send(world, socket);
+    socket_reset_arrives(world, socket);
 }
 
 /* ---- A link is slow -------------------------------------------------------------------------- */

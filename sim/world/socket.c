@@ -382,7 +382,7 @@ bool socket_is_unreachable(const struct octo_world *world, const struct socket *
 }
 
 /* The stream is released before the handler learns of it. */
-static void reset_arrives(struct octo_world *world, struct socket *socket)
+void socket_reset_arrives(struct octo_world *world, struct socket *socket)
 {
     const struct socket_handler *const handler = socket->handler;
     void *const context = socket->context;
@@ -428,7 +428,7 @@ static void packet_deliver(struct octo_world *world, struct socket *socket,
              (kernel_of(world) != NULL && packet->kind != PACKET_RESET)))
             socket_signal(world, socket, PACKET_RESET);
     } else if (packet->kind == PACKET_RESET) {
-        reset_arrives(world, socket);
+        socket_reset_arrives(world, socket);
     } else if (packet->kind != PACKET_ACCEPT) {
         const bool counts = packet->kind == PACKET_DATA && !is_local(socket) &&
                             world->sockets->rules.counts_packets;

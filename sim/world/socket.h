@@ -2,11 +2,12 @@
  *
  * An engine that uses them calls sockets_create, and needs timers (timer.h). Handlers are constants
  * of the program, and contexts point into the world. No function of this header calls a handler
- * before it returns, so every handler may call every function. The exception is socket_tcp_settle.
- */
+ * before it returns, so every handler may call every function. The exceptions are socket_tcp_settle
+ * and socket_reset_now. */
 #ifndef OCTO_SIM_WORLD_SOCKET_H
 #define OCTO_SIM_WORLD_SOCKET_H
 
+#include "sim/plan/key_words.h"
 #include "sim/world/timer.h"
 
 struct socket_handler {
@@ -68,7 +69,8 @@ struct socket {
     struct packet *first, *last;
     uint32_t queued_count, queued_bytes;
     uint64_t writes;
-    struct timer timer; /* This fires when the first packet arrives. */
+    uint32_t calls[CONNECTION_CALL_COUNT]; /* An engine with a kernel counts these. */
+    struct timer timer;                    /* This fires when the first packet arrives. */
     struct tcp tcp;
 };
 
@@ -202,8 +204,8 @@ struct socket_link {
 };
 
 /* sockets_link_pick chooses the link of a sound connection, most often of the one that has been
- * `idle` longest if that is asked for. Without any, it takes that of the latest write. Only links
- * that `allows` count. It returns false if there is none. */
+ * `idle` longest if that is asked for, from the end that has dialed. Without any, it takes that of
+ * the latest write. Only links that `allows` count. It returns false if there is none. */
 bool sockets_link_pick(const struct octo_world *world, uint64_t bits, bool idle,
                        bool (*allows)(const struct octo_world *world, uint8_t actor),
                        struct socket_link *link);
@@ -217,6 +219,18 @@ void sockets_forget(struct octo_world *world, struct socket_link link, uint32_t 
  * bytes but before its last. With a size of 0, the random bits choose. */
 void sockets_cut_next(struct octo_world *world, struct socket_link link, uint32_t size,
                       uint64_t bits);
+
+/* sockets_reset sends a reset to both ends of up to `most` connections of a link. Until a time, or
+ * until the faults end, socket_resets_repeat is then true of the sockets of `link.from`. */
+void sockets_reset(struct octo_world *world, struct socket_link link, uint32_t most,
+                   octo_time_ns until);
+bool socket_resets_repeat(const struct octo_world *world, const struct socket *socket);
+
+/* socket_can_reset says whether a reset from the network would give an open socket an error. Only
+ * then may socket_reset_now be called. It calls `closed` before it returns, so no handler may call
+ * it. The other end gets its reset after the bytes that are in transit. */
+bool socket_can_reset(const struct socket *socket);
+void socket_reset_now(struct octo_world *world, struct socket *socket);
 
 /* sockets_hold keeps the packets of a link back until a time, or until the faults end. Unless
  * `most` is UINT32_MAX, that concerns only so many of its connections, the latest to be active

@@ -22,7 +22,8 @@ struct packet {
 struct link_rule {
     struct socket_link link;
     octo_time_ns until; /* It holds packets until then. */
-    bool cuts;          /* It cuts the next write, as `size` and `bits` say. */
+    octo_time_ns resets_until;
+    bool cuts; /* It cuts the next write, as `size` and `bits` say. */
     uint32_t size;
     uint64_t bits;
 };
@@ -63,6 +64,8 @@ void socket_signal(struct octo_world *world, struct socket *from, enum packet_ki
 bool socket_is_unreachable(const struct octo_world *world, const struct socket *to);
 /* socket_latency_ns returns the least time that a packet takes. */
 octo_time_ns socket_latency_ns(const struct octo_world *world, const struct socket *from);
+/* socket_reset_arrives closes an open socket, and calls its handler. */
+void socket_reset_arrives(struct octo_world *world, struct socket *socket);
 /* socket_arrive delivers the first packet, and returns false if it has to wait. */
 bool socket_arrive(struct octo_world *world, struct socket *socket);
 

@@ -17,11 +17,12 @@ KINDS = """kill power-loss crash-at-io majority-crash disk-entry-lost terminate 
     partition-bridge partition-flapping partition-clients connection-reset connection-lost connection-cut link-slow
     address-change look-up-failed disk-slow disk-write-error disk-sync-error disk-full disk-read-error open-failed
     allocation-failed disk-rot disk-unreadable disk-wipe disk-sector-lost disk-sector-torn disk-sector-garbage
-    disk-size-wrong client-crash client-pause client-partition rollback upgrade""".split()
+    disk-size-wrong client-crash client-pause client-partition clock-step rollback upgrade""".split()
 COUNTED_AS = {"connection-lost": "connection-reset", "connection-cut": "connection-reset",
+              "clock-step": "clock-offset",
               "link-slow": "message-delayed", "client-pause": "pause", "client-partition": "partition-clients"}
 EARLY = "crash by=n1 what=format after=0.1ms down=1ms"
-CLAIMS = "address-change, look-up-failed, disk-rot, disk-unreadable, upgrade, rollback"
+CLAIMS = "address-change, look-up-failed, disk-rot, disk-unreadable, upgrade, rollback, clock-step"
 OF_CLIENTS = ", client-crash, client-pause, client-partition"
 TESTS = {
     "workload": {"nodes": 3, "node": "exec $OCTO_FILES/client serve", "invoke": "exec $OCTO_FILES/client",

@@ -25,6 +25,16 @@ static void own_kinds_add(struct sim_list *list, const struct observations *seen
     }
 }
 
+static bool has_probe(const struct observations *seen, const char *name)
+{
+    uint32_t count;
+    const struct observation *const probes = observations_of(seen, OBSERVED_PROBE, &count);
+
+    while (count > 0 && strcmp(probes[count - 1].name, name) != 0)
+        count--;
+    return count > 0;
+}
+
 static void remedy_print(FILE *out, const char *key, const char *what)
 {
     fprintf(out, "%*sif the system need not survive %s, write '%s: off' under 'programs'\n",
@@ -57,6 +67,14 @@ void sim_kinds_print(FILE *out, const char *label, const struct octo_sim_options
         remedy_print(out, "power-losses", "power losses");
     if (errors)
         remedy_print(out, "disk-errors", "disk errors");
+    if (has_probe(seen, programs_fault_text(PROGRAMS_CLOCK_STEP)))
+        fprintf(out, "%*sa wall clock jumped; if the system need not survive that, %s\n",
+                SIM_LIST_INDENT, "",
+                programs != NULL &&
+                        programs->cluster.faults[PROGRAMS_CLOCK_STEP].kind == OCTO_SIM_KIND_DRAWN &&
+                        programs->cluster.faults[PROGRAMS_CLOCK_STEP].survived
+                    ? "remove 'clock-step' from 'survives'"
+                    : "write 'clock-step: off' under 'faults'");
 }
 
 /* ---- Observations ---------------------------------------------------------------------------- */

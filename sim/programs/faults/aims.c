@@ -3,6 +3,7 @@
  * An outage takes one node away for a large part of the run. The windows meanwhile start no crash,
  * partition or pause, because that would restart the programs' timers. */
 #include "sim/programs/faults/policies.h"
+#include "sim/scenario/quirks.h"
 
 #define NEXT_OUTAGE_PPM 600000u /* for each window */
 #define LEADER_PPM      900000u /* The guess of the leader may be wrong. */
@@ -369,6 +370,30 @@ static void companion_join(const struct octo_world *world, octo_node_id id, octo
     }
 }
 
+bool outage_cuts_clients(const struct policies *policies, const struct octo_world *world)
+{
+    return policies->strategy.outages == OUTAGES_LATE &&
+           policies->strategy.family == TARGET_PARTITION && policies->alone_has_outage &&
+           world->roles.count > 1 &&
+           !has_quirk(&world->options, QUIRK_OUTAGES_OF_ROLES_SPARE_CLIENTS);
+}
+
+/* Clients that could turn to another node keep theirs in half of these outages, because they may
+ * then see what it does alone. */
+static void clients_cut(const struct policies *policies, const struct run_view *view,
+                        struct intent aimed, struct proposals *out)
+{
+    const uint64_t bits = schedule_part(aimed.bits, PART_CLIENT);
+
+    aimed.kind = OCTO_FAULT_PARTITION_CLIENTS;
+    if (!view->on[aimed.kind] || (host_count(view->serving) > 1 && bits % 2 == 0))
+        return;
+    const uint32_t servers = victims_of(policies, view, aimed.kind, aimed.bits) & view->serving;
+    if ((servers >> aimed.node & 1) == 0)
+        aimed.node = node_pick(servers, policies->server, CERTAIN_PPM, bits);
+    one_propose(view->world, &aimed, out->faults[0].length_ns, out);
+}
+
 void outage_wake(struct policies *policies, const struct run_view *view, uint64_t bits,
                  struct proposals *out)
 {
@@ -400,6 +425,8 @@ void outage_wake(struct policies *policies, const struct run_view *view, uint64_
                        nodes_pick(victims & roles_peers(world, aimed.node) & ~(1u << aimed.node),
                                   octo_mix(whom + 1)),
                        &out->faults[0]);
+    if (outage_cuts_clients(policies, world))
+        clients_cut(policies, view, aimed, out);
     out->faults[0].relieved_ns = relay ? length : 0;
     policies->outage_count++;
     policies->outage_ends_ns = world->now + lag + length;

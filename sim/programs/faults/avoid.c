@@ -113,6 +113,10 @@ static enum avoided_fault kind_of(const struct fault *fault)
                  {OCTO_SIM_UPGRADE, AVOIDED_RELEASE},
                  {OCTO_SIM_ROLL_BACK, AVOIDED_RELEASE}};
 
+    if (fault_is_clock_step(fault))
+        return AVOIDED_CLOCK_STEP;
+    if (fault->action == OCTO_SIM_NETWORK && fault->network.kind == PROGRAMS_CONNECTION_RESET)
+        return AVOIDED_RESETS;
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         if (kinds[i].action == fault->action)
             return fault->client != 0 ? AVOIDED_CLIENT : kinds[i].kind;

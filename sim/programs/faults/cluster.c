@@ -125,6 +125,7 @@ void cluster_result(const struct octo_world *world, struct octo_sim_result *resu
                                                    own->counts[PROGRAMS_ADDRESS_CHANGE];
     result->faults[OCTO_FAULT_CONNECTION_RESET] +=
         own->counts[PROGRAMS_CONNECTION_LOST] + own->counts[PROGRAMS_CONNECTION_CUT];
+    result->faults[OCTO_FAULT_CLOCK_OFFSET] += own->counts[PROGRAMS_CLOCK_STEP];
     result->faults[OCTO_FAULT_MESSAGE_DELAYED] += own->counts[PROGRAMS_LINK_SLOW];
 }
 

@@ -68,7 +68,7 @@ static bool network_is_demanded(const struct programs_cluster *cluster)
 {
     bool demanded = false;
 
-    for (uint32_t kind = PROGRAMS_FIRST_NETWORK_FAULT; kind < PROGRAMS_FAULT_COUNT; kind++)
+    for (uint32_t kind = PROGRAMS_FIRST_NETWORK_FAULT; kind <= PROGRAMS_LAST_NETWORK_FAULT; kind++)
         demanded |= cluster->faults[kind].kind == OCTO_SIM_KIND_ON;
     return demanded;
 }
@@ -167,21 +167,6 @@ static void lag_decide(struct octo_world *world)
     }
 }
 
-/* Steps add up, and must not take a clock further from another than the scenario allows. */
-static int64_t step_within_bounds(const struct octo_world *world, octo_node_id id, int64_t step)
-{
-    const int64_t most = (int64_t)step_most(world), sign = step < 0 ? -1 : 1;
-    int64_t size = sign * step;
-
-    for (octo_node_id other = 1; most != STEP_MOST_NS && other <= world->options.node_count;
-         other++) {
-        const int64_t room =
-            most - sign * (world->hosts[id].clock_steps_ns - world->hosts[other].clock_steps_ns);
-        size = room < size ? room : size;
-    }
-    return size > 0 ? sign * size : 0;
-}
-
 static void steps_decide(struct octo_world *world, uint64_t tick)
 {
     struct episode *const episode = &run_of(world)->policies->episode;
@@ -194,8 +179,10 @@ static void steps_decide(struct octo_world *world, uint64_t tick)
                                      .detail = CLOCK_STEP,
                                      .actor = (uint8_t)id,
                                      .identity = {0, tick}};
-        const int64_t wanted =
-            id == episode->stepped ? step_within_bounds(world, id, episode->step_ns) : 0;
+        const int64_t wanted = id != episode->stepped ? 0
+                               : most == STEP_MOST_NS
+                                   ? episode->step_ns
+                                   : clock_step_bounded(world, id, episode->step_ns);
         uint64_t bits;
         if (!world_chance(world, &key, wanted != 0 ? CERTAIN_PPM : 0, false, &bits))
             continue;

@@ -35,7 +35,10 @@ static bool request_is_off(const struct octo_world *world, const struct fault *f
     const struct programs_cluster *const cluster = &run_of(world)->programs->cluster;
 
     if (fault->action == OCTO_SIM_NETWORK)
-        return cluster->faults[fault->network.kind].kind == OCTO_SIM_KIND_OFF;
+        return fault->network.kind < PROGRAMS_FAULT_COUNT &&
+               cluster->faults[fault->network.kind].kind == OCTO_SIM_KIND_OFF;
+    if (fault_is_clock_step(fault))
+        return cluster->faults[PROGRAMS_CLOCK_STEP].kind == OCTO_SIM_KIND_OFF;
     if (fault->client != 0)
         return cluster->faults[client_fault_kind(fault)].kind == OCTO_SIM_KIND_OFF;
     if (fault->action == OCTO_SIM_UPGRADE)
@@ -165,6 +168,8 @@ const char *fault_obstacle(const struct octo_world *world, const struct fault *f
         return step || programs_survive(&world->options, fault->kind)
                    ? NULL
                    : "the scenario does not ask for such damage";
+    case OCTO_SIM_CLOCK:
+        return clock_obstacle(world, fault);
     case OCTO_SIM_HANG:
     case OCTO_SIM_ACTION_COUNT:
         return "programs do not support it";
@@ -174,7 +179,6 @@ const char *fault_obstacle(const struct octo_world *world, const struct fault *f
     case OCTO_SIM_FILL:
     case OCTO_SIM_FAIL:
     case OCTO_SIM_SLOW:
-    case OCTO_SIM_CLOCK:
     case OCTO_SIM_NETWORK:
         break;
     }
@@ -327,8 +331,7 @@ static void fault_apply(struct octo_world *world, const struct fault *fault)
         period_apply(world, fault);
         return;
     case OCTO_SIM_CLOCK:
-        world->hosts[id].clock_steps_ns += fault->step_ns;
-        record_fault(world, fault->kind, id, 0, (uint64_t)fault->step_ns);
+        clock_apply(world, fault);
         return;
     case OCTO_SIM_UPGRADE:
     case OCTO_SIM_ROLL_BACK:

@@ -29,6 +29,7 @@
 #define OCTO_SIM_PROGRAMS_FAULTS_INJECTOR_H
 
 #include "sim/scenario/programs.h"
+#include "sim/world/socket.h"
 #include "sim/world/world.h"
 
 #define FAULT_RESTART_NS (100 * OCTO_MS) /* the downtime of a restart */
@@ -76,6 +77,12 @@ struct fault {
     char aim[TRIGGER_TEXT_BYTES]; /* the event that it follows, or "" */
 };
 
+/* fault_is_clock_step tells the kind `clock-step` from the steps that count as `clock-offset`. */
+static inline bool fault_is_clock_step(const struct fault *fault)
+{
+    return fault->action == OCTO_SIM_CLOCK && fault->kind == OCTO_FAULT_COUNT;
+}
+
 /* A directed link is cut until a time, and also in every second period of a flapping. */
 struct link_faults {
     octo_time_ns until, flaps_from, flaps_until, period_ns;
@@ -98,7 +105,7 @@ bool fault_is_ruled_out(const struct octo_world *world, enum octo_fault kind);
 void links_update(struct octo_world *world);
 void injector_heal(struct octo_world *world, uint32_t nodes);
 
-/* ---- network.c: lost and cut connections, slow links and new addresses ---- */
+/* ---- network.c: lost, cut and reset connections, slow links and new addresses ---- */
 
 const char *network_obstacle(const struct octo_world *world, const struct fault *fault);
 void network_apply(struct octo_world *world, const struct fault *fault);
@@ -112,6 +119,16 @@ void network_move(struct octo_world *world, octo_node_id id);
 
 /* stuck_node_is_spared says whether this seed draws no restart of a kind for a node now. */
 bool stuck_node_is_spared(const struct octo_world *world, octo_node_id id, enum octo_fault kind);
+
+/* ---- resets.c -------------------------------------------------------------------------------- */
+
+/* reset_precedes is the observer's `resets`. */
+bool reset_precedes(struct octo_world *world, struct socket *socket, enum connection_call call);
+
+/* ---- clocks.c -------------------------------------------------------------------------------- */
+
+const char *clock_obstacle(const struct octo_world *world, const struct fault *fault);
+void clock_apply(struct octo_world *world, const struct fault *fault);
 
 /* ---- lines.c --------------------------------------------------------------------------------- */
 
@@ -165,6 +182,8 @@ void search_listen(struct octo_world *world, const struct node_event *event);
 /* search_follow is called after a fault, and search_action_ended after an action on a node. */
 void search_follow(struct octo_world *world, const struct fault *fault);
 void search_action_ended(struct octo_world *world, octo_node_id id);
+/* search_reset is called after a reset that has come just before a call of `link.from`. */
+void search_reset(struct octo_world *world, struct socket_link link);
 /* These are `guide` and `error_guide` of struct fs_volume. search_io_fault follows a fault at the
  * site that the latter has seen last. */
 struct fs_volume;

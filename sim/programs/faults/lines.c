@@ -37,6 +37,8 @@ static const struct form {
     {OCTO_DECIDE_NETWORK, OCTO_SIM_NETWORK, NO_KIND, NO_KIND, VALUE_UNUSED, 1},
     {OCTO_DECIDE_NETWORK, OCTO_SIM_NETWORK, NO_KIND, NO_KIND, VALUE_FOR, 2},
     {OCTO_DECIDE_NETWORK, OCTO_SIM_NETWORK, NO_KIND, NO_KIND, VALUE_DOWN, 3},
+    {OCTO_DECIDE_NETWORK, OCTO_SIM_NETWORK, NO_KIND, NO_KIND, VALUE_FOR, PLAN_HOW_RESET},
+    {OCTO_DECIDE_CLOCK, OCTO_SIM_CLOCK, NO_KIND, NO_KIND, VALUE_UNUSED, VALUE_ABSENT},
 };
 #define FORMS_END (FORMS + sizeof FORMS / sizeof FORMS[0])
 
@@ -76,17 +78,26 @@ static uint64_t value_or_zero(const struct octo_plan_line *line, enum plan_value
     return plan_line_has(line, name) ? plan_line_value(line, name) : 0;
 }
 
+static enum programs_fault network_kind_of(uint64_t how)
+{
+    return how == PLAN_HOW_RESET ? PROGRAMS_CONNECTION_RESET
+                                 : (enum programs_fault)(PROGRAMS_FIRST_NETWORK_FAULT + how);
+}
+
 static void network_read(const struct octo_plan_line *line, struct fault *fault)
 {
     fault->network =
-        (struct network_fault){.kind = (enum programs_fault)(PROGRAMS_FIRST_NETWORK_FAULT +
-                                                             plan_line_value(line, VALUE_HOW)),
+        (struct network_fault){.kind = network_kind_of(plan_line_value(line, VALUE_HOW)),
                                .peer = line->key.target,
                                .connections = (uint32_t)value_or_zero(line, VALUE_CONNECTIONS),
                                .size = (uint32_t)value_or_zero(line, VALUE_SIZE)};
     fault->bits = value_or_zero(line, VALUE_SEED);
     if (fault->network.kind < PROGRAMS_LINK_SLOW)
         fault->length_ns = 0;
+    if (fault->network.kind == PROGRAMS_CONNECTION_RESET) {
+        fault->kind = OCTO_FAULT_CONNECTION_RESET;
+        fault->length_ns = value_or_zero(line, VALUE_FOR);
+    }
 }
 
 const char *line_inject(struct octo_world *world, const struct octo_plan_line *line)
@@ -116,6 +127,10 @@ const char *line_inject(struct octo_world *world, const struct octo_plan_line *l
         plan_line_links(line, fault.links);
     if (form->purpose == OCTO_DECIDE_NETWORK)
         network_read(line, &fault);
+    if (form->purpose == OCTO_DECIDE_CLOCK) {
+        fault.step_ns = (int64_t)plan_line_value(line, VALUE_STEP);
+        fault.length_ns = 0;
+    }
     if (form->purpose == OCTO_DECIDE_ACTION && !action_read(world, line, &fault))
         return "the scenario lacks its action";
     return fault_inject(world, &fault);
@@ -153,13 +168,15 @@ static bool form_fits(const struct form *form, const struct fault *fault)
     if (form->action != fault->action)
         return false;
     return form->purpose == OCTO_DECIDE_NETWORK
-               ? PROGRAMS_FIRST_NETWORK_FAULT + form->how == fault->network.kind
+               ? network_kind_of(form->how) == fault->network.kind
                : (form->purpose == OCTO_DECIDE_CLIENT_FAULT) == (fault->client != 0);
 }
 
 static void network_write(const struct fault *fault, struct octo_plan_line *line)
 {
     line->key.target = fault->network.peer;
+    if (fault->length_ns == 0) /* A reset need not repeat. */
+        plan_line_unset(line, VALUE_FOR);
     if (fault->network.connections != 0)
         plan_line_set(line, VALUE_CONNECTIONS, fault->network.connections);
     if (fault->network.size != 0)
@@ -188,6 +205,8 @@ void line_record(const struct octo_world *world, const struct fault *fault)
     } else if (fault->action == OCTO_SIM_RUN) {
         line.key.actor = 0;
         plan_line_set(&line, VALUE_NODE, fault->node);
+    } else if (fault->action == OCTO_SIM_CLOCK) {
+        plan_line_set(&line, VALUE_STEP, (uint64_t)fault->step_ns);
     } else {
         if (form->length != VALUE_UNUSED)
             plan_line_set(&line, form->length, octo_min_u64(fault->length_ns, PLAN_DURATION_MAX));

@@ -34,6 +34,7 @@ const char *network_obstacle(const struct octo_world *world, const struct fault 
                : world->hosts[fault->node].held ? "the node is a spare"
                                                 : NULL;
     if (fault->network.kind == PROGRAMS_CONNECTION_CUT ||
+        (fault->network.kind == PROGRAMS_CONNECTION_RESET && fault->length_ns != 0) ||
         (fault->network.kind == PROGRAMS_LINK_SLOW && fault->network.connections == 0))
         return NULL;
     return sockets_count(world, link_of(fault)) == 0 ? "there was no such connection" : NULL;
@@ -55,6 +56,22 @@ static void address_change(struct octo_world *world, const struct fault *fault)
     node_terminate(world, fault->node, fault->length_ns);
 }
 
+static void resets_apply(struct octo_world *world, const struct fault *fault, uint32_t most,
+                         const char *peer)
+{
+    const struct socket_link link = link_of(fault);
+    char repeats[64] = "";
+
+    if (fault->length_ns != 0)
+        (void)snprintf(repeats, sizeof repeats,
+                       ", and again at each read and write for %" PRIu64 " ms",
+                       fault->length_ns / (uint64_t)OCTO_MS);
+    record_fault(world, OCTO_FAULT_CONNECTION_RESET, link.from, link.to, fault->length_ns);
+    output_trace(world, source_of(fault), "reset", "has its connections with %s reset%s", peer,
+                 repeats);
+    sockets_reset(world, link, most, world->now + fault->length_ns);
+}
+
 void network_apply(struct octo_world *world, const struct fault *fault)
 {
     const struct socket_link link = link_of(fault);
@@ -65,6 +82,10 @@ void network_apply(struct octo_world *world, const struct fault *fault)
 
     if (fault->network.kind == PROGRAMS_CONNECTION_CUT) {
         sockets_cut_next(world, link, fault->network.size, fault->bits);
+        return;
+    }
+    if (fault->network.kind == PROGRAMS_CONNECTION_RESET) {
+        resets_apply(world, fault, most, peer);
         return;
     }
     effect_count(world, fault->network.kind, source_of(fault));

@@ -4,7 +4,7 @@
 #include "sim/programs/faults/policies.h"
 #include "sim/world/socket.h"
 
-#define KINDS         (PROGRAMS_FAULT_COUNT - PROGRAMS_FIRST_NETWORK_FAULT)
+#define KINDS         (PROGRAMS_LAST_NETWORK_FAULT + 1 - PROGRAMS_FIRST_NETWORK_FAULT)
 #define SLOW_LEAST_NS (500 * OCTO_MS)
 #define SLOW_MOST_NS  (16 * OCTO_SECOND)
 #define ATTEMPTS      3u
@@ -18,7 +18,7 @@ void network_window(struct policies *policies, const struct run_view *view)
     struct intent *const intent = &policies->intents[SLOT_NETWORK];
     bool drawn = false;
 
-    for (uint32_t kind = PROGRAMS_FIRST_NETWORK_FAULT; kind < PROGRAMS_FAULT_COUNT; kind++)
+    for (uint32_t kind = PROGRAMS_FIRST_NETWORK_FAULT; kind <= PROGRAMS_LAST_NETWORK_FAULT; kind++)
         drawn |= view->cluster->ppm[kind] != 0;
     if (drawn && policies_decide(policies, key, &intent->bits))
         intent->at_ns = world->now + 1 + schedule_offset(world, intent->bits) / ATTEMPTS;
@@ -26,7 +26,7 @@ void network_window(struct policies *policies, const struct run_view *view)
 }
 
 /* The computers of actions follow those of the clients. */
-static bool may_suffer(const struct octo_world *world, uint8_t actor)
+bool network_may_suffer(const struct octo_world *world, uint8_t actor)
 {
     return actor < OCTO_ACTOR_CLIENT ? (world->roles.spared >> actor & 1) == 0
                                      : actor < OCTO_ACTOR_CLIENT + PROGRAMS_CLIENTS_MAX;
@@ -41,8 +41,11 @@ static struct fault *link_propose(const struct run_view *view, enum programs_fau
     struct socket_link link;
 
     if (!sockets_link_pick(world, schedule_part(bits, PART_TARGET),
-                           kind == PROGRAMS_CONNECTION_LOST, may_suffer, &link) ||
-        (kind == PROGRAMS_CONNECTION_LOST && sockets_count(world, link) == 0))
+                           kind == PROGRAMS_CONNECTION_LOST, network_may_suffer, &link))
+        return NULL;
+    if (octo_mix(~schedule_part(bits, PART_TARGET)) % 2 == 0)
+        link = (struct socket_link){link.to, link.from};
+    if (kind == PROGRAMS_CONNECTION_LOST && sockets_count(world, link) == 0)
         return NULL;
     if (kind == PROGRAMS_CONNECTION_CUT && link.from >= OCTO_ACTOR_CLIENT && count % 2 == 0)
         link = (struct socket_link){link.to, link.from}; /* Replies are longer than requests. */

@@ -139,15 +139,19 @@ void policies_window(struct policies *policies, const struct run_view *view)
     if (long_outage_lasts(policies, view->world->now))
         return;
     operator_window(policies, view);
-    if (!policies->episode.is_quiet)
-        network_window(policies, view);
+    clock_window(policies, view);
+    if (policies->episode.is_quiet)
+        return;
+    network_window(policies, view);
+    resets_window(policies, view);
 }
 
 void policies_follow(struct policies *policies, const struct run_view *view,
                      const struct fault *fault)
 {
-    if (fault->action == OCTO_SIM_RUN &&
-        view->scenario->actions[fault->number].effect == ACTION_CHECKS)
+    clock_follow(policies, view, fault);
+    if (!policies->aims || (fault->action == OCTO_SIM_RUN &&
+                            view->scenario->actions[fault->number].effect == ACTION_CHECKS))
         return;
     ties_follow(policies, view, fault);
     episode_load_follow(policies, view, fault);
@@ -185,6 +189,12 @@ void policies_wake(struct policies *policies, const struct run_view *view, uint3
         moment_wake(policies, view, &intent, out);
     else if (slot == SLOT_NETWORK)
         network_propose(policies, view, intent.bits, out);
+    else if (slot == SLOT_CLOCK || slot == SLOT_CLOCK_TIE)
+        clock_propose(policies, view, &intent, out);
+    else if (slot == SLOT_RESET)
+        resets_propose(policies, view, &intent, out);
+    else if (slot == SLOT_LINK_RESET)
+        link_reset_propose(policies, view, intent.bits, out);
     else if (slot == SLOT_EPISODE)
         episode_wake(policies, view, &intent, out);
     else if (slot == SLOT_LOAD)

@@ -11,6 +11,8 @@
  *     episodes.c   faults and actions that meet on one node; see episodes.h
  *     operator.c   actions, upgrades and faults of clients
  *     network_policy.c   lost and cut connections, slow links and new addresses
+ *     clock_policy.c     large steps of wall clocks
+ *     resets.c     resets of links, and what follows the reset of a connection
  */
 #ifndef OCTO_SIM_PROGRAMS_FAULTS_POLICIES_H
 #define OCTO_SIM_PROGRAMS_FAULTS_POLICIES_H
@@ -26,7 +28,7 @@
 #define CERTAIN_PPM 1000000u
 
 /* These are the details of AIMED decisions. */
-enum { AIMED_PLACE = 1, AIMED_TIE, AIMED_EPISODE, AIMED_ERROR };
+enum { AIMED_PLACE = 1, AIMED_TIE, AIMED_EPISODE, AIMED_ERROR, AIMED_CLOCK, AIMED_RESET };
 
 enum tie_point { TIE_START, TIE_MIDDLE, TIE_END };
 
@@ -75,6 +77,10 @@ enum slot {
     SLOT_RELEASE,
     SLOT_CLIENT,
     SLOT_NETWORK,
+    SLOT_CLOCK,
+    SLOT_CLOCK_TIE, /* a step while a node is down or paused */
+    SLOT_RESET,     /* `node` and `peer` are the actors of the connection. */
+    SLOT_LINK_RESET,
     SLOT_TIE,
     SLOT_EPISODE = SLOT_TIE + TIE_SLOTS,
     SLOT_LOAD, /* of an episode */
@@ -117,6 +123,9 @@ struct policies {
     uint32_t error_count, opening_errors; /* so far; those while a store was being opened */
     uint32_t error_slot;                  /* in `counts`, of the latest such operation */
     uint32_t network_attempts;            /* in this window */
+    uint32_t clock_steps, clock_ties;     /* so far, from SLOT_CLOCK and from SLOT_CLOCK_TIE */
+    uint32_t first_resets, reset_sequels; /* so far, before first calls and from SLOT_RESET */
+    uint32_t link_resets;                 /* so far */
     bool alone_has_outage;                /* A lone server may get one. */
     octo_time_ns long_ns;                 /* The first outage adds this to the run, */
     octo_time_ns idle_ns;                 /* including this idle period before it. */
@@ -230,6 +239,9 @@ void places_keep_free(const struct run_view *view, struct proposals *out);
 bool outage_possible(const struct policies *policies, const struct octo_world *world,
                      enum target_family family);
 const char *outage_obstacle(const struct octo_world *world, enum target_family family);
+/* outage_cuts_clients says whether the seed's long partition of a role also concerns the clients.
+ */
+bool outage_cuts_clients(const struct policies *policies, const struct octo_world *world);
 /* outages_window returns whether an outage lasts or is awaited. */
 bool outages_window(struct policies *policies, const struct run_view *view);
 void outage_wake(struct policies *policies, const struct run_view *view, uint64_t bits,
@@ -271,9 +283,32 @@ void moment_of_error_struck(struct policies *policies, bool opens);
 
 /* ---- network_policy.c ---- */
 
+/* network_may_suffer says whether the links of an actor may get random faults. */
+bool network_may_suffer(const struct octo_world *world, uint8_t actor);
 void network_window(struct policies *policies, const struct run_view *view);
 void network_propose(struct policies *policies, const struct run_view *view, uint64_t bits,
                      struct proposals *out);
+
+/* ---- clock_policy.c ---- */
+
+void clock_window(struct policies *policies, const struct run_view *view);
+void clock_follow(struct policies *policies, const struct run_view *view,
+                  const struct fault *fault);
+void clock_propose(struct policies *policies, const struct run_view *view,
+                   const struct intent *intent, struct proposals *out);
+/* clock_step_bounded shortens a step, so that the clock stays within a stated `offset` of all
+ * others. */
+int64_t clock_step_bounded(const struct octo_world *world, octo_node_id id, int64_t step_ns);
+
+/* ---- resets.c ---- */
+
+void resets_window(struct policies *policies, const struct run_view *view);
+void link_reset_propose(struct policies *policies, const struct run_view *view, uint64_t bits,
+                        struct proposals *out);
+void resets_follow(struct policies *policies, const struct octo_world *world,
+                   struct socket_link link);
+void resets_propose(struct policies *policies, const struct run_view *view,
+                    const struct intent *intent, struct proposals *out);
 
 /* ---- ties.c ---------------------------------------------------------------------------------- */
 

@@ -237,10 +237,16 @@ void search_follow(struct octo_world *world, const struct fault *fault)
 {
     struct run_view view;
 
-    if (!run_of(world)->policies->aims || world->over)
+    if (!programs_aim(&world->options) || world->over)
         return;
     view_take(world, &view);
     policies_follow(run_of(world)->policies, &view, fault);
+    wake_queue(world);
+}
+
+void search_reset(struct octo_world *world, struct socket_link link)
+{
+    resets_follow(run_of(world)->policies, world, link);
     wake_queue(world);
 }
 

@@ -105,6 +105,8 @@ static struct fault fault_of(const struct octo_world *world, uint32_t number, oc
     const struct octo_sim_step *const step = step_of(world, number);
     const octo_time_ns end = end_of(world, number);
     const bool held = steps_last(step->action);
+    const bool resets = step->action == OCTO_SIM_NETWORK &&
+                        details_of(world, number)->action == PROGRAMS_CONNECTION_RESET;
 
     return (struct fault){
         .origin = FROM_STEP,
@@ -113,11 +115,11 @@ static struct fault fault_of(const struct octo_world *world, uint32_t number, oc
         .step_ns = step->clock_ns,
         .bits = octo_mix(world->options.seed + number),
         .action = (enum octo_sim_action)step->action,
-        .kind = kind_of(step),
+        .kind = resets ? OCTO_FAULT_CONNECTION_RESET : kind_of(step),
         .node = id,
-        .length_ns = end != 0 ? end - world->now
-                     : held   ? 0
-                              : FAULT_RESTART_NS,
+        .length_ns = end != 0         ? end - world->now
+                     : held || resets ? 0
+                                      : FAULT_RESTART_NS,
         .held = held,
         .number = step->action == OCTO_SIM_RUN ? details_of(world, number)->action : number};
 }

@@ -91,6 +91,9 @@ static void kinds_ensure(struct octo_world *world, const struct strategy *strate
         return;
     if (!can_have_outage(world, strategy->family) && tuning->kinds[kind] == OCTO_SIM_KIND_DRAWN)
         world->swarm.on[kind] = true;
+    if (outage_cuts_clients(run_of(world)->policies, world) &&
+        tuning->kinds[OCTO_FAULT_PARTITION_CLIENTS] == OCTO_SIM_KIND_DRAWN)
+        world->swarm.on[OCTO_FAULT_PARTITION_CLIENTS] = true;
     if (tears && strategy->family == TARGET_CRASH &&
         tuning->kinds[OCTO_FAULT_CRASH_AT_IO] == OCTO_SIM_KIND_DRAWN &&
         tuning->kinds[OCTO_FAULT_POWER_LOSS] != OCTO_SIM_KIND_OFF)

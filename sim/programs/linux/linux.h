@@ -9,6 +9,7 @@
 #ifndef OCTO_SIM_PROGRAMS_LINUX_LINUX_H
 #define OCTO_SIM_PROGRAMS_LINUX_LINUX_H
 
+#include "sim/plan/key_words.h"
 #include "sim/files/volume.h"
 #include "sim/programs/inputs/inputs.h"
 #include "sim/scenario/trigger.h"
@@ -93,6 +94,8 @@ struct linux_clue {
 };
 
 /* These are called in the middle of a system call, so they must not start or end a process. */
+struct socket;
+
 struct linux_observer {
     /* A process has printed a line, which is given without its end. `errors` is set if it went to
      * the standard error of a command of linux_start_piped. */
@@ -127,6 +130,8 @@ struct linux_observer {
     void (*io_fault)(struct octo_world *world, octo_node_id id, bool kills);
     /* A proxy has closed a connection after so many bytes of a computer's write. */
     void (*severed)(struct octo_world *world, uint32_t computer, uint32_t peer, uint32_t size);
+    /* A program makes a call on a TCP connection. If this returns true, a reset comes first. */
+    bool (*resets)(struct octo_world *world, struct socket *socket, enum connection_call call);
     void (*clue)(struct octo_world *world, const struct linux_clue *clue);
     /* A node has printed these bytes, a promise, and not awaited its io_submit for this file. */
     void (*promised_early)(struct octo_world *world, const char *path, const char *text,

@@ -154,7 +154,7 @@ static void claims_observe(const struct octo_world *world, struct observations *
         const struct programs_request *const request = &run->programs->cluster.faults[fault];
         if (request->survived && request->kind == OCTO_SIM_KIND_DRAWN &&
             run->cluster->counts[fault] == 0 &&
-            (fault < PROGRAMS_FIRST_NETWORK_FAULT || fault == PROGRAMS_ADDRESS_CHANGE ||
+            (fault < PROGRAMS_FIRST_NETWORK_FAULT || fault >= PROGRAMS_ADDRESS_CHANGE ||
              !run->programs->states_edition))
             observations_add(out, OBSERVED_UNINJECTED, programs_fault_text(fault), 1);
     }

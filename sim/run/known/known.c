@@ -190,6 +190,10 @@ static const char *limit_implied(const struct avoidance *rule)
     case AVOIDED_WIPE:
     case AVOIDED_ROT:
         return "; faults disk-*";
+    case AVOIDED_CLOCK_STEP:
+        return "; faults clock-offset";
+    case AVOIDED_RESETS:
+        return "; faults connection-reset";
     case AVOIDED_ACTION:
     case AVOIDED_RELEASE:
     case AVOIDED_CLIENT:

@@ -206,6 +206,7 @@ int64_t call_close(struct thread *thread, uint32_t descriptor)
         return socket_linger(thread);
     if (descriptor_file(thread->process, descriptor) == NULL)
         return -EBADF;
+    socket_before_close(descriptor_file(thread->process, descriptor));
     const bool lingers = socket_lingers(descriptor_file(thread->process, descriptor)) &&
                          call_file(thread, descriptor) != NULL;
     descriptor_close(thread->process, descriptor);

@@ -194,6 +194,8 @@ int64_t ioctl_refuse(const struct thread *thread, int error, uint32_t request);
  * that wait, for thread->file, and returns 0 or CALL_WAITS. */
 bool socket_lingers(const struct file *file);
 int64_t socket_linger(struct thread *thread);
+/* socket_before_close is connection_call for the call close, with a file of any kind. */
+void socket_before_close(struct file *file);
 /* socket_control is ioctl for a socket. */
 int64_t socket_control(struct thread *thread, struct file *file, uint32_t request,
                        uint64_t address);

@@ -321,6 +321,15 @@ void linux_unplug(struct linux_model *model, uint32_t number)
     }
 }
 
+void connection_call(struct endpoint *socket, enum connection_call call)
+{
+    struct socket *const end = socket->state == SOCKET_CONNECTED ? stream_of(socket) : NULL;
+
+    if (end != NULL &&
+        socket->file.computer->model->settings.observer->resets(world_of(socket), end, call))
+        socket_reset_now(world_of(socket), end);
+}
+
 /* ---- Connecting ------------------------------------------------------------------------------ */
 
 static int64_t memory_check(const struct thread *thread)
@@ -413,6 +422,7 @@ static int64_t tcp_connect(struct thread *thread, struct endpoint *socket, struc
     if (socket->state == SOCKET_CONNECTING)
         return endpoint_wait(thread, socket, WAIT_FILE, socket->file.send_timeout_ns,
                              begins || thread->retry ? -EINPROGRESS : -EALREADY);
+    connection_call(socket, CONNECTION_CONNECT);
     socket->confirmed = socket->state == SOCKET_CONNECTED;
     if (socket->confirmed)
         return 0;
@@ -533,6 +543,12 @@ static bool close_resets(const struct endpoint *socket)
         return false;
     return socket->state == SOCKET_CONNECTING || socket->received.first != NULL ||
            socket->abandoned || (socket->linger.l_onoff != 0 && socket->linger.l_linger == 0);
+}
+
+void socket_before_close(struct file *file)
+{
+    if (file->kind == &endpoint_kind)
+        connection_call((struct endpoint *)file, CONNECTION_CLOSE);
 }
 
 bool socket_lingers(const struct file *file)

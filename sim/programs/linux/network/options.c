@@ -211,6 +211,7 @@ int64_t call_setsockopt(struct thread *thread, int descriptor, int level, int na
 
     if (socket == NULL)
         return error;
+    connection_call(socket, CONNECTION_OPTION);
     if (size < 0)
         return -EINVAL;
     if (!has_level(socket, level))
@@ -325,6 +326,7 @@ int64_t call_getsockopt(struct thread *thread, int descriptor, int level, int na
 
     if (socket == NULL)
         return error;
+    connection_call(socket, CONNECTION_OPTION);
     if (!has_level(socket, level))
         return socket->domain == AF_INET6 ? -ENOPROTOOPT : -EOPNOTSUPP;
     if (guest_read(thread, size_at, &capacity, sizeof capacity) != 0)

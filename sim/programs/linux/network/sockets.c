@@ -183,6 +183,7 @@ static int64_t endpoint_read(struct file *file, struct transfer *transfer)
 {
     struct endpoint *const socket = (struct endpoint *)file;
 
+    connection_call(socket, CONNECTION_READ);
     return traffic_count(socket, transfer, true, socket->protocol->read(socket, transfer));
 }
 
@@ -192,6 +193,7 @@ static int64_t endpoint_write(struct file *file, struct transfer *transfer)
 
     if (socket->type != SOCK_STREAM)
         transfer->flags |= MSG_NOSIGNAL;
+    connection_call(socket, CONNECTION_WRITE);
     return traffic_count(socket, transfer, false, socket->protocol->write(socket, transfer));
 }
 
@@ -424,6 +426,7 @@ int64_t call_accept4(struct thread *thread, int descriptor, guest_ptr name, gues
     if (socket == NULL)
         return endpoint_wait(thread, listener, WAIT_FILE, listener->file.receive_timeout_ns,
                              -EAGAIN);
+    connection_call(socket, CONNECTION_ACCEPT);
     if (name != 0 && (error = address_write(thread, &socket->remote, name, size)) != 0) {
         file_release(&backlog_pop(listener)->file);
         return error;
@@ -450,6 +453,7 @@ int64_t call_shutdown(struct thread *thread, int descriptor, uint32_t how)
         return error;
     if (how > SHUT_RDWR)
         return -EINVAL;
+    connection_call(socket, CONNECTION_SHUTDOWN);
     error = socket->protocol->shutdown(socket, how != SHUT_WR, how != SHUT_RD);
     file_changed(&socket->file, POLLIN | POLLOUT);
     return error;
@@ -466,10 +470,11 @@ int64_t call_getsockname(struct thread *thread, int descriptor, guest_ptr name, 
 int64_t call_getpeername(struct thread *thread, int descriptor, guest_ptr name, guest_ptr size)
 {
     int error;
-    const struct endpoint *const socket = endpoint_of(thread, descriptor, &error);
+    struct endpoint *const socket = endpoint_of(thread, descriptor, &error);
 
     if (socket == NULL)
         return error;
+    connection_call(socket, CONNECTION_PEER);
     if (socket->state != SOCKET_CONNECTED ||
         (socket->protocol == &tcp_protocol && endpoint_tcp_state(socket) == TCP_CLOSE))
         return -ENOTCONN;

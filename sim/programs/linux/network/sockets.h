@@ -258,6 +258,8 @@ int ancillary_give(const struct endpoint *socket, const struct transfer *transfe
 
 /* connections_create makes the world's streams. It returns false if the arena is full. */
 bool connections_create(struct linux_model *model);
+/* connection_call precedes a call on any socket. A fault may reset its TCP connection there. */
+void connection_call(struct endpoint *socket, enum connection_call call);
 /* connection_tune applies the options of a TCP socket to its connection. */
 void connection_tune(struct endpoint *socket);
 /* connection_unsent returns how many bytes of a TCP socket have not been acknowledged. */
