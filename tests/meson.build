@@ -378,6 +378,7 @@ programs_tests = {
   'avoid': {},
   'brevity': {'suites': ['short']},
   'bundles': {},
+  'byte-code': {},
   'calls': {'suites': ['short']},
   'checkpoints': {},
   'client-starts': {},

@@ -38,6 +38,7 @@ enum { PROGRAMS_NEWEST_RULES = 5 };
     Q(ONLY_THREADS_ARE_STALLED, 1, 3)     /* and no processes that share files */ \
     Q(HANGS_ARE_NOT_AWAITED, 1, 3) /* of a crash test after a disk error */ \
     Q(SERVICES_ARE_NOT_WATCHED, 1, 4)     /* for flapping, after the last check */ \
+    Q(BYTE_CODE_IS_NOT_CACHED, 1, 4)      /* Python cannot write in the scenario's folder. */ \
     Q(SPINS_KEEP_THEIR_PACE, 1, 4)        /* No evidence of a spin makes it cheaper. */ \
     Q(LONE_NODES_HAVE_NO_OUTAGES, 1, 3) \
     Q(CLUSTERS_HAVE_NO_EPISODES, 1, 3) \

@@ -8,10 +8,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-/* Programs never see this name in a folder of the user's. Python would find its cache stale or not,
- * depending on what the user has run before. */
-#define PYTHON_CACHE "__pycache__"
-
 static char *joined(const char *first, const char *between, const char *last)
 {
     char *path;
@@ -140,7 +136,7 @@ static bool path_examine(const struct programs *programs, const char *path, cons
 
 int host_examine(const struct programs *programs, const char *key, struct input_facts *facts)
 {
-    if (is_users(programs, key) && strcmp(strrchr(key, '/') + 1, PYTHON_CACHE) == 0)
+    if (is_users(programs, key) && strcmp(strrchr(key, '/') + 1, INPUTS_PYTHON_CACHE) == 0)
         return -ENOENT;
     char *const path = host_path(programs, key);
     const bool exists = path != NULL && path_examine(programs, path, key, facts);

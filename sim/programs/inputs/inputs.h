@@ -15,15 +15,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define INPUTS_FILES       "/octo/files" /* the scenario's folder */
-#define INPUTS_TOOLS       "/octo/bin"   /* the folder of the simulator's own program */
-#define INPUTS_ROOT        "/octo/root-n"
-#define INPUTS_ROOT_BYTES  32u
-#define INPUTS_SHOWN_BYTES 2048u
-#define INPUTS_UNKNOWN     INT32_MIN
-#define INPUTS_DAMAGED     (INT32_MIN + 1) /* The cache of images has lost the file. */
-#define INPUTS_TOP_BYTES   128u
-#define INPUTS_CONFIG      ".json" /* After the top of an image, this is its configuration. */
+#define INPUTS_FILES        "/octo/files" /* the scenario's folder */
+#define INPUTS_TOOLS        "/octo/bin"   /* the folder of the simulator's own program */
+#define INPUTS_ROOT         "/octo/root-n"
+#define INPUTS_ROOT_BYTES   32u
+#define INPUTS_SHOWN_BYTES  2048u
+#define INPUTS_UNKNOWN      INT32_MIN
+#define INPUTS_DAMAGED      (INT32_MIN + 1) /* The cache of images has lost the file. */
+#define INPUTS_TOP_BYTES    128u
+/* The host's folders of this name are hidden in those of the user's. Python would find its cache
+ * stale or not, depending on what the user has run before. */
+#define INPUTS_PYTHON_CACHE "__pycache__"
+#define INPUTS_CONFIG       ".json" /* After the top of an image, this is its configuration. */
 
 struct programs;
 

@@ -20,9 +20,11 @@ static const char *path_of(const struct inode *inode, const struct place *place,
 static void tell(const struct thread *thread, const struct file_event *event, bool before)
 {
     const struct linux_model *const model = model_of(thread);
+    const struct inode *const subject =
+        event->place != NULL ? event->place->directory : event->inode;
     char path[NAMED_BYTES], target[NAMED_BYTES];
 
-    if (thread->computer->node == 0 ||
+    if (thread->computer->node == 0 || (subject != NULL && inode_is_in_cache(subject)) ||
         !model->settings.observer->heard(model->world, event->kind, before) ||
         path_of(event->inode, event->place, path) == NULL)
         return;
@@ -49,7 +51,8 @@ void file_event_end(const struct thread *thread, const struct file_event *event)
 
 void file_use_note(const struct thread *thread, const struct inode *inode)
 {
-    if (inode == NULL || !inode->writable || inode->input != NULL || inode->mount == MOUNT_SDK)
+    if (inode == NULL || !inode->writable || inode->input != NULL || inode->mount == MOUNT_SDK ||
+        inode_is_in_cache(inode))
         return;
     thread->process->used_mount = inode->top;
     thread->process->used_by = thread->id;

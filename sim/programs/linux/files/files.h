@@ -292,6 +292,7 @@ struct inode {
     bool users;  /* It is in a folder of the user's, not of the system. */
     bool hidden; /* Listings leave it out: the inputs do not list it, or it is a number in /proc. */
     bool reported; /* to the observer */
+    bool is_cache; /* It is a top for the byte code of Python, and no fault or event concerns it. */
     bool padded;   /* This stand-in is larger than its contents, so its maps count for nothing. */
 
     /* These are for containers; see container.h. */
@@ -336,6 +337,11 @@ static inline uint64_t contents_identity(const struct inode *inode)
 static inline bool directory_is_removed(const struct inode *directory)
 {
     return directory->writable && directory != directory->top && inode_links(directory) == 0;
+}
+
+static inline bool inode_is_in_cache(const struct inode *inode)
+{
+    return inode->top != NULL && inode->top->is_cache;
 }
 
 static inline bool name_is_dots(const char *name)

@@ -8,7 +8,7 @@
 #include "sim/base/texts.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/programs/linux/disk/disk_calls.h"
-#include "sim/scenario/programs.h"
+#include "sim/scenario/quirks.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -379,6 +379,21 @@ static struct inode *input_add(struct linux_model *model, struct inode *director
     return inode;
 }
 
+/* The host's byte code must not decide a run, but Python would otherwise compile the user's modules
+ * at every start. So each folder of the user's has a cache that begins empty, is in no listing, and
+ * lasts for the run. The computers share it as they do the folder. */
+static struct inode *cache_add(struct linux_model *model, struct inode *directory)
+{
+    struct inode *const cache = inode_create(model, S_IFDIR | 0777);
+
+    cache->owner = cache->group = TRACER_USER;
+    cache->writable = cache->hidden = cache->is_cache = true;
+    cache->mount = MOUNT_SHM;
+    cache->top = cache;
+    directory_add(model, directory, INPUTS_PYTHON_CACHE, cache);
+    return cache;
+}
+
 struct inode *directory_find(struct linux_model *model, struct inode *directory, const char *name)
 {
     struct fs_inode *const node =
@@ -389,6 +404,9 @@ struct inode *directory_find(struct linux_model *model, struct inode *directory,
         return inode_of(node);
     if (directory->input == NULL || (directory->writable && directory->listed))
         return NULL;
+    if (directory->users && !directory->writable && strcmp(name, INPUTS_PYTHON_CACHE) == 0 &&
+        !has_quirk(&model->world->options, QUIRK_BYTE_CODE_IS_NOT_CACHED))
+        return cache_add(model, directory);
     const size_t size = strlen(directory->input) + strlen(name) + 2;
     char *const key = model_alloc(model, size);
     (void)snprintf(key, size, "%s/%s", directory->input, name);
@@ -418,6 +436,8 @@ int directory_complete(struct linux_model *model, struct inode *directory)
     if (directory->writable && count > 0)
         qsort(names, count, sizeof *names, text_compare);
     for (size_t i = 0; i < count; i++) {
+        if (directory->users && strcmp(names[i], INPUTS_PYTHON_CACHE) == 0)
+            continue;
         struct inode *const inode = directory_find(model, directory, names[i]);
         if (inode != NULL)
             inode->hidden = false;
