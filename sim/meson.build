@@ -384,6 +384,7 @@ min_sources = files(
   'min/repeat.c',
   'min/replay.c',
   'min/report.c',
+  'min/retreat.c',
   'min/reseed.c',
   'min/search.c',
   'min/settings.c',

@@ -4,7 +4,8 @@
  * - anchors.c chooses the events that faults wait for, and patterns.c describes them.
  * - follow.c frees a recording from its counts, so that lines can be cut, and errors.c does so for
  *   disk errors.
- * - rates.c chooses the form of a small plan that fails under the most schedules. */
+ * - rates.c chooses the form of a small plan that fails under the most schedules.
+ * - retreat.c goes back to a larger plan if that one fails under hardly any. */
 #ifndef OCTO_SIM_MIN_FOLLOW_H
 #define OCTO_SIM_MIN_FOLLOW_H
 
@@ -156,6 +157,12 @@ void min_preemptions_drop(struct min_search *search);
 void min_preemptions_guess(struct min_search *search);
 void min_preemptions_name(struct min_search *search);
 
+/* min_function_stall adds a line that stalls threads at every site of a function, from a time on.
+ * min_stall_from returns that time for a preemption of a recording, which is 0 unless it is late.
+ */
+void min_function_stall(struct octo_plan *plan, const struct code_place *place, octo_time_ns from);
+octo_time_ns min_stall_from(octo_time_ns at);
+
 /* ---- victim.c -------------------------------------------------------------------------------- */
 
 /* min_victim_guess tries only the last crashes of one node, if many faults end in a `crash`. The
@@ -175,6 +182,24 @@ bool min_handover_try(struct min_search *search);
 
 /* `clients` is their number in the given run. */
 void min_most_failing(struct min_search *search, uint64_t clients);
+/* min_is_counted says whether a line concerns one message or thread. */
+bool min_is_counted(const struct octo_plan_line *line);
+
+/* ---- retreat.c ------------------------------------------------------------------------------- */
+
+/* The best plans between the steps of a search, from the given one on. */
+#define MIN_MILESTONES 4u
+struct min_milestones {
+    struct octo_plan plans[MIN_MILESTONES];
+    uint32_t count;
+};
+
+void min_milestone_add(struct min_milestones *milestones, const struct min_search *search);
+void min_milestones_free(struct min_milestones *milestones);
+
+/* min_retreat replaces the best plan by one that fails under other schedules too, and says whether
+ * it has found one. That plan then needs min_programs_confirm. */
+bool min_retreat(struct min_search *search, const struct min_milestones *milestones);
 
 /* ---- window.c -------------------------------------------------------------------------------- */
 

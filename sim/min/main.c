@@ -28,6 +28,7 @@ enum {
     FORMS_PERCENT = 75,
     VARIABLES_PERCENT = 80,
     SHRINK_PERCENT = 88,
+    RETREAT_PERCENT = 90,
     LOSSES_PERCENT = 95,
 };
 
@@ -43,7 +44,8 @@ enum {
 #define PROGRAMS_EVENTS 600000u
 #define JOBS_MAX        64u
 
-#define RATE_TRIES 20u
+#define RATE_TRIES   20u
+#define LOST_PERCENT 10u /* A plan with a lower rate has lost it. */
 
 static uint64_t cpu_ns(void)
 {
@@ -284,7 +286,7 @@ static bool pool_start(struct program *program, struct min_search *search)
     return search->pool != NULL;
 }
 
-static void programs_shrink(const struct program *program, struct min_search *search,
+static void programs_shrink(struct program *program, struct min_search *search,
                             const struct summary *summary)
 {
     const uint64_t clients = search->best.options.tuning.engine_values[PROGRAMS_CLIENTS];
@@ -296,12 +298,16 @@ static void programs_shrink(const struct program *program, struct min_search *se
     min_progress(search, "recorded");
     search->thorough = program->limit_ms == 0 && program->limit_events == 0;
     stop_after(program, PROGRAMS_PERCENT);
+    min_milestone_add(&program->milestones, search);
     min_preemptions_guess(search);
+    min_milestone_add(&program->milestones, search);
     min_programs(search);
+    min_milestone_add(&program->milestones, search);
     const bool stopped = min_stop;
     stop_after(program, FORMS_PERCENT);
     min_stalls_drop(search);
     min_preemptions_name(search);
+    min_milestone_add(&program->milestones, search);
     min_stalls_widen(search);
     min_stalls_shorten(search);
     min_most_failing(search, clients);
@@ -370,19 +376,52 @@ static void rate_measure(const struct program *program, struct min_search *searc
     host_memory_require(plan_rate_set(&search->best, &rate));
 }
 
-/* Gives the plan its final form, and records its point of no return. */
-static int plan_finish(const struct program *program, struct min_search *search,
-                       struct summary *summary)
+/* A limit of work grows by what this takes, which is at most as much again. */
+static bool retreat(struct program *program, struct min_search *search)
 {
+    const struct plan_rate *const rate = plan_rate_of(&search->best);
+    const uint64_t work = min_pool_work(program->pool);
+
+    if (rate == NULL || 100 * rate->failed >= LOST_PERCENT * rate->tries)
+        return false;
+    stop_after(program, RETREAT_PERCENT);
+    if (program->limit_events != 0)
+        min_pool_budget(program->pool, program->limit_events);
+    const bool found = min_retreat(search, &program->milestones);
+    if (found)
+        min_variables(search);
+    if (program->limit_events != 0)
+        program->limit_events += min_pool_work(program->pool) - work;
+    stop_after(program, 100);
+    return found;
+}
+
+static bool programs_confirm(const struct program *program, struct min_search *search,
+                             struct min_times *times)
+{
+    free(times->items);
+    *times = (struct min_times){.count = 0};
+    if (!min_programs_confirm(search, times))
+        return false;
+    stop_after(program, 100);
+    rate_measure(program, search);
+    return true;
+}
+
+/* Gives the plan its final form, and records its point of no return. */
+static int plan_finish(struct program *program, struct min_search *search, struct summary *summary)
+{
+    const bool programs = of_programs(&search->best);
     struct min_times times = {.count = 0};
 
     min_progress_clear(program);
-    const bool confirmed =
-        of_programs(&search->best) ? min_programs_confirm(search, &times) : engine_confirm(search);
+    bool confirmed = programs ? programs_confirm(program, search, &times) : engine_confirm(search);
+    summary->retreated = programs && confirmed && retreat(program, search);
+    if (summary->retreated)
+        confirmed = programs_confirm(program, search, &times);
     if (confirmed) {
-        stop_after(program, 100);
-        if (of_programs(&search->best))
-            rate_measure(program, search);
+        if (!programs)
+            stop_after(program, 100);
         summary->no_return = min_no_return_find(search, &times);
         min_window_find(search);
         (void)alarm(0);
@@ -505,6 +544,7 @@ static int minimize(struct arguments *arguments, const struct octo_machine *mach
     }
     min_output_drop(&bundle);
     min_events_free(&events);
+    min_milestones_free(&program.milestones);
     min_pool_destroy(search.pool);
     view_destroy(summary.view);
     octo_plan_free(&search.best);

@@ -74,31 +74,58 @@ static bool is_of_process(const struct octo_plan_line *line)
     return plan_line_has(line, VALUE_HOW) && plan_line_value(line, VALUE_HOW) == HOW_PROCESS;
 }
 
+octo_time_ns min_stall_from(octo_time_ns at)
+{
+    return at > LATE_NS ? at - LEAD_NS : 0;
+}
+
+/* The plan gets the texts of the line. */
+static struct octo_plan_line line_make(struct octo_plan *plan, const struct form *form,
+                                       octo_time_ns delay, octo_time_ns from)
+{
+    struct octo_plan_line line = {.key = {.purpose = OCTO_DECIDE_PREEMPTION,
+                                          .detail = form->detail,
+                                          .identity = {form->site, form->nth}},
+                                  .at_ns = from,
+                                  .readable = true};
+
+    min_text_set(plan, &line, VALUE_IN, form->place->function);
+    if (form->place->caller[0] != '\0')
+        min_text_set(plan, &line, VALUE_CALLER, form->place->caller);
+    plan_line_set(&line, VALUE_HOW, form->how);
+    plan_line_set(&line, VALUE_STEPS, form->steps);
+    plan_line_set(&line, VALUE_DELAY, delay);
+    if (from != 0)
+        plan_line_set(&line, VALUE_FROM, from);
+    for (uint32_t i = 0; i < plan->count; i++) {
+        if (plan_key_names_function(&plan->lines[i].key) &&
+            plan->lines[i].key.attempt >= line.key.attempt)
+            line.key.attempt = plan->lines[i].key.attempt + 1;
+    }
+    return line;
+}
+
+void min_function_stall(struct octo_plan *plan, const struct code_place *place, octo_time_ns from)
+{
+    const struct form form = {place, PLAN_PREEMPTION_IN_FUNCTION, .how = HOW_STALL};
+    const struct octo_plan_line line = line_make(plan, &form, DELAY_NS, from);
+
+    min_line_insert(plan, &line);
+}
+
 /* If it is `alone`, the new line also replaces the other preemptions by number. */
 static struct octo_plan candidate_make(const struct naming *naming, const struct form *form,
                                        bool alone)
 {
     const struct octo_plan_line *const old = &naming->line;
     struct octo_plan plan = min_plan_copy(&naming->search->best);
-    struct octo_plan_line line = {.key = {.purpose = OCTO_DECIDE_PREEMPTION,
-                                          .detail = form->detail,
-                                          .identity = {form->site, form->nth}},
-                                  .at_ns = old->at_ns,
-                                  .readable = true};
+    struct octo_plan_line line =
+        line_make(&plan, form, octo_max_u64(plan_line_value(old, VALUE_DELAY), DELAY_NS),
+                  old->key.actor < OCTO_ACTOR_CLIENT ? min_stall_from(old->at_ns) : 0);
 
-    min_text_set(&plan, &line, VALUE_IN, form->place->function);
-    if (form->place->caller[0] != '\0')
-        min_text_set(&plan, &line, VALUE_CALLER, form->place->caller);
-    plan_line_set(&line, VALUE_HOW, is_of_process(old) ? HOW_PROCESS : form->how);
-    plan_line_set(&line, VALUE_STEPS, form->steps);
-    plan_line_set(&line, VALUE_DELAY, octo_max_u64(plan_line_value(old, VALUE_DELAY), DELAY_NS));
-    if (old->at_ns > LATE_NS && old->key.actor < OCTO_ACTOR_CLIENT)
-        plan_line_set(&line, VALUE_FROM, old->at_ns - LEAD_NS);
-    for (uint32_t i = 0; i < plan.count; i++) {
-        if (plan_key_names_function(&plan.lines[i].key) &&
-            plan.lines[i].key.attempt >= line.key.attempt)
-            line.key.attempt = plan.lines[i].key.attempt + 1;
-    }
+    line.at_ns = old->at_ns;
+    if (is_of_process(old))
+        plan_line_set(&line, VALUE_HOW, HOW_PROCESS);
     for (uint32_t i = 0; i < plan.count; i++) {
         if (octo_key_hash(0, &plan.lines[i].key) == octo_key_hash(0, &old->key))
             plan.lines[i] = line;

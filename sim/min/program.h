@@ -5,7 +5,7 @@
 
 #include "common/text/text.h"
 #include "sim/main/test_command.h"
-#include "sim/min/min.h"
+#include "sim/min/follow.h"
 
 enum { EXIT_OK = 0, EXIT_HELD = 1, EXIT_USAGE = 2, EXIT_HARNESS = 3 };
 
@@ -37,6 +37,7 @@ struct program {
     uint64_t began_ns, began_cpu_ns;
     uint64_t limit_ms, limit_events; /* for the search; 0: none */
     struct min_pool *pool;
+    struct min_milestones milestones;
     bool terminal;     /* Standard error is a terminal. */
     uint64_t shown_ms; /* The last line of progress was written then. */
     /* Unless this is NULL, it is closed, and gets each better plan. `saved` identifies the last. */
@@ -57,6 +58,7 @@ struct summary {
     double seconds;
     struct min_no_return no_return;
     enum { SEARCH_FINISHED, SEARCH_TIMED_OUT, SEARCH_EXHAUSTED, SEARCH_INTERRUPTED } ending;
+    bool retreated;    /* A smaller plan had lost its rate. */
     struct view *view; /* of the best plan, or NULL */
 };
 

@@ -89,7 +89,7 @@ static void peer_add(struct octo_plan *plan)
     min_line_insert(plan, &twin);
 }
 
-static bool is_counted(const struct octo_plan_line *line)
+bool min_is_counted(const struct octo_plan_line *line)
 {
     return min_is_small(line) && !plan_is_outcome(line) && !min_is_error(line) &&
            line->key.purpose != OCTO_DECIDE_CLOCK;
@@ -110,7 +110,7 @@ static struct octo_plan form_make(const struct contest *contest, uint32_t form)
     if (min_faults(&plan) == 0)
         return plan;
     if ((form & FORM_NO_SMALL) != 0)
-        (void)min_lines_drop(&plan, is_counted);
+        (void)min_lines_drop(&plan, min_is_counted);
     if ((form & FORM_GENERATED) != 0 && min_lines_drop(&plan, min_is_operation))
         plan.options.tuning.engine_values[PROGRAMS_CLIENTS] = contest->clients;
     if ((form & FORM_LONGER) != 0)

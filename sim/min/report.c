@@ -166,6 +166,9 @@ static void report(FILE *out, const struct arguments *arguments, const struct mi
             (unsigned long long)min_pool_cached(search->pool), summary->seconds);
     if (search->best.options.host == OCTO_SIM_HOST_PROGRAMS)
         rate_write(out, plan_rate_of(&search->best));
+    if (summary->retreated)
+        fputs("  a smaller plan was not kept, because it hardly failed under other schedules\n",
+              out);
     no_return_write(out, &summary->no_return);
     if (move_describe(search, summary, note))
         fprintf(out, "%s\n", note);

@@ -62,6 +62,25 @@ class Threads(Case):
         done = execute(*words, **{"cwd": self.folder, **how})
         self.assertEqual(done.returncode, 0, done.stderr)
 
+    def lucky_race(self, command, **keys):
+        """Records a run that has a race. The command then also fails for the random number of that one schedule, so
+        no preemption is needed there. Returns the plan of the minimizer, whose fix --verify has to judge."""
+        self.scenario(check=f"read id </proc/sys/kernel/random/uuid; echo $id; read words <$OCTO_FILES/words; "
+                            f"read own <$OCTO_FILES/own; {command} $words 2>/dev/null && [ $id != $own ] || exit 1",
+                      time="100ms", recovery="5s", **keys)
+        (self.folder / "words").write_text("\n")
+        (self.folder / "own").write_text("none\n")
+        self.run_seed("--record", "given", "--keep", "kept", seed=self.search(200)[0]["seed"])
+        (self.folder / "own").write_text((self.folder / "kept/c1.log").read_text().split()[0] + "\n")
+        report = self.tool("octo-min", "given", "-o", "plan", status=0).stdout
+        self.assertIn("a smaller plan was not kept", report)
+        self.assertNotIn("cannot show a fix", report)
+        (self.folder / "own").write_text("none\n")
+        self.assertIn("still fails", self.tool("octo-sim", "--verify", "plan", "--no-search", status=1).stdout)
+        (self.folder / "words").write_text("corrected\n")
+        self.assertIn(": fixed: ", self.tool("octo-sim", "--verify", "plan", "--no-search", status=0).stdout)
+        return (self.folder / "plan").read_text()
+
 
 class Short(Threads):
     def test_races_are_found_in_a_stripped_program_and_replay(self):
@@ -113,6 +132,9 @@ class Short(Threads):
         self.assertIn(": fixed: ", verify(f"{RACES}-moved", "check-then-act corrected"))
         self.build("strip", "-o", "stripped", RACES)
         self.assertIn("cannot tell: the line never matched", verify(self.folder / "stripped", "check-then-act"))
+
+    def test_a_race_that_needs_no_preemption_in_its_own_schedule_keeps_one(self):
+        self.assertRegex(self.lucky_race(f"{RACES} opposite-order"), r'(?m)^preemption .*"opposite_order"')
 
     def test_a_preemption_by_address_holds_while_its_file_is_unchanged(self):
         (self.folder / "race.c").write_text(RACE_AT_A_SITE)
@@ -206,6 +228,13 @@ class Classic(Threads):
 
 
 class Go(Threads):
+    def test_a_deadlock_beside_clients_minimizes_to_a_plan_that_repeats_it(self):
+        """With a client, the cuts come before any preemption names a function."""
+        self.build("go", "build", "-ldflags=-s -w", shutil.copy(HERE / "threads/published/bugs.go", self.folder))
+        plan = self.lucky_race("$OCTO_FILES/bugs nats-expiry", clients=1,
+                               client="echo 0 :invoke :read nil; echo 0 :ok :read nil")
+        self.assertRegex(plan, r'(?m)^preemption .*"main\.')
+
     def test_each_shape_is_found(self):
         """Most need few seeds. The rarest fail in about one of 200, so they get more."""
         binary = self.folder / "shapes"
