@@ -55,8 +55,8 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*. A f
 flag is the value of *--scenario* or *--replay*, according to its content.
 
 *--init* _KIND_
-	Write _octo.yaml_ and its programs into the current folder, to test a *server*, *store*, *client*
-	or *compose* file. Nothing is overwritten.
+	Write _octo.yaml_ and its programs into the current folder, to test a *server*, a replicated
+	*cluster*, a *queue* with workers, a *store*, a *client* or a *compose* file. Nothing is overwritten.
 
 *--try*
 	For programs: make one run without faults, steps or preemptions. Show the listeners, each

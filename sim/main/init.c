@@ -12,7 +12,7 @@
 #define TEMPLATES "examples/programs/first/"
 #define SCENARIO  "octo.yaml"
 #define SCHEMA    "octo.schema.json"
-#define FILES_MAX 4u
+#define FILES_MAX 5u
 
 /* A text in memory. `stream` is NULL once it is complete. */
 struct draft {

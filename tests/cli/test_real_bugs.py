@@ -315,6 +315,8 @@ class Parts(FolderCase):
         for kind, template, usual in (("storage", "store", set()), ("clients", "client", set()),
                                       ("replicated", "server", cluster), ("servers", "server", cluster)):
             first = settings(ROOT / "examples/programs/first" / template / "octo.yaml")
+            if template == "server":  # The recorded scores are older than these lines of the template.
+                first -= {("survives", "clock-step"), ("last-restart", "on")}
             for path in (BENCH / kind).glob("*/*.yaml"):
                 if "check-node" not in path.read_text():
                     self.assertLessEqual({key for key, _ in first ^ settings(path)}, departures.get(path.parent.name, usual), path)

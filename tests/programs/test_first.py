@@ -13,7 +13,7 @@ import unittest
 
 from scenario import BUILD, EXAMPLES, Case
 
-KINDS = "server", "store", "client"
+KINDS = "server", "cluster", "queue", "store", "client"
 
 
 class FirstCase(Case):
@@ -63,7 +63,7 @@ class Init(FirstCase):
         self.assertEqual(self.names(), [])
 
     def test_bad_usage_writes_nothing(self):
-        for words, text in [(["serve"], "server, store, client or compose"), (["server/"], "not 'server/'"), ([""], "--init"),
+        for words, text in [(["serve"], "server, cluster, queue, store, client or compose"), (["server/"], "not 'server/'"), ([""], "--init"),
                             (["store", "--seed", 1], "no other flag"), (["compose"], "compose")]:
             self.assertIn(text, self.tool("octo-sim", "--init", *words, status=2).stderr)
             self.assertEqual(self.names(), [])
@@ -90,8 +90,20 @@ class Trials(FirstCase):
         self.init("server")
         self.assert_shows(self.trial("--fail-on-warning", scenario="octo.yaml"), "n1 listens on 0.0.0.0:7000\n",
                           'c1 gets    {"f":"add","value":1,"node":"n1"}\nc1 answers {"type": "ok"}\n', '"value": [1]}',
-                          "n1 has stopped in good order\nn1 starts again\nn1 listens", '"value": [1]}',
+                          '{"f":"remove","value":1,', '"value": [4]}',
+                          "n1 has stopped in good order\nn1 starts again\nn1 listens", '"value": [4]}',
                           "\ntry: ok", " octo.yaml --seeds 1..100\n")
+
+    def test_a_cluster(self):
+        self.init("cluster")
+        self.assert_shows(self.trial("--fail-on-warning", scenario="octo.yaml"), "is the leader\n", '"add"', '"remove"',
+                          *(f"the action '{name}' succeeds" for name in ("snapshot", "transfer", "join", "leave")),
+                          "n4 starts again", '"local"', "\ntry: ok")
+
+    def test_a_queue(self):
+        self.init("queue")
+        self.assert_shows(self.trial("--fail-on-warning", scenario="octo.yaml"), '"add"', "broker1 starts again",
+                          "worker2 starts again", '"value": [1]}', "\ntry: ok")
 
     def test_a_store(self):
         self.init("store")
@@ -289,6 +301,8 @@ class Long(FirstCase):
     def test_each_passes_as_it_is_and_finds_the_bug_that_it_mentions(self):
         for kind, name, old, new, found in [
                 ("server", "server.py", "os.fsync(folder)", "", "lost"),
+                ("cluster", "server.py", "self.save()  # Without", "# Without", "lost"),
+                ("queue", "broker.py", "time.monotonic() + 3", "math.inf", "lost"),
                 ("store", "adapter.py", "= EXTRA", "= OFF", "broken"),
                 ("client", "client.py", "self.peer = None  #", "#", "a client does not recover")]:
             with self.subTest(kind):
