@@ -17,7 +17,7 @@ KINDS = """kill power-loss crash-at-io majority-crash disk-entry-lost terminate 
     partition-bridge partition-flapping partition-clients connection-reset connection-lost connection-cut link-slow
     address-change look-up-failed disk-slow disk-write-error disk-sync-error disk-full disk-read-error open-failed
     allocation-failed disk-rot disk-unreadable disk-wipe disk-sector-lost disk-sector-torn disk-sector-garbage
-    disk-size-wrong client-crash client-pause client-partition clock-step rollback upgrade""".split()
+    disk-size-wrong client-crash client-pause client-partition rollback upgrade clock-step""".split()
 COUNTED_AS = {"connection-lost": "connection-reset", "connection-cut": "connection-reset",
               "clock-step": "clock-offset",
               "link-slow": "message-delayed", "client-pause": "pause", "client-partition": "partition-clients"}
