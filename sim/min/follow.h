@@ -157,10 +157,12 @@ void min_preemptions_drop(struct min_search *search);
 void min_preemptions_guess(struct min_search *search);
 void min_preemptions_name(struct min_search *search);
 
-/* min_function_stall adds a line that stalls threads at every site of a function, from a time on.
- * min_stall_from returns that time for a preemption of a recording, which is 0 unless it is late.
- */
-void min_function_stall(struct octo_plan *plan, const struct code_place *place, octo_time_ns from);
+/* min_function_stall adds a line that stalls threads in a function, from a time on. `number`
+ * chooses one of the forms of such a line, of which 0 is the loosest. min_stall_from returns that
+ * time for a preemption of a recording, which is 0 unless it is late. */
+#define MIN_STALL_FORMS 5u
+void min_function_stall(struct octo_plan *plan, const struct code_place *place, uint32_t number,
+                        octo_time_ns from);
 octo_time_ns min_stall_from(octo_time_ns at);
 
 /* ---- victim.c -------------------------------------------------------------------------------- */

@@ -105,9 +105,22 @@ static struct octo_plan_line line_make(struct octo_plan *plan, const struct form
     return line;
 }
 
-void min_function_stall(struct octo_plan *plan, const struct code_place *place, octo_time_ns from)
+/* Returns one of the forms that need no address. The loosest comes first. */
+static struct form form_of(const struct code_place *place, uint32_t number, uint64_t nth)
 {
-    const struct form form = {place, PLAN_PREEMPTION_IN_FUNCTION, .how = HOW_STALL};
+    const uint8_t within = PLAN_PREEMPTION_IN_FUNCTION, call = PLAN_PREEMPTION_AT_CALL;
+    const struct form forms[MIN_STALL_FORMS] = {{place, within, 0, HOW_STALL, 0, nth},
+                                                {place, within, 0, HOW_STALL, 1, nth},
+                                                {place, within, 0, HOW_STORE, 1, nth},
+                                                {place, call, 0, HOW_STALL, 0, nth},
+                                                {place, call, 0, HOW_STORE, 0, nth}};
+    return forms[number];
+}
+
+void min_function_stall(struct octo_plan *plan, const struct code_place *place, uint32_t number,
+                        octo_time_ns from)
+{
+    const struct form form = form_of(place, number, 0);
     const struct octo_plan_line line = line_make(plan, &form, DELAY_NS, from);
 
     min_line_insert(plan, &line);
@@ -185,20 +198,16 @@ static void form_try(struct naming *naming, const struct form *form, bool alone)
 static void forms_try(struct naming *naming, uint64_t nth, bool alone)
 {
     const struct code_place *const places = naming->places;
-    const uint8_t within = PLAN_PREEMPTION_IN_FUNCTION, call = PLAN_PREEMPTION_AT_CALL;
 
     for (uint32_t i = places[0].site != 0 ? 0 : 1; i < 3; i++) {
-        const struct form forms[] = {{&places[i], within, 0, HOW_STALL, 0, nth},
-                                     {&places[i], within, 0, HOW_STALL, 1, nth},
-                                     {&places[i], within, 0, HOW_STORE, 1, nth},
-                                     {&places[i], call, 0, HOW_STALL, 0, nth},
-                                     {&places[i], call, 0, HOW_STORE, 0, nth}};
-        for (size_t k = 0; k < sizeof forms / sizeof forms[0]; k++)
-            form_try(naming, &forms[k], alone);
+        for (uint32_t k = 0; k < MIN_STALL_FORMS; k++) {
+            const struct form form = form_of(&places[i], k, nth);
+            form_try(naming, &form, alone);
+        }
     }
     if (places[0].site != 0)
         form_try(naming,
-                 &(struct form){&places[0], within, places[0].site,
+                 &(struct form){&places[0], PLAN_PREEMPTION_IN_FUNCTION, places[0].site,
                                 plan_line_value(&naming->line, VALUE_HOW),
                                 plan_line_value(&naming->line, VALUE_STEPS), nth},
                  alone);

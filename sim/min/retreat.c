@@ -20,7 +20,7 @@ struct suspect {
     struct code_place place;
     octo_time_ns last_ns; /* of its preemptions in the current plan */
     uint32_t found;       /* in this plan, counted from the smallest */
-    bool pending;
+    uint32_t forms_left;  /* of a stall, to be tried on the current plan */
 };
 
 struct retreat {
@@ -90,23 +90,24 @@ static void place_take(void *context, const struct octo_key *key, const struct c
             continue;
         struct suspect *const suspect = suspect_get(retreat, &named);
         suspect->last_ns = retreat->plan->lines[i].at_ns;
-        suspect->pending = true;
+        suspect->forms_left = MIN_STALL_FORMS;
     }
 }
 
-/* The functions of a smaller plan have survived more cuts. After those come the latest, because
- * the threads of a deadlock are preempted no more. Returns NULL after the last. */
-static const struct suspect *suspect_next(struct retreat *retreat)
+/* Every function gets a form before any gets the next. The functions of a smaller plan have
+ * survived more cuts. After those come the latest, because the threads of a deadlock are preempted
+ * no more. Returns NULL after the last. */
+static struct suspect *suspect_next(struct retreat *retreat)
 {
-    struct suspect *next = NULL;
+    struct suspect *next = retreat->suspects;
 
-    for (uint32_t i = 0; i < retreat->suspect_count; i++) {
+    for (uint32_t i = 1; i < retreat->suspect_count; i++) {
         struct suspect *const one = &retreat->suspects[i];
-        next = one->pending && (next == NULL || is_more_suspect(one, next)) ? one : next;
+        if (one->forms_left != next->forms_left ? one->forms_left > next->forms_left
+                                                : is_more_suspect(one, next))
+            next = one;
     }
-    if (next != NULL)
-        next->pending = false;
-    return next;
+    return next->forms_left > 0 ? next : NULL;
 }
 
 /* ---- Candidates ------------------------------------------------------------------------------ */
@@ -126,15 +127,20 @@ static bool depends_on_schedule(const struct octo_plan_line *line)
                                  !plan_key_names_function(&line->key));
 }
 
-/* Returns a plan without such lines. Unless `place` is NULL, it stalls there from a time on. */
-static struct octo_plan candidate_make(const struct octo_plan *base, const struct code_place *place,
-                                       octo_time_ns from)
+struct stall {
+    const struct code_place *place;
+    uint32_t form;
+    octo_time_ns from;
+};
+
+/* Returns a plan without such lines, and with the stall unless that is NULL. */
+static struct octo_plan candidate_make(const struct octo_plan *base, const struct stall *stall)
 {
     struct octo_plan plan = min_plan_copy(base);
 
     (void)min_lines_drop(&plan, depends_on_schedule);
-    if (place != NULL)
-        min_function_stall(&plan, place, from);
+    if (stall != NULL)
+        min_function_stall(&plan, stall->place, stall->form, stall->from);
     return plan;
 }
 
@@ -172,17 +178,16 @@ static bool candidate_try(struct retreat *retreat, struct octo_plan plan, uint32
 
 /* A line preempts only at its first hits, so a late preemption is also tried with its time. If the
  * function is the right one, the smallest plan may need nothing else. */
-static void suspect_try(struct retreat *retreat, const struct suspect *suspect)
+static void suspect_try(struct retreat *retreat, struct suspect *suspect)
 {
-    const struct code_place *const place = &suspect->place;
-    const octo_time_ns from = min_stall_from(suspect->last_ns);
-    bool wins = candidate_try(retreat, candidate_make(retreat->plan, place, 0), retreat->worth + 1);
+    const struct stall always = {&suspect->place, MIN_STALL_FORMS - suspect->forms_left--, 0};
+    const struct stall late = {&suspect->place, always.form, min_stall_from(suspect->last_ns)};
+    bool wins = candidate_try(retreat, candidate_make(retreat->plan, &always), retreat->worth + 1);
 
-    if (from != 0)
-        wins |=
-            candidate_try(retreat, candidate_make(retreat->plan, place, from), retreat->worth + 1);
+    if (late.from != 0)
+        wins |= candidate_try(retreat, candidate_make(retreat->plan, &late), retreat->worth + 1);
     if (wins)
-        (void)candidate_try(retreat, candidate_make(&retreat->search->best, place, 0),
+        (void)candidate_try(retreat, candidate_make(&retreat->search->best, &always),
                             retreat->worth);
 }
 
@@ -190,10 +195,10 @@ static void milestone_try(struct retreat *retreat)
 {
     const struct octo_plan *const plan = retreat->plan;
     const struct run_survey survey = {.context = retreat, .place = place_take};
-    const struct suspect *suspect;
+    struct suspect *suspect;
     struct octo_sim_result result;
 
-    (void)candidate_try(retreat, candidate_make(plan, NULL, 0), retreat->worth + 1);
+    (void)candidate_try(retreat, candidate_make(plan, NULL), retreat->worth + 1);
     if (retreat->worth == 0)
         (void)candidate_try(retreat, min_plan_copy(plan), LEAST);
     if (retreat->worth >= ENOUGH || min_stop || !preempts_by_number(plan) ||

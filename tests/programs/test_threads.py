@@ -71,7 +71,7 @@ class Threads(Case):
         (self.folder / "words").write_text("\n")
         (self.folder / "own").write_text("none\n")
         self.run_seed("--record", "given", "--keep", "kept", seed=self.search(200)[0]["seed"])
-        (self.folder / "own").write_text((self.folder / "kept/c1.log").read_text().split()[0] + "\n")
+        (self.folder / "own").write_text(re.search(r"[-\w]{36}\n", (self.folder / "kept/c1.log").read_text())[0])
         report = self.tool("octo-min", "given", "-o", "plan", status=0).stdout
         self.assertIn("a smaller plan was not kept", report)
         self.assertNotIn("cannot show a fix", report)
@@ -134,7 +134,7 @@ class Short(Threads):
         self.assertIn("cannot tell: the line never matched", verify(self.folder / "stripped", "check-then-act"))
 
     def test_a_race_that_needs_no_preemption_in_its_own_schedule_keeps_one(self):
-        self.assertRegex(self.lucky_race(f"{RACES} opposite-order"), r'(?m)^preemption .*"opposite_order"')
+        self.assertRegex(self.lucky_race(f"{RACES} check-then-act"), r'(?m)^preemption .*"check_then_act"')
 
     def test_a_preemption_by_address_holds_while_its_file_is_unchanged(self):
         (self.folder / "race.c").write_text(RACE_AT_A_SITE)
