@@ -64,6 +64,7 @@ unit_tests = {
   'history': [hook, history],
   'history_bank': [hook, oracle],
   'history_ops': [hook, oracle],
+  'history_store': [hook, oracle],
   'history_redelivery': [hook, oracle],
   'history_removals': [hook, oracle],
   'identity': [hook, vfs],
@@ -188,7 +189,7 @@ optimized_units = ['history', 'image', 'limits', 'oracles_end', 'pile_model', 's
   'wal_misread', 'wal_sweep']
 # These test code that the simulator of programs uses. The others run with sanitizers in tools/check --long.
 sanitized_units = ['command', 'fatal_line', 'files', 'generated', 'history', 'history_bank', 'history_ops',
-  'history_redelivery', 'history_removals',
+  'history_redelivery', 'history_removals', 'history_store',
   'judge', 'linearizable', 'list_append', 'plan', 'plan_programs', 'policies', 'scenario',
   'sites', 'text', 'verdict', 'verify', 'view']
 sanitized_units += ['drills_clients', 'drills_forged', 'drills_kernel', 'drills_server'] # Their input is malformed.
@@ -428,7 +429,7 @@ programs_tests = {
   'signatures': {},
   'sizes': {'script': 'disks', 'cases': ['Sizes'], 'suites': ['slow']},
   'store-mistakes': {'script': 'stores', 'cases': ['Mistakes'], 'suites': ['slow']},
-  'stores': {'cases': ['Stores', 'CrashTests']},
+  'stores': {'cases': ['Stores', 'Callers', 'CrashTests']},
   'stories': {'suites': ['short']},
   'suite': {},
   'threads': {'cases': ['Short']},

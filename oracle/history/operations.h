@@ -64,6 +64,7 @@ struct octo_op {
     bool undelivered; /* No byte of this INFO dequeue can reach a node, so it excuses nothing. */
     uint32_t process; /* Processes are numbered from 0, without gaps. */
     uint32_t invoked, completed; /* distinct positions, in real-time order; INFO never completes */
+    uint32_t answered;           /* `completed`, or the position of the answer INFO if it has one */
     int64_t value;  /* the element that is written or removed; a poll's offset; an amount */
     int64_t result; /* a send's offset, a dequeued element, a fencing token, a poll's `first` */
     const struct octo_micro_op *micro_ops; /* of a transaction */
@@ -102,6 +103,7 @@ struct octo_ops_options {
     bool negative_balances;        /* bank: accounts may be overdrawn */
     struct octo_opening opening;   /* bank */
     bool needs_sync; /* store: a write is durable only at the next sync; implied by any sync */
+    bool deadlines;  /* store: a write may still be under way after the answer INFO */
 };
 
 enum octo_ops_verdict { OCTO_OPS_VALID = 1, OCTO_OPS_VIOLATED, OCTO_OPS_UNDECIDED };

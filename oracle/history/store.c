@@ -1,56 +1,102 @@
-/* A key-value store that one process uses at a time, and that is opened again after crashes.
+/* A key-value store that one process has at a time, and that is opened again after crashes.
  *
- * The writes of a key are in the order of their invocations. A read may return any of them from the
- * key's floor on, except those that have failed. The floor rises with each write that is
- * acknowledged or read, and falls back to the last durable write when the store is opened. What a
- * process has found of earlier processes' writes stays as it is while that process runs. */
+ * Each key is a register with concurrent callers. A write precedes another if it ends before that
+ * begins, or if it is in effect before a read of the other begins. A read may return any write of
+ * its key that is not hidden, which means that it precedes one that is in effect. For distinct
+ * values, that is exactly linearizability (Gibbons and Korach, "Testing shared memories", 1997).
+ *
+ * A write is in effect once it has been acknowledged or read, or another part of its batch has been
+ * read. When the store is opened, only the durable writes stay in effect. What a process has found
+ * of earlier processes' writes stays as it is while that process runs.
+ *
+ * Several writes can explain a read of an absent key or of a repeated value. Such a read hides only
+ * what all of them hide. So a violation may be missed, but none is invented. */
 #include "oracle/history/checker.h"
 
-#define NONE 0u /* This write stands for the absence that each key begins with. */
+#define NONE  UINT32_MAX /* no write */
+#define NEVER OCTO_OP_NEVER
 
+/* Times are positions of the history plus 1, so that 0 precedes all of them. */
 struct write {
     int64_t value;
     uint32_t op, key;
-    uint32_t previous;  /* of its key */
-    bool follows_error; /* Its process has had an operation that did not succeed. */
+    uint32_t previous, next_kept, next_live; /* in the lists of its key, from the newest */
+    uint32_t began;
+    uint32_t ended;      /* It precedes each write that begins later. */
+    uint32_t settled;    /* Its own process had it in effect by then. */
+    uint32_t shown;      /* The last read of it in that process began then; at least `began`. */
+    uint32_t overwriter; /* It precedes this write, which it overlaps, or NONE. */
+    uint32_t order_read; /* the read that shows that */
+    bool is_durable;     /* This is set when its process has ended. */
+    bool is_replaced;    /* by a later part of its batch */
+    bool follows_error;  /* Its process has had an operation that did not succeed. */
+
+    /* These begin anew in each process. */
+    uint32_t effective; /* It is in effect for the reads that begin later. */
+    uint32_t gone;      /* It is hidden from those, because a read has returned something else. */
+    bool is_hidden;     /* from the latest read of its key */
+    uint32_t hider;     /* the write that hides it, or will when it is `gone` */
+    uint32_t reader;    /* the latest read that it can explain */
+    uint32_t witness;   /* It is in effect because this read has shown another part of its batch. */
 };
 
 struct key {
-    uint32_t last, durable, floor;
-    uint32_t acknowledged; /* last by this process, or NONE */
-    uint32_t witness;      /* If the floor is a part of a batch that this read has shown. */
-    uint32_t read;         /* the latest in this process, or OCTO_OP_NEVER */
-    uint32_t seen;         /* the latest write that can explain that read */
-    uint32_t ceiling;      /* No later write of an earlier process is visible. */
-    uint32_t listed;       /* 1 + the scan that has last had it */
     int64_t name;
+    uint32_t last, kept, live; /* all writes; those that no durable one hides; the visible ones */
+    uint32_t read;             /* the latest in this process, or NEVER */
+    uint32_t seen;             /* Of the writes that can explain that read, this one ends last. */
+    bool is_certain;           /* No other write can. */
+    uint32_t listed;           /* 1 + the scan that has last had it */
 };
 
 struct store {
     struct checker checker;
     struct numbering numbering;
     struct key *keys;
-    struct write *writes;
+    struct write *writes; /* Write K stands for the absence that key K begins with. */
     uint32_t write_count;
     uint32_t first_own; /* the first write of this process */
-    uint32_t opened;    /* by this operation, or OCTO_OP_NEVER */
-    bool needs_sync, had_error;
+    uint32_t opened;    /* by this operation, or NEVER */
+    uint32_t added;     /* So many operations have had their writes added. */
+    uint32_t synced;    /* The last successful sync of this process began then. */
+    uint32_t completed; /* the latest completion so far */
+    bool needs_sync, has_deadlines, had_error;
 };
 
-static bool has_failed(const struct store *store, uint32_t write)
+static uint32_t time_of(uint32_t position)
 {
-    return write != NONE && store->checker.ops[store->writes[write].op].outcome == OCTO_OP_FAIL;
+    return position != NEVER ? position + 1 : NEVER;
 }
 
-static uint32_t key_number(struct store *store, int64_t name)
+static uint32_t sooner(uint32_t a, uint32_t b)
 {
-    const uint32_t known = store->numbering.count;
-    const uint32_t number = octo_numbering_add(&store->numbering, name);
+    return a < b ? a : b;
+}
 
-    if (number == known)
-        store->keys[number] = (struct key){
-            .witness = OCTO_OP_NEVER, .read = OCTO_OP_NEVER, .ceiling = UINT32_MAX, .name = name};
-    return number;
+static uint32_t later(uint32_t a, uint32_t b)
+{
+    return a > b ? a : b;
+}
+
+static bool has_outcome(const struct store *store, uint32_t write, enum octo_op_outcome outcome)
+{
+    return store->writes[write].op != NEVER &&
+           store->checker.ops[store->writes[write].op].outcome == outcome;
+}
+
+static bool precedes(const struct store *store, uint32_t first, uint32_t second)
+{
+    const struct write *const a = &store->writes[first], *const b = &store->writes[second];
+
+    return first != second &&
+           (a->ended < b->began || a->settled < b->shown || a->overwriter == second);
+}
+
+/* `read` may also be the operation that opens the store. */
+static bool is_in_effect(const struct store *store, uint32_t write, uint32_t read)
+{
+    return store->writes[write].effective < time_of(store->checker.ops[read].invoked) ||
+           store->writes[write].witness == read;
 }
 
 /* ---- Anomalies ------------------------------------------------------------------------------- */
@@ -59,8 +105,6 @@ static void write_cite(struct store *store, uint32_t number, const char *remark)
 {
     const struct write *const write = &store->writes[number];
 
-    if (number == NONE)
-        return;
     if (write->value == OCTO_OP_NIL)
         octo_checker_cite(&store->checker, write->op, "deletes the key %" PRId64 "%s",
                           store->keys[write->key].name, remark);
@@ -88,111 +132,267 @@ static bool half_report(struct store *store, const struct key *key, uint32_t par
                                "a batch has taken effect, but not for the key %" PRId64, key->name);
 }
 
-/* The read returns an older state than the floor. */
-static bool loss_report(struct store *store, uint32_t read, const struct key *key, int64_t value)
+/* The read returns the write `old`, which the write `number` hides. */
+static bool loss_report(struct store *store, uint32_t read, uint32_t old, uint32_t number)
 {
-    const struct write *const floor = &store->writes[key->floor];
+    const struct write *const write = &store->writes[number], *const match = &store->writes[old];
+    const struct key *const key = &store->keys[write->key];
     const struct octo_op *const op = &store->checker.ops[read];
-    const bool reopened = key->floor < store->first_own && key->floor == key->durable;
-    const bool acknowledged = store->checker.ops[floor->op].outcome == OCTO_OP_OK;
+    const bool reopened = number < store->first_own && write->is_durable;
+    const bool acknowledged =
+        has_outcome(store, number, OCTO_OP_OK) && write->ended < time_of(op->invoked);
+    const bool overlaps = match->ended >= write->began && match->overwriter == number;
 
-    if (key->witness != OCTO_OP_NEVER)
-        return half_report(store, key, key->floor, key->witness, read);
-    write_cite(store, key->floor, reopened ? ", which is durable" : "");
+    if (write->witness != NEVER && !(acknowledged && number >= store->first_own))
+        return half_report(store, key, number, write->witness, read);
+    if (overlaps)
+        write_cite(store, old, ", at the same time as another write");
+    write_cite(store, number, reopened ? ", which is durable" : "");
+    if (overlaps && match->order_read != read)
+        octo_checker_cite(&store->checker, match->order_read, "shows that this one came last");
     if (reopened)
         octo_checker_cite(&store->checker, store->opened, "opens the store again");
-    else if (key->seen >= key->floor)
-        octo_checker_cite(&store->checker, key->read, "has shown that");
-    read_cite(store, read, key, value);
+    else if (!overlaps)
+        octo_checker_cite(&store->checker, write->reader, "has shown that");
+    read_cite(store, read, key, match->value);
+    if (overlaps && match->order_read == read)
+        return octo_checker_report(&store->checker, "half-batch",
+                                   "two concurrent batches are mixed: the key %" PRId64
+                                   " shows the one, and another key the other",
+                                   key->name);
     return octo_checker_report(
         &store->checker,
-        value == OCTO_OP_NIL          ? "lost"
-        : floor->value == OCTO_OP_NIL ? "resurrected"
+        match->value == OCTO_OP_NIL   ? "lost"
+        : write->value == OCTO_OP_NIL ? "resurrected"
                                       : "stale",
         "%sthe key %" PRId64 " %s%s, although its %s was %s%s",
         op->function == OCTO_OP_SCAN && op->count == 0 ? "the store is empty: " : "", key->name,
-        value == OCTO_OP_NIL ? "is missing" : "has an old value",
-        reopened ? " after a restart" : "", floor->value == OCTO_OP_NIL ? "deletion" : "write",
-        acknowledged ? "acknowledged" : "read", floor->follows_error ? " after an error" : "");
+        match->value == OCTO_OP_NIL ? "is missing" : "has an old value",
+        reopened ? " after a restart" : "", write->value == OCTO_OP_NIL ? "deletion" : "write",
+        acknowledged ? "acknowledged" : "read", write->follows_error ? " after an error" : "");
+}
+
+/* Returns the latest write of a value that began before the read ended, or NONE. One that has
+ * failed or been replaced is the last resort. */
+static uint32_t match_find(const struct store *store, uint32_t read, const struct key *key,
+                           int64_t value)
+{
+    uint32_t match = NONE;
+
+    for (uint32_t at = key->last; at != NONE; at = store->writes[at].previous) {
+        const struct write *const write = &store->writes[at];
+        if (write->value != value || write->began > time_of(store->checker.ops[read].completed))
+            continue;
+        if (!has_outcome(store, at, OCTO_OP_FAIL) && !write->is_replaced)
+            return at;
+        match = match == NONE ? at : match;
+    }
+    return match;
 }
 
 /* No write that may be visible explains the read. */
 static bool read_report(struct store *store, uint32_t read, const struct key *key, int64_t value)
 {
-    uint32_t match = key->last;
+    const uint32_t match = match_find(store, read, key, value);
+    const bool has_failed = match != NONE && has_outcome(store, match, OCTO_OP_FAIL);
+    const bool is_hidden = match != NONE && store->writes[match].is_hidden;
+    uint32_t hider = is_hidden ? store->writes[match].hider : NONE;
 
-    while (match != NONE && (store->writes[match].value != value ||
-                             (value == OCTO_OP_NIL && has_failed(store, match))))
-        match = store->writes[match].previous;
-    if (match < key->floor && (match != NONE || value == OCTO_OP_NIL) && !has_failed(store, match))
-        return loss_report(store, read, key, value);
-    write_cite(store, match != NONE ? match : key->last,
-               has_failed(store, match) ? ", and fails" : "");
-    if (match != NONE && !has_failed(store, match))
+    /* Two writes may hide each other. */
+    for (uint32_t left = store->write_count; is_hidden && left > 0; left--) {
+        if (store->writes[hider].is_hidden && store->writes[hider].hider != match)
+            hider = store->writes[hider].hider;
+    }
+    if (is_hidden && (later(match, hider) >= store->first_own || precedes(store, match, hider)))
+        return loss_report(store, read, match, hider);
+    write_cite(store, match != NONE ? match : key->last, has_failed ? ", and fails" : "");
+    if (is_hidden)
         octo_checker_cite(&store->checker, key->read, "lacks that");
     read_cite(store, read, key, value);
-    if (match == NONE)
-        return octo_checker_report(&store->checker, "corrupt",
-                                   "the key %" PRId64 " has a value that was never written to it",
-                                   key->name);
-    if (has_failed(store, match))
-        return octo_checker_report(&store->checker, "failed-but-present",
-                                   "the key %" PRId64 " has the value of a write that has failed",
-                                   key->name);
-    return octo_checker_report(&store->checker, "unstable",
-                               "the key %" PRId64
-                               " has changed without a write since the store was "
-                               "opened",
-                               key->name);
+    return octo_checker_report(&store->checker,
+                               match == NONE ? "corrupt"
+                               : has_failed  ? "failed-but-present"
+                               : is_hidden   ? "unstable"
+                                             : "stale",
+                               "the key %" PRId64 " %s", key->name,
+                               match == NONE ? "has a value that was never written to it"
+                               : has_failed  ? "has the value of a write that has failed"
+                               : is_hidden
+                                   ? "has changed without a write since the store was opened"
+                                   : "has a value that a later part of the same batch replaces");
 }
 
-/* ---- Operations ------------------------------------------------------------------------------ */
+/* ---- Reads ----------------------------------------------------------------------------------- */
+
+/* Of the writes of a key that are in effect, these hide the most. */
+struct hiders {
+    uint32_t last_begun;
+    uint32_t last_shown[2];
+};
+
+static struct hiders hiders_find(const struct store *store, const struct key *key, uint32_t read)
+{
+    const struct write *const writes = store->writes;
+    struct hiders hiders = {NONE, {NONE, NONE}};
+    uint32_t *const shown = hiders.last_shown;
+
+    for (uint32_t at = key->live; at != NONE; at = writes[at].next_live) {
+        if (!is_in_effect(store, at, read))
+            continue;
+        hiders.last_begun = hiders.last_begun == NONE ? at : hiders.last_begun;
+        if (shown[0] == NONE || writes[at].shown > writes[shown[0]].shown) {
+            shown[1] = shown[0];
+            shown[0] = at;
+        } else if (shown[1] == NONE || writes[at].shown > writes[shown[1]].shown) {
+            shown[1] = at;
+        }
+    }
+    return hiders;
+}
+
+/* Reads are taken in the order of their invocations, so what is hidden from one stays hidden. The
+ * exception is what only a batch hides that this scan has shown: others may overlap that batch. */
+static void hidden_remove(struct store *store, struct key *key, uint32_t read)
+{
+    const struct hiders hiders = hiders_find(store, key, read);
+    const uint32_t now = time_of(store->checker.ops[read].invoked);
+
+    for (uint32_t *link = &key->live; *link != NONE;) {
+        struct write *const write = &store->writes[*link];
+        const uint32_t others[] = {hiders.last_begun, write->overwriter, hiders.last_shown[0],
+                                   hiders.last_shown[1]};
+        uint32_t hider = NONE;
+        for (size_t i = 0; i < sizeof others / sizeof others[0] && hider == NONE; i++) {
+            if (others[i] != NONE && is_in_effect(store, others[i], read) &&
+                precedes(store, *link, others[i]))
+                hider = others[i];
+        }
+        write->is_hidden = hider != NONE || write->gone < now;
+        write->hider = hider != NONE ? hider : write->hider;
+        if (write->gone < now || (hider != NONE && store->writes[hider].effective < now))
+            *link = write->next_live;
+        else
+            link = &write->next_live;
+    }
+}
+
+static uint32_t first_part(const struct store *store, uint32_t write)
+{
+    const uint32_t op = store->writes[write].op;
+
+    while (op != NEVER && store->writes[write - 1].op == op)
+        write--;
+    return write;
+}
+
+static bool is_part(const struct store *store, uint32_t write, uint32_t op)
+{
+    return write < store->write_count && store->writes[write].op == op;
+}
+
+/* A read has shown the order of two overlapping writes. That holds for all keys that they share. */
+static void order_note(struct store *store, uint32_t read, uint32_t first, uint32_t second)
+{
+    struct write *const writes = store->writes;
+
+    for (uint32_t a = first_part(store, first); is_part(store, a, writes[first].op); a++) {
+        for (uint32_t b = first_part(store, second); is_part(store, b, writes[second].op); b++) {
+            if (writes[a].key != writes[b].key || writes[b].is_replaced)
+                continue;
+            writes[a].overwriter = b;
+            writes[a].order_read = read;
+        }
+    }
+}
+
+static void effect_note(struct store *store, uint32_t read, uint32_t number)
+{
+    struct write *const write = &store->writes[number];
+
+    if (number >= store->first_own)
+        write->settled = sooner(write->settled, time_of(store->checker.ops[read].completed));
+    write->effective = number >= store->first_own ? write->settled : 0;
+}
 
 /* A read has shown one part of a batch, so the others have to be visible too. Between two reads, a
  * write of this process may have taken effect. */
 static bool batch_follow(struct store *store, uint32_t read, uint32_t shown)
 {
     const uint32_t op = store->writes[shown].op;
-    uint32_t part = shown;
 
-    while (part > 1 && store->writes[part - 1].op == op)
-        part--;
-    for (; part < store->write_count && store->writes[part].op == op; part++) {
-        struct key *const key = &store->keys[store->writes[part].key];
-        if (key->floor >= part)
+    for (uint32_t part = first_part(store, shown); is_part(store, part, op); part++) {
+        struct write *const write = &store->writes[part];
+        const struct key *const key = &store->keys[write->key];
+        if (write->is_replaced || is_in_effect(store, part, read) ||
+            (key->read == read && key->seen == part && key->is_certain))
             continue;
-        if (key->read != OCTO_OP_NEVER && key->seen < part &&
-            (part < store->first_own || key->read == read))
+        if (key->read != NEVER && (part < store->first_own || key->read == read) &&
+            (key->is_certain ? precedes(store, key->seen, part)
+                             : store->writes[key->seen].ended < write->began))
             return half_report(store, key, part, read, key->read);
-        key->floor = part;
-        key->witness = read;
+        effect_note(store, read, part);
+        write->witness = read;
     }
     return true;
+}
+
+/* Only one write can explain the read. */
+static bool certainty_follow(struct store *store, uint32_t read, const struct key *key)
+{
+    struct write *const write = &store->writes[key->seen];
+
+    if (write->op == NEVER)
+        return true;
+    for (uint32_t at = key->live; at != NONE; at = store->writes[at].next_live) {
+        if (at != key->seen && is_in_effect(store, at, read) && !precedes(store, at, key->seen))
+            order_note(store, read, at, key->seen);
+    }
+    effect_note(store, read, key->seen);
+    if (key->seen >= store->first_own)
+        write->shown = later(write->shown, time_of(store->checker.ops[read].invoked));
+    return batch_follow(store, read, key->seen);
+}
+
+/* The read has returned `first` or a later write of that value, so these others are past. */
+static void others_hide(struct store *store, uint32_t read, const struct key *key, uint32_t first)
+{
+    const struct octo_op *const op = &store->checker.ops[read];
+    const uint32_t gone = key->seen < store->first_own ? 0 : time_of(op->completed);
+
+    for (uint32_t at = key->live; at != NONE; at = store->writes[at].next_live) {
+        struct write *const write = &store->writes[at];
+        if (write->value != store->writes[first].value && gone < write->gone &&
+            (at < store->first_own || write->settled < time_of(op->invoked) ||
+             write->ended < store->writes[first].began)) {
+            write->gone = gone;
+            write->hider = first;
+        }
+    }
 }
 
 static bool observe(struct store *store, uint32_t read, uint32_t number, int64_t value)
 {
     struct key *const key = &store->keys[number];
-    uint32_t matches = 0, earliest = NONE, latest = NONE;
+    uint32_t matches = 0, first = NONE, seen = NONE;
 
-    for (uint32_t write = key->last; write >= key->floor; write = store->writes[write].previous) {
-        if (store->writes[write].value == value && !has_failed(store, write) &&
-            (write >= store->first_own || write <= key->ceiling)) {
-            latest = matches++ == 0 ? write : latest;
-            earliest = write;
-        }
-        if (write == NONE)
-            break;
+    hidden_remove(store, key, read);
+    for (uint32_t at = key->live; at != NONE; at = store->writes[at].next_live) {
+        struct write *const write = &store->writes[at];
+        if (write->value != value || write->is_hidden ||
+            write->began > time_of(store->checker.ops[read].completed))
+            continue;
+        seen = matches++ == 0 || write->ended > store->writes[seen].ended ? at : seen;
+        first = at;
+        write->reader = read;
     }
     if (matches == 0)
         return read_report(store, read, key, value);
-    key->floor = earliest;
-    key->witness = OCTO_OP_NEVER;
     key->read = read;
-    key->seen = latest;
-    if (latest < store->first_own)
-        key->ceiling = latest;
-    return matches > 1 || earliest == NONE || batch_follow(store, read, earliest);
+    key->seen = seen;
+    key->is_certain = matches == 1;
+    store->writes[first].witness = NEVER;
+    others_hide(store, read, key, first);
+    return matches > 1 || certainty_follow(store, read, key);
 }
 
 static bool scan_observe(struct store *store, uint32_t read)
@@ -200,7 +400,7 @@ static bool scan_observe(struct store *store, uint32_t read)
     const struct octo_op *const op = &store->checker.ops[read];
 
     for (uint32_t i = 0; i < op->count; i++) {
-        const uint32_t number = key_number(store, op->list[2 * (size_t)i]);
+        const uint32_t number = octo_numbering_find(&store->numbering, op->list[2 * (size_t)i]);
         if (store->keys[number].listed == read + 1) {
             octo_checker_cite(&store->checker, read, "has the key %" PRId64 " twice",
                               store->keys[number].name);
@@ -219,88 +419,174 @@ static bool scan_observe(struct store *store, uint32_t read)
     return true;
 }
 
+/* ---- Writes and restarts --------------------------------------------------------------------- */
+
+/* `write` has its value, operation, key and times. */
+static void write_add(struct store *store, struct write write, bool may_be_read)
+{
+    struct key *const key = &store->keys[write.key];
+
+    write.previous = key->last;
+    write.next_kept = key->kept;
+    write.next_live = key->live;
+    write.shown = write.began;
+    write.effective = write.settled;
+    write.overwriter = write.hider = NONE;
+    write.gone = write.reader = write.witness = NEVER;
+    write.follows_error = store->had_error;
+    key->last = store->write_count;
+    if (may_be_read)
+        key->kept = key->live = key->last;
+    store->writes[store->write_count++] = write;
+}
+
+/* A write that has timed out may still be under way. Of the parts for one key, the last wins. */
 static void change_add(struct store *store, uint32_t number)
 {
     const struct octo_op *const op = &store->checker.ops[number];
+    const bool ends = op->outcome != OCTO_OP_INFO || !store->has_deadlines;
 
     for (uint32_t i = 0; i < op->count; i++) {
-        const uint32_t of = key_number(store, op->list[2 * (size_t)i]);
+        const uint32_t of = octo_numbering_find(&store->numbering, op->list[2 * (size_t)i]);
         struct key *const key = &store->keys[of];
-        if (key->last != NONE && store->writes[key->last].op == number) {
-            store->writes[key->last].value = op->list[2 * (size_t)i + 1]; /* The later part wins. */
-            continue;
+        struct write *const last = &store->writes[key->last];
+        if (last->op == number) {
+            last->is_replaced = true;
+            key->kept = last->next_kept;
+            key->live = last->next_live;
         }
-        store->writes[store->write_count] =
-            (struct write){op->list[2 * (size_t)i + 1], number, of, key->last, store->had_error};
-        key->last = store->write_count++;
-        if (op->outcome != OCTO_OP_OK)
-            continue;
-        key->floor = key->acknowledged = key->last;
-        key->witness = OCTO_OP_NEVER;
-        key->durable = store->needs_sync ? key->durable : key->last;
+        write_add(store,
+                  (struct write){.value = op->list[2 * (size_t)i + 1],
+                                 .op = number,
+                                 .key = of,
+                                 .began = time_of(op->invoked),
+                                 .ended = ends ? time_of(op->answered) : NEVER,
+                                 .settled = time_of(op->completed)},
+                  op->outcome != OCTO_OP_FAIL);
     }
 }
 
-static void sync_apply(struct store *store)
+/* Adds the writes of this process that begin before a position. */
+static void changes_add(struct store *store, uint32_t before)
 {
-    for (struct key *key = store->keys; key < store->keys + store->numbering.count; key++)
-        key->durable = key->acknowledged != NONE ? key->acknowledged : key->durable;
+    for (; store->added < store->checker.count; store->added++) {
+        const struct octo_op *const op = &store->checker.ops[store->added];
+        if (op->invoked >= before || op->function == OCTO_OP_OPEN)
+            return;
+        if (op->function == OCTO_OP_CHANGE)
+            change_add(store, store->added);
+        store->had_error |= op->outcome != OCTO_OP_OK;
+    }
 }
 
-static void open_apply(struct store *store, uint32_t number)
+static void key_reopen(struct store *store, struct key *key)
 {
+    for (uint32_t at = key->kept; at != NONE; at = store->writes[at].next_kept) {
+        struct write *const write = &store->writes[at];
+        write->next_live = write->next_kept;
+        write->effective = write->is_durable ? 0 : NEVER;
+        write->gone = write->reader = write->witness = NEVER;
+    }
+    key->live = key->kept;
+    hidden_remove(store, key, store->opened);
+    key->kept = key->live;
+    for (uint32_t at = key->live; at != NONE; at = store->writes[at].next_live)
+        store->writes[at].next_kept = store->writes[at].next_live;
+    key->read = NEVER;
+}
+
+/* A sync covers the writes that were acknowledged before it began. */
+static bool open_apply(struct store *store, uint32_t number)
+{
+    const uint32_t now = time_of(store->checker.ops[number].invoked);
+
+    if (store->completed > now)
+        return octo_checker_report(&store->checker, NULL,
+                                   "the store is opened while an operation is under way, but only "
+                                   "one process has it at a time");
+    changes_add(store, NEVER);
+    store->added++;
+    for (uint32_t at = store->first_own; at < store->write_count; at++) {
+        struct write *const write = &store->writes[at];
+        write->is_durable = has_outcome(store, at, OCTO_OP_OK) &&
+                            (!store->needs_sync || write->ended < store->synced);
+        write->ended = sooner(write->ended, now);
+    }
     store->opened = number;
     store->first_own = store->write_count;
+    store->synced = 0;
     store->had_error = false;
-    for (struct key *key = store->keys; key < store->keys + store->numbering.count; key++) {
-        key->floor = key->durable;
-        key->acknowledged = key->seen = NONE;
-        key->witness = key->read = OCTO_OP_NEVER;
-        key->ceiling = UINT32_MAX;
-    }
+    for (uint32_t key = 0; key < store->numbering.count; key++)
+        key_reopen(store, &store->keys[key]);
+    return true;
 }
+
+/* ---- The history ----------------------------------------------------------------------------- */
 
 static bool op_apply(struct store *store, uint32_t number)
 {
     const struct octo_op *const op = &store->checker.ops[number];
 
-    if (number > 0 && op[-1].outcome != OCTO_OP_INFO && op[-1].completed > op->invoked)
-        return octo_checker_report(&store->checker, NULL,
-                                   "operations overlap, but a store performs one at a time");
-    if (op->function == OCTO_OP_CHANGE)
-        change_add(store, number);
-    store->had_error |= op->outcome != OCTO_OP_OK;
     if (op->function == OCTO_OP_OPEN)
-        open_apply(store, number);
+        return open_apply(store, number);
+    if (op->outcome != OCTO_OP_INFO)
+        store->completed = later(store->completed, time_of(op->completed));
     if (op_succeeded(op, OCTO_OP_SYNC))
-        sync_apply(store);
+        store->synced = time_of(op->invoked);
     if (!op_succeeded(op, OCTO_OP_GET) && !op_succeeded(op, OCTO_OP_SCAN))
         return true;
-    store->checker.finding->checked += store->write_count > 1;
+    changes_add(store, op->completed);
+    store->checker.finding->checked += store->write_count > store->numbering.count;
     return op->function == OCTO_OP_SCAN
                ? scan_observe(store, number)
-               : observe(store, number, key_number(store, op->list[0]), op->list[1]);
+               : observe(store, number, octo_numbering_find(&store->numbering, op->list[0]),
+                         op->list[1]);
+}
+
+/* Numbers the keys, and gives each its first write. */
+static bool keys_create(struct store *store)
+{
+    const struct octo_op *const ops = store->checker.ops, *const end = ops + store->checker.count;
+    size_t parts = 1, changes = 1;
+
+    for (const struct octo_op *op = ops; op < end; op++) {
+        parts += op->count;
+        changes += op->function == OCTO_OP_CHANGE ? op->count : 0;
+        store->needs_sync |= op->function == OCTO_OP_SYNC;
+    }
+    if (!octo_numbering_init(&store->checker, &store->numbering, parts))
+        return false;
+    for (const struct octo_op *op = ops; op < end; op++) {
+        const bool has_keys = op->function == OCTO_OP_CHANGE || op->outcome == OCTO_OP_OK;
+        for (uint32_t i = 0; has_keys && i < op->count; i++)
+            (void)octo_numbering_add(&store->numbering, op->list[2 * (size_t)i]);
+    }
+    const uint32_t count = store->first_own = store->numbering.count;
+    store->keys = octo_checker_alloc(&store->checker, (size_t)count + 1, sizeof *store->keys);
+    store->writes = octo_checker_alloc(&store->checker, count + changes, sizeof *store->writes);
+    if (store->keys == NULL || store->writes == NULL)
+        return false;
+    for (size_t i = 0; i <= store->numbering.mask; i++) {
+        const struct numbering_slot slot = store->numbering.slots[i];
+        if (slot.number != 0)
+            store->keys[slot.number - 1] = (struct key){
+                .name = slot.value, .last = NONE, .kept = NONE, .live = NONE, .read = NEVER};
+    }
+    for (uint32_t key = 0; key < count; key++)
+        write_add(store,
+                  (struct write){.value = OCTO_OP_NIL, .op = NEVER, .key = key, .is_durable = true},
+                  true);
+    return true;
 }
 
 void octo_check_store(const struct octo_ops *history, const struct octo_ops_options *options,
                       struct octo_arena scratch, struct octo_ops_finding *finding)
 {
-    struct store store = {.write_count = 1,
-                          .first_own = 1,
-                          .opened = OCTO_OP_NEVER,
-                          .needs_sync = options->needs_sync};
-    size_t parts = 1;
+    struct store store = {
+        .opened = NEVER, .needs_sync = options->needs_sync, .has_deadlines = options->deadlines};
 
-    for (uint32_t i = 0; i < history->count; i++) {
-        parts += history->ops[i].count;
-        store.needs_sync |= history->ops[i].function == OCTO_OP_SYNC;
-    }
-    if (!octo_checker_begin(&store.checker, history, scratch, finding) ||
-        !octo_numbering_init(&store.checker, &store.numbering, parts) ||
-        (store.keys = octo_checker_alloc(&store.checker, parts, sizeof *store.keys)) == NULL ||
-        (store.writes = octo_checker_alloc(&store.checker, parts, sizeof *store.writes)) == NULL)
+    if (!octo_checker_begin(&store.checker, history, scratch, finding) || !keys_create(&store))
         return;
-    store.writes[NONE] = (struct write){.value = OCTO_OP_NIL, .op = OCTO_OP_NEVER};
     for (uint32_t i = 0; i < history->count && op_apply(&store, i); i++) {
     }
 }

@@ -18,7 +18,8 @@ struct fs_site simfs_site_of(struct fs_volume *volume, const struct fs_operation
 {
     const struct octo_fs_request *const request = &operation->request;
     const uint8_t op = simfs_disk_op(request);
-    struct fs_site site = {FS_DETAIL + request->op, simfs_path(operation), 0, BIT(KILL)};
+    struct fs_site site = {FS_DETAIL + request->op, simfs_path(operation), 0,
+                           BIT(KILL) | BIT(TERMINATE)};
     uint64_t fits;
 
     if (op == OCTO_DISK_SYNC || op == OCTO_DISK_DIR_SYNC) {
@@ -101,7 +102,7 @@ static enum io_fault fault_decide(struct fs_volume *volume, const struct fs_site
     }
     if (SURVEYS(world, fails))
         world->hooks.survey->fails(world->hooks.survey->context);
-    if (fault == IO_KILL)
+    if (fault >= IO_KILL)
         return fault;
     const bool repeats = world->plan == NULL || !plan_calm(world) || plan_branched(world);
     volume->lasting = fault;

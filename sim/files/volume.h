@@ -113,7 +113,7 @@ uint64_t simfs_part_of(const struct fs_volume *volume, const struct fs_operation
 /* simfs_site_of describes an operation that changes or syncs something. */
 struct fs_site simfs_site_of(struct fs_volume *volume, const struct fs_operation *operation);
 
-/* simfs_fault_at decides the fault at a site, and counts it unless it is IO_KILL. It returns
+/* simfs_fault_at decides the fault at a site, and counts it if it is an error. It returns
  * IO_FAULTS if there is none, as always without an `error_guide`. */
 enum io_fault simfs_fault_at(struct fs_volume *volume, const struct fs_site *site);
 

@@ -118,6 +118,7 @@ static bool invoke(struct pairing *pairing, const struct event *event, uint32_t 
         .process = last != 0 ? history->ops[last - 1].process : (uint32_t)pairing->processes.count,
         .invoked = position,
         .completed = OCTO_OP_NEVER,
+        .answered = OCTO_OP_NEVER,
         .value = OCTO_OP_NIL,
         .result = OCTO_OP_NIL,
     };
@@ -189,6 +190,7 @@ static bool complete(struct pairing *pairing, const struct event *event, uint32_
     source->answered = event->at;
     op->final = op->final || event->is_final;
     op->undelivered = event->is_undelivered;
+    op->answered = position;
     if (event->type == EVENT_INFO)
         return true;
     op->completed = position;

@@ -41,6 +41,8 @@ static bool setting_read(struct history *history, struct history_slice key,
         settings->checks.duplicates = true;
     } else if (history_is(history, key, "durable") && history_is(history, word, "at-sync")) {
         settings->checks.needs_sync = true;
+    } else if (history_is(history, key, "deadlines") && history_is(history, word, "true")) {
+        settings->checks.deadlines = true;
     } else if (history_is(history, key, "failed-cas") && history_is(history, word, "different")) {
         settings->refusal = HISTORY_REFUSAL_DIFFERENT;
     } else if (history_is(history, key, "initial")) {

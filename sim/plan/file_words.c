@@ -78,6 +78,7 @@ enum octo_fault io_fault_kind(enum io_fault fault)
         [IO_OPEN_FAILED] = OCTO_FAULT_OPEN_FAILED,
         [IO_MAP_FAILED] = OCTO_FAULT_ALLOCATION_FAILED,
         [IO_KILL] = OCTO_FAULT_KILL,
+        [IO_TERMINATE] = OCTO_FAULT_TERMINATE,
     };
 
     octo_assert(fault < IO_FAULTS);

@@ -31,12 +31,13 @@ enum io_fault {
     IO_READ_FAILED,
     IO_OPEN_FAILED,
     IO_MAP_FAILED,
-    IO_KILL, /* The node is killed just before the operation. */
+    IO_KILL,      /* The node is killed just before the operation. */
+    IO_TERMINATE, /* It gets SIGTERM then, or during the operation if that cannot be repeated. */
     IO_FAULTS,
 };
 #define IO_FAULT_WORDS                                                \
     "write-failed partly-written short-write no-space pages-dropped " \
-    "pages-never-durable read-failed open-failed map-failed kill"
+    "pages-never-durable read-failed open-failed map-failed kill terminate"
 #define IO_FAULT_LASTS 100000u /* As `operations=`, this means "from then on". */
 
 /* io_fault_kind returns the kind that a scenario has to enable for a fault. */

@@ -81,6 +81,16 @@ __attribute__((format(printf, 3, 4))) static void put(char text[GENERATED_TEXT_B
     octo_assert(*size < GENERATED_TEXT_BYTES);
 }
 
+/* Writes the value of a store's put, and its size. */
+static void stored_put(const struct generated_part *part, char text[GENERATED_TEXT_BYTES],
+                       uint32_t *size)
+{
+    if (part->value == GENERATED_EMPTY)
+        put(text, size, " empty");
+    else
+        put(text, size, " %" PRId64 " %" PRId64, part->value, part->size);
+}
+
 uint32_t generated_op_text(const struct generated_op *op, char text[GENERATED_TEXT_BYTES])
 {
     uint32_t size = 0;
@@ -92,8 +102,9 @@ uint32_t generated_op_text(const struct generated_op *op, char text[GENERATED_TE
             : *argument == 'e' ? op->expected
             : *argument == 'f' ? op->from
             : *argument == 't' ? op->to
-            : *argument == 's' ? op->parts[0].size
                                : op->parts[0].value);
+    if (op->function == FUNCTION_PUT)
+        stored_put(&op->parts[0], text, &size);
     for (uint32_t i = 0; op->function == FUNCTION_TXN && i < op->count; i++) {
         const struct generated_part *const part = &op->parts[i];
         put(text, &size, "%s %s %" PRId64, i > 0 ? "," : "", part->writes ? "append" : "r",
@@ -106,7 +117,7 @@ uint32_t generated_op_text(const struct generated_op *op, char text[GENERATED_TE
         put(text, &size, "%s %s %" PRId64, i > 0 ? "," : "", part->value != 0 ? "put" : "delete",
             part->key);
         if (part->value != 0)
-            put(text, &size, " %" PRId64 " %" PRId64, part->value, part->size);
+            stored_put(part, text, &size);
     }
     return size;
 }
@@ -168,8 +179,10 @@ uint32_t generated_op_json(const struct generated_op *op, const char *host,
 
 static void pair_edn(const struct generated_part *part, FILE *out)
 {
-    fprintf(out, part->value != 0 ? "[%" PRId64 " %" PRId64 "]" : "[%" PRId64 " nil]", part->key,
-            part->value);
+    if (part->value == 0 || part->value == GENERATED_EMPTY)
+        fprintf(out, "[%" PRId64 " %s]", part->key, part->value == 0 ? "nil" : "\"\"");
+    else
+        fprintf(out, "[%" PRId64 " %" PRId64 "]", part->key, part->value);
 }
 
 static void store_edn(const struct generated_op *op, FILE *out)
@@ -255,6 +268,20 @@ static bool word_is(const char *word, size_t size, const char *wanted)
     return size == strlen(wanted) && memcmp(word, wanted, size) == 0;
 }
 
+static bool stored_take(struct words *words, struct generated_part *part)
+{
+    struct words rest = *words;
+    const char *word;
+    const size_t size = word_take(&rest, &word);
+
+    if (!word_is(word, size, "empty"))
+        return number_take(words, GENERATED_VALUE_LIMIT - 1, &part->value) && part->value != 0 &&
+               number_take(words, GENERATED_SIZE_MAX, &part->size);
+    *words = rest;
+    part->value = GENERATED_EMPTY;
+    return true;
+}
+
 static bool part_take(struct words *words, bool batch, struct generated_part *part)
 {
     const char *word;
@@ -263,11 +290,10 @@ static bool part_take(struct words *words, bool batch, struct generated_part *pa
 
     *part = (struct generated_part){.writes = batch || valued};
     if ((!valued && !word_is(word, size, batch ? "delete" : "r")) ||
-        !number_take(words, GENERATED_VALUE_LIMIT - 1, &part->key))
+        !number_take(words, (batch ? GENERATED_KEY_LIMIT : GENERATED_VALUE_LIMIT) - 1, &part->key))
         return false;
-    return !valued ||
-           (number_take(words, GENERATED_VALUE_LIMIT - 1, &part->value) &&
-            (!batch || (part->value != 0 && number_take(words, GENERATED_SIZE_MAX, &part->size))));
+    return !valued || (batch ? stored_take(words, part)
+                             : number_take(words, GENERATED_VALUE_LIMIT - 1, &part->value));
 }
 
 static bool parts_take(struct words *words, struct generated_op *op)
@@ -295,19 +321,18 @@ bool generated_op_parse(enum generated_kind kind, const char *text, size_t size,
     *op = generated_op_of(function, 0, 0);
     for (const char *argument = functions[function].arguments; *argument != '\0'; argument++) {
         if (!number_take(&words,
-                         *argument == 'o'   ? GENERATED_NUMBER_MAX
-                         : *argument == 's' ? GENERATED_SIZE_MAX
-                                            : GENERATED_VALUE_LIMIT - 1,
+                         *argument == 'o'          ? GENERATED_NUMBER_MAX
+                         : kind == GENERATED_STORE ? GENERATED_KEY_LIMIT - 1
+                                                   : GENERATED_VALUE_LIMIT - 1,
                          *argument == 'k'   ? &op->parts[0].key
                          : *argument == 'e' ? &op->expected
                          : *argument == 'f' ? &op->from
                          : *argument == 't' ? &op->to
-                         : *argument == 's' ? &op->parts[0].size
                                             : &op->parts[0].value))
             return false;
     }
     if (((function == FUNCTION_TXN || function == FUNCTION_BATCH) && !parts_take(&words, op)) ||
-        (function == FUNCTION_PUT && op->parts[0].value == 0))
+        (function == FUNCTION_PUT && !stored_take(&words, &op->parts[0])))
         return false;
     if (function == FUNCTION_TRANSFER &&
         (op->from == op->to || op->from >= GENERATED_ACCOUNTS || op->to >= GENERATED_ACCOUNTS))

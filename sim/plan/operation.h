@@ -21,9 +21,9 @@ enum generated_kind {
 };
 
 /* The table lists (name, text, workload, whether it writes, its arguments). An argument
- * is a key, an expected value, a value, its size, an offset, or the account from or to which money
- * moves. An adapter never gets `reopen`, but the end of its input. `local` belongs to no workload,
- * and is in no plan or history. */
+ * is a key, an expected value, a value, an offset, or the account from or to which money moves. The
+ * value and size of a put follow its key. An adapter never gets `reopen`, but the end of its input.
+ * `local` belongs to no workload, and is in no plan or history. */
 /* clang-format off */
 #define GENERATED_FUNCTIONS(F) \
     F(READ,     "read",    REGISTER,    false, "k") \
@@ -43,7 +43,7 @@ enum generated_kind {
     F(ABANDON,  "abandon", QUEUE,       false, "") \
     F(BALANCES, "read",    BANK,        false, "") \
     F(TRANSFER, "transfer", BANK,       true,  "ftv") \
-    F(PUT,      "put",     STORE,       true,  "kvs") \
+    F(PUT,      "put",     STORE,       true,  "k") \
     F(GET,      "get",     STORE,       false, "k") \
     F(DELETE,   "delete",  STORE,       true,  "k") \
     F(BATCH,    "batch",   STORE,       true,  "") \
@@ -69,7 +69,12 @@ enum generated_function {
 #define GENERATED_VALUE_LIMIT INT64_C(1000000000)
 #define GENERATED_NUMBER_MAX  INT64_C(8999999999999999999) /* of an offset, or in an answer */
 
-#define GENERATED_SIZE_MAX INT64_C(262144) /* of the filling of a store's value */
+#define GENERATED_SIZE_MAX  INT64_C(262144) /* of the filling of a store's value */
+/* A store's keys from GENERATED_VALUE_LIMIT on are long, and this value is the empty one. */
+#define GENERATED_KEY_LIMIT (2 * GENERATED_VALUE_LIMIT)
+#define GENERATED_EMPTY     INT64_C(100000000000)
+enum odd_input { ODD_EMPTY_VALUES, ODD_LONG_KEYS, ODD_REPEATED_KEYS, ODD_INPUTS };
+
 /* A bank has so many accounts, from 0 on, which the user opens with this balance each. */
 #define GENERATED_ACCOUNTS 8u
 #define GENERATED_BALANCE  100

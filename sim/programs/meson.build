@@ -27,7 +27,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'inputs/images/store.c', 'inputs/images/tree.c', 'inputs/inputs.c', 'inputs/outputs.c', 'inputs/pack.c',
     'inputs/private_files.c',
     'kinds/crash_test.c', 'kinds/existing_test.c', 'kinds/own_clients.c', 'kinds/services.c',
-    'kinds/store/store.c', 'kinds/store/warnings.c',
+    'kinds/store/calls.c', 'kinds/store/rereads.c', 'kinds/store/store.c', 'kinds/store/warnings.c',
     'kinds/workload/comparison.c', 'kinds/workload/driver.c', 'kinds/workload/load.c', 'kinds/workload/recovery.c',
     'kinds/workload/recovery_test.c',
     'kinds/workload/removes.c', 'kinds/workload/workload.c',

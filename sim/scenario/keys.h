@@ -113,7 +113,7 @@ key_lister required_key_name;
 /* programs.c, workloads.c, damage.c and demands.c */
 key_reader setup_once_key_read, survives_key_read, signals_key_read, root_key_read,
     restart_key_read, model_key_read, workload_key_read, rot_files_key_read, rot_kinds_key_read,
-    client_recovery_key_read, load_key_read, long_outage_key_read;
+    odd_inputs_key_read, client_recovery_key_read, load_key_read, long_outage_key_read;
 /* date.c */
 key_reader date_key_read;
 /* test.c */

@@ -232,6 +232,7 @@ struct programs {
     enum generated_kind workload;
     uint32_t functions;   /* that are generated, as bits of enum generated_function */
     bool compares;        /* `functions` also has `local`. */
+    uint32_t odd_inputs;  /* of a store, as bits of enum odd_input */
     uint64_t min_serving; /* 0: not given */
     uint64_t concurrency; /* 0: not given, so operations have no `id` */
     bool preempts, aims, power_losses, hangs_fail, has_long_outages; /* from their keys */

@@ -54,6 +54,8 @@ enum { PROGRAMS_NEWEST_RULES = 5 };
     Q(OUTAGES_OF_ROLES_SPARE_CLIENTS, 1, 4) \
     Q(CALM_CLOCKS_HAVE_OFFSETS, 1, 4)     /* in a plan without the header `start` */ \
     Q(ERROR_QUEUES_STAY_EMPTY, 1, 4)      /* of IP_RECVERR */ \
+    Q(STORES_STAY_SMALL, 1, 4) \
+    Q(STORES_STOP_LIKE_SERVERS, 1, 4)     /* and get SIGTERM only on request */ \
     Q(LIBRARY_CACHE_MOVES_MAPS, 1, 3)     /* The size of /etc/ld.so.cache decides addresses. */
 /* clang-format on */
 

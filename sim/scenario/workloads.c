@@ -98,6 +98,26 @@ static bool functions_read(const struct entries *entries, struct programs *progr
     return companions_fit(entries, programs->functions);
 }
 
+bool odd_inputs_key_read(const struct apply *apply)
+{
+    static const char *const words[ODD_INPUTS] = {[ODD_EMPTY_VALUES] = "empty-values",
+                                                  [ODD_LONG_KEYS] = "long-keys",
+                                                  [ODD_REPEATED_KEYS] = "repeated-keys"};
+    const char *text = entry_text(apply->entry);
+    bool known = true;
+
+    for (size_t size = 0; known && value_part_next(&text, &size);) {
+        enum odd_input input = 0;
+        while (input < ODD_INPUTS &&
+               (strlen(words[input]) != size || strncmp(words[input], text, size) != 0))
+            input++;
+        known = input < ODD_INPUTS;
+        apply->programs->odd_inputs |= 1u << input;
+    }
+    return (known && apply->programs->odd_inputs != 0) ||
+           value_refuse(apply, "some of empty-values, long-keys and repeated-keys");
+}
+
 bool workload_keys_fit(const struct entries *entries, struct octo_scenario *scenario)
 {
     struct programs *const programs = programs_draft(&scenario->options);

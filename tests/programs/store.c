@@ -1,8 +1,10 @@
 /* A key-value store with an adapter for `workload: store`: a log of records with checksums, which
  * is written anew when it is opened or compacted. MISTAKE in the environment names one of its
- * mistakes. */
+ * mistakes. With THREADS, four callers share it. */
 #include <ctype.h>
 #include <fcntl.h>
+#include <pthread.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -10,16 +12,21 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
-#define KEYS 256
+#define KEYS    10000 /* The long ones are in the upper half. */
+#define CALLERS 4
 
 struct head {
     uint32_t size, sum;
 };
 
 static const char *mistake = "";
-static char *values[KEYS], *former[KEYS];
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* of all that follows */
+static char *names[KEYS], *values[KEYS], *former[KEYS];
+static long key_count, change_count;
+static volatile sig_atomic_t is_compacting;
 static int log_file = -1;
 static bool failed;
 static off_t synced_size; /* of the log */
@@ -38,17 +45,24 @@ static uint32_t sum_of(const char *bytes, size_t size)
     return sum;
 }
 
-/* Returns the next "kN" of a text, or NULL. Its value follows, as a string or null. */
+/* Returns the next "kN" or "kk...N" of a text, or NULL. Its value follows, as a string or null. */
 static const char *change_next(const char *text, long *key, const char **value, size_t *size)
 {
     char *end;
 
     for (; (text = strstr(text, "\"k")) != NULL; text += 2) {
-        *key = strtol(text + 2, &end, 10) % KEYS;
-        if (end == text + 2 || *key < 0)
+        const size_t letters = strspn(text + 1, "k");
+        if (!isdigit((uint8_t)text[1 + letters]))
             continue;
+        *key = strtol(text + 1 + letters, &end, 10) % (KEYS / 2) + (letters > 1 ? KEYS / 2 : 0);
+        if (letters > 255 && makes("cuts-long-keys"))
+            *key = KEYS / 2;
+        if (names[*key] == NULL)
+            names[*key] = strndup(text + 1, (size_t)(end - text - 1));
         end += strncmp(end, "\",\"value\":", 10) == 0 ? 10 : strspn(end, "\"") + 1;
-        *value = *end == '"' ? end + 1 : NULL;
+        const bool is_member =
+            strncmp(end, "\"id\":", 5) == 0 || strncmp(end, "\"timeout_ms\":", 13) == 0;
+        *value = *end == '"' && !is_member ? end + 1 : NULL;
         *size = *value != NULL ? strcspn(*value, "\"") : 0;
         return end;
     }
@@ -59,9 +73,14 @@ static void changes_apply(const char *text)
 {
     const char *value;
     size_t size;
-    long key;
+    long key, previous = -1;
 
-    while ((text = change_next(text, &key, &value, &size)) != NULL) {
+    for (; (text = change_next(text, &key, &value, &size)) != NULL; previous = key) {
+        if ((key == previous && makes("skips-repeated-keys")) ||
+            (key_count == 2000 && values[key] == NULL && makes("holds-2000-keys")))
+            continue;
+        value = size == 0 && makes("takes-empty-for-deleted") ? NULL : value;
+        key_count += (value != NULL) - (values[key] != NULL);
         free(former[key]);
         former[key] = values[key];
         values[key] = value != NULL
@@ -85,10 +104,10 @@ static bool record_write(int file, const char *text)
 
 static bool pair_write(int file, long key, const char *value, size_t size)
 {
-    char *const text = malloc(size + 32);
+    char *const text = malloc(strlen(names[key]) + size + 32);
 
-    (void)(value != NULL ? sprintf(text, "\"k%ld\",\"%.*s\"", key, (int)size, value)
-                         : sprintf(text, "\"k%ld\",null", key));
+    (void)(value != NULL ? sprintf(text, "\"%s\",\"%.*s\"", names[key], (int)size, value)
+                         : sprintf(text, "\"%s\",null", names[key]));
     const bool written = record_write(file, text);
     free(text);
     return written;
@@ -103,20 +122,34 @@ static bool folder_sync(void)
     return synced;
 }
 
+static bool sync_unlocked(int file)
+{
+    (void)pthread_mutex_unlock(&lock);
+    const bool synced = fsync(file) == 0;
+    (void)pthread_mutex_lock(&lock);
+    return synced;
+}
+
 static bool compact(void)
 {
     const bool in_place = makes("compacts-in-place");
+
+    if (is_compacting)
+        return true;
     const int file = open(in_place ? "log" : "new", O_CREAT | O_TRUNC | O_WRONLY, 0644);
     bool good = file >= 0;
-
+    is_compacting = true;
     for (long key = 0; good && key < KEYS; key++) {
         const char *const value =
             values[key] == NULL && makes("compacts-deleted-keys") ? former[key] : values[key];
         good = value == NULL || pair_write(file, key, value, strlen(value)) ||
                makes("ignores-errors-of-compaction");
     }
-    good = good && (makes("renames-before-sync") || fsync(file) == 0) &&
+    good = good &&
+           (makes("renames-before-sync") ||
+            (makes("compacts-without-lock") ? sync_unlocked(file) : fsync(file) == 0)) &&
            (in_place || rename("new", "log") == 0) && (makes("syncs-no-folder") || folder_sync());
+    is_compacting = false;
     (void)close(log_file);
     log_file = file;
     synced_size = makes("drops-its-buffer-at-close") ? lseek(file, 0, SEEK_CUR) : 0;
@@ -199,17 +232,41 @@ static bool log_append(const char *line)
     return good;
 }
 
+/* Whoever finds a sync under way relies on that one, although it has begun before their write. */
+static bool sync_share(void)
+{
+    static pthread_cond_t ended = PTHREAD_COND_INITIALIZER;
+    static bool is_syncing;
+
+    if (is_syncing)
+        return pthread_cond_wait(&ended, &lock) == 0;
+    is_syncing = true;
+    const bool synced = sync_unlocked(log_file);
+    is_syncing = false;
+    return pthread_cond_broadcast(&ended) == 0 && synced;
+}
+
+static bool log_sync(void)
+{
+    return makes("shares-a-running-sync")  ? sync_share()
+           : makes("applies-out-of-order") ? sync_unlocked(log_file)
+                                           : fsync(log_file) == 0;
+}
+
 static bool change(const char *line)
 {
     const bool waits = makes("syncs-nothing") || getenv("SYNCS_ON_REQUEST") != NULL;
 
-    if (!log_append(line) || (!waits && fsync(log_file) != 0 && !makes("ignores-sync-errors")))
+    if (++change_count == 700 && makes("loses-its-second-segment"))
+        log_file = open("log.2", O_CREAT | O_WRONLY, 0644);
+    if (!log_append(line) || (!waits && !log_sync() && !makes("ignores-sync-errors")))
         return false;
     changes_apply(line);
     return true;
 }
 
-static void read_answer(const char *line)
+/* The answers lack their last brace. */
+static void read_answer(const char *line, FILE *out)
 {
     const char *value, *comma = "";
     size_t size;
@@ -219,61 +276,142 @@ static void read_answer(const char *line)
         value = makes("reads-old-values") && values[key] != NULL && former[key] != NULL
                     ? former[key]
                     : values[key];
-        printf(value != NULL ? "{\"type\":\"ok\",\"value\":\"%s\"}\n"
-                             : "{\"type\":\"ok\",\"value\":null}\n",
-               value);
+        fprintf(out,
+                value != NULL ? "{\"type\":\"ok\",\"value\":\"%s\""
+                              : "{\"type\":\"ok\",\"value\":null",
+                value);
         return;
     }
-    fputs("{\"type\":\"ok\",\"value\":[", stdout);
+    fputs("{\"type\":\"ok\",\"value\":[", out);
     for (key = 0; key < KEYS; key++) {
         if (values[key] != NULL) {
-            printf("%s[\"k%ld\",\"%s\"]", comma, key, values[key]);
+            fprintf(out, "%s[\"%s\",\"%s\"]", comma, names[key], values[key]);
             comma = ",";
         }
     }
-    puts("]}");
+    fputs("]", out);
+}
+
+static bool has_passed(const struct timespec *deadline)
+{
+    struct timespec now;
+
+    return deadline != NULL && clock_gettime(CLOCK_REALTIME, &now) == 0 &&
+           (now.tv_sec != deadline->tv_sec ? now.tv_sec > deadline->tv_sec
+                                           : now.tv_nsec > deadline->tv_nsec);
 }
 
 /* After an error, it refuses all changes, or with REPAIRS writes its log anew. */
-static void change_answer(const char *line)
+static void change_answer(const char *line, const struct timespec *deadline, FILE *out)
 {
     if (failed && makes("keeps-its-lock-after-errors"))
         pause();
     if (makes("refuses-large-writes") && strlen(line) > 4096) {
-        puts("{\"type\":\"info\",\"error\":\"page overflow\"}");
+        fputs("{\"type\":\"info\",\"error\":\"page overflow\"", out);
         return;
     }
     failed = failed && !makes("goes-on-after-errors") && !(getenv("REPAIRS") != NULL && compact());
     failed = failed || !(strstr(line, "\"compact\"") != NULL ? compact()
-                         : strstr(line, "\"sync\"") != NULL  ? fsync(log_file) == 0
+                         : strstr(line, "\"sync\"") != NULL  ? log_sync()
                                                              : change(line));
     if (makes("drops-its-buffer-at-close") && strstr(line, "\"sync\"") != NULL)
         synced_size = lseek(log_file, 0, SEEK_CUR);
-    printf("{\"type\":\"%s\"}\n", !failed                             ? "ok"
-                                  : makes("answers-errors-with-fail") ? "fail"
-                                                                      : "info");
+    if (failed || !has_passed(deadline)) {
+        fprintf(out, "{\"type\":\"%s\"",
+                !failed                             ? "ok"
+                : makes("answers-errors-with-fail") ? "fail"
+                                                    : "info");
+        return;
+    }
+    fprintf(out, "{\"type\":\"%s\",\"error\":\"timeout\"",
+            makes("answers-timeouts-with-fail") ? "fail" : "info");
+    failed = makes("breaks-after-timeouts");
+}
+
+/* Returns the number after a member's name, or 0. */
+static long member(const char *line, const char *name)
+{
+    const char *const at = strstr(line, name);
+
+    return at != NULL ? strtol(at + strlen(name), NULL, 10) : 0;
+}
+
+static void perform(const char *line, FILE *out)
+{
+    const long limit_ms = member(line, "\"timeout_ms\":"), id = member(line, "\"id\":");
+    struct timespec deadline = {0};
+
+    if (limit_ms != 0 && clock_gettime(CLOCK_REALTIME, &deadline) == 0) {
+        const long ns = deadline.tv_nsec + limit_ms * 1000000;
+        deadline = (struct timespec){deadline.tv_sec + ns / 1000000000, ns % 1000000000};
+    }
+    if ((limit_ms != 0 ? pthread_mutex_timedlock(&lock, &deadline) : pthread_mutex_lock(&lock)) !=
+        0) {
+        fputs("{\"type\":\"info\",\"error\":\"the store is busy\"", out);
+    } else {
+        if (strncmp(line, "{\"f\":\"get\"", 10) == 0 || strncmp(line, "{\"f\":\"scan\"", 11) == 0)
+            read_answer(line, out);
+        else
+            change_answer(line, limit_ms != 0 ? &deadline : NULL, out);
+        (void)pthread_mutex_unlock(&lock);
+    }
+    if (id != 0)
+        fprintf(out, ",\"id\":%ld", makes("invents-ids") ? id + 100 : id);
+    fputs("}\n", out);
+}
+
+/* The streams have locks of their own. */
+static void *serve(void *unused)
+{
+    char *line = NULL, *answer = NULL;
+    size_t capacity = 0, size = 0;
+
+    while (getline(&line, &capacity, stdin) > 0) {
+        FILE *const out = open_memstream(&answer, &size);
+        perform(line, out);
+        (void)fclose(out);
+        for (int left = makes("answers-twice") ? 2 : 1; left > 0; left--)
+            (void)fwrite(answer, 1, size, stdout);
+        (void)fflush(stdout);
+        free(answer);
+    }
+    free(line);
+    return unused;
+}
+
+static void stop(int number)
+{
+    (void)number;
+    if (makes("aborts-at-sigterm"))
+        abort();
+    if (is_compacting)
+        (void)rename("new", "log");
+    _exit(0);
 }
 
 int main(void)
 {
     static char buffer[1 << 16];
-    char *line = NULL;
-    size_t capacity = 0;
+    const int others = getenv("THREADS") != NULL ? CALLERS - 1 : 0;
+    pthread_t threads[CALLERS];
 
     mistake = getenv("MISTAKE") != NULL ? getenv("MISTAKE") : "";
     (void)setvbuf(stdout, buffer, _IOFBF, sizeof buffer);
+    if (makes("ends-compaction-at-sigterm") || makes("aborts-at-sigterm"))
+        (void)signal(SIGTERM, stop);
+    (void)pthread_mutex_lock(&lock);
     if (!store_open()) {
         fputs("cannot open the store\n", stderr);
         return 1;
     }
-    while (getline(&line, &capacity, stdin) > 0) {
-        if (strncmp(line, "{\"f\":\"get\"", 10) == 0 || strncmp(line, "{\"f\":\"scan\"", 11) == 0)
-            read_answer(line);
-        else
-            change_answer(line);
-        (void)fflush(stdout);
+    (void)pthread_mutex_unlock(&lock);
+    for (int i = 0; i < others; i++) {
+        if (pthread_create(&threads[i], NULL, serve, NULL) != 0)
+            return 1;
     }
-    free(line);
+    (void)serve(NULL);
+    for (int i = 0; i < others; i++)
+        (void)pthread_join(threads[i], NULL);
     if (makes("drops-its-buffer-at-close") && ftruncate(log_file, synced_size) != 0)
         return 1;
     if (makes("never-closes"))

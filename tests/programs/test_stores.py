@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """`workload: store`, aimed disk errors, and the checks of crash tests.
 
-usage: test_stores.py BUILD [Mistakes | Stores | CrashTests | Long]
+usage: test_stores.py BUILD [Mistakes | Stores | Callers | CrashTests | Long]
 """
+import itertools
 import json
 import pathlib
 import re
@@ -18,6 +19,8 @@ FUNCTIONS = "put, get, delete, batch, scan, compact"
 NO_ERRORS = {"disk-errors": "off"}
 NO_POWER = {"power-losses": "off"}
 POSIX = {**NO_ERRORS, "more": "disk: {file-system: posix}\n"}  # The named file systems hide or seldom show these.
+ODD = {"odd-inputs": "empty-values, long-keys, repeated-keys"}
+TEMPLATE = {"concurrency": 4, "deadlines": "on", **ODD}
 MISTAKES = {
     "syncs-nothing": (NO_ERRORS, LOSS),
     "syncs-no-folder": (POSIX, LOSS),
@@ -43,6 +46,20 @@ MISTAKES = {
     "leaves-a-lock-file": ({}, "crash: the store does not open.*"),
     "keeps-its-lock-after-errors": ({}, "liveness: the store hangs after an error"),
     "never-closes": (NO_ERRORS, "liveness: the store hangs"),
+    "ends-compaction-at-sigterm": ({**NO_ERRORS, **NO_POWER}, LOSS),
+    "holds-2000-keys": ({}, "consistency: lost"),
+    "loses-its-second-segment": (NO_ERRORS, LOSS),
+    "takes-empty-for-deleted": (ODD, "consistency: lost"),
+    "cuts-long-keys": (ODD, LOSS),
+    "skips-repeated-keys": (ODD, LOSS),
+}
+# These need the keys of the template.
+MISTAKES_OF_CALLERS = {
+    "compacts-without-lock": LOSS,
+    "shares-a-running-sync": LOSS,
+    "applies-out-of-order": LOSS,
+    "answers-timeouts-with-fail": "consistency: (failed-but-present|lost)",
+    "breaks-after-timeouts": "liveness: the store refuses work on a sound disk",
 }
 
 
@@ -71,6 +88,16 @@ class Mistakes(StoreCase):
             with self.subTest(mistake):
                 self.store(f"MISTAKE={mistake}", **keys)
                 self.finds(signature)
+
+    def test_each_mistake_of_callers_is_found(self):
+        for mistake, signature in MISTAKES_OF_CALLERS.items():
+            with self.subTest(mistake):
+                self.store(f"THREADS=1 MISTAKE={mistake}", **TEMPLATE, **NO_ERRORS)
+                self.finds(signature)
+
+    def test_the_correct_store_passes_with_concurrent_callers(self):
+        self.store("THREADS=1", **TEMPLATE)
+        self.search("--seeds", "1..12", "--fail-on-warning", status=0)
 
     def test_the_correct_store_passes_with_every_kind_of_fault(self):
         self.store()
@@ -132,7 +159,7 @@ class Stores(StoreCase):
         replay = json.loads(self.tool("octo-sim", "--replay", "all.plan", "--strict", "--json", status=1).stdout)
         self.assertEqual(replay["hash"], run["hash"])
         self.assertIn(run["signature"].split()[1], self.tool("octo-check", "history.edn", status=1).stdout)
-        self.tool("octo-min", "all.plan", "-o", "small.plan", status=0)
+        report = self.tool("octo-min", "all.plan", "-o", "small.plan", status=0).stdout
         lines = re.findall(r"(?m)^(op|io-fault|crash\S*) ", (self.folder / "small.plan").read_text())
         self.assertLessEqual(len(lines), 6, lines)
         self.tool("octo-sim", "--verify", "small.plan", status=1)
@@ -150,6 +177,82 @@ class Stores(StoreCase):
         self.store(survives="allocation-failed, disk-write-error")
         report = self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..6", status=0).stdout
         self.assertRegex(report, r"(?m)claimed, but were not injected: allocation-failed$")
+
+
+class Callers(StoreCase):
+    def replay(self, lines, *words, status):
+        (self.folder / "plan").write_text(f"octo-plan 2\nscenario test.yaml\nseed 2\nrules 5\nquiet-ns 500000000\n\n{lines}\n")
+        return json.loads(self.tool("octo-sim", "--replay", "plan", "--strict", "--json", *words, status=status).stdout)
+
+    def most_under_way(self, seed):
+        self.run_seed("--history", "history.edn", seed=seed)
+        kinds = re.findall(r":type :(\w+)", (self.folder / "history.edn").read_text())
+        return max(itertools.accumulate(1 if kind == "invoke" else -1 for kind in kinds))
+
+    def test_seeds_differ_in_their_callers_and_keep_to_the_limit(self):
+        self.store("THREADS=1", concurrency=3)
+        seen = set()
+        for seed in self.seeds_until("one caller, and three"):
+            seen.add(self.most_under_way(seed))
+            self.assertLessEqual(seen, {1, 2, 3})
+            if {1, 3} <= seen:
+                break
+
+    def test_an_unknown_or_repeated_id_is_undecided(self):
+        for mistake in "invents-ids", "answers-twice":
+            self.store(f"MISTAKE={mistake}", concurrency=2)
+            run = self.replay('op time=10ms id=1 command="put 1 1 4"\nop time=10ms slot=2 id=2 command="put 2 2 4"', status=4)
+            self.assertRegex(run["why"], "n1 answers .*, but .*id")
+
+    def test_a_small_operation_waits_behind_one_that_fills_the_pipe(self):
+        self.store("sleep 0.1;", concurrency=2)
+        run = self.replay('op time=10ms command="put 1 1 70000"\nop time=10ms slot=2 command="put 2 2 4"\n'
+                          'op command="reopen"', status=0)
+        self.assertEqual(run["operations"]["put"]["ok"], 4, "two are those of the end")
+
+    def test_a_race_is_replayed_minimized_told_and_verified(self):
+        self.store("THREADS=1 MISTAKE=$(cat $OCTO_FILES/mistake)", **TEMPLATE, **NO_ERRORS, **NO_POWER)
+        (self.folder / "mistake").write_text("compacts-without-lock")
+        run = self.run_seed("--record", "all.plan", "--history", "history.edn", seed=self.finds(LOSS)["seed"])
+        replay = json.loads(self.tool("octo-sim", "--replay", "all.plan", "--strict", "--json", status=1).stdout)
+        self.assertEqual(replay["hash"], run["hash"])
+        self.assertIn(run["signature"].split()[1], self.tool("octo-check", "history.edn", status=1).stdout)
+        report = self.tool("octo-min", "all.plan", "-o", "small.plan", status=0).stdout
+        lines = re.findall(r"(?m)^op .*", (self.folder / "small.plan").read_text())
+        self.assertLessEqual(len(lines), 8, lines)
+        self.assertRegex("".join(lines), "slot=")
+        self.assertIn("compact", report.split("What happens:")[1])
+        (self.folder / "mistake").write_text("none")
+        self.tool("octo-sim", "--verify", "small.plan", "--no-search", status=0)
+
+    def test_sigterm_comes_before_a_file_operation_and_excuses_any_exit(self):
+        lines = ('op time=10ms command="put 1 1 4"\nop time=50ms command="compact"\n'
+                 "io-fault by=n1 life=1 what=write path=new nth=1 how=terminate")
+        for mistake, status in ("ends-compaction-at-sigterm", 1), ("aborts-at-sigterm", 0), ("none", 0):
+            self.store(f"MISTAKE={mistake}")
+            self.assertEqual(self.replay(lines, status=status)["faults"]["terminate"], 1, mistake)
+
+    def test_a_sweep_sends_sigterm_unless_that_or_kills_are_off(self):
+        for more, status in ("", 1), ("faults: {terminate: off}\n", 0):
+            self.store("MISTAKE=ends-compaction-at-sigterm", more=more, functions="put, get, compact", **NO_POWER, **NO_ERRORS)
+            self.search("--sweep", "plans", status=status)
+        self.store(more="faults: {kill: off}\n", **NO_POWER, **NO_ERRORS)
+        self.assertIn("sweep", self.tool("octo-sim", "test.yaml", "--sweep", "plans", status=2).stderr)
+
+    def test_verify_searches_large_and_odd_seeds(self):
+        self.store("MISTAKE=$(cat $OCTO_FILES/mistake)", **ODD)
+        (self.folder / "mistake").write_text("logs-no-deletes")
+        self.replay('op command="put 1 1 4"\nop command="put 2 2 4"\nop command="delete 2"', "--record", "all.plan", status=1)
+        self.tool("octo-min", "all.plan", "-o", "small.plan", status=0)
+        for mistake in "holds-2000-keys", "takes-empty-for-deleted":
+            (self.folder / "mistake").write_text(mistake)
+            done = self.tool("octo-sim", "--verify", "small.plan")
+            self.assertNotEqual(done.returncode, 0, done.stdout)
+            self.assertIn("lost", done.stdout)
+
+    def test_odd_inputs_are_known_words(self):
+        self.store(**{"odd-inputs": "empty-keys"})
+        self.assertIn("empty-values, long-keys and repeated-keys", self.tool("octo-sim", "test.yaml", status=2).stderr)
 
 
 class CrashTests(StoreCase):
@@ -195,6 +298,14 @@ class Long(StoreCase):
         self.store()
         self.search("--seeds", "1..2000", status=0)
         self.search("--sweep", "plans", status=0)
+
+    def test_the_correct_store_passes_many_seeds_with_concurrent_callers(self):
+        self.store("THREADS=1", **TEMPLATE)
+        self.search("--seeds", "1..500", status=0)
+
+    def test_sqlite_passes_in_wal_mode_with_four_callers(self):
+        shutil.copytree(pathlib.Path(__file__).parents[2] / "examples/programs/stores", self.folder, dirs_exist_ok=True)
+        self.tool("octo-sim", "sqlite-wal.yaml", "--seeds", "1..50", status=0)
 
     def test_sqlite_passes_many_seeds_and_a_sweep(self):
         source = pathlib.Path(__file__).with_name("sqlite_store.c")

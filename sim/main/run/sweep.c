@@ -309,6 +309,10 @@ uint32_t sim_sweep_faults(const struct octo_sim_options *options)
 
     for (enum io_fault fault = 0; fault < IO_FAULTS && programs_have_disks(options); fault++)
         faults |= (uint32_t)programs_enable(options, io_fault_kind(fault)) << fault;
+    /* Without a handler, SIGTERM is a kill. */
+    if (!options_kind(options)->drives_node ||
+        ((faults >> IO_KILL & 1) == 0 && !programs_claim(options, OCTO_FAULT_TERMINATE)))
+        faults &= ~(1u << IO_TERMINATE);
     return faults;
 }
 

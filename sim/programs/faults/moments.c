@@ -280,9 +280,9 @@ uint32_t moment_of_error(struct policies *policies, const struct fs_volume *volu
         octo_mix(selection ^ count->name) % (2 + selection % 3) != 0)
         return 0;
     return policies->error_ppm / (uint32_t)octo_min_u64(count->in_faults, 16) /
-           (site->faults == 1u << IO_KILL ? 4
-            : reads && !opens             ? 2
-                                          : 1);
+           (site->faults % (1u << IO_KILL) == 0 ? 4
+            : reads && !opens                   ? 2
+                                                : 1);
 }
 
 void moment_of_error_struck(struct policies *policies, bool opens)

@@ -125,6 +125,7 @@ void node_stop(struct octo_world *world, octo_node_id id, bool power_loss)
 
     node->state = NODE_DOWN;
     node->restarts = 0;
+    node->signal_is_due = false;
     if (node->is_killed) {
         node->is_killed = false;
         node->computer = COMPUTER_ON;
@@ -167,10 +168,14 @@ void node_power_fails(struct octo_world *world, octo_node_id id, octo_time_ns do
     world_at(world, world->now, ITEM_POWER, id, run_of(world)->computers[id].incarnation);
 }
 
-void node_io_fault(struct octo_world *world, octo_node_id id, bool kills)
+void node_io_fault(struct octo_world *world, octo_node_id id, uint32_t fault)
 {
-    search_io_fault(world, id, kills);
-    if (!kills)
+    search_io_fault(world, id, fault >= IO_KILL);
+    if (fault == IO_TERMINATE) {
+        node_of(world, id)->signal_is_due = true;
+        world_at(world, world->now, ITEM_POWER, id, run_of(world)->computers[id].incarnation);
+    }
+    if (fault != IO_KILL)
         return;
     node_of(world, id)->is_killed = true;
     node_power_fails(world, id, FAULT_RESTART_NS);
@@ -192,10 +197,19 @@ static void end_inject(struct octo_world *world, octo_node_id id, enum octo_faul
 
 void node_power_cut(struct octo_world *world, octo_node_id id)
 {
-    if (node_of(world, id)->computer == COMPUTER_FAILING)
-        end_inject(world, id,
-                   node_of(world, id)->is_killed ? OCTO_FAULT_KILL : OCTO_FAULT_CRASH_AT_IO,
-                   node_of(world, id)->down_ns);
+    struct node *const node = node_of(world, id);
+    const bool signals = node->signal_is_due;
+
+    node->signal_is_due = false;
+    if (node->computer == COMPUTER_FAILING)
+        end_inject(world, id, node->is_killed ? OCTO_FAULT_KILL : OCTO_FAULT_CRASH_AT_IO,
+                   node->down_ns);
+    else if (signals)
+        (void)fault_inject(world, &(struct fault){.origin = FROM_DECISION,
+                                                  .action = OCTO_SIM_TERMINATE,
+                                                  .kind = OCTO_FAULT_TERMINATE,
+                                                  .node = id,
+                                                  .length_ns = FAULT_RESTART_NS});
 }
 
 void node_unplug(struct octo_world *world, octo_node_id id)

@@ -61,11 +61,12 @@ struct node {
     octo_time_ns down_ns;      /* STOPPING or FAILING: it will be down for this long. */
     octo_time_ns leaves_until; /* An action takes it out of service. 0: none has tried. */
 
-    bool set_up;    /* Its disk has been through `setup`, or needs none. */
-    bool joins;     /* It has got that disk after the start of the run. */
-    bool is_killed; /* at a file operation */
-    bool moves;     /* It gets another address at its next start. */
-    bool upgraded;  /* OCTO_RELEASE is 2. */
+    bool set_up;        /* Its disk has been through `setup`, or needs none. */
+    bool joins;         /* It has got that disk after the start of the run. */
+    bool is_killed;     /* at a file operation */
+    bool signal_is_due; /* A file operation has brought SIGTERM in this instant. */
+    bool moves;         /* It gets another address at its next start. */
+    bool upgraded;      /* OCTO_RELEASE is 2. */
 
     /* Its command has printed a text of `excused-exits`, or a panic, then. 0: it has not. */
     octo_time_ns announced_at, panicked_at;
@@ -94,7 +95,7 @@ void node_stop(struct octo_world *world, octo_node_id id, bool power_loss);
 void node_keep_down(struct octo_world *world, octo_node_id id, octo_time_ns down);
 void node_start_if_due(struct octo_world *world, octo_node_id id);
 /* The first two are called in a file operation, and node_power_cut handles their ITEM_POWER. */
-void node_io_fault(struct octo_world *world, octo_node_id id, bool kills);
+void node_io_fault(struct octo_world *world, octo_node_id id, uint32_t fault);
 void node_power_fails(struct octo_world *world, octo_node_id id, octo_time_ns down);
 void node_power_cut(struct octo_world *world, octo_node_id id);
 /* node_terminate begins an orderly stop. node_stopped takes a node that is up down now. */

@@ -282,13 +282,19 @@ uint32_t search_error_guide(struct fs_volume *volume, struct fs_site *site)
     for (enum io_fault fault = 0; fault < IO_FAULTS; fault++) {
         if (fault_is_used_up(world, io_fault_kind(fault)) ||
             fault_is_ruled_out(world, io_fault_kind(fault)) ||
-            (fault == IO_KILL &&
+            (fault >= IO_KILL &&
              (!kind_of_run(world)->tests_storage || !host_may_crash(world, volume->host->id) ||
               run_of(world)->avoid != NULL)))
             site->faults &= ~(1u << fault);
     }
-    /* An opening has a limit of its own. */
     const struct node_status status = node_status(world, volume->host->id);
+    if (!status.stops_anyhow || !node_can_terminate(world, volume->host->id))
+        site->faults &= ~(1u << IO_TERMINATE);
+    /* The two signals take turns, so that errors keep their share. */
+    if (site->faults >> IO_KILL == 3)
+        site->faults &=
+            ~(1u << (IO_KILL + (policies->error_selection / 64 + policies->error_count) % 2));
+    /* An opening has a limit of its own. */
     const uint64_t errors = status.opens ? 0 : policies->error_count - policies->opening_errors;
     return site->faults != 0 && policies->error_ppm != 0 && !has_had_enough(status, errors)
                ? moment_of_error(policies, volume, site, status.opens)

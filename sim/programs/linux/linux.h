@@ -125,9 +125,9 @@ struct linux_observer {
     void (*event)(struct octo_world *world, const struct node_event *event);
     /* A process ends in the middle of a line, which `line` gets next. */
     void (*unfinished)(struct octo_world *world, uint32_t computer);
-    /* A file operation gets an aimed error. If it `kills` instead, nothing runs on the node until
-     * linux_release. */
-    void (*io_fault)(struct octo_world *world, octo_node_id id, bool kills);
+    /* A file operation gets an aimed fault, which is an enum io_fault. After IO_KILL, nothing runs
+     * on the node until linux_release. After IO_TERMINATE, the thread's turn ends. */
+    void (*io_fault)(struct octo_world *world, octo_node_id id, uint32_t fault);
     /* A proxy has closed a connection after so many bytes of a computer's write. */
     void (*severed)(struct octo_world *world, uint32_t computer, uint32_t peer, uint32_t size);
     /* A program makes a call on a TCP connection. If this returns true, a reset comes first. */
@@ -200,8 +200,8 @@ void linux_clocks_look(struct linux_model *model);
  * if that is impossible. */
 void linux_start(struct linux_model *model, uint32_t number, const char *command);
 /* linux_start_piped does so with a pipe on standard input. linux_input writes to it. The bytes
- * are lost if it has no reader, and up to 4096 also if it is full. linux_input_end closes it, if it
- * is open. A computer must always get the same such command. */
+ * are lost if it has no reader, and a full pipe grows. linux_input_end closes it, if it is open. A
+ * computer must always get the same such command. */
 void linux_start_piped(struct linux_model *model, uint32_t number, const char *command);
 void linux_input(struct linux_model *model, uint32_t number, const char *text, size_t size);
 void linux_input_end(struct linux_model *model, uint32_t number);

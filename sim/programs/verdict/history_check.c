@@ -301,7 +301,8 @@ static struct octo_ops_options checks_of(const struct programs *programs)
                                                       programs->texts[PROGRAMS_ISOLATION]),
         .linearizable = programs->linearizable,
         .duplicates = programs->duplicates,
-        .needs_sync = (programs->functions >> FUNCTION_SYNC & 1) != 0};
+        .needs_sync = (programs->functions >> FUNCTION_SYNC & 1) != 0,
+        .deadlines = programs->deadlines};
 }
 
 /* Until a run has made its final reads, it is no surprise that they are missing. */

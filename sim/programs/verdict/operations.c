@@ -450,6 +450,7 @@ static void settings_write(const struct octo_world *world, FILE *file)
         {":consistency :", programs->linearizable ? "linearizable" : NULL},
         {":duplicates ", programs->duplicates ? "true" : NULL},
         {":durable :", (programs->functions >> FUNCTION_SYNC & 1) != 0 ? "at-sync" : NULL},
+        {":deadlines ", kind_of_run(world)->drives_node && programs->deadlines ? "true" : NULL},
         {":initial ", operations_initial(world)},
         {":failed-cas :", run->judgement->history.failed_cas ? "different" : NULL},
         {":lacks :", gaps[run->judgement->gap]},

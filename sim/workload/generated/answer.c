@@ -543,7 +543,9 @@ static void balances_edn(const struct answer *answer, FILE *out)
 
 static void string_edn(const struct answer *answer, int64_t number, bool *quoted, FILE *out)
 {
-    if (number >= 0)
+    if (number == GENERATED_EMPTY)
+        fputs("\"\"", out);
+    else if (number >= 0)
         fprintf(out, "%" PRId64, number);
     else
         fprintf(out, "\"%s\"", *quoted ? "..." : answer->foreign);

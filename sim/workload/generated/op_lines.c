@@ -154,7 +154,7 @@ static bool lines_fit(const struct octo_plan *plan, int64_t *values,
         }
         for (uint32_t k = 0; k < op.count; k++) {
             if (op.parts[k].writes && op.function != FUNCTION_TRANSFER &&
-                !generated_op_removes(&op) &&
+                !generated_op_removes(&op) && op.parts[k].value != GENERATED_EMPTY &&
                 (op.parts[k].value != 0 || programs_workload(&plan->options) != GENERATED_STORE))
                 values[count++] = op.parts[k].value;
         }

@@ -21,12 +21,28 @@ static size_t block_fill(int64_t value, int64_t size, int64_t at, char block[BLO
     return octo_min_u64(BLOCK_BYTES, (uint64_t)(size - at));
 }
 
+/* These sizes pass the limits of 7 and 8 bits, and stay below LMDB's. */
+static size_t key_letters(int64_t key)
+{
+    static const size_t sizes[] = {64, 130, 260, 500};
+
+    return key < GENERATED_VALUE_LIMIT ? 1 : sizes[key % 4] - strlen("1000000000");
+}
+
+static void key_json(int64_t key, FILE *out)
+{
+    fputc('"', out);
+    for (size_t left = key_letters(key); left > 0; left--)
+        fputc('k', out);
+    fprintf(out, "%" PRId64 "\"", key);
+}
+
 static void value_json(const struct generated_part *part, FILE *out)
 {
     char head[HEAD_BYTES], block[BLOCK_BYTES];
 
-    if (part->value == 0) {
-        fputs("null", out);
+    if (part->value == 0 || part->value == GENERATED_EMPTY) {
+        fputs(part->value == 0 ? "null" : "\"\"", out);
         return;
     }
     (void)head_write(part->value, part->size, head);
@@ -42,14 +58,18 @@ void store_op_json(const struct generated_op *op, FILE *out)
 
     fprintf(out, "{\"f\":\"%s\"", generated_function_name(op->function));
     if (op->function == FUNCTION_PUT || op->function == FUNCTION_GET ||
-        op->function == FUNCTION_DELETE)
-        fprintf(out, ",\"key\":\"k%" PRId64 "\"", op->parts[0].key);
+        op->function == FUNCTION_DELETE) {
+        fputs(",\"key\":", out);
+        key_json(op->parts[0].key, out);
+    }
     if (op->function == FUNCTION_PUT) {
         fputs(",\"value\":", out);
         value_json(&op->parts[0], out);
     }
     for (uint32_t i = 0; op->function == FUNCTION_BATCH && i < op->count; i++) {
-        fprintf(out, "%s[\"k%" PRId64 "\",", i == 0 ? ",\"value\":[" : ",", op->parts[i].key);
+        fputs(i == 0 ? ",\"value\":[[" : ",[", out);
+        key_json(op->parts[i].key, out);
+        fputc(',', out);
         value_json(&op->parts[i], out);
         fputs(i + 1 == op->count ? "]]" : "]", out);
     }
@@ -69,12 +89,13 @@ static int64_t number_take(const char **at, const char *end)
 
 int64_t store_key_number(const char *text, size_t size)
 {
-    const char *at = text + 1;
+    const char *at = text;
 
-    if (size < 2 || *text != 'k')
-        return -1;
+    while (at < text + size && *at == 'k')
+        at++;
+    const size_t letters = (size_t)(at - text);
     const int64_t number = number_take(&at, text + size);
-    return at == text + size ? number : -1;
+    return at == text + size && letters == key_letters(number) ? number : -1;
 }
 
 int64_t store_value_number(const char *text, size_t size)
@@ -83,7 +104,7 @@ int64_t store_value_number(const char *text, size_t size)
     char head[HEAD_BYTES], block[BLOCK_BYTES];
 
     if (size < 2)
-        return -1;
+        return size == 0 ? GENERATED_EMPTY : -1;
     const int64_t value = number_take(&at, end);
     at += at < end;
     const int64_t filling = number_take(&at, end);

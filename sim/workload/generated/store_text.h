@@ -1,7 +1,8 @@
 /* The keys and values of the workload `store`, as its adapter sees them. Private to sim/.
  *
  * The key 7 is "k7". The value 12 with 5 bytes of filling is "v12-5-" and five letters or digits,
- * which follow from both numbers. So a value says by itself whether it is intact. */
+ * which follow from both numbers. So a value says by itself whether it is intact. A long key has
+ * many letters before its number, so that keys which are cut short are equal. */
 #ifndef OCTO_SIM_WORKLOAD_GENERATED_STORE_TEXT_H
 #define OCTO_SIM_WORKLOAD_GENERATED_STORE_TEXT_H
 

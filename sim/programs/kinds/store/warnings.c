@@ -23,6 +23,7 @@ void store_warnings_start(const struct octo_world *world, struct store_warnings 
     warnings->started_at = world->now;
     warnings->closed_at = 0;
     warnings->is_untouched = true;
+    warnings->has_late_write = false;
 }
 
 void store_warnings_end(const struct octo_world *world, struct store_warnings *warnings)
@@ -81,21 +82,30 @@ static void read_compare(struct octo_world *world, const struct store_warnings *
     }
 }
 
-void store_warnings_answer(struct octo_world *world, struct store_warnings *warnings,
-                           const struct generated_op *op, const struct answer *answer)
+void store_warnings_begin(struct store_warnings *warnings, const struct generated_op *op)
 {
-    const bool ok = answer->type == ANSWER_OK;
+    warnings->is_untouched &= !generated_op_writes(op);
+}
+
+void store_warnings_error(struct octo_world *world, const struct generated_op *op,
+                          const struct answer *answer)
+{
     char evidence[OBSERVATION_NAME_BYTES + ANSWER_TEXT_BYTES];
 
-    /* Many stores refuse to compact if there is nothing to do. */
-    if (!ok && op->function != FUNCTION_COMPACT) {
-        (void)snprintf(evidence, sizeof evidence, "%s: %s", generated_function_name(op->function),
-                       answer->error[0] != '\0' ? answer->error : "an answer without 'error'");
-        warn(world, OBSERVED_STORE_ERROR, evidence);
-    }
+    (void)snprintf(evidence, sizeof evidence, "%s: %s", generated_function_name(op->function),
+                   answer->error[0] != '\0' ? answer->error : "an answer without 'error'");
+    warn(world, OBSERVED_STORE_ERROR, evidence);
+}
+
+void store_warnings_answer(struct octo_world *world, struct store_warnings *warnings,
+                           const struct generated_op *op, const struct answer *answer,
+                           bool is_contested)
+{
+    const bool ok = answer->type == ANSWER_OK;
+
     for (uint32_t i = 0; i < op->count && generated_op_writes(op); i++) {
-        write_follow(warnings, &op->parts[i], ok);
-        warnings->is_untouched = false;
+        write_follow(warnings, &op->parts[i], ok && !is_contested && !warnings->has_late_write);
+        warnings->has_late_write |= answer->type == ANSWER_INFO && op->timeout_ms != 0;
     }
     if (ok && warnings->is_untouched &&
         (op->function == FUNCTION_GET || op->function == FUNCTION_SCAN))

@@ -18,14 +18,24 @@ struct store_warnings {
     octo_time_ns started_at; /* of the latest process */
     octo_time_ns closed_at;  /* 0, unless that has ended in an orderly close */
     bool is_untouched;       /* It has got no write. */
+    bool has_late_write;     /* One that has timed out may still replace any later one. */
 };
 
 /* These follow the start and the end of the adapter's processes. */
 void store_warnings_start(const struct octo_world *world, struct store_warnings *warnings);
 void store_warnings_end(const struct octo_world *world, struct store_warnings *warnings);
 
-/* store_warnings_answer follows each answer of the adapter. */
+/* store_warnings_begin precedes each operation. */
+void store_warnings_begin(struct store_warnings *warnings, const struct generated_op *op);
+
+/* store_warnings_error follows an answer other than `ok` that has no excuse. */
+void store_warnings_error(struct octo_world *world, const struct generated_op *op,
+                          const struct answer *answer);
+
+/* store_warnings_answer follows each answer. A write `is_contested` if it has overlapped another
+ * write of one of its keys. */
 void store_warnings_answer(struct octo_world *world, struct store_warnings *warnings,
-                           const struct generated_op *op, const struct answer *answer);
+                           const struct generated_op *op, const struct answer *answer,
+                           bool is_contested);
 
 #endif

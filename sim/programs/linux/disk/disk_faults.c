@@ -1,7 +1,8 @@
-/* This gives the file operations of programs the errors and kills of sim/files/aimed.c. */
+/* This gives the file operations of programs the errors, kills and signals of sim/files/aimed.c. */
 #include "sim/programs/linux/disk/disk.h"
 
 #include <errno.h>
+#include <sys/syscall.h>
 
 static enum io_fault fault_at(struct disk *disk, const struct fs_site *site)
 {
@@ -14,11 +15,41 @@ static enum io_fault fault_at(struct disk *disk, const struct fs_site *site)
     if (fault == IO_FAULTS)
         return fault;
     computer->powerless = fault == IO_KILL;
-    computer->disk_failed |= fault != IO_KILL;
+    computer->disk_failed |= fault < IO_KILL;
     if (disk->volume.lasting_count + 1 != lasting)
-        computer->model->settings.observer->io_fault(disk->volume.world, computer->node,
-                                                     fault == IO_KILL);
+        computer->model->settings.observer->io_fault(disk->volume.world, computer->node, fault);
     return fault;
+}
+
+static struct thread *caller_find(const struct computer *computer)
+{
+    for (struct process *process = computer->processes; process != NULL; process = process->next) {
+        for (struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
+            if (thread == computer->model->stepping)
+                return thread;
+        }
+    }
+    return NULL;
+}
+
+/* A handler has to run before the operation, as if the signal had come just before the call. That
+ * is possible if the call has done nothing yet, and an error leaves nothing of it. */
+static bool call_put_back(const struct computer *computer, const struct fs_operation *operation)
+{
+    static const uint64_t calls[] = {SYS_write,    SYS_pwrite64, SYS_writev,    SYS_pwritev,
+                                     SYS_pwritev2, SYS_open,     SYS_openat,    SYS_creat,
+                                     SYS_rename,   SYS_renameat, SYS_renameat2, SYS_unlink,
+                                     SYS_unlinkat, SYS_ftruncate};
+    struct thread *const thread = caller_find(computer);
+    const uint8_t op = simfs_disk_op(&operation->request);
+
+    linux_interrupt(computer->model);
+    if (thread == NULL || op == OCTO_DISK_SYNC || op == OCTO_DISK_DIR_SYNC ||
+        thread->progress != 0 || thread->retry)
+        return false;
+    for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++)
+        thread->put_back |= thread->call.number == calls[i];
+    return thread->put_back;
 }
 
 int64_t disk_perform(struct disk *disk, const struct fs_operation *operation, uint64_t horizon)
@@ -31,7 +62,9 @@ int64_t disk_perform(struct disk *disk, const struct fs_operation *operation, ui
     }
     if (fault == IO_KILL || fault == IO_OPEN_FAILED)
         return fault == IO_KILL ? -ESHUTDOWN : -EMFILE;
-    disk->volume.forced = fault != IO_FAULTS ? 1 + fault : 0;
+    if (fault == IO_TERMINATE && call_put_back(disk->computer, operation))
+        return -EINTR;
+    disk->volume.forced = fault < IO_KILL ? 1 + fault : 0;
     const int64_t result = simfs_perform(&disk->volume, operation, horizon);
     disk->volume.forced = 0;
     return result;

@@ -243,8 +243,7 @@ void linux_input(struct linux_model *model, uint32_t number, const char *text, s
 {
     struct pipe *const pipe = pipe_of(model->computers[number]->input);
 
-    if (size > ATOMIC_BYTES)
-        pipe->capacity = octo_max_u64(pipe->capacity, pipe->queue.size + size);
+    pipe->capacity = octo_max_u64(pipe->capacity, pipe->queue.size + size);
     (void)pipe_write(model->computers[number]->input,
                      &(struct transfer){.bytes = (uint8_t *)(uintptr_t)text, .size = size});
 }
