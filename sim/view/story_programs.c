@@ -16,6 +16,7 @@
 #define ANSWER_US      1000000.0 /* and it does not follow within this time. */
 #define SMALL_SHIFT_NS 120000000000ll /* Seeds draw smaller offsets of clocks. */
 #define SMALL_MAX      4u
+#define OVERLAPS_MAX   4u
 #define CLUES_LEAST    4u /* So many lines are reserved for output. */
 
 void choice_tell(struct choice *choice, uint32_t line)
@@ -99,6 +100,44 @@ static void operation_tell(struct choice *choice, const struct parts *parts, uin
     }
     story->operation = operation;
     span_add(choice, span);
+}
+
+static bool overlaps_cited(const struct choice *choice, uint32_t request, uint32_t reply)
+{
+    uint64_t client = 0, cited = 0;
+
+    for (const struct span *span = choice->spans; span < choice->spans + choice->span_count;
+         span++) {
+        if (request < span->last && span->first < reply &&
+            text_number(story_read(choice->story, request).detail, "client", &client) &&
+            text_number(story_read(choice->story, span->first).detail, "client", &cited) &&
+            client == cited)
+            return true;
+    }
+    return false;
+}
+
+/* The other side of a race between callers is an operation that the same client has under way
+ * beside a cited one. Where these are many, they say nothing. */
+static void overlaps_tell(struct choice *choice)
+{
+    const struct view *const view = choice->story->view;
+    const struct attempt_row *const attempts = view->attempts.rows;
+    uint32_t replies[OVERLAPS_MAX], count = 0;
+
+    for (uint32_t i = 1; i < view->attempts.count; i++) {
+        if (attempts[i].operation != attempts[i - 1].operation ||
+            attempts[i].line >= choice->story->end || choice->told[attempts[i].line] ||
+            !overlaps_cited(choice, attempts[i - 1].line, attempts[i].line))
+            continue;
+        if (count == OVERLAPS_MAX)
+            return;
+        replies[count++] = i;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        choice_tell(choice, attempts[replies[i] - 1].line);
+        choice_tell(choice, attempts[replies[i]].line);
+    }
 }
 
 uint32_t author_of(struct parts parts)
@@ -485,6 +524,7 @@ static bool lines_choose(struct choice *choice)
     nearest_tell(choice, events, EVENTS_MAX);
     hits_tell(choice);
     silence_tell(choice);
+    overlaps_tell(choice);
     /* Where these are many, they are the noise of a seed, and get only the lines that are left. */
     for (size_t i = 0; i < sizeof small / sizeof small[0]; i++) {
         if (part_count(choice, small[i]) <= 2 * SMALL_MAX || part_count(choice, PART_FAULT) == 0)
