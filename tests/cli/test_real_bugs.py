@@ -312,7 +312,8 @@ class Parts(FolderCase):
         queue, cluster = {"client-recovery", "recovery"}, {"time", "recovery", "consistency"}
         departures = {"asynq": queue, "bullmq": queue, "dramatiq": queue, "rq": queue, "nsq": {"duplicates"},
                       "garage": cluster | {"setup-cluster"}, "redis": cluster | {"setup-cluster", "ready"}}
-        for kind, template, usual in (("storage", "store", set()), ("clients", "client", set()),
+        departures |= {"badger": {"deadlines", "odd-inputs"}, "lokijs": {"concurrency", "deadlines"}}
+        for kind, template, usual in (("storage", "store", {"deadlines"}), ("clients", "client", set()),
                                       ("replicated", "server", cluster), ("servers", "server", cluster)):
             first = settings(ROOT / "examples/programs/first" / template / "octo.yaml")
             if template == "server":  # The recorded scores are older than these lines of the template.

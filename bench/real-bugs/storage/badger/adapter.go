@@ -2,6 +2,7 @@ package main
 
 import (
 	"log"
+	"sync"
 	"time"
 
 	"github.com/dgraph-io/badger/v4"
@@ -57,13 +58,22 @@ func scan() (pairs [][2]string, err error) {
 	return pairs, err
 }
 
+var flattening sync.Mutex
+
+// Flatten stops and restarts the compactors, so two calls must not overlap.
+func compact() error {
+	flattening.Lock()
+	defer flattening.Unlock()
+	return db.Flatten(1)
+}
+
 func main() {
 	var err error
 	if db, err = badger.Open(options); err != nil {
 		log.Fatal("open: ", err)
 	}
 	go collectGarbage()
-	store{write: write, scan: scan, compact: func() error { return db.Flatten(1) }, close: func() error {
+	store{write: write, scan: scan, compact: compact, close: func() error {
 		stop <- true
 		return db.Close()
 	}}.serve()

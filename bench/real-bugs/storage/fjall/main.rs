@@ -1,37 +1,33 @@
-use fjall::{Database, Keyspace, KeyspaceCreateOptions, PersistMode};
+mod store;
 
-/// Returns the value of the answer. `words` are the key and the value of each change.
-fn perform(db: &Database, items: &Keyspace, function: &str, words: &[&str]) -> fjall::Result<String> {
-    if function == "scan" {
+use fjall::{Database, Keyspace, KeyspaceCreateOptions, PersistMode};
+use json::{array, JsonValue};
+
+fn perform(db: &Database, items: &Keyspace, op: &JsonValue) -> fjall::Result<JsonValue> {
+    if op["f"] == "scan" {
         let mut pairs = Vec::new();
         for item in items.iter() {
             let (key, value) = item.into_inner()?;
-            pairs.push([key, value].map(|word| word.escape_ascii().to_string()));
+            pairs.push([key, value].map(|word| String::from_utf8_lossy(&word).into_owned()).to_vec());
         }
-        return Ok(format!("{pairs:?}"));
+        return Ok(pairs.into());
     }
+    let changes = if op["f"] == "batch" { op["value"].clone() } else { array![[op["key"].clone(), op["value"].clone()]] };
     let mut batch = db.batch().durability(Some(PersistMode::SyncAll));
-    for change in words.chunks(2) {
-        match change {
-            [key] | [key, "null"] => batch.remove(items, *key),
-            _ => batch.insert(items, change[0], change[1]),
+    for change in changes.members() {
+        let key = change[0].as_str().unwrap();
+        match change[1].as_str() {
+            Some(value) => batch.insert(items, key, value),
+            None => batch.remove(items, key),
         }
     }
-    batch.commit().map(|()| "null".into())
+    batch.commit().map(|()| JsonValue::Null)
 }
 
 fn main() -> fjall::Result<()> {
     // One of several workers would spin, which takes most of the CPU time of a run.
     let db = Database::builder("store").worker_threads(1).open()?;
     let items = db.keyspace("items", || KeyspaceCreateOptions::default().max_memtable_size(8 << 10))?;
-    for line in std::io::stdin().lines().map_while(Result::ok) {
-        // Keys and values have none of JSON's punctuation.
-        let words: Vec<&str> =
-            line.split(|c| "{}[]:,\"".contains(c)).filter(|word| !["", "f", "key", "value"].contains(word)).collect();
-        match perform(&db, &items, words[0], &words[1..]) {
-            Ok(value) => println!("{{\"type\":\"ok\",\"value\":{value}}}"),
-            Err(error) => println!("{{\"type\":\"info\",\"error\":{:?}}}", format!("{error:?}")),
-        }
-    }
+    store::serve(|op| perform(&db, &items, op).map_err(|error| format!("{error:?}")), |_| ());
     Ok(())
 }

@@ -5,3 +5,4 @@ programs:
   workload: store
   node: exec node $OCTO_FILES/adapter.js
   functions: put, get, delete, scan, sync
+  odd-inputs: empty-values, long-keys, repeated-keys

@@ -1,33 +1,40 @@
 package main
 
 import (
-	"encoding/json"
-	"io"
 	"log"
-	"os"
 	"reflect"
+	"sync"
 
 	"github.com/akrylysov/pogreb"
 )
 
-type operation struct{ F, Key, Value string }
+var db *pogreb.DB
 
-func perform(db *pogreb.DB, op operation) (any, error) {
-	switch op.F {
-	case "put":
-		return nil, db.Put([]byte(op.Key), []byte(op.Value))
-	case "delete":
-		return nil, db.Delete([]byte(op.Key))
-	case "get":
-		value, err := db.Get([]byte(op.Key))
-		if value == nil {
-			return nil, err
-		}
-		return string(value), err
-	case "compact":
-		return db.Compact()
+// An iterator is no snapshot, so a scan excludes the writes, which share this lock.
+var scanning sync.RWMutex
+
+func write(changes []change) error {
+	scanning.RLock()
+	defer scanning.RUnlock()
+	key, value := []byte(*changes[0][0]), changes[0][1]
+	if value == nil {
+		return db.Delete(key)
 	}
-	pairs := [][2]string{}
+	return db.Put(key, []byte(*value))
+}
+
+func get(key string) (*string, error) {
+	value, err := db.Get([]byte(key))
+	if value == nil {
+		return nil, err
+	}
+	text := string(value)
+	return &text, err
+}
+
+func scan() (pairs [][2]string, err error) {
+	scanning.Lock()
+	defer scanning.Unlock()
 	for items := db.Items(); ; {
 		key, value, err := items.Next()
 		if err == pogreb.ErrIterationDone {
@@ -39,29 +46,23 @@ func perform(db *pogreb.DB, op operation) (any, error) {
 	}
 }
 
+var compacting sync.Mutex
+
+// Compact refuses to run twice at once, and any error ends the adapter.
+func compact() error {
+	compacting.Lock()
+	defer compacting.Unlock()
+	_, err := db.Compact()
+	return err
+}
+
 func main() {
 	options := &pogreb.Options{BackgroundSyncInterval: -1} // Sync after each write.
 	// Compact skips segments below 32 MiB, and that threshold is not exported.
 	*(*uint32)(reflect.ValueOf(options).Elem().FieldByName("compactionMinSegmentSize").Addr().UnsafePointer()) = 1 << 10
-	db, err := pogreb.Open("store", options)
-	if err != nil {
+	var err error
+	if db, err = pogreb.Open("store", options); err != nil {
 		log.Fatal("open: ", err)
 	}
-	for input, output := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout); ; {
-		var op operation
-		if err := input.Decode(&op); err == io.EOF {
-			break
-		} else if err != nil {
-			log.Fatal(err)
-		}
-		value, err := perform(db, op)
-		if err != nil {
-			_ = output.Encode(map[string]any{"type": "info", "error": err.Error()})
-			log.Fatal(err) // After an error of the disk, Octo opens the store again.
-		}
-		_ = output.Encode(map[string]any{"type": "ok", "value": value})
-	}
-	if err := db.Close(); err != nil {
-		log.Fatal("close: ", err)
-	}
+	store{write: write, get: get, scan: scan, compact: compact, close: db.Close, exitsAtError: true}.serve()
 }

@@ -5,3 +5,5 @@ programs:
   workload: store
   node: exec $OCTO_FILES/bin/adapter
   functions: put, get, delete, scan, compact
+  concurrency: 4
+  odd-inputs: empty-values, long-keys, repeated-keys

@@ -1,4 +1,6 @@
-use json::{array, object, JsonValue};
+mod store;
+
+use json::{array, JsonValue};
 use redb::{Database, Error, ReadableDatabase, ReadableTable, TableDefinition};
 
 const TABLE: TableDefinition<&str, &str> = TableDefinition::new("items");
@@ -43,14 +45,10 @@ fn perform(db: &Database, op: &JsonValue) -> Result<JsonValue, Error> {
 fn main() -> Result<(), Error> {
     let db = Database::create("store.redb")?;
     write(&db, &array![])?; // This creates the table.
-    for line in std::io::stdin().lines() {
-        match perform(&db, &json::parse(&line?).unwrap()) {
-            Ok(value) => println!("{}", object! {"type": "ok", "value": value}),
-            Err(error) => {
-                println!("{}", object! {"type": "info", "error": error.to_string()});
-                return Err(error); // After an error of the disk, Octo opens the store again.
-            }
-        }
-    }
+    // After an error of the disk, Octo opens the store again.
+    store::serve(|op| perform(&db, op).map_err(|error| error.to_string()), |error| {
+        eprintln!("Error: {error}");
+        std::process::exit(1)
+    });
     Ok(())
 }

@@ -5,3 +5,5 @@ programs:
   workload: store
   node: exec $OCTO_FILES/bin/adapter
   functions: put, get, delete, batch, scan
+  concurrency: 4
+  odd-inputs: empty-values, long-keys, repeated-keys
