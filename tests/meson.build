@@ -380,6 +380,7 @@ programs_tests = {
   'brevity': {'suites': ['short']},
   'bundles': {},
   'byte-code': {},
+  'callers-invoke': {'cases': ['Pools', 'Plans', 'Answers', 'Workloads']},
   'calls': {'suites': ['short']},
   'checkpoints': {},
   'client-starts': {},

@@ -8,6 +8,7 @@
 
 #define MERGE_MOST  8u
 #define MERGE_ABOVE 3u
+#define LIMITS_MOST 32u /* So many operations lose their time limits one by one. */
 #define MARGIN_NS   (500 * OCTO_MS)
 
 static uint32_t first_op(const struct octo_plan *plan)
@@ -215,6 +216,33 @@ static bool transactions_merge(struct min_search *search)
     return false;
 }
 
+/* Removes a value from the operations [from, to). Returns whether the failure has survived that. */
+static bool value_remove(struct min_search *search, enum plan_value name, uint32_t from,
+                         uint32_t to)
+{
+    struct octo_plan plan;
+    bool changed = false;
+
+    if (min_stop || !octo_plan_copy(&plan, &search->best))
+        return false;
+    for (uint32_t i = first_op(&plan) + from; i < plan.count && i < first_op(&plan) + to; i++) {
+        changed |= plan_line_has(&plan.lines[i], name);
+        plan_line_unset(&plan.lines[i], name);
+    }
+    plan.count = changed ? plan.count : 0;
+    return try(search, &plan, 2);
+}
+
+/* A plan keeps only the concurrency and the short time limits that its failure needs. */
+static void callers_simplify(struct min_search *search)
+{
+    (void)value_remove(search, VALUE_SLOT, 0, PLAN_OPERATIONS_MAX);
+    if (value_remove(search, VALUE_TIMEOUT, 0, PLAN_OPERATIONS_MAX))
+        return;
+    for (uint32_t i = 0; i < octo_min_u64(plan_operations(&search->best), LIMITS_MOST); i++)
+        (void)value_remove(search, VALUE_TIMEOUT, i, i + 1);
+}
+
 /* The clients that have operations become the first ones, and the only ones. */
 static void clients_remove(struct min_search *search)
 {
@@ -259,5 +287,6 @@ void min_workload_shrink(struct min_search *search)
         min_cuts(search, true);
         parts_remove(search);
     }
+    callers_simplify(search);
     clients_remove(search);
 }

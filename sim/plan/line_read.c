@@ -330,6 +330,12 @@ static bool values_parse(const struct fields *fields, struct octo_plan *plan,
                            plan_value_info(name)->name);
             return false;
         }
+        if (text != NULL && line->key.purpose == OCTO_PLAN_OP &&
+            line->names[OCTO_PLAN_LINE_VALUES - 1] != VALUE_UNUSED) {
+            (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
+                           "op mixes the fields of a state machine with those of a workload");
+            return false;
+        }
         if (text != NULL && !plan_value_parse(name, text, plan, line, error))
             return false;
         if (text != NULL && seed) {

@@ -52,7 +52,7 @@ static void operation_write(struct story *story, struct parts parts, char *text)
     const uint32_t operation = clients_find(story->view, &parts, false);
     const struct text target = programs_field(parts.detail, "node=");
     const struct citation *cited = NULL;
-    uint64_t client = 0;
+    uint64_t client = 0, limit_ms = 0;
 
     for (uint32_t i = story->citation_count; i-- > 0;)
         cited = story->citations[i].operation == operation ? &story->citations[i] : cited;
@@ -65,6 +65,8 @@ static void operation_write(struct story *story, struct parts parts, char *text)
                                           : "learns no outcome");
     if (target.size > 0 && parts.what == WHAT_REQUEST)
         story_add(text, " on %.*s", (int)target.size, target.at);
+    if (parts.what == WHAT_REQUEST && text_number(parts.detail, "timeout-ms", &limit_ms))
+        story_add(text, " with a limit of %u ms", (unsigned)limit_ms);
     if (cited != NULL && cited->transaction != 0)
         story_add(text, " (T%u)", cited->transaction);
     const bool cut = cited != NULL && cited->text[0] != '\0' && what.size > CITED_BYTES;

@@ -1,9 +1,11 @@
 /* A server of registers, and without an argument its client for `workload: register`. MISTAKE in
- * the environment names one of the ways in which the client does not recover. */
+ * the environment names one of the ways in which the client does not recover. An operation with an
+ * `id` gets a thread, and a connection from a pool. */
 #include <fcntl.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -13,7 +15,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#define PEERS 512
+#define PEERS          512
+#define POOL_SIZE      2
+#define OWN_TIMEOUT_MS 250 /* of each exchange on a connection of the pool */
+#define GREETING_KEY   99999
 
 /* A request with a negative value is a read. The value 0 is that of an empty register. */
 struct message {
@@ -159,9 +164,147 @@ static void operation_await(void)
         pause();
 }
 
+static void answer_print(bool ok, long value, long id)
+{
+    char number[24] = "null";
+
+    if (value != 0)
+        (void)snprintf(number, sizeof number, "%ld", value);
+    flockfile(stdout);
+    printf(ok ? "{\"type\":\"ok\",\"value\":%s" : "{\"type\":\"info\",\"error\":\"%s\"",
+           ok ? number : "no connection");
+    printf(id != 0 ? ",\"id\":%ld}\n" : "}\n", id);
+    (void)fflush(stdout);
+    funlockfile(stdout);
+}
+
+/* ---- Concurrent callers ---- */
+
+struct call {
+    struct message message;
+    long id, deadline_ms;
+};
+
+struct pooled {
+    int peer; /* 0: none */
+    bool is_taken;
+    struct message reply;
+};
+
+enum ending { ANSWERED, BROKEN, CANCELLED, TIMED_OUT };
+
+static struct pooled pool[POOL_SIZE];
+static pthread_mutex_t pool_lock = PTHREAD_MUTEX_INITIALIZER, dial_lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t pool_changed = PTHREAD_COND_INITIALIZER;
+static int departed; /* waiters that have given up, but are still in line */
+
+static long now_ms(void)
+{
+    struct timespec time;
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &time);
+    return time.tv_sec * 1000 + time.tv_nsec / 1000000;
+}
+
+static struct pooled *pool_take(long deadline_ms)
+{
+    const struct timespec deadline = {deadline_ms / 1000, deadline_ms % 1000 * 1000000};
+    struct pooled *own = NULL;
+
+    (void)pthread_mutex_lock(&pool_lock);
+    do {
+        for (int i = 0; i < POOL_SIZE; i++)
+            own = pool[i].is_taken ? own : &pool[i];
+        own = own == NULL && makes("shares-a-connection") ? pool : own;
+    } while (own == NULL &&
+             pthread_cond_clockwait(&pool_changed, &pool_lock, CLOCK_MONOTONIC, &deadline) == 0);
+    if (own != NULL)
+        own->is_taken = true;
+    departed += own == NULL && makes("serves-a-waiter-that-has-left");
+    (void)pthread_mutex_unlock(&pool_lock);
+    return own;
+}
+
+static void pool_give(struct pooled *own)
+{
+    (void)pthread_mutex_lock(&pool_lock);
+    own->is_taken = departed > 0;
+    departed -= departed > 0;
+    (void)pthread_cond_broadcast(&pool_changed);
+    (void)pthread_mutex_unlock(&pool_lock);
+}
+
+/* Like Go's connections, it looks at its deadlines before it looks for the reply. */
+static enum ending pooled_exchange(struct pooled *own, struct message request, long deadline_ms)
+{
+    const long timeout_ms = now_ms() + OWN_TIMEOUT_MS;
+    const long limit_ms = timeout_ms < deadline_ms ? timeout_ms : deadline_ms;
+
+    if (write(own->peer, &request, sizeof request) != sizeof request)
+        return BROKEN;
+    if (now_ms() >= timeout_ms && makes("locks-twice-if-late"))
+        (void)pthread_mutex_lock(&pool_lock);
+    for (size_t got = 0; got < sizeof own->reply;) {
+        const long left_ms = limit_ms - now_ms();
+        if (left_ms <= 0 || poll(&(struct pollfd){own->peer, POLLIN, 0}, 1, (int)left_ms) == 0)
+            return limit_ms == timeout_ms ? TIMED_OUT : CANCELLED;
+        const ssize_t last = read(own->peer, (char *)&own->reply + got, sizeof own->reply - got);
+        if (last <= 0)
+            return BROKEN;
+        got += (size_t)last;
+    }
+    return ANSWERED;
+}
+
+static enum ending pooled_connect(struct pooled *own, long deadline_ms)
+{
+    (void)pthread_mutex_lock(&dial_lock);
+    own->peer = dial();
+    (void)pthread_mutex_unlock(&dial_lock);
+    const enum ending ending =
+        pooled_exchange(own, (struct message){GREETING_KEY, -1}, deadline_ms);
+    return ending == TIMED_OUT && makes("ignores-a-late-greeting") ? ANSWERED : ending;
+}
+
+static void *call_perform(void *argument)
+{
+    struct call *const call = argument;
+    struct pooled *const own = pool_take(call->deadline_ms);
+    enum ending ending = own == NULL      ? CANCELLED
+                         : own->peer == 0 ? pooled_connect(own, call->deadline_ms)
+                                          : ANSWERED;
+
+    if (ending == ANSWERED)
+        ending = pooled_exchange(own, call->message, call->deadline_ms);
+    if (own != NULL) {
+        call->message = own->reply;
+        if (ending != ANSWERED && !(ending == CANCELLED && makes("keeps-a-cancelled-connection"))) {
+            (void)close(own->peer);
+            own->peer = 0;
+        }
+        pool_give(own);
+    }
+    answer_print(ending == ANSWERED, call->message.value, call->id);
+    free(call);
+    return NULL;
+}
+
+static void call_start(struct message message, long id, long timeout_ms)
+{
+    struct call *const call = malloc(sizeof *call);
+    pthread_t thread;
+
+    if (call == NULL)
+        abort();
+    *call = (struct call){message, id, now_ms() + (timeout_ms != 0 ? timeout_ms : 4000)};
+    if (pthread_create(&thread, NULL, call_perform, call) != 0)
+        abort();
+    (void)pthread_detach(thread);
+}
+
 static long number_after(const char *line, const char *key)
 {
-    return strtol(strstr(line, key) + strlen(key), NULL, 10);
+    return strstr(line, key) != NULL ? strtol(strstr(line, key) + strlen(key), NULL, 10) : 0;
 }
 
 int main(int argc, char **argv)
@@ -176,13 +319,13 @@ int main(int argc, char **argv)
         struct message message = {number_after(line, "\"key\":"),
                                   strstr(line, "read") != NULL ? -1
                                                                : number_after(line, "\"value\":")};
-        if (!exchange(&message))
-            puts("{\"type\":\"info\",\"error\":\"no connection\"}");
-        else
-            printf(message.value != 0 ? "{\"type\":\"ok\",\"value\":%ld}\n"
-                                      : "{\"type\":\"ok\",\"value\":null}\n",
-                   message.value);
-        (void)fflush(stdout);
+        if (number_after(line, "\"id\":") != 0) {
+            call_start(message, number_after(line, "\"id\":"),
+                       number_after(line, "\"timeout_ms\":"));
+            continue;
+        }
+        const bool ok = exchange(&message);
+        answer_print(ok, message.value, 0);
         operation_await();
     }
     return 0;

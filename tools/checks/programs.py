@@ -67,6 +67,7 @@ def programs(scope: Scope) -> None:
          Check("programs: a correct store, with many seeds", test("stores", "Long")),
          Check("programs: the tests of --init, with many seeds", test("first", "Long")),
          Check("programs: a correct client, with many seeds", test("recovery", "Long")),
+         Check("programs: a correct pool with concurrent callers, with many seeds", test("callers_invoke", "Long")),
          Check("programs: PostgreSQL from an image", test("entries", "PostgreSQL")),
          Check("programs: bugs in the shim", test("shim_bugs", "Hunt"), show=True),
          Check("programs: endless allocation, and Go's race detector", test("sanitizers", "Long"), may_skip=True)] +

@@ -45,7 +45,8 @@ void adapter_history_add(struct octo_world *world, uint32_t number, const struct
         fprintf(out, " %s", answer->error);
     const bool written = fclose(out) == 0;
     octo_assert(written);
-    (void)operations_take(world, FIRST_CLIENT + number, op->node, line);
+    (void)operations_take_limited(world, FIRST_CLIENT + number, op->node,
+                                  callers_is_hurried(world, op) ? op->timeout_ms : 0, line);
     free(line);
 }
 

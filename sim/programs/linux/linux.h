@@ -254,6 +254,10 @@ bool linux_move(struct linux_model *model, uint32_t node);
 /* linux_stalled_until returns when the latest long stall of a node's threads ends. */
 octo_time_ns linux_stalled_until(const struct linux_model *model, uint32_t node);
 
+/* linux_stalls_allow gives a client this chance of a long stall after an ordinary system call,
+ * while faults last. It needs `deadlines`, unless the chance is 0. */
+void linux_stalls_allow(struct linux_model *model, uint32_t computer, uint32_t ppm);
+
 /* These are for the scenario's `test` (stalls.c). linux_pause_draw gives the time until the next
  * pause of its node, and its length, or returns false if this run draws none. linux_test_begins
  * renews the budget of preemptions, for the next test of a suite. */

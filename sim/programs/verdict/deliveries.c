@@ -1,13 +1,16 @@
 #include "sim/programs/verdict/verdict.h"
 
-/* A process that sends between its operations may have queued the requests that it gave up. */
+/* A process that sends between its operations may have queued the requests that it gave up. With
+ * `concurrency` or `deadlines`, it may also send them during its other operations. */
 void deliveries_sent(struct octo_world *world, uint32_t computer)
 {
     struct programs_run *const run = run_of(world);
     struct delivery_client *const client = &run->judgement->deliveries.computers[computer];
+    const bool overlaps = run->programs->concurrency > 1 || run->programs->deadlines;
 
     client->delivered_at = world->now;
-    if (client->first == 0 || client->pending > 0 || !linux_runs(run->model, computer) ||
+    if (client->first == 0 || (client->pending > 0 && !overlaps) ||
+        !linux_runs(run->model, computer) ||
         client->incarnation != run->computers[computer].incarnation)
         return;
     for (size_t i = client->first - 1; i < run->judgement->history.event_count; i++) {

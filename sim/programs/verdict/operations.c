@@ -301,10 +301,16 @@ static void wait_follow(struct octo_world *world, uint32_t computer, octo_node_i
 bool operations_take(struct octo_world *world, uint32_t computer, octo_node_id node,
                      const char *text)
 {
+    return operations_take_limited(world, computer, node, 0, text);
+}
+
+bool operations_take_limited(struct octo_world *world, uint32_t computer, octo_node_id node,
+                             uint32_t timeout_ms, const char *text)
+{
     static const char *const outcomes[TYPES] = {"", "ok ", "failed ", "unknown "};
     struct programs_run *const run = run_of(world);
     struct printed printed;
-    char target[24] = "";
+    char target[24] = "", limit[24] = "";
 
     if (computer >= FIRST_ACTION || !printed_parse(text, &printed))
         return false;
@@ -325,11 +331,13 @@ bool operations_take(struct octo_world *world, uint32_t computer, octo_node_id n
     event_add(world, process, node, &printed);
     if (node != 0)
         (void)snprintf(target, sizeof target, " node=n%u", node);
+    if (timeout_ms != 0)
+        (void)snprintf(limit, sizeof limit, " timeout-ms=%u", timeout_ms);
     event_count(world, &printed, &run->judgement->history.events[process->pending - 1]);
     event_credit(world, &printed, &run->judgement->history.events[process->pending - 1]);
     text_request(world, computer <= LINUX_CLIENT ? computer : 0, invokes ? "request" : "  reply",
-                 "client=%u sequence=%u %sprocess=%u%s | %s", operations_lane(computer),
-                 process->pending, outcomes[printed.type], process->number, target,
+                 "client=%u sequence=%u %sprocess=%u%s%s | %s", operations_lane(computer),
+                 process->pending, outcomes[printed.type], process->number, target, limit,
                  printed.function + 1);
     if (!invokes)
         process->pending = 0;

@@ -182,6 +182,9 @@ void assertions_printed(struct octo_world *world, uint32_t computer, const char 
 /* operations_take returns false if a line is not about an operation. `node` is as in the event. */
 bool operations_take(struct octo_world *world, uint32_t computer, octo_node_id node,
                      const char *text);
+/* operations_take_limited also tells the trace of a short time limit, unless that is 0. */
+bool operations_take_limited(struct octo_world *world, uint32_t computer, octo_node_id node,
+                             uint32_t timeout_ms, const char *text);
 /* operations_holder_ended notes that the command of a computer has been killed or, if Octo drives
  * it, has exited. Its processes may have released their locks at any time. */
 void operations_holder_ended(struct octo_world *world, uint32_t computer);

@@ -448,11 +448,17 @@ static enum answer_result line_read(const struct generated_op *const *ops, uint3
     struct members members = {.repeated = 0};
 
     (void)json_take(&json, mark);
-    if (!members_find(json, &members))
+    const bool is_object = members_find(json, &members);
+    const struct json type = members.of[MEMBER_TYPE];
+    const bool has_type =
+        json_is(type, "\"ok\"") || json_is(type, "\"fail\"") || json_is(type, "\"info\"");
+    if (!is_object && has_type && count > 0 && ops[0]->id != 0)
+        return malformed(answer, "that is not one JSON object on a line of its own; ",
+                         "threads have to print each answer under a lock");
+    if (!is_object)
         return json_peek(&json) == '{' && memmem(text, size, "type", 4) != NULL ? ANSWER_NOT_JSON
                                                                                 : ANSWER_OTHER_LINE;
-    const struct json type = members.of[MEMBER_TYPE];
-    if (!json_is(type, "\"ok\"") && !json_is(type, "\"fail\"") && !json_is(type, "\"info\""))
+    if (!has_type)
         return ANSWER_OTHER_LINE;
     answer->type = type.at[1] == 'o' ? ANSWER_OK : type.at[1] == 'f' ? ANSWER_FAIL : ANSWER_INFO;
     answer->count = 0;

@@ -6,6 +6,7 @@
 #define ALONE_ODDS    4u      /* One seed in so many keeps to one caller, */
 #define PATIENT_ODDS  4u      /* and one has no short limits. */
 #define SHORT_PPM     400000u /* A seed has this share of them, or a half, quarter or eighth of it. */
+#define STALL_PPM     4000u   /* Half of the seeds have this, or a quarter or sixteenth of it. */
 #define LIMIT_BITS    9u      /* Those that do not follow the usual duration are below 2^9 ms. */
 #define USUAL_MOST_NS (200 * OCTO_MS)
 
@@ -41,6 +42,8 @@ void callers_draw(struct callers *callers, struct octo_world *world)
     callers->short_ppm = is_patient ? 0 : SHORT_PPM >> halvings;
     if (most > 1 && !is_alone)
         callers->count = (uint32_t)octo_min_u64(2 + below(&bits, 2 * (most - 1)), most);
+    const uint64_t stall_style = below(&bits, 6);
+    callers->stall_ppm = programs->deadlines && stall_style < 3 ? STALL_PPM >> 2 * stall_style : 0;
 }
 
 static uint32_t long_limit_ms(const struct octo_world *world)

@@ -16,11 +16,12 @@ struct octo_world;
 struct callers {
     uint32_t count;     /* The seed uses so many slots. A plan may use all of `concurrency`. */
     uint32_t short_ppm; /* This share of its operations has a short time limit. */
+    uint32_t stall_ppm; /* A client under test is stalled after this share of its system calls. */
     uint32_t stamped, completed;
     octo_time_ns usual_ns; /* A successful operation has lately taken about this long. */
 };
 
-/* callers_draw draws `count` and `short_ppm`. It may be called again, after a shared start. */
+/* callers_draw draws the first three members. It may be called again, after a shared start. */
 void callers_draw(struct callers *callers, struct octo_world *world);
 
 /* callers_stamp gives a drawn operation its `id` and, until the faults end, maybe a short time

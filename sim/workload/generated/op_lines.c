@@ -46,7 +46,7 @@ bool op_line_read(enum generated_kind kind, const uint8_t *data, const struct oc
     op->node = (octo_node_id)value_or(line, VALUE_NODE, 1);
     op->slot = slot_of(line);
     op->id = (uint32_t)value_or(line, VALUE_ID, 0);
-    op->timeout_ms = (uint32_t)(value_or(line, VALUE_TIMEOUT, 0) / OCTO_MS);
+    op->timeout_ms = (uint32_t)((value_or(line, VALUE_TIMEOUT, 0) + OCTO_MS - 1) / OCTO_MS);
     return true;
 }
 
@@ -94,9 +94,8 @@ static const char *line_flaw(const struct octo_plan *plan, const struct octo_pla
         return "slot= and id= need the key 'concurrency'";
     if (slot_of(line) >= octo_max_u64(programs->concurrency, 1))
         return "its slot is above the scenario's 'concurrency'";
-    if (plan_line_has(line, VALUE_TIMEOUT) &&
-        (!programs->deadlines || plan_line_value(line, VALUE_TIMEOUT) % OCTO_MS != 0))
-        return "timeout= needs 'deadlines: on', and whole milliseconds";
+    if (plan_line_has(line, VALUE_TIMEOUT) && !programs->deadlines)
+        return "timeout= needs 'deadlines: on'";
     if (!op_line_read(kind, plan->data, line, op)) {
         (void)snprintf(text, OCTO_PLAN_ERROR_BYTES, "expected %s, and numbers below %" PRId64,
                        generated_op_examples(kind), GENERATED_VALUE_LIMIT);

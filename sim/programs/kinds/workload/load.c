@@ -3,6 +3,7 @@
 #include "sim/programs/kinds/workload/driver.h"
 
 #define OUTAGE_PAUSE_NS (15 * OCTO_SECOND) /* between a client's operations in a long outage */
+#define PERIOD_MOST_NS  OCTO_SECOND
 #define NO_CLIENT       UINT32_MAX
 
 /* ---- The operations of episodes -------------------------------------------------------------- */
@@ -17,7 +18,7 @@ static bool is_idle(const struct octo_world *world, uint32_t number)
 {
     const struct driver_client *const client = &driver_of(world)->clients[number];
 
-    return !client->busy && !client->holds && client->probed && client->aim.node == 0 &&
+    return (client->busy | client->holds) == 0 && client->probed && client->aim.node == 0 &&
            client->ready <= world->now && !client_is_harmed(world, number);
 }
 
@@ -82,8 +83,21 @@ void load_aim(struct octo_world *world)
 
 /* ---- The next operation ---------------------------------------------------------------------- */
 
-/* A client that holds a lock releases it first. */
-octo_time_ns load_due(const struct octo_world *world, uint32_t client)
+/* More callers share the same load, so a seed costs no more. */
+void load_pace(struct octo_world *world)
+{
+    struct generator *const generator = &driver_of(world)->generator;
+    const uint32_t callers = run_of(world)->clients->callers.count;
+    const octo_time_ns least =
+        generator->settings.gap_ns * generator->settings.clients * generator->burst * callers;
+
+    generator->period_ns =
+        octo_max_u64(octo_min_u64(generator->period_ns * callers, PERIOD_MOST_NS),
+                     octo_max_u64(generator->period_ns, least));
+}
+
+/* A slot that holds a lock releases it first. What an episode wants goes to slot 0. */
+octo_time_ns load_due(const struct octo_world *world, uint32_t client, uint32_t slot)
 {
     const struct programs_run *const run = run_of(world);
 
@@ -92,20 +106,22 @@ octo_time_ns load_due(const struct octo_world *world, uint32_t client)
     const struct driver *const driver = driver_of(world);
     const struct driver_client *const own = &driver->clients[client];
     const bool kept_free =
-        !own->holds && (client_is_reserve(world, client) ||
-                        episode_keeps_free(&run->policies->episode, world, client));
+        !slot_holds(own, slot) && (client_is_reserve(world, client) ||
+                                   episode_keeps_free(&run->policies->episode, world, client));
     const octo_time_ns burst =
-        run->programs->load_gap_ns * (programs_value(world, PROGRAMS_CLIENTS) - 1);
+        run->programs->load_gap_ns *
+        (programs_value(world, PROGRAMS_CLIENTS) * run->clients->callers.count - 1);
     const octo_time_ns rested = own->ended + OUTAGE_PAUSE_NS;
-    const octo_time_ns due = own->aim.node != 0 ? 0
+    const octo_time_ns due = own->aim.node != 0 ? (slot == 0 ? 0 : OCTO_NEVER)
                              : kept_free        ? OCTO_NEVER
-                                                : driver->generator.clients[client].due;
+                             : slot == 0        ? driver->generator.clients[client].due
+                                                : own->slots[slot].due;
 
     return octo_max_u64(octo_max_u64(due, long_outage_lasts(run->policies, rested) ? rested : 0),
                         driver->loaded_until - octo_min_u64(driver->loaded_until, burst));
 }
 
-struct generated_op load_next(struct octo_world *world, uint32_t client)
+static struct generated_op op_draw(struct octo_world *world, uint32_t client, uint32_t slot)
 {
     struct programs_run *const run = run_of(world);
     struct generator *const generator = &driver_of(world)->generator;
@@ -119,14 +135,45 @@ struct generated_op load_next(struct octo_world *world, uint32_t client)
             octo_max_u64(driver_of(world)->loaded_until, world->now) + run->programs->load_gap_ns;
     own->aim.node = 0;
     return aim.node != 0 ? generator_aimed(generator, world, client, aim)
-                         : generator_next(generator, world, client, own->holds);
+                         : generator_next(generator, world, client, slot_holds(own, slot));
 }
 
-void load_ended(struct octo_world *world, uint32_t client, const struct answer *answer)
+/* A release that is given up could leave the lock taken for good, through no fault of anybody. */
+struct generated_op load_next(struct octo_world *world, uint32_t client, uint32_t slot)
+{
+    struct driver *const driver = driver_of(world);
+    struct generated_op op = op_draw(world, client, slot);
+
+    driver->clients[client].slots[slot].sequence = driver->generator.clients[client].sequence;
+    callers_stamp(&run_of(world)->clients->callers, world, &op);
+    op.timeout_ms = op.function == FUNCTION_RELEASE ? 0 : op.timeout_ms;
+    return op;
+}
+
+/* The generator knows one caller of each client, so each slot stands in for that in turn. */
+static void generator_tell(struct octo_world *world, uint32_t client, uint32_t slot,
+                           const struct answer *answer)
+{
+    struct generator *const generator = &driver_of(world)->generator;
+    struct generator_client *const shared = &generator->clients[client];
+    struct driver_slot *const own = &driver_of(world)->clients[client].slots[slot];
+    const uint32_t sequence = shared->sequence;
+    const octo_time_ns first_due = shared->due;
+
+    shared->sequence = own->sequence;
+    generator_ended(generator, world, client, &own->op, answer,
+                    run_of(world)->computers[FIRST_CLIENT + client].is_lost);
+    shared->sequence = sequence;
+    own->due = shared->due;
+    shared->due = slot == 0 ? own->due : first_due;
+}
+
+void load_ended(struct octo_world *world, uint32_t client, uint32_t slot,
+                const struct answer *answer)
 {
     struct programs_run *const run = run_of(world);
     struct generator *const generator = &driver_of(world)->generator;
-    const struct driver_client *const own = &driver_of(world)->clients[client];
+    const struct driver_slot *const own = &driver_of(world)->clients[client].slots[slot];
     const octo_node_id heard = service_heard(world, FIRST_CLIENT + client, own->began_event);
     const struct generated_part *part = &own->op.parts[own->op.count - 1];
 
@@ -134,8 +181,7 @@ void load_ended(struct octo_world *world, uint32_t client, const struct answer *
         trial_ended(world, &own->op, answer);
         return;
     }
-    generator_ended(generator, world, client, &own->op, answer,
-                    run->computers[FIRST_CLIENT + client].is_lost);
+    generator_tell(world, client, slot, answer);
     while (part > own->op.parts && !part->writes)
         part--;
     if (answer->type == ANSWER_OK &&

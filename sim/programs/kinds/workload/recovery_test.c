@@ -83,7 +83,7 @@ static octo_time_ns trials_end(const struct octo_world *world)
     return octo_max_u64(driver_of(world)->test_since, healed_at(world)) + recovery_time(world);
 }
 
-static void failure_note(struct octo_world *world, uint32_t number)
+static void failure_note(struct octo_world *world, uint32_t number, const struct driver_slot *slot)
 {
     struct driver *const driver = driver_of(world);
     const struct driver_client *const client = &driver->clients[number];
@@ -93,9 +93,9 @@ static void failure_note(struct octo_world *world, uint32_t number)
     (void)snprintf(driver->test_failure, sizeof driver->test_failure,
                    "a client does not recover, although a new process succeeds; c%u has failed to "
                    "%s on %.32s for %" PRIu64 " ms after the faults%s%.160s",
-                   number + 1, generated_function_name(client->op.function),
-                   linux_name(run_of(world)->model, client->op.node),
-                   (client->began - world->quiet_since) / (uint64_t)OCTO_MS,
+                   number + 1, generated_function_name(slot->op.function),
+                   linux_name(run_of(world)->model, slot->op.node),
+                   (slot->began - world->quiet_since) / (uint64_t)OCTO_MS,
                    client->test.error[0] != '\0' ? "; its last error: " : "", client->test.error);
 }
 
@@ -109,22 +109,21 @@ static bool succeeds(const struct generated_op *op, const struct answer *answer)
                                         : op->function == FUNCTION_POLL && answer->count > 0;
 }
 
-void recovery_test_note(struct octo_world *world, uint32_t client, const struct answer *answer,
-                        bool lost)
+void recovery_test_note(struct octo_world *world, uint32_t client, const struct driver_slot *slot,
+                        const struct answer *answer, bool lost)
 {
-    struct driver_client *const own = &driver_of(world)->clients[client];
-    struct client_test *const test = &own->test;
-    const bool tried = own->purpose == PURPOSE_TEST;
+    struct client_test *const test = &driver_of(world)->clients[client].test;
+    const bool tried = slot->purpose == PURPOSE_TEST;
     const uint64_t trial =
-        1ull << (tried ? test->trial : function_of(&own->op) * TRIAL_NODES + own->op.node);
-    const bool passes = succeeds(&own->op, answer);
+        1ull << (tried ? test->trial : function_of(&slot->op) * TRIAL_NODES + slot->op.node);
+    const bool passes = succeeds(&slot->op, answer);
 
     test->has_answered |= !lost && (passes || run_of(world)->phase == PHASE_WORK);
-    if (!world->quiet || own->began < world->quiet_since || own->op.function == FUNCTION_RELEASE)
+    if (!world->quiet || slot->began < world->quiet_since || slot->op.function == FUNCTION_RELEASE)
         return;
     if (test->is_control && tried && passes)
-        failure_note(world, client);
-    if (test->is_control ? tried : tried && !passes && own->began >= trials_end(world))
+        failure_note(world, client, slot);
+    if (test->is_control ? tried : tried && !passes && slot->began >= trials_end(world))
         test->spent |= trial;
     else if (passes)
         test->passed |= trial;
@@ -132,7 +131,7 @@ void recovery_test_note(struct octo_world *world, uint32_t client, const struct 
         return;
     if (run_of(world)->programs->clients_move && answer->error[0] != '\0')
         (void)snprintf(test->error, sizeof test->error, "%.80s (on %.32s)", answer->error,
-                       linux_name(run_of(world)->model, own->op.node));
+                       linux_name(run_of(world)->model, slot->op.node));
     else
         (void)snprintf(test->error, sizeof test->error, "%s", answer->error);
 }
@@ -162,33 +161,36 @@ static bool timer_is_awaited(struct octo_world *world, uint32_t number)
     return timers_await(world, sockets_await_answer(world, network_actor(computer)) ? 0 : computer);
 }
 
-static bool awaits_holder(const struct octo_world *world, const struct driver_client *client)
+static bool awaits_holder(const struct octo_world *world, const struct driver_slot *slot)
 {
     bool held = false;
 
     for (uint32_t i = 0; i < run_of(world)->client_count; i++)
-        held |= driver_of(world)->clients[i].holds;
-    return held && client->op.function == FUNCTION_ACQUIRE;
+        held |= driver_of(world)->clients[i].holds != 0;
+    return held && slot->op.function == FUNCTION_ACQUIRE;
 }
 
 static void hang_look(struct octo_world *world, uint32_t number)
 {
     struct driver *const driver = driver_of(world);
-    const struct driver_client *const client = &driver->clients[number];
+    const struct driver_slot *const slot = driver_oldest(&driver->clients[number]);
+
+    if (slot == NULL)
+        return;
     const octo_time_ns waited =
-        world->now - octo_min_u64(world->now, octo_max_u64(healed_at(world), client->began));
+        world->now - octo_min_u64(world->now, octo_max_u64(healed_at(world), slot->began));
     char deadlock[OCTO_WHY_BYTES], line[OCTO_WHY_BYTES];
 
-    if (!client->busy || !client_is_tested(world, number) || waited < recovery_time(world) ||
+    if (!client_is_tested(world, number) || waited < recovery_time(world) ||
         (liveness_is_on(world) && timer_is_awaited(world, number)))
         return;
-    if (driver->test_failure[0] == '\0' && !awaits_holder(world, client))
+    if (driver->test_failure[0] == '\0' && !awaits_holder(world, slot))
         (void)snprintf(
             driver->test_failure, sizeof driver->test_failure,
             "a client hangs; c%u has given no answer within %" PRIu64
             " ms after the faults, to its %s on %.32s at %" PRIu64 " ms%.160s%.120s",
-            number + 1, waited / (uint64_t)OCTO_MS, generated_function_name(client->op.function),
-            linux_name(run_of(world)->model, client->op.node), client->began / (uint64_t)OCTO_MS,
+            number + 1, waited / (uint64_t)OCTO_MS, generated_function_name(slot->op.function),
+            linux_name(run_of(world)->model, slot->op.node), slot->began / (uint64_t)OCTO_MS,
             deadlock_clause(world, FIRST_CLIENT + number, deadlock),
             last_line_clause(world, FIRST_CLIENT + number, line));
     driver_replace(world, number, "no answer after the faults");

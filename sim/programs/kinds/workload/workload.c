@@ -12,6 +12,8 @@ static void redraw(struct octo_world *world, octo_time_ns added_ns)
 {
     driver_of(world)->generator.settings.time_ns += added_ns;
     generator_redraw(&driver_of(world)->generator, world);
+    callers_draw(&run_of(world)->clients->callers, world);
+    load_pace(world);
 }
 
 /* The final reads of a workload begin when all other operations have ended. */
@@ -48,8 +50,9 @@ static void node_boots(struct octo_world *world, octo_node_id id)
         return;
     for (uint32_t i = 0; i < run->client_count && !world->over; i++) {
         const struct driver_client *const client = &driver_of(world)->clients[i];
-        if (client->busy && client->purpose == PURPOSE_WORK &&
-            client->began < run->computers[id].power_lost_at && !client->holds &&
+        const struct driver_slot *const oldest = driver_oldest(client);
+        if (oldest != NULL && oldest->purpose == PURPOSE_WORK &&
+            oldest->began < run->computers[id].power_lost_at && client->holds == 0 &&
             run->computers[FIRST_CLIENT + i].heard == id && !client_is_harmed(world, i) &&
             !client_is_tested(world, i))
             driver_replace(world, i, "no answer before its node lost power and started again");
@@ -67,7 +70,7 @@ static octo_time_ns idle_since(const struct octo_world *world)
     octo_time_ns since = 0;
 
     for (uint32_t i = 0; i < run_of(world)->client_count; i++)
-        since = octo_max_u64(since, clients[i].busy ? OCTO_NEVER : clients[i].ended);
+        since = octo_max_u64(since, clients[i].busy != 0 ? OCTO_NEVER : clients[i].ended);
     return since;
 }
 

@@ -78,7 +78,8 @@ static octo_time_ns stall_limit(const struct computer *computer)
 {
     const struct octo_world *const world = computer->model->world;
 
-    if (computer->node == 0 || computer->spared || world_faults_off(world))
+    if ((computer->node == 0 ? !client_may_stall(computer) : computer->spared) ||
+        world_faults_off(world))
         return world->now;
     return plan_calm(world) ? octo_min_u64(world->faults_until, plan_quiet_ns(world))
                             : world->faults_until;
@@ -90,7 +91,8 @@ static octo_time_ns delay_draw(const struct computer *computer, uint64_t bits)
     const octo_time_ns limit = stall_limit(computer);
     const uint64_t rest = octo_mix(bits);
 
-    if (bits % 16 == 0 && limit > world->now + DELAY_MOST_NS && world->swarm.on[OCTO_FAULT_PAUSE] &&
+    if (bits % 16 == 0 && computer->node != 0 && limit > world->now + DELAY_MOST_NS &&
+        world->swarm.on[OCTO_FAULT_PAUSE] &&
         (roles_allowed(world, TARGET_PAUSE) >> computer->node & 1) != 0 &&
         world->now >= computer->stalls_from)
         return octo_min_u64(scale_draw(rest, DELAY_MOST_NS, 9) / US * US, limit - world->now);
@@ -155,11 +157,14 @@ static struct preemption preemption_draw(const struct thread *thread, enum point
     if (drawn.steps > 1 && how / 8 % 4 != 0 &&
         (thread->computer->credit > 0 || model_of(thread)->settings.tests_threads))
         drawn.how = HOW_STORE;
-    const octo_time_ns stall_ns = stall_draw(thread, point, octo_mix(bits + 4));
+    const bool is_client = client_may_stall(thread->computer);
+    const octo_time_ns stall_ns = is_client ? client_stall_draw(thread, octo_mix(bits + 4))
+                                            : stall_draw(thread, point, octo_mix(bits + 4));
     if (stall_ns != 0)
         drawn = (struct preemption){drawn.how == HOW_STORE ? HOW_STORE : HOW_STALL, drawn.steps,
                                     stall_ns};
-    if (stall_ns != 0 && stall_takes_process(thread, octo_mix(bits + 5)))
+    if (stall_ns != 0 &&
+        (is_client ? octo_mix(bits + 5) % 2 == 0 : stall_takes_process(thread, octo_mix(bits + 5))))
         drawn = (struct preemption){HOW_PROCESS, 0, stall_ns};
     drawn.delay = delay_allow(thread, point, &drawn);
     drawn.how = (enum preemption_how)world_value(world, VALUE_HOW, drawn.how);
@@ -182,8 +187,11 @@ static octo_time_ns stall_record(struct computer *computer, octo_time_ns delay)
     }
     if (until <= world->now + DELAY_MOST_NS)
         return octo_min_u64(delay, DELAY_MOST_NS);
-    harms_add(world, computer->node, HARM_PAUSE, until);
-    computer->stalls_from = until + STALL_EVERY_NS;
+    world->faults[OCTO_FAULT_PAUSE] += computer->node == 0;
+    if (computer->node != 0) {
+        harms_add(world, computer->node, HARM_PAUSE, until);
+        computer->stalls_from = until + STALL_EVERY_NS;
+    }
     return until - world->now;
 }
 
@@ -296,10 +304,11 @@ bool preemption_at_start(struct thread *thread)
     const bool alone = thread->process->threads->next == NULL;
     const bool shares = !has_quirk(&model->world->options, QUIRK_ONLY_THREADS_ARE_STALLED) &&
                         file_use_is_shared(thread);
-    if ((alone && !shares && !test_kind_of(model->settings.inputs)->has_stalls) ||
-        thread->computer->starting)
+    const bool stalls =
+        test_kind_of(model->settings.inputs)->has_stalls || client_may_stall(thread->computer);
+    if ((alone && !shares && !stalls) || thread->computer->starting)
         return false;
-    if (alone && test_kind_of(model->settings.inputs)->has_stalls)
+    if (alone && stalls)
         named_sites_arm_alone(thread);
     const bool began = !alone && sites_prepare(thread);
     for (uint32_t i = 0; began && i < POINTS; i++)
@@ -312,7 +321,7 @@ bool preemption_at_start(struct thread *thread)
     /* A reading of the counter also takes the chances of those that will be no stops. */
     const uint64_t chances =
         1 + (thread->call.kind == STOP_COUNTER ? thread->computer->clock->free_readings : 0);
-    const uint64_t all_ppm = ppm * chances + stalls_chance_ppm(thread);
+    const uint64_t all_ppm = ppm * chances + stalls_chance_ppm(thread) + client_stall_ppm(thread);
     if (!world_chance(model->world, &key, (uint32_t)octo_min_u64(all_ppm, CERTAIN_PPM), false,
                       &bits))
         return false;

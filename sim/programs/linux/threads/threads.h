@@ -155,6 +155,14 @@ bool stall_takes_process(const struct thread *thread, uint64_t bits);
 bool call_may_race(const struct thread *thread);
 uint32_t call_chance_ppm(const struct thread *thread);
 
+/* ---- client_stalls.c ---- */
+
+/* client_may_stall says whether a computer is a client whose preemptions may be long. The other two
+ * are like stalls_chance_ppm and stall_draw, for such a client. */
+bool client_may_stall(const struct computer *computer);
+uint32_t client_stall_ppm(const struct thread *thread);
+octo_time_ns client_stall_draw(const struct thread *thread, uint64_t bits);
+
 /* ---- stacks.c -------------------------------------------------------------------------------- */
 
 /* place_name writes "function (file)", or what is known instead, and returns `text`. */
