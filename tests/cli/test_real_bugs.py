@@ -309,8 +309,9 @@ class Parts(FolderCase):
             return {pair for pair in pairs if pair[0] not in own}
 
         own = {"name", "summary", "host", "nodes", "node", "invoke", "workload", "functions", "network", "setup-once"}
-        queue, cluster = {"client-recovery", "recovery"}, {"time", "recovery", "consistency"}
+        queue, cluster = {"client-recovery", "deadlines", "recovery"}, {"time", "recovery", "consistency"}
         departures = {"asynq": queue, "bullmq": queue, "dramatiq": queue, "rq": queue, "nsq": {"duplicates"},
+                      "redis-rs": {"concurrency"},
                       "garage": cluster | {"setup-cluster"}, "redis": cluster | {"setup-cluster", "ready"}}
         departures |= {"badger": {"deadlines", "odd-inputs"}, "lokijs": {"concurrency", "deadlines"}}
         for kind, template, usual in (("storage", "store", {"deadlines"}), ("clients", "client", set()),

@@ -304,7 +304,7 @@ class Long(FirstCase):
                 ("cluster", "server.py", "self.save()  # Without", "# Without", "lost"),
                 ("queue", "broker.py", "time.monotonic() + 3", "math.inf", "lost"),
                 ("store", "adapter.py", "= EXTRA", "= OFF", "broken"),
-                ("client", "client.py", "self.peer = None  #", "#", "a client does not recover")]:
+                ("client", "client.py", "peer.close()  #", "self.idle.append(peer)  #", "linearizable")]:
             with self.subTest(kind):
                 self.init(kind)
                 self.search(32, status=0)

@@ -26,7 +26,7 @@ func work(address string) error {
 func connect(node string) performer {
 	store := redis.NewClient(&redis.Options{Addr: node + ":6379"})
 	client := asynq.NewClient(asynq.RedisClientOpt{Addr: node + ":6379"})
-	return func(op operation) (any, error) {
+	return func(_ context.Context, op operation) (any, error) {
 		if op.F == "add" {
 			_, err := client.Enqueue(asynq.NewTask("add", op.Value), asynq.Timeout(5*time.Second), asynq.MaxRetry(10))
 			return nil, err

@@ -7,6 +7,7 @@ programs:
   disk-errors: off
   workload: set
   invoke: $OCTO_FILES/bin/adapter
+  concurrency: 4
   clients: 2
   time: 3s
   recovery: 180s  # Once a minute, a server recovers the tasks whose deadline passed 30 s ago.

@@ -24,11 +24,13 @@ const perform = async (queue, op) =>
 async function serve() {
   const queue = new Queue("numbers", { connection }).on("error", log);
   for await (const line of readline.createInterface({ input: process.stdin })) {
-    const answer = await perform(queue, JSON.parse(line)).then(
-      (value) => ({ type: "ok", value }),
-      (error) => ({ type: "info", error: String(error) }),
-    );
-    console.log(JSON.stringify(answer));
+    const op = JSON.parse(line);
+    perform(queue, op)
+      .then(
+        (value) => ({ type: "ok", value }),
+        (error) => ({ type: "info", error: String(error) }),
+      )
+      .then((answer) => console.log(JSON.stringify({ id: op.id, ...answer })));
   }
   store.disconnect();
   await queue.close();

@@ -7,6 +7,7 @@ programs:
   disk-errors: off
   workload: set
   invoke: node $OCTO_FILES/adapter.js
+  concurrency: 4
   clients: 2
   time: 3s
   recovery: 60s  # A worker may wait 15 s after an error, and the job of a dead one returns after its lock has expired.

@@ -7,6 +7,7 @@ programs:
   disk-errors: off
   workload: set
   invoke: PYTHONPATH=$OCTO_FILES/python python3 $OCTO_FILES/adapter.py
+  concurrency: 4
   clients: 2
   time: 3s
   recovery: 30s  # The messages of a dead worker return to the queue after the heartbeat timeout.

@@ -1,5 +1,4 @@
-// The workload "register" on one Client. During each operation, other goroutines have the server echo unique texts.
-// All of them alternate between single commands and pipelines.
+// The workload "register" on one Client. Operations alternate between single commands and pipelines.
 package main
 
 import (
@@ -8,34 +7,23 @@ import (
 	"fmt"
 	"log"
 	"os"
-	"sync"
 
 	"github.com/redis/go-redis/v9"
 )
 
-const otherGoroutines = 3
-
-var ctx = context.Background()
-
-func echoCheck(text string, command *redis.Cmd) {
-	if reply, err := command.Result(); err != nil {
-		log.Print(err)
-	} else if reply != text {
-		log.Printf("octo: violated wrong-reply ECHO %s returns %v", text, reply)
-	}
-}
-
-// send runs a command alone, or in a pipeline after an ECHO.
-func send(client *redis.Client, pipelined bool, text string, words ...any) *redis.Cmd {
-	if !pipelined {
+// send runs a command alone, or in a pipeline after an ECHO of a unique text.
+func send(ctx context.Context, client *redis.Client, id int, words ...any) *redis.Cmd {
+	if id%2 == 0 {
 		return client.Do(ctx, words...)
 	}
-	pipeline := client.Pipeline()
-	echo, command := pipeline.Do(ctx, "ECHO", text+"-first"), pipeline.Do(ctx, words...)
+	pipeline, text := client.Pipeline(), fmt.Sprintf("text-%d", id)
+	echo, command := pipeline.Do(ctx, "ECHO", text), pipeline.Do(ctx, words...)
 	if _, err := pipeline.Exec(ctx); err != nil && err != redis.Nil {
 		return redis.NewCmdResult(nil, err)
 	}
-	echoCheck(text+"-first", echo)
+	if reply, err := echo.Result(); err == nil && reply != text {
+		log.Printf("octo: violated wrong-reply ECHO %s returns %v", text, reply)
+	}
 	return command
 }
 
@@ -67,23 +55,9 @@ func main() {
 		log.Fatal(err)
 	}
 	serve(func(node string) performer {
-		client := redis.NewClient(&redis.Options{Addr: node + ":6379", MaxRetries: -1})
-		count := 0
-		return func(op operation) (any, error) {
-			count++
-			var others sync.WaitGroup
-			defer others.Wait()
-			for i := 1; i <= otherGoroutines; i++ {
-				text, pipelined := fmt.Sprintf("text-%d-%d", count, i), (count+i)%2 == 0
-				others.Add(1)
-				go func() {
-					defer others.Done()
-					echoCheck(text, send(client, pipelined, text, "ECHO", text))
-				}()
-			}
-			return perform(op, cas, func(words ...any) *redis.Cmd {
-				return send(client, count%2 == 0, fmt.Sprintf("text-%d-0", count), words...)
-			})
+		client := redis.NewClient(&redis.Options{Addr: node + ":6379", MaxRetries: -1, ContextTimeoutEnabled: true})
+		return func(ctx context.Context, op operation) (any, error) {
+			return perform(op, cas, func(words ...any) *redis.Cmd { return send(ctx, client, op.ID, words...) })
 		}
 	})
 }

@@ -10,6 +10,8 @@ programs:
   node: exec sh $OCTO_FILES/redis.sh
   workload: register
   invoke: $OCTO_FILES/bin/adapter
+  concurrency: 4
+  deadlines: on
   clients: 2
   time: 3s
   recovery: 10s

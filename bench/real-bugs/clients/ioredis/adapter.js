@@ -1,5 +1,5 @@
 // The workload `set`, with one client that has its default settings. It sends unanswered commands again when it has
-// reconnected, so they have to be idempotent.
+// reconnected, so they have to be idempotent. A single command takes no time limit.
 const readline = require("readline");
 const Redis = require("ioredis");
 
@@ -11,11 +11,12 @@ async function main() {
   for await (const line of readline.createInterface({ input: process.stdin })) {
     const op = JSON.parse(line);
     client ??= new Redis({ host: op.node }).on("error", (error) => console.error(String(error)));
-    const answer = await perform(client, op).then(
-      (value) => ({ type: "ok", value }),
-      (error) => ({ type: "info", error: String(error) }),
-    );
-    console.log(JSON.stringify(answer));
+    perform(client, op)
+      .then(
+        (value) => ({ type: "ok", value }),
+        (error) => ({ type: "info", error: String(error) }),
+      )
+      .then((answer) => console.log(JSON.stringify({ id: op.id, ...answer })));
   }
   client?.disconnect();
 }

@@ -2,32 +2,18 @@ import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import org.json.JSONArray;
 import org.json.JSONObject;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.JedisPool;
 import redis.clients.jedis.JedisPoolConfig;
 
-/** The workload `register` on one JedisPool. During each operation, other threads have the server echo unique texts. */
+/** The workload `register` on one JedisPool. A single command takes no time limit. */
 public class Adapter {
-    static final int OTHER_THREADS = 3;
+    static final int THREADS = 4;
     static final int CONNECTIONS = 2;
-
-    static void echo(JedisPool pool, String text) {
-        try (Jedis jedis = pool.getResource()) {
-            String reply = jedis.echo(text);
-            if (!text.equals(reply)) {
-                System.err.println("octo: violated wrong-reply ECHO " + text + " returns " + reply);
-            }
-        } catch (RuntimeException error) {
-            System.err.println(error);
-        }
-    }
 
     static JSONObject perform(JedisPool pool, JSONObject op, String cas) {
         String key = op.get("key").toString();
@@ -60,25 +46,15 @@ public class Adapter {
         config.setMaxTotal(CONNECTIONS);
         config.setJmxEnabled(false); // JMX is slow to start.
         JedisPool pool = null;
-        ExecutorService threads = Executors.newFixedThreadPool(OTHER_THREADS);
+        ExecutorService threads = Executors.newFixedThreadPool(THREADS);
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
-        int count = 0;
         for (String line; (line = input.readLine()) != null;) {
             JSONObject op = new JSONObject(line);
             if (pool == null) {
                 pool = new JedisPool(config, op.getString("node"), 6379);
             }
             JedisPool shared = pool;
-            List<Future<?>> others = new ArrayList<>();
-            for (int i = 0; i < OTHER_THREADS; i++) {
-                String text = "text-" + count++;
-                others.add(threads.submit(() -> echo(shared, text)));
-            }
-            JSONObject answer = perform(pool, op, cas);
-            for (Future<?> other : others) {
-                other.get();
-            }
-            System.out.println(answer);
+            threads.execute(() -> System.out.println(perform(shared, op, cas).put("id", op.get("id"))));
         }
         threads.shutdown();
     }

@@ -10,6 +10,8 @@ programs:
   node: exec sh $OCTO_FILES/redis.sh
   workload: register
   invoke: java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp "$OCTO_FILES/classes:$OCTO_FILES/lib/*" Adapter
+  concurrency: 4
+  deadlines: on
   clients: 2
   time: 3s
   recovery: 10s

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"context"
 	"database/sql"
 	"encoding/json"
 	"log"
@@ -10,14 +11,16 @@ import (
 	_ "github.com/lib/pq"
 )
 
+const connections = 2
+
 const (
 	read  = "SELECT value FROM registers WHERE key = $1"
 	write = "INSERT INTO registers VALUES ($1, $2) ON CONFLICT (key) DO UPDATE SET value = excluded.value"
 	cas   = "UPDATE registers SET value = $3 WHERE key = $1 AND value = $2 RETURNING key"
 )
 
-func swap(db *sql.DB, key, from, to int) error {
-	rows, err := db.Query(cas, key, from, to)
+func swap(ctx context.Context, db *sql.DB, key, from, to int) error {
+	rows, err := db.QueryContext(ctx, cas, key, from, to)
 	if err != nil {
 		return err
 	}
@@ -32,24 +35,24 @@ func swap(db *sql.DB, key, from, to int) error {
 	return errNoEffect
 }
 
-func perform(db *sql.DB, op operation) (any, error) {
+func perform(ctx context.Context, db *sql.DB, op operation) (any, error) {
 	switch op.F {
 	case "read":
 		var value int
-		err := db.QueryRow(read, op.Key).Scan(&value)
+		err := db.QueryRowContext(ctx, read, op.Key).Scan(&value)
 		if err == sql.ErrNoRows {
 			return nil, nil
 		}
 		return value, err
 	case "write":
-		_, err := db.Exec(write, op.Key, string(op.Value))
+		_, err := db.ExecContext(ctx, write, op.Key, string(op.Value))
 		return nil, err
 	}
 	var values [2]int
 	if err := json.Unmarshal(op.Value, &values); err != nil {
 		return nil, err
 	}
-	return nil, swap(db, op.Key, values[0], values[1])
+	return nil, swap(ctx, db, op.Key, values[0], values[1])
 }
 
 func main() {
@@ -58,6 +61,7 @@ func main() {
 		if err != nil {
 			log.Fatal(err)
 		}
-		return func(op operation) (any, error) { return perform(db, op) }
+		db.SetMaxOpenConns(connections)
+		return func(ctx context.Context, op operation) (any, error) { return perform(ctx, db, op) }
 	})
 }

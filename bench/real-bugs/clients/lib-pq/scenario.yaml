@@ -11,6 +11,8 @@ programs:
   node: rm -f data/postmaster.pid; exec bin/postgres -D data  # A kill can leave that file empty.
   workload: register
   invoke: $OCTO_FILES/bin/adapter
+  concurrency: 4
+  deadlines: on
   clients: 2
   time: 3s
   recovery: 10s

@@ -11,6 +11,8 @@ programs:
   node: rm -f data/postmaster.pid; exec bin/postgres -D data  # A kill can leave that file empty.
   workload: register
   invoke: PYTHONPATH=$OCTO_FILES/python python3 $OCTO_FILES/adapter.py
+  concurrency: 4
+  deadlines: on
   clients: 2
   time: 3s
   recovery: 10s

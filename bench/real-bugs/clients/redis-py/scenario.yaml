@@ -11,6 +11,8 @@ programs:
   workload: register
   functions: read, write
   invoke: PYTHONPATH=$OCTO_FILES/python python3 $OCTO_FILES/adapter.py
+  concurrency: 4
+  deadlines: on
   clients: 2
   time: 3s
   recovery: 10s

@@ -3,17 +3,18 @@ use json::{object, JsonValue};
 use redis::{Client, Commands, Connection, ConnectionLike, RedisResult};
 use std::time::Duration;
 
-const TIMEOUT: Duration = Duration::from_secs(1);
+fn timeout(op: &JsonValue) -> Duration {
+    Duration::from_millis(op["timeout_ms"].as_u64().expect("the scenario has deadlines"))
+}
 
-fn connect(node: &JsonValue) -> RedisResult<Connection> {
-    let connection = Client::open(format!("redis://{node}"))?.get_connection_with_timeout(TIMEOUT)?;
-    connection.set_read_timeout(Some(TIMEOUT))?;
-    connection.set_write_timeout(Some(TIMEOUT))?;
-    Ok(connection)
+fn connect(op: &JsonValue) -> RedisResult<Connection> {
+    Client::open(format!("redis://{}", op["node"]))?.get_connection_with_timeout(timeout(op))
 }
 
 fn perform(connection: &mut Connection, op: &JsonValue, cas: &str) -> RedisResult<JsonValue> {
     let (key, value) = (op["key"].dump(), &op["value"]);
+    connection.set_read_timeout(Some(timeout(op)))?;
+    connection.set_write_timeout(Some(timeout(op)))?;
     if op["f"] == "read" {
         let found: Option<i64> = connection.get(key)?;
         return Ok(object! {"type": "ok", "value": found});
@@ -33,7 +34,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     for line in std::io::stdin().lines() {
         let op = json::parse(&line?)?;
         let open = kept.take().filter(Connection::is_open);
-        let answer = match open.map_or_else(|| connect(&op["node"]), Ok) {
+        let answer = match open.map_or_else(|| connect(&op), Ok) {
             Ok(connection) => perform(kept.insert(connection), &op, &cas)
                 .unwrap_or_else(|error| object! {"type": "info", "error": error.to_string()}),
             Err(error) => object! {"type": "fail", "error": error.to_string()},

@@ -20,16 +20,17 @@ class Adapter:
         self.readers = concurrent.futures.ThreadPoolExecutor(READERS)
         self.endings: dict[str, str] = {}  # the status with which each job was seen to end, by its ID
 
-    def has_ended(self, job: Any) -> bool:
+    def has_ended(self, job: Any, earlier: dict[str, str]) -> bool:
+        """A job is compared only with the endings that were known before it was fetched."""
         number, status = job.args[0], rq.job.JobStatus(job.get_status(refresh=False)).value
-        if job.id not in self.endings:
+        if job.id not in earlier:
             if status not in ("finished", "failed"):
                 return False
             result = job.return_value()
             if result != (number if status == "finished" else None):
                 sys.stderr.write(f"octo: violated wrong-result job {number} is {status}, with the result {result}\n")
-            self.endings[job.id] = status
-        elif status != (ending := self.endings[job.id]):
+            self.endings.setdefault(job.id, status)
+        elif status != (ending := earlier[job.id]):
             sys.stderr.write(f"octo: violated changed-status job {number} was {ending}, and is {status}\n")
         return True
 
@@ -37,9 +38,11 @@ class Adapter:
         if op["f"] == "add":
             self.queue.enqueue(jobs.identity, op["value"], result_ttl=-1)
             return None
+        earlier = dict(self.endings)
         ids = {*self.queue.finished_job_registry.get_job_ids(), *self.queue.failed_job_registry.get_job_ids()}
         listed = [job for job in rq.job.Job.fetch_many(sorted(ids), self.queue.connection) if job]
-        return [job.args[0] for job, ended in zip(listed, self.readers.map(self.has_ended, listed)) if ended]
+        ends = self.readers.map(lambda job: self.has_ended(job, earlier), listed)
+        return [job.args[0] for job, ended in zip(listed, ends) if ended]
 
 
 operations.serve(Adapter)

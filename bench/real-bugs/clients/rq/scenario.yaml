@@ -7,6 +7,7 @@ programs:
   disk-errors: off
   workload: set
   invoke: PYTHONPATH=$OCTO_FILES/python python3 $OCTO_FILES/adapter.py
+  concurrency: 4
   clients: 2
   time: 3s
   recovery: 120s  # The job of a dead worker fails 60 s after its monitoring interval.
