@@ -319,6 +319,7 @@ sim_sources = elf_sources + files(
   'workload/clients.c',
   'workload/commands.c',
   'workload/generated/answer.c',
+  'workload/generated/answer_edn.c',
   'workload/generated/callers.c',
   'workload/generated/final_reads.c',
   'workload/generated/generator.c',

@@ -159,7 +159,7 @@ class Stores(StoreCase):
         replay = json.loads(self.tool("octo-sim", "--replay", "all.plan", "--strict", "--json", status=1).stdout)
         self.assertEqual(replay["hash"], run["hash"])
         self.assertIn(run["signature"].split()[1], self.tool("octo-check", "history.edn", status=1).stdout)
-        report = self.tool("octo-min", "all.plan", "-o", "small.plan", status=0).stdout
+        self.tool("octo-min", "all.plan", "-o", "small.plan", status=0).stdout
         lines = re.findall(r"(?m)^(op|io-fault|crash\S*) ", (self.folder / "small.plan").read_text())
         self.assertLessEqual(len(lines), 6, lines)
         self.tool("octo-sim", "--verify", "small.plan", status=1)
