@@ -132,9 +132,10 @@ static struct octo_plan candidate_make(const struct naming *naming, const struct
 {
     const struct octo_plan_line *const old = &naming->line;
     struct octo_plan plan = min_plan_copy(&naming->search->best);
+    const octo_time_ns delay = octo_max_u64(plan_line_value(old, VALUE_DELAY), DELAY_NS);
+    const bool is_timed = old->key.actor < OCTO_ACTOR_CLIENT || delay > DELAY_NS;
     struct octo_plan_line line =
-        line_make(&plan, form, octo_max_u64(plan_line_value(old, VALUE_DELAY), DELAY_NS),
-                  old->key.actor < OCTO_ACTOR_CLIENT ? min_stall_from(old->at_ns) : 0);
+        line_make(&plan, form, delay, is_timed ? min_stall_from(old->at_ns) : 0);
 
     line.at_ns = old->at_ns;
     if (is_of_process(old))
