@@ -155,6 +155,10 @@ class Answers(CallersCase):
             self.assertIn(why, run["why"])
             self.assertIn(why, self.tool("octo-sim", "test.yaml", "--try", status=4).stdout)
 
+    def test_an_answer_that_an_exit_cuts_short_is_none(self):
+        self.scenario(workload="set", concurrency=2, invoke="""read -r op; printf '{"type":"ok","value":[1,'""")
+        self.assertIn("the command 'invoke'", self.run_seed()["why"])
+
 
 class Workloads(CallersCase):
     def served(self, workload, flaws="", **keys):

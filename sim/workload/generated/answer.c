@@ -452,7 +452,9 @@ static enum answer_result line_read(const struct generated_op *const *ops, uint3
     const struct json type = members.of[MEMBER_TYPE];
     const bool has_type =
         json_is(type, "\"ok\"") || json_is(type, "\"fail\"") || json_is(type, "\"info\"");
-    if (!is_object && has_type && count > 0 && ops[0]->id != 0)
+    /* An answer that is only cut short may be the last words of a process that is killed. */
+    if (!is_object && has_type && count > 0 && ops[0]->id != 0 &&
+        memmem(type.at, (size_t)(text + size - type.at), "\"type\"", 6) != NULL)
         return malformed(answer, "that is not one JSON object on a line of its own; ",
                          "threads have to print each answer under a lock");
     if (!is_object)
