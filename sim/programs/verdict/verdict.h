@@ -64,8 +64,8 @@ struct sdk_state {
 
 struct judgement {
     struct octo_verdict verdict;
-    uint32_t checks;            /* bits of enum programs_check */
-    char stall[OCTO_WHY_BYTES]; /* Liveness is violated for this reason, once `check` has run. */
+    uint32_t checks;               /* bits of enum programs_check */
+    char stall[OCTO_WHY_BYTES];    /* Liveness is violated for this reason, once `check` has run. */
     char withheld[OCTO_WHY_BYTES]; /* The run is undecided for this reason, unless it fails. */
     octo_time_ns final_since;      /* The latest final reads of a workload began then, or 0. */
     octo_time_ns restarted_at;     /* `last-restart` has last taken a node down then, or 0. */
