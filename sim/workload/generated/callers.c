@@ -46,6 +46,12 @@ void callers_draw(struct callers *callers, struct octo_world *world)
     callers->stall_ppm = programs->deadlines && stall_style < 3 ? STALL_PPM >> 2 * stall_style : 0;
 }
 
+void callers_restrain(struct callers *callers)
+{
+    callers->count = 1;
+    callers->short_ppm = callers->stall_ppm = 0;
+}
+
 static uint32_t long_limit_ms(const struct octo_world *world)
 {
     const octo_time_ns recovery = value_of(world, PROGRAMS_RECOVERY);

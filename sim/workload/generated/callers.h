@@ -23,6 +23,8 @@ struct callers {
 
 /* callers_draw draws the first three members. It may be called again, after a shared start. */
 void callers_draw(struct callers *callers, struct octo_world *world);
+/* callers_restrain keeps to one caller without short limits or stalls, until the next draw. */
+void callers_restrain(struct callers *callers);
 
 /* callers_stamp gives a drawn operation its `id` and, until the faults end, maybe a short time
  * limit. The caller sets `slot`. */

@@ -30,7 +30,7 @@ void driver_create(struct octo_world *world)
     generator_init(&driver_of(world)->generator, world, &settings);
     adapter_create(world);
     if (world->start.shared) /* Otherwise no seed of the group might keep to one patient caller. */
-        run->clients->callers = (struct callers){.count = 1};
+        callers_restrain(&run->clients->callers);
     load_pace(world);
     census_begin(world, &driver_of(world)->generator);
     driver_of(world)->recovery.reads.kind = settings.kind;
@@ -170,7 +170,7 @@ static void next_begin(struct octo_world *world, uint32_t number, uint32_t slot)
         operation_begin(world, number, slot, generated_op_of(FUNCTION_RELEASE, 0, 0),
                         PURPOSE_RELEASE);
     } else if (phase == PHASE_FINAL) {
-        operation_begin(world, number, slot, recovery_next(world, final_node(world, number)),
+        operation_begin(world, number, slot, recovery_next(world, client_final_node(world, number)),
                         PURPOSE_FINAL);
     } else if (driver->test_stage == TEST_RUNS) {
         operation_begin(world, number, slot, recovery_test_next(world, number), PURPOSE_TEST);

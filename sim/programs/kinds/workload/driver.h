@@ -116,11 +116,11 @@ const struct driver_slot *driver_oldest(const struct driver_client *client);
  * It ignores `ready`. client_stays says whether that operation goes to the node of its process. */
 octo_time_ns client_due(const struct octo_world *world, uint32_t number, uint32_t *slot);
 bool client_stays(const struct octo_world *world, uint32_t number);
-/* must_release says whether it is a release that is no line of the plan. final_node returns the
- * node of a final read, or 0. */
+/* must_release says whether it is a release that is no line of the plan. client_final_node returns
+ * the node of a final read, or 0. */
 bool must_release(const struct octo_world *world, const struct driver_client *client,
                   uint32_t slot);
-octo_node_id final_node(const struct octo_world *world, uint32_t number);
+octo_node_id client_final_node(const struct octo_world *world, uint32_t number);
 /* after_healing_ns returns how long the load goes on after the faults. driver_finished says whether
  * the clients have done all the work of this phase. */
 octo_time_ns after_healing_ns(const struct octo_world *world);

@@ -19,7 +19,7 @@ static octo_time_ns generation_end(const struct octo_world *world)
 }
 
 /* A move starts a process or makes a connection, so a client leaves the nodes of others to them. */
-octo_node_id final_node(const struct octo_world *world, uint32_t number)
+octo_node_id client_final_node(const struct octo_world *world, uint32_t number)
 {
     const struct driver *const driver = driver_of(world);
     uint32_t taken = 0;
@@ -108,7 +108,7 @@ static octo_time_ns slot_due(const struct octo_world *world, uint32_t number, ui
     if (slot != 0 || (client->busy | client->holds) != 0)
         return OCTO_NEVER;
     if (phase == PHASE_FINAL) {
-        const octo_node_id id = final_node(world, number);
+        const octo_node_id id = client_final_node(world, number);
         return id != 0 ? driver->recovery.nodes[id].due : OCTO_NEVER;
     }
     return driver->test_stage != TEST_RUNS || recovery_test_wants(world, number) ? 0 : OCTO_NEVER;
