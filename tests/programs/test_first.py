@@ -301,15 +301,15 @@ class Long(FirstCase):
     def test_each_passes_as_it_is_and_finds_the_bug_that_it_mentions(self):
         for kind, name, old, new, found in [
                 ("server", "server.py", "os.fsync(folder)", "", "lost"),
-                ("cluster", "server.py", "self.save()  # Without", "# Without", "lost"),
-                ("queue", "broker.py", "time.monotonic() + 3", "math.inf", "lost"),
+                ("cluster", "server.py", "self.save()  # Without", "# Without", "lost; |the replicas differ"),
+                ("queue", "broker.py", "time.monotonic() + 3", "math.inf", "lost; "),
                 ("store", "adapter.py", "= EXTRA", "= OFF", "broken"),
                 ("client", "client.py", "peer.close()  #", "self.idle.append(peer)  #", "linearizable")]:
             with self.subTest(kind):
                 self.init(kind)
                 self.search(32, status=0)
                 self.edit(name, old, new)
-                self.assertIn(found, self.search(32, status=1))
+                self.assertRegex(self.search(32, status=1), found)
 
 
 if __name__ == "__main__":
