@@ -8,7 +8,8 @@ install_data('../examples/queue_worker.py', install_dir: manual / 'examples', in
 install_data('../examples/names.cpp', '../examples/stock.py', install_dir: manual / 'examples', install_tag: 'doc')
 install_subdir('../examples/engines', install_dir: manual / 'examples', install_tag: 'doc')
 install_subdir('../examples/programs', install_dir: manual / 'examples', install_tag: 'doc',
-  exclude_directories: ['__pycache__', 'kafka/installed', 'mongodb/installed', 'nats/installed', 'valkey/installed'])
+  exclude_directories: ['__pycache__', 'etcd-cluster/installed', 'kafka/installed', 'mongodb/installed', 'nats/installed',
+    'valkey/installed'])
 install_subdir('../examples/ci', install_dir: manual / 'examples', install_tag: 'doc',
   exclude_directories: ['octo', 'report'])
 install_subdir('../examples/watch', install_dir: manual / 'examples', install_tag: 'doc')

@@ -66,6 +66,7 @@ def programs(scope: Scope) -> None:
         [Check("programs: dead peers on the real Linux", test("network", "Native")),
          Check("programs: a correct store, with many seeds", test("stores", "Long")),
          Check("programs: the tests of --init, with many seeds", test("first", "Long")),
+         Check("programs: a correct replicated store, with many seeds", test("replicas", "Long")),
          Check("programs: a correct client, with many seeds", test("recovery", "Long")),
          Check("programs: a correct pool with concurrent callers, with many seeds", test("callers_invoke", "Long")),
          Check("programs: PostgreSQL from an image", test("entries", "PostgreSQL")),
@@ -187,6 +188,15 @@ def operations(scope: Scope) -> None:
         "3" if scope.quick else "16", f"Operations.test_{case}"]) for case in cases)
 
 
+def clusters(scope: Scope) -> None:
+    """the template of a cluster raises no false alarm with octod and a current etcd"""
+    RELEASE.make(scope.report, "tools/octo-sim", "tools/octod", "tools/octoctl")
+    cases = ["octod"]
+    if not scope.quick:
+        cases += ["etcd"] * scope.report.check(Check("installing etcd", [EXAMPLES / "install", "etcd-cluster"], installs=True))
+    scope.report.in_parallel(Check(f"clusters: {case}", test("replicas", f"Examples.test_{case}")) for case in cases)
+
+
 def assertions(scope: Scope) -> None:
     """assertions that are written with old and new releases of Antithesis's SDKs for Python and Go are judged"""
     scope.sim()
@@ -274,6 +284,7 @@ STAGES: list[Stage] = [
     guest,
     download,
     operations,
+    clusters,
     assertions,
     damage,
     compose,
