@@ -29,7 +29,7 @@ struct write {
     uint32_t order_read; /* the read that shows that */
     bool is_durable;     /* This is set when its process has ended. */
     bool is_replaced;    /* by a later part of its batch */
-    bool follows_error;  /* Its process has had an operation that did not succeed. */
+    bool follows_error;  /* Its process has answered another operation with an error before. */
 
     /* These begin anew in each process. */
     uint32_t effective; /* It is in effect for the reads that begin later. */
@@ -60,7 +60,8 @@ struct store {
     uint32_t added;     /* So many operations have had their writes added. */
     uint32_t synced;    /* The last successful sync of this process began then. */
     uint32_t completed; /* the latest completion so far */
-    bool needs_sync, has_deadlines, had_error;
+    uint32_t erred;     /* This process has first answered with an error then, or NEVER. */
+    bool needs_sync, has_deadlines;
 };
 
 static uint32_t time_of(uint32_t position)
@@ -433,7 +434,6 @@ static void write_add(struct store *store, struct write write, bool may_be_read)
     write.effective = write.settled;
     write.overwriter = write.hider = NONE;
     write.gone = write.reader = write.witness = NEVER;
-    write.follows_error = store->had_error;
     key->last = store->write_count;
     if (may_be_read)
         key->kept = key->live = key->last;
@@ -445,6 +445,7 @@ static void change_add(struct store *store, uint32_t number)
 {
     const struct octo_op *const op = &store->checker.ops[number];
     const bool ends = op->outcome != OCTO_OP_INFO || !store->has_deadlines;
+    const uint32_t known = time_of(op->outcome == OCTO_OP_OK ? op->completed : op->invoked);
 
     for (uint32_t i = 0; i < op->count; i++) {
         const uint32_t of = octo_numbering_find(&store->numbering, op->list[2 * (size_t)i]);
@@ -461,7 +462,8 @@ static void change_add(struct store *store, uint32_t number)
                                  .key = of,
                                  .began = time_of(op->invoked),
                                  .ended = ends ? time_of(op->answered) : NEVER,
-                                 .settled = time_of(op->completed)},
+                                 .settled = time_of(op->completed),
+                                 .follows_error = store->erred < known},
                   op->outcome != OCTO_OP_FAIL);
     }
 }
@@ -475,7 +477,8 @@ static void changes_add(struct store *store, uint32_t before)
             return;
         if (op->function == OCTO_OP_CHANGE)
             change_add(store, store->added);
-        store->had_error |= op->outcome != OCTO_OP_OK;
+        if (op->outcome != OCTO_OP_OK)
+            store->erred = sooner(store->erred, time_of(op->answered));
     }
 }
 
@@ -515,7 +518,7 @@ static bool open_apply(struct store *store, uint32_t number)
     store->opened = number;
     store->first_own = store->write_count;
     store->synced = 0;
-    store->had_error = false;
+    store->erred = NEVER;
     for (uint32_t key = 0; key < store->numbering.count; key++)
         key_reopen(store, &store->keys[key]);
     return true;
@@ -582,8 +585,10 @@ static bool keys_create(struct store *store)
 void octo_check_store(const struct octo_ops *history, const struct octo_ops_options *options,
                       struct octo_arena scratch, struct octo_ops_finding *finding)
 {
-    struct store store = {
-        .opened = NEVER, .needs_sync = options->needs_sync, .has_deadlines = options->deadlines};
+    struct store store = {.opened = NEVER,
+                          .erred = NEVER,
+                          .needs_sync = options->needs_sync,
+                          .has_deadlines = options->deadlines};
 
     if (!octo_checker_begin(&store.checker, history, scratch, finding) || !keys_create(&store))
         return;

@@ -347,6 +347,21 @@ Test(history_store, a_write_outlasts_its_answer_only_with_deadlines)
     cr_assert(found >= 20, "%u", found);
 }
 
+Test(history_store, a_lost_write_follows_an_error_only_if_that_was_answered_first)
+{
+    for (uint32_t errs_first = 0; errs_first < 2; errs_first++) {
+        model = (struct model){.count = 0};
+        struct octo_op *const read = op_add(OCTO_OP_SCAN), *const put = op_add(OCTO_OP_CHANGE);
+        put->count = 1;
+        op_answer(errs_first ? read : put, errs_first ? OCTO_OP_INFO : OCTO_OP_OK);
+        op_answer(errs_first ? put : read, errs_first ? OCTO_OP_OK : OCTO_OP_INFO);
+        op_answer(op_add(OCTO_OP_SCAN), OCTO_OP_OK);
+        const struct octo_ops_finding finding = check(0);
+        cr_assert(finding.verdict == OCTO_OPS_VIOLATED);
+        cr_assert((strstr(finding.why, "after an error") != NULL) == errs_first, "%s", finding.why);
+    }
+}
+
 Test(history_store, too_little_memory_is_undecided)
 {
     simulate(shape_of(CORRECT, 1), 1);
