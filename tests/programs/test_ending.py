@@ -199,8 +199,9 @@ class ReadyAgain(Ending):
         self.assertIn("its last attempt does not end", self.replay(expect=UNREADY)["why"])
 
     def test_it_gets_the_members(self):
-        self.again('[ "$OCTO_MEMBERS" = "n1 n2 n3" ]')
-        self.replay()
+        for again in "on", "off":
+            self.served(ready='[ "$OCTO_MEMBERS" = "n1 n2 n3" ]', **{"ready-again": again})
+            self.replay()
 
     def test_a_client_releases_its_lock_first(self):
         self.again("true", workload="lock")

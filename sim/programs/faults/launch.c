@@ -1,6 +1,7 @@
 /* This starts the commands of a scenario, with their variables and the images of `setup-once`. */
 #include "sim/programs/faults/faults.h"
 #include "sim/programs/linux/meter.h"
+#include "sim/scenario/quirks.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -73,7 +74,8 @@ static void shell_start(struct octo_world *world, uint32_t computer, enum progra
                 run->cluster->clients[computer - FIRST_CLIENT].starts++);
     if (command == PROGRAMS_CHECK_NODE)
         fputs("exec <" LINUX_OUTPUT "; ", out);
-    if (command == PROGRAMS_READY && run->programs->ready_again) {
+    if (command == PROGRAMS_READY &&
+        (run->programs->ready_again || !has_quirk(&world->options, QUIRK_READY_LACKS_MEMBERS))) {
         fputs("export OCTO_MEMBERS", out);
         hosts_export(world, programs_serving(&world->options) & roles_in_service(world), out);
     }
