@@ -112,6 +112,19 @@ class Replicas(Ending):
         self.replay()
         self.assertIn("an answer of n3 to 'local'", self.report())
 
+    def test_null_from_every_node_is_undecided(self):
+        self.served(local=holds("null", "null", "null"))
+        self.assertIn("n1, n2 and n3 answer 'local' with the value null", self.replay(expect="undecided")["why"])
+
+    def test_answers_from_one_node_are_a_warning_and_others_show_that_a_node_serves(self):
+        """The client takes every other operation to n1, as after a redirect."""
+        ask = """echo '{"f":"read","value":null,"node":"n'%s'"}' | $OCTO_FILES/workloads invoke"""
+        redirects = """sed -u '/local/!s/"n[0-9]"/"n1"/'"""
+        for node, warnings in ("$NODE", []), ("1", ["nodes that served no operation", "'local' that is not from n1"]):
+            self.served(local="", invoke=f"{redirects} | LOCAL={shlex.quote(ask % node)} $OCTO_FILES/workloads invoke")
+            self.replay()
+            self.assertEqual(re.findall("nodes that served no operation|'local' that is not from n1", self.report()), warnings)
+
     def test_a_bad_answer_is_undecided_and_quoted(self):
         for line in '{"type":"ok"}', '{"type":"ok","value":[1,2}', '{"type":"ok","value":1,"value":2}':
             with self.subTest(line):

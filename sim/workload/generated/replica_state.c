@@ -148,6 +148,11 @@ bool replica_states_equal(const struct replica_state *one, const struct replica_
     return state_order(one, other) == 0;
 }
 
+bool replica_state_is_null(const struct replica_state *state)
+{
+    return state->type == STATE_LIST && state->count == 0 && state->text == NULL;
+}
+
 static void items_sort(struct replica_state *state)
 {
     size_t kept = 0;

@@ -23,6 +23,8 @@ struct replica_state replica_state_read(const char *json);
 void replica_state_free(struct replica_state *state);
 
 bool replica_states_equal(const struct replica_state *one, const struct replica_state *other);
+/* replica_state_is_null tells null from the empty list. */
+bool replica_state_is_null(const struct replica_state *state);
 
 /* replica_state_text writes as much of a state as fits, and returns `text`. */
 const char *replica_state_text(const struct replica_state *state, char text[REPLICA_TEXT_BYTES]);

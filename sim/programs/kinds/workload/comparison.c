@@ -22,12 +22,14 @@ static uint32_t nodes_excused(const struct octo_world *world, uint32_t read)
     return census_failing(world) | nodes_in_doubt(world) | (may_rest & ~read);
 }
 
-void comparison_begin(struct octo_world *world, struct comparison *comparison, uint32_t read)
+void comparison_begin(struct octo_world *world, struct comparison *comparison, uint32_t read,
+                      bool has_data)
 {
     uint32_t nodes = programs_serving(&world->options) & roles_in_service(world);
 
     comparison_free(comparison);
     comparison->excused = nodes_excused(world, read);
+    comparison->has_data = has_data;
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         nodes &= ~((uint32_t)service_of(world, id)->job << id);
     for (uint32_t role; nodes != 0; nodes &= ~role) {
@@ -37,6 +39,11 @@ void comparison_begin(struct octo_world *world, struct comparison *comparison, u
     if (comparison->open == 0)
         verdict_withhold(world, "the replicas cannot be compared: 'local' needs a role with two "
                                 "nodes in service; add nodes, or leave it out of 'functions'");
+}
+
+void comparison_hear(struct comparison *comparison, octo_node_id id, octo_node_id source)
+{
+    comparison->nodes[id].source = source;
 }
 
 void comparison_take(struct octo_world *world, struct comparison *comparison, octo_node_id id,
@@ -93,6 +100,32 @@ static void dispute_keep(const struct octo_world *world, struct comparison *comp
     }
 }
 
+/* Any replicas agree if the client does not know `local`, or follows a redirect to their leader. */
+static void agreement_doubt(struct octo_world *world, const struct comparison *comparison,
+                            uint32_t equal)
+{
+    const octo_node_id source = comparison->nodes[nodes_nth(equal, 0)].source;
+    bool all_null = comparison->has_data, one_source = source != 0;
+    char names[NODE_NAMES_BYTES], name[OBSERVATION_NAME_BYTES];
+
+    for (uint32_t rest = equal; rest != 0; rest &= rest - 1) {
+        const struct compared_node *const node = &comparison->nodes[nodes_nth(rest, 0)];
+        all_null &= replica_state_is_null(&node->answer);
+        one_source &= node->source == source;
+    }
+    if (all_null)
+        verdict_withhold(world,
+                         "the replicas cannot be compared: %s answer 'local' with the value null, "
+                         "although they have data; it has to be a node's elements, a digest or a "
+                         "revision",
+                         nodes_name(world, equal, names));
+    if (!one_source)
+        return;
+    (void)snprintf(name, sizeof name, "an answer to 'local' that is not from %.24s",
+                   linux_name(run_of(world)->model, source));
+    observations_add(&run_of(world)->reached, OBSERVED_MISSING_EVIDENCE, name, 1);
+}
+
 /* Returns whether the role needs no further round. An excused node counts if it agrees. */
 static bool round_closes(struct octo_world *world, struct comparison *comparison, uint32_t role)
 {
@@ -115,6 +148,7 @@ static bool round_closes(struct octo_world *world, struct comparison *comparison
         comparison->disputed &= ~role;
     if ((role & ~comparison->excused & ~equal) != 0)
         return false;
+    agreement_doubt(world, comparison, equal);
     check_judged(world, PROGRAMS_CHECKED_CONVERGENCE, 1);
     if (equal != role)
         observations_add(&run_of(world)->reached, OBSERVED_EXCUSE,

@@ -16,17 +16,23 @@ struct comparison {
     uint32_t excused;  /* These may differ, or stay silent. */
     uint32_t answered; /* in this round */
     uint32_t agreed;   /* in the latest round of their role that had two answers */
-    uint32_t disputed; /* These took part in a round that differed, and have not all agreed since. */
+    uint32_t
+        disputed;  /* These took part in a round that differed, and have not all agreed since. */
+    bool has_data; /* A new write has been read back, so no replica is rightly empty. */
     struct compared_node {
         struct replica_state answer, disputed;
         octo_time_ns disputed_at;
+        octo_node_id source;           /* The client has last heard from this node for it, or 0. */
         char error[ANSWER_TEXT_BYTES]; /* of its latest attempt, or "" */
     } nodes[OCTO_SIM_NODES_MAX + 1];
 };
 
 /* comparison_begin opens the roles that have replicas. The nodes of `read` have completed the final
- * reads. comparison_take takes an answer, and comparison_round_end closes the roles that agree. */
-void comparison_begin(struct octo_world *world, struct comparison *comparison, uint32_t read);
+ * reads. comparison_take takes an answer, and comparison_round_end closes the roles that agree.
+ * comparison_hear notes from which node the client has got an `ok` for the node `id`, or 0. */
+void comparison_begin(struct octo_world *world, struct comparison *comparison, uint32_t read,
+                      bool has_data);
+void comparison_hear(struct comparison *comparison, octo_node_id id, octo_node_id source);
 void comparison_take(struct octo_world *world, struct comparison *comparison, octo_node_id id,
                      const struct answer *answer);
 void comparison_round_end(struct octo_world *world, struct comparison *comparison);

@@ -287,8 +287,11 @@ static void operation_end(struct octo_world *world, uint32_t number, uint32_t sl
     else if (!gave_up)
         adapter_failed(world, op->function, answer->error, exits, own->purpose == PURPOSE_WORK);
     /* A client may use another node than it was told, or none, as with a shared file. */
-    if (ok && service_heard(world, FIRST_CLIENT + number, own->began_event) == 0)
-        service_succeeded(world, FIRST_CLIENT + number, op->node);
+    const octo_node_id heard = service_heard(world, FIRST_CLIENT + number, own->began_event);
+    if (ok && (heard == 0 || op->function == FUNCTION_LOCAL)) /* The history credits the others. */
+        service_succeeded(world, FIRST_CLIENT + number, heard != 0 ? heard : op->node);
+    if (ok && op->function == FUNCTION_LOCAL)
+        comparison_hear(&driver->recovery.comparison, op->node, heard);
     lock_follow(client, slot, answer);
     client->probed |= ok;
     client->answered_elsewhere |= ok && op->node != client->first_node;

@@ -429,7 +429,8 @@ static bool compare_begin(struct octo_world *world)
         (world->options.tuning.unjudged >> OCTO_PROPERTY_CONVERGENCE & 1) != 0)
         return false;
     text_request(world, 0, "recover", "the replicas are compared");
-    comparison_begin(world, &recovery->comparison, recovery->read);
+    comparison_begin(world, &recovery->comparison, recovery->read,
+                     recovery->reads.read_back && recovery->reads.kind != GENERATED_QUEUE);
     recovery->round_count = 0;
     round_begin(world, STAGE_COMPARE, recovery->comparison.open, world->now);
     return true;
