@@ -19,8 +19,11 @@ import time
 from collections.abc import Iterator, Sequence
 
 PR_SET_CHILD_SUBREAPER = 36
-SAMPLE_SECONDS = 0.2
-OUTPUT_SECONDS = 0.01  # New output is sampled sooner, because a whole search may take less than a sample.
+# A sample reads all of /proc, which is slow on a busy computer. So it is taken only for new output, or when the budget
+# may be used up.
+SAMPLE_SECONDS = 0.2, 30.0  # the least and the most time between two
+POLL_SECONDS = 0.01, 0.25   # likewise for output; a whole search may be short,
+POLL_SHARE = 0.01           # so the time is this share of the command's age
 STALL_SECONDS = 600  # A command that uses no CPU time for so long hangs.
 GRACE_SECONDS = 2    # from SIGTERM to SIGKILL
 STOPPED, STALLED = 124, 125  # exit statuses of the supervisor
@@ -100,6 +103,10 @@ def descendants_end() -> None:
                 pass
 
 
+def within(limits: tuple[float, float], seconds: float) -> float:
+    return min(max(seconds, limits[0]), limits[1])
+
+
 def supervise(budget: float, words: list[str]) -> int:
     if ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) != 0:
         raise OSError("cannot adopt orphans")
@@ -115,11 +122,12 @@ def supervise(budget: float, words: list[str]) -> int:
         return seconds
 
     child = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=output)
-    ending, used, progressed = os.pidfd_open(child.pid), 0.0, time.monotonic()
-    sampled, size = progressed, 0
+    ending, used, size, cores = os.pidfd_open(child.pid), 0.0, 0, os.cpu_count() or 1
+    started = sampled = progressed = time.monotonic()
     try:
-        while not select.select([0, ending], [], [], OUTPUT_SECONDS)[0]:
-            if size == os.fstat(output.fileno()).st_size and time.monotonic() - sampled < SAMPLE_SECONDS:
+        while not select.select([0, ending], [], [], within(POLL_SECONDS, (time.monotonic() - started) * POLL_SHARE))[0]:
+            is_due = time.monotonic() - sampled >= within(SAMPLE_SECONDS, (budget - used) / cores)
+            if size == os.fstat(output.fileno()).st_size and not is_due:
                 continue
             sampled, size = time.monotonic(), os.fstat(output.fileno()).st_size
             before, used = used, relay()
