@@ -304,24 +304,24 @@ class Parts(FolderCase):
 
     def test_the_scenarios_are_those_of_init(self):
         def settings(path):
-            text = re.sub(r"(?m)^( *)roles:.*\n(\1 .*\n)*", "", path.read_text())
-            pairs = re.findall(r"(?m)^(?:  )?([a-z-]+): *(.*?) *(?:#.*)?$", text)
-            return {pair for pair in pairs if pair[0] not in own}
+            text = re.sub(r"(?m)^( *)(roles|actions):.*\n(\1 .*\n)*", "", path.read_text())
+            pairs = re.findall(r"(?m)^(?:  )?([\w-]+): *(.*?) *(?:#.*)?$", text)
+            return {(key, "" if key in ("ready", "leader") else value) for key, value in pairs if key not in own}
 
         own = {"name", "summary", "host", "nodes", "node", "invoke", "workload", "functions", "network", "setup-once"}
-        queue, cluster = {"client-recovery", "deadlines", "recovery"}, {"time", "recovery", "consistency"}
-        departures = {"asynq": queue, "bullmq": queue, "dramatiq": queue, "rq": queue, "nsq": {"duplicates"},
-                      "redis-rs": {"concurrency"},
-                      "garage": cluster | {"setup-cluster"}, "redis": cluster | {"setup-cluster", "ready"}}
+        queue = {"client-recovery", "deadlines", "recovery"}
+        no_log = {"consistency", "leader", "spares", "vary", "LOG_ENTRIES"}
+        departures = {"asynq": queue, "bullmq": queue, "dramatiq": queue, "rq": queue, "redis-rs": {"concurrency"}}
         departures |= {"badger": {"deadlines", "odd-inputs"}, "lokijs": {"concurrency", "deadlines"}}
+        departures |= {"etcd": {"consistency"}, "garage": no_log | {"setup-cluster"}, "nsq": {"duplicates"},
+                       "redis": no_log | {"setup-cluster"}, "sharedb": no_log}
         for kind, template, usual in (("storage", "store", {"deadlines"}), ("clients", "client", set()),
-                                      ("replicated", "server", cluster), ("servers", "server", cluster)):
-            first = settings(ROOT / "examples/programs/first" / template / "octo.yaml")
-            if template == "server":  # The recorded scores are older than these lines of the template.
-                first -= {("survives", "clock-step"), ("last-restart", "on")}
+                                      ("replicated", "cluster", set()), ("servers", "cluster", set())):
             for path in (BENCH / kind).glob("*/*.yaml"):
+                name = path.parent.name
+                first = settings(ROOT / "examples/programs/first" / {"nsq": "server"}.get(name, template) / "octo.yaml")
                 if "check-node" not in path.read_text():
-                    self.assertLessEqual({key for key, _ in first ^ settings(path)}, departures.get(path.parent.name, usual), path)
+                    self.assertLessEqual({key for key, _ in first ^ settings(path)}, departures.get(name, usual), path)
 
     def test_a_calm_scenario_lacks_only_its_faults(self):
         for faults in "faults: {kill: on}\n", "faults:\n  kill: on\n\n# too\n  pause: on\n":

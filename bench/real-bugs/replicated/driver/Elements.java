@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 
 /** The replicated state, for libraries that leave it to their user. */
@@ -19,9 +20,15 @@ final class Elements {
         String[] words = command.split(" ");
         if (words[0].equals("add")) {
             elements.add(words[1]);
+        } else if (words[0].equals("remove")) {
+            elements.remove(words[1]);
         } else {
             server.readApplied(words[1], elements);
         }
+    }
+
+    synchronized List<String> list() {
+        return List.copyOf(elements);
     }
 
     /** The file appears whole or not at all. */

@@ -18,12 +18,15 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Serves the line protocol of client.py around a Raft library. The commands in its log are "add 7" and "read ID". */
+/** Serves client.py and admin.py around a Raft library. The commands in its log are "add 7", "remove 7" and "read ID". */
 abstract class Server {
     static final int PORT = 7000;
     static final int TIMEOUT_MS = 2000;
     static final String ADDRESS = System.getenv("OCTO_ADDRESS");
     static final List<String> ADDRESSES = List.of(System.getenv("OCTO_ADDRESSES").split(" "));
+    static final List<String> FOUNDERS = ADDRESSES.subList(0, ADDRESSES.size() - 1); // The last node is a spare.
+    static final boolean JOINS = System.getenv("OCTO_JOINS").equals("1");
+    static final int LOG_ENTRIES = Integer.parseInt(System.getenv("LOG_ENTRIES"));
     static final Path DATA = Path.of(System.getProperty("data"));
 
     /** The command has not reached the log. */
@@ -40,6 +43,26 @@ abstract class Server {
     /** Returns once the command is committed. After any exception but Refused, its outcome is unknown. */
     abstract void append(String command) throws Exception;
 
+    /** The elements of this replica. */
+    abstract Collection<?> local();
+
+    abstract void snapshot() throws Exception;
+
+    /** Performs "transfer", "join" or "leave" for the node with this number. Only the leader does. */
+    abstract void operate(String verb, int node) throws Exception;
+
+    static void announceLeader() {
+        System.out.println("this node is the leader");
+    }
+
+    private static String listing(Collection<?> elements) {
+        StringJoiner answer = new StringJoiner(" ").add("ok");
+        for (Object element : elements) {
+            answer.add(element.toString());
+        }
+        return answer.toString();
+    }
+
     /** The address of the node that has to call append. That is this one if the library finds the leader itself. */
     String appender() throws Refused {
         return ADDRESS;
@@ -49,11 +72,7 @@ abstract class Server {
     final void readApplied(String id, Collection<?> elements) {
         CompletableFuture<String> read = reads.get(id);
         if (read != null) {
-            StringJoiner answer = new StringJoiner(" ").add("ok");
-            for (Object element : elements) {
-                answer.add(element.toString());
-            }
-            read.complete(answer.toString());
+            read.complete(listing(elements));
         }
     }
 
@@ -92,13 +111,18 @@ abstract class Server {
 
     private String answer(String request) {
         try {
-            if (request.equals("read")) {
-                return read();
-            }
-            if (request.startsWith("append ")) {
-                append(request.substring("append ".length()));
-            } else {
-                submit(request);
+            String[] words = request.split(" ", 2);
+            switch (words[0]) {
+                case "read" -> {
+                    return read();
+                }
+                case "local" -> {
+                    return listing(local());
+                }
+                case "append" -> append(words[1]);
+                case "snapshot" -> snapshot();
+                case "transfer", "join", "leave" -> operate(words[0], Integer.parseInt(words[1]));
+                default -> submit(request);
             }
             return "ok";
         } catch (Exception error) {

@@ -3,6 +3,8 @@
 With `lines`, each node runs a small server around a Raft library, on port 7000. A request and its answer are one line:
 
     add 7             ok, once the element is committed
+    remove 7          likewise
+    local             ok 3 7, from the node's own replica as it is
     read              ok 3 7, from the node's own replica, once that has applied an entry for this read
     append COMMAND    ok; with this, a follower forwards an entry to the leader, if the library does not
 
@@ -48,8 +50,9 @@ def receive(connection: BufferedRWPair) -> str:
     return line.decode().rstrip()
 
 
-def lines_perform(node: str, value: int | None) -> Answer:
-    outcome, _, text = receive(send(node, LINES_PORT, "read\n" if value is None else f"add {value}\n")).partition(" ")
+def lines_perform(node: str, function: str, value: int | None) -> Answer:
+    request = function if value is None else f"{function} {value}"
+    outcome, _, text = receive(send(node, LINES_PORT, request + "\n")).partition(" ")
     if outcome != "ok":
         return {"type": outcome, "error": text}
     return {"type": "ok", "value": list(map(int, text.split())) if value is None else value}
@@ -70,7 +73,7 @@ def redis_call(host: str, command: str) -> tuple[str, list[int]]:
     raise Refused(line)
 
 
-def redis_perform(node: str, value: int | None) -> Answer:
+def redis_perform(node: str, _function: str, value: int | None) -> Answer:
     """A failover may drop what only a primary has, so an add counts as acknowledged once the replica has it too."""
     if value is None:
         return {"type": "ok", "value": [each for key in REDIS_KEYS for each in redis_call(node, f"SMEMBERS {key}")[1]]}
@@ -85,7 +88,7 @@ def main() -> None:
     perform = {"lines": lines_perform, "redis": redis_perform}[sys.argv[1]]
     for op in map(json.loads, sys.stdin):
         try:
-            answer = perform(op["node"], op["value"])
+            answer = perform(op["node"], op["f"], op["value"])
         except Refused as error:
             answer = {"type": "fail", "error": str(error)}
         except OSError as error:
@@ -94,4 +97,5 @@ def main() -> None:
         print(json.dumps(answer), flush=True)
 
 
-main()
+if __name__ == "__main__":
+    main()

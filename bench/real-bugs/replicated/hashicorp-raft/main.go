@@ -1,4 +1,4 @@
-// Serves the line protocol of client.py around HashiCorp's Raft. The commands in its log are "add 7" and "read ID".
+// Serves client.py and admin.py around HashiCorp's Raft. The commands in its log are "add 7", "remove 7" and "read ID".
 package main
 
 import (
@@ -13,6 +13,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -26,16 +27,29 @@ const (
 	timeout  = 2 * time.Second
 )
 
-// The elements are the keys of a map. Raft never calls these methods concurrently.
+var addresses = strings.Fields(os.Getenv("OCTO_ADDRESSES"))
+
+// The elements are the keys of a map. Raft never calls its methods concurrently.
 type stateMachine struct {
+	lock     sync.Mutex // for local
 	elements map[string]bool
 	reads    sync.Map // a channel for the ID of each read that waits on this node
 }
 
+func (s *stateMachine) local() []string {
+	s.lock.Lock()
+	defer s.lock.Unlock()
+	return slices.Collect(maps.Keys(s.elements))
+}
+
 func (s *stateMachine) Apply(entry *raft.Log) any {
+	s.lock.Lock()
+	defer s.lock.Unlock()
 	verb, argument, _ := strings.Cut(string(entry.Data), " ")
 	if verb == "add" {
 		s.elements[argument] = true
+	} else if verb == "remove" {
+		delete(s.elements, argument)
 	} else if read, ok := s.reads.LoadAndDelete(argument); ok {
 		read.(chan []string) <- slices.Collect(maps.Keys(s.elements))
 	}
@@ -52,6 +66,8 @@ func (s *stateMachine) Restore(source io.ReadCloser) error {
 	if err := json.NewDecoder(source).Decode(&elements); err != nil {
 		return err
 	}
+	s.lock.Lock()
+	defer s.lock.Unlock()
 	s.elements = elements
 	return nil
 }
@@ -72,9 +88,9 @@ type server struct {
 	state *stateMachine
 }
 
-// Like the next two methods, appendEntry returns an answer of the protocol.
-func (s server) appendEntry(command string) string {
-	switch err := s.raft.Apply([]byte(command), timeout).Error(); err {
+// Like the next three methods, outcome returns an answer of the protocol.
+func outcome(future raft.Future) string {
+	switch err := future.Error(); err {
 	case nil:
 		return "ok"
 	case raft.ErrNotLeader, raft.ErrEnqueueTimeout:
@@ -84,9 +100,25 @@ func (s server) appendEntry(command string) string {
 	}
 }
 
+func (s server) operate(verb string, node int) string {
+	id, address := raft.ServerID(addresses[node-1]), raft.ServerAddress(addresses[node-1]+raftPort)
+	switch verb {
+	case "snapshot":
+		return outcome(s.raft.Snapshot())
+	case "join":
+		return outcome(s.raft.AddVoter(id, address, 0, timeout))
+	case "leave":
+		return outcome(s.raft.RemoveServer(id, 0, timeout))
+	}
+	if _, leader := s.raft.LeaderWithID(); leader == id {
+		return "ok"
+	}
+	return outcome(s.raft.LeadershipTransferToServer(id, address))
+}
+
 func (s server) submit(command string) string {
 	if s.raft.State() == raft.Leader {
-		return s.appendEntry(command)
+		return outcome(s.raft.Apply([]byte(command), timeout))
 	}
 	_, leader := s.raft.LeaderWithID()
 	if leader == "" {
@@ -132,8 +164,12 @@ func (s server) serve(connection net.Conn) {
 		switch verb, argument, _ := strings.Cut(request, " "); verb {
 		case "read":
 			fmt.Fprintln(connection, s.read())
+		case "local":
+			fmt.Fprintln(connection, "ok", strings.Join(s.state.local(), " "))
 		case "append":
-			fmt.Fprintln(connection, s.appendEntry(argument))
+			fmt.Fprintln(connection, outcome(s.raft.Apply([]byte(argument), timeout)))
+		case "snapshot", "transfer", "join", "leave":
+			fmt.Fprintln(connection, s.operate(verb, must(strconv.Atoi(argument))))
 		default:
 			fmt.Fprintln(connection, s.submit(request))
 		}
@@ -155,15 +191,15 @@ func main() {
 	config.HeartbeatTimeout = 500 * time.Millisecond
 	config.ElectionTimeout = 500 * time.Millisecond
 	config.SnapshotInterval = time.Second
-	config.SnapshotThreshold = 20
-	config.TrailingLogs = 5
+	config.SnapshotThreshold = must(strconv.ParseUint(os.Getenv("LOG_ENTRIES"), 10, 64))
+	config.TrailingLogs = config.SnapshotThreshold
 
 	store := must(openStore())
 	snapshots := must(raft.NewFileSnapshotStore(".", 2, os.Stderr))
 	transport := must(raft.NewTCPTransport(address+raftPort, nil, 3, timeout, os.Stderr))
-	if !must(raft.HasExistingState(store, store, snapshots)) {
+	if os.Getenv("OCTO_JOINS") == "0" && !must(raft.HasExistingState(store, store, snapshots)) {
 		var voters raft.Configuration
-		for _, peer := range strings.Fields(os.Getenv("OCTO_ADDRESSES")) {
+		for _, peer := range addresses[:len(addresses)-1] { // The last node is a spare.
 			voter := raft.Server{ID: raft.ServerID(peer), Address: raft.ServerAddress(peer + raftPort)}
 			voters.Servers = append(voters.Servers, voter)
 		}
@@ -173,6 +209,13 @@ func main() {
 	}
 	state := &stateMachine{elements: map[string]bool{}}
 	node := server{must(raft.NewRaft(config, state, store, store, snapshots, transport)), state}
+	go func() {
+		for leads := range node.raft.LeaderCh() {
+			if leads {
+				fmt.Println("this node is the leader")
+			}
+		}
+	}()
 	listener := must(net.Listen("tcp", port))
 	for {
 		go node.serve(must(listener.Accept()))

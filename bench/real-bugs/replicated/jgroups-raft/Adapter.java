@@ -1,26 +1,48 @@
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jgroups.JChannel;
 import org.jgroups.protocols.raft.RAFT;
+import org.jgroups.protocols.raft.Role;
 import org.jgroups.raft.blocks.ReplicatedStateMachine;
 
 /** The elements are the keys of a ReplicatedStateMachine. A read is a get of its ID, which goes through the log. */
 final class Adapter extends Server {
+    private static final int ENTRY_BYTES = 25;
+
     private final RAFT raft;
-    private final ReplicatedStateMachine<String, String> store;
+    private final Store store;
+
+    private final class Store extends ReplicatedStateMachine<String, String> {
+        Store(JChannel channel) {
+            super(channel);
+        }
+
+        List<String> keys() {
+            synchronized (map) {
+                return List.copyOf(map.keySet());
+            }
+        }
+
+        @Override
+        protected void notifyGet(String key, String value) {
+            readApplied(key, keys());
+        }
+    }
 
     Adapter() throws Exception {
         String name = "n" + System.getenv("OCTO_NODE");
         System.setProperty("name", name);
         System.setProperty("address", ADDRESS);
+        System.setProperty("members", System.getenv("OCTO_MEMBERS").replace(' ', ','));
+        System.setProperty("log_bytes", Integer.toString(LOG_ENTRIES * ENTRY_BYTES));
         JChannel channel = new JChannel("stack.xml").name(name);
         raft = channel.getProtocolStack().findProtocol(RAFT.class);
-        store = new ReplicatedStateMachine<>(channel) {
-            @Override
-            protected void notifyGet(String key, String value) {
-                synchronized (map) {
-                    readApplied(key, map.keySet());
-                }
+        raft.addRoleListener(role -> {
+            if (role == Role.Leader) {
+                announceLeader();
             }
-        };
+        });
+        store = new Store(channel);
         store.timeout(TIMEOUT_MS).allowDirtyReads(false);
         channel.connect("set");
     }
@@ -31,11 +53,30 @@ final class Adapter extends Server {
             throw new Refused("no leader is known");
         }
         String[] words = command.split(" ");
-        if (words[0].equals("add")) {
-            store.put(words[1], words[1]);
-        } else {
-            store.get(words[1]);
+        switch (words[0]) {
+            case "add" -> store.put(words[1], words[1]);
+            case "remove" -> store.remove(words[1]);
+            default -> store.get(words[1]);
         }
+    }
+
+    @Override
+    List<String> local() {
+        return store.keys();
+    }
+
+    @Override
+    void snapshot() throws Exception {
+        raft.snapshot();
+    }
+
+    @Override
+    void operate(String verb, int number) throws Exception {
+        if (verb.equals("transfer") || !raft.isLeader()) {
+            throw new Refused("only the leader changes the members, and it cannot hand over");
+        }
+        String name = "n" + number;
+        (verb.equals("join") ? raft.addServer(name) : raft.removeServer(name)).get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
     }
 
     public static void main(String[] arguments) {

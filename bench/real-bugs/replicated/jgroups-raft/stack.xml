@@ -1,7 +1,7 @@
 <!-- The usual protocols under Raft, over TCP, with short timeouts and frequent snapshots. -->
 <config xmlns="urn:org:jgroups">
     <TCP bind_addr="${address}" bind_port="7800" port_range="0"/>
-    <TCPPING initial_hosts="n1[7800],n2[7800],n3[7800]" port_range="0"/>
+    <TCPPING initial_hosts="n1[7800],n2[7800],n3[7800],n4[7800]" port_range="0"/>
     <MERGE3 min_interval="1000" max_interval="2000"/>
     <FD_SOCK2 bind_addr="${address}"/>
     <FD_ALL3 interval="500" timeout="2000"/>
@@ -15,7 +15,7 @@
     <MFC/>
     <FRAG4/>
     <raft.ELECTION/>
-    <raft.RAFT members="n1,n2,n3" raft_id="${name}" log_dir="${data}" log_use_fsync="true" max_log_size="500"
-               resend_interval="200"/>
+    <raft.RAFT members="${members}" raft_id="${name}" log_dir="${data}" log_use_fsync="true"
+               max_log_size="${log_bytes}" resend_interval="200"/>
     <raft.REDIRECT/>
 </config>

@@ -15,8 +15,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** A state machine of SOFAJRaft, with the default log storage and RPC. */
 final class Adapter extends Server {
@@ -35,6 +37,11 @@ final class Adapter extends Server {
                     entries.done().run(Status.OK());
                 }
             }
+        }
+
+        @Override
+        public void onLeaderStart(long term) {
+            announceLeader();
         }
 
         @Override
@@ -61,7 +68,7 @@ final class Adapter extends Server {
 
     Adapter() {
         Configuration peers = new Configuration();
-        for (String address : ADDRESSES) {
+        for (String address : JOINS ? List.<String>of() : FOUNDERS) {
             peers.addPeer(new PeerId(address, RAFT_PORT));
         }
         NodeOptions options = new NodeOptions();
@@ -72,7 +79,8 @@ final class Adapter extends Server {
         options.setSnapshotUri(DATA.resolve("snapshot").toString());
         options.setElectionTimeoutMs(1000);
         options.setRpcInstallSnapshotTimeout(5000); // The default is five minutes.
-        options.setSnapshotIntervalSecs(3);
+        options.setSnapshotIntervalSecs(1);
+        options.setSnapshotLogIndexMargin(LOG_ENTRIES);
         options.getRaftOptions().setSyncMeta(true);
         node = new RaftGroupService("set", new PeerId(ADDRESS, RAFT_PORT), options).start();
     }
@@ -88,11 +96,46 @@ final class Adapter extends Server {
 
     @Override
     void append(String command) throws Exception {
+        requireLeader();
+        await(done -> node.apply(new Task(ByteBuffer.wrap(command.getBytes()), done)));
+    }
+
+    @Override
+    List<String> local() {
+        return elements.list();
+    }
+
+    @Override
+    void snapshot() throws Exception {
+        await(node::snapshot);
+    }
+
+    @Override
+    void operate(String verb, int number) throws Exception {
+        requireLeader();
+        PeerId peer = new PeerId(ADDRESSES.get(number - 1), RAFT_PORT);
+        if (verb.equals("transfer")) {
+            await(done -> done.run(node.transferLeadershipTo(peer)));
+            return;
+        }
+        Configuration peers = new Configuration(node.listPeers());
+        if (verb.equals("leave")) {
+            peers.removePeer(peer);
+        } else if (!peers.contains(peer)) {
+            peers.addPeer(peer);
+        }
+        await(done -> node.changePeers(peers, done));
+    }
+
+    private void requireLeader() throws Refused {
         if (!node.isLeader()) {
             throw new Refused("this node is not the leader");
         }
+    }
+
+    private static void await(Consumer<Closure> call) throws Exception {
         CompletableFuture<Status> done = new CompletableFuture<>();
-        node.apply(new Task(ByteBuffer.wrap(command.getBytes()), done::complete));
+        call.accept(done::complete);
         Status status = done.get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
         if (!status.isOk()) {
             throw new IOException(status.toString());

@@ -1,7 +1,8 @@
-//! Serves the line protocol of client.py around Openraft. Raft's own calls are further verbs, with JSON.
+//! Serves client.py and admin.py around Openraft. Raft's own calls are further verbs, with JSON.
 mod store;
 
 use std::collections::BTreeSet;
+use std::error::Error;
 use std::io::{self, Cursor};
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,8 +16,10 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest, InstallSnapshotResponse,
     VoteRequest, VoteResponse,
 };
-use openraft::{Config, EmptyNode, Raft, RaftNetwork, RaftNetworkFactory, SnapshotPolicy};
-use serde::{de::DeserializeOwned, Serialize};
+use openraft::{
+    ChangeMembers, Config, EmptyNode, Raft, RaftNetwork, RaftNetworkFactory, SnapshotPolicy,
+};
+use serde::{de::DeserializeOwned, Deserialize, Serialize};
 use serde_json::{from_str, to_string};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
@@ -27,8 +30,14 @@ use store::{Log, Machine};
 const PORT: u16 = 7000;
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-// A command is the element to add, or None for a read.
-openraft::declare_raft_types!(pub Types: D = Option<u64>, R = (), Node = EmptyNode);
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub enum Command {
+    Add(u64),
+    Remove(u64),
+    Read,
+}
+
+openraft::declare_raft_types!(pub Types: D = Command, R = (), Node = EmptyNode);
 
 type Reply<T, E = openraft::error::Infallible> =
     Result<T, RPCError<u64, EmptyNode, RaftError<u64, E>>>;
@@ -61,7 +70,7 @@ impl Peer {
     async fn rpc<T, E>(&mut self, verb: &str, request: impl Serialize) -> Reply<T, E>
     where
         T: DeserializeOwned,
-        E: DeserializeOwned + std::error::Error,
+        E: DeserializeOwned + Error,
     {
         let line = format!("{verb} {}", to_string(&request).unwrap());
         let answer = self.call(line).await.map_err(|e| Unreachable::new(&e))?;
@@ -84,7 +93,7 @@ impl RaftNetwork<Types> for Peer {
         request: InstallSnapshotRequest<Types>,
         _: RPCOption,
     ) -> Reply<InstallSnapshotResponse<u64>, InstallSnapshotError> {
-        self.rpc("snapshot", request).await
+        self.rpc("install", request).await
     }
 
     async fn vote(&mut self, request: VoteRequest<u64>, _: RPCOption) -> Reply<VoteResponse<u64>> {
@@ -111,16 +120,17 @@ struct Server {
 
 impl Server {
     /// Like the next two methods, this returns an answer of the protocol. Its `ok` has the entry's index.
-    async fn append(&self, command: Option<u64>) -> String {
+    async fn append(&self, command: Command) -> String {
         match timeout(TIMEOUT, self.raft.client_write(command)).await {
             Ok(Ok(response)) => format!("ok {}", response.log_id.index),
-            Ok(Err(RaftError::APIError(refusal))) => format!("fail {refusal}"),
+            // A former leader also refuses an entry that it drops, which another node may still commit.
+            Ok(Err(RaftError::APIError(refusal))) => format!("info {refusal}"),
             Ok(Err(RaftError::Fatal(_))) => "info Raft has stopped".into(),
             Err(error) => format!("info {error}"),
         }
     }
 
-    async fn submit(&self, command: Option<u64>) -> String {
+    async fn submit(&self, command: Command) -> String {
         let mut leader = match self.raft.current_leader().await {
             None => return "fail no leader is known".into(),
             Some(id) if id == self.id => return self.append(command).await,
@@ -135,7 +145,7 @@ impl Server {
     }
 
     async fn read(&self) -> String {
-        let answer = self.submit(None).await;
+        let answer = self.submit(Command::Read).await;
         let (outcome, text) = answer.split_once(' ').unwrap();
         if outcome != "ok" {
             return format!("fail {text}");
@@ -147,16 +157,47 @@ impl Server {
         }
     }
 
+    /// Returns false if the request is for another node to perform.
+    async fn operate(&self, verb: &str, node: u64) -> Result<bool, Box<dyn Error + Send + Sync>> {
+        let (raft, nodes) = (&self.raft, BTreeSet::from([node]));
+        let leads = raft.current_leader().await == Some(self.id);
+        match verb {
+            "snapshot" => raft.trigger().snapshot().await?,
+            "transfer" if node == self.id => raft.trigger().elect().await?,
+            "join" if leads => {
+                raft.add_learner(node, EmptyNode {}, true).await?;
+                let change = ChangeMembers::AddVoterIds(nodes);
+                raft.change_membership(change, false).await?;
+            }
+            "leave" if leads => {
+                let change = ChangeMembers::RemoveVoters(nodes);
+                raft.change_membership(change, false).await?;
+            }
+            _ => return Ok(false),
+        }
+        Ok(true)
+    }
+
     async fn serve(self, mut stream: BufReader<TcpStream>) -> io::Result<()> {
         loop {
             let request = receive(&mut stream).await?;
             let (verb, text) = request.split_once(' ').unwrap_or((&request, ""));
             let answer = match verb {
                 "entries" => to_string(&self.raft.append_entries(from_str(text)?).await)?,
-                "snapshot" => to_string(&self.raft.install_snapshot(from_str(text)?).await)?,
+                "install" => to_string(&self.raft.install_snapshot(from_str(text)?).await)?,
                 "vote" => to_string(&self.raft.vote(from_str(text)?).await)?,
                 "append" => self.append(from_str(text)?).await,
-                "add" => self.submit(from_str(text)?).await,
+                "add" => self.submit(Command::Add(from_str(text)?)).await,
+                "remove" => self.submit(Command::Remove(from_str(text)?)).await,
+                "local" => format!("ok {}", self.machine.elements()),
+                "snapshot" | "transfer" | "join" | "leave" => {
+                    match timeout(TIMEOUT, self.operate(verb, from_str(text)?)).await {
+                        Ok(Ok(true)) => "ok".into(),
+                        Ok(Ok(false)) => "fail another node has to do that".into(),
+                        Ok(Err(error)) => format!("info {error}").replace('\n', " "),
+                        Err(error) => format!("info {error}"),
+                    }
+                }
                 _ => self.read().await,
             };
             stream.write_all((answer + "\n").as_bytes()).await?;
@@ -175,21 +216,25 @@ async fn main() {
 
     let id = env::var("OCTO_NODE").unwrap().parse().unwrap();
     let count = env::var("OCTO_ADDRESSES").unwrap().split(' ').count() as u64;
+    let log_entries = env::var("LOG_ENTRIES").unwrap().parse().unwrap();
     let config = Config {
         // The heartbeat interval also limits a call, for which the default is too short on this network.
         heartbeat_interval: 150,
         election_timeout_min: 450,
         election_timeout_max: 900,
-        snapshot_policy: SnapshotPolicy::LogsSinceLast(20),
-        max_in_snapshot_log_to_keep: 5,
+        snapshot_policy: SnapshotPolicy::LogsSinceLast(log_entries),
+        max_in_snapshot_log_to_keep: log_entries,
         ..Config::default()
     };
     let (config, machine) = (Arc::new(config.validate().unwrap()), Machine::open());
     let raft = Raft::new(id, config, Network, Log::open(), machine.clone());
     let raft = raft.await.unwrap();
-    match raft.initialize(BTreeSet::from_iter(1..=count)).await {
-        Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => {}
-        Err(error) => panic!("{error}"),
+    if env::var("OCTO_JOINS").unwrap() == "0" {
+        // The last node is a spare.
+        match raft.initialize(BTreeSet::from_iter(1..count)).await {
+            Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => {}
+            Err(error) => panic!("{error}"),
+        }
     }
 
     let mut metrics = raft.metrics();
@@ -202,6 +247,13 @@ async fn main() {
             }
         }
     });
-    while metrics.changed().await.is_ok() {}
+    let mut led = false;
+    while metrics.changed().await.is_ok() {
+        let leads = metrics.borrow().state.is_leader();
+        if leads && !led {
+            println!("this node is the leader");
+        }
+        led = leads;
+    }
     panic!("Raft has stopped: {:?}", metrics.borrow().running_state);
 }

@@ -13,7 +13,7 @@ use openraft::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::Types;
+use crate::{Command, Types};
 
 type Result<T> = std::result::Result<T, StorageError<u64>>;
 type Meta = SnapshotMeta<u64, EmptyNode>;
@@ -249,8 +249,13 @@ impl RaftStateMachine<Types> for Machine {
         let apply = |entry: Entry<Types>| {
             state.applied = Some(entry.log_id);
             match entry.payload {
-                EntryPayload::Blank => {}
-                EntryPayload::Normal(element) => state.elements.extend(element),
+                EntryPayload::Blank | EntryPayload::Normal(Command::Read) => {}
+                EntryPayload::Normal(Command::Add(element)) => {
+                    state.elements.insert(element);
+                }
+                EntryPayload::Normal(Command::Remove(element)) => {
+                    state.elements.remove(&element);
+                }
                 EntryPayload::Membership(members) => {
                     state.membership = StoredMembership::new(Some(entry.log_id), members)
                 }

@@ -1,6 +1,7 @@
-"""Serves the line protocol of client.py around PySyncObj. The elements are the keys of a replicated dictionary."""
+"""Serves client.py and admin.py around PySyncObj. The elements are the keys of a replicated dictionary."""
 import logging
 import os
+import queue
 import socketserver
 
 from pysyncobj import FAIL_REASON, SyncObj, SyncObjConf, SyncObjException, replicated  # type: ignore[import]
@@ -9,6 +10,8 @@ from pysyncobj.batteries import ReplDict  # type: ignore[import]
 PORT = 7000
 RAFT_PORT = 7001
 TIMEOUT_SECONDS = 2
+LEADER_STATE = 2
+ADDRESSES = os.environ["OCTO_ADDRESSES"].split()
 REASONS = {code: name for name, code in vars(FAIL_REASON).items() if name.isupper()}
 NO_EFFECT = FAIL_REASON.QUEUE_FULL, FAIL_REASON.MISSING_LEADER, FAIL_REASON.DISCARDED
 
@@ -20,14 +23,50 @@ class Map(ReplDict):  # type: ignore[misc]
         return list(self.keys())
 
 
+def endpoint(number: str) -> str:
+    return f"{ADDRESSES[int(number) - 1]}:{RAFT_PORT}"
+
+
+def members_change(peer: str, joins: bool) -> str:
+    def is_done() -> bool:
+        return (peer in {other.id for other in node.otherNodes}) == joins
+
+    if not node._isLeader() or peer == node.selfNode.id:
+        return "fail only the leader changes the members, and it cannot remove itself"
+    if not is_done():
+        done: queue.SimpleQueue[int] = queue.SimpleQueue()
+        (node.addNodeToCluster if joins else node.removeNodeFromCluster)(peer, callback=lambda _, code: done.put(code))
+        try:
+            done.get(timeout=TIMEOUT_SECONDS)
+        except queue.Empty:
+            return "info the change is not committed in time"
+    elements.read(sync=True, timeout=TIMEOUT_SECONDS)  # A change shows before it is committed, which it is after this.
+    return "ok" if is_done() else "info the change is refused or undone"
+
+
+def state_changed(_old: int, new: int) -> None:
+    if new == LEADER_STATE:
+        print("this node is the leader", flush=True)
+
+
 def answer(words: list[str]) -> str:
     try:
         if words[0] == "read":
             return " ".join(["ok", *map(str, elements.read(sync=True, timeout=TIMEOUT_SECONDS))])
-        elements.set(int(words[1]), True, sync=True, timeout=TIMEOUT_SECONDS)
+        if words[0] == "local":
+            return " ".join(["ok", *map(str, list(elements.keys()))])
+        if words[0] in ("join", "leave"):
+            return members_change(endpoint(words[1]), words[0] == "join")
+        if words[0] == "snapshot":
+            node.forceLogCompaction()
+        elif words[0] == "remove":
+            elements.pop(int(words[1]), sync=True, timeout=TIMEOUT_SECONDS)
+        else:
+            elements.set(int(words[1]), True, sync=True, timeout=TIMEOUT_SECONDS)
         return "ok"
     except SyncObjException as error:
-        outcome = "fail" if words[0] == "read" or error.errorCode in NO_EFFECT else "info"
+        is_refused = words[0] in ("add", "remove") and error.errorCode in NO_EFFECT
+        outcome = "fail" if words[0] == "read" or is_refused else "info"
         return f"{outcome} SyncObjException: {REASONS.get(error.errorCode, error.errorCode)}"
 
 
@@ -45,10 +84,11 @@ class Server(socketserver.ThreadingTCPServer):
 
 
 logging.basicConfig(level=logging.WARNING)
-address = os.environ["OCTO_ADDRESS"]
-peers = [f"{peer}:{RAFT_PORT}" for peer in os.environ["OCTO_ADDRESSES"].split() if peer != address]
-settings = SyncObjConf(journalFile="journal", fullDumpFile="dump", logCompactionMinEntries=50, connectionRetryTime=1,
-                       leaderFallbackTimeout=5)
+own = endpoint(os.environ["OCTO_NODE"])
+members = [endpoint(host.removeprefix("n")) for host in os.environ["OCTO_MEMBERS"].split()]
+settings = SyncObjConf(journalFile="journal", fullDumpFile="dump", logCompactionMinEntries=int(os.environ["LOG_ENTRIES"]),
+                       connectionRetryTime=1, leaderFallbackTimeout=5, dynamicMembershipChange=True,
+                       onStateChanged=state_changed)
 elements = Map()
-node = SyncObj(f"{address}:{RAFT_PORT}", peers, settings, consumers=[elements])
+node = SyncObj(own, [peer for peer in members if peer != own], settings, consumers=[elements])
 Server(("", PORT), Handler).serve_forever(poll_interval=3600)

@@ -13,6 +13,7 @@ import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.retry.RetryPolicies;
@@ -31,8 +32,11 @@ import org.apache.ratis.util.MD5FileUtil;
 /** A state machine of Apache Ratis over gRPC. Each node submits its commands with the library's client. */
 final class Adapter extends Server {
     private static final int RAFT_PORT = 7001;
+    private static final RaftGroupId GROUP = RaftGroupId.valueOf(new UUID(0, 1));
+    private static final RaftPeerId SELF = RaftPeerId.valueOf(ADDRESS);
 
     private final Elements elements = new Elements(this);
+    private final RaftServer server;
     private final RaftClient client;
 
     private final class StateMachine extends BaseStateMachine {
@@ -73,6 +77,13 @@ final class Adapter extends Server {
         }
 
         @Override
+        public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
+            if (SELF.equals(leader)) {
+                announceLeader();
+            }
+        }
+
+        @Override
         public StateMachineStorage getStateMachineStorage() {
             return storage;
         }
@@ -108,31 +119,68 @@ final class Adapter extends Server {
         properties.set("raft.server.rpc.timeout.max", "1000ms");
         properties.set("raft.server.leaderelection.leader.step-down.wait-time", "2s");
         properties.set("raft.server.snapshot.auto.trigger.enabled", "true");
-        properties.set("raft.server.snapshot.auto.trigger.threshold", "20");
+        properties.set("raft.server.snapshot.auto.trigger.threshold", Integer.toString(LOG_ENTRIES));
+        properties.set("raft.server.snapshot.creation.gap", "1");
         properties.set("raft.server.log.purge.upto.snapshot.index", "true");
-        properties.set("raft.server.log.purge.gap", "10");
+        properties.set("raft.server.log.purge.gap", Integer.toString(LOG_ENTRIES));
         properties.set("raft.server.log.segment.size.max", "1KB"); // Only whole segments are purged.
         properties.set("raft.server.log.preallocated.size", "1KB");
         properties.set("raft.server.log.appender.wait-time.min", "100ms"); // Otherwise, it retries every 10 ms.
         properties.set("raft.client.rpc.request.timeout", TIMEOUT_MS + "ms");
 
-        List<RaftPeer> peers = new ArrayList<>();
-        for (String address : ADDRESSES) {
-            peers.add(RaftPeer.newBuilder().setId(address).setAddress(address + ":" + RAFT_PORT).build());
-        }
-        RaftGroup group = RaftGroup.valueOf(RaftGroupId.valueOf(new UUID(0, 1)), peers);
-        RaftServer.newBuilder().setServerId(RaftPeerId.valueOf(ADDRESS)).setGroup(group).setProperties(properties)
-            .setStateMachine(new StateMachine()).build().start();
-        client = RaftClient.newBuilder().setRaftGroup(group).setProperties(properties)
+        server = RaftServer.newBuilder().setServerId(SELF).setGroup(group(JOINS ? List.of() : FOUNDERS))
+            .setProperties(properties).setStateMachine(new StateMachine()).build();
+        server.start();
+        client = RaftClient.newBuilder().setRaftGroup(group(FOUNDERS)).setProperties(properties)
             .setRetryPolicy(RetryPolicies.noRetry()).build();
+    }
+
+    private static RaftPeer peer(String address) {
+        return RaftPeer.newBuilder().setId(address).setAddress(address + ":" + RAFT_PORT).build();
+    }
+
+    private static RaftGroup group(List<String> addresses) {
+        return RaftGroup.valueOf(GROUP, addresses.stream().map(Adapter::peer).toList());
+    }
+
+    private static void check(RaftClientReply reply) throws IOException {
+        if (!reply.isSuccess()) {
+            throw new IOException(reply.getException());
+        }
     }
 
     @Override
     void append(String command) throws IOException {
-        RaftClientReply reply = client.io().send(Message.valueOf(command));
-        if (!reply.isSuccess()) {
-            throw new IOException(reply.getException());
+        check(client.io().send(Message.valueOf(command)));
+    }
+
+    @Override
+    List<String> local() {
+        return elements.list();
+    }
+
+    @Override
+    void snapshot() throws IOException {
+        check(client.getSnapshotManagementApi(SELF).create(TIMEOUT_MS));
+    }
+
+    @Override
+    void operate(String verb, int number) throws Exception {
+        RaftServer.Division division = server.getDivision(GROUP);
+        if (!division.getInfo().isLeader()) {
+            throw new Refused("this node is not the leader");
         }
+        RaftPeer peer = peer(ADDRESSES.get(number - 1));
+        if (verb.equals("transfer")) {
+            check(client.admin().transferLeadership(peer.getId(), SELF, TIMEOUT_MS));
+            return;
+        }
+        List<RaftPeer> peers = new ArrayList<>(division.getRaftConf().getCurrentPeers());
+        peers.remove(peer);
+        if (verb.equals("join")) {
+            peers.add(peer);
+        }
+        check(client.admin().setConfiguration(peers));
     }
 
     public static void main(String[] arguments) {

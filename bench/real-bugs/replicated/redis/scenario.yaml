@@ -19,3 +19,11 @@ programs:
   invoke: python3 -S $OCTO_FILES/client.py redis
   client-nodes: any
   load: 40/s
+  survives: clock-step
+  ready-again: on
+  last-restart: on
+actions:
+  snapshot: $OCTO_FILES/conda/bin/redis-cli -e -h $OCTO_TARGET bgrewriteaof
+  transfer: |  # A primary has nothing to do.
+    cli="$OCTO_FILES/conda/bin/redis-cli -e -h $OCTO_TARGET"
+    $cli role | grep -qx master || $cli cluster failover

@@ -93,16 +93,21 @@ async function replica() {
   await promisify(doc.subscribe).call(doc);
 
   // An edit shows in doc.data at once, but dies with this process until the server has it. So reads leave it out.
-  const unconfirmed = new Set();
+  const unconfirmed = {add: new Set(), remove: new Set()};
   function perform(request, answer) {
     const [verb, argument] = request.split(' ');
-    if (verb === 'read') return answer('ok ' + doc.data.elements.filter((each) => !unconfirmed.has(each)).join(' '));
+    const {elements} = doc.data;
+    if (verb === 'read' || verb === 'local') {
+      return answer(['ok', ...elements.filter((each) => !unconfirmed.add.has(each)), ...unconfirmed.remove].join(' '));
+    }
     const element = Number(argument);
+    const index = verb === 'add' ? elements.length : elements.indexOf(element);
+    if (index < 0) return answer('fail this replica lacks the element');
     const timer = setTimeout(answer, TIMEOUT_MS, 'info the server has not confirmed the edit in time');
-    unconfirmed.add(element);
-    doc.submitOp([{p: ['elements', doc.data.elements.length], li: element}], (error) => {
+    unconfirmed[verb].add(element);
+    doc.submitOp([{p: ['elements', index], [verb === 'add' ? 'li' : 'ld']: element}], (error) => {
       clearTimeout(timer);
-      unconfirmed.delete(element);
+      unconfirmed[verb].delete(element);
       answer(error ? `info ${error.message}` : 'ok');
     });
   }

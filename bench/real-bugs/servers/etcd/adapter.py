@@ -3,8 +3,8 @@ import base64
 import json
 from typing import Any
 
-import web
-from answers import Operation, Refused, serve
+import web  # type: ignore[import]
+from answers import Operation, Refused, serve  # type: ignore[import]
 
 PORT = 2379
 
@@ -18,10 +18,17 @@ def call(node: str, method: str, **members: object) -> Any:
 
 
 def perform(op: Operation) -> object:
-    node, key = op["node"], encoded(op["key"])
+    node = op["node"]
+    if op["f"] == "local":
+        everything = call(node, "range", key="AA==", range_end="AA==", serializable=True)
+        return {"revision": everything["header"]["revision"], "pairs": everything.get("kvs")}
+    key = encoded(op["key"])
     if op["f"] == "read":
         pairs = call(node, "range", key=key).get("kvs")
         return int(base64.b64decode(pairs[0]["value"])) if pairs else None
+    if op["f"] == "delete":
+        call(node, "deleterange", key=key)
+        return None
     if op["f"] == "write":
         call(node, "put", key=key, value=encoded(op["value"]))
         return None

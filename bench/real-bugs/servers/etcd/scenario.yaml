@@ -1,15 +1,31 @@
 name: etcd
-summary: etcd's keys are linearizable, and it recovers on every node
+summary: etcd's keys are linearizable, and its members recover and agree
 host: programs
 edition: 2
-nodes: 3
+nodes: 4
 programs:
-  node: >
-    exec $OCTO_FILES/bin/server --name n$OCTO_NODE --data-dir data --snapshot-count 50
-    --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://n$OCTO_NODE:2379
-    --listen-peer-urls http://0.0.0.0:2380 --initial-advertise-peer-urls http://n$OCTO_NODE:2380
-    --initial-cluster n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380
+  spares: 1
+  node: exec sh $OCTO_FILES/member.sh
+  leader: became leader at term
+  ready: python3 -S $OCTO_FILES/admin.py ready
   workload: register
+  functions: read, write, cas, delete, local
   invoke: python3 -S $OCTO_FILES/adapter.py
   client-nodes: any
   load: 40/s
+  survives: clock-step
+  ready-again: on
+  last-restart: on
+actions:
+  snapshot: python3 -S $OCTO_FILES/admin.py snapshot
+  transfer: python3 -S $OCTO_FILES/admin.py transfer
+  join:
+    run: python3 -S $OCTO_FILES/admin.py join
+    after: start
+    timeout: 10m
+  leave:
+    run: python3 -S $OCTO_FILES/admin.py leave
+    after: stop
+    timeout: 10m
+vary:
+  LOG_ENTRIES: [4, 16]

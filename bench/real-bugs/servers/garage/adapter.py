@@ -1,14 +1,18 @@
-"""Performs the workload `set` on a bucket of Garage, whose keys are the elements. `adapter.py form` makes the bucket."""
+"""Performs the workload `set` on a bucket of Garage, whose keys are the elements.
+
+With an argument, it is a command of an operator: form, ready or snapshot.
+"""
 import hashlib
 import hmac
 import json
+import os
 import re
 import sys
 import time
 from typing import Any
 
-import web
-from answers import Operation, serve
+import web  # type: ignore[import]
+from answers import Operation, serve  # type: ignore[import]
 
 S3_PORT, ADMIN_PORT = 3900, 3903
 NODES = "n1", "n2", "n3"
@@ -43,7 +47,7 @@ def s3(node: str, method: str, path: str, query: str = "") -> str:
     for part in *scope.split("/"), signed:
         key = hmac.digest(key, part.encode(), "sha256")
     headers["Authorization"] = f"AWS4-HMAC-SHA256 Credential={KEY_ID}/{scope}, SignedHeaders={names}, Signature={key.hex()}"
-    return web.request((node, S3_PORT), method, f"{path}?{query}", "x" * (method == "PUT"), headers)
+    return str(web.request((node, S3_PORT), method, f"{path}?{query}", "x" * (method == "PUT"), headers))
 
 
 def elements(node: str) -> list[int]:
@@ -58,11 +62,23 @@ def elements(node: str) -> list[int]:
 def perform(op: Operation) -> object:
     if op["f"] == "read":
         return elements(op["node"])
-    s3(op["node"], "PUT", f"/{BUCKET}/{op['value']}")
+    s3(op["node"], "PUT" if op["f"] == "add" else "DELETE", f"/{BUCKET}/{op['value']}")
     return None
 
 
-if sys.argv[1:] == ["form"]:
-    form()
+def ready() -> None:
+    for node in NODES:
+        if (health := admin(node, "GetClusterHealth"))["status"] != "healthy":
+            time.sleep(1)
+            sys.exit(f"{node} reports {health}")
+
+
+def snapshot() -> None:
+    if errors := admin(os.environ["OCTO_TARGET"], "CreateMetadataSnapshot?node=self", {})["error"]:
+        sys.exit(str(errors))
+
+
+if sys.argv[1:]:
+    {"form": form, "ready": ready, "snapshot": snapshot}[sys.argv[1]]()
 else:
     serve(perform)

@@ -7,7 +7,14 @@ programs:
   setup-once: sh $OCTO_FILES/setup.sh
   node: exec $OCTO_FILES/conda/bin/garage -c garage.toml server
   setup-cluster: python3 -S $OCTO_FILES/adapter.py form
+  ready: python3 -S $OCTO_FILES/adapter.py ready
   workload: set
+  functions: add, remove, read
   invoke: python3 -S $OCTO_FILES/adapter.py
   client-nodes: any
   load: 40/s
+  survives: clock-step
+  ready-again: on
+  last-restart: on
+actions:
+  snapshot: python3 -S $OCTO_FILES/adapter.py snapshot

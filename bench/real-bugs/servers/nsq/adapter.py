@@ -3,7 +3,7 @@ import select
 import socket
 import struct
 
-from answers import TIMEOUT_SECONDS, Operation, Refused, serve
+from answers import TIMEOUT_SECONDS, Operation, Refused, serve  # type: ignore[import]
 
 PORT = 4150
 MAGIC = b"  V2"

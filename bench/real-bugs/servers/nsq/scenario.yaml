@@ -12,5 +12,7 @@ programs:
   invoke: python3 -S $OCTO_FILES/adapter.py
   client-nodes: any
   load: 40/s
+  survives: clock-step
+  last-restart: on
   time: 5s
   recovery: 10s
