@@ -26,8 +26,8 @@ enum phase {
     PHASE_SETUP,    /* Nodes run `setup`. No fault is injected, and no client runs. */
     PHASE_STARTING, /* The run waits until the cluster serves; see serving_awaited. */
     PHASE_WORK,     /* Clients work, through the faults and then until the cluster has recovered. */
-    PHASE_READY,    /* `ready` has to pass again. Without a workload, this follows PHASE_STOPPING. */
-    PHASE_FINAL,    /* The clients of a workload show that it has recovered. */
+    PHASE_READY, /* `ready` has to pass again. Without a workload, this follows PHASE_STOPPING. */
+    PHASE_FINAL, /* The clients of a workload show that it has recovered. */
     PHASE_STOPPING, /* Clients have been asked to end. */
     PHASE_HEALTH,   /* The services have to be healthy again; see supervisor.h. */
     PHASE_CHECK,
@@ -64,6 +64,7 @@ struct computer_state {
     bool changes_node;          /* A process of `invoke` has got data from several. */
     bool is_lost;               /* Its adapter has exited or been killed in its latest operation. */
     octo_time_ns power_lost_at; /* most recently; 0: never */
+    octo_time_ns leaves_until;  /* An action takes it out of service. 0: none has tried. */
     FILE *log;                  /* for --keep */
 };
 

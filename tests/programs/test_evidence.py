@@ -152,9 +152,12 @@ class Recovery(Evidence):
     def test_only_the_damaged_or_removed_node_is_excused(self):
         setup = "echo data > file"
         remove = "actions:\n  remove:\n    run: 'true'\n    after: stop\n"
+        failing = remove.replace("true", "false")
         for more, step, expected, excuses in [("", "corrupt file of n3", "ok", {"damaged nodes that do not serve": 1}),
                                               ("", "corrupt file of n2", FEWER, {}),
-                                              (remove, "run remove on n3", "ok", {})]:
+                                              (remove, "run remove on n3", "ok", {}),
+                                              (failing, "run remove on n3", "ok", {"leaving nodes that do not serve": 1}),
+                                              (failing, "run remove on n2", FEWER, {})]:
             with self.subTest(step):
                 self.served("set", "demotes", setup=setup, more=f"{more}steps:\n  - at 200ms {step}\n  - at 400ms restart n1\n")
                 run = self.run_seed()

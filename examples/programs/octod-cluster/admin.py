@@ -32,8 +32,8 @@ def ask(host: str, line: str) -> str:
 
 
 def change(helper: str, words: str) -> bool:
-    """'not found' means that the change has been made before."""
-    return bool(re.search("done|not found", ask(helper, f"octoctl members data {words}")))
+    """'no such member' means that the change has been made before."""
+    return bool(re.search("done|no such member", ask(helper, f"octoctl members data {words}")))
 
 
 def join() -> None:

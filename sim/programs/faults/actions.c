@@ -42,7 +42,7 @@ static bool may_leave(const struct octo_world *world, octo_node_id id, bool budg
     uint32_t left = 0;
 
     for (uint32_t rest = roles_peers(world, id) & ~(1u << id); rest != 0; rest &= rest - 1)
-        left += node_of(world, nodes_nth(rest, 0))->leaves_until == 0;
+        left += run_of(world)->computers[nodes_nth(rest, 0)].leaves_until == 0;
     return left >= 1 && (!budgeted || left + counts.stop_budget >= began);
 }
 
@@ -148,7 +148,7 @@ void action_begin(struct octo_world *world, uint32_t number, octo_node_id target
     state->runs++;
     output_trace(world, target, "action", "%s begins", action->name);
     if (action->effect == ACTION_STOPS_AFTER)
-        node_of(world, target)->leaves_until = OCTO_NEVER;
+        run_of(world)->computers[target].leaves_until = OCTO_NEVER;
     if (action->effect == ACTION_STARTS_BEFORE)
         spare_start(world, target);
     if (action->effect == ACTION_CHECKS)
@@ -178,7 +178,8 @@ bool action_exited(struct octo_world *world, const struct linux_exit *exit)
 
     if (!exit->first)
         return false;
-    struct node *const target = node_of(world, state_of(world, number)->target);
+    struct computer_state *const target =
+        &run_of(world)->computers[state_of(world, number)->target];
     if (action_of(world, number)->effect == ACTION_STOPS_AFTER && target->leaves_until != 0)
         target->leaves_until = world->now + LEAVING_NS;
     if (action_of(world, number)->effect == ACTION_CHECKS && exit->status != 0 &&

@@ -169,7 +169,7 @@ uint32_t nodes_in_doubt(const struct octo_world *world)
         join_failed |= run->programs->cluster.actions[i].effect == ACTION_STARTS_BEFORE &&
                        run->cluster->actions[i].runs > run->cluster->actions[i].successes;
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (node_of(world, id)->leaves_until != 0 || (join_failed && node_of(world, id)->joins))
+        if (run->computers[id].leaves_until != 0 || (join_failed && node_of(world, id)->joins))
             nodes |= 1u << id;
     }
     return nodes & roles_in_service(world);

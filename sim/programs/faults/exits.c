@@ -110,7 +110,7 @@ static enum exit_context context_of(const struct octo_world *world, octo_node_id
         return EXIT_IN_CLOSE;
     if (node->state == NODE_CHECKING)
         return EXIT_IN_CHECK;
-    if (world->now < node->leaves_until && !explained)
+    if (world->now < run_of(world)->computers[id].leaves_until && !explained)
         return EXIT_IN_REMOVAL;
     if (is_rotten(world, id))
         return EXIT_ROTTEN_DISK;
@@ -188,8 +188,9 @@ bool node_exited(struct octo_world *world, const struct linux_exit *exit)
 
     if (exit->crash != NULL)
         node->panicked_at = octo_max_u64(world->now, 1);
-    const bool stops = node->state == NODE_STOPPING ||
-                       (node->state == NODE_RUNNING && world->now < node->leaves_until);
+    const bool stops =
+        node->state == NODE_STOPPING ||
+        (node->state == NODE_RUNNING && world->now < run_of(world)->computers[id].leaves_until);
     const struct node_status status = node_status(world, id);
     const bool expected =
         stops || node->state != NODE_RUNNING || status.works_alone || status.closes;

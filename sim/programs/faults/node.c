@@ -392,7 +392,7 @@ void node_command_ended(struct octo_world *world, octo_node_id id)
         node->state = NODE_FINISHED;
     } else if (node->excuse == EXIT_IN_CHECK) {
         check_ended(world, id);
-    } else if (state == NODE_RUNNING && world->now < node->leaves_until) {
+    } else if (state == NODE_RUNNING && world->now < run_of(world)->computers[id].leaves_until) {
         node_stopped(world, id, 0, "it has ended, as an action takes it out of service");
         spare_stop(world, id);
     } else if (state == NODE_RUNNING && is_rotten(world, id) && world->quiet) {

@@ -55,11 +55,10 @@ struct relapses {
 struct node {
     enum node_computer computer;
     enum node_state state;
-    octo_time_ns down_until;   /* DOWN: faults keep it so until then, */
-    octo_time_ns waits_until;  /* and its supervisor until then. */
-    octo_time_ns stop_by;      /* STOPPING: it is killed then. */
-    octo_time_ns down_ns;      /* STOPPING or FAILING: it will be down for this long. */
-    octo_time_ns leaves_until; /* An action takes it out of service. 0: none has tried. */
+    octo_time_ns down_until;  /* DOWN: faults keep it so until then, */
+    octo_time_ns waits_until; /* and its supervisor until then. */
+    octo_time_ns stop_by;     /* STOPPING: it is killed then. */
+    octo_time_ns down_ns;     /* STOPPING or FAILING: it will be down for this long. */
 
     bool set_up;        /* Its disk has been through `setup`, or needs none. */
     bool joins;         /* It has got that disk after the start of the run. */

@@ -123,9 +123,20 @@ static uint32_t nodes_harmed(const struct octo_world *world, uint32_t harms, boo
     return nodes & roles_in_service(world);
 }
 
+/* A removal that has failed may have taken effect all the same. */
+static uint32_t nodes_leaving(const struct octo_world *world)
+{
+    uint32_t nodes = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        nodes |= (uint32_t)(run_of(world)->computers[id].leaves_until != 0) << id;
+    return nodes;
+}
+
 static uint32_t nodes_excused(const struct octo_world *world)
 {
-    return ~roles_in_service(world) | nodes_harmed(world, HARM_DAMAGE | HARM_DISK_LOST, true);
+    return ~roles_in_service(world) | nodes_leaving(world) |
+           nodes_harmed(world, HARM_DAMAGE | HARM_DISK_LOST, true);
 }
 
 uint32_t census_damaged(const struct octo_world *world)
@@ -166,7 +177,9 @@ bool census_suffices(struct octo_world *world, uint32_t serving, char lack[OCTO_
         return suffices;
     for (uint32_t rest = gone & roles_in_service(world) & ~run->census->excused; rest != 0;
          rest &= rest - 1) {
-        if ((excused >> nodes_nth(rest, 0) & 1) != 0)
+        if ((nodes_leaving(world) >> nodes_nth(rest, 0) & 1) != 0)
+            observations_add(&run->reached, OBSERVED_EXCUSE, "leaving nodes that do not serve", 1);
+        else if ((excused >> nodes_nth(rest, 0) & 1) != 0)
             observations_add(&run->reached, OBSERVED_EXCUSE, "damaged nodes that do not serve", 1);
         else if (run->programs->min_serving != 0)
             observations_add(&run->reached, OBSERVED_EXCUSE,
