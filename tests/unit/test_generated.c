@@ -2,7 +2,7 @@
 #include "sim/history/read.h"
 #include "sim/decision.h"
 #include "sim/workload/generated/answer.h"
-#include "sim/workload/generated/replica_state.h"
+#include "sim/workload/generated/local_state.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>
@@ -241,7 +241,7 @@ static const struct {
 #define STATES (sizeof states / sizeof states[0])
 
 /* Returns false if an answer with this value is refused. */
-static bool state_of(const char *value, size_t size, struct replica_state *state)
+static bool state_of(const char *value, size_t size, struct local_state *state)
 {
     const struct generated_op op = generated_op_of(FUNCTION_LOCAL, 0, 0);
     struct answer answer = {.count = 0};
@@ -250,56 +250,56 @@ static bool state_of(const char *value, size_t size, struct replica_state *state
     (void)snprintf(line, sizeof line, "{\"type\":\"ok\",\"value\":%.*s}", (int)size, value);
     const bool read = answer_read(&op, line, strlen(line), &answer) == ANSWER_READ;
     if (read)
-        *state = replica_state_read(answer.state);
+        *state = local_state_read(answer.state);
     answer_free(&answer);
     return read;
 }
 
-static const char *difference_of(const struct replica_state *odd, const struct replica_state *usual)
+static const char *difference_of(const struct local_state *odd, const struct local_state *usual)
 {
-    static char text[REPLICA_TEXT_BYTES];
+    static char text[LOCAL_TEXT_BYTES];
 
-    return replica_states_equal(odd, usual)
+    return local_states_equal(odd, usual)
                ? NULL
-               : replica_difference((struct replica_group){odd, "n3", false},
-                                    (struct replica_group){usual, "n1 and n2", true}, text);
+               : local_difference((struct local_group){odd, "n3", false},
+                                  (struct local_group){usual, "n1 and n2", true}, text);
 }
 
 Test(generated, states_of_replicas_compare_by_meaning)
 {
     for (size_t i = 0; i < STATES; i++) {
-        struct replica_state odd, usual;
+        struct local_state odd, usual;
         cr_assert(state_of(states[i].odd, strlen(states[i].odd), &odd));
         cr_assert(state_of(states[i].usual, strlen(states[i].usual), &usual));
         const char *const difference = difference_of(&odd, &usual);
         cr_assert_str_eq(difference != NULL ? difference : "",
                          states[i].difference != NULL ? states[i].difference : "", "%s: %s",
                          states[i].odd, difference);
-        replica_state_free(&odd);
-        replica_state_free(&usual);
+        local_state_free(&odd);
+        local_state_free(&usual);
     }
 }
 
 Test(generated, a_mutated_state_is_refused_or_equals_its_own_text)
 {
     uint32_t accepted = 0;
-    char text[REPLICA_TEXT_BYTES];
+    char text[LOCAL_TEXT_BYTES];
 
     for (uint64_t seed = 0; seed < MUTATIONS * STATES; seed++) {
         const char *const original = states[seed % STATES].odd;
-        struct replica_state state, other;
+        struct local_state state, other;
         size_t size;
         char *const value = mutated(original, octo_mix(seed), &size);
         if (state_of(value, size, &state)) {
             accepted++;
-            (void)replica_state_text(&state, text);
+            (void)local_state_text(&state, text);
             if (!state_of(text, strlen(text), &other) || difference_of(&state, &other) != NULL)
                 cr_assert_fail("seed %llu: %.*s", (unsigned long long)seed, (int)size, value);
-            replica_state_free(&other);
+            local_state_free(&other);
             (void)state_of(original, strlen(original), &other);
             (void)difference_of(&state, &other);
-            replica_state_free(&other);
-            replica_state_free(&state);
+            local_state_free(&other);
+            local_state_free(&state);
         }
         free(value);
     }

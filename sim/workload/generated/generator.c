@@ -379,7 +379,7 @@ static void values_learn(struct generator *generator, struct generator_client *c
 }
 
 /* The remove of a new element races with its replication, and that of an old one has to reach
- * snapshots and compacted files. The values of probes do not fit into a plan. */
+ * files that have been compacted. The values of probes do not fit into a plan. */
 static void removable_choose(struct generator_client *client, const struct generated_op *op,
                              const struct answer *answer, uint64_t *bits)
 {

@@ -50,17 +50,17 @@ void comparison_take(struct octo_world *world, struct comparison *comparison, oc
                      const struct answer *answer)
 {
     struct compared_node *const node = &comparison->nodes[id];
-    char text[REPLICA_TEXT_BYTES];
+    char text[LOCAL_TEXT_BYTES];
 
     memcpy(node->error, answer->error, sizeof node->error);
     if (answer->type != ANSWER_OK) {
         output_trace(world, id, "local", "gives no state: %s", answer->error);
         return;
     }
-    replica_state_free(&node->answer);
-    node->answer = replica_state_read(answer->state);
+    local_state_free(&node->answer);
+    node->answer = local_state_read(answer->state);
     comparison->answered |= 1u << id;
-    (void)replica_state_text(&node->answer, text);
+    (void)local_state_text(&node->answer, text);
     verdict_text_clean(text);
     output_trace(world, id, "local", "answers %.*s", TRACED_BYTES, text);
 }
@@ -77,8 +77,8 @@ static uint32_t largest_group(const struct comparison *comparison, uint32_t node
         group = 1u << nodes_nth(nodes, 0);
         for (uint32_t rest = nodes & ~group; rest != 0; rest &= rest - 1) {
             const struct compared_node *const node = &comparison->nodes[nodes_nth(rest, 0)];
-            if (disputed ? replica_states_equal(&first->disputed, &node->disputed)
-                         : replica_states_equal(&first->answer, &node->answer))
+            if (disputed ? local_states_equal(&first->disputed, &node->disputed)
+                         : local_states_equal(&first->answer, &node->answer))
                 group |= 1u << nodes_nth(rest, 0);
         }
         largest = host_count(group) > host_count(largest) ? group : largest;
@@ -93,10 +93,10 @@ static void dispute_keep(const struct octo_world *world, struct comparison *comp
     comparison->agreed &= ~role;
     for (; nodes != 0; nodes &= nodes - 1) {
         struct compared_node *const node = &comparison->nodes[nodes_nth(nodes, 0)];
-        replica_state_free(&node->disputed);
+        local_state_free(&node->disputed);
         node->disputed = node->answer;
         node->disputed_at = world->now;
-        node->answer = (struct replica_state){.name = NULL};
+        node->answer = (struct local_state){.name = NULL};
     }
 }
 
@@ -110,7 +110,7 @@ static void agreement_doubt(struct octo_world *world, const struct comparison *c
 
     for (uint32_t rest = equal; rest != 0; rest &= rest - 1) {
         const struct compared_node *const node = &comparison->nodes[nodes_nth(rest, 0)];
-        all_null &= replica_state_is_null(&node->answer);
+        all_null &= local_state_is_null(&node->answer);
         one_source &= node->source == source;
     }
     if (all_null)
@@ -137,8 +137,8 @@ static bool round_closes(struct octo_world *world, struct comparison *comparison
         return census_excuses_stall(world, true);
     }
     for (uint32_t rest = answered & ~equal; rest != 0; rest &= rest - 1) {
-        if (replica_states_equal(&comparison->nodes[nodes_nth(equal, 0)].answer,
-                                 &comparison->nodes[nodes_nth(rest, 0)].answer))
+        if (local_states_equal(&comparison->nodes[nodes_nth(equal, 0)].answer,
+                               &comparison->nodes[nodes_nth(rest, 0)].answer))
             equal |= 1u << nodes_nth(rest, 0);
     }
     if (host_count(equal) < 2)
@@ -169,12 +169,12 @@ void comparison_round_end(struct octo_world *world, struct comparison *compariso
 
 /* ---- The verdict ----------------------------------------------------------------------------- */
 
-static struct replica_group group_of(const struct octo_world *world,
-                                     const struct comparison *comparison, uint32_t nodes,
-                                     char names[NODE_NAMES_BYTES])
+static struct local_group group_of(const struct octo_world *world,
+                                   const struct comparison *comparison, uint32_t nodes,
+                                   char names[NODE_NAMES_BYTES])
 {
-    return (struct replica_group){&comparison->nodes[nodes_nth(nodes, 0)].disputed,
-                                  nodes_name(world, nodes, names), host_count(nodes) > 1};
+    return (struct local_group){&comparison->nodes[nodes_nth(nodes, 0)].disputed,
+                                nodes_name(world, nodes, names), host_count(nodes) > 1};
 }
 
 /* Each other answer is compared with the most common one. */
@@ -182,17 +182,17 @@ static void difference_report(struct octo_world *world, const struct comparison 
                               uint32_t nodes, octo_time_ns since)
 {
     const uint32_t most = largest_group(comparison, nodes, true);
-    char names[2][NODE_NAMES_BYTES], text[REPLICA_TEXT_BYTES], first[REPLICA_TEXT_BYTES] = "";
-    const struct replica_group usual = group_of(world, comparison, most, names[0]);
+    char names[2][NODE_NAMES_BYTES], text[LOCAL_TEXT_BYTES], first[LOCAL_TEXT_BYTES] = "";
+    const struct local_group usual = group_of(world, comparison, most, names[0]);
 
     evidence_set(world, "  replicas  their last answers to 'local', with sorted lists\n");
     for (uint32_t group; nodes != 0; nodes &= ~group) {
         group = largest_group(comparison, nodes, true);
-        const struct replica_group odd = group_of(world, comparison, group, names[1]);
-        evidence_add(world, "    %s: %s\n", odd.names, replica_state_text(odd.state, text));
+        const struct local_group odd = group_of(world, comparison, group, names[1]);
+        evidence_add(world, "    %s: %s\n", odd.names, local_state_text(odd.state, text));
         if (group == most)
             continue;
-        (void)replica_difference(odd, usual, text);
+        (void)local_difference(odd, usual, text);
         verdict_text_clean(text);
         evidence_add(world, "      %s\n", text);
         output_trace(world, nodes_nth(group, 0), "differs", "%s", text);
@@ -265,8 +265,8 @@ void comparison_judge(struct octo_world *world, struct comparison *comparison, o
 void comparison_free(struct comparison *comparison)
 {
     for (octo_node_id id = 1; id <= OCTO_SIM_NODES_MAX; id++) {
-        replica_state_free(&comparison->nodes[id].answer);
-        replica_state_free(&comparison->nodes[id].disputed);
+        local_state_free(&comparison->nodes[id].answer);
+        local_state_free(&comparison->nodes[id].disputed);
     }
     *comparison = (struct comparison){.open = 0};
 }

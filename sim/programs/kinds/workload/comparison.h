@@ -8,7 +8,7 @@
 
 #include "sim/sim.h"
 #include "sim/workload/generated/answer.h"
-#include "sim/workload/generated/replica_state.h"
+#include "sim/workload/generated/local_state.h"
 
 /* A set of nodes has bit n for node n. A zeroed comparison is empty. */
 struct comparison {
@@ -20,7 +20,7 @@ struct comparison {
         disputed;  /* These took part in a round that differed, and have not all agreed since. */
     bool has_data; /* A new write has been read back, so no replica is rightly empty. */
     struct compared_node {
-        struct replica_state answer, disputed;
+        struct local_state answer, disputed;
         octo_time_ns disputed_at;
         octo_node_id source;           /* The client has last heard from this node for it, or 0. */
         char error[ANSWER_TEXT_BYTES]; /* of its latest attempt, or "" */

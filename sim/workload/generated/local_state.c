@@ -1,4 +1,4 @@
-#include "sim/workload/generated/replica_state.h"
+#include "sim/workload/generated/local_state.h"
 #include "sim/base/arrays.h"
 #include "sim/base/texts.h"
 
@@ -131,7 +131,7 @@ static int text_order(const char *one, const char *other)
 
 static int state_order(const void *left, const void *right)
 {
-    const struct replica_state *const one = left, *const other = right;
+    const struct local_state *const one = left, *const other = right;
     int order = one->name != NULL && other->name != NULL ? text_order(one->name, other->name) : 0;
 
     if (order != 0 || one->type != other->type)
@@ -143,25 +143,25 @@ static int state_order(const void *left, const void *right)
     return order != 0 ? order : (one->count > other->count) - (one->count < other->count);
 }
 
-bool replica_states_equal(const struct replica_state *one, const struct replica_state *other)
+bool local_states_equal(const struct local_state *one, const struct local_state *other)
 {
     return state_order(one, other) == 0;
 }
 
-bool replica_state_is_null(const struct replica_state *state)
+bool local_state_is_null(const struct local_state *state)
 {
     return state->type == STATE_LIST && state->count == 0 && state->text == NULL;
 }
 
-static void items_sort(struct replica_state *state)
+static void items_sort(struct local_state *state)
 {
     size_t kept = 0;
 
     if (state->count > 1)
         qsort(state->items, state->count, sizeof *state->items, state_order);
     for (size_t i = 0; i < state->count; i++) {
-        if (kept > 0 && replica_states_equal(&state->items[kept - 1], &state->items[i]))
-            replica_state_free(&state->items[i]);
+        if (kept > 0 && local_states_equal(&state->items[kept - 1], &state->items[i]))
+            local_state_free(&state->items[i]);
         else
             state->items[kept++] = state->items[i];
     }
@@ -175,13 +175,13 @@ static char token_find(const char **at)
     return **at;
 }
 
-static struct replica_state value_take(const char **at)
+static struct local_state value_take(const char **at)
 {
     const char first = token_find(at);
-    struct replica_state state = {.type = first == '{' ? STATE_OBJECT : STATE_LIST};
+    struct local_state state = {.type = first == '{' ? STATE_OBJECT : STATE_LIST};
 
     if (first == '"')
-        return (struct replica_state){.type = STATE_SCALAR, .text = string_take(at)};
+        return (struct local_state){.type = STATE_SCALAR, .text = string_take(at)};
     if (first != '[' && first != '{') {
         const size_t size = strcspn(*at, BLANKS ",]}");
         *at += size;
@@ -189,7 +189,7 @@ static struct replica_state value_take(const char **at)
             return state;
         char *const word = strndup(*at - size, size);
         octo_assert(word != NULL);
-        return (struct replica_state){
+        return (struct local_state){
             .type = STATE_SCALAR, .text = first == 't' || first == 'f' ? word : number_spell(word)};
     }
     for (++*at; token_find(at) != (first == '[' ? ']' : '}');) {
@@ -204,19 +204,19 @@ static struct replica_state value_take(const char **at)
     return state;
 }
 
-struct replica_state replica_state_read(const char *json)
+struct local_state local_state_read(const char *json)
 {
     return value_take(&json);
 }
 
-void replica_state_free(struct replica_state *state)
+void local_state_free(struct local_state *state)
 {
     for (size_t i = 0; i < state->count; i++)
-        replica_state_free(&state->items[i]);
+        local_state_free(&state->items[i]);
     free(state->items);
     free(state->name);
     free(state->text);
-    *state = (struct replica_state){.name = NULL};
+    *state = (struct local_state){.name = NULL};
 }
 
 /* ---- Words ----------------------------------------------------------------------------------- */
@@ -245,7 +245,7 @@ __attribute__((format(printf, 2, 3))) static void say(struct words *words, const
     memcpy(words->text + cut, "...", sizeof "...");
 }
 
-static void value_say(struct words *words, const struct replica_state *state)
+static void value_say(struct words *words, const struct local_state *state)
 {
     const bool is_object = state->type == STATE_OBJECT;
 
@@ -264,13 +264,13 @@ static void value_say(struct words *words, const struct replica_state *state)
 
 /* NOLINTEND(misc-no-recursion) */
 
-const char *replica_state_text(const struct replica_state *state, char text[REPLICA_TEXT_BYTES])
+const char *local_state_text(const struct local_state *state, char text[LOCAL_TEXT_BYTES])
 {
-    value_say(&(struct words){text, 0, REPLICA_TEXT_BYTES}, state);
+    value_say(&(struct words){text, 0, LOCAL_TEXT_BYTES}, state);
     return text;
 }
 
-static void item_say(struct words *words, const struct replica_state *state, bool named)
+static void item_say(struct words *words, const struct local_state *state, bool named)
 {
     char text[ITEM_BYTES];
     struct words item = {text, 0, sizeof text};
@@ -282,15 +282,15 @@ static void item_say(struct words *words, const struct replica_state *state, boo
 }
 
 /* Counts the items of `one` that `other` lacks, and keeps the first few. */
-static size_t surplus_find(const struct replica_state *one, const struct replica_state *other,
-                           const struct replica_state *first[ITEMS_SHOWN])
+static size_t surplus_find(const struct local_state *one, const struct local_state *other,
+                           const struct local_state *first[ITEMS_SHOWN])
 {
     size_t count = 0;
 
     for (size_t i = 0, at = 0; i < one->count; i++) {
         while (at < other->count && state_order(&other->items[at], &one->items[i]) < 0)
             at++;
-        if (at < other->count && replica_states_equal(&other->items[at], &one->items[i]))
+        if (at < other->count && local_states_equal(&other->items[at], &one->items[i]))
             continue;
         if (count++ < ITEMS_SHOWN)
             first[count - 1] = &one->items[i];
@@ -298,7 +298,7 @@ static size_t surplus_find(const struct replica_state *one, const struct replica
     return count;
 }
 
-static void surplus_say(struct words *words, const struct replica_state *first[ITEMS_SHOWN],
+static void surplus_say(struct words *words, const struct local_state *first[ITEMS_SHOWN],
                         size_t count)
 {
     for (size_t i = 0; i < count && i < ITEMS_SHOWN; i++) {
@@ -309,26 +309,26 @@ static void surplus_say(struct words *words, const struct replica_state *first[I
         say(words, " and %zu more", count - ITEMS_SHOWN);
 }
 
-static const char *have(struct replica_group group)
+static const char *have(struct local_group group)
 {
     return group.is_plural ? "have" : "has";
 }
 
-static const char *lack(struct replica_group group)
+static const char *lack(struct local_group group)
 {
     return group.is_plural ? "lack" : "lacks";
 }
 
 /* Moves both groups to the first member that both have, with different values. */
-static bool member_enter(struct replica_group *odd, struct replica_group *usual)
+static bool member_enter(struct local_group *odd, struct local_group *usual)
 {
-    const struct replica_state *const one = odd->state, *const other = usual->state;
+    const struct local_state *const one = odd->state, *const other = usual->state;
 
     if (one->type != STATE_OBJECT || other->type != STATE_OBJECT)
         return false;
     for (size_t i = 0, at = 0; i < one->count && at < other->count;) {
         const int order = text_order(one->items[i].name, other->items[at].name);
-        if (order == 0 && !replica_states_equal(&one->items[i], &other->items[at])) {
+        if (order == 0 && !local_states_equal(&one->items[i], &other->items[at])) {
             odd->state = &one->items[i];
             usual->state = &other->items[at];
             return true;
@@ -339,13 +339,13 @@ static bool member_enter(struct replica_group *odd, struct replica_group *usual)
     return false;
 }
 
-const char *replica_difference(struct replica_group odd, struct replica_group usual,
-                               char text[REPLICA_TEXT_BYTES])
+const char *local_difference(struct local_group odd, struct local_group usual,
+                             char text[LOCAL_TEXT_BYTES])
 {
-    struct words words = {text, 0, REPLICA_TEXT_BYTES};
-    const struct replica_state *missing[ITEMS_SHOWN], *extra[ITEMS_SHOWN];
+    struct words words = {text, 0, LOCAL_TEXT_BYTES};
+    const struct local_state *missing[ITEMS_SHOWN], *extra[ITEMS_SHOWN];
 
-    octo_assert(!replica_states_equal(odd.state, usual.state));
+    octo_assert(!local_states_equal(odd.state, usual.state));
     while (member_enter(&odd, &usual))
         say(&words, "%s%s", words.size == 0 ? "under " : ".", odd.state->name);
     say(&words, "%s%s ", words.size > 0 ? ", " : "", odd.names);
