@@ -27,7 +27,7 @@ enum user_decision {
     ENGINE_QUEUE_KEPT = 2, /* Queued writes of the Raft store survive a crash. */
     ENGINE_RESTART = 3,
     ENGINE_LAST_RESTART = 4, /* of programs */
-    ENGINE_ACTION = 8, /* Each action adds its index. */
+    ENGINE_ACTION = 8,       /* Each action adds its index. */
 };
 
 /* The table lists the bits of octo_sim_result.engine_checks, as (name, text, what turns it on,

@@ -49,10 +49,9 @@ static void decide(struct octo_world *world, struct last_restart *restart)
         return;
     const uint32_t drawn = nodes_pick(allowed << 1, octo_mix(bits)) - 1;
     const uint64_t how = world_value(world, VALUE_HOW, drawn);
-    restart->kind =
-        KINDS[how < KIND_CHOICES && (allowed >> how & 1) != 0
-                  ? how
-                  : plan_value_refused(world, VALUE_HOW, drawn)];
+    restart->kind = KINDS[how < KIND_CHOICES && (allowed >> how & 1) != 0
+                              ? how
+                              : plan_value_refused(world, VALUE_HOW, drawn)];
     restart->left = nodes;
 }
 
@@ -85,7 +84,8 @@ bool last_restart_next(struct octo_world *world)
         const octo_node_id id = nodes_nth(restart->left, 0);
         restart->left &= ~(1u << id);
         if (!restarted)
-            text_request(world, 0, "restart", "the final reads have passed; the last restart begins");
+            text_request(world, 0, "restart",
+                         "the final reads have passed; the last restart begins");
         restarted |= fault_inject(world, &(struct fault){.origin = FROM_DECISION,
                                                          .action = actions[restart->kind],
                                                          .kind = restart->kind,

@@ -1,6 +1,6 @@
-/* With `ready-again`, the command `ready` has to pass once more after the faults. It is repeated for
- * `recovery`. The last attempt begins when that ends, so that an earlier one which has hung since the
- * cluster was not ready is not held against it. */
+/* With `ready-again`, the command `ready` has to pass once more after the faults. It is repeated
+ * for `recovery`. The last attempt begins when that ends, so that an earlier one which has hung
+ * since the cluster was not ready is not held against it. */
 #include "sim/programs/phases/phases.h"
 
 #include <inttypes.h>

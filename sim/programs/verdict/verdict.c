@@ -189,8 +189,7 @@ static const char *stall_clause(const struct octo_world *world, char text[OCTO_W
             return deadlock_clause(world, id, text);
     }
     if ((run_of(world)->phase == PHASE_STARTING || run_of(world)->phase == PHASE_READY) &&
-        has(world, PROGRAMS_READY) &&
-        linux_runs(run_of(world)->model, FIRST_CLIENT))
+        has(world, PROGRAMS_READY) && linux_runs(run_of(world)->model, FIRST_CLIENT))
         return deadlock_clause(world, FIRST_CLIENT, text);
     return "";
 }
