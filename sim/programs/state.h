@@ -65,6 +65,7 @@ struct computer_state {
     bool is_lost;               /* Its adapter has exited or been killed in its latest operation. */
     octo_time_ns power_lost_at; /* most recently; 0: never */
     octo_time_ns leaves_until;  /* An action takes it out of service. 0: none has tried. */
+    bool is_joining;            /* An action has started it as a spare, and has not succeeded. */
     FILE *log;                  /* for --keep */
 };
 

@@ -156,13 +156,21 @@ class Recovery(Evidence):
         for more, step, expected, excuses in [("", "corrupt file of n3", "ok", {"damaged nodes that do not serve": 1}),
                                               ("", "corrupt file of n2", FEWER, {}),
                                               (remove, "run remove on n3", "ok", {}),
-                                              (failing, "run remove on n3", "ok", {"leaving nodes that do not serve": 1}),
+                                              (failing, "run remove on n3", "ok", {"joining or leaving nodes that do not serve": 1}),
                                               (failing, "run remove on n2", FEWER, {})]:
             with self.subTest(step):
                 self.served("set", "demotes", setup=setup, more=f"{more}steps:\n  - at 200ms {step}\n  - at 400ms restart n1\n")
                 run = self.run_seed()
                 self.ends(run, expected)
                 self.assertEqual(run["excused_cases"], excuses)
+
+    def test_a_node_that_returns_has_to_serve_if_its_join_succeeds(self):
+        for command, expected in ("true", FEWER), ("false", "ok"):
+            with self.subTest(command):
+                self.served("set", "demotes", time="1s", more=(
+                    f"actions:\n  remove: {{run: 'true', after: stop}}\n  add: {{run: '{command}', before: start}}\n"
+                    "steps:\n  - at 200ms run remove on n3\n  - at 400ms restart n1\n  - at 600ms run add on n3\n"))
+                self.ends(self.run_seed(), expected)
 
     def test_without_liveness_only_evidence_is_demanded(self):
         run = self.restarted("set", "read-only strands", more=LIVENESS_OFF)

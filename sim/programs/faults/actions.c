@@ -149,8 +149,10 @@ void action_begin(struct octo_world *world, uint32_t number, octo_node_id target
     output_trace(world, target, "action", "%s begins", action->name);
     if (action->effect == ACTION_STOPS_AFTER)
         run_of(world)->computers[target].leaves_until = OCTO_NEVER;
-    if (action->effect == ACTION_STARTS_BEFORE)
+    if (action->effect == ACTION_STARTS_BEFORE) {
+        run->computers[target].is_joining = true;
         spare_start(world, target);
+    }
     if (action->effect == ACTION_CHECKS)
         operations_offer(world, computer);
     command_reset(world, computer);
@@ -217,6 +219,8 @@ void action_ended(struct octo_world *world, uint32_t computer)
     probe_count(run_of(world), probe);
     if (action->effect == ACTION_CHECKS)
         check_passed(world, PROGRAMS_CHECKED_COMMAND);
+    else if (action->effect == ACTION_STARTS_BEFORE)
+        run_of(world)->computers[target].is_joining = false;
     else if (action->effect == ACTION_STARTS_AFTER)
         spare_start(world, target);
     else if (action->effect == ACTION_STOPS_AFTER)

@@ -159,22 +159,6 @@ bool nodes_are_back(const struct octo_world *world)
     return !cluster_busy(world);
 }
 
-uint32_t nodes_in_doubt(const struct octo_world *world)
-{
-    const struct programs_run *const run = run_of(world);
-    uint32_t nodes = 0;
-    bool join_failed = false;
-
-    for (uint32_t i = 0; i < run->programs->cluster.action_count; i++)
-        join_failed |= run->programs->cluster.actions[i].effect == ACTION_STARTS_BEFORE &&
-                       run->cluster->actions[i].runs > run->cluster->actions[i].successes;
-    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (run->computers[id].leaves_until != 0 || (join_failed && node_of(world, id)->joins))
-            nodes |= 1u << id;
-    }
-    return nodes & roles_in_service(world);
-}
-
 octo_time_ns healed_at(const struct octo_world *world)
 {
     const struct programs_run *const run = run_of(world);

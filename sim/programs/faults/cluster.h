@@ -66,9 +66,6 @@ bool cluster_busy(const struct octo_world *world);
  * returns when the last fault has ended, in the healing phase. Recovery counts from then. */
 bool nodes_are_back(const struct octo_world *world);
 octo_time_ns healed_at(const struct octo_world *world);
-/* nodes_in_doubt returns the nodes in service that an action has failed to remove, or may have
- * failed to add. They may or may not be members. */
-uint32_t nodes_in_doubt(const struct octo_world *world);
 /* cluster_count counts a kind as a probe. cluster_lacks says whether the scenario turns it on, and
  * it has not occurred. */
 void cluster_count(struct octo_world *world, enum programs_fault fault);

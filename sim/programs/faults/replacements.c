@@ -129,6 +129,7 @@ void spare_stop(struct octo_world *world, octo_node_id id)
     world->hosts[id].held = true;
     world->roles.off |= (uint16_t)(1u << id);
     run->computers[id].leaves_until = 0;
+    run->computers[id].is_joining = false;
     run->leader = run->leader == id ? 0 : run->leader;
     output_trace(world, id, "spare", "is taken out of service");
     node_terminate(world, id, 1);

@@ -29,7 +29,7 @@ static void attempt_begin(struct octo_world *world)
 /* The command may ask every node, so one that need not serve is enough. */
 static bool is_excused(struct octo_world *world)
 {
-    if ((census_damaged(world) | census_failing(world) | nodes_in_doubt(world)) == 0)
+    if ((census_damaged(world) | census_failing(world) | census_in_doubt(world)) == 0)
         return false;
     observations_add(&run_of(world)->reached, OBSERVED_EXCUSE,
                      "failures of 'ready' with a damaged or leaving node", 1);

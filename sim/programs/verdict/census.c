@@ -123,19 +123,20 @@ static uint32_t nodes_harmed(const struct octo_world *world, uint32_t harms, boo
     return nodes & roles_in_service(world);
 }
 
-/* A removal that has failed may have taken effect all the same. */
-static uint32_t nodes_leaving(const struct octo_world *world)
+uint32_t census_in_doubt(const struct octo_world *world)
 {
     uint32_t nodes = 0;
 
-    for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        nodes |= (uint32_t)(run_of(world)->computers[id].leaves_until != 0) << id;
-    return nodes;
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const struct computer_state *const node = &run_of(world)->computers[id];
+        nodes |= (uint32_t)(node->leaves_until != 0 || node->is_joining) << id;
+    }
+    return nodes & roles_in_service(world);
 }
 
 static uint32_t nodes_excused(const struct octo_world *world)
 {
-    return ~roles_in_service(world) | nodes_leaving(world) |
+    return ~roles_in_service(world) | census_in_doubt(world) |
            nodes_harmed(world, HARM_DAMAGE | HARM_DISK_LOST, true);
 }
 
@@ -177,8 +178,9 @@ bool census_suffices(struct octo_world *world, uint32_t serving, char lack[OCTO_
         return suffices;
     for (uint32_t rest = gone & roles_in_service(world) & ~run->census->excused; rest != 0;
          rest &= rest - 1) {
-        if ((nodes_leaving(world) >> nodes_nth(rest, 0) & 1) != 0)
-            observations_add(&run->reached, OBSERVED_EXCUSE, "leaving nodes that do not serve", 1);
+        if ((census_in_doubt(world) >> nodes_nth(rest, 0) & 1) != 0)
+            observations_add(&run->reached, OBSERVED_EXCUSE,
+                             "joining or leaving nodes that do not serve", 1);
         else if ((excused >> nodes_nth(rest, 0) & 1) != 0)
             observations_add(&run->reached, OBSERVED_EXCUSE, "damaged nodes that do not serve", 1);
         else if (run->programs->min_serving != 0)

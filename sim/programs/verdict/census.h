@@ -50,6 +50,9 @@ void census_sent(struct octo_world *world, octo_node_id id);
  * an error of their disk or memory since their start. */
 uint32_t census_damaged(const struct octo_world *world);
 uint32_t census_failing(const struct octo_world *world);
+/* census_in_doubt returns the nodes in service that an action has failed to remove or to add. Its
+ * request may have taken effect all the same, so they may or may not be members. */
+uint32_t census_in_doubt(const struct octo_world *world);
 
 /* census_required returns how many nodes have to serve, if those of `serving` do: at least 1.
  * census_suffices says whether they are enough, counts the excuses, and describes the lack. */

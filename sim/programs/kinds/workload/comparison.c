@@ -19,7 +19,7 @@ static uint32_t nodes_excused(const struct octo_world *world, uint32_t read)
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         may_rest |= (uint32_t)node_of(world, id)->joins << id;
-    return census_failing(world) | nodes_in_doubt(world) | (may_rest & ~read);
+    return census_failing(world) | census_in_doubt(world) | (may_rest & ~read);
 }
 
 void comparison_begin(struct octo_world *world, struct comparison *comparison, uint32_t read,
