@@ -40,7 +40,7 @@ class Evidence(Model):
         self.assertEqual(run["operations"], {"read": {"ok": 2, "fail": 1, "info": 0}, "write": {"ok": 1, "fail": 0, "info": 1}})
         self.assertEqual({name: each["status"] for name, each in run["properties"].items()},
                          {"linearizable": "held", "liveness": "held", "non-vacuous": "held", "always": "held", "crash": "held",
-                          "availability": "not judged", "consistency": "not judged"})
+                          "availability": "not judged", "consistency": "not judged", "convergence": "not judged"})
         farm = self.farm("--counters", "--ndjson", "json", "--junit", "xml", "--markdown", "md", "--html", "html")
         for text in self.sim("--seeds", "1..2", "--counters"), farm, (self.folder / "md").read_text():
             for row in "linearizable +8  held", "consistency +0  not judged", "read +4 +2 +0":
