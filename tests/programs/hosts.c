@@ -27,6 +27,21 @@ static void mask(void)
     printf("mask %x\n", masks);
 }
 
+/* It also leaves a mark, 488 bytes after MXCSR, that says whether the SSE registers are in use. */
+static void mark(void)
+{
+    static const _Alignas(64) uint32_t unused[144] = {[6] = 0x1f80};
+    const volatile uint32_t *top;
+    uint32_t marks = 2;
+
+    __asm__ volatile("xrstor %0" : : "m"(unused), "a"(2), "d"(0) : "memory");
+    (void)getpgrp();
+    __asm__ volatile("mov %%rsp, %0" : "=r"(top) : : "memory");
+    for (const volatile uint32_t *word = top - 1024; word < top - 122; word++)
+        marks &= word[0] == 0x1f80 ? word[122] : 2;
+    printf("mark %x\n", marks);
+}
+
 static void bases(void)
 {
     static const long value = 42;
@@ -106,6 +121,8 @@ int main(int count, char **words)
 
     if (strcmp(what, "mask") == 0)
         mask();
+    else if (strcmp(what, "mark") == 0)
+        mark();
     else if (strcmp(what, "bases") == 0)
         bases();
     else if (strcmp(what, "vsyscall") == 0)

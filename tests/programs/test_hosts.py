@@ -84,8 +84,8 @@ class Programs(Hosted):
         self.assertEqual(self.output(), "./link 2 a\n./script 2 ./script\n./hosts 1 -\n./hosts 9001 9000\n")
 
     def test_the_host_does_not_show(self):
-        self.check("./hosts mask; ./hosts vsyscall; ./hosts bases")
-        self.assertEqual(self.output(), "mask ffff\nvsyscall agrees\n" + execute(self.folder / "hosts", "bases").stdout)
+        self.check("./hosts mask; ./hosts mark; ./hosts vsyscall; ./hosts bases")
+        self.assertEqual(self.output(), "mask ffff\nmark 2\nvsyscall agrees\n" + execute(self.folder / "hosts", "bases").stdout)
 
     def test_a_32_bit_call_is_not_taken_for_another(self):
         self.check("exec ./hosts int80")

@@ -232,19 +232,23 @@ static void site_add(struct search *search, size_t offset, enum site_kind kind, 
     sites->items[sites->count++] = (struct site){offset, kind, search->file[offset], after};
 }
 
-/* xsave also stores the host's MXCSR_MASK, which has one more bit on AMD. This replaces the last
- * four stores below and the xsave with as many instructions, which also clear that bit. */
-static void mxcsr_mask_hide(struct search *search, size_t offset)
+/* xsave shows the host in two places. MXCSR_MASK has one more bit on AMD. There, it also depends
+ * on context switches whether SSE registers of zeros count as in use. This replaces the last six
+ * stores below and the xsave with as many instructions, which make both the same everywhere. */
+static void xsave_normalize(struct search *search, size_t offset)
 {
-    static const char before[] = "\x48\x89\x94\x24\x60\x02\0\0\x48\x89\x94\x24\x68\x02\0\0"
+    static const char before[] = "\x48\x89\x94\x24\x50\x02\0\0\x48\x89\x94\x24\x58\x02\0\0"
+                                 "\x48\x89\x94\x24\x60\x02\0\0\x48\x89\x94\x24\x68\x02\0\0"
                                  "\x48\x89\x94\x24\x70\x02\0\0\x48\x89\x94\x24\x78\x02\0\0"
                                  "\x0f\xae\x64\x24\x40";
-    static const char after[] = "\x0f\xae\xa4\x24\x40\0\0\0" /* xsave 0x40(%rsp) */
-                                "\x66\x89\x94\x24\x5e\0\0\0" /* mov %dx, 0x5e(%rsp) */
+    static const char after[] = "\x0f\xae\xa4\x24\x40\0\0\0"   /* xsave 0x40(%rsp) */
+                                "\x66\x89\x94\x24\x5e\0\0\0"   /* mov %dx, 0x5e(%rsp) */
+                                "\x80\x8c\x24\x40\x02\0\0\x02" /* orb $2, 0x240(%rsp) */
                                 "\x0f\x57\xc0" /* xorps %xmm0, %xmm0, which is saved */
+                                "\x0f\x11\x84\x24\x50\x02\0\0"      /* movups %xmm0, 0x250(%rsp) */
                                 "\x66\x0f\x11\x84\x24\x60\x02\0\0"  /* movupd %xmm0, 0x260(%rsp) */
                                 "\x66\x0f\x11\x84\x24\x70\x02\0\0"; /* movupd %xmm0, 0x270(%rsp) */
-    const size_t size = sizeof before - 1, stores = 32, at = offset - stores;
+    const size_t size = sizeof before - 1, stores = 48, at = offset - stores;
 
     _Static_assert(sizeof before == sizeof after, "the code keeps its size");
     if (offset < stores || size > search->size - at || memcmp(search->file + at, before, size) != 0)
@@ -271,7 +275,7 @@ static void mask_cut(struct search *search, size_t offset)
     site_add(search, at - 6, SITE_ALWAYS, search->file[at - 6] & MODEL_COMPONENTS);
     for (size_t i = 5; i > 2; i--)
         site_add(search, at - i, SITE_ALWAYS, 0);
-    mxcsr_mask_hide(search, offset);
+    xsave_normalize(search, offset);
 }
 
 static void candidate_settle(struct search *search, const struct candidate *candidate)
