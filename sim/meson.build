@@ -295,6 +295,7 @@ sim_sources = elf_sources + files(
   'scenario/key_checks.c',
   'scenario/key_readers.c',
   'scenario/keys.c',
+  'scenario/manual.c',
   'scenario/kinds.c',
   'scenario/programs.c',
   'scenario/require.c',

@@ -2,6 +2,7 @@
 
 #include "sim/base/host_memory.h"
 #include "sim/scenario/builtin.h"
+#include "sim/scenario/manual.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/schema.h"
 
@@ -142,6 +143,8 @@ static void next_print(const struct sim_program *program, const struct first_tes
         line += size + (line[size] != '\0');
     }
     fprintf(program->out, "  %s " SCENARIO " --try\n", program->path);
+    fprintf(program->out, "Every step from here to a bug report is in %s\n",
+            manual_path("docs/programs/guide.md"));
 }
 
 /* Any other flag would have no effect. */

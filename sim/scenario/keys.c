@@ -1,11 +1,12 @@
 /* Expands the table of keys, and reads an entry of a scenario as its row says. */
 #include "sim/scenario/keys.h"
 
+#include "sim/scenario/manual.h"
+
 #include <assert.h>
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 /* ---- The table ------------------------------------------------------------------------------- */
 
@@ -176,25 +177,6 @@ bool key_row_apply(const struct apply *apply, const struct key *key)
 
 /* ---- Entries --------------------------------------------------------------------------------- */
 
-/* Returns the path of the manual page: that beside the program, which may have been moved, or the
- * installed one, or else that in the checkout. */
-static const char *manual_page(void)
-{
-    static const char installed[] = OCTO_MANUAL "/docs/scenarios.md";
-    static const char beside[] = "/share/doc/octo/docs/scenarios.md";
-    static char path[OCTO_SCENARIO_ERROR_BYTES];
-    const ssize_t size = readlink("/proc/self/exe", path, sizeof path - sizeof beside);
-    const char *const name = size > 0 ? memrchr(path, '/', (size_t)size) : NULL;
-    char *const folder = name != NULL ? memrchr(path, '/', (size_t)(name - path)) : NULL;
-
-    if (folder != NULL) {
-        memcpy(folder, beside, sizeof beside);
-        if (access(path, R_OK) == 0)
-            return path;
-    }
-    return access(installed, R_OK) == 0 ? installed : "docs/scenarios.md";
-}
-
 /* The message suggests a similar key. Otherwise, it lists the keys of a role or an action. */
 bool key_refuse(const struct apply *apply)
 {
@@ -224,7 +206,8 @@ bool key_refuse(const struct apply *apply)
     else if (place == entry->group)
         (void)snprintf(hint, sizeof hint, "the keys are %s", all);
     else
-        (void)snprintf(hint, sizeof hint, "%.230s lists the keys", manual_page());
+        (void)snprintf(hint, sizeof hint, "%.230s lists the keys",
+                       manual_path("docs/scenarios.md"));
     return ENTRY_REFUSE(apply, "unknown key '%s'%s%s%s; %s", entry->key,
                         place[0] != '\0' ? " in '" : "", place, place[0] != '\0' ? "'" : "", hint);
 }

@@ -68,6 +68,7 @@ class Debian12(test_travel.Rooted):
         self.inside("octo-view run.trace -o run.html; octo-check --version; octo-farm --version")
         self.assertIn("/moved/share/doc/octo/docs/scenarios.md",
                       self.inside("echo 'qqqqqqqq: 1' >>redis.yaml; octo-sim --scenario redis.yaml", status=2))
+        self.assertIn("/moved/share/doc/octo/docs/programs/guide.md", self.inside("mkdir -p new; cd new; octo-sim --init server"))
 
     def test_the_archive(self):
         self.inside(f"tar -xzf {ARCHIVE.name}; mv octo-*/ moved")

@@ -34,7 +34,7 @@ class FirstCase(Case):
 class Init(FirstCase):
     def test_it_writes_the_examples_and_the_next_command(self):
         for kind in KINDS:
-            self.assertRegex(self.init(kind), r"(?m)^  \S*octo-sim octo.yaml --try$")
+            self.assertRegex(self.init(kind), r"(?m)^  \S*octo-sim octo.yaml --try\n.* \S*docs/programs/guide.md$")
             for example in (EXAMPLES / "first" / kind).glob("*.*"):
                 self.assertTrue((self.folder / example.name).read_text().endswith(example.read_text()), example)
                 self.assertIn("EDIT", example.read_text())
