@@ -369,6 +369,7 @@ static void commands_apply(struct replay *replay, const struct octo_arena *scrat
         if (replay->model != NULL && replay->model->why[0] == '\0')
             replay->modelled = i;
         replay->context.index = i;
+        replay->context.keys = 0;
         time_apply(replay, command);
         outcome_watches_observe(oracles, &replay->watches, &replay->context, 2 * i);
         if (!oracle_entry_commands(command->kind))

@@ -173,6 +173,7 @@ enum feature {
     FEATURE_SECOND_MACHINE = 24,
     FEATURE_OWN_RECOVERY,  /* See replicas_recover. */
     FEATURE_FITTED_WINDOW, /* The replication window is widened for the clients (swarm.c). */
+    FEATURE_WHOLE_CONTEXT, /* The second state machine is one of context_machines. */
 };
 
 /* This is where the strict phase stands (strict/strict.c). */
@@ -316,7 +317,7 @@ static inline bool halt_may_pass(enum octo_err reason)
            reason == OCTO_ERR_APPLY;
 }
 
-extern const struct octo_machine second_machine;
+extern const struct octo_machine second_machine, context_machines[2];
 
 extern const struct world_engine octo_engine_kernel;
 extern const struct world_engine octo_engine_server;

@@ -303,7 +303,8 @@ bool replicas_library_drawn(struct octo_world *world)
     return swarm_chance(world, ITEM_LIBRARY, LIBRARY_PPM);
 }
 
-/* Every seed with snapshots has FEATURE_OWN_RECOVERY, but a plan has it only if it says so. */
+/* Every seed that can has FEATURE_WHOLE_CONTEXT and FEATURE_OWN_RECOVERY, but a plan has them only
+ * if it says so. */
 static void draw_machine(struct octo_world *world)
 {
     struct octo_key key = {.purpose = OCTO_DECIDE_FEATURE, .detail = FEATURE_SECOND_MACHINE};
@@ -316,6 +317,11 @@ static void draw_machine(struct octo_world *world)
             return;
         replicas_of(world)->features |= 1u << FEATURE_SECOND_MACHINE;
         world->machine = &second_machine;
+        key.detail = FEATURE_WHOLE_CONTEXT;
+        if (world_chance(world, &key, 1000000, false, &bits)) {
+            replicas_of(world)->features |= 1u << FEATURE_WHOLE_CONTEXT;
+            world->machine = &context_machines[octo_mix(bits) % 2];
+        }
     }
     key.detail = FEATURE_OWN_RECOVERY;
     if (world->machine->snapshot != NULL && world->machine->restore != NULL &&

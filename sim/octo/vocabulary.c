@@ -90,7 +90,8 @@ static const char *feature_detail(uint8_t detail)
                                         "held-answers",
                                         [24] = "second-machine",
                                         "own-recovery",
-                                        "fitted-window"};
+                                        "fitted-window",
+                                        "whole-context"};
 
     return detail < sizeof names / sizeof *names ? names[detail] : NULL;
 }
