@@ -92,7 +92,7 @@ static inline uint32_t octo_slot(octo_node_id id)
     E(COMMIT_CONFLICT, -39, "the leader lacks entries that are committed")        \
     E(OLD_MACHINE, -40, "the state machine's code is older than the data")        \
     E(DIVERGED, -41, "the state differs from that of other nodes")                \
-    E(APPLY, -42, "the state machine could not apply an entry on this node")
+    E(APPLY, -42, "the state machine has failed on this node")
 
 enum octo_err {
 #define OCTO_ERR_ENUM(name, value, text) OCTO_ERR_##name = (value),

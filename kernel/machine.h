@@ -26,6 +26,17 @@
  * snapshot is offered the rest of the current block, which may be a single byte. If it writes
  * nothing and returns false, it is offered a whole block next, and then it must make progress. A
  * record that cannot be split must therefore have at most OCTO_SNAPSHOT_RECORD_MAX bytes.
+ *
+ * A local failure, such as an I/O error, concerns only one node. Each function reports it like
+ * this:
+ *
+ *     init, restore                  return the error
+ *     apply, compact, freeze, thaw   set context->failure
+ *     snapshot                       call octo_machine_fail, because its context is const
+ *     the others                     they cannot fail; query may describe an error in its result
+ *
+ * The node then halts, and keeps its log and its last complete snapshot. A server destroys the
+ * state after a pause, and rebuilds it from those.
  */
 #ifndef OCTO_KERNEL_MACHINE_H
 #define OCTO_KERNEL_MACHINE_H
@@ -78,10 +89,11 @@ struct octo_machine_context {
     /* In apply, this is the index of the entry, which is the same on every node. A call for `due`
      * has the index of the entry that follows it. Other functions must not use it. */
     octo_index index;
-    /* apply sets this to an error if it has failed for a reason that concerns only this node, such
-     * as OCTO_ERR_IO. The state may then be inconsistent. The node halts with OCTO_ERR_APPLY, and
-     * gives no result, query, digest or snapshot of that state. A server destroys the state after a
-     * pause, rebuilds it from its snapshot and its log, and so applies the entry again. */
+    /* Set this to any error, such as OCTO_ERR_IO, to report a local failure. The node halts with
+     * OCTO_ERR_APPLY. After apply or compact the state may be inconsistent: the node gives no
+     * result, query, digest or snapshot of it, and a failed entry is applied again later. snapshot,
+     * freeze and thaw must leave the state intact, because queries may follow until the node's next
+     * step. thaw and destroy are still called. */
     enum octo_err failure;
 };
 
@@ -109,7 +121,14 @@ struct octo_machine {
      * changes, and see version_oldest. */
     uint32_t version;
 
-    /* init creates an empty state. It returns OCTO_ERR_FULL if the allocator is too small. */
+    /* init creates an empty state, into which the node restores its snapshot and applies its log.
+     * It must therefore delete or truncate the files of an earlier state, also those of an earlier
+     * run, and never load them: their commands would take effect twice. Such files need no sync.
+     * Backups and the simulator create further states in the same process, so give each its own.
+     *
+     * It returns OCTO_ERR_OK, OCTO_ERR_FULL if the allocator is too small, or OCTO_ERR_IO or
+     * OCTO_ERR_NO_SPACE for a local failure. A server tries again only after the last two. After an
+     * error, destroy is not called, so init must release what it has acquired. */
     enum octo_err (*init)(struct octo_machine_context *context);
 
     /* apply executes one committed command and writes its result. If the command is invalid or does
@@ -128,20 +147,24 @@ struct octo_machine {
      * *cursor. It returns true once it has written the last byte. *cursor starts at 0. The
      * state does not change between the calls, unless context->frozen is set: snapshot must then
      * write the frozen version. The output must depend only on the logical state and not on the
-     * allocation history. */
+     * allocation history. After octo_machine_fail, the node ignores the result and `out`, and gives
+     * the snapshot up. */
     bool (*snapshot)(const struct octo_machine_context *context, uint64_t *cursor,
                      struct octo_buffer *out);
 
     /* restore loads the next piece of a snapshot into a newly initialized state. A piece is the
      * complete output of one or more calls of snapshot. `last` is true for the final piece, which
-     * may be empty. If restore returns OCTO_ERR_MALFORMED or OCTO_ERR_FULL, the state is
-     * unusable. A node may abandon a snapshot after any piece, and then destroys the state. */
+     * may be empty. It returns what init may return, with the same consequences, or
+     * OCTO_ERR_MALFORMED if no snapshot has these bytes, which a server does not try again. A node
+     * destroys the state after an error, and may also abandon a snapshot after any piece. */
     enum octo_err (*restore)(struct octo_machine_context *context, const uint8_t *bytes,
                              uint32_t size, bool last);
 
-    /* compact may rearrange memory and change context->state, but must preserve the logical state.
-     * A node calls it just before it begins a regular snapshot, and never while one is written or
-     * restored. Nodes do that at different indexes, and serve nothing meanwhile. It may be NULL. */
+    /* compact may rearrange memory and change context->state, but must preserve the logical state,
+     * unless it sets context->failure. A node calls it just before a snapshot that is due or
+     * requested, and never while one is written or restored. The node serves nothing meanwhile, so
+     * servers take their snapshots at different indexes (snapshot_log_bytes in kernel/config.h),
+     * and log slow-compact for a call that takes a heartbeat interval. It may be NULL. */
     void (*compact)(struct octo_machine_context *context);
 
     /* digest returns a hash of the logical state. Equal states must have equal digests, regardless
@@ -197,6 +220,13 @@ struct octo_machine {
      * each freeze, before destroy. The node empties the arena afterwards. It may be NULL. */
     void (*thaw)(struct octo_machine_context *context);
 };
+
+/* octo_machine_fail sets context->failure for `snapshot`. `error` must not be OCTO_ERR_OK. */
+static inline void octo_machine_fail(const struct octo_machine_context *context,
+                                     enum octo_err error)
+{
+    ((struct octo_machine_context *)(uintptr_t)context)->failure = error;
+}
 
 /* octo_frozen_bytes returns the size of the arena for a frozen version: a copy of the state
  * machine's memory, and an eighth more and 4 KiB for an index of the copies. */

@@ -44,7 +44,9 @@ OCTO_C_BEGIN
     T(APPLY_CRASHED, "apply-crashed", "index", "term", "bytes", "times")            \
     T(APPLY_SAVED, "apply-saved", "index", "snapshot", "", "")                      \
     T(APPLY_RETRY, "apply-retry", "index", "", "", "")                              \
-    T(APPLY_FAILED, "apply-failed", "index", "error", "", "")
+    T(APPLY_FAILED, "apply-failed", "index", "error", "", "")                       \
+    T(COMPACT_FAILED, "compact-failed", "index", "error", "", "")                   \
+    T(SLOW_COMPACT, "slow-compact", "index", "nanoseconds", "", "")
 
 enum octo_trace_kind {
     OCTO_TRACE_NONE = 0,
@@ -73,7 +75,8 @@ enum octo_trace_kind {
  * - APPLY_RETRY: the next step applies that entry again.
  * - APPLY_FAILED: the state machine has reported a local failure, so the entry of the preceding
  *   APPLY does not count as applied. The node halts.
- * - SLOW_APPLY: the entry, whose command has `bytes` bytes, took at least config.apply_ns_max. */
+ * - SLOW_APPLY: the entry, whose command has `bytes` bytes, took at least config.apply_ns_max.
+ * - COMPACT_FAILED, SLOW_COMPACT: the same for the state machine's `compact` after that entry. */
 
 struct octo_trace {
     uint32_t kind; /* enum octo_trace_kind */

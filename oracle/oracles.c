@@ -167,6 +167,8 @@ static void trace_find(struct findings *found, struct oracle_step *step,
     case OCTO_TRACE_APPLY_SAVED:
     case OCTO_TRACE_APPLY_RETRY:
     case OCTO_TRACE_APPLY_FAILED:
+    case OCTO_TRACE_COMPACT_FAILED:
+    case OCTO_TRACE_SLOW_COMPACT:
     case OCTO_TRACE_ROLLED_BACK:
     case OCTO_TRACE_COMMIT_CONFLICT:
     case OCTO_TRACE_MEMBERS:

@@ -172,13 +172,6 @@ static void entry_apply(struct octo_node *node, struct octo_step *step,
     }
 }
 
-static octo_time_ns stopwatch_read(const struct octo_node *node, const struct octo_step *step)
-{
-    const struct octo_effects *effects = step->effects;
-
-    return node->config.apply_ns_max != 0 ? effects->stopwatch(effects->stopwatch_context) : 0;
-}
-
 static bool reached(uint64_t used, uint64_t limit)
 {
     return limit != 0 && used >= limit;
@@ -239,7 +232,7 @@ enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
     if (octo_snapshots_holds(node->snapshots))
         return OCTO_ERR_OK; /* until the snapshot has been serialized or restored */
     const octo_index end = apply_end(node, step);
-    octo_time_ns clock = stopwatch_read(node, step);
+    octo_time_ns clock = octo_node_stopwatch(node, step);
     while (node->applied < end && count < node->config.apply_max && !node->work.spent) {
         struct octo_entry entry;
         const bool found = octo_log_entry(log, node->applied + 1, &entry);
@@ -255,7 +248,7 @@ enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
         node->machine.keys = 0;
         record_begin(node, &entry);
         entry_apply(node, step, &entry);
-        clock = octo_max_u64(stopwatch_read(node, step), before);
+        clock = octo_max_u64(octo_node_stopwatch(node, step), before);
         if (node->crash.record != NULL)
             node->crash.record->applying.index = 0;
         if (node->machine.failure != OCTO_ERR_OK) {

@@ -15,8 +15,9 @@
 #define WAL_ITEMS 48u
 
 /* The node's own effects: REFUSE, READY, HALT, the HALT effect, one reply to a request, one to an
- * earlier transfer request, three for a membership change, four for a crash, and SLOW_APPLY. */
-#define NODE_ITEMS 14u
+ * earlier transfer request, three for a membership change, four for a crash, SLOW_APPLY,
+ * SLOW_COMPACT and COMPACT_FAILED. */
+#define NODE_ITEMS 16u
 
 /* ---- Memory and limits ----------------------------------------------------------------------- */
 
@@ -237,6 +238,15 @@ static void node_start(struct octo_node *node, struct octo_step *step)
     octo_node_crash_start(node, step);
 }
 
+/* Halts the node if its state machine has reported a local failure (K9). */
+static bool machine_failed(struct octo_node *node, struct octo_step *step)
+{
+    if (node->machine.failure == OCTO_ERR_OK)
+        return false;
+    node_halt(node, step, OCTO_ERR_APPLY);
+    return true;
+}
+
 /* Returns whether the log is usable, and starts or halts the node if that has just changed. */
 static bool node_running(struct octo_node *node, struct octo_step *step)
 {
@@ -248,6 +258,8 @@ static bool node_running(struct octo_node *node, struct octo_step *step)
         node_halt(node, step, octo_snapshots_reason(node->snapshots));
         return false;
     }
+    if (machine_failed(node, step))
+        return false;
     switch (octo_wal_stage(node->wal)) {
     case OCTO_WAL_READY:
         break;
@@ -341,6 +353,8 @@ void octo_node_step(struct octo_node *node, const struct octo_event *event,
     octo_node_members_consider(node, &step);
     octo_node_time_tick(node, &step);
     octo_node_snapshot_consider(node, &step);
+    if (machine_failed(node, &step))
+        return;
     octo_node_reads_follow(node, &step);
     octo_node_lead_follow(node, &step);
     /* A snapshot chunk points into the event, so it is sent in this step or never. */

@@ -74,11 +74,12 @@ void octo_node_snapshot_follow(struct octo_node *node, struct octo_step *step)
         octo_snapshots_release(node->snapshots);
 }
 
-/* Returns 0 .. PHASES - 1. If applying waits for a snapshot, each node has a phase of its own, so
- * that they do not all pause at once. The first few slots are far apart. */
+/* Returns 0 .. PHASES - 1. If applying waits for a snapshot or for `compact`, each node has a phase
+ * of its own, so that they do not all pause at once. The first few slots are far apart. */
 static uint32_t phase_of(const struct octo_node *node, const struct octo_step *step)
 {
-    if (node->config.snapshot_log_bytes == 0 || octo_snapshots_concurrent(node->snapshots, step))
+    if (node->config.snapshot_log_bytes == 0 || (step->effects->machine->compact == NULL &&
+                                                 octo_snapshots_concurrent(node->snapshots, step)))
         return 0;
     return (node->raft.slot - 1) * 7 % PHASES;
 }
@@ -166,6 +167,22 @@ static bool transfer_goes_first(struct octo_node *node, const struct octo_step *
     return !asked || step->now < node->snapshot_waits_until;
 }
 
+/* Returns false if the state machine has failed. */
+static bool machine_compact(struct octo_node *node, struct octo_step *step)
+{
+    const octo_time_ns began = octo_node_stopwatch(node, step);
+
+    step->effects->machine->compact(&node->machine);
+    const octo_time_ns took_ns = octo_max_u64(octo_node_stopwatch(node, step), began) - began;
+    if (took_ns != 0 && took_ns >= node->config.apply_ns_max)
+        octo_step_trace(step, OCTO_TRACE_SLOW_COMPACT, node->applied, took_ns, 0, 0);
+    if (node->machine.failure == OCTO_ERR_OK)
+        return true;
+    octo_step_trace(step, OCTO_TRACE_COMPACT_FAILED, node->applied,
+                    (uint64_t) - (int64_t)node->machine.failure, 0, 0);
+    return false;
+}
+
 /* Takes a snapshot if the log is long enough, one was requested, log space is running out, or a
  * peer has refused the current one (even if the state is unchanged). In the first two cases it
  * waits while the current one is being sent, because the receiver would have to start over. */
@@ -201,8 +218,9 @@ void octo_node_snapshot_consider(struct octo_node *node, struct octo_step *step)
         octo_step_probe(step, OCTO_MARK_SNAPSHOT_ASKED);
     octo_assert(!octo_snapshots_frozen(node->snapshots));
     octo_assert(!octo_snapshots_restoring(node->snapshots));
-    if (machine->compact != NULL)
-        machine->compact(&node->machine);
+    /* All nodes would pause at once for a snapshot that they share. */
+    if (machine->compact != NULL && node->snapshot_shared <= newest && !machine_compact(node, step))
+        return;
     const struct octo_position position = octo_log_position(log, node->applied);
     octo_snapshots_take(node->snapshots, step, &position);
 }

@@ -100,6 +100,7 @@ struct octo_node {
     uint32_t reads_count;
     bool reads_follow;         /* this node is a follower, and they await the leader's read index */
     octo_index snapshot_asked; /* a snapshot up to at least this index is requested */
+    octo_index snapshot_shared;        /* Every node takes a snapshot at this entry. */
     octo_time_ns snapshot_waits_until; /* This is 0 unless that waits for a transfer. */
     octo_index snapshot_next;          /* octo_node_snapshot_next as last computed */
     struct octo_handover handover;
@@ -154,6 +155,15 @@ static inline octo_time_ns octo_node_apply_at(const struct octo_node *node)
     return octo_node_crash_holds(node) ? OCTO_NEVER : node->now + node->work.spent;
 }
 
+/* octo_node_stopwatch reads the host's stopwatch, or returns 0 if the node has none. */
+static inline octo_time_ns octo_node_stopwatch(const struct octo_node *node,
+                                               const struct octo_step *step)
+{
+    const struct octo_effects *effects = step->effects;
+
+    return node->config.apply_ns_max != 0 ? effects->stopwatch(effects->stopwatch_context) : 0;
+}
+
 /* octo_node_kept turns the verdict on a command that is not to be applied into its outcome. A kept
  * result is copied. */
 struct octo_outcome octo_node_kept(struct octo_step *step, enum octo_session_verdict verdict,
@@ -197,7 +207,8 @@ void octo_node_members_consider(struct octo_node *node, struct octo_step *step);
  * waiting log. octo_node_snapshot_follow handles a new current snapshot: the log before it may be
  * compacted, except for entries that slow followers may need or that are not applied yet.
  * octo_node_snapshot_next returns the index of the next scheduled snapshot; a step applies no
- * further. octo_node_snapshot_consider takes a snapshot if one is due. */
+ * further. octo_node_snapshot_consider takes a snapshot if one is due. It sets machine.failure if
+ * `compact` fails, and the node must then halt at once. */
 void octo_node_snapshot_boot(struct octo_node *node, struct octo_step *step);
 void octo_node_snapshot_follow(struct octo_node *node, struct octo_step *step);
 octo_index octo_node_snapshot_next(struct octo_node *node, const struct octo_step *step);

@@ -43,7 +43,7 @@ void octo_node_version_apply(struct octo_node *node, struct octo_step *step,
     /* After a snapshot, no later code has to apply the earlier commands again, and code that is too
      * old is refused when it boots. */
     if (node->version.used)
-        node->snapshot_asked = entry->index;
+        node->snapshot_asked = node->snapshot_shared = entry->index;
 }
 
 /* ---- The leader ------------------------------------------------------------------------------ */

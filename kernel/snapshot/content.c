@@ -39,9 +39,12 @@ static bool machine_read(struct octo_snapshots *snapshots, const struct octo_ste
     struct octo_machine_context *context = snapshots->content.machine;
     const uint32_t in_force = context->version;
 
-    if (context->frozen != NULL)
-        return step->effects->machine->snapshot(&snapshots->frozen.context,
-                                                &snapshots->stream.cursor, out);
+    if (context->frozen != NULL) {
+        struct octo_machine_context *frozen = &snapshots->frozen.context;
+        const bool ended = step->effects->machine->snapshot(frozen, &snapshots->stream.cursor, out);
+        context->failure = frozen->failure;
+        return ended;
+    }
     context->version = octo_snapshot_version_written(snapshots, step);
     const bool ended = step->effects->machine->snapshot(context, &snapshots->stream.cursor, out);
     context->version = in_force;
@@ -144,6 +147,8 @@ bool octo_snapshot_stream_read(struct octo_snapshots *snapshots, const struct oc
     while (stream->part != OCTO_SNAPSHOT_PART_END && *size < capacity) {
         struct octo_buffer out = {.bytes = raw + *size, .capacity = capacity - *size};
         const bool ended = part_read(snapshots, step, &out);
+        if (octo_snapshot_machine_failed(snapshots))
+            return false;
         octo_assert(out.size <= out.capacity);
         *size += out.size;
         if (ended) {

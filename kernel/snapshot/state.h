@@ -244,6 +244,11 @@ static inline size_t octo_snapshot_preload_bytes(const struct octo_config *confi
                                64);
 }
 
+static inline bool octo_snapshot_machine_failed(const struct octo_snapshots *snapshots)
+{
+    return snapshots->content.machine->failure != OCTO_ERR_OK;
+}
+
 static inline struct octo_file octo_snapshot_name(uint32_t number)
 {
     return (struct octo_file){.kind = OCTO_FILE_SNAPSHOT, .number = number};
@@ -262,8 +267,9 @@ void octo_snapshot_work_set(struct octo_snapshots *snapshots, enum octo_snapshot
 void octo_snapshot_boot_set(struct octo_snapshots *snapshots, enum octo_snapshot_boot boot);
 
 /* content.c: the uncompressed bytes. octo_snapshot_stream_read fills raw with the next *size bytes,
- * at most capacity, and returns true at the end. octo_snapshot_stream_write restores the next bytes
- * of a snapshot, after octo_snapshot_state_clear; size is 0 when `last` is set. */
+ * at most capacity, and returns true at the end, or stops at a failure of the state machine.
+ * octo_snapshot_stream_write restores the next bytes of a snapshot, after
+ * octo_snapshot_state_clear; size is 0 when `last` is set. */
 void octo_snapshot_stream_begin(struct octo_snapshots *snapshots);
 bool octo_snapshot_stream_read(struct octo_snapshots *snapshots, const struct octo_step *step,
                                uint8_t *raw, uint32_t capacity, uint32_t *size);

@@ -115,13 +115,14 @@ static void blocks_make(struct octo_snapshots *snapshots, const struct octo_step
         header_make(snapshots, step);
     do {
         block_make(snapshots, step);
-    } while (!job->complete && job->raw_bytes < raw_end &&
-             octo_snapshots_frozen(snapshots) == frozen &&
+    } while (!job->complete && !octo_snapshot_machine_failed(snapshots) &&
+             job->raw_bytes < raw_end && octo_snapshots_frozen(snapshots) == frozen &&
              job->pending + block_most <= snapshots->config->snapshot_write_bytes);
     octo_assert(job->pending <= octo_snapshot_buffer_bytes(snapshots->config));
 }
 
-/* Returns false if the next bytes have not arrived yet. */
+/* Returns false if the next bytes have not arrived yet, or if the state machine has failed. The
+ * node then halts in its next step, because the host has yet to answer the reads of this one. */
 static bool write_due(struct octo_snapshots *snapshots, struct octo_step *step,
                       struct octo_disk_op *op)
 {
@@ -133,6 +134,12 @@ static bool write_due(struct octo_snapshots *snapshots, struct octo_step *step,
     if (job->leader != 0)
         return octo_snapshot_reception_next(snapshots, step, op);
     blocks_make(snapshots, step);
+    if (octo_snapshot_machine_failed(snapshots)) {
+        octo_step_trace(step, OCTO_TRACE_SNAPSHOT_FAILED, job->position.index,
+                        (uint64_t) - (int64_t)snapshots->content.machine->failure, job->number, 0);
+        octo_step_deadline(step, step->now);
+        return false;
+    }
     op->length = job->pending;
     op->data = snapshots->stored;
     return true;

@@ -82,9 +82,9 @@ static const struct {
       "digest-check to alarm.",
       false}},
     {OCTO_ERR_APPLY,
-     {"the state machine could not apply an entry on this node",
-      "Remove the cause, which a running node logs as apply-failed. The node tries again by "
-      "itself.",
+     {"the state machine has failed on this node",
+      "Remove the cause, which a running node logs as apply-failed, compact-failed or "
+      "snapshot-failed. The node tries again by itself.",
       true}},
     {OCTO_ERR_IO,
      {"the disk does not answer, or answers with errors",

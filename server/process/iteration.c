@@ -77,6 +77,8 @@ static bool timer_step(struct octo_server *server)
  * are written last, so that the messages of the whole iteration share one system call. */
 bool server_iteration(struct octo_server *server, bool host_busy)
 {
+    const bool ran = server_kernel_runs(server);
+
     octo_gateway_leader(server->gateway, server->now, leader(server));
     if (server->now >= server->gateway_due) {
         octo_gateway_tick(server->gateway, server->now);
@@ -102,7 +104,8 @@ bool server_iteration(struct octo_server *server, bool host_busy)
     server_diagnostics_iteration(server);
     commit_file_iteration(server);
     server_lifecycle_iteration(server, host_busy);
-    return again;
+    /* Any step may halt the kernel, which ends the requests that wait for it. */
+    return again || (ran && !server_kernel_runs(server));
 }
 
 octo_time_ns server_deadline(const struct octo_server *server)

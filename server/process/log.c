@@ -70,6 +70,9 @@ static const struct {
     {OCTO_TRACE_APPLY_FAILED, OCTO_SHIM_ERROR, ""},
     {OCTO_TRACE_SLOW_APPLY, OCTO_SHIM_WARNING,
      " do=\"Split the command, or raise election-timeout: the node is silent while it applies.\""},
+    {OCTO_TRACE_COMPACT_FAILED, OCTO_SHIM_ERROR, ""},
+    {OCTO_TRACE_SLOW_COMPACT, OCTO_SHIM_WARNING,
+     " do=\"Do less in each call, or raise election-timeout: the node is silent meanwhile.\""},
 };
 
 static const char *file_text(uint64_t kind)

@@ -21,6 +21,13 @@ static struct growth_sample memory_of(const struct octo_machine_context *context
                                   context->allocator->in_use};
 }
 
+static void failure_judge(const char *call, const struct octo_machine_context *context)
+{
+    if (context->failure != OCTO_ERR_OK)
+        guard_fail("%s reports a local failure (%s), although nothing has failed in this run", call,
+                   octo_err_text(context->failure));
+}
+
 bool guarded_snapshot(const struct octo_machine_context *context, uint64_t *cursor,
                       struct octo_buffer *out)
 {
@@ -35,6 +42,7 @@ bool guarded_snapshot(const struct octo_machine_context *context, uint64_t *curs
                                   .memory = memory_of(context)};
     guard_calls("snapshot");
     const bool done = guard->machine->snapshot(context, cursor, out);
+    failure_judge("snapshot", context);
     guard_result_judge("snapshot", out);
     const bool idle = !done && out->size == 0 && *cursor == from;
     if (idle &&
@@ -66,11 +74,14 @@ static void call_unnoticed(struct guard *guard, const char *name,
 {
     const uint64_t digest = guarded_digest(context);
     const uint32_t in_use = context->allocator->in_use;
+    const bool failed = context->failure != OCTO_ERR_OK; /* thaw may follow an injected failure. */
 
     guard_calls(name);
     states_call(&guard->states, context);
     call(context);
     states_returned(&guard->states, context);
+    if (!failed)
+        failure_judge(name, context);
     guard_returns();
     if (guarded_digest(context) != digest || context->allocator->in_use != in_use)
         guard_fail("%s changes the digest or uses the allocator, on " SAY_NODE, name,
@@ -115,6 +126,7 @@ void guarded_compact(struct octo_machine_context *context)
     states_call(&guard->states, context);
     guard->machine->compact(context);
     states_returned(&guard->states, context);
+    failure_judge("compact", context);
     guard_returns();
     if (guarded_digest(context) != digest || context->due != due)
         guard_fail("compact changes the digest or the timer, on " SAY_NODE, guard_place()->node);

@@ -62,7 +62,7 @@ const char *vocabulary_file(uint32_t kind)
 #define DETAIL_TCP_ONLY   80u
 #define DETAIL_SMALL_MTU  81u
 #define DETAIL_SETTINGS   120u
-#define DETAIL_DIGESTS    112u /* The next four follow it. */
+#define DETAIL_DIGESTS    112u /* The next six follow it. */
 
 /* The names are in the order of enum feature, from 1. */
 static const char *feature_detail(uint8_t detail)
@@ -132,8 +132,9 @@ static const char *server_detail(uint8_t purpose, uint8_t detail)
                                                         [30] = "raises-version",
                                                         [31] = "upgrade"};
     static const char *const directory[] = {"directory-faults", "later-release", "displaced"};
-    static const char *const states[] = {"digests", "state-corrupted", "apply-crash", "apply-fails",
-                                         "apply-failed"};
+    static const char *const states[] = {"digests",     "state-corrupted", "apply-crash",
+                                         "apply-fails", "apply-failed",    "save-fails",
+                                         "save-failed"};
     static const char *const actions[DETAILS_NAMED] = {
         NULL,       "query",      "mistake",           "without-faults", "init", "backup",
         "can-stop", "stays-down", [12] = "trusts-old", "trust-old",      "moves"};
@@ -173,7 +174,7 @@ static const char *server_detail(uint8_t purpose, uint8_t detail)
         return "small-mtu";
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_SETTINGS)
         return "edited-settings";
-    if (purpose == OCTO_DECIDE_SERVER && detail >= DETAIL_DIGESTS && detail < DETAIL_DIGESTS + 5)
+    if (purpose == OCTO_DECIDE_SERVER && detail >= DETAIL_DIGESTS && detail < DETAIL_DIGESTS + 7)
         return states[detail - DETAIL_DIGESTS];
     if (detail >= DETAILS_NAMED)
         return NULL;

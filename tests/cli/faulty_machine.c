@@ -4,13 +4,15 @@
  *
  *     miscounts      the command "7" adds 8
  *     crashes        the command "0" kills the process
- *     stores         apply fails while the file `broken-ID` exists
+ *     stores         the callback NAME fails while the file `broken-NAME-ID` exists, and compact is
+ *                    slow while `broken-slow-ID` does
  *     stop, alarm    these set digest_check
  *     restore FILE   the node is first restored from this backup
  *
  * Each line of standard input has a digit to add, and is answered with the sum. */
 #include "shim/shim.h"
 
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,7 +22,7 @@ static char **words;
 
 struct sum_machine {
     struct octo_machine machine;
-    char broken[32];
+    octo_node_id node;
 };
 
 static bool given(const char *word)
@@ -32,10 +34,21 @@ static bool given(const char *word)
     return false;
 }
 
+static bool broken(const struct octo_machine_context *context, const char *call)
+{
+    char name[32];
+
+    (void)snprintf(name, sizeof name, "broken-%s-%u", call,
+                   ((const struct sum_machine *)context->machine)->node);
+    return given("stores") && access(name, F_OK) == 0;
+}
+
 static enum octo_err sum_init(struct octo_machine_context *context)
 {
     uint64_t *sum = context->state = octo_alloc(context->allocator, sizeof *sum);
 
+    if (broken(context, "init"))
+        return OCTO_ERR_IO;
     if (sum != NULL)
         *sum = 0;
     return sum != NULL ? OCTO_ERR_OK : OCTO_ERR_FULL;
@@ -50,8 +63,7 @@ static void sum_apply(struct octo_machine_context *context, const uint8_t *comma
     if (digit == 0 && given("crashes"))
         (void)raise(SIGKILL); /* No handler could help with this signal, and it leaves no core. */
     *sum += digit + (digit == 7 && given("miscounts"));
-    if (given("stores") &&
-        access(((const struct sum_machine *)context->machine)->broken, F_OK) == 0) {
+    if (broken(context, "apply")) {
         *sum += 100;
         context->failure = OCTO_ERR_IO;
     }
@@ -61,6 +73,10 @@ static void sum_apply(struct octo_machine_context *context, const uint8_t *comma
 static bool sum_snapshot(const struct octo_machine_context *context, uint64_t *cursor,
                          struct octo_buffer *out)
 {
+    if (broken(context, "snapshot")) {
+        octo_machine_fail(context, OCTO_ERR_IO);
+        return true;
+    }
     out->size = out->capacity < sizeof(uint64_t) ? 0 : sizeof(uint64_t);
     memcpy(out->bytes, context->state, out->size);
     *cursor = out->size;
@@ -71,9 +87,21 @@ static enum octo_err sum_restore(struct octo_machine_context *context, const uin
                                  uint32_t size, bool last)
 {
     (void)last;
+    if (broken(context, "restore"))
+        return OCTO_ERR_NO_SPACE;
     if (size == sizeof(uint64_t))
         memcpy(context->state, bytes, size);
     return OCTO_ERR_OK;
+}
+
+static void sum_compact(struct octo_machine_context *context)
+{
+    if (broken(context, "slow"))
+        (void)poll(NULL, 0, 60); /* This is longer than a heartbeat interval. */
+    if (broken(context, "compact")) {
+        *(uint64_t *)context->state /= 2;
+        context->failure = OCTO_ERR_IO;
+    }
 }
 
 static uint64_t sum_digest(const struct octo_machine_context *context)
@@ -95,6 +123,7 @@ int main(int argc, char **argv)
                                                          .apply = sum_apply,
                                                          .snapshot = sum_snapshot,
                                                          .restore = sum_restore,
+                                                         .compact = sum_compact,
                                                          .digest = sum_digest,
                                                          .version_oldest = 1}};
     static struct octo_shim_local local;
@@ -115,7 +144,7 @@ int main(int argc, char **argv)
     local.port = (uint16_t)atoi(argv[2]);
     local.folder = argv[3];
     sum_machine.machine.version = (uint32_t)atoi(argv[4]);
-    (void)snprintf(sum_machine.broken, sizeof sum_machine.broken, "broken-%u", options.node_id);
+    sum_machine.node = options.node_id;
     options.digest_check = given("stop")    ? OCTO_DIGEST_STOP
                            : given("alarm") ? OCTO_DIGEST_ALARM
                                             : OCTO_DIGEST_DEFAULT;

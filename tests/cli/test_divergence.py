@@ -107,15 +107,44 @@ class Service(Nodes):
         self.assertEqual(self.ask(1, "2"), "2")
         self.wait(lambda: self.status(1).get("role") == "leader" or self.control("transfer", self.place(1), 1) is None,
                   "node 1 leads")
-        (self.home / "broken-1").touch()
+        (self.home / "broken-apply-1").touch()
         self.assertEqual(self.ask(2, "3"), "5")
         self.logs(1, r'(?s)error apply-failed index=\d+ error="input/output error".*halted .*restart="by itself"')
         self.assertEqual(self.ask(3, "4"), "9")
-        (self.home / "broken-1").unlink()
+        (self.home / "broken-apply-1").unlink()
         self.agree(9)
         self.assertEqual(self.ask(1, "1"), "10")
         self.assertNotIn("halted", self.log(2) + self.log(3))
         self.assertNotIn("apply-crashed", self.log(1))
+
+    def test_a_failed_compact_or_snapshot_saves_nothing(self):
+        for node in (1, 2, 3):
+            self.start(node, "stores")
+        self.version_recorded()
+        for total, call in (6, "compact"), (12, "snapshot"):
+            self.assertEqual(self.ask(1, "6"), str(total))
+            (self.home / f"broken-{call}-1").touch()
+            self.wait(lambda: "has halted" in self.control("snapshot", self.place(1)).stderr, "a refusal")
+            self.logs(1, rf'(?s){call}-failed index=\d+ error="input/output error".*halted .*restart="by itself"')
+            self.stop(1, kill=True)
+            (self.home / f"broken-{call}-1").unlink()
+            self.start(1, "stores")
+            self.agree(total)
+
+    def test_a_slow_compact_is_named_and_a_failed_start_is_repeated(self):
+        for node in (1, 2, 3):
+            self.start(node, "stores")
+        self.version_recorded()
+        self.assertEqual(self.ask(1, "6"), "6")
+        (self.home / "broken-slow-1").touch()
+        self.wait(lambda: self.control("snapshot", self.place(1)).returncode == 0, "a snapshot")
+        self.logs(1, r"warning slow-compact index=\d+ nanoseconds=\d{8,} do=")
+        for call in "init", "restore":
+            (self.home / f"broken-{call}-1").touch()
+            self.start(1, "stores")
+            self.logs(1, r'halted .*restart="by itself"')
+            (self.home / f"broken-{call}-1").unlink()
+            self.agree(6)
 
     def crash(self):
         """Sends the deadly command, and returns a node that died with it in its log, and the index."""

@@ -26,8 +26,10 @@ struct bench {
     octo_time_ns wall; /* its wall clock when `now` was 0; 0: it has none */
     octo_time_ns deadline;
     bool format;
-    const struct octo_machine *machine;    /* for each boot */
-    struct octo_apply_record *applying;    /* for each boot; may be NULL */
+    const struct octo_machine *machine;       /* for each boot */
+    struct octo_apply_record *applying;       /* for each boot; may be NULL */
+    octo_time_ns (*stopwatch)(void *context); /* for each boot, with config.apply_ns_max */
+    void *stopwatch_context;
     struct octo_effect all[BENCH_EFFECTS]; /* since bench_forget, in order */
     uint32_t all_count;
     uint8_t bytes[BENCH_BYTES]; /* what was sent and answered, copied */
@@ -155,7 +157,9 @@ static inline void bench_boot(struct bench *bench)
                                            .capacity = items,
                                            .bytes = malloc(bytes),
                                            .bytes_capacity = bytes,
-                                           .machine = bench->machine};
+                                           .machine = bench->machine,
+                                           .stopwatch = bench->stopwatch,
+                                           .stopwatch_context = bench->stopwatch_context};
     if (octo_node_init(bench->block, size, &bench->config, &bench->node) != OCTO_ERR_OK)
         abort();
     struct octo_event event = {.kind = OCTO_EVENT_BOOT};

@@ -12,6 +12,9 @@ struct observed {
     octo_index index, timer_index; /* These come from the latest calls. */
     uint32_t inits, snapshots, compactions;
     bool busy; /* A snapshot is being written or restored. */
+    bool compact_fails;
+    uint64_t snapshot_fails_at; /* snapshot fails before this byte, unless it is 0. */
+    octo_time_ns stopwatch, compact_ns;
 };
 
 static struct observed *observed_of(const struct octo_machine_context *context)
@@ -44,6 +47,12 @@ static bool observed_snapshot(const struct octo_machine_context *context, uint64
 {
     struct octo_buffer byte = {.bytes = out->bytes, .capacity = 1};
 
+    if (*cursor != 0 && *cursor == observed_of(context)->snapshot_fails_at) {
+        octo_machine_fail(context, OCTO_ERR_NO_SPACE);
+        observed_of(context)->busy = false;
+        out->size = UINT32_MAX;
+        return *cursor % 2 == 0;
+    }
     observed_of(context)->snapshots += *cursor == 0;
     observed_of(context)->busy = !raft_machine_snapshot(context, cursor, &byte);
     out->size = byte.size;
@@ -66,6 +75,17 @@ static void observed_compact(struct octo_machine_context *context)
     *moved = *(struct raft_machine_state *)context->state;
     memset(context->state, 0xdd, sizeof *moved);
     context->state = moved;
+    observed_of(context)->stopwatch += observed_of(context)->compact_ns;
+    if (observed_of(context)->compact_fails) {
+        moved->count /= 2;
+        context->failure = OCTO_ERR_IO;
+    }
+}
+
+/* The tests apply nothing while a snapshot is written, so there is nothing to save. */
+static void observed_freeze(struct octo_machine_context *context)
+{
+    (void)context;
 }
 
 /* The only node of a cluster leads. */
@@ -163,6 +183,137 @@ Test(machine_context, a_failure_halts_the_node_before_a_result_or_a_snapshot)
         cr_assert_eq(command(bench, 3), 3);
         bench_free(bench);
     }
+}
+
+static void snapshot_request(struct bench *bench)
+{
+    bench_forget(bench);
+    bench_step(bench, &(struct octo_event){.kind = OCTO_EVENT_SNAPSHOT});
+}
+
+Test(machine_context, a_failure_in_compact_or_snapshot_halts_the_node_and_loses_nothing)
+{
+    static const struct {
+        uint64_t snapshot_fails_at; /* 0: compact fails. */
+        bool freezes;
+    } cases[] = {{0, false}, {0, true}, {3, false}, {4, false}, {3, true}, {4, true}};
+
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct observed observed;
+        struct bench *bench = bench_of(&observed, 100);
+
+        observed.machine.freeze = cases[i].freezes ? observed_freeze : NULL;
+        bench->config.snapshot_frozen_bytes = 4096;
+        start(bench);
+        for (uint64_t sequence = 1; sequence <= 6; sequence++)
+            cr_assert_eq(command(bench, sequence), sequence);
+        observed.snapshot_fails_at = cases[i].snapshot_fails_at;
+        observed.compact_fails = cases[i].snapshot_fails_at == 0;
+        snapshot_request(bench);
+        if (!observed.compact_fails) {
+            bench_settle(bench);
+            cr_assert_eq(bench_traced(bench, OCTO_TRACE_SNAPSHOT_FAILED), 1);
+            bench_timer(bench);
+        }
+        cr_assert_eq(bench_traced(bench, OCTO_TRACE_COMPACT_FAILED), observed.compact_fails);
+        cr_assert_eq(bench->all[bench->all_count - 1].halt.reason, OCTO_ERR_APPLY);
+        cr_assert_not(octo_node_readable(bench->node));
+
+        bench_settle(bench);
+        observed.compact_fails = false;
+        observed.snapshot_fails_at = 0;
+        start(bench);
+        cr_assert_eq(bench_view(bench).snapshot, 0);
+        cr_assert_eq(command(bench, 7), 7);
+        bench_free(bench);
+    }
+}
+
+static octo_time_ns stopwatch(void *observed)
+{
+    return ((struct observed *)observed)->stopwatch;
+}
+
+Test(machine_context, a_slow_compact_is_traced)
+{
+    struct observed observed;
+    struct bench *bench = bench_of(&observed, 100);
+
+    bench->config.apply_ns_max = OCTO_MS;
+    bench->stopwatch = stopwatch;
+    bench->stopwatch_context = &observed;
+    start(bench);
+    for (uint32_t slow = 0; slow <= 1; slow++) {
+        cr_assert_eq(command(bench, slow + 1), slow + 1);
+        observed.compact_ns = OCTO_MS - 1 + slow;
+        snapshot_request(bench);
+        bench_settle(bench);
+        cr_assert_eq(observed.compactions, slow + 1);
+        cr_assert_eq(bench_traced(bench, OCTO_TRACE_SLOW_COMPACT), slow);
+    }
+    bench_free(bench);
+}
+
+/* The node follows node 2 of five, or node 1 if it is node 2. */
+static struct bench *follower_of(struct observed *observed, octo_node_id id)
+{
+    struct bench *bench = bench_of(observed, 32);
+
+    bench->config.node_id = id;
+    bench->config.node_count = 5;
+    bench->config.snapshot_log_bytes = 1u << 20;
+    bench->config.snapshot_frozen_bytes = 4096;
+    bench_boot(bench);
+    return bench;
+}
+
+static void follow(struct bench *bench, octo_term term, octo_index after, const char *terms)
+{
+    bench_settle(bench);
+    bench_forget(bench);
+    bench_append(bench, &(struct bench_append){.from = bench->config.node_id == 2 ? 1 : 2,
+                                               .term = term,
+                                               .prev_index = after,
+                                               .prev_term = after != 0 ? term : 0,
+                                               .commit = after + strlen(terms),
+                                               .terms = terms});
+}
+
+Test(machine_context, nodes_that_freeze_still_compact_at_different_indexes)
+{
+    uint64_t indexes = 0;
+
+    for (octo_node_id id = 1; id <= 5; id++) {
+        struct observed observed;
+        struct bench *bench = follower_of(&observed, id);
+
+        observed.machine.freeze = observed_freeze;
+        for (octo_index index = 0; index < 40 && observed.compactions == 0; index++)
+            follow(bench, 1, index, "1");
+        cr_assert_eq(observed.compactions, 1);
+        indexes |= 1ull << bench_view(bench).applied;
+        bench_free(bench);
+    }
+    cr_assert_eq(__builtin_popcountll(indexes), 5);
+}
+
+Test(machine_context, the_snapshot_that_all_nodes_take_for_a_version_has_no_compact)
+{
+    static const uint8_t version[4] = {1};
+    struct observed observed;
+    struct bench *bench = follower_of(&observed, 1);
+
+    follow(bench, 1, 0, "1");
+    bench_next_term(bench, (struct octo_entry){.kind = OCTO_ENTRY_VERSION,
+                                               .command = version,
+                                               .size = sizeof version});
+    follow(bench, 2, 2, "");
+    follow(bench, 2, 2, "2");
+    cr_assert_eq(bench_view(bench).snapshot, 2);
+    cr_assert_eq(observed.compactions, 0);
+    snapshot_request(bench);
+    cr_assert_eq(observed.compactions, 1);
+    bench_free(bench);
 }
 
 Test(machine_context, the_measurement_of_a_backup_passes_the_pointer_too)

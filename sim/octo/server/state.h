@@ -38,6 +38,8 @@
 #define SERVER_DETAIL_APPLY_CRASH  114u
 #define SERVER_DETAIL_APPLY_FAILS  115u
 #define SERVER_DETAIL_APPLY_FAILED 116u
+#define SERVER_DETAIL_SAVE_FAILS   117u
+#define SERVER_DETAIL_SAVE_FAILED  118u
 #define SERVER_DETAIL_SETTINGS     120u
 #define PEER_PORT                  7000u
 
@@ -157,10 +159,14 @@ struct apply_crash {
     bool named, announced, failed;
 };
 
-/* The state machine reports a local failure in its first call from the entry `target` on. */
+/* The local failures that the state machine of a kernel will report. */
 struct apply_failure {
-    octo_index target; /* This is 0 if no failure is due. */
-    octo_index failed; /* It has failed in this entry during the present step. */
+    octo_index target; /* apply fails in its first call from this entry on, unless it is 0. */
+    /* compact fails in its call with this number, and freeze or snapshot in theirs; 0: never. */
+    uint32_t compact_call, snapshot_call;
+    uint64_t bits;      /* These select what a failed `snapshot` returns. */
+    const char *failed; /* This function has failed, and the kernel has not halted yet. */
+    bool intact;        /* That has left the state as it was. */
     const struct octo_machine *real;
     struct octo_machine failing; /* This replaces the real one in a step. */
 };
@@ -304,7 +310,8 @@ static inline bool machine_fault_on(const struct octo_world *world, enum octo_fa
 /* These come before and after the step of a kernel. */
 void apply_failure_arm(struct machine *machine, const struct octo_event *event,
                        struct octo_effects *effects);
-void apply_failure_stepped(struct machine *machine, struct octo_effects *effects);
+void apply_failure_stepped(struct machine *machine, const struct octo_event *event,
+                           struct octo_effects *effects);
 
 /* ---- settings.c ------------------------------------------------------------------------------ */
 

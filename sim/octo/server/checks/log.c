@@ -40,6 +40,8 @@ static const uint8_t levels[OCTO_TRACE_COUNT] = {
     [OCTO_TRACE_APPLY_RETRY] = OCTO_SHIM_WARNING,
     [OCTO_TRACE_APPLY_FAILED] = OCTO_SHIM_ERROR,
     [OCTO_TRACE_SLOW_APPLY] = OCTO_SHIM_WARNING,
+    [OCTO_TRACE_COMPACT_FAILED] = OCTO_SHIM_ERROR,
+    [OCTO_TRACE_SLOW_COMPACT] = OCTO_SHIM_WARNING,
 };
 
 /* A step may owe any number of lines, so only the sum of their hashes is kept. */

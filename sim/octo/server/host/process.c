@@ -250,7 +250,7 @@ static void kernel_step(void *context, struct octo_node *node, struct octo_event
     else if (!directory_kernel_step(machine, node, event, effects))
         replica_kernel_step(machine->host, node, event, effects);
     step_leave_if_ended(machine);
-    apply_failure_stepped(machine, effects);
+    apply_failure_stepped(machine, event, effects);
     varied_settings_stepped(machine, node, effects);
     contract_kernel_stepped(machine, event, effects);
     log_kernel_stepped(machine, node, effects);
