@@ -31,7 +31,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'kinds/workload/comparison.c', 'kinds/workload/driver.c', 'kinds/workload/due.c', 'kinds/workload/load.c',
     'kinds/workload/recovery.c', 'kinds/workload/recovery_test.c', 'kinds/workload/removes.c',
     'kinds/workload/workload.c',
-    'linux/calls.c', 'linux/clues.c', 'linux/copies.c', 'linux/debug.c', 'linux/identity.c', 'linux/inspect.c',
+    'linux/callers.c', 'linux/calls.c', 'linux/clues.c', 'linux/copies.c', 'linux/debug.c', 'linux/identity.c', 'linux/inspect.c',
     'linux/meter.c', 'linux/model.c', 'linux/processor.c', 'linux/refusals.c',
     'linux/containers/accounts.c', 'linux/containers/container.c', 'linux/containers/container_volumes.c',
     'linux/containers/overlay.c',

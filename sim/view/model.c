@@ -256,6 +256,9 @@ static bool server_mark(struct view *view, const struct parts *parts, uint32_t l
     }
     if (text_is(parts->word, "log"))
         return output_take(view, parts, line);
+    if (text_is(parts->word, "implied") && view->marks.count > 0 &&
+        ((struct mark_row *)view->marks.rows)[view->marks.count - 1].line + 1 == line)
+        view->marks.count--;
     if (text_is(parts->word, "holds"))
         faults_held(view, parts);
     view->of_programs |= text_is(parts->word, "programs");

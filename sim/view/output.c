@@ -66,7 +66,8 @@ static void time_erase(char *text)
         const size_t size = strcspn(word, " ");
         const char *const colon = memchr(word, ':', size);
         const char *const next = word + size + strspn(word + size, " ");
-        if (colon != NULL && strspn(colon + 1, DIGITS) == 2 && colon[3] == ':' && *next != '\0') {
+        if (colon != NULL && colon > word && isdigit((unsigned char)colon[-1]) &&
+            strspn(colon + 1, DIGITS) == 2 && colon[3] == ':' && *next != '\0') {
             erase(text, next);
             return;
         }

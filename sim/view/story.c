@@ -74,7 +74,7 @@ struct story *story_create(struct view *view)
     if (!story_verdict_read(story))
         return story;
     const bool indexed = story_index(story);
-    const bool programs = indexed && story->end > 0 && begins_with(story, "programs");
+    const bool programs = indexed && story->end > 0 && view->of_programs;
     const bool engine = programs || (indexed && story->end > 0 && begins_with(story, "engine"));
     if (!indexed || !(programs ? story_of_programs
                       : engine ? story_of_engine

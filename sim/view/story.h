@@ -176,7 +176,7 @@ struct subject {
 /* ---- The story ------------------------------------------------------------------------------- */
 
 #define DISTANCE_MAX   5u /* causes that are further from the violation are not followed */
-#define LEAD_MAX       5u
+#define LEAD_MAX       8u
 #define CAUSES_MAX     1024u
 #define SENTENCE_BYTES 400u
 #define STALL_US       1000000.0 /* minimum length of the final part of a stall that is examined */
@@ -222,7 +222,7 @@ struct story {
     uint32_t waits_since; /* the first request of the client that waits in a stall, or 0 */
 
     /* The result */
-    struct sentence lead[LEAD_MAX]; /* These give the cause, unless the story is as short. */
+    struct sentence lead[LEAD_MAX]; /* what went wrong, what it took, and where to look */
     uint32_t lead_count;
     struct sentence sentences[VIEW_STORY_LINES];
     uint32_t count;
@@ -335,6 +335,9 @@ bool story_of_programs(struct story *story);
 /* story_add appends to a sentence of at most SENTENCE_BYTES. */
 __attribute__((format(printf, 2, 3))) void story_add(char *text, const char *format, ...);
 
+/* story_fault_add adds " has a failed write" for a kind of fault. */
+void story_fault_add(char *text, struct text kind);
+
 /* These describe consecutive lines of one kind, from `line` on: the file calls of an event, or the
  * outcomes of a power loss. story_file_calls returns the last of its lines. `with_call` adds the
  * system call that was missing. */
@@ -342,6 +345,10 @@ bool story_is_file_call(const struct parts *parts);
 uint32_t story_file_calls(struct story *story, uint32_t line, char *text);
 bool story_is_file_outcome(struct parts parts);
 void story_file_outcomes(struct story *story, uint32_t line, bool with_call, char *text);
+/* story_file_harmed writes the file of a change that a decision has harmed, or returns false. */
+bool story_file_harmed(struct story *story, uint32_t line, char *text);
+/* story_file_worst returns the harm that story_file_outcomes names first, or VIEW_NONE. */
+uint32_t story_file_worst(struct story *story, uint32_t line);
 /* story_file_call adds "syncs db", or returns false unless the line is such a call. */
 bool story_file_call(struct parts parts, char *text);
 /* story_file_damage adds what rot has done to a file, or returns false for any other line. */

@@ -14,6 +14,7 @@
 
 #define LAST_MAX     4u        /* last lines of the program that the verdict cites */
 #define PANIC_MAX    7u        /* lines of its panic */
+#define PLACES_MAX   4u        /* of those, in the lead */
 #define PANIC_US     1000000.0 /* A panic begins at most so long before the last line. */
 #define ORDINARY_MAX 6u        /* lines that only their rarity recommends */
 #define NETWORK_MAX  2u        /* lines about connections */
@@ -192,6 +193,113 @@ static uint32_t panic_find_head(const struct choice *choice, uint32_t end)
     return traced;
 }
 
+/* Returns the line at which a last traceback of Python begins, or VIEW_NONE. */
+static uint32_t traceback_find(const struct choice *choice, uint32_t end)
+{
+    const struct output_row *const outputs = choice->story->view->outputs.rows;
+    const double from = story_time(choice->story, outputs[end - 1].line) - PANIC_US;
+    const uint32_t start = cited_start(choice);
+    char text[OUTPUT_BYTES];
+
+    while (end-- > 0 && outputs[end].line > start &&
+           story_time(choice->story, outputs[end].line) >= from) {
+        if (cited_read(choice, end, text) && begins_with(text, "Traceback (most recent call"))
+            return outputs[end].line;
+    }
+    return VIEW_NONE;
+}
+
+/* The verdict of a failed test is "NAME fails". Runners differ in all but the name's last part. */
+uint32_t test_failure_find(const struct choice *choice)
+{
+    const struct view *const view = choice->story->view;
+    const char *const why = choice->story->subject.why, *const end = strstr(why, " fails");
+    char name[OUTPUT_BYTES], text[OUTPUT_BYTES];
+    const char *start = end;
+
+    if (end == NULL || choice->cited == 0 || (end[6] != ':' && end[6] != '\0') ||
+        !text_is(choice->story->subject.property, "always"))
+        return VIEW_NONE;
+    while (start > why && start[-1] != '.' && start[-1] != ':')
+        start--;
+    const int size = snprintf(name, sizeof name, "%.*s", (int)(end - start), start);
+    for (uint32_t row = 0; row < view->outputs.count && size > 0; row++) {
+        const char *const at = cited_read(choice, row, text) ? strstr(text, name) : NULL;
+        if (at != NULL && !isalnum((unsigned char)at[strlen(name)]) && at[strlen(name)] != '_' &&
+            (strstr(text, "FAIL") != NULL || begins_with(text, "not ok")))
+            return ((const struct output_row *)view->outputs.rows)[row].line;
+    }
+    return VIEW_NONE;
+}
+
+/* Reads the next line of the panic after *row, which begins as 0. Returns false at its end. */
+static bool panic_next(const struct choice *choice, uint32_t *row, char text[OUTPUT_BYTES])
+{
+    const struct view *const view = choice->story->view;
+
+    while (*row < view->outputs.count) {
+        const uint32_t line = ((const struct output_row *)view->outputs.rows)[*row].line;
+        if (cited_read(choice, (*row)++, text) && line >= choice->panic)
+            return true;
+    }
+    return false;
+}
+
+/* Rust has the message in the line after the place, and Python after all frames. */
+void panic_write(const struct choice *choice, char *text)
+{
+    char head[OUTPUT_BYTES], next[OUTPUT_BYTES];
+    uint32_t row = 0;
+
+    if (!panic_next(choice, &row, head))
+        return;
+    const bool traces = begins_with(head, "Traceback ");
+    while (traces && panic_next(choice, &row, next)) {
+        const size_t size = strcspn(next, " :(=");
+        if (next[size] == ':' || (next[size] == '\0' && isupper((unsigned char)next[0])))
+            memcpy(head, next, sizeof head);
+    }
+    const char *const place = strstr(head, " panicked at ");
+    if (head[0] == '\0' || head[strlen(head) - 1] != ':' || !panic_next(choice, &row, next))
+        story_add(text, "%s", head);
+    else
+        story_add(text, "%.*s: %s", (int)(place != NULL ? place + 9 - head : (int)strlen(head) - 1),
+                  head, next);
+}
+
+void panic_place_write(const struct choice *choice, char *text)
+{
+    char line[OUTPUT_BYTES];
+
+    for (uint32_t row = 0, count = 0; count < PLACES_MAX && panic_next(choice, &row, line);) {
+        const char *const place = strstr(line, "panicked at "), *const crate =
+                                                                    strstr(line, "/registry/src/");
+        const char *const start = line + strspn(line, " ") + (begins_with(line, "at ") ? 3 : 0);
+        if (place != NULL && line[strlen(line) - 1] == ':') {
+            const char *const folder = crate != NULL ? strchr(crate + 14, '/') : NULL;
+            const char *const file = folder != NULL ? folder + 1 : place + 12;
+            story_add(text, "%.*s", (int)strlen(file) - 1, file);
+            return;
+        }
+        if (begins_with(line, "File \"")) { /* Python prints its innermost frame last. */
+            (void)snprintf(text, SENTENCE_BYTES, "%.300s", line + 5);
+        } else if (is_frame(line) && !is_machinery(line) && !begins_with(text, "\"")) {
+            const char *const arguments =
+                strstr(start, ".java:") == NULL ? strrchr(start, '(') : NULL;
+            const bool is_source = strstr(start, ".go:") != NULL;
+            story_add(text, "%s%.*s",
+                      count++ == 0 ? ""
+                      : is_source  ? " at "
+                                   : ", called from ",
+                      (int)(is_source ? strcspn(start, " ")
+                            : arguments != NULL && strstr(arguments, ":") == NULL
+                                ? (size_t)(arguments - start)
+                                : strlen(start)),
+                      start);
+        }
+    }
+}
+
 void last_words_tell(struct choice *choice)
 {
     const struct output_row *const outputs = choice->story->view->outputs.rows;
@@ -203,6 +311,12 @@ void last_words_tell(struct choice *choice)
     if (end == 0)
         return;
     const uint32_t head = panic_find_head(choice, end);
+    if (head == VIEW_NONE && choice->test_fails < choice->focus) { /* Other tests may follow. */
+        choice->focus = choice->test_fails;
+        while (outputs[end - 1].line > choice->focus)
+            end--;
+    }
+    choice_tell(choice, choice->test_fails);
     choice->last_words = outputs[end - 1].line;
     for (uint32_t row = head, count = 0; row < end && count < PANIC_MAX; row++) {
         if (cited_read(choice, row, text) && (row == head || !is_machinery(text))) {
@@ -210,8 +324,7 @@ void last_words_tell(struct choice *choice)
             count++;
         }
     }
-    if (head != VIEW_NONE)
-        choice->panic = outputs[head].line;
+    choice->panic = head != VIEW_NONE ? outputs[head].line : traceback_find(choice, end);
     /* Only Python prints its innermost frame last. */
     for (uint32_t row = end, count = 0; row-- > 0 && count < LAST_MAX;) {
         if (!cited_read(choice, row, text))

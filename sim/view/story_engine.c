@@ -8,6 +8,7 @@
  * 3. The other events that had a request, a note or a reply: those of the verdict's nodes first,
  *    and the latest first. */
 #include "sim/view/story_engine.h"
+#include "sim/view/fault_names.h"
 #include "sim/view/model.h"
 
 #include <stdarg.h>
@@ -31,6 +32,17 @@ void story_add(char *text, const char *format, ...)
     /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang-tidy 14 overlooks va_start. */
     (void)vsnprintf(text + used, SENTENCE_BYTES - used, format, list);
     va_end(list);
+}
+
+void story_fault_add(char *text, struct text kind)
+{
+    const struct fault_name *const name = fault_name_find(kind.at, kind.size);
+
+    if (name != NULL)
+        story_add(text, " has %s %s", strchr("aeiou", name->one[0]) != NULL ? "an" : "a",
+                  name->one);
+    else
+        story_add(text, " has the fault %.*s", (int)kind.size, kind.at);
 }
 
 /* Returns the text before the first `mark`, and leaves what follows that in *text. */
@@ -195,7 +207,7 @@ static void fault_write(struct story *story, uint32_t line, char *text)
     else if (story->steps[line].kind != STEP_NONE)
         story_sentence(story, line, 0, text);
     else
-        story_add(text, " has the fault %.*s", (int)name.size, name.at);
+        story_fault_add(text, name);
 }
 
 void engine_sentence(struct story *story, uint32_t line, char *text)

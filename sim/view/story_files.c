@@ -83,6 +83,7 @@ static bool operation_phrase(struct parts parts, char phrase[PHRASE_BYTES])
         {"record", "appends record", "append record"},
         {"unwritten", "never writes some pages of", ""},
         {"evict", "evicts the unwritten pages of", ""},
+        {"map", NULL, "map"},
         {"read", NULL, "read"},
         {"open", NULL, "open"},
     };
@@ -238,10 +239,33 @@ static bool change_read(struct story *story, uint32_t line, struct change *chang
     return true;
 }
 
+bool story_file_harmed(struct story *story, uint32_t line, char *text)
+{
+    struct change change;
+
+    if (!change_read(story, line, &change) || change.outcome == KEPT || change.implied)
+        return false;
+    const char *const space = strrchr(change.file, ' '); /* A rename has two. */
+    story_add(text, "%s", space != NULL ? space + 1 : change.file);
+    return true;
+}
+
 /* Acknowledged changes matter most. A lost directory entry loses all the data of its file. */
 static uint32_t weight_of(const struct change *change)
 {
     return 1 + 4u * change->promised + 2u * (change->before[0] != '\0') + change->of_name;
+}
+
+uint32_t story_file_worst(struct story *story, uint32_t line)
+{
+    struct change change, worst = {.line = VIEW_NONE};
+
+    for (; line < story->end && change_read(story, line, &change); line++) {
+        if (change.outcome != KEPT && !change.implied &&
+            (worst.line == VIEW_NONE || weight_of(&worst) <= weight_of(&change)))
+            worst = change;
+    }
+    return worst.line;
 }
 
 /* A torn in-place write does not indicate a missing sync, unless something relied on it. Returns

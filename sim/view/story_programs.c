@@ -1,5 +1,5 @@
 /* The story of a run of unmodified programs: the operations that the verdict cites, the faults
- * around them, the events that those hit, and what the programs printed meanwhile. */
+ * around them, the programs' own steps, and what the programs printed meanwhile. */
 #include "sim/view/story_programs.h"
 
 #include <float.h>
@@ -9,8 +9,6 @@
 #define LINES          (VIEW_STORY_LINES - 3u - LEAD_MAX)
 #define ACTION_AUTHORS 100u
 #define EVENTS_MAX     12u
-#define HITS_MAX       3u        /* For so many faults, the story tells what they hit. */
-#define RARE_MAX       32u       /* A line that is printed more often precedes any fault. */
 #define SLOW_US        2000000.0 /* A slow disk counts as this much further from the failure. */
 #define SILENT_US      5000000.0 /* A node is silent if another sends so long after it, */
 #define ANSWER_US      1000000.0 /* and it does not follow within this time. */
@@ -60,6 +58,7 @@ static void span_add(struct choice *choice, struct span span)
     const uint8_t target = text_node(programs_field(request, "node="));
     (void)text_number(request, "client", &number);
     (void)snprintf(client, sizeof client, "c%u", (unsigned)number);
+    span.client = (uint32_t)number;
     span.node = target;
     server_find(choice->story, &span, client);
     span.asked |= 1u << target;
@@ -170,6 +169,15 @@ static bool is_small_fault(struct parts parts)
            text_is(name, "connection-reset");
 }
 
+/* These lines only describe other faults, or change nothing. */
+static bool is_void_fault(struct parts parts)
+{
+    const struct text name = text_word(&parts.detail);
+
+    return text_among(name, "majority-crash crash-in-recovery") ||
+           (text_among(name, "clock-offset clock-drift") && text_detail(parts.detail) == 0);
+}
+
 /* ---- Faults and events ----------------------------------------------------------------------- */
 
 static enum part part_of(struct parts parts)
@@ -177,10 +185,16 @@ static enum part part_of(struct parts parts)
     char call[SENTENCE_BYTES] = "";
 
     if (parts.what == WHAT_FAULT)
-        return is_small_fault(parts) ? PART_SMALL_FAULT : PART_FAULT;
+        return is_void_fault(parts)    ? PART_NONE
+               : is_small_fault(parts) ? PART_SMALL_FAULT
+                                       : PART_FAULT;
+    if (text_is(parts.word, "socket"))
+        return PART_SOCKET;
     if (story_file_call(parts, call))
-        return text_among(text_word(&parts.detail), "rename unlink truncate") ? PART_FILE_NAME
-                                                                              : PART_FILE;
+        return text_among(text_word(&(struct text){call, strlen(call)}),
+                          "renames deletes truncates")
+                   ? PART_FILE_NAME
+                   : PART_FILE;
     if (parts.what == WHAT_OTHER_DONE)
         return PART_NONE;
     if (text_is(parts.word, "log"))
@@ -211,6 +225,72 @@ static void parts_find(struct choice *choice)
         in_loss = outcome;
         if (text_is(parts.word, "serves"))
             choice->serves = line;
+        if (parts.what == WHAT_CALM)
+            choice->calm = line;
+        if (text_is(parts.word, "implied") && line > 0)
+            choice->parts[line - 1] = PART_NONE;
+    }
+    for (uint32_t line = 0; line < choice->story->end; line++) {
+        const uint32_t call =
+            choice->parts[line] == PART_FAULT ? failed_call_find(choice->story, line) : VIEW_NONE;
+        if (call != VIEW_NONE)
+            memset(choice->parts + line + 1, PART_FAILED, call - line);
+    }
+}
+
+bool choice_is_check(const struct choice *choice, uint32_t line)
+{
+    struct parts parts = story_read(choice->story, line);
+
+    return line > choice->calm && parts.what == WHAT_FAULT &&
+           text_among(text_word(&parts.detail), "power-loss kill terminate");
+}
+
+bool choice_is_fault(const struct choice *choice, uint32_t line)
+{
+    const enum part part = (enum part)choice->parts[line];
+    char kind[WORD_BYTES];
+
+    if (part != PART_FAULT && part != PART_SMALL_FAULT && part != PART_STALL &&
+        part != PART_PREEMPTION)
+        return false;
+    fault_kind(story_read(choice->story, line), kind);
+    return kind[0] != '\0' && !choice_is_check(choice, line);
+}
+
+/* A run goes on after a wrong answer, a failed test or the start of a panic. Its later faults are
+ * no causes. An error with a stack trace may pass for a panic, so that ends only those of threads.
+ */
+static void later_faults_forget(struct choice *choice)
+{
+    const uint32_t failure =
+        choice->test_fails < choice->focus ? choice->test_fails : choice->focus;
+
+    for (uint32_t line = 0; line < choice->story->end; line++) {
+        const enum part part = (enum part)choice->parts[line];
+        const bool of_thread = part == PART_STALL || part == PART_PREEMPTION;
+        if ((line > failure && (of_thread || part == PART_FAULT || part == PART_SMALL_FAULT)) ||
+            (line > choice->panic && of_thread))
+            choice->parts[line] = PART_NONE;
+    }
+}
+
+/* One line of a plan may preempt threads at a place again and again. The last time tells of all. */
+static void threads_tell(struct choice *choice, enum part part)
+{
+    char places[SMALL_MAX][SENTENCE_BYTES];
+
+    for (uint32_t line = choice->focus + 1, count = 0; line-- > 0 && count < SMALL_MAX;) {
+        uint32_t known = 0;
+        if (choice->parts[line] != part)
+            continue;
+        thread_place_read(choice->story, line, places[count]);
+        while (strcmp(places[known], places[count]) != 0)
+            known++;
+        if (known < count)
+            continue;
+        choice_tell(choice, line);
+        count++;
     }
 }
 
@@ -266,158 +346,6 @@ static void nearest_tell(struct choice *choice, uint32_t parts, uint32_t most)
             least = distance < least ? distance : least;
         }
         choice_tell(choice, best);
-    }
-}
-
-/* ---- What the faults hit --------------------------------------------------------------------- */
-
-/* Returns the last line of a part shortly before a fault, or VIEW_NONE. Node 0 is any node. */
-static uint32_t recent_find(const struct choice *choice, uint32_t fault, enum part part,
-                            uint8_t node)
-{
-    const struct story *const story = choice->story;
-    const double from = story_time(story, fault) - HIT_US;
-
-    for (uint32_t line = fault; line-- > 0 && story_time(story, line) >= from;) {
-        const uint8_t own = story_node(story, line);
-        if (choice->parts[line] == part && own != 0 && (node == 0 || own == node))
-            return line;
-    }
-    return VIEW_NONE;
-}
-
-/* Returns a line of output, or VIEW_NONE if its kind is common. */
-static uint32_t if_rare(const struct view *view, uint32_t line)
-{
-    const struct output_row *const outputs = view->outputs.rows;
-    uint32_t own = 0, count = 0;
-
-    while (own < view->outputs.count && outputs[own].line != line)
-        own++;
-    for (uint32_t row = 0; own < view->outputs.count && row < view->outputs.count; row++)
-        count += outputs[row].kind == outputs[own].kind;
-    return count <= RARE_MAX ? line : VIEW_NONE;
-}
-
-/* A fault may follow its trigger after any delay, but before later faults. Those of one instant
- * share the first trigger. */
-static uint32_t trigger_find(const struct choice *choice, uint32_t fault)
-{
-    uint32_t found = VIEW_NONE;
-
-    for (uint32_t line = fault; line-- > 0;) {
-        if (story_time(choice->story, line) < story_time(choice->story, fault) &&
-            (found != VIEW_NONE || choice->parts[line] == PART_FAULT))
-            break;
-        found = choice->parts[line] == PART_TRIGGER ? line : found;
-    }
-    return found;
-}
-
-/* Writes how the call of a lost change begins: "write db offset=0 ", or "rename a to b". */
-static bool lost_call_read(struct parts parts, char call[SENTENCE_BYTES])
-{
-    uint64_t implied;
-
-    if (parts.what != WHAT_FAULT || text_number(parts.detail, "implied", &implied))
-        return false;
-    (void)text_word(&parts.detail);
-    call[0] = '\0';
-    for (struct text word; (word = text_word(&parts.detail)).size > 0;) {
-        const bool offset = word.size > 7 && memcmp(word.at, "offset=", 7) == 0;
-        if (!offset && memchr(word.at, '=', word.size) != NULL)
-            break;
-        story_add(call, "%s%.*s%s", call[0] != '\0' ? " " : "", (int)word.size, word.at,
-                  offset ? " " : "");
-    }
-    return true;
-}
-
-/* Returns the call of the last change that the power loss at `fault` harms, or VIEW_NONE. */
-static uint32_t lost_call_find(const struct choice *choice, uint32_t fault)
-{
-    struct story *const story = choice->story;
-    char call[SENTENCE_BYTES] = "";
-    uint32_t found = VIEW_NONE;
-    bool lost = false;
-
-    for (uint32_t line = fault + 1;
-         line < story->end && story_is_file_outcome(story_read(story, line)); line++)
-        lost |= lost_call_read(story_read(story, line), call);
-    for (uint32_t line = 0; line < fault && lost; line++) {
-        if (choice->parts[line] < PART_FILE || story_node(story, line) != story_node(story, fault))
-            continue;
-        const struct text detail = story_read(story, line).detail;
-        if (detail.size >= strlen(call) && memcmp(detail.at, call, strlen(call)) == 0)
-            found = line;
-    }
-    return found;
-}
-
-/* Returns the next call on the file of a torn write, which shows how its node repairs that. */
-static uint32_t repair_find(const struct choice *choice, uint32_t fault, uint32_t lost)
-{
-    struct story *const story = choice->story;
-    char path[SENTENCE_BYTES] = "";
-    bool torn = false;
-
-    for (uint32_t line = fault + 1;
-         line < story->end && story_is_file_outcome(story_read(story, line)); line++) {
-        struct text detail = story_read(story, line).detail;
-        torn |=
-            text_among(text_word(&detail), "disk-sector-torn disk-sector-garbage disk-size-wrong");
-    }
-    for (uint32_t line = lost; torn && line <= choice->focus;
-         line = line == lost ? fault : line + 1) {
-        if (choice->parts[line] < PART_FILE || story_node(story, line) != story_node(story, fault))
-            continue;
-        struct text detail = story_read(story, line).detail;
-        const struct text call = text_word(&detail), file = text_word(&detail);
-        if (line == lost)
-            story_add(path, "%.*s", (int)file.size, file.at);
-        else if (text_is(file, path) && text_among(call, "write truncate rename unlink"))
-            return line;
-    }
-    return VIEW_NONE;
-}
-
-/* A fault that was aimed says at what. Otherwise a step of a protocol on any node is more telling
- * than the writes that go on all the time. Returns the event, or VIEW_NONE. */
-static uint32_t hit_tell(struct choice *choice, uint32_t fault)
-{
-    const uint8_t node = story_node(choice->story, fault);
-    const uint32_t lost = lost_call_find(choice, fault);
-    const uint32_t trigger = trigger_find(choice, fault);
-    uint32_t hit = recent_find(choice, fault, PART_FILE_NAME, 0);
-
-    if (hit == VIEW_NONE && lost == VIEW_NONE)
-        hit = if_rare(choice->story->view, recent_find(choice, fault, PART_OUTPUT, node));
-    if (hit == VIEW_NONE && lost == VIEW_NONE && choice->story->steps[fault].kind == STEP_CRASH)
-        hit = recent_find(choice, fault, PART_FILE, node);
-    if (hit == VIEW_NONE)
-        hit = lost;
-    choice_tell(choice, trigger);
-    choice_tell(choice, lost);
-    choice_tell(choice, hit);
-    choice_tell(choice, repair_find(choice, fault, lost));
-    return trigger != VIEW_NONE ? trigger : hit;
-}
-
-/* The lead has the last fault that was aimed, or else the last that hit anything. */
-static void hits_tell(struct choice *choice)
-{
-    for (uint32_t line = choice->focus + 1, count = 0; line-- > 0 && count < HITS_MAX;) {
-        if (!choice->told[line] || choice->parts[line] != PART_FAULT ||
-            view_line_at(choice->story->view, line)->what != WHAT_FAULT)
-            continue;
-        const uint32_t left = choice->left, hit = hit_tell(choice, line);
-        count += choice->left < left;
-        if (hit != VIEW_NONE &&
-            (choice->hit == VIEW_NONE ||
-             (choice->parts[hit] == PART_TRIGGER && choice->parts[choice->hit] != PART_TRIGGER))) {
-            choice->fault = line;
-            choice->hit = hit;
-        }
     }
 }
 
@@ -486,8 +414,8 @@ static void faults_count(const struct choice *choice)
     struct story *const story = choice->story;
 
     for (uint32_t line = 0; line < story->end; line++) {
-        if (view_line_at(story->view, line)->what != WHAT_FAULT ||
-            story_is_file_outcome(story_read(story, line)))
+        if (choice->parts[line] == PART_STALL || choice->parts[line] == PART_PREEMPTION ||
+            !choice_is_fault(choice, line))
             continue;
         story->faults++;
         story->untold_faults += !choice->told[line];
@@ -520,18 +448,23 @@ static bool lines_choose(struct choice *choice)
 
     parts_find(choice);
     citations_tell(choice);
+    choice->test_fails = test_failure_find(choice);
     last_words_tell(choice);
+    later_faults_forget(choice);
     nearest_tell(choice, events, EVENTS_MAX);
     hits_tell(choice);
     silence_tell(choice);
     overlaps_tell(choice);
     /* Where these are many, they are the noise of a seed, and get only the lines that are left. */
     for (size_t i = 0; i < sizeof small / sizeof small[0]; i++) {
-        if (part_count(choice, small[i]) <= 2 * SMALL_MAX || part_count(choice, PART_FAULT) == 0)
+        if (part_count(choice, small[i]) > 2 * SMALL_MAX && part_count(choice, PART_FAULT) > 0)
+            noise |= 1u << small[i];
+        else if (small[i] == PART_SMALL_FAULT)
             nearest_tell(choice, 1u << small[i], SMALL_MAX);
         else
-            noise |= 1u << small[i];
+            threads_tell(choice, small[i]);
     }
+    own_steps_tell(choice);
     choice->left += CLUES_LEAST;
     if (!clues_tell(choice))
         return false;
@@ -547,6 +480,9 @@ bool story_of_programs(struct story *story)
                             .told = calloc((size_t)story->end + 1, sizeof(bool)),
                             .left = LINES - CLUES_LEAST,
                             .focus = story->end - 1,
+                            .calm = VIEW_NONE,
+                            .test_fails = VIEW_NONE,
+                            .own_step = VIEW_NONE,
                             .silent_from = VIEW_NONE,
                             .fault = VIEW_NONE,
                             .hit = VIEW_NONE,
@@ -557,6 +493,7 @@ bool story_of_programs(struct story *story)
 
     if (chosen) {
         choice_write(&choice);
+        lead_write(&choice);
         faults_count(&choice);
     }
     free(choice.parts);

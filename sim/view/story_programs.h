@@ -1,8 +1,12 @@
 /* The story of a run of unmodified programs. Private to sim/view/.
  *
- *     story_programs.c        chooses operations and faults, and the events that those hit
+ *     story_programs.c        chooses operations and faults
+ *     story_hits.c            chooses the events that the faults hit
+ *     story_own_steps.c       chooses the programs' calls on files and connections
  *     story_clues.c           chooses among the lines that the programs print
- *     story_words_programs.c  writes the sentences */
+ *     story_words_programs.c  writes the sentences
+ *     story_words_faults.c    writes those of faults
+ *     story_lead.c            says first what went wrong, what it took, and where to look */
 #ifndef OCTO_SIM_VIEW_STORY_PROGRAMS_H
 #define OCTO_SIM_VIEW_STORY_PROGRAMS_H
 
@@ -19,6 +23,8 @@ enum part {
     PART_STALL,
     PART_PREEMPTION,
     PART_TRIGGER, /* names the event that the next fault was aimed at */
+    PART_FAILED,  /* the call on a file that a fault makes fail; the fault's sentence tells it */
+    PART_SOCKET,  /* a call on a connection */
     PART_OUTPUT,
     PART_FILE,      /* a call that changes or syncs a file, or fails */
     PART_FILE_NAME, /* one that renames, deletes or truncates it */
@@ -33,11 +39,13 @@ struct choice {
     uint32_t left;   /* sentences */
     uint32_t focus;  /* the line that shows the failure */
     uint32_t serves; /* the line at which the cluster begins to serve, or 0 */
+    uint32_t calm;   /* the line at which the faults end, or VIEW_NONE */
     uint32_t cited;  /* the author whose output the verdict cites, or 0 */
     /* the first and last lines of the operations that it cites, and the nodes that answered */
     struct span {
         uint32_t first, last;
         uint32_t asked; /* all nodes that got the request, as bits */
+        uint32_t client;
         uint8_t node;
         bool moved; /* The client began on another node. */
         bool alone; /* The node answered without hearing from another one. */
@@ -47,16 +55,62 @@ struct choice {
     uint32_t silent_from, silent_to;
     /* The lead tells these lines. Each may be VIEW_NONE. */
     uint32_t fault, hit, warnings[2], panic, last_words;
+    uint32_t test_fails; /* the line of output that says so, or VIEW_NONE */
+    uint32_t own_step;   /* the most telling call on a file or connection, or VIEW_NONE */
 };
 
 /* choice_tell adds a line to the story, unless it is VIEW_NONE or the story is full. */
 void choice_tell(struct choice *choice, uint32_t line);
+
+/* choice_is_check says whether a fault belongs to the final check, which every run has.
+ * choice_is_fault says whether a line is any other fault, and precedes the failure. */
+bool choice_is_check(const struct choice *choice, uint32_t line);
+bool choice_is_fault(const struct choice *choice, uint32_t line);
+
+/* fault_kind returns the kind of such a line as in fault_names.h, or "stall", "preempt", "action"
+ * or "spare". It is empty if the line tells only of a fault's end or result. */
+void fault_kind(struct parts parts, char kind[WORD_BYTES]);
 
 /* is_clock_step says whether the line of a fault moves a wall clock by minutes or more. */
 bool is_clock_step(struct parts parts);
 
 /* author_of returns 1 to 15 for a line of a node, and more for one of a client or an action. */
 uint32_t author_of(struct parts parts);
+
+/* hits_tell adds what the told faults have hit. outcomes_find returns the line at which the
+ * outcomes of a power loss begin, if it has any. The others may return VIEW_NONE: trigger_find
+ * gives the event that a fault has waited for, lost_call_find the call of the worst harm among such
+ * outcomes, and failed_call_find the call on a file that a fault has made fail. */
+void hits_tell(struct choice *choice);
+uint32_t outcomes_find(struct story *story, uint32_t fault);
+uint32_t trigger_find(const struct choice *choice, uint32_t fault);
+uint32_t lost_call_find(const struct choice *choice, uint32_t outcomes);
+uint32_t failed_call_find(struct story *story, uint32_t fault);
+
+/* own_steps_tell adds the operations that faults have hit, and the calls that the programs make for
+ * those, for the cited ones, and after an error or a restart. */
+void own_steps_tell(struct choice *choice);
+
+/* caller_read writes the system call of a line about a file or a connection, and up to `most` of
+ * the functions that make it: "f, called from g, from h". Either is empty if the trace lacks it. */
+struct caller {
+    char call[WORD_BYTES];
+    char functions[SENTENCE_BYTES];
+};
+struct caller caller_read(struct story *story, uint32_t line, uint32_t most);
+
+/* send_repeated returns the earlier line of an operation that sends the same bytes, or VIEW_NONE.
+ */
+uint32_t send_repeated(const struct choice *choice, uint32_t line);
+
+/* thread_place_read writes where a stall or a preemption has stopped its thread. */
+void thread_place_read(struct story *story, uint32_t line, char text[SENTENCE_BYTES]);
+
+/* test_failure_find returns the line of output that says that the verdict's test has failed, or
+ * VIEW_NONE. panic_write adds the message of choice->panic, and panic_place_write where it is. */
+uint32_t test_failure_find(const struct choice *choice);
+void panic_write(const struct choice *choice, char *text);
+void panic_place_write(const struct choice *choice, char *text);
 
 /* last_words_tell adds the last output of the cited author, and of a panic its head. clues_tell
  * fills the story with other output, and returns false if memory is exhausted. */
@@ -68,7 +122,14 @@ bool clues_tell(struct choice *choice);
 struct text programs_field(struct text detail, const char *name);
 bool citation_read(const struct parts *parts, struct citation *citation);
 
-/* choice_write writes the sentences of the chosen lines, and the lead. */
+/* line_write writes the sentence of any line, and fault_write that of a fault with its trigger.
+ * step_write writes a call on a file or a connection without its surroundings. */
+void line_write(const struct choice *choice, uint32_t line, char *text);
+void fault_write(const struct choice *choice, uint32_t line, char *text);
+void step_write(const struct choice *choice, uint32_t line, char *text);
+
+/* choice_write writes the sentences of the chosen lines, and lead_write the lead. */
 void choice_write(const struct choice *choice);
+void lead_write(const struct choice *choice);
 
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define CITED_BYTES  120u   /* of an operation that has a role to tell */
+#define CALLERS_MAX  3u     /* functions in the sentence of a call */
 #define AROUND_US    5000.0 /* A call on a file is told with what its node does so near to it, */
 #define AROUND_MAX   4u     /* in at most so many steps on each side, */
 #define AROUND_LINES 2000u  /* among so many lines. */
@@ -95,76 +96,7 @@ static void quotation_write(const struct story *story, struct parts parts, char 
     if (acts)
         story_add(text, "%.*s", (int)parts.detail.size, parts.detail.at);
     else
-        story_add(text, " | %s", brief);
-}
-
-/* The power may also fail after a reply or a promise, and then no call precedes this line. */
-static void crash_at_io_write(struct story *story, uint32_t line, uint32_t node, char *text)
-{
-    const uint32_t before = line - (line > 0);
-    const struct parts call = story_read(story, before);
-
-    story_add(text, "n%u ", node);
-    if (story_time(story, before) == story_time(story, line) && call.node == node &&
-        story_file_call(call, text))
-        story_add(text, ", and loses power");
-    else
-        story_add(text, "loses power");
-}
-
-static void clock_step_write(struct parts parts, char *text)
-{
-    static const struct {
-        const char *name;
-        uint64_t ms;
-    } units[] = {
-        {"days", 86400000}, {"hours", 3600000}, {"minutes", 60000}, {"s", 1000}, {"ms", 1}};
-    const uint64_t shift = text_detail(parts.detail);
-    const bool back = (int64_t)shift < 0;
-    const uint64_t ms = (back ? -shift : shift) / 1000000;
-    size_t unit = 0;
-
-    while (units[unit].ms > 1 && ms < 2 * units[unit].ms)
-        unit++;
-    story_add(text, "the wall clock of n%u jumps %s by %.3g %s", parts.node,
-              back ? "back" : "forward", (double)ms / (double)units[unit].ms, units[unit].name);
-}
-
-/* The line after such a fault says where the reset came. Returns false if there is none. */
-static bool reset_write(struct story *story, uint32_t line, char *text)
-{
-    if (line + 1 >= story->end || !text_is(story_read(story, line + 1).word, "reset"))
-        return false;
-    const struct parts parts = story_read(story, line + 1);
-    if (parts.node != 0)
-        story_add(text, "n%u ", parts.node);
-    story_add(text, "%.*s", (int)parts.detail.size, parts.detail.at);
-    return true;
-}
-
-static void fault_write(const struct choice *choice, uint32_t line, struct parts parts, char *text)
-{
-    struct story *const story = choice->story;
-    const bool has_step =
-        story->steps[line].kind != STEP_NONE && choice->parts[line] != PART_SMALL_FAULT;
-    const struct text name = text_word(&parts.detail);
-
-    if (text_is(name, "connection-reset") && reset_write(story, line, text))
-        return;
-    if (is_clock_step(story_read(story, line)))
-        clock_step_write(story_read(story, line), text);
-    else if (text_is(name, "crash-at-io"))
-        crash_at_io_write(story, line, parts.node, text);
-    else if (has_step)
-        story_sentence(story, line, 0, text);
-    else if (text_is(name, "majority-crash"))
-        story_add(text, "these nodes have crashed at once");
-    else if (parts.node == 0)
-        story_add(text, "a client has the fault %.*s", (int)name.size, name.at);
-    else if (text_is(name, "terminate"))
-        story_add(text, "n%u gets SIGTERM", parts.node);
-    else
-        story_add(text, "n%u has the fault %.*s", parts.node, (int)name.size, name.at);
+        story_add(text, text_is(parts.word, "exit") ? ": %s" : " | %s", brief);
 }
 
 static void sentence_write(const struct choice *choice, uint32_t line, char *text)
@@ -187,21 +119,12 @@ static void sentence_write(const struct choice *choice, uint32_t line, char *tex
         story_file_outcomes(story, line, story->view->needs_losses, text);
         return;
     }
-    char damage[SENTENCE_BYTES] = "";
-    if (story_file_damage(parts, damage)) {
-        story_add(text, "n%u%s", parts.node, damage);
-        return;
-    }
     if (text_is(parts.word, "restart")) {
         story_add(text, "%.*s", (int)parts.detail.size, parts.detail.at);
         return;
     }
     if (parts.what == WHAT_CALM) {
         story_add(text, "faults end, and every link is open");
-        return;
-    }
-    if (parts.what == WHAT_FAULT) {
-        fault_write(choice, line, parts, text);
         return;
     }
     if (parts.node != 0) {
@@ -247,7 +170,9 @@ static uint32_t activity_end(const struct choice *choice, uint32_t line, bool la
             break;
         const uint32_t at = later ? line + i : line - i;
         const double apart = story_time(story, at) - story_time(story, line);
-        if (apart > AROUND_US || apart < -AROUND_US || choice->parts[at] == PART_FAULT)
+        if (apart > AROUND_US || apart < -AROUND_US || choice->parts[at] == PART_FAULT ||
+            choice->parts[at] == PART_FAILED ||
+            (story->view->node_count == 1 && view_line_at(story->view, at)->what == WHAT_REQUEST))
             break;
         if (story_node(story, at) != story_node(story, line) || !activity_read(story, at, step))
             continue;
@@ -276,6 +201,38 @@ static void step_add(char *text, const char *step, const char *before)
     }
 }
 
+static void callers_add(struct story *story, uint32_t line, char *text)
+{
+    const struct caller caller = caller_read(story, line, CALLERS_MAX);
+
+    if (caller.functions[0] != '\0')
+        story_add(text, " (%s in %s)", caller.call, caller.functions);
+}
+
+/* The line of a socket is "c1 port=40002 sends to n1 'bytes'". */
+void step_write(const struct choice *choice, uint32_t line, char *text)
+{
+    struct parts parts = story_read(choice->story, line);
+    char step[SENTENCE_BYTES] = "";
+    uint64_t port = 0;
+
+    if (story_file_call(parts, step)) {
+        story_add(text, "n%u", parts.node);
+        roles_rename(choice->story->view, text, SENTENCE_BYTES);
+        story_add(text, " %s", step);
+        return;
+    }
+    const struct text who = text_word(&parts.detail);
+    (void)text_number(text_word(&parts.detail), "port", &port);
+    const char *const quote = memchr(parts.detail.at, '\'', parts.detail.size);
+    const size_t size = quote != NULL ? (size_t)(quote - parts.detail.at) : parts.detail.size;
+    story_add(text, "%.*s (port %u)%.*s", (int)who.size, who.at, (unsigned)port, (int)size,
+              parts.detail.at);
+    story_add(step, "%.*s", (int)(parts.detail.size - size), parts.detail.at + size);
+    roles_rename(choice->story->view, text, SENTENCE_BYTES);
+    story_add(text, "%s%s", step, send_repeated(choice, line) != VIEW_NONE ? " again" : "");
+}
+
 /* The order of writes, syncs and messages shows what a node has promised too early. */
 static void activity_write(const struct choice *choice, uint32_t line, char *text)
 {
@@ -295,6 +252,7 @@ static void activity_write(const struct choice *choice, uint32_t line, char *tex
             story_add(text, " at %llu", (unsigned long long)offset);
         memcpy(last, step, sizeof last);
     }
+    callers_add(story, line, text);
 }
 
 /* ---- Any line -------------------------------------------------------------------------------- */
@@ -325,7 +283,7 @@ static void silence_write(const struct choice *choice, struct parts parts, char 
         story_add(text, "until %.0f ms", story_time(story, choice->silent_to) / 1000);
 }
 
-static void line_write(const struct choice *choice, uint32_t line, char *text)
+void line_write(const struct choice *choice, uint32_t line, char *text)
 {
     const struct parts parts = story_read(choice->story, line);
 
@@ -337,117 +295,22 @@ static void line_write(const struct choice *choice, uint32_t line, char *text)
         story_add(text, "the replicas differ: %.*s", (int)parts.detail.size, parts.detail.at);
         return;
     }
+    if (choice->parts[line] == PART_SOCKET) {
+        step_write(choice, line, text);
+        callers_add(choice->story, line, text);
+        return;
+    }
     if (choice->parts[line] == PART_FILE || choice->parts[line] == PART_FILE_NAME)
         activity_write(choice, line, text);
     else if (line == choice->silent_from)
         silence_write(choice, parts, text);
-    else if (choice->parts[line] == PART_TRIGGER)
-        story_add(text, "the trigger%s %.*s", text_is(parts.word, "aim") ? " of a fault:" : "",
-                  (int)parts.detail.size, parts.detail.at);
+    else if (choice->parts[line] >= PART_FAULT && choice->parts[line] <= PART_PREEMPTION &&
+             choice->parts[line] != PART_EVENT)
+        fault_write(choice, line, text);
     else
         sentence_write(choice, line, text);
     server_write(choice, line, text);
     roles_rename(choice->story->view, text, SENTENCE_BYTES);
-}
-
-/* ---- The lead -------------------------------------------------------------------------------- */
-
-static void lead_add(const struct choice *choice, uint32_t line, const char *label)
-{
-    struct story *const story = choice->story;
-    char text[SENTENCE_BYTES] = "";
-
-    if (line == VIEW_NONE)
-        return;
-    struct sentence *const sentence = &story->lead[story->lead_count++];
-    line_write(choice, line, text);
-    sentence->line = line;
-    story_add(sentence->text, "%s: %s", label, text);
-}
-
-/* Returns the last told outcome of a power loss that has harmed a change, or VIEW_NONE. */
-static uint32_t loss_find(const struct choice *choice)
-{
-    struct story *const story = choice->story;
-
-    for (uint32_t line = choice->focus + 1; line-- > 0;) {
-        for (uint32_t at = line;
-             choice->told[line] && at < story->end && story_is_file_outcome(story_read(story, at));
-             at++) {
-            if (view_line_at(story->view, at)->what == WHAT_FAULT)
-                return line;
-        }
-    }
-    return VIEW_NONE;
-}
-
-/* Returns the last told line up to `end` that is a fault, or else one of the lesser kinds. */
-static uint32_t fault_find(const struct choice *choice, uint32_t end)
-{
-    static const enum part parts[] = {PART_FAULT, PART_STALL, PART_PREEMPTION};
-
-    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-        for (uint32_t line = end + 1; line-- > 0;) {
-            if (choice->told[line] && choice->parts[line] == parts[i] &&
-                (parts[i] != PART_FAULT ||
-                 view_line_at(choice->story->view, line)->what == WHAT_FAULT))
-                return line;
-        }
-    }
-    return VIEW_NONE;
-}
-
-static void lead_fault_add(const struct choice *choice, uint32_t fault)
-{
-    struct story *const story = choice->story;
-    char label[SENTENCE_BYTES] = "", hit[SENTENCE_BYTES] = "";
-
-    if (fault == VIEW_NONE)
-        return;
-    story_add(label, "Fault at %.3f ms", story_time(story, fault) / 1000);
-    lead_add(choice, fault, label);
-    if (fault != choice->fault)
-        return;
-    line_write(choice, choice->hit, hit);
-    story_add(story->lead[story->lead_count - 1].text, "; %s%s",
-              choice->parts[choice->hit] == PART_TRIGGER ? "" : "just before, ", hit);
-}
-
-/* The power loss of a final check comes in every run. Unless the failure is known to need its loss,
- * this returns the last fault before that check. Otherwise it returns VIEW_NONE. */
-static uint32_t earlier_fault_find(const struct choice *choice, uint32_t loss)
-{
-    struct view *const view = choice->story->view;
-
-    for (uint32_t line = 0; loss != VIEW_NONE && !view->needs_losses && line < loss; line++) {
-        if (view_line_at(view, line)->what == WHAT_CALM)
-            return fault_find(choice, line);
-    }
-    return VIEW_NONE;
-}
-
-/* The lead has the fault, what that has lost, what the programs have noticed, and the result. */
-static void lead_write(const struct choice *choice)
-{
-    const uint32_t loss = loss_find(choice);
-    const uint32_t fault = loss != VIEW_NONE          ? fault_find(choice, loss)
-                           : choice->hit != VIEW_NONE ? choice->fault
-                                                      : fault_find(choice, choice->focus);
-    const uint32_t earlier = earlier_fault_find(choice, loss);
-
-    if (earlier != fault)
-        lead_fault_add(choice, earlier);
-    lead_fault_add(choice, fault);
-    lead_add(choice, loss, "Lost");
-    lead_add(choice, choice->warnings[0], "Unusual");
-    if (choice->story->lead_count < LEAD_MAX - 1)
-        lead_add(choice, choice->warnings[1], "Unusual");
-    if (choice->panic != VIEW_NONE)
-        lead_add(choice, choice->panic, "Fatal");
-    else if (choice->span_count > 0)
-        lead_add(choice, choice->focus, "Result");
-    else if (fault == VIEW_NONE || choice->last_words > fault)
-        lead_add(choice, choice->last_words, "Result");
 }
 
 void choice_write(const struct choice *choice)
@@ -460,6 +323,4 @@ void choice_write(const struct choice *choice)
         story->sentences[story->count].line = line;
         line_write(choice, line, story->sentences[story->count++].text);
     }
-    if (story->count > LEAD_MAX)
-        lead_write(choice);
 }

@@ -176,6 +176,14 @@ static bool clock_decide(struct octo_world *world, const struct octo_key *key, u
     return true;
 }
 
+/* Stories and diagrams of programs leave out such a fault. */
+static void clock_implied_trace(const struct octo_world *world, octo_node_id id, bool is_drawn)
+{
+    if (is_drawn && world->options.host == OCTO_SIM_HOST_PROGRAMS && plan_calm(world) &&
+        !plan_branched(world))
+        text_request(world, id, "  implied", "by the calm base, and not by a line of the plan");
+}
+
 static void clock_draw(struct octo_world *world, octo_node_id id)
 {
     struct octo_host_node *const host = &world->hosts[id];
@@ -194,6 +202,7 @@ static void clock_draw(struct octo_world *world, octo_node_id id)
         host->clock_offset_ns = (octo_time_ns)world_value_in(world, VALUE_OFFSET, (int64_t)drawn, 0,
                                                              (int64_t)swarm->clock_offset_ns);
         record_fault(world, OCTO_FAULT_CLOCK_OFFSET, id, 0, host->clock_offset_ns);
+        clock_implied_trace(world, id, host->clock_offset_ns == drawn);
     }
     key.detail = CLOCK_DRIFT;
     if (swarm->on[OCTO_FAULT_CLOCK_DRIFT] && clock_decide(world, &key, &bits)) {
@@ -203,6 +212,7 @@ static void clock_draw(struct octo_world *world, octo_node_id id)
         host->clock_drift_ppm = (int32_t)world_value_in(world, VALUE_DRIFT, drawn, -most, most);
         octo_assert(host->clock_drift_ppm > -PPM);
         record_fault(world, OCTO_FAULT_CLOCK_DRIFT, id, 0, (uint64_t)host->clock_drift_ppm);
+        clock_implied_trace(world, id, host->clock_drift_ppm == drawn);
     }
 }
 

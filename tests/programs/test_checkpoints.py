@@ -280,7 +280,7 @@ class Searches(Checkpoints):
                 break
         story = self.tool("octo-view", "trace", "--story", "-", status=0).stdout
         self.assertIn("n2 gets SIGTERM\n", story)
-        self.assertIn("these nodes have crashed at once\n", story)
+        self.assertRegex(story, r"Faults: .*\d kills \(n\d, n\d")
 
     def test_a_story_has_one_frame_of_a_stack_trace(self):
         self.scenario(node="[ ! -e ran ] || { printf '\\tat %s\\n' a b c; seq 4; echo octo: violated x y; }; : >ran; exec sleep 99",

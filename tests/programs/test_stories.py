@@ -4,11 +4,17 @@
 usage: test_stories.py BUILD [unittest's arguments]
 """
 import re
+import shutil
 import unittest
 
-from scenario import Case
+from scenario import BUILD, HERE, Case
 
 KILL = "octo-plan 2\nscenario test.yaml\nbase calm\nquiet-ns 3000000000\ncrash by=n1 time=1s fault=kill down=100ms\n"
+# The lines of a plan, and what a story calls their faults.
+NOUNS = {"crash|crash-at-io": "kills? |power loss|stops? with SIGTERM", "pause": "pauses? ", "partition": ".*partition",
+         "clock": "(shifted|drifting) clock|jump", "client-fault": "(killed|paused) client|clients? cut off",
+         "damage|disk|file-fault": "(corrupted|unreadable) sector|(erased|full|slow) disk|failed|write",
+         "action": "runs? of the action|changes? of", "release": "upgrade|rollback", "preemption": "preemption|stall"}
 
 
 class Stories(Case):
@@ -37,6 +43,47 @@ class Stories(Case):
         (self.folder / "bad.plan").write_text(plan.replace("\nroutine ", "\nroutine ?"))
         self.assertIn("routine needs", self.tool("octo-sim", "--replay", "bad.plan", status=2).stderr)
 
+    def test_the_headline_of_a_stored_plan_has_its_faults_and_no_others(self):
+        """A run that passes is told as if it failed at its end. The faults of two plans are those of their scenarios."""
+        plans = [plan for plan in sorted(HERE.parent.glob("released/*/*/*.plan")) if not re.match("steps|permanent", plan.name)]
+        self.assertGreater(len(plans), 10)
+        for plan in plans:
+            with self.subTest(plan):
+                self.tool("octo-sim", "--replay", plan, "--trace", self.folder / "trace", cwd=plan.parent)
+                trace = re.sub(r"verdict  ok\n", "verdict  broken always event=1: wrong\n", (self.folder / "trace").read_text())
+                story = self.tool("octo-view", "-", "--story", "-", input=trace, status=0).stdout
+                self.assertNotRegex(story, "trigger|has the fault")
+                groups = [group for group in re.match(r"  Failure: .*\n  Faults: (.*)", story)[1].split("; ")
+                          if "in the final check" not in group and group != "none"]
+                for word, noun in NOUNS.items():
+                    lines = re.findall(rf"(?m)^(?:{word}) (.*)", plan.read_text())
+                    told = " ".join(group for group in groups if re.match(rf"\d+ ({noun})", group))
+                    self.assertEqual(bool(told), bool(lines), f"{word} in {groups}")
+                    if word in ("crash|crash-at-io", "pause"):
+                        self.assertEqual(set(re.findall(r"\bn\d+", told)), set(re.findall(r"by=(n\d+)", " ".join(lines))), groups)
+                self.assertEqual([group for group in groups if not re.match(rf"\d+ ({'|'.join(NOUNS.values())})", group)], [])
+
+    def test_each_disk_error_is_told_with_its_file_and_function(self):
+        shutil.copy(BUILD / "tests/store", self.folder)
+        for mistake, words in (("ignores-sync-errors", r"fsync of (log|new) fails with EIO"),
+                               ("takes-open-errors-for-no-log", "open of log fails with EMFILE"),
+                               ("takes-read-errors-for-the-end", "read of log fails with EIO"),
+                               ("takes-map-errors-for-no-log", "mmap of log fails with ENOMEM")):
+            with self.subTest(mistake):
+                self.scenario(mix="swarm", node=f"MISTAKE={mistake} exec $OCTO_FILES/store", workload="store", time="300ms",
+                              more="edition: 2\n")
+                run = self.failing_run("consistency: .*", "--record", "plan")
+                self.assertEqual(self.run_seed("--trace", "trace", seed=run["seed"])["hash"], run["hash"])
+                self.assertRegex(self.viewed("plan"), rf"(?s)Look at: where n1 [^\n]*, in [^\n]*\b(main|serve)\b.*(n1's|its) {words}")
+
+    def test_the_trace_has_what_a_client_does_with_a_connection(self):
+        shutil.copy(BUILD / "tests/reset-calls", self.folder)
+        self.scenario(node="exec $OCTO_FILES/reset-calls sink",
+                      check=r"""bash -c 'exec 3>/dev/tcp/n1/7000; printf "a\0\1b\r\n" >&3; exec 3>&-'""")
+        self.run_seed("--trace", "trace")
+        self.assertEqual(re.findall(r"socket c1 port=\d+ (.*)", (self.folder / "trace").read_text()),
+                         ["connects to n1", "sends to n1 'a.b '", "closes its connection to n1"])
+
     def test_a_write_that_overtakes_a_change_of_size_is_told(self):
         for size, verb, noun in (9000, "extends", "extension"), (10, "truncates", "truncation"):
             self.scenario(setup="seq 99 >db", node=f"truncate -s {size} db; echo x 1<>db; exec sleep 9", time="3s",
@@ -51,7 +98,7 @@ class Stories(Case):
                                       "  - at 1200ms cut n1 from the others\n  - at 2s heal\n")
         self.run_seed("--trace", "trace")
         self.assertRegex(self.tool("octo-view", "trace", "--story", "-", status=0).stdout,
-                         r"(?s)the trigger of step 1: n2 prints 'compacts'.* separates n2 from n3 until 16\d\d ms\n"
+                         r"(?s)100 ms after n2 prints 'compacts', a partition separates n2 from n3 until 16\d\d ms\n"
                          r".* separates n1 from n2 and n3 until 2000 ms\n")
 
     def test_a_restarted_leader_is_shown_as_one_only_when_it_says_so_again(self):

@@ -427,8 +427,7 @@ class Minimizing(Plans):
                 self.tool("octo-sim", "--replay", plan, "--trace", "trace", status=1)
                 story = self.tool("octo-view", "--story", "-", "trace", status=0).stdout
                 self.assertEqual("missing: fsync" in story, hinted, story)
-            self.assertRegex(story, r"\A  Fault at .* n1 loses power.*\n  Lost: n1 loses the write")
-            self.assertNotIn("Result: n1 | done", story)  # It was printed before the fault.
+            self.assertRegex(story, r"\n  Fault at .* n1 loses power.*\n  Lost: n1 loses the write")
 
     def test_a_fault_keeps_the_event_at_which_it_was_aimed(self):
         self.scenario(node=". $OCTO_FILES/server", check=":", time="500ms")

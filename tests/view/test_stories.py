@@ -15,6 +15,7 @@ The other two are runs of the plans of those names in examples/programs/findings
 test_plans.py checks stories on traces of the current simulator.
 """
 import base64
+import itertools
 import json
 import lzma
 import pathlib
@@ -46,11 +47,14 @@ def verdict(event, name, why):
     return event, "--", "--", f"verdict  broken {name} event={event}: {why}"
 
 
-def of_programs(*lines):
-    """A failed run of programs, from lines that begin with their node. They are 1 ms apart, and `cites` comes last."""
+def of_programs(*lines, name="crash", why="it is wrong"):
+    """A failed run of programs, from lines that begin with their node. They are 1 ms apart, and `cites` comes last.
+    One that begins with + has the time of the line before."""
     lines = ["-- programs nodes=2 clients=1", "n1 boot incarnation=1", "n2 boot incarnation=1", *lines]
-    return written(*[(at, line[:2], "--" if line[0] == "-" else "F0", line[3:]) for at, line in enumerate(lines)],
-                   verdict(len(lines) - 1, "crash", "it is wrong"))
+    times = list(itertools.accumulate((line[0] != "+" for line in lines[1:]), initial=0))
+    lines = [line.removeprefix("+") for line in lines]
+    return written(*[(at, line[:2], "--" if line[0] == "-" else "F0", line[3:]) for at, line in zip(times, lines)],
+                   verdict(times[-1], name, why))
 
 
 class Stories(unittest.TestCase):
@@ -184,7 +188,9 @@ class Stories(unittest.TestCase):
 
     def test_lost_writes_of_real_servers_have_the_lines_that_explain_them(self):
         self.tell(saved("zookeeper-truncation"),
-                  r"\A  Fault at 4230.000 ms: [^\n]*; just before, n2 [^\n]*renames it to currentEpoch\n"
+                  r"\A  Failure: [^\n]*\n  Faults: 3 kills \(n1, n2, n3\)\n"
+                  r"  Fault at 4230.000 ms: [^\n]*; just before, n2 [^\n]*renames it to currentEpoch\n"
+                  r"  Look at: where n2 renames version-2/currentEpoch.tmp to version-2/currentEpoch\n"
                   r"  Unusual: n3 \| WARN Learner - Truncating log", "c1 succeeds: add 1", "n1 is killed", "n2 is the leader",
                   r"ms  n3 \| WARN Learner - Truncating log", at_fault="read")
         self.tell(saved("valkey-waitaof"), "c1 begins on n1: add 1", r"n1 \| [^\n]*Reconfiguring myself as a replica",
@@ -241,6 +247,62 @@ class Stories(unittest.TestCase):
                                   "n1   send c1 data size=1", "n2 message c1 data size=1", *between, "n2   send c1 data size=1",
                                   "--   reply client=1 sequence=1 ok process=0 node=n1 | read 1", "-- cites client=1 sequence=1"),
                       rf"c1 succeeds: read 1 \(n2 answers{ending}\)", at_fault="read")
+
+    def test_a_disk_error_names_its_trigger_call_file_and_function(self):
+        for lines, words in (
+                (["fault disk-write-error detail=0", "  file write journal.log offset=0 length=40 error=EIO"],
+                 "write of 40 bytes to journal.log fails with EIO"),
+                (["fault disk-no-space detail=0", "  file write journal.log offset=0 length=40 done=8"],
+                 "write of 40 bytes to journal.log stops after 8 bytes"),
+                (["fault disk-sync-error detail=0", "  file unwritten journal.log pages=2", "  file datasync journal.log error=EIO"],
+                 "msync of journal.log fails with EIO, and 2 pages never reach the disk")):
+            self.tell(of_programs("n1 trigger of the plan: n1 answers", "n1   caller n1 msync in save <- commit <- main",
+                                  *(f"+n1 {line}" for line in lines), "n1 cites output"),
+                      r"Faults: 1 [^\n]* \(journal.log on n1\)\n", f"Fault at 4.000 ms: just after n1 answers, its {words}\n",
+                      "Look at: where n1 [^\n]*, in save, called from commit, from main\n", at_fault=None)
+
+    def test_the_headline_has_every_node_and_only_the_faults_before_the_failure(self):
+        story = self.tell(of_programs(
+            "n1 fault clock-offset detail=1dcd6500", "+n1   implied by the calm base", "+n1 fault clock-drift detail=0",
+            "n1 fault crash-at-io detail=1", "+n1 fault disk-entry-lost create meta.dat", "+n1 fault disk-size-wrong extend x implied=1",
+            "n2 fault power-loss detail=1", "+-- fault majority-crash detail=6", "-- client c1 is paused for 5 ms",
+            "-- request client=1 sequence=1 process=0 node=n1 | read nil", "--   reply client=1 sequence=1 ok process=0 | read 1",
+            "n2 fault kill detail=2", "-- cites client=1 sequence=1"),
+            r"\n  Faults: 2 power losses \(n1, n2\), which lost unsynced changes of meta.dat; 1 paused client \(c1\)\n",
+            at_fault="read")
+        self.assertNotRegex(story, "clock|kill|leaves out|majority")
+
+    def test_what_follows_a_failed_test_is_no_cause(self):
+        for name, report in (("TestA", "--- FAIL: TestA (0.1s)"), ("t.py::test_a", "t.py::test_a FAILED"), ("A.b", "[  FAILED  ] A.b")):
+            preempt = "n1 preempt thread 9 (t) is preempted for 1.000 ms in"
+            story = self.tell(of_programs(f"n1 log {report.replace(name, name + '2')}", f"{preempt} get (t)", f"{preempt} get (t)",
+                                          f"n1 log {report}", f"{preempt} other (t)", "n1 log FAIL", "n1 cites output",
+                                          name="always", why=f"{name} fails: got 1"),
+                              f"Failure: {name} fails: got 1\n  Faults: 2 preemptions", r"Fault at 5.000 ms: [^\n]*\[2 times there",
+                              "Look at: [^\n]* in get", at_fault=None)
+            self.assertNotIn("other", story)
+
+    def test_a_crash_begins_with_its_message_and_its_place(self):
+        for lines, message, place in (
+                (["thread 'main' panicked at /c/registry/src/index-1/db-1.0/src/a.rs:1:2:", "no such page", "note: run with"],
+                 "thread 'main' panicked: no such page", "db-1.0/src/a.rs:1:2"),
+                (["panic: no such page", "goroutine 1 [running]:", "db.(*DB).get(0x1)", "/db/get.go:12 +0x1d"],
+                 "panic: no such page", "db.(*DB).get at /db/get.go:12"),
+                (["Traceback (most recent call last):", 'File "a.py", line 1, in main', "get()", 'File "db.py", line 2, in get',
+                  "raise KeyError(page)", "KeyError: 7"], "KeyError: 7", '"db.py", line 2, in get')):
+            self.tell(of_programs(*(f"n1 log {line}" for line in lines), "n1 cites output", why="n1 exits; its last line: x"),
+                      re.escape(f"  Failure: n1 exits: {message}\n  Faults: none\n  Look at: where it crashes, in {place}\n"),
+                      at_fault=None)
+
+    def test_a_client_that_sends_a_request_again_is_shown_doing_so(self):
+        self.tell(of_programs("-- request client=1 sequence=1 process=0 node=n1 | add 1", "--   socket c1 port=1 sends to n1 'ADD 1'",
+                              "n1 network has its connection to c1 closed after 2 bytes of a write",
+                              "--   caller c1 read in receive <- execute", "+--   socket c1 port=1 fails to read from n1 (ECONNRESET)",
+                              "--   socket c1 port=2 connects to n1", "--   socket c1 port=2 sends to n1 'HELLO'",
+                              "--   socket c1 port=2 sends to n1 'ADD 1'", "--   reply client=1 sequence=1 ok process=0 | add 1",
+                              "n1 cites output"),
+                  r"Faults: 1 cut connection \(n1, c1\)", r"Look at: [^\n]*ECONNRESET\), in receive, called from execute\n",
+                  r"c1 \(port 1\) sends to n1 'ADD 1'\n", r"c1 \(port 2\) connects", "'ADD 1' again\n", at_fault=None)
 
     def test_a_run_without_a_violation_has_no_story(self):
         story = self.tell(written((1, "n1", "L1", "fault    kill detail=1"), (1, "--", "--", "verdict  ok")), at_fault=None)

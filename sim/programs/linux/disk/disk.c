@@ -8,6 +8,7 @@
  * its start. */
 #include "sim/faults/claim.h"
 #include "sim/files/volume.h"
+#include "sim/programs/linux/callers.h"
 #include "sim/programs/linux/disk/disk.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/world/disk.h"
@@ -84,6 +85,8 @@ static int64_t operation_make(struct disk *disk, const struct fs_operation *oper
 {
     int64_t result;
 
+    if (!disk->computer->spared)
+        caller_trace(disk->computer);
     return power_fails(disk, operation, &result) ? result
                                                  : operation_finish(disk, operation, UINT64_MAX);
 }
@@ -322,6 +325,8 @@ static int sync_perform(const struct sync *sync, struct fs_descriptor *descripto
                                   .inode = inode->node};
     if (horizon == 0 || disk->computer->model->settings.disks_fail)
         disk_store(inode);
+    if (!disk->computer->spared)
+        caller_trace(disk->computer);
     if (horizon == 0)
         return power_fails(disk, &operation, &result) ? -ESHUTDOWN : 0;
     result = operation_finish(disk, &operation, horizon);

@@ -1,8 +1,23 @@
 /* This gives the file operations of programs the errors, kills and signals of sim/files/aimed.c. */
+#include "sim/programs/linux/callers.h"
 #include "sim/programs/linux/disk/disk.h"
 
 #include <errno.h>
 #include <sys/syscall.h>
+
+/* The file system never sees these calls, so it cannot trace them. */
+static void refusal_trace(const struct disk *disk, const char *path, enum io_fault fault)
+{
+    static const char *const calls[IO_FAULTS][2] = {[IO_READ_FAILED] = {"read", "EIO"},
+                                                    [IO_OPEN_FAILED] = {"open", "EMFILE"},
+                                                    [IO_MAP_FAILED] = {"map", "ENOMEM"}};
+
+    if (calls[fault][0] == NULL)
+        return;
+    caller_trace(disk->computer);
+    text_request(disk->volume.world, disk->computer->node, "  file", "%s %s error=%s",
+                 calls[fault][0], path, calls[fault][1]);
+}
 
 static enum io_fault fault_at(struct disk *disk, const struct fs_site *site)
 {
@@ -14,22 +29,12 @@ static enum io_fault fault_at(struct disk *disk, const struct fs_site *site)
     const enum io_fault fault = simfs_fault_at(&disk->volume, site);
     if (fault == IO_FAULTS)
         return fault;
+    refusal_trace(disk, site->path, fault);
     computer->powerless = fault == IO_KILL;
     computer->disk_failed |= fault < IO_KILL;
     if (disk->volume.lasting_count + 1 != lasting)
         computer->model->settings.observer->io_fault(disk->volume.world, computer->node, fault);
     return fault;
-}
-
-static struct thread *caller_find(const struct computer *computer)
-{
-    for (struct process *process = computer->processes; process != NULL; process = process->next) {
-        for (struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
-            if (thread == computer->model->stepping)
-                return thread;
-        }
-    }
-    return NULL;
 }
 
 /* A handler has to run before the operation, as if the signal had come just before the call. That

@@ -1,4 +1,5 @@
 /* Open files, and the descriptors that refer to them. */
+#include "sim/programs/linux/callers.h"
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/linux/processes/starts.h"
 
@@ -207,6 +208,8 @@ int64_t call_close(struct thread *thread, uint32_t descriptor)
     if (descriptor_file(thread->process, descriptor) == NULL)
         return -EBADF;
     socket_before_close(descriptor_file(thread->process, descriptor));
+    if (descriptor_file(thread->process, descriptor)->references == 1)
+        socket_step_trace(descriptor_file(thread->process, descriptor), "closes its connection to");
     const bool lingers = socket_lingers(descriptor_file(thread->process, descriptor)) &&
                          call_file(thread, descriptor) != NULL;
     descriptor_close(thread->process, descriptor);

@@ -1,5 +1,6 @@
 /* TCP sockets, on the world's streams. Those carry the bytes, and have the faults and the timers.
  * This adds Linux's calls and errors. The context of a stream's end is its binding. */
+#include "sim/programs/linux/callers.h"
 #include "sim/programs/linux/clues.h"
 #include "sim/scenario/quirks.h"
 #include "sim/world/socket.h"
@@ -325,9 +326,11 @@ void connection_call(struct endpoint *socket, enum connection_call call)
 {
     struct socket *const end = socket->state == SOCKET_CONNECTED ? stream_of(socket) : NULL;
 
-    if (end != NULL &&
-        socket->file.computer->model->settings.observer->resets(world_of(socket), end, call))
-        socket_reset_now(world_of(socket), end);
+    if (end == NULL ||
+        !socket->file.computer->model->settings.observer->resets(world_of(socket), end, call))
+        return;
+    caller_trace(socket->file.computer);
+    socket_reset_now(world_of(socket), end);
 }
 
 /* ---- Connecting ------------------------------------------------------------------------------ */

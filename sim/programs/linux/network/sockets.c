@@ -1,5 +1,6 @@
 /* The calls that make and connect sockets, and what all protocols share. */
 #include "sim/programs/linux/network/sockets.h"
+#include "sim/programs/linux/callers.h"
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/linux/processes/starts.h"
 
@@ -184,7 +185,9 @@ static int64_t endpoint_read(struct file *file, struct transfer *transfer)
     struct endpoint *const socket = (struct endpoint *)file;
 
     connection_call(socket, CONNECTION_READ);
-    return traffic_count(socket, transfer, true, socket->protocol->read(socket, transfer));
+    const int64_t result = socket->protocol->read(socket, transfer);
+    socket_transfer_trace(socket, transfer, true, result);
+    return traffic_count(socket, transfer, true, result);
 }
 
 static int64_t endpoint_write(struct file *file, struct transfer *transfer)
@@ -194,7 +197,9 @@ static int64_t endpoint_write(struct file *file, struct transfer *transfer)
     if (socket->type != SOCK_STREAM)
         transfer->flags |= MSG_NOSIGNAL;
     connection_call(socket, CONNECTION_WRITE);
-    return traffic_count(socket, transfer, false, socket->protocol->write(socket, transfer));
+    const int64_t result = socket->protocol->write(socket, transfer);
+    socket_transfer_trace(socket, transfer, false, result);
+    return traffic_count(socket, transfer, false, result);
 }
 
 static uint32_t endpoint_ready(struct file *file, const struct thread *thread)
@@ -374,7 +379,11 @@ int64_t call_connect(struct thread *thread, int descriptor, guest_ptr name, int 
         return error;
     if (address.size < sizeof(sa_family_t))
         return -EINVAL;
-    return socket->protocol->connect(thread, socket, &address);
+    const bool is_new = socket->state == SOCKET_NEW && !thread->retry;
+    const int64_t result = socket->protocol->connect(thread, socket, &address);
+    if (is_new && socket->state == SOCKET_CONNECTING)
+        socket_step_trace(&socket->file, "connects to");
+    return result;
 }
 
 int64_t call_listen(struct thread *thread, int descriptor, uint32_t backlog)

@@ -9,6 +9,7 @@
 #include "sim/faults/exempt.h"
 #include "sim/faults/roles.h"
 #include "sim/plan/preemptions.h"
+#include "sim/programs/linux/callers.h"
 #include "sim/programs/linux/threads/threads.h"
 #include "sim/scenario/quirks.h"
 #include "sim/programs/linux/files/files.h"
@@ -215,6 +216,7 @@ static void preemption_trace(const struct thread *thread, const struct preemptio
                        (uint64_t)(preemption->delay / OCTO_MS),
                        (uint64_t)(preemption->delay / US % 1000));
     thread_place(thread, where, sizeof where);
+    thread_callers_trace(thread, "delay");
     text_request(computer->model->world, computer->node,
                  preemption->delay > DELAY_MOST_NS ? "stall" : "preempt",
                  "%s%sthread %d (%s) %s in %s", computer->node != 0 ? "" : computer->name,

@@ -1,0 +1,175 @@
+#include "sim/programs/linux/callers.h"
+
+#include "sim/programs/linux/network/sockets.h"
+#include "sim/programs/linux/threads/threads.h"
+#include "sim/world/survey.h"
+
+#include <ctype.h>
+
+#define FRAMES_READ   24u
+#define FRAMES_SHOWN  6u
+#define STEPS_TRACED  20000u /* Later calls of a thread get no callers, which bounds the cost. */
+#define EXCERPT_BYTES 60u
+
+/* A survey has no use for these lines. */
+static bool is_wanted(const struct computer *computer)
+{
+    const struct octo_world *const world = computer->model->world;
+
+    return text_watched(world) && !SURVEYS(world, traced);
+}
+
+struct thread *caller_find(const struct computer *computer)
+{
+    for (struct process *process = computer->processes; process != NULL; process = process->next) {
+        for (struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
+            if (thread == computer->model->stepping)
+                return thread;
+        }
+    }
+    return NULL;
+}
+
+/* ---- Callers --------------------------------------------------------------------------------- */
+
+static bool begins_with_any(const char *text, const char *const *prefixes)
+{
+    while (*prefixes != NULL && strncmp(text, *prefixes, strlen(*prefixes)) != 0)
+        prefixes++;
+    return *prefixes != NULL;
+}
+
+/* Leaves out the path of a Go package, all but the last two parts of a path in Rust or C++, and the
+ * suffix of a closure. */
+static const char *name_shorten(char *name)
+{
+    static const char *const closures[] = {".func", ".deferwrap", ".gowrap"};
+    const char *slash = memrchr(name, '/', strcspn(name, "([<"));
+
+    if (slash != NULL && slash[1] == 'v' && isdigit((unsigned char)slash[2]))
+        slash = memrchr(name, '/', (size_t)(slash - name));
+    const char *start = slash != NULL ? slash + 1 : name, *last = start;
+    for (size_t i = 0; i < sizeof closures / sizeof closures[0]; i++) {
+        char *const suffix = strstr(start, closures[i]);
+        if (suffix != NULL && isdigit((unsigned char)suffix[strlen(closures[i])]))
+            *suffix = '\0';
+    }
+    char *const block = strstr(start, "::{{");
+    if (block != NULL)
+        *block = '\0';
+    const char *const end = start + strcspn(start, "(<");
+    for (const char *at = start; (at = strstr(at, "::")) != NULL && at + 2 < end; last = at += 2)
+        start = last;
+    return start;
+}
+
+/* Returns the function of a place, or NULL if that has no name, only passes a call on, or is part
+ * of an interpreter. */
+static const char *function_of(char *place)
+{
+    static const char *const wrappers[] = {
+        "syscall.",   "os.",    "net.",    "io.",    "io/",     "bufio.",  "fmt.",
+        "crypto/tls", "<std::", "<core::", "<&",     "alloc::", "<alloc:", "golang.org/x/sys",
+        "tokio::",    "<tokio", "mio::",   "<mio::", "_start",  "__rust",  NULL};
+    static const char *const interpreters[] = {
+        "(python", "(libpython", "(node",   "(libnode", "(libuv",   "(java", "(libjvm", "(libjava",
+        "(libjli", "(libnio",    "(libnet", "(ruby",    "(libruby", "(perl", "(bash",   NULL};
+    char *const file = strrchr(place, '(');
+
+    if (file == NULL || file == place || place_is_library(place) ||
+        begins_with_any(place, wrappers) || begins_with_any(file, interpreters))
+        return NULL;
+    file[-1] = '\0';
+    return name_shorten(place);
+}
+
+void thread_callers_trace(const struct thread *thread, const char *step)
+{
+    const struct computer *const computer = thread->computer;
+    struct stack_frame frames[FRAMES_READ];
+    struct text_line names = {.size = 0};
+    char place[PLACE_BYTES], last[PLACE_BYTES] = "";
+
+    if (!is_wanted(computer) || thread->steps > STEPS_TRACED)
+        return;
+    const uint32_t count = stack_read(thread, frames, FRAMES_READ);
+    for (uint32_t i = 0, shown = 0; i < count && shown < FRAMES_SHOWN; i++) {
+        (void)place_name(thread->process, frames[i].address, place);
+        const char *const function = function_of(place);
+        if (function == NULL || strcmp(function, last) == 0)
+            continue;
+        text_add(&names, "%s%s", shown++ > 0 ? " <- " : " in ", function);
+        (void)snprintf(last, sizeof last, "%s", function);
+    }
+    names_clean(names.text);
+    text_request(computer->model->world, computer->node, "  caller", "%s %s%s", computer->label,
+                 step, names.text);
+}
+
+void caller_trace(const struct computer *computer)
+{
+    const struct thread *const thread = is_wanted(computer) ? caller_find(computer) : NULL;
+
+    if (thread != NULL && thread->call.kind == STOP_CALL)
+        thread_callers_trace(thread, tracer_call_name(thread->call.number));
+}
+
+/* ---- Connections ----------------------------------------------------------------------------- */
+
+static void socket_trace(const struct endpoint *socket, const char *step, const char *rest)
+{
+    struct computer *const computer = socket->file.computer;
+
+    if (socket->protocol != &tcp_protocol || socket->remote.size == 0)
+        return;
+    const struct computer *const peer = computer_at(computer, inet_of(&socket->remote).host);
+    if (peer == NULL)
+        return;
+    caller_trace(computer);
+    text_request(computer->model->world, computer->node, "  socket", "%s port=%u %s %s%s",
+                 computer->label, inet_of(&socket->local).port, step, peer->label, rest);
+}
+
+void socket_step_trace(const struct file *file, const char *step)
+{
+    if (file->kind == &endpoint_kind && file->computer->node == 0 && is_wanted(file->computer))
+        socket_trace((const struct endpoint *)file, step, "");
+}
+
+/* A dot stands for one or more bytes that are not printable, and a space for line ends. */
+static void excerpt_add(struct text_line *text, const uint8_t *bytes, size_t size)
+{
+    size_t at = 0;
+
+    for (char last = '\0'; at < size && text->size < EXCERPT_BYTES; at++) {
+        const bool prints = bytes[at] >= ' ' && bytes[at] <= '~';
+        const char shown = (char)(prints                                   ? bytes[at]
+                                  : bytes[at] == '\r' || bytes[at] == '\n' ? ' '
+                                                                           : '.');
+        if (prints || shown != last)
+            text_add(text, "%c", shown);
+        last = shown;
+    }
+    text_add(text, "'%s", at < size ? "..." : "");
+}
+
+void socket_transfer_trace(const struct endpoint *socket, const struct transfer *transfer,
+                           bool reads, int64_t result)
+{
+    const struct computer *const computer = socket->file.computer;
+    const bool fails = result == -ECONNRESET || result == -EPIPE || result == -ETIMEDOUT;
+
+    if (!is_wanted(computer) || (!fails && (result < 0 || computer->node != 0)))
+        return;
+    struct text_line rest = {.size = 0};
+    if (fails) {
+        text_add(&rest, " (%s)", strerrorname_np((int)-result));
+        socket_trace(socket, reads ? "fails to read from" : "fails to send to", rest.text);
+    } else if (result > 0) {
+        text_add(&rest, " '");
+        excerpt_add(&rest, transfer->bytes, (size_t)result);
+        socket_trace(socket, reads ? "reads from" : "sends to", rest.text);
+    } else if (reads && transfer->size > 0 && transfer->thread->progress == 0) {
+        socket_trace(socket, "reads the end of the stream from", "");
+    }
+}

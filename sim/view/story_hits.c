@@ -1,0 +1,185 @@
+/* Finds the events that the faults in a story of programs have hit. */
+#include "sim/view/story_programs.h"
+
+#include <string.h>
+
+#define HITS_MAX 3u  /* For so many faults, the story tells what they hit. */
+#define RARE_MAX 32u /* A line that is printed more often precedes any fault. */
+
+/* Returns the last line of a part shortly before a fault, or VIEW_NONE. Node 0 is any node. */
+static uint32_t recent_find(const struct choice *choice, uint32_t fault, enum part part,
+                            uint8_t node)
+{
+    const struct story *const story = choice->story;
+    const double from = story_time(story, fault) - HIT_US;
+
+    for (uint32_t line = fault; line-- > 0 && story_time(story, line) >= from;) {
+        const uint8_t own = story_node(story, line);
+        if (choice->parts[line] == part && own != 0 && (node == 0 || own == node))
+            return line;
+    }
+    return VIEW_NONE;
+}
+
+/* Returns a line of output, or VIEW_NONE if its kind is common. */
+static uint32_t if_rare(const struct view *view, uint32_t line)
+{
+    const struct output_row *const outputs = view->outputs.rows;
+    uint32_t own = 0, count = 0;
+
+    while (own < view->outputs.count && outputs[own].line != line)
+        own++;
+    for (uint32_t row = 0; own < view->outputs.count && row < view->outputs.count; row++)
+        count += outputs[row].kind == outputs[own].kind;
+    return count <= RARE_MAX ? line : VIEW_NONE;
+}
+
+/* A fault may follow its trigger after any delay, but before later faults. Those of one instant
+ * share the first trigger. */
+uint32_t trigger_find(const struct choice *choice, uint32_t fault)
+{
+    uint32_t found = VIEW_NONE;
+
+    for (uint32_t line = choice_is_check(choice, fault) ? 0 : fault; line-- > 0;) {
+        if (story_time(choice->story, line) < story_time(choice->story, fault) &&
+            (found != VIEW_NONE || choice->parts[line] == PART_FAULT))
+            break;
+        found = choice->parts[line] == PART_TRIGGER ? line : found;
+    }
+    return found;
+}
+
+/* The lost answers of the node come before them. */
+uint32_t outcomes_find(struct story *story, uint32_t fault)
+{
+    uint32_t line = fault + 1;
+
+    while (line < story->end && view_line_at(story->view, line)->what == WHAT_REPLY)
+        line++;
+    return line;
+}
+
+/* Writes how the call of a lost change begins: "write db offset=0 ", or "rename a to b". */
+static void lost_call_read(struct parts parts, char call[SENTENCE_BYTES])
+{
+    (void)text_word(&parts.detail);
+    for (struct text word; (word = text_word(&parts.detail)).size > 0;) {
+        const bool offset = word.size > 7 && memcmp(word.at, "offset=", 7) == 0;
+        if (!offset && memchr(word.at, '=', word.size) != NULL)
+            break;
+        if (call[0] == '\0' && text_is(word, "create"))
+            word = (struct text){"open", strlen("open")};
+        story_add(call, "%s%.*s%s", call[0] != '\0' ? " " : "", (int)word.size, word.at,
+                  offset ? " " : "");
+    }
+}
+
+uint32_t lost_call_find(const struct choice *choice, uint32_t outcomes)
+{
+    struct story *const story = choice->story;
+    const uint32_t worst = story_file_worst(story, outcomes);
+    char call[SENTENCE_BYTES] = "";
+
+    if (worst == VIEW_NONE)
+        return VIEW_NONE;
+    lost_call_read(story_read(story, worst), call);
+    uint32_t found = VIEW_NONE;
+    for (uint32_t line = 0; line < outcomes; line++) {
+        if (choice->parts[line] < PART_FILE || story_node(story, line) != story_node(story, worst))
+            continue;
+        const struct text detail = story_read(story, line).detail;
+        if (detail.size >= strlen(call) && memcmp(detail.at, call, strlen(call)) == 0)
+            found = line;
+    }
+    return found;
+}
+
+/* A caller and the fate of the pages may come between them. */
+uint32_t failed_call_find(struct story *story, uint32_t fault)
+{
+    struct parts parts = story_read(story, fault);
+
+    if (parts.what != WHAT_FAULT ||
+        !text_among(text_word(&parts.detail), "disk-write-error disk-sync-error disk-read-error "
+                                              "disk-no-space open-failed allocation-failed"))
+        return VIEW_NONE;
+    for (uint32_t line = fault + 1;
+         line < story->end && story_time(story, line) == story_time(story, fault); line++) {
+        parts = story_read(story, line);
+        const bool is_file = text_is(parts.word, "file");
+        if (is_file && !text_among(text_word(&parts.detail), "unwritten evict"))
+            return line;
+        if (!is_file && !text_is(parts.word, "caller"))
+            break;
+    }
+    return VIEW_NONE;
+}
+
+/* Returns the next call on the file of a torn write, which shows how its node repairs that. */
+static uint32_t repair_find(const struct choice *choice, uint32_t fault, uint32_t lost)
+{
+    struct story *const story = choice->story;
+    char path[SENTENCE_BYTES] = "";
+    bool torn = false;
+
+    for (uint32_t line = outcomes_find(story, fault);
+         line < story->end && story_is_file_outcome(story_read(story, line)); line++) {
+        struct text detail = story_read(story, line).detail;
+        torn |=
+            text_among(text_word(&detail), "disk-sector-torn disk-sector-garbage disk-size-wrong");
+    }
+    for (uint32_t line = lost; torn && line <= choice->focus;
+         line = line == lost ? fault : line + 1) {
+        if (choice->parts[line] < PART_FILE || story_node(story, line) != story_node(story, fault))
+            continue;
+        struct text detail = story_read(story, line).detail;
+        const struct text call = text_word(&detail), file = text_word(&detail);
+        if (line == lost)
+            story_add(path, "%.*s", (int)file.size, file.at);
+        else if (text_is(file, path) && text_among(call, "write truncate rename unlink"))
+            return line;
+    }
+    return VIEW_NONE;
+}
+
+/* A step of a protocol on any node is more telling than the writes that go on all the time. Returns
+ * the event, or else the fault's trigger, or VIEW_NONE. */
+static uint32_t hit_tell(struct choice *choice, uint32_t fault)
+{
+    const uint8_t node = story_node(choice->story, fault);
+    const uint32_t lost = lost_call_find(choice, outcomes_find(choice->story, fault));
+    const uint32_t trigger = trigger_find(choice, fault);
+    uint32_t hit = recent_find(choice, fault, PART_FILE_NAME, 0);
+
+    if (failed_call_find(choice->story, fault) != VIEW_NONE ||
+        (lost == VIEW_NONE && choice_is_check(choice, fault)))
+        return trigger;
+    if (hit == VIEW_NONE && lost == VIEW_NONE)
+        hit = if_rare(choice->story->view, recent_find(choice, fault, PART_OUTPUT, node));
+    if (hit == VIEW_NONE && lost == VIEW_NONE && choice->story->steps[fault].kind == STEP_CRASH)
+        hit = recent_find(choice, fault, PART_FILE, node);
+    if (hit == VIEW_NONE)
+        hit = lost;
+    choice_tell(choice, lost);
+    choice_tell(choice, hit);
+    choice_tell(choice, repair_find(choice, fault, lost));
+    return hit != VIEW_NONE ? hit : trigger;
+}
+
+/* The lead has the last fault that was aimed, or else the last that hit anything. */
+void hits_tell(struct choice *choice)
+{
+    for (uint32_t line = choice->focus + 1, count = 0; line-- > 0 && count < HITS_MAX;) {
+        if (!choice->told[line] || choice->parts[line] != PART_FAULT ||
+            view_line_at(choice->story->view, line)->what != WHAT_FAULT)
+            continue;
+        const uint32_t left = choice->left, hit = hit_tell(choice, line);
+        count += choice->left < left;
+        if (hit != VIEW_NONE &&
+            (choice->hit == VIEW_NONE || (trigger_find(choice, line) != VIEW_NONE &&
+                                          trigger_find(choice, choice->fault) == VIEW_NONE))) {
+            choice->fault = line;
+            choice->hit = hit;
+        }
+    }
+}

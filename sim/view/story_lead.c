@@ -1,0 +1,367 @@
+/* The first lines of a story of programs: what went wrong, what it took, and where to look. */
+#include "sim/view/fault_names.h"
+#include "sim/view/story_programs.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#define GROUPS_MAX  24u
+#define NAMES_BYTES 100u
+#define CALLERS_MAX 5u
+#define PLACES_MAX  2u /* lines that say where to look */
+
+/* Returns the text of a new line, or one that is discarded if the lead is full. */
+static char *lead_add(const struct choice *choice, uint32_t line, const char *label)
+{
+    static _Thread_local struct sentence spare;
+    struct story *const story = choice->story;
+    struct sentence *const sentence =
+        story->lead_count < LEAD_MAX ? &story->lead[story->lead_count++] : &spare;
+
+    *sentence = (struct sentence){.line = line};
+    story_add(sentence->text, "%s", label);
+    return sentence->text;
+}
+
+static void lead_quote(const struct choice *choice, uint32_t line, const char *label)
+{
+    char text[SENTENCE_BYTES] = "";
+
+    if (line == VIEW_NONE)
+        return;
+    line_write(choice, line, text);
+    story_add(lead_add(choice, line, label), "%s", text);
+}
+
+/* ---- What went wrong ------------------------------------------------------------------------- */
+
+/* A program that reports a violation may have printed a stack trace for another reason. */
+static bool has_crashed(const struct choice *choice)
+{
+    const struct subject *const subject = &choice->story->subject;
+
+    return choice->panic != VIEW_NONE &&
+           (text_is(subject->property, "crash") || choice->test_fails != VIEW_NONE ||
+            strstr(subject->why, " exits with ") != NULL ||
+            strstr(subject->why, " dies of ") != NULL);
+}
+
+static void failure_add(const struct choice *choice)
+{
+    const char *const why = choice->story->subject.why;
+    const char *const last = strstr(why, "; its last line: ");
+    char *const text = lead_add(choice, choice->focus, "Failure: ");
+    char message[SENTENCE_BYTES] = "";
+
+    if (has_crashed(choice))
+        panic_write(choice, message);
+    if (message[0] == '\0' || choice->test_fails != VIEW_NONE) {
+        story_add(text, "%s", why);
+        return;
+    }
+    const char *end = strstr(why, " after ");
+    end = end != NULL && (last == NULL || end < last) ? end : last;
+    story_add(text, "%.*s", (int)(end != NULL ? (size_t)(end - why) : strlen(why)), why);
+    if (strstr(text, message) == NULL)
+        story_add(text, ": %s", message);
+}
+
+/* ---- What it took ---------------------------------------------------------------------------- */
+
+/* The faults of one kind. */
+struct group {
+    char kind[WORD_BYTES];
+    uint32_t count, last;
+    uint32_t nodes;
+    char clients[NAMES_BYTES], files[NAMES_BYTES]; /* lists with commas */
+};
+
+static void name_add(char list[NAMES_BYTES], const char *name)
+{
+    static const char more[] = " and others";
+    const size_t used = strlen(list), size = strlen(name);
+
+    for (const char *at = list; size > 0 && (at = strstr(at, name)) != NULL; at++) {
+        if ((at == list || at[-1] == ' ') && (at[size] == '\0' || strchr(", ", at[size]) != NULL))
+            return;
+    }
+    if (size == 0 || strstr(list, more) != NULL)
+        return;
+    if (used > 0 && used + 2 + size + sizeof more > NAMES_BYTES)
+        (void)snprintf(list + used, NAMES_BYTES - used, "%s", more);
+    else
+        (void)snprintf(list + used, NAMES_BYTES - used, "%s%s", used > 0 ? ", " : "", name);
+}
+
+/* Returns the nodes that have lost the most links in the partition of a line. */
+static uint32_t cut_nodes(const struct view *view, uint32_t line)
+{
+    const struct band_row *const bands = view->bands.rows;
+    uint32_t nodes = 0, most = 1;
+
+    for (const struct band_row *band = bands; band < bands + view->bands.count; band++) {
+        for (uint32_t id = 1; band->line == line && id < VIEW_NODES && id <= view->node_count;
+             id++) {
+            uint32_t count = (uint32_t)__builtin_popcount(band->cuts[id]);
+            for (uint32_t other = 0; other < VIEW_NODES; other++)
+                count += band->cuts[other] >> id & 1u;
+            nodes = (count > most ? 0 : nodes) | (count >= most ? 1u << id : 0);
+            most = count > most ? count : most;
+        }
+    }
+    return nodes;
+}
+
+static void files_take(struct story *story, uint32_t fault, struct group *group)
+{
+    const uint32_t call = failed_call_find(story, fault);
+    char name[SENTENCE_BYTES] = "";
+
+    if (call != VIEW_NONE || strcmp(group->kind, "action") == 0) {
+        struct text rest = story_read(story, call != VIEW_NONE ? call : fault).detail;
+        const struct text first = text_word(&rest),
+                          word = call != VIEW_NONE ? text_word(&rest) : first;
+        story_add(name, "%.*s", (int)word.size, word.at);
+        name_add(group->files, name);
+    }
+    for (uint32_t line = outcomes_find(story, fault);
+         line < story->end && story_is_file_outcome(story_read(story, line)); line++) {
+        name[0] = '\0';
+        if (story_file_harmed(story, line, name))
+            name_add(group->files, name);
+    }
+}
+
+static void group_take(struct story *story, uint32_t line, struct group *group)
+{
+    const bool is_reset =
+        line + 1 < story->end && text_is(story_read(story, line + 1).word, "reset");
+    struct parts parts = story_read(story, line + is_reset);
+    const uint32_t cut = cut_nodes(story->view, line);
+
+    group->count++;
+    group->last = line;
+    group->nodes |= cut != 0 ? cut : 1u << parts.node;
+    /* The line of a link names its other end too. */
+    for (struct text word; (word = text_word(&parts.detail)).size > 0;) {
+        char name[WORD_BYTES];
+        (void)snprintf(name, sizeof name, "%.*s", (int)word.size, word.at);
+        name[strcspn(name, ",")] = '\0';
+        if (parts.what != WHAT_FAULT && name[0] == 'c' && isdigit((unsigned char)name[1]))
+            name_add(group->clients, name);
+        if (is_reset || text_is(parts.word, "network"))
+            group->nodes |= 1u << text_node(word);
+    }
+    files_take(story, line, group);
+}
+
+/* The power loss of the final check counts only if it has harmed a change. Returns the number of
+ * groups. */
+static uint32_t groups_find(const struct choice *choice, struct group groups[GROUPS_MAX])
+{
+    uint32_t count = 0;
+
+    for (uint32_t line = 0; line <= choice->focus; line++) {
+        const bool checks = choice->parts[line] == PART_FAULT && choice_is_check(choice, line);
+        struct group fresh = {.kind = "check"};
+        if (checks)
+            files_take(choice->story, line, &fresh);
+        if (checks ? fresh.files[0] == '\0' : !choice_is_fault(choice, line))
+            continue;
+        if (!checks)
+            fault_kind(story_read(choice->story, line), fresh.kind);
+        if (strcmp(fresh.kind, "crash-at-io") == 0)
+            (void)snprintf(fresh.kind, sizeof fresh.kind, "power-loss");
+        struct group *group = groups;
+        while (group < groups + count && strcmp(group->kind, fresh.kind) != 0)
+            group++;
+        if (group == groups + GROUPS_MAX)
+            continue;
+        if (group == groups + count)
+            groups[count++] = fresh;
+        group_take(choice->story, line, group);
+    }
+    return count;
+}
+
+/* Adds "2 power losses (n1, n2), which lost unsynced changes of meta.dat". */
+static void group_write(const struct view *view, const struct group *group, char *text)
+{
+    static const struct fault_name own[] = {
+        {"stall", "stall of a thread", "stalls of threads"},
+        {"preempt", "preemption of a thread", "preemptions of threads"},
+        {"action", "run", "runs"},
+        {"spare", "change of a spare node", "changes of spare nodes"},
+        {"check", "power loss in the final check", "power losses in the final check"},
+        {NULL, "other fault", "other faults"},
+    };
+    const bool loses = strcmp(group->kind, "power-loss") == 0 || strcmp(group->kind, "check") == 0;
+    const bool acts = strcmp(group->kind, "action") == 0;
+    const struct fault_name *name = fault_name_find(group->kind, strlen(group->kind));
+    char who[SENTENCE_BYTES] = "";
+
+    for (const struct fault_name *row = own; name == NULL; row++)
+        name = row->kind == NULL || strcmp(row->kind, group->kind) == 0 ? row : NULL;
+    for (uint32_t id = 1; id < VIEW_NODES; id++)
+        story_add(who, (group->nodes >> id & 1) != 0 ? ", n%u" : "", id);
+    story_add(who, "%s%s", group->clients[0] != '\0' ? ", " : "", group->clients);
+    roles_rename(view, who, sizeof who);
+    story_add(text, "%u %s", group->count, group->count == 1 ? name->one : name->many);
+    if (group->files[0] != '\0' && !loses)
+        story_add(text, acts ? " of the action %s (%s)" : " (%s on %s)", group->files,
+                  who[0] != '\0' ? who + 2 : "a client");
+    else if (who[0] != '\0')
+        story_add(text, " (%s)", who + 2);
+    if (group->files[0] != '\0' && loses)
+        story_add(text, ", which lost unsynced changes of %s", group->files);
+}
+
+static void faults_add(const struct choice *choice)
+{
+    struct group groups[GROUPS_MAX];
+    const uint32_t count = groups_find(choice, groups);
+    char *const text = lead_add(choice, count > 0 ? groups[0].last : choice->focus, "Faults: ");
+
+    for (uint32_t i = 0; i < count; i++) {
+        story_add(text, "%s", i > 0 ? "; " : "");
+        group_write(choice->story->view, &groups[i], text);
+    }
+    story_add(text, "%s", count == 0 ? "none" : "");
+}
+
+/* Returns the last told outcome of a power loss that has harmed a change, or VIEW_NONE. */
+static uint32_t loss_find(const struct choice *choice)
+{
+    struct story *const story = choice->story;
+
+    for (uint32_t line = choice->focus + 1; line-- > 0;) {
+        for (uint32_t at = line;
+             choice->told[line] && at < story->end && story_is_file_outcome(story_read(story, at));
+             at++) {
+            if (view_line_at(story->view, at)->what == WHAT_FAULT)
+                return line;
+        }
+    }
+    return VIEW_NONE;
+}
+
+/* Returns the last told fault up to `end`, or else one of the lesser kinds, or VIEW_NONE. */
+static uint32_t fault_find(const struct choice *choice, uint32_t end)
+{
+    static const enum part parts[] = {PART_FAULT, PART_STALL, PART_SMALL_FAULT, PART_PREEMPTION};
+
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        for (uint32_t line = end + 1; line-- > 0;) {
+            if (choice->told[line] && choice->parts[line] == parts[i] &&
+                choice_is_fault(choice, line))
+                return line;
+        }
+    }
+    return VIEW_NONE;
+}
+
+/* Returns the fault that has lost data, or else the one that hits_tell has chosen, or the last. */
+static uint32_t decisive_find(const struct choice *choice, uint32_t loss)
+{
+    if (loss == VIEW_NONE && choice->hit != VIEW_NONE && !choice_is_check(choice, choice->fault))
+        return choice->fault;
+    return fault_find(choice, loss != VIEW_NONE ? loss : choice->focus);
+}
+
+static void decisive_add(const struct choice *choice, uint32_t fault)
+{
+    struct story *const story = choice->story;
+    char label[SENTENCE_BYTES] = "", hit[SENTENCE_BYTES] = "";
+
+    if (fault == VIEW_NONE)
+        return;
+    story_add(label, "Fault at %.3f ms: ", story_time(story, fault) / 1000);
+    lead_quote(choice, fault, label);
+    if (fault != choice->fault || trigger_find(choice, fault) != VIEW_NONE)
+        return;
+    line_write(choice, choice->hit, hit);
+    story_add(story->lead[story->lead_count - 1].text, "; just before, %s", hit);
+}
+
+/* ---- Where to look --------------------------------------------------------------------------- */
+
+/* Returns the first call that a told fault has made fail, or VIEW_NONE. */
+static uint32_t first_failed_find(const struct choice *choice)
+{
+    uint32_t call = VIEW_NONE;
+
+    for (uint32_t line = 0; line <= choice->focus && call == VIEW_NONE; line++)
+        call = choice->told[line] ? failed_call_find(choice->story, line) : VIEW_NONE;
+    return call;
+}
+
+static void call_place_add(const struct choice *choice, uint32_t line)
+{
+    const struct caller caller = caller_read(choice->story, line, CALLERS_MAX);
+    char *const text = lead_add(choice, line, "Look at: ");
+    char step[SENTENCE_BYTES] = "";
+
+    step_write(choice, line, step);
+    story_add(text, "where %s%s%s", step, caller.functions[0] != '\0' ? ", in " : "",
+              caller.functions);
+}
+
+static void thread_places_add(const struct choice *choice, uint32_t most)
+{
+    char place[SENTENCE_BYTES];
+
+    for (uint32_t line = choice->focus + 1; line-- > 0 && most > 0;) {
+        if (!choice->told[line] ||
+            (choice->parts[line] != PART_STALL && choice->parts[line] != PART_PREEMPTION))
+            continue;
+        const struct caller caller = caller_read(choice->story, line, CALLERS_MAX);
+        thread_place_read(choice->story, line, place);
+        story_add(lead_add(choice, line, "Look at: "), "where a thread is delayed, in %s",
+                  caller.functions[0] != '\0' ? caller.functions : place);
+        most--;
+    }
+}
+
+static void places_add(const struct choice *choice, uint32_t fault, uint32_t loss)
+{
+    struct story *const story = choice->story;
+    const uint32_t first = story->lead_count;
+    const bool has_hit = fault == choice->fault && choice->hit != VIEW_NONE &&
+                         choice->parts[choice->hit] >= PART_FILE;
+    const uint32_t calls[] = {first_failed_find(choice), lost_call_find(choice, loss),
+                              has_hit ? choice->hit : VIEW_NONE};
+    const bool of_thread = fault != VIEW_NONE && (choice->parts[fault] == PART_STALL ||
+                                                  choice->parts[fault] == PART_PREEMPTION);
+    char place[SENTENCE_BYTES] = "";
+
+    if (has_crashed(choice))
+        panic_place_write(choice, place);
+    if (place[0] != '\0')
+        story_add(lead_add(choice, choice->panic, "Look at: "), "where it crashes, in %s", place);
+    if (of_thread)
+        thread_places_add(choice, first + PLACES_MAX - story->lead_count);
+    for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
+        if (calls[i] != VIEW_NONE && story->lead_count < first + PLACES_MAX &&
+            story->lead[story->lead_count - 1].line != calls[i])
+            call_place_add(choice, calls[i]);
+    }
+    if (choice->own_step != VIEW_NONE &&
+        story->lead_count <
+            first + (choice->parts[choice->own_step] == PART_SOCKET ? PLACES_MAX : 1))
+        call_place_add(choice, choice->own_step);
+}
+
+/* ---- The whole ------------------------------------------------------------------------------- */
+
+void lead_write(const struct choice *choice)
+{
+    const uint32_t loss = loss_find(choice), fault = decisive_find(choice, loss);
+
+    failure_add(choice);
+    faults_add(choice);
+    decisive_add(choice, fault);
+    lead_quote(choice, loss, "Lost: ");
+    places_add(choice, fault, loss);
+    lead_quote(choice, choice->warnings[0], "Unusual: ");
+    lead_quote(choice, choice->warnings[1], "Unusual: ");
+}

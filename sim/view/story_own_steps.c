@@ -1,0 +1,252 @@
+/* Chooses the programs' own steps for a story: their calls on files and connections. A mistake
+ * shows in what a program does for the operations that go wrong, and just after an error. */
+#include "sim/view/story_programs.h"
+
+#include <string.h>
+
+#define CALLER_LINES   8u   /* A caller precedes its call by at most so many lines. */
+#define HIT_MAX        3u   /* operations that faults have hit */
+#define FEW_OPERATIONS 12u  /* If a run has only so many, it probably needs them all. */
+#define SOCKETS_MAX    4u   /* failed calls and connects of one operation */
+#define SENDS_LINES    400u /* A send is compared with those among so many earlier lines. */
+
+struct caller caller_read(struct story *story, uint32_t line, uint32_t most)
+{
+    struct caller caller = {"", ""};
+    struct text rest = {"", 0};
+
+    for (uint32_t at = line; at-- > 0 && line - at <= CALLER_LINES && rest.size == 0;) {
+        struct parts parts = story_read(story, at);
+        if (parts.time != story_time(story, line) ||
+            text_among(parts.word, "socket stall preempt") ||
+            (text_is(parts.word, "file") &&
+             !text_among(text_word(&parts.detail), "unwritten evict")))
+            break;
+        if (text_is(parts.word, "caller") && parts.node == story_node(story, line))
+            rest = parts.detail;
+    }
+    (void)text_word(&rest);
+    const struct text call = text_word(&rest);
+    (void)snprintf(caller.call, sizeof caller.call, "%.*s", (int)call.size, call.at);
+    (void)text_word(&rest);
+    for (uint32_t i = 0; i < most && rest.size > 1; i++) {
+        const char *const arrow = memmem(rest.at, rest.size, " <- ", 4);
+        const size_t size = arrow != NULL ? (size_t)(arrow - rest.at) : rest.size;
+        story_add(caller.functions, "%s%.*s",
+                  i == 0   ? ""
+                  : i == 1 ? ", called from "
+                           : ", from ",
+                  (int)size - 1, rest.at + 1);
+        rest =
+            arrow != NULL ? (struct text){arrow + 3, rest.size - size - 3} : (struct text){"", 0};
+    }
+    return caller;
+}
+
+/* ---- Connections ----------------------------------------------------------------------------- */
+
+/* Returns what a client does in a line, such as "sends to n1 'bytes'", or nothing. */
+static struct text socket_step(const struct choice *choice, uint32_t line, uint32_t client)
+{
+    char name[WORD_BYTES];
+
+    if (choice->parts[line] != PART_SOCKET)
+        return (struct text){"", 0};
+    struct text rest = story_read(choice->story, line).detail;
+    (void)snprintf(name, sizeof name, "c%u", client);
+    const bool is_own = text_is(text_word(&rest), name);
+    (void)text_word(&rest);
+    return is_own ? rest : (struct text){"", 0};
+}
+
+static bool step_is(struct text step, const char *words)
+{
+    return step.size > strlen(words) && memcmp(step.at + 1, words, strlen(words)) == 0;
+}
+
+uint32_t send_repeated(const struct choice *choice, uint32_t line)
+{
+    struct text rest = story_read(choice->story, line).detail, name = text_word(&rest);
+    char own[SENTENCE_BYTES] = "";
+
+    name = (struct text){name.at + (name.size > 0), name.size - (name.size > 0)};
+    const uint32_t client = (uint32_t)text_digits(&name);
+    rest = socket_step(choice, line, client);
+    if (!step_is(rest, "sends"))
+        return VIEW_NONE;
+    story_add(own, "%.*s", (int)rest.size, rest.at);
+    for (uint32_t at = line; at-- > 0 && line - at < SENDS_LINES;) {
+        uint64_t asker = 0;
+        if (view_line_at(choice->story->view, at)->what == WHAT_REQUEST &&
+            text_number(story_read(choice->story, at).detail, "client", &asker) && asker == client)
+            break;
+        if (text_is(socket_step(choice, at, client), own))
+            return at;
+    }
+    return VIEW_NONE;
+}
+
+/* Tells the failed calls and the connects of an operation, and what it sends twice. Without those,
+ * it tells the first send and the last read. */
+static void sockets_tell(struct choice *choice, const struct span *span)
+{
+    uint32_t sent = VIEW_NONE, read = VIEW_NONE, failed = VIEW_NONE, again = VIEW_NONE, count = 0;
+
+    for (uint32_t line = span->first; line < span->last; line++) {
+        const struct text step = socket_step(choice, line, span->client);
+        const bool fails = step_is(step, "fails") || step_is(step, "reads the end");
+        const bool sends = step_is(step, "sends"), reads = step_is(step, "reads from");
+        if ((fails || step_is(step, "connects") || step_is(step, "closes")) &&
+            count++ < SOCKETS_MAX)
+            choice_tell(choice, line);
+        failed = fails && failed == VIEW_NONE ? line : failed;
+        sent = sends && sent == VIEW_NONE ? line : sent;
+        read = reads ? line : read;
+        if (sends && again == VIEW_NONE && send_repeated(choice, line) != VIEW_NONE)
+            again = line;
+    }
+    choice_tell(choice, again != VIEW_NONE ? send_repeated(choice, again) : sent);
+    choice_tell(choice, again);
+    choice_tell(choice, read);
+    if (failed != VIEW_NONE &&
+        (choice->own_step == VIEW_NONE || choice->parts[choice->own_step] != PART_SOCKET))
+        choice->own_step = failed;
+}
+
+/* ---- Files ----------------------------------------------------------------------------------- */
+
+/* Returns a node's first or last line from `first` to `end` that is at least `part`. */
+static uint32_t file_call_find(const struct choice *choice, const struct span *span, enum part part,
+                               bool is_last)
+{
+    uint32_t found = VIEW_NONE;
+
+    for (uint32_t line = span->first; line < span->last && (is_last || found == VIEW_NONE);
+         line++) {
+        if (choice->parts[line] >= part && story_node(choice->story, line) == span->node)
+            found = line;
+    }
+    return found;
+}
+
+/* Tells what a node does with its files next after an error, and how it recovers after a restart.
+ */
+static void sequel_tell(struct choice *choice, uint32_t line)
+{
+    const uint32_t call = failed_call_find(choice->story, line);
+    struct span span = {line + 1, line + 1, .node = story_node(choice->story, line)};
+    const double until = story_time(choice->story, line) + HIT_US;
+
+    while (span.last < choice->focus && story_time(choice->story, span.last) <= until)
+        span.last++;
+    if (call == VIEW_NONE && view_line_at(choice->story->view, line)->what != WHAT_BOOT)
+        return;
+    const uint32_t named = file_call_find(choice, &span, PART_FILE_NAME, false);
+    if (call != VIEW_NONE)
+        choice_tell(choice, file_call_find(choice, &span, PART_FILE, false));
+    choice_tell(choice, named);
+}
+
+/* ---- Operations ------------------------------------------------------------------------------ */
+
+/* Returns false unless that row of view->attempts begins an operation. */
+static bool span_read(const struct choice *choice, uint32_t row, struct span *span)
+{
+    const struct view *const view = choice->story->view;
+    const struct attempt_row *const attempts = view->attempts.rows;
+    const struct operation_row *const operations = view->operations.rows;
+    const bool ends = row + 1 < view->attempts.count &&
+                      attempts[row + 1].operation == attempts[row].operation &&
+                      attempts[row + 1].line <= choice->focus;
+
+    *span = (struct span){attempts[row].line, ends ? attempts[row + 1].line : choice->focus,
+                          .client = (uint32_t)operations[attempts[row].operation].client};
+    return attempts[row].kind == ATTEMPT_ASKED && span->first <= choice->focus;
+}
+
+/* Says whether a told fault of a client's connection, or of the only node, falls into a span. */
+static bool is_hit(const struct choice *choice, const struct span *span, const uint32_t *faults,
+                   uint32_t count)
+{
+    char name[WORD_BYTES];
+
+    (void)snprintf(name, sizeof name, "c%u", span->client);
+    for (const uint32_t *fault = faults; fault < faults + count; fault++) {
+        char text[SENTENCE_BYTES] = "";
+        if (*fault < span->first || *fault > span->last)
+            continue;
+        fault_write(choice, *fault, text);
+        if (text_among((struct text){name, strlen(name)}, text) ||
+            (choice->story->view->node_count == 1 && story_node(choice->story, *fault) == 1))
+            return true;
+    }
+    return false;
+}
+
+static void end_tell(struct choice *choice, const struct span *span)
+{
+    const bool ends = view_line_at(choice->story->view, span->last)->what == WHAT_REPLY;
+
+    choice_tell(choice, ends ? span->last : span->first);
+}
+
+static void hit_operations_tell(struct choice *choice)
+{
+    uint32_t faults[VIEW_STORY_LINES], count = 0, hit = 0;
+    struct span span, hits[HIT_MAX];
+
+    for (uint32_t line = 0; line <= choice->focus; line++) {
+        if (choice->told[line] && choice->parts[line] != PART_PREEMPTION &&
+            choice_is_fault(choice, line))
+            faults[count++] = line;
+    }
+    for (uint32_t row = 0; row < choice->story->view->attempts.count; row++) {
+        if (span_read(choice, row, &span) && is_hit(choice, &span, faults, count))
+            hits[hit++ % HIT_MAX] = span;
+    }
+    for (uint32_t i = 0; i < hit && i < HIT_MAX; i++) {
+        choice_tell(choice, hits[i].first);
+        end_tell(choice, &hits[i]);
+        sockets_tell(choice, &hits[i]);
+    }
+}
+
+/* Those before the cluster serves, and after the faults, are the same in every run. */
+static void few_operations_tell(struct choice *choice)
+{
+    struct span span, few[FEW_OPERATIONS];
+    uint32_t count = 0;
+
+    for (uint32_t row = 0; row < choice->story->view->attempts.count; row++) {
+        if (!span_read(choice, row, &span) || span.first < choice->serves ||
+            span.first > choice->calm || story_time(choice->story, span.first) == 0)
+            continue;
+        if (count == FEW_OPERATIONS)
+            return;
+        few[count++] = span;
+    }
+    while (count-- > 0)
+        end_tell(choice, &few[count]);
+}
+
+/* In a cluster, the nodes do much at once, and the clients are seldom what is tested. */
+void own_steps_tell(struct choice *choice)
+{
+    hit_operations_tell(choice);
+    for (uint32_t line = choice->focus + 1; line-- > 0;) {
+        if (choice->told[line])
+            sequel_tell(choice, line);
+    }
+    for (uint32_t i = 0; i < choice->span_count && choice->story->view->node_count == 1; i++) {
+        struct span span = choice->spans[i];
+        span.node = 1;
+        const uint32_t call = file_call_find(choice, &span, PART_FILE, true);
+        const uint32_t left = choice->left;
+        sockets_tell(choice, &span);
+        if (choice->left < left)
+            continue;
+        choice_tell(choice, call);
+        choice->own_step = choice->own_step != VIEW_NONE ? choice->own_step : call;
+    }
+    few_operations_tell(choice);
+}

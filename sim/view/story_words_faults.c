@@ -1,0 +1,230 @@
+/* The sentences of faults in a story of programs. */
+#include "sim/view/story_programs.h"
+
+#include <string.h>
+
+#define CAUSED_US 1000000.0 /* A plan's trigger that is longer ago only sets the time. */
+
+static bool has(struct text text, const char *words)
+{
+    return memmem(text.at, text.size, words, strlen(words)) != NULL;
+}
+
+void fault_kind(struct parts parts, char kind[WORD_BYTES])
+{
+    static const char *const kinds[][3] = {
+        {"stall", "", "stall"},
+        {"preempt", "", "preempt"},
+        {"action", " begins", "action"},
+        {"spare", "is ", "spare"},
+        {"release", "upgraded", "upgrade"},
+        {"release", "rolled back", "rollback"},
+        {"client", "is killed", "client-crash"},
+        {"client", "is paused", "client-pause"},
+        {"client", "is cut off", "client-partition"},
+        {"network", " silently", "connection-lost"},
+        {"network", " closed after ", "connection-cut"},
+        {"network", "has its data to ", "link-slow"},
+        {"network", "another address", "address-change"},
+    };
+
+    kind[0] = '\0';
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0] && kind[0] == '\0'; i++) {
+        if (text_is(parts.word, kinds[i][0]) && has(parts.detail, kinds[i][1]))
+            (void)snprintf(kind, WORD_BYTES, "%s", kinds[i][2]);
+    }
+    const struct text name = text_word(&parts.detail);
+    if (parts.what == WHAT_FAULT)
+        (void)snprintf(kind, WORD_BYTES, "%.*s", (int)name.size, name.at);
+}
+
+/* ---- Triggers -------------------------------------------------------------------------------- */
+
+/* Writes "just after n1 answers, ". A failed call needs no trigger that names the same call. */
+static void trigger_write(const struct choice *choice, uint32_t fault, bool has_call, char *text)
+{
+    const uint32_t line = trigger_find(choice, fault);
+
+    if (line == VIEW_NONE)
+        return;
+    const double delay = story_time(choice->story, fault) - story_time(choice->story, line);
+    const struct parts parts = story_read(choice->story, line);
+    const char *const colon =
+        text_is(parts.word, "trigger") ? memchr(parts.detail.at, ':', parts.detail.size) : NULL;
+    const size_t skipped = colon != NULL ? (size_t)(colon + 1 - parts.detail.at) : 0;
+    struct text event = {parts.detail.at + skipped, parts.detail.size - skipped}, rest = event;
+    const bool before = text_is(text_word(&rest), "before");
+
+    if ((before && has_call) || (delay > CAUSED_US && has(parts.detail, "of the plan:")))
+        return;
+    if (text_is(parts.word, "aim"))
+        story_add(text, before ? "just before" : "after ");
+    else if (delay > HIT_US)
+        story_add(text, "%.0f ms after", delay / 1000);
+    else
+        story_add(text, !before ? "just after" : delay > 0 ? "about when" : "just before");
+    event = before ? rest : event;
+    story_add(text, "%.*s, ", (int)event.size, event.at);
+}
+
+/* ---- Disks ----------------------------------------------------------------------------------- */
+
+/* Adds "write of 40 bytes to journal.log fails with EIO". */
+static void failed_call_write(struct story *story, uint32_t fault, uint32_t line, char *text)
+{
+    const struct caller caller = caller_read(story, line, 0);
+    uint64_t length = 0, done, pages = 0;
+
+    for (uint32_t at = fault + 1; at < line; at++)
+        (void)text_number(story_read(story, at).detail, "pages", &pages);
+    struct text rest = story_read(story, line).detail;
+    const struct text call = text_word(&rest), file = text_word(&rest);
+    const struct text error = programs_field(rest, "error=");
+    if (text_is(call, "write") && text_number(rest, "length", &length))
+        story_add(text, "write of %llu byte%s to", (unsigned long long)length,
+                  length == 1 ? "" : "s");
+    else if (caller.call[0] != '\0' && text_among(call, "sync datasync dirsync map") &&
+             (strstr(caller.call, "sync") != NULL || text_is(call, "map")))
+        story_add(text, "%s of", caller.call);
+    else
+        story_add(text, "%.*s of", (int)call.size, call.at);
+    story_add(text, "%s %.*s ", text_is(call, "dirsync") ? " the directory" : "", (int)file.size,
+              file.at);
+    if (error.size > 0)
+        story_add(text, "fails with %.*s", (int)error.size, error.at);
+    else if (text_number(rest, "done", &done))
+        story_add(text, "stops after %llu bytes", (unsigned long long)done);
+    else
+        story_add(text, "returns no error");
+    if (pages > 0)
+        story_add(text, ", and %llu page%s never reach%s the disk", (unsigned long long)pages,
+                  pages == 1 ? "" : "s", pages == 1 ? "es" : "");
+}
+
+/* The power may also fail after a reply or a promise, and then no call precedes this line. */
+static void crash_at_io_write(struct story *story, uint32_t line, uint32_t node, char *text)
+{
+    const uint32_t before = line - (line > 0);
+    const struct parts call = story_read(story, before);
+
+    story_add(text, "n%u ", node);
+    if (story_time(story, before) == story_time(story, line) && call.node == node &&
+        story_file_call(call, text))
+        story_add(text, ", and loses power");
+    else
+        story_add(text, "loses power");
+}
+
+static void clock_step_write(struct parts parts, char *text)
+{
+    static const struct {
+        const char *name;
+        uint64_t ms;
+    } units[] = {
+        {"days", 86400000}, {"hours", 3600000}, {"minutes", 60000}, {"s", 1000}, {"ms", 1}};
+    const uint64_t shift = text_detail(parts.detail);
+    const bool back = (int64_t)shift < 0;
+    const uint64_t ms = (back ? -shift : shift) / 1000000;
+    size_t unit = 0;
+
+    while (units[unit].ms > 1 && ms < 2 * units[unit].ms)
+        unit++;
+    story_add(text, "the wall clock of n%u jumps %s by %.3g %s", parts.node,
+              back ? "back" : "forward", (double)ms / (double)units[unit].ms, units[unit].name);
+}
+
+/* The line after such a fault says where the reset came. Returns false if there is none. */
+static bool reset_write(struct story *story, uint32_t line, char *text)
+{
+    if (line + 1 >= story->end || !text_is(story_read(story, line + 1).word, "reset"))
+        return false;
+    const struct parts parts = story_read(story, line + 1);
+    if (parts.node != 0)
+        story_add(text, "n%u ", parts.node);
+    story_add(text, "%.*s", (int)parts.detail.size, parts.detail.at);
+    return true;
+}
+
+/* ---- Threads --------------------------------------------------------------------------------- */
+
+void thread_place_read(struct story *story, uint32_t line, char text[SENTENCE_BYTES])
+{
+    const struct text detail = story_read(story, line).detail;
+    const char *const in = memmem(detail.at, detail.size, " in ", 4);
+    const size_t skipped = in != NULL ? (size_t)(in + 4 - detail.at) : 0;
+
+    (void)snprintf(text, SENTENCE_BYTES, "%.*s", (int)(detail.size - skipped), detail.at + skipped);
+}
+
+static void repeats_add(const struct choice *choice, uint32_t line, char *text)
+{
+    char own[SENTENCE_BYTES], other[SENTENCE_BYTES];
+    uint32_t count = 0, first = line;
+
+    thread_place_read(choice->story, line, own);
+    for (uint32_t at = 0; at <= line; at++) {
+        if (choice->parts[at] != choice->parts[line])
+            continue;
+        thread_place_read(choice->story, at, other);
+        if (strcmp(own, other) == 0 && count++ == 0)
+            first = at;
+    }
+    if (count > 1)
+        story_add(text, " [%u times there since %.3f ms]", count,
+                  story_time(choice->story, first) / 1000);
+}
+
+/* ---- Any fault ------------------------------------------------------------------------------- */
+
+static void kind_write(const struct choice *choice, uint32_t line, char *text)
+{
+    struct story *const story = choice->story;
+    const uint8_t node = story_node(story, line);
+    char kind[WORD_BYTES], sentence[SENTENCE_BYTES];
+
+    fault_kind(story_read(story, line), kind);
+    if (strcmp(kind, "connection-reset") == 0 && reset_write(story, line, text))
+        return;
+    if (is_clock_step(story_read(story, line))) {
+        clock_step_write(story_read(story, line), text);
+    } else if (strcmp(kind, "crash-at-io") == 0) {
+        crash_at_io_write(story, line, node, text);
+    } else if (strcmp(kind, "terminate") == 0) {
+        story_add(text, "n%u gets SIGTERM", node);
+    } else if (story->steps[line].kind != STEP_NONE && strcmp(kind, "connection-reset") != 0) {
+        story_sentence(story, line, 0, sentence);
+        story_add(text, "%s", sentence);
+    } else {
+        story_add(text, node != 0 ? "n%u" : "a client", node);
+        story_fault_add(text, (struct text){kind, strlen(kind)});
+    }
+}
+
+void fault_write(const struct choice *choice, uint32_t line, char *text)
+{
+    struct story *const story = choice->story;
+    const uint32_t call = failed_call_find(story, line);
+    const uint8_t node = story_node(story, line);
+    char subject[WORD_BYTES];
+
+    if (choice->parts[line] == PART_FAULT && choice_is_fault(choice, line))
+        trigger_write(choice, line, call != VIEW_NONE, text);
+    const struct parts parts = story_read(story, line);
+    (void)snprintf(subject, sizeof subject, "after n%u ", node);
+    if (call != VIEW_NONE) {
+        story_add(text, strstr(text, subject) != NULL ? "its " : "n%u's ", node);
+        failed_call_write(story, line, call, text);
+    } else if (parts.what != WHAT_FAULT) {
+        story_add(text, node != 0 ? "n%u " : "", node);
+        story_add(text, "%.*s", (int)parts.detail.size, parts.detail.at);
+    } else if (!story_file_damage(parts, (char[SENTENCE_BYTES]){""})) {
+        kind_write(choice, line, text);
+    } else {
+        story_add(text, "n%u", node);
+        (void)story_file_damage(parts, text);
+    }
+    if (choice->parts[line] == PART_STALL || choice->parts[line] == PART_PREEMPTION)
+        repeats_add(choice, line, text);
+    if (choice_is_check(choice, line))
+        story_add(text, ", for the final check");
+}
