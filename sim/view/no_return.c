@@ -36,6 +36,9 @@ void no_return_tell(struct story *story, uint32_t most)
     while (at < story->count && mark->time > 0 &&
            story_time(story, story->sentences[at].line) <= mark->time)
         at++;
+    /* Before or after all of its steps, the point says nothing about a story of programs. */
+    if (story->view->of_programs && (mark->time == 0 || at == story->count))
+        return;
     if (story->count >= most) { /* No cause is left out to make space. */
         char *const text = story->sentences[at > 0 ? at - 1 : 0].text;
         const size_t size = strnlen(text, SENTENCE_BYTES - sizeof suffix);

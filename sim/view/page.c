@@ -6,6 +6,7 @@
 #include "sim/view/page.h"
 
 #include "common/json/json.h"
+#include "sim/view/fault_names.h"
 #include "sim/view/story.h"
 
 #include <stdlib.h>
@@ -293,6 +294,15 @@ static void story_write(struct octo_json *header, const struct story *story)
     octo_json_close(&object);
 }
 
+static void fault_names_write(struct octo_json *header)
+{
+    struct octo_json object = octo_json_open(header, "faults");
+
+    for (const struct fault_name *name = fault_names; name->kind != NULL; name++)
+        octo_json_text(&object, name->kind, name->one);
+    octo_json_close(&object);
+}
+
 static void header_write(FILE *out, const struct view *view, const struct story *story,
                          const struct view_about *about)
 {
@@ -308,8 +318,10 @@ static void header_write(FILE *out, const struct view *view, const struct story 
     octo_json_number(&header, "nodes", view->node_count);
     octo_json_bool(&header, "untimed", view->untimed);
     octo_json_bool(&header, "history", view->is_history);
-    if (view->of_programs)
+    if (view->of_programs) {
         octo_json_bool(&header, "programs", true);
+        fault_names_write(&header);
+    }
     if (story->citation_count > 0 && !about->despite_citations)
         cited_opens_write(&header, story);
     else

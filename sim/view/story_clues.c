@@ -226,7 +226,8 @@ uint32_t test_failure_find(const struct choice *choice)
     for (uint32_t row = 0; row < view->outputs.count && size > 0; row++) {
         const char *const at = cited_read(choice, row, text) ? strstr(text, name) : NULL;
         if (at != NULL && !isalnum((unsigned char)at[strlen(name)]) && at[strlen(name)] != '_' &&
-            (strstr(text, "FAIL") != NULL || begins_with(text, "not ok")))
+            (strstr(text, "FAIL") != NULL || begins_with(text, "ERROR") ||
+             begins_with(text, "not ok")))
             return ((const struct output_row *)view->outputs.rows)[row].line;
     }
     return VIEW_NONE;
@@ -317,6 +318,13 @@ void last_words_tell(struct choice *choice)
             end--;
     }
     choice_tell(choice, choice->test_fails);
+    /* pytest marks the lines of an error, among much source code. */
+    for (uint32_t row = end, count = 0; row-- > 0 && count < LAST_MAX;) {
+        if (cited_read(choice, row, text) && begins_with(text, "E   ")) {
+            choice_tell(choice, outputs[row].line);
+            count++;
+        }
+    }
     choice->last_words = outputs[end - 1].line;
     for (uint32_t row = head, count = 0; row < end && count < PANIC_MAX; row++) {
         if (cited_read(choice, row, text) && (row == head || !is_machinery(text))) {
@@ -455,7 +463,8 @@ static bool clues_find(struct clues *clues)
         const bool skipped = frame && (!cited || in_trace || choice->panic != VIEW_NONE);
         in_trace = cited ? frame : in_trace;
         clue.points = place_points(clues, &clue);
-        if (!skipped && !clue_add(clues, clue, text, clues->fault != VIEW_NONE && !harmed))
+        if (!skipped && !clue_add(clues, clue, text,
+                                  !harmed && (clues->fault != VIEW_NONE || line < choice->serves)))
             return false;
     }
     return true;
@@ -542,7 +551,7 @@ bool clues_tell(struct choice *choice)
             kind->routine = true;
             continue;
         }
-        if ((kind->topic == POINTS_DATA || (best->warns && kind->topic >= 0)) && !kind->routine &&
+        if ((kind->topic == POINTS_DATA || (best->warns && kind->topic == 0)) && !kind->routine &&
             kind != led && best->line > choice->serves && choice->warnings[1] == VIEW_NONE) {
             choice->warnings[led != NULL] = best->line;
             led = kind;

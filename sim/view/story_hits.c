@@ -154,6 +154,8 @@ static uint32_t hit_tell(struct choice *choice, uint32_t fault)
     if (failed_call_find(choice->story, fault) != VIEW_NONE ||
         (lost == VIEW_NONE && choice_is_check(choice, fault)))
         return trigger;
+    if (trigger != VIEW_NONE && trigger > 0 && choice->parts[trigger - 1] >= PART_FILE)
+        hit = trigger - 1;
     if (hit == VIEW_NONE && lost == VIEW_NONE)
         hit = if_rare(choice->story->view, recent_find(choice, fault, PART_OUTPUT, node));
     if (hit == VIEW_NONE && lost == VIEW_NONE && choice->story->steps[fault].kind == STEP_CRASH)

@@ -214,6 +214,8 @@ static void group_write(const struct view *view, const struct group *group, char
         story_add(text, " (%s)", who + 2);
     if (group->files[0] != '\0' && loses)
         story_add(text, ", which lost unsynced changes of %s", group->files);
+    else if (loses)
+        story_add(text, ", which lost no data");
 }
 
 static void faults_add(const struct choice *choice)
@@ -226,7 +228,14 @@ static void faults_add(const struct choice *choice)
         story_add(text, "%s", i > 0 ? "; " : "");
         group_write(choice->story->view, &groups[i], text);
     }
-    story_add(text, "%s", count == 0 ? "none" : "");
+    uint32_t late = 0;
+    for (uint32_t row = 0; count == 0 && row < choice->story->view->attempts.count; row++)
+        late += has_run_out(choice, row);
+    if (late > 0)
+        story_add(text, "none, but %u operation%s ran into a short time limit", late,
+                  late == 1 ? "" : "s");
+    else if (count == 0)
+        story_add(text, "none");
 }
 
 /* Returns the last told outcome of a power loss that has harmed a change, or VIEW_NONE. */
@@ -340,6 +349,10 @@ static void places_add(const struct choice *choice, uint32_t fault, uint32_t los
         story_add(lead_add(choice, choice->panic, "Look at: "), "where it crashes, in %s", place);
     if (of_thread)
         thread_places_add(choice, first + PLACES_MAX - story->lead_count);
+    if (choice->last_step != VIEW_NONE) {
+        call_place_add(choice, choice->last_step);
+        story_add(story->lead[story->lead_count - 1].text, "; it never connects again");
+    }
     for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
         if (calls[i] != VIEW_NONE && story->lead_count < first + PLACES_MAX &&
             story->lead[story->lead_count - 1].line != calls[i])

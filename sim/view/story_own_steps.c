@@ -8,6 +8,7 @@
 #define HIT_MAX        3u   /* operations that faults have hit */
 #define FEW_OPERATIONS 12u  /* If a run has only so many, it probably needs them all. */
 #define SOCKETS_MAX    4u   /* failed calls and connects of one operation */
+#define ERROR_BYTES    24u  /* So much of an error identifies it. */
 #define SENDS_LINES    400u /* A send is compared with those among so many earlier lines. */
 
 struct caller caller_read(struct story *story, uint32_t line, uint32_t most)
@@ -64,6 +65,11 @@ static bool step_is(struct text step, const char *words)
     return step.size > strlen(words) && memcmp(step.at + 1, words, strlen(words)) == 0;
 }
 
+static bool step_fails(struct text step)
+{
+    return step_is(step, "fails") || step_is(step, "reads the end");
+}
+
 uint32_t send_repeated(const struct choice *choice, uint32_t line)
 {
     struct text rest = story_read(choice->story, line).detail, name = text_word(&rest);
@@ -75,13 +81,16 @@ uint32_t send_repeated(const struct choice *choice, uint32_t line)
     if (!step_is(rest, "sends"))
         return VIEW_NONE;
     story_add(own, "%.*s", (int)rest.size, rest.at);
+    bool broke = false; /* Callers at once may send equal bytes by chance. */
     for (uint32_t at = line; at-- > 0 && line - at < SENDS_LINES;) {
         uint64_t asker = 0;
         if (view_line_at(choice->story->view, at)->what == WHAT_REQUEST &&
             text_number(story_read(choice->story, at).detail, "client", &asker) && asker == client)
             break;
-        if (text_is(socket_step(choice, at, client), own))
+        const struct text step = socket_step(choice, at, client);
+        if (broke && text_is(step, own))
             return at;
+        broke |= step_fails(step) || step_is(step, "closes");
     }
     return VIEW_NONE;
 }
@@ -94,7 +103,7 @@ static void sockets_tell(struct choice *choice, const struct span *span)
 
     for (uint32_t line = span->first; line < span->last; line++) {
         const struct text step = socket_step(choice, line, span->client);
-        const bool fails = step_is(step, "fails") || step_is(step, "reads the end");
+        const bool fails = step_fails(step);
         const bool sends = step_is(step, "sends"), reads = step_is(step, "reads from");
         if ((fails || step_is(step, "connects") || step_is(step, "closes")) &&
             count++ < SOCKETS_MAX)
@@ -108,9 +117,7 @@ static void sockets_tell(struct choice *choice, const struct span *span)
     choice_tell(choice, again != VIEW_NONE ? send_repeated(choice, again) : sent);
     choice_tell(choice, again);
     choice_tell(choice, read);
-    if (failed != VIEW_NONE &&
-        (choice->own_step == VIEW_NONE || choice->parts[choice->own_step] != PART_SOCKET))
-        choice->own_step = failed;
+    choice->own_step = failed < choice->own_step ? failed : choice->own_step;
 }
 
 /* ---- Files ----------------------------------------------------------------------------------- */
@@ -129,22 +136,17 @@ static uint32_t file_call_find(const struct choice *choice, const struct span *s
     return found;
 }
 
-/* Tells what a node does with its files next after an error, and how it recovers after a restart.
- */
-static void sequel_tell(struct choice *choice, uint32_t line)
+/* Tells what a node does with its files next after an error, or how it recovers after a restart. */
+static void sequel_tell(struct choice *choice, uint32_t line, bool is_error)
 {
-    const uint32_t call = failed_call_find(choice->story, line);
     struct span span = {line + 1, line + 1, .node = story_node(choice->story, line)};
     const double until = story_time(choice->story, line) + HIT_US;
 
     while (span.last < choice->focus && story_time(choice->story, span.last) <= until)
         span.last++;
-    if (call == VIEW_NONE && view_line_at(choice->story->view, line)->what != WHAT_BOOT)
-        return;
-    const uint32_t named = file_call_find(choice, &span, PART_FILE_NAME, false);
-    if (call != VIEW_NONE)
+    if (is_error)
         choice_tell(choice, file_call_find(choice, &span, PART_FILE, false));
-    choice_tell(choice, named);
+    choice_tell(choice, file_call_find(choice, &span, PART_FILE_NAME, false));
 }
 
 /* ---- Operations ------------------------------------------------------------------------------ */
@@ -162,6 +164,24 @@ static bool span_read(const struct choice *choice, uint32_t row, struct span *sp
     *span = (struct span){attempts[row].line, ends ? attempts[row + 1].line : choice->focus,
                           .client = (uint32_t)operations[attempts[row].operation].client};
     return attempts[row].kind == ATTEMPT_ASKED && span->first <= choice->focus;
+}
+
+static bool is_unknown(struct story *story, uint32_t reply)
+{
+    const struct parts parts = story_read(story, reply);
+
+    return parts.what == WHAT_REPLY && !text_among(clients_status(parts.detail), "ok failed");
+}
+
+bool has_run_out(const struct choice *choice, uint32_t row)
+{
+    struct span span;
+    uint64_t ms;
+
+    return span_read(choice, row, &span) && is_unknown(choice->story, span.last) &&
+           text_number(story_read(choice->story, span.first).detail, "timeout-ms", &ms) &&
+           story_time(choice->story, span.last) - story_time(choice->story, span.first) >=
+               1000 * (double)ms;
 }
 
 /* Says whether a told fault of a client's connection, or of the only node, falls into a span. */
@@ -201,7 +221,8 @@ static void hit_operations_tell(struct choice *choice)
             faults[count++] = line;
     }
     for (uint32_t row = 0; row < choice->story->view->attempts.count; row++) {
-        if (span_read(choice, row, &span) && is_hit(choice, &span, faults, count))
+        if (span_read(choice, row, &span) &&
+            (is_hit(choice, &span, faults, count) || (count == 0 && has_run_out(choice, row))))
             hits[hit++ % HIT_MAX] = span;
     }
     for (uint32_t i = 0; i < hit && i < HIT_MAX; i++) {
@@ -225,28 +246,120 @@ static void few_operations_tell(struct choice *choice)
             return;
         few[count++] = span;
     }
-    while (count-- > 0)
+    while (count-- > 0) {
         end_tell(choice, &few[count]);
+        if (is_unknown(choice->story, few[count].last))
+            choice_tell(choice, few[count].first);
+    }
+}
+
+/* ---- A client that does not recover ---------------------------------------------------------- */
+
+/* Tells when the client first gives the error that it ends with, and the error before that. */
+static void first_error_tell(struct choice *choice, uint32_t client, const char *error)
+{
+    struct span span, first = {.last = VIEW_NONE}, before = {.last = 0};
+    const size_t size = strnlen(error, ERROR_BYTES);
+
+    for (uint32_t pass = 0; pass < 2; pass++) {
+        for (uint32_t row = 0; row < choice->story->view->attempts.count; row++) {
+            if (!span_read(choice, row, &span) || span.client != client || span.last >= first.last)
+                continue;
+            const struct text reply = story_read(choice->story, span.last).detail;
+            if (pass == 0 && memmem(reply.at, reply.size, error, size) != NULL)
+                first = span;
+            if (pass == 1 && span.last > before.last && is_unknown(choice->story, span.last))
+                before = span;
+        }
+    }
+    choice_tell(choice, first.last);
+    if (first.last == VIEW_NONE || before.last == 0)
+        return;
+    choice_tell(choice, before.first);
+    choice_tell(choice, before.last);
+    sockets_tell(choice, &before);
+}
+
+/* The verdict has "; c1 has failed to". Returns false for any other. If the client has given up its
+ * connections before the faults ended, its last call on one shows where. */
+static bool stuck_client_tell(struct choice *choice)
+{
+    static const char mark[] = "; its last error: ";
+    const char *const why = choice->story->subject.why, *const error = strstr(why, mark);
+    const char *const name = strstr(why, "; c");
+    uint32_t step = VIEW_NONE, output = VIEW_NONE;
+
+    if (name == NULL || error == NULL || !text_is(choice->story->subject.property, "liveness"))
+        return false;
+    const uint32_t client = (uint32_t)text_digits(&(struct text){name + 3, strlen(name + 3)});
+    first_error_tell(choice, client, error + strlen(mark));
+    for (uint32_t line = 0; line <= choice->focus; line++) {
+        if (choice->parts[line] == PART_EVENT &&
+            text_is(story_read(choice->story, line).word, "control"))
+            break;
+        step = socket_step(choice, line, client).size > 0 ? line : step;
+        if (choice->parts[line] == PART_OUTPUT &&
+            author_of(story_read(choice->story, line)) == VIEW_NODES + client)
+            output = line;
+    }
+    choice->last_step = step < choice->calm ? step : VIEW_NONE;
+    choice_tell(choice, choice->last_step);
+    choice_tell(choice, output);
+    return true;
+}
+
+/* ---- The whole ------------------------------------------------------------------------------- */
+
+/* Returns the last told crash that is not of the final check, or VIEW_NONE. */
+static uint32_t crash_find(const struct choice *choice)
+{
+    for (uint32_t line = choice->focus + 1; line-- > 0;) {
+        if (choice->told[line] && choice->story->steps[line].kind == STEP_CRASH &&
+            choice_is_fault(choice, line))
+            return line;
+    }
+    return VIEW_NONE;
+}
+
+/* What a single node does for the cited operations is on its files. If it does not crash, they may
+ * be wrong because of the client. */
+static void cited_steps_tell(struct choice *choice)
+{
+    const uint32_t crash = crash_find(choice);
+    uint32_t call = VIEW_NONE;
+
+    for (uint32_t i = 0; i < choice->span_count; i++) {
+        struct span span = choice->spans[i];
+        const uint32_t left = choice->left;
+        span.node = 1;
+        if (crash == VIEW_NONE)
+            sockets_tell(choice, &span);
+        const uint32_t own = file_call_find(choice, &span, PART_FILE, true);
+        choice_tell(choice, choice->left == left ? own : VIEW_NONE);
+        call = call == VIEW_NONE && own != VIEW_NONE && choice->told[own] ? own : call;
+    }
+    if (crash != VIEW_NONE && choice->span_count > 0) /* This shows how far it has come. */
+        call = file_call_find(choice, &(struct span){0, crash, .node = 1}, PART_FILE, true);
+    choice_tell(choice, call);
+    choice->own_step = choice->own_step != VIEW_NONE ? choice->own_step : call;
 }
 
 /* In a cluster, the nodes do much at once, and the clients are seldom what is tested. */
 void own_steps_tell(struct choice *choice)
 {
-    hit_operations_tell(choice);
+    bool restarted = false;
+
+    if (!stuck_client_tell(choice))
+        hit_operations_tell(choice);
     for (uint32_t line = choice->focus + 1; line-- > 0;) {
-        if (choice->told[line])
-            sequel_tell(choice, line);
-    }
-    for (uint32_t i = 0; i < choice->span_count && choice->story->view->node_count == 1; i++) {
-        struct span span = choice->spans[i];
-        span.node = 1;
-        const uint32_t call = file_call_find(choice, &span, PART_FILE, true);
-        const uint32_t left = choice->left;
-        sockets_tell(choice, &span);
-        if (choice->left < left)
+        if (!choice->told[line])
             continue;
-        choice_tell(choice, call);
-        choice->own_step = choice->own_step != VIEW_NONE ? choice->own_step : call;
+        const bool boots = view_line_at(choice->story->view, line)->what == WHAT_BOOT;
+        if (boots ? !restarted : failed_call_find(choice->story, line) != VIEW_NONE)
+            sequel_tell(choice, line, !boots);
+        restarted |= boots;
     }
+    if (choice->story->view->node_count == 1)
+        cited_steps_tell(choice);
     few_operations_tell(choice);
 }

@@ -440,6 +440,15 @@ static void citations_tell(struct choice *choice)
     }
 }
 
+static bool has_faults(const struct choice *choice)
+{
+    for (uint32_t line = 0; line <= choice->focus; line++) {
+        if (choice->parts[line] != PART_PREEMPTION && choice_is_fault(choice, line))
+            return true;
+    }
+    return false;
+}
+
 static bool lines_choose(struct choice *choice)
 {
     const uint32_t events = 1u << PART_FAULT | 1u << PART_EVENT;
@@ -451,6 +460,8 @@ static bool lines_choose(struct choice *choice)
     choice->test_fails = test_failure_find(choice);
     last_words_tell(choice);
     later_faults_forget(choice);
+    if (choice->calm != VIEW_NONE && !has_faults(choice))
+        choice->parts[choice->calm] = PART_NONE;
     nearest_tell(choice, events, EVENTS_MAX);
     hits_tell(choice);
     silence_tell(choice);
@@ -483,6 +494,7 @@ bool story_of_programs(struct story *story)
                             .calm = VIEW_NONE,
                             .test_fails = VIEW_NONE,
                             .own_step = VIEW_NONE,
+                            .last_step = VIEW_NONE,
                             .silent_from = VIEW_NONE,
                             .fault = VIEW_NONE,
                             .hit = VIEW_NONE,

@@ -56,7 +56,9 @@ struct choice {
     /* The lead tells these lines. Each may be VIEW_NONE. */
     uint32_t fault, hit, warnings[2], panic, last_words;
     uint32_t test_fails; /* the line of output that says so, or VIEW_NONE */
-    uint32_t own_step;   /* the most telling call on a file or connection, or VIEW_NONE */
+    uint32_t
+        last_step; /* A client that is stuck makes no later call on a connection; or VIEW_NONE. */
+    uint32_t own_step; /* the most telling call on a file or connection, or VIEW_NONE */
 };
 
 /* choice_tell adds a line to the story, unless it is VIEW_NONE or the story is full. */
@@ -90,6 +92,10 @@ uint32_t failed_call_find(struct story *story, uint32_t fault);
 /* own_steps_tell adds the operations that faults have hit, and the calls that the programs make for
  * those, for the cited ones, and after an error or a restart. */
 void own_steps_tell(struct choice *choice);
+
+/* has_run_out says whether that row of view->attempts begins an operation that ends without an
+ * outcome at its time limit. */
+bool has_run_out(const struct choice *choice, uint32_t row);
 
 /* caller_read writes the system call of a line about a file or a connection, and up to `most` of
  * the functions that make it: "f, called from g, from h". Either is empty if the trace lacks it. */

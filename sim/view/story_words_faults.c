@@ -3,7 +3,8 @@
 
 #include <string.h>
 
-#define CAUSED_US 1000000.0 /* A plan's trigger that is longer ago only sets the time. */
+#define OUTAGE_US 30000000.0 /* A longer outage is told with its crash. */
+#define CAUSED_US 1000000.0  /* A plan's trigger that is longer ago only sets the time. */
 
 static bool has(struct text text, const char *words)
 {
@@ -145,6 +146,20 @@ static bool reset_write(struct story *story, uint32_t line, char *text)
     return true;
 }
 
+/* The length of an outage matters to those who wait for the node. */
+static void outage_add(const struct choice *choice, uint32_t crash, char *text)
+{
+    const struct story *const story = choice->story;
+    uint32_t line = crash;
+
+    while (line < story->end && (view_line_at(story->view, line)->what != WHAT_BOOT ||
+                                 story_node(story, line) != story_node(story, crash)))
+        line++;
+    const double us = line < story->end ? story_time(story, line) - story_time(story, crash) : 0;
+    if (us >= OUTAGE_US)
+        story_add(text, ", and stays down for %.0f s", us / 1e6);
+}
+
 /* ---- Threads --------------------------------------------------------------------------------- */
 
 void thread_place_read(struct story *story, uint32_t line, char text[SENTENCE_BYTES])
@@ -225,6 +240,8 @@ void fault_write(const struct choice *choice, uint32_t line, char *text)
     }
     if (choice->parts[line] == PART_STALL || choice->parts[line] == PART_PREEMPTION)
         repeats_add(choice, line, text);
+    if (story->steps[line].kind == STEP_CRASH)
+        outage_add(choice, line, text);
     if (choice_is_check(choice, line))
         story_add(text, ", for the final check");
 }

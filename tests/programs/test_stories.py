@@ -54,7 +54,7 @@ class Stories(Case):
                 story = self.tool("octo-view", "-", "--story", "-", input=trace, status=0).stdout
                 self.assertNotRegex(story, "trigger|has the fault")
                 groups = [group for group in re.match(r"  Failure: .*\n  Faults: (.*)", story)[1].split("; ")
-                          if "in the final check" not in group and group != "none"]
+                          if "in the final check" not in group and not group.startswith("none")]
                 for word, noun in NOUNS.items():
                     lines = re.findall(rf"(?m)^(?:{word}) (.*)", plan.read_text())
                     told = " ".join(group for group in groups if re.match(rf"\d+ ({noun})", group))

@@ -142,6 +142,12 @@ class Page(unittest.TestCase):
         return self.browser.run(f"(({{x, y}}) => [x + page.plot.x({time}), y + page.plot.y({latency})])"
                                 "(page.plot.canvas.getBoundingClientRect())")
 
+    def test_the_failure_and_the_faults_of_programs_have_plain_names(self):
+        self.open_programs()
+        self.assertEqual(self.texts("#verdict"), ["✕ data is lost or wrong"])
+        self.assertEqual(self.texts("#lead b")[:2], ["Failure:", "Faults:"])
+        self.assertRegex(" ".join(self.texts("#moments span")), " partition: .* n2: kill ")
+
     def test_the_plot_leads_to_the_diagram(self):
         self.open_programs()
         run = self.browser.run

@@ -304,6 +304,24 @@ class Stories(unittest.TestCase):
                   r"Faults: 1 cut connection \(n1, c1\)", r"Look at: [^\n]*ECONNRESET\), in receive, called from execute\n",
                   r"c1 \(port 1\) sends to n1 'ADD 1'\n", r"c1 \(port 2\) connects", "'ADD 1' again\n", at_fault=None)
 
+    def test_a_client_that_stays_stuck_is_told_by_its_first_error_and_its_last_call(self):
+        def operation(number, error, *lines):
+            fields = f"client=1 sequence={number}"
+            return f"-- request {fields} process=0 | read nil", *lines, f"--   reply {fields} unknown process=0 | read nil {error}"
+        self.tell(of_programs("n1 fault kill detail=1", *operation(1, "EOF", "--   socket c1 port=1 reads the end of the stream from n1"),
+                              *(line for number in range(2, 20) for line in operation(number, "it is busy")),
+                              "--   caller c1 connect in redial", "+--   socket c1 port=2 connects to n1", "-- log c1 gives up",
+                              "-- calm", "-- control c1 has not recovered", "--   socket c1 port=3 connects to n1",
+                              name="liveness", why="it is stuck; c1 has failed to read; its last error: it is busy"),
+                  r"Look at: where c1 \(port 2\) connects to n1, in redial; it never connects again\n", "reads the end", "EOF\n",
+                  "8.000 ms [^\n]* it is busy\n", r"c1 \| gives up", at_fault=None)
+
+    def test_an_operation_that_runs_out_of_time_is_told_in_a_run_without_faults(self):
+        story = self.tell(of_programs("-- request client=1 sequence=1 process=0 timeout-ms=1 | read nil",
+                                      "--   reply client=1 sequence=1 unknown process=0 | read nil", "-- calm", "n1 cites output"),
+                          "Faults: none, but 1 operation ran into a short time limit\n", "with a limit of 1 ms", at_fault=None)
+        self.assertNotIn("faults end", story)
+
     def test_a_run_without_a_violation_has_no_story(self):
         story = self.tell(written((1, "n1", "L1", "fault    kill detail=1"), (1, "--", "--", "verdict  ok")), at_fault=None)
         self.assertEqual(story, "  The trace does not end with a violation.\n")

@@ -402,7 +402,7 @@ void node_command_ended(struct octo_world *world, octo_node_id id)
         node_stopped(world, id, REOPEN_NS, "it has closed the store");
     } else if (node->excuse == EXIT_DISK_ERROR || node->excuse == EXIT_ROTTEN_DISK) {
         node_stopped(world, id, command_answers(world, PROGRAMS_NODE) ? REOPEN_NS : EXCUSED_NS,
-                     "it has ended after a disk error");
+                     "it exits, which is allowed after a disk error");
     } else {
         supervisor_restart(world, id);
     }

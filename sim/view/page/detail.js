@@ -163,7 +163,7 @@ function momentText({model, run}, {kind, row}) {
     case 'note':
         return model.note(row);
     case 'broke':
-        return `${run.header.verdict.property} broke: ${run.header.verdict.why}`;
+        return `${failureText(run)}: ${run.header.verdict.why}`;
     case 'elected':
         return electedText(model, row);
     default:
@@ -194,7 +194,11 @@ function storyItem(run, line, time, text, bad) {
     const link = made('a', '', {href: `#line=${line}`});
     if (!run.header.untimed)
         link.append(made('time', timeText(time, 1000)));
-    link.append(made('span', text, bad ? {class: 'bad'} : {}));
+    // The functions that make a call are there for those who look for them.
+    const callers = run.header.programs ? / \(\w+ in \S.*\)$/.exec(text)?.[0] ?? '' : '';
+    const words = link.appendChild(made('span', text.slice(0, text.length - callers.length), bad ? {class: 'bad'} : {}));
+    if (callers !== '')
+        words.append(made('small', callers, {class: 'soft'}));
     item.append(link);
     return item;
 }
@@ -229,8 +233,12 @@ function showStory(view) {
     if (story.steps.length === 0)
         return;
     element('lead').hidden = story.lead.length === 0;
-    for (const {line, text} of story.lead)
-        element('lead').appendChild(made('li', '')).append(made('a', text, {href: `#line=${line}`}));
+    for (const {line, text} of story.lead) {
+        const label = text.slice(0, text.indexOf(': ') + 1);
+        const link = made('a', text.slice(label.length), {href: `#line=${line}`});
+        link.prepend(made('b', label));
+        element('lead').appendChild(made('li', '')).append(link);
+    }
     if (story.incomplete)
         list.append(made('li', 'More distant causes are left out.', {class: 'soft'}));
     for (const [at, {line, text}] of story.steps.entries()) {
@@ -239,7 +247,7 @@ function showStory(view) {
         list.append(item);
     }
     const last = storyItem(run, verdict.line === NONE ? run.line.time.length - 1 : verdict.line, run.end,
-        `${verdict.property} broke: ${verdict.why}`, true);
+        `${failureText(run)}: ${verdict.why}`, true);
     last.firstElementChild?.prepend(made('b', '✕'));
     list.append(last);
     list.classList.add('chain');

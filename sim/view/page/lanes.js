@@ -149,7 +149,7 @@ function drawAilments(sheet, node) {
         pen.rect(x, y, 2, 4, colors.bad);
         pen.rect(Math.max(end, x + 2) - 2, y, 2, 4, colors.bad);
         frame.shapes.add(THING.band, row, x, y - 3, end, y + 3);
-        const text = frame.model.run.word('fault', band.kind[row]);
+        const text = faultText(frame.model.run, frame.model.run.word('fault', band.kind[row]));
         const width = textWidth(text, 10);
         const from = slots.within(y - 8, x, Math.max(end, Math.min(x, frame.right - width) + width), width);
         if (from > 0)

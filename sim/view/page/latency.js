@@ -59,17 +59,18 @@ function periodsOf(model) {
         const kind = run.word('fault', band.kind[row]);
         if (kind !== 'disk-waits')
             periods.push({from: band.from[row], to: band.to[row], line: band.line[row], node: band.node[row], down: false,
-                text: band.node[row] === 0 && model.cut(row).text || kind});
+                text: band.node[row] === 0 && model.cut(row).text || faultText(run, kind)});
     }
     for (let row = 0; row < state.node.length; row++) {
         if (roleText(state.role[row]) === 'down' && state.from[row] > 0)
             periods.push({from: state.from[row], to: state.to[row], line: state.line[row], node: state.node[row], down: true,
-                text: / fault +(\S+)/.exec(run.lines.text(state.line[row]))?.[1] ?? 'down'});
+                text: faultText(run, / fault +(\S+)/.exec(run.lines.text(state.line[row]))?.[1] ?? 'down')});
     }
     for (let row = 0; row < mark.kind.length && run.header.programs; row++) {
         const text = run.word('mark', mark.kind[row]);
         if (mark.node[row] !== 0 && / begins$|^is |^clock-(?!offset|drift)|^disk-rot/.test(text))
-            periods.push({from: mark.time[row], to: mark.time[row], line: mark.line[row], node: mark.node[row], down: false, text});
+            periods.push({from: mark.time[row], to: mark.time[row], line: mark.line[row], node: mark.node[row], down: false,
+                text: faultText(run, text)});
     }
     return periods;
 }

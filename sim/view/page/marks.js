@@ -36,8 +36,10 @@ function markWords(run, row) {
         return `snapshot of 1–${last[row]} fails`;
     case 'recovering':
         return `has lost entries from ${first[row]} on`;
+    case 'crash':
+        return run.header.programs ? faultText(run, run.detail(run.tables.mark.line[row]).trim().split(' ')[0]) : kind;
     default:
-        return kind;
+        return faultText(run, kind);
     }
 }
 

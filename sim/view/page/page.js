@@ -53,11 +53,12 @@ function keepAddress(view, finder) {
 }
 
 /** @param {Run} run */
-function showHeader({header}) {
+function showHeader(run) {
+    const {header} = run;
     const {verdict} = header;
     const broken = verdict.result === 'broken';
     const others = {none: header.title, ok: '✓ nothing broke'}[verdict.result] ?? verdict.result;
-    element('verdict').textContent = broken ? `✕ ${verdict.property} broke` : others;
+    element('verdict').textContent = broken ? `✕ ${failureText(run)}` : others;
     element('verdict').classList.toggle('bad', broken);
     element('why').textContent = verdict.why;
     element('title').textContent = [verdict.result === 'none' ? '' : header.title, header.command].filter(Boolean).join(' · ');

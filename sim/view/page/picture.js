@@ -67,7 +67,7 @@ function drawVerdict({frame, pen, colors}) {
     pen.stroke(colors.bad, 2);
     if (frame.model.order === null)
         drawBurst({frame, pen, colors}, x, y);
-    drawWhy({frame, pen, colors}, x, `${verdict.property}: ${verdict.why}`);
+    drawWhy({frame, pen, colors}, x, frame.model.run.header.programs ? verdict.why : `${verdict.property}: ${verdict.why}`);
 }
 
 /**

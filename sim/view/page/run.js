@@ -21,6 +21,7 @@
  * @property {number} nodes
  * @property {boolean} [untimed]
  * @property {boolean} [programs] the nodes and clients are unmodified programs
+ * @property {Object<string, string>} [faults] for programs, the plain name of each kind of fault
  * @property {boolean} [history]
  * @property {[number, number]} opens
  * @property {Object<string, string[]>} words

@@ -16,6 +16,25 @@ function nodeText(run, node) {
     return node === 0 ? 'clients' : run.word('host', node) || `n${node}`;
 }
 
+/**
+ * @param {Run} run
+ * @param {string} kind of fault; any other word stays as it is
+ */
+function faultText({header: {faults}}, kind) {
+    return faults !== undefined && Object.hasOwn(faults, kind) ? faults[kind] : kind;
+}
+
+/** What the properties of programs mean to somebody who has not read the manual. */
+const FAILURES = new Map([['always', 'a check fails'], ['crash', 'a program crashes'], ['liveness', 'something is stuck'],
+    ['linearizable', 'an answer is wrong'], ['consistency', 'data is lost or wrong']]);
+
+/** @param {Run} run one that has failed */
+function failureText({header: {programs, verdict}}) {
+    if (programs && verdict.property === 'always' && /^[^;]+ fails(:|$)/.test(verdict.why))
+        return 'a test fails';
+    return (programs ? FAILURES.get(verdict.property) : undefined) ?? `${verdict.property} broke`;
+}
+
 const SESSIONS_APART = 1000; // of one simulated client
 
 /**
@@ -255,8 +274,8 @@ function thingText(model, kind, row) {
     case THING.state:
         return `${nodeText(run, state.node[row])} is ${roleText(state.role[row])}, term ${state.term[row]}`;
     case THING.band:
-        return band.node[row] === 0 ? `${run.word('fault', band.kind[row])}: ${cutText(run, row)}` :
-            `${nodeText(run, band.node[row])}: ${run.word('fault', band.kind[row])}`;
+        return band.node[row] === 0 ? `${faultText(run, run.word('fault', band.kind[row]))}: ${cutText(run, row)}` :
+            `${nodeText(run, band.node[row])}: ${faultText(run, run.word('fault', band.kind[row]))}`;
     case THING.mark:
         return `${mark.node[row] === 0 ? '' : `${nodeText(run, mark.node[row])}: `}${markWords(run, row)}`;
     case THING.commit:
