@@ -45,6 +45,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (elf_function_name(copy, &symbols, symbols.items[i].from, name, sizeof name))
             octo_assert(strlen(name) < sizeof name && strchr(name, '\n') == NULL);
     }
+    (void)elf_export_find(copy, size, "_PyRuntime", &(uint64_t){0});
     if (size >= sizeof(Elf64_Ehdr))
         octo_assert(elf_program_table((const void *)copy) <= 65536);
     free(symbols.items);

@@ -19,6 +19,7 @@ fuzzers = {
   'segment': files('fuzz_segment.c', 'replay.c') + wal_host,
   'ship': files('fuzz_ship.c', 'replay.c'),
   'snapshot': files('fuzz_snapshot.c', 'replay.c'),
+  'stacks': files('fuzz_stacks.c', 'replay.c') + stack_reader_sources,
   'tests': files('fuzz_tests.c', 'replay.c') + test_reader_sources,
   'trace': files('fuzz_trace.c', 'replay.c'),
   'transport': files('fuzz_transport.c', 'replay.c'),

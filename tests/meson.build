@@ -423,6 +423,7 @@ programs_tests = {
   'replicas': {'cases': ['Mistakes'], 'suites': ['slow']},
   'reports': {},
   'resets': {},
+  'stacks': {'cases': ['Python']},
   'ruled-out': {},
   'runners': {'cases': ['CTest'], 'suites': ['slow']},
   'runs': {},

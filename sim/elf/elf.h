@@ -41,6 +41,9 @@ void elf_go_sources(const uint8_t *file, size_t size, range_visitor *visit, void
  */
 bool elf_symbol_at(const uint8_t *file, size_t size, uint64_t address,
                    struct code_function *function, size_t *offset);
+/* elf_export_find gives the distance in memory from the start of the file to a function or variable
+ * that it exports. False: it has none of that name. */
+bool elf_export_find(const uint8_t *file, size_t size, const char *name, uint64_t *distance);
 
 /* ---- symbols.c ---- */
 

@@ -277,3 +277,28 @@ bool elf_symbol_at(const uint8_t *file, size_t size, uint64_t address,
     *offset = search.offset;
     return function->name != NULL;
 }
+
+/* ---- One name -------------------------------------------------------------------------------- */
+
+bool elf_export_find(const uint8_t *file, size_t size, const char *name, uint64_t *distance)
+{
+    struct elf elf = {.bytes = file, .size = size};
+    Elf64_Phdr first = {.p_type = PT_NULL};
+
+    if (!elf_open(&elf))
+        return false;
+    for (uint32_t i = 0; i < elf.header.e_phnum && first.p_type != PT_LOAD; i++)
+        first = elf_segment_at(&elf, i);
+    const Elf64_Shdr table = elf_section_named(&elf, ".dynsym");
+    const uint64_t names = elf_section_at(&elf, table.sh_link).sh_offset;
+    for (uint64_t at = 0; at + sizeof(Elf64_Sym) <= table.sh_size; at += sizeof(Elf64_Sym)) {
+        Elf64_Sym symbol;
+        get(&elf, table.sh_offset + at, &symbol, sizeof symbol);
+        const char *const own = name_at(&elf, names + symbol.st_name);
+        if (symbol.st_shndx != SHN_UNDEF && own != NULL && strcmp(own, name) == 0) {
+            *distance = symbol.st_value - (first.p_vaddr - first.p_offset);
+            return true;
+        }
+    }
+    return false;
+}

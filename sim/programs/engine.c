@@ -112,6 +112,7 @@ static void failure(const struct octo_world *world, struct programs_failure *out
     octo_assert(lines != NULL);
     KIND_OR(start_explain(world, lines), explain, world, lines);
     fputs(run->judgement->evidence, lines);
+    fputs(stacks_text(world), lines);
     notes_write(world, lines);
     trial_tails_write(world, lines);
     (void)fclose(lines);
@@ -248,6 +249,7 @@ static void destroy(struct octo_world *world)
     output_keep(world);
     operations_end(world);
     assertions_end(world);
+    stacks_end(world);
     KIND_CALL(destroy, world);
     answer_free(&run->clients->answer);
     linux_destroy(run->model);

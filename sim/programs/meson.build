@@ -2,8 +2,9 @@
 fatal_line_sources = files('logs/descriptions.c', 'logs/exceptions.c', 'logs/fatal_line.c', 'logs/uncaught.c')
 test_reader_sources = files('logs/test_launchers.c', 'logs/test_lines.c', 'logs/test_patterns.c', 'logs/test_reports.c',
   'logs/test_runner.c', 'logs/test_table.c')
+stack_reader_sources = files('stacks/go.c', 'stacks/guest.c', 'stacks/python.c', 'stacks/summary.c')
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
-  programs_sources = fatal_line_sources + test_reader_sources + files(
+  programs_sources = fatal_line_sources + test_reader_sources + stack_reader_sources + files(
     'copier.c', 'engine.c', 'output.c', 'repeat.c', 'state.c',
     'clients/adapter.c', 'clients/clients.c', 'clients/trial.c', 'clients/trial_actions.c',
     'compose/groups.c', 'compose/init.c', 'compose/keys.c', 'compose/load.c', 'compose/merge.c', 'compose/mounts.c',
@@ -59,7 +60,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/threads/breakpoints.c', 'linux/threads/client_stalls.c', 'linux/threads/generated.c',
     'linux/threads/loops.c', 'linux/threads/named_sites.c',
     'linux/threads/preemptions.c', 'linux/threads/scheduler.c', 'linux/threads/sites.c', 'linux/threads/stacks.c',
-    'linux/threads/spins.c', 'linux/threads/stalls.c',
+    'linux/threads/spins.c', 'linux/threads/stalls.c', 'linux/threads/stuck.c',
     'linux/time/clocks.c', 'linux/time/timers.c',
     'logs/sanitizers.c', 'logs/sdk_lines.c',
     'phases/commands.c', 'phases/phases.c', 'phases/ready_again.c', 'phases/serving.c', 'phases/setup.c',
@@ -73,7 +74,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'tracer/vsyscall.c', 'tracer/watches.c',
     'verdict/assertions.c', 'verdict/causes.c', 'verdict/census.c', 'verdict/clues.c', 'verdict/deliveries.c',
     'verdict/exit_report.c', 'verdict/history_check.c', 'verdict/holders.c', 'verdict/operations.c',
-    'verdict/participation.c',
+    'verdict/participation.c', 'verdict/stacks.c',
     'verdict/streaks.c', 'verdict/tests.c', 'verdict/timers.c', 'verdict/verdict.c',
   ) + custom_target('call-names', output: 'call_names.c',
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])

@@ -11,7 +11,7 @@ view_sources = files('base64.c', 'clients.c', 'faults.c', 'history.c', 'line.c',
   'no_return.c', 'page.c', 'perfetto.c', 'read.c', 'roles.c', 'shiviz.c', 'story.c', 'story_causes.c', 'story_engine.c', 'story_facts.c',
   'fault_names.c', 'story_hits.c', 'story_lead.c', 'story_own_steps.c', 'story_words_faults.c',
   'output.c', 'routine.c', 'story_clues.c', 'story_words_programs.c', 'story_files.c', 'story_programs.c', 'story_roots.c',
-  'story_steps.c', 'story_verdict.c',
+  'story_stacks.c', 'story_steps.c', 'story_verdict.c',
   'story_old_verdict.c', 'story_rounds.c', 'story_words.c', 'story_words_raft.c',
   'story_words_server.c', 'story_words_storage.c', 'tables.c') + log_line_sources + [view_page]
 view_lib = static_library('octo-view-model', view_sources, include_directories: root,

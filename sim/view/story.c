@@ -164,6 +164,7 @@ bool view_story(struct view *view, FILE *out)
         fputs("  The trace does not end with a violation.\n", out);
     else
         verdict_print(story, story->subject.why, out);
+    story_stacks_print(story, out);
     story_destroy(story);
     return fflush(out) == 0 && ferror(out) == 0;
 }

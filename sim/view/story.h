@@ -356,6 +356,9 @@ bool story_file_damage(struct parts parts, char *text);
 
 /* ---- The search ------------------------------------------------------------------------------ */
 
+/* story_stacks_print writes the lines of the trace that say where stuck programs wait. */
+void story_stacks_print(struct story *story, FILE *out);
+
 /* story_verdict_read fills story->subject. It returns false if the run violated no property. */
 bool story_verdict_read(struct story *story);
 

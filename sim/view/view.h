@@ -83,8 +83,8 @@ void view_losses_are_needed(struct view *view);
 #define VIEW_STORY_LINES 40u
 
 /* view_story writes why the run violated a property: the events that led to the violation, one
- * sentence each, and then the verdict, in at most VIEW_STORY_LINES lines. The page shows the same
- * events. For a
+ * sentence each, and then the verdict, in at most VIEW_STORY_LINES lines. The stacks of stuck
+ * programs follow. The page shows the same events. For a
  * run that violated nothing, view_story writes one line that says so. Afterwards the view accepts
  * no more lines. It returns false if memory is exhausted or writing fails (see errno). */
 bool view_story(struct view *view, FILE *out) __attribute__((warn_unused_result));

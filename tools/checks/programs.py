@@ -212,11 +212,13 @@ def damage(scope: Scope) -> None:
 
 
 def debugging(scope: Scope) -> None:
-    """gdb runs Go, Rust and etcd backwards, delve reads a core file, and a JVM prints its threads"""
+    """gdb runs Go, Rust and etcd backwards, delve reads a core file, and stuck programs show their stacks"""
     scope.sim()
     scope.report.in_parallel(Check(f"debugging: {case}", show=True, command=[
         sys.executable, "tests/run.py", "tests/programs/test_debugging.py", RELEASE.folder, case])
         for case in ("Languages", "Etcd"))
+    scope.report.check(Check("debugging: stacks", [
+        sys.executable, "tests/run.py", "tests/programs/test_stacks.py", RELEASE.folder, "Languages"]))
 
 
 def coverage(scope: Scope) -> None:

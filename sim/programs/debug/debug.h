@@ -109,12 +109,9 @@ struct command_job {
 void exec_begin(struct command_job *job);
 
 /* sources.c. source_lines_print writes a line for a frame, after one for each function that is
- * inlined there. source_is_frameless says whether the return address is on top of the stack.
- * source_variable_find returns the address of a symbol in the file of some code, or 0. All three
+ * inlined there. source_is_frameless says whether the return address is on top of the stack. Both
  * change the run, and keep memory and files until the process ends. */
 void source_lines_print(const struct linux_thread *thread, uint64_t address, FILE *out);
 bool source_is_frameless(const struct linux_thread *thread, uint64_t address);
-uint64_t source_variable_find(const struct linux_thread *thread, uint64_t address,
-                              const char *name);
 
 #endif

@@ -84,31 +84,6 @@ static Dwarf *dwarf_of(const struct linux_thread *thread, const struct linux_cod
     return linked_find(module->elf, code, linked) ? module->dwarf : NULL;
 }
 
-uint64_t source_variable_find(const struct linux_thread *thread, uint64_t address, const char *name)
-{
-    struct linux_code code;
-    Dwarf_Addr linked;
-    GElf_Shdr header;
-    GElf_Sym symbol;
-
-    linux_thread_code(thread, address, &code);
-    Elf *const elf = module_of(thread, code.handle)->elf;
-    if (!linked_find(elf, &code, &linked))
-        return 0;
-    for (Elf_Scn *section = NULL; (section = elf_nextscn(elf, section)) != NULL;) {
-        Elf_Data *const table =
-            gelf_getshdr(section, &header) != NULL && header.sh_type == SHT_SYMTAB
-                ? elf_getdata(section, NULL)
-                : NULL;
-        for (int i = 0; table != NULL && gelf_getsym(table, i, &symbol) != NULL; i++) {
-            const char *const own = elf_strptr(elf, header.sh_link, symbol.st_name);
-            if (own != NULL && strcmp(own, name) == 0)
-                return symbol.st_value + (address - linked);
-        }
-    }
-    return 0;
-}
-
 /* Go and clang write no table of the units' addresses. */
 static bool unit_find(Dwarf *dwarf, Dwarf_Addr address, Dwarf_Die *unit)
 {

@@ -1,4 +1,4 @@
-/* --stacks prints the stacks of all threads and goroutines of all computers. */
+/* --stacks prints the stacks of all threads, goroutines and tasks of all computers. */
 #include "sim/programs/debug/debug.h"
 
 #include <inttypes.h>
@@ -104,91 +104,58 @@ static void thread_print(const struct linux_thread *thread, struct shown *shown,
     free(text);
 }
 
-/* ---- Goroutines that are on no thread -------------------------------------------------------- */
+/* ---- The stacks of Python and Go ------------------------------------------------------------- */
 
-/* These index the words of runtime.g. Releases of Go differ in the words after G_PC. In all of
- * them, the saved frame pointer is the first there that points into the stack, and the status and
- * the ID are the second and third word after the last that points to the top of the stack. */
-enum { G_LOW = 0, G_HIGH = 1, G_PC = 8, G_FIRST_BASE = 12, G_LAST_TOP = 18, G_WORDS = 22 };
-enum { G_RUNNABLE = 1, G_WAITING = 4, G_PREEMPTED = 9, G_STATUS_MASK = 0xfff };
-#define G_TOP_BYTES    64u
-#define GOROUTINES_MAX 100000u
+struct printing {
+    struct shown shown[OWNER_TASK + 1];
+    uint64_t tasks;
+    FILE *out;
+};
 
-/* Writes the frames, and returns whether any is outside of the runtime. */
-static bool parked_frames_print(const struct linux_thread *thread, const uint64_t *words, FILE *out)
+/* The runtime of Go has goroutines of its own, which are left out. */
+static void language_stack_print(void *context, const struct source_stack *stack)
 {
-    const uint64_t first = words[G_FIRST_BASE];
-    struct {
-        uint64_t base, address;
-    } saved = {first >= words[G_LOW] && first < words[G_HIGH] ? first : words[G_FIRST_BASE + 1],
-               words[G_PC]};
-    struct linux_code code;
-    bool is_users = false;
-
-    for (uint32_t count = 0; count < FRAMES_MAX; count++) {
-        linux_thread_code(thread, saved.address - (saved.base != 0 || count > 0), &code);
-        is_users |= strncmp(code.name, "runtime.", 8) != 0;
-        source_lines_print(thread, saved.address - (saved.base != 0 || count > 0), out);
-        if (saved.base < words[G_LOW] || saved.base >= words[G_HIGH] ||
-            !tracer_read(thread->tracee, saved.base, &saved, sizeof saved))
-            return is_users;
-    }
-    fputs("    ...\n", out);
-    return is_users;
-}
-
-static void goroutine_print(const struct linux_thread *thread, const uint64_t *words,
-                            struct shown *shown, FILE *out)
-{
-    uint32_t top = G_LAST_TOP;
-
-    while (top > G_FIRST_BASE && words[G_HIGH] - words[top] > G_TOP_BYTES)
-        top--;
-    const uint64_t status = words[top + 2] & G_STATUS_MASK, id = words[top + 3];
-    if (top == G_FIRST_BASE ||
-        (status != G_RUNNABLE && status != G_WAITING && status != G_PREEMPTED))
-        return;
+    static const char *const kinds[] = {[OWNER_THREAD] = "Python in thread",
+                                        [OWNER_GOROUTINE] = "goroutine",
+                                        [OWNER_TASK] = "task"};
+    struct printing *const printing = context;
+    const uint64_t id = stack->owner == OWNER_TASK ? ++printing->tasks : stack->id;
+    bool is_users = stack->owner != OWNER_GOROUTINE;
     char *text = NULL;
     size_t size = 0;
     FILE *const frames = open_memstream(&text, &size);
+
     octo_assert(frames != NULL);
-    const bool is_users = parked_frames_print(thread, words, frames);
+    for (const struct source_frame *frame = stack->frames; frame < stack->frames + stack->count;
+         frame++) {
+        is_users |= strncmp(frame->function, "runtime.", 8) != 0;
+        fprintf(frames, "    %s at %s:%" PRIu32 "\n", frame->function, frame->file, frame->line);
+    }
+    fputs(stack->is_cut ? "    ...\n" : "", frames);
     const bool written = fclose(frames) == 0;
     octo_assert(written);
     if (is_users) {
-        fprintf(out, "  goroutine %" PRIu64 " %s", id, status == G_WAITING ? "waits" : "can run");
-        stack_print(text, shown, (struct owner){"goroutine", id, ""}, out);
+        fprintf(printing->out, "  %s %" PRIu64, kinds[stack->owner], id);
+        if (stack->thread == 0)
+            fputs(stack->is_parked ? " waits" : " can run", printing->out);
+        else if (stack->owner == OWNER_GOROUTINE)
+            fprintf(printing->out, " is on thread %d", stack->thread);
+        stack_print(text, &printing->shown[stack->owner],
+                    (struct owner){kinds[stack->owner], id, ""}, printing->out);
     }
     free(text);
 }
 
-/* Returns the address of the runtime's list of goroutines, or 0 if the thread shows none. */
-static uint64_t goroutines_find(const struct linux_thread *thread)
+static void language_print(const struct linux_thread *thread, FILE *out)
 {
-    struct stack_frame frames[FRAMES_MAX];
-    const uint32_t count = linux_thread_stack(thread, frames, FRAMES_MAX);
-    struct linux_code code;
+    struct printing printing = {.out = out};
+    char note[LINUX_NOTE_BYTES];
 
-    for (uint32_t i = 0; i < count; i++) {
-        linux_thread_code(thread, frames[i].address, &code);
-        if (strncmp(code.name, "runtime.", 8) == 0)
-            return source_variable_find(thread, frames[i].address, "runtime.allgs");
-    }
-    return 0;
-}
-
-static void goroutines_print(const struct linux_thread *thread, uint64_t list, FILE *out)
-{
-    struct shown shown = {.count = 0};
-    uint64_t slice[2], address, words[G_WORDS];
-
-    if (list == 0 || !tracer_read(thread->tracee, list, slice, sizeof slice))
+    if (thread->self == NULL)
         return;
-    for (uint64_t i = 0; i < slice[1] && i < GOROUTINES_MAX; i++) {
-        if (tracer_read(thread->tracee, slice[0] + i * sizeof address, &address, sizeof address) &&
-            tracer_read(thread->tracee, address, words, sizeof words))
-            goroutine_print(thread, words, &shown, out);
-    }
+    linux_language_stacks(thread, language_stack_print, &printing, note);
+    if (note[0] != '\0')
+        fprintf(out, "  %s\n", note);
 }
 
 /* ---- The whole ------------------------------------------------------------------------------- */
@@ -199,13 +166,11 @@ static void computer_print(uint32_t computer, FILE *out)
     char path[LINUX_PATH_BYTES];
     struct shown shown = {.count = 0};
     struct linux_thread last = thread;
-    uint64_t goroutines = 0;
     int process = 0;
 
     while (linux_thread_next(followed.model, computer, &thread)) {
         if (thread.process != process) {
-            goroutines_print(&last, goroutines, out);
-            goroutines = 0;
+            language_print(&last, out);
             process = thread.process;
             shown.count = 0;
             linux_thread_program(&thread, path);
@@ -213,10 +178,9 @@ static void computer_print(uint32_t computer, FILE *out)
                     path);
         }
         thread_print(&thread, &shown, out);
-        goroutines = goroutines != 0 ? goroutines : goroutines_find(&thread);
         last = thread;
     }
-    goroutines_print(&last, goroutines, out);
+    language_print(&last, out);
     if (process == 0 && computer <= followed.world->options.node_count)
         fprintf(out, "\n%s has no process\n", linux_name(followed.model, computer));
 }

@@ -158,7 +158,7 @@ static void control_end(struct octo_world *world)
         world_break(world, OCTO_PROPERTY_LIVENESS, "%s", hang->why);
         return;
     }
-    evidence_set(world, "%s", "");
+    stacks_drop(world);
     if (hangs)
         observations_add(&run->reached, OBSERVED_HUNG_NODE, linux_name(run->model, hang->node), 1);
     next_await(world);

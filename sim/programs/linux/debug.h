@@ -3,6 +3,7 @@
 #define OCTO_SIM_PROGRAMS_LINUX_DEBUG_H
 
 #include "sim/programs/linux/linux.h"
+#include "sim/programs/stacks/stacks.h"
 #include "sim/programs/tracer/tracer.h"
 
 /* This is the owner of the user's own commands (linux_start_guest). No pause holds them up. */
@@ -45,6 +46,13 @@ size_t linux_thread_read(const struct linux_thread *thread, uint64_t address, vo
  * address of a caller is the last byte of its call. */
 uint32_t linux_thread_stack(const struct linux_thread *thread, struct stack_frame *frames,
                             uint32_t most);
+
+/* linux_language_stacks visits the stacks that Python or Go keeps in a thread's process. The note
+ * is "", or says why some are missing. */
+#define LINUX_NOTE_BYTES 160u
+typedef void linux_stack_visitor(void *context, const struct source_stack *stack);
+void linux_language_stacks(const struct linux_thread *thread, linux_stack_visitor *visit,
+                           void *context, char note[LINUX_NOTE_BYTES]);
 
 struct linux_code {
     char name[160]; /* "function (file)", or what is known instead */

@@ -316,10 +316,11 @@ bool linux_lacked(const struct linux_model *model, uint32_t number, uint32_t age
  * ended, and of those that run. It needs settings.hashes_memory. */
 uint64_t linux_memory_hash(const struct linux_model *model);
 /* linux_deadlock writes a sentence about threads of a computer that wait for each other, or else
- * about one that spins, or returns false. linux_stacks writes indented lines about all of its
- * threads. */
+ * about one that spins, or returns false. linux_stacks is summary_end (stacks/stacks.h) for the
+ * processes of some computers. */
 bool linux_deadlock(struct linux_model *model, uint32_t computer, char *text, size_t size);
-void linux_stacks(struct linux_model *model, uint32_t computer, char *text, size_t size);
+uint64_t linux_stacks(struct linux_model *model, const bool computers[LINUX_COMPUTERS], char *text,
+                      size_t size);
 /* linux_dump describes the processes, threads and descriptors of a computer. */
 void linux_dump(const struct linux_model *model, uint32_t computer, const struct octo_watch *watch);
 /* linux_save copies the working directory of a computer to a new directory of the host, and of a

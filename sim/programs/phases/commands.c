@@ -121,6 +121,7 @@ void commands_item(struct octo_world *world, const struct octo_item *item)
                                        : action_ended)(world, computer);
         return;
     case ITEM_LOOK:
+        stacks_exercise(world);
         nodes_look(world);
         search_tick(world, item->token);
         cluster_look(world);

@@ -12,6 +12,20 @@ struct stack_frame tracer_frame(const struct tracee *tracee)
     return (struct stack_frame){registers->rip, registers->rsp, registers->rbp};
 }
 
+uint64_t tracer_thread_pointer(const struct tracee *tracee)
+{
+    return tracee->registers.fs_base;
+}
+
+bool tracer_export(int handle, const char *name, uint64_t *distance)
+{
+    const struct file_view file = view_open(handle);
+    const bool found = elf_export_find(file.bytes, file.size, name, distance);
+
+    view_close(file);
+    return found;
+}
+
 bool tracer_unwind(const struct tracee *tracee, int handle, uint64_t offset,
                    struct stack_frame *frame)
 {

@@ -189,6 +189,11 @@ bool tracer_unwind_signal(const struct tracee *tracee, struct stack_frame *frame
 uint64_t tracer_goroutine(const struct tracee *tracee);
 void tracer_goroutine_yield(const struct tracee *tracee);
 
+/* tracer_thread_pointer returns the base of fs, at which the C library describes the thread. */
+uint64_t tracer_thread_pointer(const struct tracee *tracee);
+/* tracer_export is elf_export_find (sim/elf/elf.h) for a file of storage.h. */
+bool tracer_export(int handle, const char *name, uint64_t *distance);
+
 /* tracer_function writes the name of the function at an offset of a file of storage.h. False: the
  * file has no name for it. */
 bool tracer_function(int handle, uint64_t offset, char *name, size_t capacity);

@@ -174,8 +174,7 @@ const char *deadlock_clause(const struct octo_world *world, uint32_t computer,
     struct programs_run *const run = run_of(world);
 
     if (!world->over)
-        linux_stacks(run->model, computer, run->judgement->evidence,
-                     sizeof run->judgement->evidence);
+        stacks_look(world, computer);
     (void)snprintf(text, OCTO_WHY_BYTES, "; ");
     return linux_deadlock(run->model, computer, text + 2, OCTO_WHY_BYTES / 2) ? text : "";
 }
@@ -203,6 +202,8 @@ bool stall_note(struct octo_world *world, const char *why)
     if (!operations_judge(world))
         return false;
     const char *const cause = stall_clause(world, deadlock);
+    if (*cause == '\0')
+        stacks_look_for_stall(world);
     (void)snprintf(run->judgement->stall, sizeof run->judgement->stall, "%.280s%.*s", why,
                    (int)COMPLAINT_BYTES,
                    *cause != '\0' ? cause : service_complaint(world, complaint));

@@ -12,6 +12,7 @@
 
 #define COMPLAINT_BYTES  224u
 #define NODE_NAMES_BYTES 160u
+#define STACKS_BYTES     4096u
 
 /* A line that a client has printed about an operation. */
 struct history_event {
@@ -79,6 +80,8 @@ struct judgement {
     struct sdk_state sdk;
     uint64_t missing;                       /* as in struct programs_failure */
     char evidence[PROGRAMS_EVIDENCE_BYTES]; /* lines about the operations that show an anomaly */
+    char stacks[STACKS_BYTES];              /* lines about where the programs wait */
+    char *kept_stacks[LINUX_COMPUTERS];     /* on the heap, or NULL */
 };
 
 /* ---- verdict.c ---- */
@@ -106,12 +109,29 @@ void verdict_final_note(struct octo_world *world);
 void verdict_restart_note(struct octo_world *world);
 /* nodes_name writes and returns the names of a set, as in "n1, n2 and n3". */
 const char *nodes_name(const struct octo_world *world, uint32_t nodes, char text[NODE_NAMES_BYTES]);
-/* deadlock_clause keeps the stacks of a computer's threads as evidence, and writes a clause about
- * its deadlock, or "". last_line_clause writes one about its last line, or "". */
+/* deadlock_clause calls stacks_look, and writes a clause about the computer's
+ * deadlock, or "". last_line_clause writes one about its last line, or "". */
 const char *deadlock_clause(const struct octo_world *world, uint32_t computer,
                             char text[OCTO_WHY_BYTES]);
 const char *last_line_clause(const struct octo_world *world, uint32_t computer,
                              char text[OCTO_WHY_BYTES]);
+
+/* ---- stacks.c: where stuck programs wait. Looking changes no run. ---- */
+
+/* These replace the stacks that explain a violation of liveness: with those of one computer; with
+ * those of all that may have caused a stall; with those that stacks_keep has read at its first call
+ * for a computer; or with none. */
+void stacks_look(const struct octo_world *world, uint32_t computer);
+void stacks_look_for_stall(const struct octo_world *world);
+void stacks_recall(const struct octo_world *world, uint32_t computer);
+void stacks_drop(const struct octo_world *world);
+void stacks_keep(const struct octo_world *world, uint32_t computer);
+/* stacks_exercise is called periodically. For tests, OCTO_STACKS_ALWAYS makes it read all stacks. */
+void stacks_exercise(const struct octo_world *world);
+/* stacks_text returns their lines for the report, or "" if they do not explain the verdict.
+ * stacks_end writes those to the trace, and frees what was kept. */
+const char *stacks_text(const struct octo_world *world);
+void stacks_end(const struct octo_world *world);
 
 /* ---- tests.c: the tests that `test` or `check` runs ---- */
 

@@ -90,6 +90,7 @@ static void failure_note(struct octo_world *world, uint32_t number, const struct
 
     if (driver->test_failure[0] != '\0')
         return;
+    stacks_recall(world, FIRST_CLIENT + number);
     (void)snprintf(driver->test_failure, sizeof driver->test_failure,
                    "a client does not recover, although a new process succeeds; c%u has failed to "
                    "%s on %.32s for %" PRIu64 " ms after the faults%s%.160s",
@@ -181,6 +182,10 @@ static void hang_look(struct octo_world *world, uint32_t number)
         world->now - octo_min_u64(world->now, octo_max_u64(healed_at(world), slot->began));
     char deadlock[OCTO_WHY_BYTES], line[OCTO_WHY_BYTES];
 
+    /* If the client does not recover, one of its last attempts shows where it waits in vain. */
+    if (client_is_tested(world, number) && slot->purpose == PURPOSE_TEST &&
+        world->now >= trials_end(world))
+        stacks_keep(world, FIRST_CLIENT + number);
     if (!client_is_tested(world, number) || waited < recovery_time(world) ||
         (liveness_is_on(world) && timer_is_awaited(world, number)))
         return;
@@ -208,6 +213,7 @@ static bool control_begin(struct octo_world *world, uint32_t number)
     if (!timers_await(world, FIRST_CLIENT + number)) {
         output_trace(world, FIRST_CLIENT + number, "control",
                      "has not recovered; a new process tries the same");
+        stacks_keep(world, FIRST_CLIENT + number);
         test->is_control = true;
         driver_replace(world, number, "");
     }
@@ -249,7 +255,7 @@ bool recovery_test_judge(struct octo_world *world)
     const char *const failure = driver_of(world)->test_failure;
 
     if (failure[0] == '\0' || !liveness_is_on(world) || census_excuses_stall(world, true)) {
-        evidence_set(world, "%s", "");
+        stacks_drop(world);
         return true;
     }
     if (operations_judge(world))

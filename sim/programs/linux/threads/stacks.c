@@ -2,9 +2,9 @@
 #include "sim/programs/linux/threads/threads.h"
 
 #include <inttypes.h>
+#include <sys/syscall.h>
 
 #define FRAMES_MAX 16u
-#define INDENT     "    " /* of the lines below the reason in a report */
 
 const char *place_name(const struct process *process, uint64_t address, char text[PLACE_BYTES])
 {
@@ -186,6 +186,25 @@ void thread_state_add(struct byte_string *text, const struct thread *thread)
         string_add(model, text, ", with a timeout");
 }
 
+struct thread_activity thread_activity(const struct thread *thread)
+{
+    struct byte_string spin = {NULL, 0, 0};
+    const bool spins = spin_add(&spin, thread), waits = thread->retry && !spins;
+    const uint64_t call = thread->call.number;
+    bool joins;
+    const struct thread *const other = thread_awaited(thread, &joins);
+
+    model_free(model_of(thread), spin.bytes);
+    return (struct thread_activity){
+        .call = waits ? tracer_call_name(call) : NULL,
+        .has_timeout = thread->deadline != OCTO_NEVER,
+        .reads_input = waits && (call == SYS_read || call == SYS_readv) &&
+                       (int)thread->call.arguments[0] == 0,
+        .is_stuck = spins || is_in_cycle(thread),
+        .holder = other != NULL && !joins ? other->id : 0,
+        .joined = joins ? other->id : 0};
+}
+
 /* False: the process has no deadlock. */
 static bool deadlock_add(struct byte_string *text, const struct process *process)
 {
@@ -236,45 +255,4 @@ bool linux_deadlock(struct linux_model *model, uint32_t computer, char *text, si
     }
     model_free(model, found.bytes);
     return process != NULL || spins;
-}
-
-static void stacks_add(struct byte_string *text, const struct process *process, size_t most)
-{
-    struct linux_model *const model = process->computer->model;
-    uint64_t addresses[FRAMES_MAX], before[FRAMES_MAX] = {0};
-    struct stack_frame frames[FRAMES_MAX];
-    char place[PLACE_BYTES];
-
-    for (const struct thread *thread = process->threads; thread != NULL && text->size < most;
-         thread = thread->next) {
-        memset(addresses, 0, sizeof addresses);
-        const uint32_t count = stack_read(thread, frames, FRAMES_MAX);
-        for (uint32_t i = 0; i < count; i++)
-            addresses[i] = frames[i].address;
-        const bool same = memcmp(addresses, before, sizeof before) == 0;
-        string_add(model, text, INDENT "%s thread %d (%s) ", process->computer->name, thread->id,
-                   thread->name);
-        thread_state_add(text, thread);
-        string_add(model, text, same ? "; it has the same stack\n" : "\n");
-        for (uint32_t i = 0; !same && i < count; i++)
-            string_add(model, text, INDENT "  %s\n", place_name(process, addresses[i], place));
-        memcpy(before, addresses, sizeof before);
-    }
-}
-
-void linux_stacks(struct linux_model *model, uint32_t computer, char *text, size_t size)
-{
-    static const char cut[] = "\n" INDENT "...\n";
-    struct byte_string all = {NULL, 0, 0};
-
-    octo_assert(size > sizeof cut);
-    string_append(model, &all, "", 0);
-    for (const struct process *process = model->computers[computer]->processes; process != NULL;
-         process = process->next)
-        stacks_add(&all, process, size);
-    names_clean(all.bytes);
-    (void)snprintf(text, size, "%s", all.bytes);
-    if (all.size >= size)
-        memcpy(text + size - sizeof cut, cut, sizeof cut);
-    model_free(model, all.bytes);
 }

@@ -5,6 +5,7 @@
 #ifndef OCTO_SIM_PROGRAMS_LINUX_THREADS_H
 #define OCTO_SIM_PROGRAMS_LINUX_THREADS_H
 
+#include "sim/programs/linux/debug.h"
 #include "sim/programs/linux/memory/maps.h"
 
 /* ---- breakpoints.c --------------------------------------------------------------------------- */
@@ -180,7 +181,16 @@ bool place_is_library(const char *place);
 uint32_t stack_read(const struct thread *thread, struct stack_frame *frames, uint32_t most);
 /* thread_state_add appends what a thread does, such as "waits in read". */
 void thread_state_add(struct byte_string *text, const struct thread *thread);
+/* thread_activity says the same as data. Its call is valid like that of tracer_call_name. */
+struct thread_activity thread_activity(const struct thread *thread);
 /* names_clean replaces what is not printable ASCII, because programs choose their names. */
 void names_clean(char *text);
+
+/* ---- stuck.c --------------------------------------------------------------------------------- */
+
+/* language_stacks is linux_language_stacks for a process that has threads. */
+enum language { LANGUAGE_NATIVE = 1, LANGUAGE_PYTHON, LANGUAGE_GO, LANGUAGE_UNREAD };
+enum language language_stacks(const struct process *process, linux_stack_visitor *visit,
+                              void *context, char note[LINUX_NOTE_BYTES]);
 
 #endif

@@ -1,0 +1,45 @@
+// Goroutines that wait for ever. test_stacks.py finds their lines by the comments.
+package main
+
+import (
+	"io"
+	"net"
+	"os"
+	"sync"
+	"time"
+)
+
+type pool struct {
+	taken sync.Mutex
+	free  chan int
+}
+
+func (p *pool) borrow() {
+	p.taken.Lock() // lock
+}
+
+func work(p *pool) {
+	p.borrow() // work
+}
+
+func giveBack(p *pool) {
+	p.free <- 1 // send
+}
+
+func serve() {
+	listener, _ := net.Listen("tcp", ":7000")
+	listener.Accept()
+}
+
+func main() {
+	p := &pool{free: make(chan int)}
+	p.taken.Lock()
+	for i := 0; i < 3; i++ {
+		go work(p)
+	}
+	go giveBack(p)
+	go serve()
+	pipe, _, _ := os.Pipe()
+	go io.Copy(io.Discard, pipe)
+	time.Sleep(time.Hour) // sleep
+}

@@ -1,0 +1,159 @@
+#!/usr/bin/env python3
+"""Where stuck programs wait, in reports, stories and --stacks.
+
+usage: test_stacks.py BUILD [CASE]...
+
+Languages is for the long stage `debugging`. It needs Go, a JDK and Node.js. OCTO_PYTHONS may list more interpreters.
+"""
+import os
+import re
+import shutil
+import unittest
+
+from scenario import HERE, Case, execute
+
+PYTHON = "/usr/bin/python3"
+# A server of a register, or with no argument its client, whose `lost` runs after a timeout.
+REGISTER = """import json, socket, sys, threading
+peer = socket.socket(type=socket.SOCK_DGRAM)
+def give_back():
+    threading.Event().wait()
+def borrow():
+    threading.Event().wait(0.3)
+def serve(values):
+    peer.bind(("0.0.0.0", 7000))
+    while True:
+        text, sender = peer.recvfrom(999)
+        op = json.loads(text)
+        if op["f"] == "write":
+            values[op["key"]] = op["value"]
+        peer.sendto(json.dumps({"type": "ok", "value": values.get(op["key"])}).encode(), sender)
+def ask(served=False, broken=False):
+    peer.settimeout(0.5)
+    for line in sys.stdin:
+        try:
+            if broken:
+                globals()[sys.argv[1]]()
+                raise OSError
+            peer.sendto(line.encode(), ("n1", 7000))
+            print(peer.recv(999).decode(), flush=True)
+            served = True
+        except OSError:
+            broken = served
+            print('{"type":"info"}', flush=True)
+serve({}) if sys.argv[1] == "serve" else ask()
+"""
+
+
+class Stacks(Case):
+    def stacks(self, *words, **how):
+        """Returns the report's stacks, with T for the ID of each thread and goroutine."""
+        report = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, *words, status=1, **how).stdout
+        found = re.search(r"(?m)^  stacks .*\n((    .*\n)+)", report)
+        self.assertTrue(found, report)
+        return re.sub(r"(thread|goroutine) \d+ of", r"\1 T of", found[1])
+
+    def hangs(self, command):
+        self.scenario(check=f"{command}; exit 1", recovery="2s")
+
+    def lines(self, source):
+        """Returns the place of each comment of one word."""
+        text = (HERE / "debugged" / source).read_text().splitlines()
+        return {line.split()[-1]: f"{source}:{number}" for number, line in enumerate(text, 1)
+                if re.search(r" (#|//) \w+$", line)}
+
+    def assert_looking_changes_nothing(self):
+        runs = [self.run_seed("--memory-hash", env=env) for env in ({}, {"OCTO_STACKS_ALWAYS": "1"})]
+        self.assertEqual(*[(run["hash"], run["events"], run["memory_hash"]) for run in runs])
+
+    def assert_reads(self, python):
+        shutil.copy(HERE / "debugged/stuck.py", self.folder)
+        self.hangs(f"{python} -S $OCTO_FILES/stuck.py")
+        at = self.lines("stuck.py")
+        stacks = re.sub(r"\b(Event|Reply)\.| of python\S* on c1", "", self.stacks())
+        self.assertEqual(sorted(re.findall(r"    \S.*\n(?:      .*\n)*", stacks)), sorted([
+            f"    3 threads wait for a lock, without a timeout\n      borrow at {at['lock']}\n      work at {at['work']}\n",
+            f"    2 tasks wait in wait\n      drain at {at['event']}\n",
+            f"    a task waits for a future\n      __await__ at {at['future']}\n      connection at {at['connect']}\n"
+            f"      query at {at['query']}\n",
+            f"    a task waits for a future\n      main at {at['gather']}\n",
+            f"    thread T waits in poll, with a timeout\n      r?ceive at {at['socket']}\n"]))
+
+
+class Python(Stacks):
+    def register(self, lost):
+        (self.folder / "app.py").write_text(REGISTER)
+        self.scenario(node=f"exec {PYTHON} -S $OCTO_FILES/app.py serve", workload="register", functions="read, write",
+                      invoke=f"{PYTHON} -S $OCTO_FILES/app.py {lost}", clients=1, time="3s", recovery="3s",
+                      more="network: {latency: 50ms}\nsteps:\n  - at 1s pause n1 for 1500ms\n", **{"client-recovery": "on"})
+
+    def test_threads_and_tasks_without_the_shell_and_idle_threads(self):
+        self.assert_reads(PYTHON)
+        self.assert_looking_changes_nothing()
+        everything = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--stacks", status=1).stdout
+        self.assertRegex(everything, r"Python in thread \d+\n    _worker at /usr/lib/.*/thread.py:\d+\n")
+        self.assertRegex(everything, r"task \d waits\n    Event.wait at /usr/lib/.*\n    drain at /octo/files/stuck.py")
+
+    def test_a_client_that_hangs_in_the_report_and_the_story(self):
+        self.register("give_back")
+        wanted = ("    thread T of python3 on c1 waits in Event.wait, without a timeout\n"
+                  "      give_back at app.py:4\n      ask at app.py:20\n      <module> at app.py:28\n")
+        self.assertEqual(self.stacks("--trace", "trace"), wanted)
+        story = self.tool("octo-view", "--story", "-", "trace", status=0).stdout
+        self.assertIn(wanted, re.sub(r"thread \d+ of", "thread T of", story))
+        self.assert_looking_changes_nothing()
+
+    def test_a_client_that_does_not_recover_is_shown_during_an_attempt(self):
+        self.register("borrow")
+        self.assertIn("a client does not recover", self.run_seed()["why"])
+        self.assertRegex(self.stacks(), r"^.* on c1 waits in Event.wait, with a timeout\n      borrow at app.py:6\n")
+
+    def test_nodes_that_stop_serving_share_a_stack(self):
+        (self.folder / "node.py").write_text("import time\ndef retry():\n    while True:\n        time.sleep(1)\nretry()\n")
+        self.scenario(nodes=2, node=f"{PYTHON} -S $OCTO_FILES/node.py; exit 1", clients=1, recovery="1s",
+                      client="echo 0 :invoke :read nil; sleep 99")
+        self.assertIn("    2 threads of python3 on n1 and n2 wait in clock_nanosleep\n      retry at node.py:4\n",
+                      self.stacks())
+
+    def test_many_stacks_are_cut_and_the_hint_shows_them(self):
+        (self.folder / "many.py").write_text("import threading\n" + "".join(
+            f"def f{i}(): threading.Event().wait()\nthreading.Thread(target=f{i}).start()\n" for i in range(20)))
+        self.hangs(f"{PYTHON} -S $OCTO_FILES/many.py")
+        stacks = self.stacks()
+        hint = re.search(r"and 8 more; (--until \d+ms --stacks) prints all\n$", stacks)
+        self.assertTrue(hint, stacks)
+        self.assertIn("f19 at", self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, *hint[1].split()).stdout)
+
+
+class Languages(Stacks):
+    def test_other_pythons(self):
+        for python in os.environ.get("OCTO_PYTHONS", "python3").split():
+            with self.subTest(python):
+                self.assert_reads(execute(python, "-c", "import sys; print(sys.executable)", status=0).stdout.strip())
+
+    def test_goroutines(self):
+        at = self.lines("stuck.go")
+        for flags in [], ["-ldflags=-s -w", "-buildmode=pie", "-trimpath"]:
+            with self.subTest(flags):
+                execute("go", "build", *flags, "-o", "stuck", HERE / "debugged/stuck.go", cwd=self.folder, status=0,
+                        timeout=None)
+                self.hangs("$OCTO_FILES/stuck")
+                self.assertEqual(re.sub(r" at \S*/", " at ", self.stacks()), (
+                    "    3 goroutines of stuck on c1 wait in sync.(*Mutex).Lock\n"
+                    f"      main.(*pool).borrow at {at['lock']}\n      main.work at {at['work']}\n"
+                    f"    goroutine T of stuck on c1 waits to send on a channel\n      main.giveBack at {at['send']}\n"
+                    f"    goroutine T of stuck on c1 waits in time.Sleep\n      main.main at {at['sleep']}\n"))
+                self.assert_looking_changes_nothing()
+
+    def test_a_jvm_and_node_get_one_line(self):
+        (self.folder / "Idle.java").write_text("class Idle { public static void main(String[] words) throws Exception {\n"
+                                               "Thread.sleep(1000000); } }\n")
+        execute("javac", "Idle.java", cwd=self.folder, status=0)
+        self.hangs("java -cp $OCTO_FILES Idle")
+        self.assertRegex(self.stacks(), r"^    java on c1: Octo cannot read the frames of a JVM.*jcmd.*\n$")
+        self.hangs("node -e 'setTimeout(() => {}, 1e6)'")
+        self.assertRegex(self.stacks(), r"^    \S+ on c1: Octo cannot read .* of Node.js\n$")
+
+
+if __name__ == "__main__":
+    unittest.main()
