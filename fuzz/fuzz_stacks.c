@@ -69,8 +69,9 @@ static void words_put(struct image *image, size_t offset, const uint64_t *words,
 {
     memcpy(image->bytes + offset, words, size);
 }
-#define PUT(offset, ...) \
-    words_put(&image, (offset), (const uint64_t[]){__VA_ARGS__}, sizeof(const uint64_t[]){__VA_ARGS__})
+#define PUT(offset, ...)                                         \
+    words_put(&image, (offset), (const uint64_t[]){__VA_ARGS__}, \
+              sizeof(const uint64_t[]){__VA_ARGS__})
 #define TEXT(offset, text) memcpy(image.bytes + (offset), (text), sizeof(text))
 #define AT(offset)         (BASE + (uint64_t)(offset))
 
@@ -89,7 +90,7 @@ static void python_seed(const char *directory)
 {
     struct image image = {{12}};
 
-    PUT(40, AT(0x40));                             /* the interpreter */
+    PUT(40, AT(0x40));                               /* the interpreter */
     PUT(0x40 + 72, AT(0x100), AT(0x500), AT(0x500)); /* its thread, and a list of the collector */
     PUT(0x100 + 56, AT(0x100 + 64), AT(0x200));
     PUT(0x100 + 136, 1);
@@ -100,8 +101,8 @@ static void python_seed(const char *directory)
     PUT(0x280 + 112, AT(0x400), 0, AT(0x400), AT(0x440));
     PUT(0x380 + 24, AT(0x3c0), AT(0x3c8)); /* two types */
     TEXT(0x3c0, "code\0\0\0\0coroutine");
-    PUT(0x400 + 16, 4, 0, 0x64, 0x74696177); /* a string */
-    PUT(0x440 + 16, 5, 0, 0x04e80000d8);     /* the lines */
+    PUT(0x400 + 16, 4, 0, 0x64, 0x74696177);                /* a string */
+    PUT(0x440 + 16, 5, 0, 0x04e80000d8);                    /* the lines */
     PUT(0x500, AT(0x40 + 80), AT(0x40 + 80), 1, AT(0x388)); /* the coroutine */
     PUT(0x510 + 64, 0xffull << 24, AT(0x280));
     PUT(0x510 + 72 + 64, 1, AT(0x510));
@@ -120,10 +121,10 @@ static void go_seed(const char *directory)
     PUT(0x200, 0x08010000fffffff1);
     TEXT(0x248, "\0main.main\0main.wait");
     TEXT(0x290, "main.go");
-    TEXT(0x2a0, "\0\x02\x40\0\x10\x40\0\0\x08\x02\x38");        /* 0; 7; first -1 and then 0 */
+    TEXT(0x2a0, "\0\x02\x40\0\x10\x40\0\0\x08\x02\x38"); /* 0; 7; first -1 and then 0 */
     PUT(0x300, 1ull << 32, 0, 1 | 1ull << 32, 4 | 3ull << 32, 0, 4ull << 24, 7ull << 32);
-    PUT(0x380, 11ull << 32);                              /* the inlined call */
-    PUT(0x400, AT(0x420), 1, 1, 0, AT(0x500));            /* the list */
+    PUT(0x380, 11ull << 32);                   /* the inlined call */
+    PUT(0x400, AT(0x420), 1, 1, 0, AT(0x500)); /* the list */
     PUT(0x500, AT(0x600), AT(0x700), 0, UINT64_MAX, 0, 0, 0, AT(0x680), 0x100010);
     PUT(0x500 + 8 * 16, AT(0x6f0), 0, 4, 1);
     seed_check(directory, "go", &image, "main.wait at main.go:7\n      main.main at main.go:7\n");

@@ -423,7 +423,7 @@ programs_tests = {
   'replicas': {'cases': ['Mistakes'], 'suites': ['slow']},
   'reports': {},
   'resets': {},
-  'stacks': {'cases': ['Python']},
+  'stacks': {'cases': ['Python', 'Native']},
   'ruled-out': {},
   'runners': {'cases': ['CTest'], 'suites': ['slow']},
   'runs': {},

@@ -8,7 +8,7 @@
 
 #define GOROUTINES_MAX   100000u
 #define SEARCH_BYTES_MAX (16u << 20)
-#define HEADER_BYTES_MAX 256u     /* The names follow the header of the tables. */
+#define HEADER_BYTES_MAX 256u       /* The names follow the header of the tables. */
 #define CHANGES_MAX      (1u << 16) /* in one table of a function */
 #define NO_VALUE         UINT32_MAX
 
@@ -49,8 +49,8 @@ enum {
 enum { TABLE_OF_INLINED = 2, DATA_OF_INLINED = 3 };
 
 struct layout {
-    uint32_t function_data;                            /* a word of the module */
-    uint32_t record_bytes;                             /* Its last byte counts the data. */
+    uint32_t function_data;                             /* a word of the module */
+    uint32_t record_bytes;                              /* Its last byte counts the data. */
     uint32_t inlined_bytes, inlined_name, inlined_call; /* of runtime.inlinedCall */
 };
 
@@ -218,7 +218,8 @@ static void unwind(struct go *go, uint64_t address, uint64_t stack, bool returns
         const uint32_t size = value_find(go, &function, RECORD_FRAME_SIZES, address);
         if (size == NO_VALUE || strcmp(name, "runtime.goexit") == 0)
             return;
-        returns = strcmp(name, "runtime.asyncPreempt") != 0 && strcmp(name, "runtime.sigpanic") != 0;
+        returns =
+            strcmp(name, "runtime.asyncPreempt") != 0 && strcmp(name, "runtime.sigpanic") != 0;
         address = guest_word(go->guest, stack + size);
         stack += size + sizeof address;
     }

@@ -9,16 +9,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define INTERPRETERS_MAX  16u
-#define THREADS_MAX       4096u
-#define DEPTH_MAX         256u /* of frames, with those that are not shown */
-#define OBJECTS_MAX       2000000u
-#define COROUTINES_MAX    32768u
-#define TABLE_BYTES_MAX   65536u /* of a function's table of lines */
-#define COLLECTOR_SEARCH  12288u /* An interpreter has the collector's lists within these bytes. */
-#define POINTER_TAG_BITS  3u
-#define OWNED_BY_C        3u   /* A frame with this owner or a higher one only marks a call from C. */
-#define STATE_AWAITS      0xff /* -1 */
+#define INTERPRETERS_MAX 16u
+#define THREADS_MAX      4096u
+#define DEPTH_MAX        256u /* of frames, with those that are not shown */
+#define OBJECTS_MAX      2000000u
+#define COROUTINES_MAX   32768u
+#define TABLE_BYTES_MAX  65536u /* of a function's table of lines */
+#define COLLECTOR_SEARCH 12288u /* An interpreter has the collector's lists within these bytes. */
+#define POINTER_TAG_BITS 3u
+#define OWNED_BY_C       3u /* A frame with this owner or a higher one only marks a call from C. */
+#define STATE_AWAITS     0xff /* -1 */
 
 /* These offsets are the same in all versions. */
 enum {
@@ -360,9 +360,9 @@ bool python_read(struct guest *guest, uint64_t runtime, uint32_t minor)
     struct python python = {.guest = guest, .minor = minor, .at = at};
     const bool is_indirect = minor >= 13;
     const uint64_t threads = is_indirect ? guest_word(guest, runtime + at->threads) : at->threads;
-    uint64_t interpreter = guest_word(
-        guest,
-        runtime + (is_indirect ? guest_word(guest, runtime + at->interpreters) : at->interpreters));
+    uint64_t interpreter =
+        guest_word(guest, runtime + (is_indirect ? guest_word(guest, runtime + at->interpreters)
+                                                 : at->interpreters));
 
     for (uint32_t i = 0; interpreter != 0 && i < INTERPRETERS_MAX; i++) {
         uint64_t state = guest_word(guest, interpreter + threads);

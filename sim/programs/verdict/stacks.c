@@ -99,8 +99,11 @@ void stacks_end(const struct octo_world *world)
          line = end + 1) {
         const size_t indent = strspn(line, " ");
         const char *const words = line + (indent == 2 ? strlen(HEADING) : indent);
-        text_request(world, 0, indent == 2 ? "stacks" : indent == 4 ? "stack" : "frame", "%.*s",
-                     (int)(end - words), words);
+        text_request(world, 0,
+                     indent == 2   ? "stacks"
+                     : indent == 4 ? "stack"
+                                   : "frame",
+                     "%.*s", (int)(end - words), words);
     }
     for (uint32_t i = 0; i < LINUX_COMPUTERS; i++) {
         free(run_of(world)->judgement->kept_stacks[i]);

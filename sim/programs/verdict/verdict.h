@@ -126,7 +126,8 @@ void stacks_look_for_stall(const struct octo_world *world);
 void stacks_recall(const struct octo_world *world, uint32_t computer);
 void stacks_drop(const struct octo_world *world);
 void stacks_keep(const struct octo_world *world, uint32_t computer);
-/* stacks_exercise is called periodically. For tests, OCTO_STACKS_ALWAYS makes it read all stacks. */
+/* stacks_exercise is called periodically. For tests, OCTO_STACKS_ALWAYS makes it read all stacks.
+ */
 void stacks_exercise(const struct octo_world *world);
 /* stacks_text returns their lines for the report, or "" if they do not explain the verdict.
  * stacks_end writes those to the trace, and frees what was kept. */

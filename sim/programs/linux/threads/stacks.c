@@ -195,14 +195,14 @@ struct thread_activity thread_activity(const struct thread *thread)
     const struct thread *const other = thread_awaited(thread, &joins);
 
     model_free(model_of(thread), spin.bytes);
-    return (struct thread_activity){
-        .call = waits ? tracer_call_name(call) : NULL,
-        .has_timeout = thread->deadline != OCTO_NEVER,
-        .reads_input = waits && (call == SYS_read || call == SYS_readv) &&
-                       (int)thread->call.arguments[0] == 0,
-        .is_stuck = spins || is_in_cycle(thread),
-        .holder = other != NULL && !joins ? other->id : 0,
-        .joined = joins ? other->id : 0};
+    return (struct thread_activity){.call = waits ? tracer_call_name(call) : NULL,
+                                    .has_timeout = thread->deadline != OCTO_NEVER,
+                                    .reads_input = waits &&
+                                                   (call == SYS_read || call == SYS_readv) &&
+                                                   (int)thread->call.arguments[0] == 0,
+                                    .is_stuck = spins || is_in_cycle(thread),
+                                    .holder = other != NULL && !joins ? other->id : 0,
+                                    .joined = joins ? other->id : 0};
 }
 
 /* False: the process has no deadlock. */

@@ -104,7 +104,8 @@ static enum language go_visit(const struct process *process, struct guest *guest
             continue;
         if (go_read(guest, module))
             return LANGUAGE_GO;
-        (void)snprintf(note, LINUX_NOTE_BYTES, "Octo finds no goroutines; it reads Go 1.18 and later");
+        (void)snprintf(note, LINUX_NOTE_BYTES,
+                       "Octo finds no goroutines; it reads Go 1.18 and later");
         return LANGUAGE_UNREAD;
     }
     return LANGUAGE_NATIVE;
@@ -156,6 +157,7 @@ enum language language_stacks(const struct process *process, linux_stack_visitor
 struct look {
     struct stack_summary *summary;
     const struct process *process;
+    bool has_helpers;          /* See is_helper. */
     bool is_told[THREADS_MAX]; /* by the slot of a thread */
 };
 
@@ -173,6 +175,8 @@ static void stack_take(void *context, const struct source_stack *stack)
 
     if (thread != NULL) {
         activity = thread_activity(thread);
+        activity.is_helper = look->has_helpers && activity.call != NULL && activity.holder == 0 &&
+                             strcmp(activity.call, "futex") == 0;
         look->is_told[thread->slot] = true;
     }
     summary_add(look->summary, origin_of(look->process), stack, thread != NULL ? &activity : NULL);
@@ -228,6 +232,18 @@ static bool is_wrapper(const struct process *process)
     return strncmp(activity.call, "wait", 4) == 0 || strncmp(activity.call, "rt_sig", 6) == 0;
 }
 
+static bool awaits_network(const struct process *process)
+{
+    static const char *const calls[] = {"accept", "epoll_"};
+
+    for (const struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
+        if (thread->retry &&
+            starts_with_any(tracer_call_name(thread->call.number), calls, COUNT(calls)))
+            return true;
+    }
+    return false;
+}
+
 /* A thread that has no frames of Python belongs to a native library. */
 static void process_look(struct stack_summary *summary, const struct process *process)
 {
@@ -240,6 +256,7 @@ static void process_look(struct stack_summary *summary, const struct process *pr
     if (language == LANGUAGE_GO || language == LANGUAGE_UNREAD ||
         (language == LANGUAGE_NATIVE && is_wrapper(process)))
         return;
+    look.has_helpers = language == LANGUAGE_PYTHON || awaits_network(process);
     for (const struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
         if (!look.is_told[thread->slot])
             native_take(&look, thread);
