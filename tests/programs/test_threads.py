@@ -177,8 +177,8 @@ class Short(Threads):
         report = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, status=1).stdout
         self.assertRegex(report, r"thread-races on c1 has a deadlock: thread (\d+) waits for the lock at \w+, which "
                                  r"thread (\d+) holds, and thread \2 waits for the lock at \w+, which thread \1 holds")
-        self.assertRegex(report, 2 * r"    thread \d+ .* waits for a lock that thread \d+ holds\n +certain_deadlock \(thread-races\)\n"
-                         + r".* waits for thread \d+ to end\n(.*\n)*? +main \(thread-races\)")
+        holds = r".* waits for a lock that thread \d+ holds\n +certain_deadlock \(thread-races\)\n(      .*\n)*"
+        self.assertRegex(report, holds + holds + r".* waits for thread \d+ to end\n +main \(thread-races\)")
         self.assertEqual(self.run_seed()["signature"], "liveness: the command 'check' does not end")
 
     def test_setup_and_ready_get_their_stacks_too(self):

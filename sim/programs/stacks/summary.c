@@ -60,6 +60,16 @@ static bool begins(const char *text, const char *start)
     return strncmp(text, start, strlen(start)) == 0;
 }
 
+/* Counts the own frames that have names. */
+static uint32_t depth_count(const struct source_stack *stack)
+{
+    uint32_t depth = 0;
+
+    for (uint32_t i = 0; i < stack->count; i++)
+        depth += stack->frames[i].is_own && strstr(stack->frames[i].function, "+0x") == NULL;
+    return depth;
+}
+
 /* ---- What a stack waits for ------------------------------------------------------------------ */
 
 /* The first row counts that fits one of the library's frames inside the innermost own frame. */
@@ -150,15 +160,11 @@ static void activity_describe(struct stack_group *group, const char *callee,
 static enum rank rank_find(const struct source_stack *stack, const struct known_wait *known,
                            const struct thread_activity *activity)
 {
-    uint32_t own = 0;
-
     if (activity == NULL)
         return known != NULL ? known->rank : stack->owner == OWNER_TASK ? RANK_ENDLESS : RANK_OTHER;
     if (activity->is_stuck)
         return RANK_STUCK;
-    for (uint32_t i = 0; i < stack->count; i++)
-        own += stack->frames[i].is_own;
-    if (activity->is_helper && own == 1)
+    if (activity->is_helper && depth_count(stack) <= 1)
         return RANK_IDLE;
     return known != NULL && activity->call != NULL ? known->rank : call_rank(activity);
 }
@@ -230,29 +236,46 @@ static void frame_put(struct line *line, const struct source_frame *frame, enum 
     put(line, "\n");
 }
 
-/* Frames without names say little, so a stripped program gets one. */
+static bool folder_is_same(const char *file, const char *other)
+{
+    const char *const end = strrchr(file, '/');
+
+    return end != NULL && strncmp(file, other, (size_t)(end - file) + 1) == 0 &&
+           strchr(other + (end - file) + 1, '/') == NULL;
+}
+
+/* Frames without names say little, so a stripped program gets one. A deep stack often begins in
+ * packages that the program only uses, so it soon has just one frame for each folder. */
 static void frames_put(struct stack_group *group, const struct source_stack *stack)
 {
-    bool has_name = false;
+    const uint32_t depth = depth_count(stack);
+    const uint32_t most = depth == 0 ? 1 : group->rank == RANK_IDLE ? IDLE_FRAMES : FRAMES_SHOWN;
+    const char *file = "";
+    uint32_t shown = 0;
+    bool is_gap = false;
 
-    for (uint32_t i = 0; i < stack->count; i++)
-        has_name |= stack->frames[i].is_own && strstr(stack->frames[i].function, "+0x") == NULL;
-    const uint32_t most = !has_name ? 1 : group->rank == RANK_IDLE ? IDLE_FRAMES : FRAMES_SHOWN;
-    for (uint32_t i = 0; i < stack->count; i++) {
-        if (stack->frames[i].is_own && group->depth++ < most)
-            frame_put(&group->frames, &stack->frames[i], stack->owner);
+    group->depth = depth;
+    for (const struct source_frame *frame = stack->frames; frame < stack->frames + stack->count;
+         frame++) {
+        if (!frame->is_own)
+            continue;
+        const bool skips = shown == most ||
+                           (depth > most && shown >= most / 2 && folder_is_same(file, frame->file));
+        if (!skips)
+            frame_put(&group->frames, frame, stack->owner);
+        else if (!is_gap && depth > 0)
+            put(&group->frames, "      ...\n");
+        shown += !skips;
+        is_gap = skips;
+        file = frame->file;
     }
-    if (!has_name)
-        group->depth = 0;
-    else if (group->depth > most)
-        put(&group->frames, "      ...\n");
 }
 
 /* When all places are taken, a group displaces one that would be shown after it. */
 static void group_add(struct stack_summary *summary, struct stack_origin origin,
                       struct stack_group *group)
 {
-    struct stack_group *last = NULL;
+    struct stack_group *last = summary->groups;
 
     octo_assert(origin.computer < SUMMARY_COMPUTERS);
     (void)snprintf(group->program, sizeof group->program, "%s", origin.program);
@@ -267,7 +290,7 @@ static void group_add(struct stack_summary *summary, struct stack_origin origin,
             known->is_on[origin.computer] = true;
             return;
         }
-        last = last == NULL || known->rank >= last->rank ? known : last;
+        last = known->rank >= last->rank ? known : last;
     }
     group->count = 1;
     group->order = summary->count;

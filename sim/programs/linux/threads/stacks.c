@@ -202,7 +202,7 @@ struct thread_activity thread_activity(const struct thread *thread)
                                                    (int)thread->call.arguments[0] == 0,
                                     .is_stuck = spins || is_in_cycle(thread),
                                     .holder = other != NULL && !joins ? other->id : 0,
-                                    .joined = joins ? other->id : 0};
+                                    .joined = other != NULL && joins ? other->id : 0};
 }
 
 /* False: the process has no deadlock. */
