@@ -146,7 +146,7 @@ static const struct form forms[] = {
     {"connection-reset", NULL, STEP_FAULT, NULL, NULL, "has a connection reset"},
     {"allocation-failed", NULL, STEP_FAULT, NULL, NULL, "fails to allocate memory"},
     {"look-up-failed", NULL, STEP_FAULT, NULL, NULL, "has a name look-up fail, take long or return an old address"},
-    {"apply-crash", NULL, STEP_FAULT, NULL, NULL, "dies or fails while it applies an entry"},
+    {"apply-crash", NULL, STEP_FAULT, NULL, NULL, "dies while it applies an entry, or its state machine fails"},
     {"state-corrupted", NULL, STEP_FAULT, NULL, NULL, "has its state corrupted"},
     {"open-failed", NULL, STEP_FAULT, NULL, NULL, "cannot open its directory"},
     {"intruder", NULL, STEP_FAULT, NULL, NULL, "is contacted by a stranger at its port for peers"},

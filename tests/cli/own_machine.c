@@ -226,6 +226,8 @@ static void own_compact(struct octo_machine_context *context)
     moved->commands += fault("compact-alters");
     octo_free(context->allocator, context->state, sizeof *moved);
     context->state = moved;
+    if (fault("compact-fails"))
+        context->failure = OCTO_ERR_IO;
 }
 
 static void own_query(const struct octo_machine_context *context, const uint8_t *command,
@@ -479,7 +481,9 @@ int main(int argc, char **argv)
         .reads = queries ? own_reads : NULL,
         .snapshot = own_snapshot,
         .restore = own_restore,
-        .compact = fault("indexes") || fault("compact-alters") ? own_compact : NULL,
+        .compact = fault("indexes") || fault("compact-alters") || fault("compact-fails")
+                       ? own_compact
+                       : NULL,
         .digest = own_digest,
         .sample = own_sample,
     };

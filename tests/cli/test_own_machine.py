@@ -65,6 +65,9 @@ class OwnMachine(unittest.TestCase):
     def test_compact_changes_the_state(self):
         self.broken("compact-alters", "compact changes the digest")
 
+    def test_compact_fails_without_a_fault(self):
+        self.broken("compact-fails", "compact reports a local failure")
+
     def test_reports_a_refusal_as_a_local_failure(self):
         self.broken("fails", "apply reports a local failure", "needs a result")
 
