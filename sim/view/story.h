@@ -358,6 +358,9 @@ bool story_file_damage(struct parts parts, char *text);
 
 /* story_stacks_print writes the lines of the trace that say where stuck programs wait. */
 void story_stacks_print(struct story *story, FILE *out);
+/* story_stacks_place describes the first of those stacks, and returns its line. It returns
+ * VIEW_NONE unless that stack is likely to be the stuck one. */
+uint32_t story_stacks_place(struct story *story, char text[SENTENCE_BYTES]);
 
 /* story_verdict_read fills story->subject. It returns false if the run violated no property. */
 bool story_verdict_read(struct story *story);

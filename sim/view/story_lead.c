@@ -347,6 +347,9 @@ static void places_add(const struct choice *choice, uint32_t fault, uint32_t los
         panic_place_write(choice, place);
     if (place[0] != '\0')
         story_add(lead_add(choice, choice->panic, "Look at: "), "where it crashes, in %s", place);
+    const uint32_t stuck = story_stacks_place(story, place);
+    if (stuck != VIEW_NONE)
+        story_add(lead_add(choice, stuck, "Look at: "), "%s", place);
     if (of_thread)
         thread_places_add(choice, first + PLACES_MAX - story->lead_count);
     if (choice->last_step != VIEW_NONE) {

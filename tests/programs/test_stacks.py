@@ -101,6 +101,7 @@ class Python(Stacks):
         self.assertEqual(self.stacks("--trace", "trace"), wanted)
         story = self.tool("octo-view", "--story", "-", "trace", status=0).stdout
         self.assertIn(wanted, re.sub(r"thread \d+ of", "thread T of", story))
+        self.assertIn("Look at: give_back at app.py:4, where thread ", story)
         self.assert_looking_changes_nothing()
 
     def test_a_client_that_does_not_recover_is_shown_during_an_attempt(self):
