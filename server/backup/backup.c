@@ -213,8 +213,11 @@ static octo_index crashed_index(const struct octo_storage *storage, const char *
 enum octo_err octo_backup_before_crash(const struct octo_storage *storage, const char *directory,
                                        const char *file, struct octo_shim_backup *told)
 {
-    enum octo_err err = storage->calls->lock(storage->context, directory);
+    enum octo_err err = octo_backup_name_check(storage, file);
 
+    if (err != OCTO_ERR_OK)
+        return err;
+    err = storage->calls->lock(storage->context, directory);
     if (err == OCTO_ERR_LOCKED)
         return octo_storage_fail(storage, err, "%s: a process uses it: stop the node", directory);
     if (err != OCTO_ERR_OK)
@@ -322,8 +325,11 @@ enum octo_err octo_backup_take(const struct octo_storage *storage, const char *d
                                const char *file, struct octo_shim_backup *told)
 {
     octo_index index = 0;
-    const enum octo_err err = storage->calls->snapshot(storage->context, directory, &index);
+    enum octo_err err = octo_backup_name_check(storage, file);
 
+    if (err != OCTO_ERR_OK)
+        return err;
+    err = storage->calls->snapshot(storage->context, directory, &index);
     if (err == OCTO_ERR_OK)
         return octo_backup_file_write(storage, directory, index, file, told);
     if (err == OCTO_ERR_NOT_FOUND)

@@ -1,5 +1,7 @@
 #include "server/backup/backup_file.h"
 
+#include <stdio.h>
+
 #define MAGIC        0x4b54434fu /* "OCTK" */
 #define VERSION      1u
 #define HEADER_BYTES 96u
@@ -328,6 +330,28 @@ static enum octo_err part_write(struct writing *writing, struct octo_shim_backup
     *told = backup.told;
     octo_backup_file_close(writing->storage, &backup);
     return OCTO_ERR_OK;
+}
+
+/* The settings may name any other file there, such as a key, so only a backup is replaced. */
+enum octo_err octo_backup_name_check(const struct octo_storage *storage, const char *file)
+{
+    const char *const slash = strrchr(file, '/'), *const name = slash != NULL ? slash + 1 : file;
+    uint8_t magic[4] = {0};
+    struct octo_buffer bytes = {.bytes = magic, .capacity = sizeof magic};
+    struct octo_path identity;
+
+    (void)snprintf(identity.text, sizeof identity.text, "%.*sidentity", (int)(name - file), file);
+    if (!octo_path_exists(storage, identity.text))
+        return OCTO_ERR_OK;
+    if (!octo_name_reserved(name) &&
+        (!octo_path_exists(storage, file) ||
+         (storage->calls->read(storage->context, file, &bytes) == OCTO_ERR_OK &&
+          (bytes.size == 0 || octo_get_u32(magic) == MAGIC))))
+        return OCTO_ERR_OK;
+    return octo_storage_fail(storage, OCTO_ERR_RANGE,
+                             "%s: that is a node's directory, and the node may need a file of this "
+                             "name: write the backup to another directory",
+                             file);
 }
 
 enum octo_err octo_backup_file_write(const struct octo_storage *storage, const char *directory,

@@ -32,4 +32,9 @@ enum octo_err octo_backup_file_write(const struct octo_storage *storage, const c
                                      octo_index least, const char *file,
                                      struct octo_shim_backup *told) OCTO_MUST_USE;
 
+/* octo_backup_name_check returns RANGE, and describes it, if a backup under this name could harm
+ * the node in whose directory it would lie. */
+enum octo_err octo_backup_name_check(const struct octo_storage *storage,
+                                     const char *file) OCTO_MUST_USE;
+
 #endif

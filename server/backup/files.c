@@ -81,6 +81,24 @@ static bool is_node_file(const char *name)
     return false;
 }
 
+bool octo_name_reserved(const char *name)
+{
+    static const char *const names[] = {OCTO_NAME_LOCK,
+                                        OCTO_NAME_MACHINE,
+                                        (OCTO_NAME_MACHINE ".new"),
+                                        OCTO_NAME_RESTORING,
+                                        OCTO_APPLY_FILE,
+                                        "control",
+                                        "pid",
+                                        "key",
+                                        "key.pub"};
+
+    for (uint32_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (strcmp(name, names[i]) == 0)
+            return true;
+    return is_node_file(name);
+}
+
 struct walk {
     const struct octo_storage *storage;
     const char *directory;

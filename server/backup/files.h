@@ -35,6 +35,10 @@ __attribute__((format(printf, 3, 4))) enum octo_err octo_storage_fail(
 enum octo_err octo_storage_check(const struct octo_storage *storage, const char *path,
                                  enum octo_err err) OCTO_MUST_USE;
 
+/* octo_name_reserved returns true if a node, or a command on its directory, may use a file of this
+ * name there. */
+bool octo_name_reserved(const char *name);
+
 /* The following functions work on the files that a kernel keeps in a directory. They describe their
  * errors, except for octo_node_files_remove, which also cleans up after other errors. */
 enum octo_err octo_node_files_count(const struct octo_storage *storage, const char *directory,

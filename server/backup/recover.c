@@ -103,6 +103,9 @@ enum octo_err octo_backup_recover(const struct octo_storage *storage, const char
     (void)octo_path_beside(&recovery.next, file, ".next");
     if (strlen(octo_path_beside(&recovery.kept, file, ".best")) >= OCTO_PATH_BYTES_MAX)
         return octo_storage_fail(storage, OCTO_ERR_RANGE, "%s: the name is too long", file);
+    err = octo_backup_name_check(storage, file);
+    if (err != OCTO_ERR_OK)
+        return err;
     for (uint32_t i = 0; i < count && err == OCTO_ERR_OK; i++)
         err = place_examine(&recovery, i);
     if (err == OCTO_ERR_OK)

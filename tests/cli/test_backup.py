@@ -232,6 +232,25 @@ class Backup(FolderCase):
         cluster.end(1)
         self.assertEqual(self.again(cluster, {1: folder / "file"}).insist(1, "GET", "k"), b"v")
 
+    def test_no_file_of_a_node_is_replaced(self):
+        cluster = self.cluster(1)
+        place = cluster.place(1)
+        cluster.insist(1, "SET", "k", "v")
+        (place / "secret").write_text("a file that the settings name")
+        (self.home / "link").symlink_to(place / "vote")
+        for name in ("vote", "identity", "main-0000000009", "snapshot-today", "lock", "key", "restoring", "secret"):
+            self.refused("backup", place, "-o", place / name, why="write the backup to another directory")
+        self.refused("backup", place, "-o", self.home / "link", why="a node's directory")
+        for _ in range(2):
+            cluster.control("backup", place, "-o", place / "today.backup")
+        cluster.end(1)
+        before = sorted(os.listdir(place))
+        for words in (["backup", place], ["backup", place, "--before-crash"], ["recover", place / "today.backup"]):
+            self.refused(*words, "-o", place / "vote", why="a node's directory")
+        self.assertEqual(sorted(os.listdir(place)), before)
+        cluster.start(1)
+        self.assertEqual(cluster.insist(1, "GET", "k"), b"v")
+
     def test_streams_and_links(self):
         cluster = self.cluster(1)
         value = os.urandom(300_000)  # A pipe holds less.
