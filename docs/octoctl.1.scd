@@ -20,7 +20,7 @@ octoctl - set up, inspect and administer the nodes of an Octo cluster
 
 *octoctl members* _DIR_ [*add* _ADDRESS_ _KEY_ [_CLIENTS_]|*promote* _N_|*demote* _N_|*remove* _N_]
 
-*octoctl members* _DIR_ *move* _N_ _ADDRESS_ [_CLIENTS_]
+*octoctl members* _DIR_ *move* _N_ _ADDRESS_ [_CLIENTS_|*--local*]
 
 *octoctl campaign* _DIR_
 
@@ -100,7 +100,9 @@ directory, _DIR_.
 	running and connected, it logs _removed_ and exits.
 
 	*move* changes a member's addresses in the log, once every member runs a
-	release that can follow.
+	release that can follow. With *--local* it needs no leader, and changes only
+	where this node dials the member, until the node stops or learns of a later
+	move. *add* and *move* refuse a wildcard address.
 
 	The leader refuses a change if the resulting voters would lack a responsive
 	majority or a node that may lead, and names the nodes concerned. *--force*

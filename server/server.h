@@ -19,6 +19,7 @@
 #ifndef OCTO_SERVER_SERVER_H
 #define OCTO_SERVER_SERVER_H
 
+#include "server/admin/requests.h"
 #include "server/base/address.h"
 #include "server/base/allocator.h"
 #include "server/base/text.h"
@@ -39,8 +40,7 @@ enum octo_port {
     OCTO_PORT_ADMIN = 3,  /* A connection carries one command line and its JSON answer. */
 };
 
-#define OCTO_ADMIN_REQUEST_BYTES 256u /* This limits a command line, with its end. */
-#define OCTO_ADMIN_ANSWER_BYTES  65536u
+#define OCTO_ADMIN_ANSWER_BYTES 65536u
 
 #define OCTO_PORT_COUNT 4u /* The count includes 0, which is not a port. */
 
@@ -392,6 +392,10 @@ const struct octo_node *octo_server_kernel(const struct octo_server *server);
 
 /* octo_server_peer returns the node, possibly this one, that the server knows in a slot, or 0. */
 octo_node_id octo_server_peer(const struct octo_server *server, uint32_t slot);
+
+/* octo_server_peer_address returns the address at which the server dials a node, or NULL if it does
+ * not know that node. The text is valid until the next step. */
+const char *octo_server_peer_address(const struct octo_server *server, octo_node_id node);
 
 struct octo_server_view {
     struct octo_node_view kernel; /* This is the view after the kernel's last step. */

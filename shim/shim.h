@@ -72,8 +72,8 @@ enum octo_err octo_shim_campaign(const char *directory, octo_node_id *leader, ch
  * and waits until the change is committed. All members learn the node's key and addresses. node->id
  * is ignored. *id is set to the assigned ID, with which the new node must be formatted (option
  * `joins`). In addition to the errors of octo_shim_change, the function returns:
- * - RANGE: the key or an address is invalid, the addresses exceed OCTO_SHIM_ADDRESSES_MAX, or the
- *   leader was the only node and cannot listen for peers.
+ * - RANGE: the key or an address is invalid or a wildcard, the addresses exceed
+ *   OCTO_SHIM_ADDRESSES_MAX, or the leader was the only node and cannot listen for peers.
  * - IDENTITY: a member already has that key or address.
  * - FULL: no ID is available. */
 enum octo_err octo_shim_add(const char *directory, const struct octo_shim_node *node,
@@ -110,6 +110,7 @@ enum octo_shim_flag {
      * it cannot reach one, or if either node runs an earlier release. It is TIMED_OUT if the
      * leader's answer is lost. */
     OCTO_SHIM_FORWARD = 2,
+    OCTO_SHIM_LOCAL = 4, /* Only octo_shim_move takes this. */
 };
 
 /* These are the functions above, with a set of enum octo_shim_flag. */
@@ -128,10 +129,14 @@ enum octo_err octo_shim_change_with(const char *directory, enum octo_members_cha
  * members use the new address for their next connections, unless their options list a third one.
  * The node itself needs a restart with the new address. The errors are those of octo_shim_change,
  * and:
- * - RANGE: an address is invalid, or the two have more than 80 bytes.
+ * - RANGE: an address is invalid or a wildcard, or the two have more than 80 bytes.
  * - IDENTITY: another member has that address.
  * - OLD_RELEASE: the members that `why` names run a release without this function.
- * - NOT_CONNECTED: those members have not told this leader their release. */
+ * - NOT_CONNECTED: those members have not told this leader their release.
+ *
+ * With OCTO_SHIM_LOCAL it needs no leader, and changes only the node in `directory`, until that
+ * stops or learns of a later move. The client address must be NULL. IDENTITY then means that the
+ * member is that node itself, and NOT_READY that the node has halted or is starting. */
 enum octo_err octo_shim_move(const char *directory, const struct octo_shim_node *node,
                              uint32_t flags, char *why, size_t why_bytes) OCTO_MUST_USE;
 
@@ -158,7 +163,7 @@ enum octo_err octo_shim_upgrade(const char *directory, uint32_t *version, char *
  * be a pipe, a device, a descriptor such as /dev/stdout, or "-" for standard output. The backup is
  * then made in $TMPDIR or /var/tmp, and sent when it is complete. The errors are:
  * - NOT_FOUND: the directory holds no node.
- * - RANGE: the file name is too long, or names a terminal.
+ * - RANGE: the file name is too long, or names a terminal or one of a node's own files.
  * - IO, NO_SPACE: the system reported an error, or the reader of a pipe has gone.
  * - NOT_READY: the cluster has no leader, or the node cannot take a snapshot.
  * - DAMAGED: the node has lost entries that other nodes have. */

@@ -176,6 +176,7 @@ sim_sources = elf_sources + files(
   'octo/server/clients/clone.c',
   'octo/server/clients/intruder.c',
   'octo/server/clients/library_calls.c',
+  'octo/server/clients/old_computer.c',
   'octo/server/clients/overload.c',
   'octo/server/clients/redis_commands.c',
   'octo/server/clients/redis_connection.c',

@@ -252,7 +252,7 @@ static bool local_command(struct octo_server *server, struct admin_connection *c
     } else if (strcmp(connection->line, "snapshot") == 0) {
         snapshot_begin(server, connection);
     } else {
-        return admin_can_stop_begin(server, connection);
+        return admin_can_stop_begin(server, connection) || admin_dial_execute(server, connection);
     }
     return true;
 }
@@ -279,7 +279,7 @@ bool admin_execute(struct octo_server *server, struct admin_connection *connecti
         return true;
     answer_error(server, connection,
                  "requests are: status, snapshot, stop, transfer, campaign, add, promote, demote, "
-                 "remove, move, upgrade, can-stop");
+                 "remove, move, dial, upgrade, can-stop");
     return true;
 }
 

@@ -24,19 +24,12 @@ enum admin_state {
     ADMIN_WRITING,
 };
 
-struct admin_change {
-    enum octo_members_change_kind kind;
-    struct octo_shim_node
-        node;   /* ADD uses all but the ID, MOVE all but the key, and the others the ID. */
-    bool force; /* The line ends with the word "force". */
-};
-
 struct admin_connection {
     enum admin_state state;
     uint64_t token; /* This identifies the kernel's answer. */
     char line[OCTO_ADMIN_REQUEST_BYTES];
     uint32_t line_size;
-    struct admin_change change; /* Its strings point into `line`. */
+    struct octo_admin_change change; /* Its strings point into `line`. */
     struct octo_buffer answer;
     uint32_t written;
     /* A forwarded command went to `peer`. A remote one came from there, and has no socket. */
@@ -97,6 +90,9 @@ void admin_refuse(struct octo_server *server, struct admin_connection *connectio
  * membership change. admin_change_begin executes the change. */
 bool admin_change_parse(struct admin_connection *connection) OCTO_MUST_USE;
 void admin_change_begin(struct octo_server *server, struct admin_connection *connection);
+/* admin_dial_execute executes the command `dial`, and returns false if the line is another one. */
+bool admin_dial_execute(struct octo_server *server,
+                        struct admin_connection *connection) OCTO_MUST_USE;
 /* admin_change_refuse answers with the kernel's refusal, and names the nodes that are its cause. */
 void admin_change_refuse(struct octo_server *server, struct admin_connection *connection,
                          const struct octo_effect *effect);

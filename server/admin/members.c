@@ -1,4 +1,5 @@
-/* The commands that change the members: add, promote, demote, remove and move. */
+/* The commands that change the members: add, promote, demote, remove and move; and `dial`,
+ * which is a move for this process alone. */
 #include "server/base/text.h"
 #include "server/process/state.h"
 #include "server/transport/transport.h"
@@ -27,17 +28,17 @@ static bool node_parse(char *words, struct octo_shim_node *node)
     return octo_key_parse(OCTO_KEY_PUBLIC, key, strlen(key), node->public_key, &error);
 }
 
-/* Parses "move N ADDRESS" or "move N ADDRESS CLIENT-ADDRESS" in the first `size` bytes. The line
+/* Parses "VERB N ADDRESS" or "VERB N ADDRESS CLIENT-ADDRESS" in the first `size` bytes. The line
  * stays as it is unless it has that form. */
-static bool move_parse(char *line, size_t size, struct octo_shim_node *node)
+static bool move_parse(char *line, size_t size, const char *verb, struct octo_shim_node *node)
 {
-    const size_t word = sizeof "move " - 1;
+    const size_t word = strlen(verb) + 1;
     char *space = size > word ? memchr(line + word, ' ', size - word) : NULL;
 
     if (space == NULL)
         return false;
     *space = '\0';
-    if (!octo_command_number(line, "move", &node->id)) {
+    if (!octo_command_number(line, verb, &node->id)) {
         *space = ' ';
         return false;
     }
@@ -56,10 +57,10 @@ bool admin_change_parse(struct admin_connection *connection)
     } commands[] = {{"promote", OCTO_MEMBERS_PROMOTE},
                     {"demote", OCTO_MEMBERS_DEMOTE},
                     {"remove", OCTO_MEMBERS_REMOVE}};
-    struct admin_change *change = &connection->change;
+    struct octo_admin_change *change = &connection->change;
     char line[sizeof connection->line];
 
-    *change = (struct admin_change){.kind = OCTO_MEMBERS_ADD};
+    *change = (struct octo_admin_change){.kind = OCTO_MEMBERS_ADD};
     if (strncmp(connection->line, "add ", 4) == 0)
         return node_parse(connection->line + 4, &change->node);
     (void)snprintf(line, sizeof line, "%s", connection->line);
@@ -73,7 +74,18 @@ bool admin_change_parse(struct admin_connection *connection)
             return true;
     }
     change->kind = OCTO_MEMBERS_MOVE;
-    return move_parse(connection->line, strlen(line), &change->node);
+    return move_parse(connection->line, strlen(line), "move", &change->node);
+}
+
+/* Returns false if the command has been refused. */
+static bool form_admit(struct octo_server *server, struct admin_connection *connection)
+{
+    enum octo_err err;
+    const char *why = octo_admin_change_check(&connection->change, &err);
+
+    if (why != NULL)
+        admin_refuse(server, connection, err, 0, why);
+    return why == NULL;
 }
 
 /* Checks that the leader can add the node, and describes it in `member`. Returns false if the
@@ -84,11 +96,10 @@ static bool newcomer_admit(struct octo_server *server, struct admin_connection *
     const struct octo_shim_node *node = &connection->change.node;
     char why[OCTO_SHIM_WHY_BYTES];
 
-    if (!octo_about_encode(node, member)) {
-        admin_refuse(server, connection, OCTO_ERR_RANGE, 0,
-                     "the new node lacks a key or an address");
+    if (!form_admit(server, connection))
         return false;
-    }
+    const bool encoded = octo_about_encode(node, member);
+    octo_assert(encoded);
     if (octo_members_next(members, OCTO_NODES_MAX) == 0) {
         (void)snprintf(why, sizeof why, "a cluster has at most %u members: remove one first",
                        OCTO_NODES_MAX);
@@ -140,6 +151,8 @@ static bool move_admit(struct octo_server *server, struct admin_connection *conn
 
     if (bit == 0) /* The kernel refuses that. */
         return true;
+    if (!form_admit(server, connection))
+        return false;
     const struct octo_member *logged = &members->items[octo_slot(node->id) - 1];
     const struct octo_member *before =
         logged->about_size != 0 ? logged : &known[octo_slot(node->id) - 1];
@@ -166,7 +179,7 @@ static bool move_admit(struct octo_server *server, struct admin_connection *conn
 
 void admin_change_begin(struct octo_server *server, struct admin_connection *connection)
 {
-    const struct admin_change *wanted = &connection->change;
+    const struct octo_admin_change *wanted = &connection->change;
     const bool adds = wanted->kind == OCTO_MEMBERS_ADD;
     struct octo_member known[OCTO_NODES_MAX];
     struct octo_member member = {.id = 0};
@@ -200,6 +213,37 @@ void admin_change_begin(struct octo_server *server, struct admin_connection *con
     struct octo_event event = {.kind = OCTO_EVENT_MEMBERS,
                                .members = {.token = connection->token, .change = &change}};
     server_kernel_step(server, &event);
+}
+
+/* Before the log is read, the table cannot tell which move the address overrules. */
+bool admin_dial_execute(struct octo_server *server, struct admin_connection *connection)
+{
+    struct octo_admin_change *change = &connection->change;
+    struct octo_members members;
+
+    *change = (struct octo_admin_change){.kind = OCTO_MEMBERS_MOVE, .local = true};
+    if (!move_parse(connection->line, strlen(connection->line), "dial", &change->node))
+        return false;
+    if (!server_kernel_runs(server) || server->kernel.view.role == OCTO_ROLE_STARTING) {
+        admin_refuse(server, connection, OCTO_ERR_NOT_READY, 0,
+                     "the node has halted, or is still reading its log");
+        return true;
+    }
+    if (!form_admit(server, connection))
+        return true;
+    server_membership_follow_log(server);
+    if (change->node.id == server->options.node_id) {
+        admin_refuse(server, connection, OCTO_ERR_IDENTITY, 0,
+                     "a node takes its own address from its settings: ask the other members");
+    } else if (!octo_peer_table_has(&server->membership.table, change->node.id)) {
+        admin_refuse(server, connection, OCTO_ERR_NOT_FOUND, 0, OCTO_ADMIN_NO_MEMBER);
+    } else {
+        server_membership_give(server, change->node.id, change->node.address);
+        octo_node_members(server->kernel.node, &members);
+        octo_put(&connection->answer, "{\"last\":%u}", members.id_last);
+        admin_answer_send(server, connection);
+    }
+    return true;
 }
 
 void admin_put_nodes(const struct octo_server *server, struct octo_buffer *out, uint32_t nodes)

@@ -190,6 +190,8 @@ static void saved_read(const struct octo_backup_file *backup, struct octo_member
         octo_members_finish(logged, saved); /* The next leader would have done the same. */
     else
         *saved = *logged;
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++)
+        octo_about_restore(&saved->items[i]);
 }
 
 enum octo_err octo_founders_choose(const struct octo_storage *storage,

@@ -89,3 +89,17 @@ bool octo_address_loopback(const struct octo_address *address)
         return IN6_IS_ADDR_LOOPBACK(&six);
     return strcmp(address->host, "localhost") == 0;
 }
+
+/* A resolver also takes "0" and "0.0" for 0.0.0.0. */
+bool octo_address_wildcard(const char *text)
+{
+    static const uint8_t mapped[16] = {[10] = 0xff, [11] = 0xff};
+    struct octo_address address;
+    struct in6_addr six;
+
+    if (text == NULL || octo_address_parse(text, &address) != OCTO_ERR_OK)
+        return false;
+    if (inet_pton(AF_INET6, address.host, &six) == 1)
+        return IN6_IS_ADDR_UNSPECIFIED(&six) || memcmp(&six, mapped, sizeof mapped) == 0;
+    return address.host[strspn(address.host, "0.")] == '\0';
+}

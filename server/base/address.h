@@ -30,4 +30,8 @@ bool octo_address_numeric(const struct octo_address *address);
  * be looked up, but for "localhost". */
 bool octo_address_loopback(const struct octo_address *address);
 
+/* octo_address_wildcard returns true if the text is an address such as 0.0.0.0:7101, at which a
+ * process can listen, but which leads each computer to itself. `text` may be NULL. */
+bool octo_address_wildcard(const char *text);
+
 #endif

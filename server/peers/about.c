@@ -136,7 +136,7 @@ bool octo_about_move(const struct octo_member *before, const struct octo_shim_no
         octo_about_moved(before) ? octo_get_u16(record_of(before) + AT_NUMBER) : 0;
     record[0] = 0;
     octo_put_u32(record + AT_TERM, (uint32_t)term);
-    octo_put_u16(record + AT_NUMBER, (uint16_t)(earlier + 1));
+    octo_put_u16(record + AT_NUMBER, (uint16_t)(earlier % UINT16_MAX + 1)); /* 0 marks a restore. */
     after->about_size += OCTO_MOVE_HEAD_BYTES;
     if (strcmp(old.address, moved.address) != 0)
         hash_append(after, address_hash(old.address));
@@ -146,6 +146,17 @@ bool octo_about_move(const struct octo_member *before, const struct octo_shim_no
          at += OCTO_MOVE_HASH_BYTES)
         hash_append(after, octo_get_u32(before->about + at));
     return true;
+}
+
+void octo_about_restore(struct octo_member *member)
+{
+    if (octo_about_moved(member))
+        octo_put_u16(member->about + addresses_end(member) + AT_NUMBER, 0);
+}
+
+bool octo_about_restored(const struct octo_member *member)
+{
+    return octo_get_u16(record_of(member) + AT_NUMBER) == 0;
 }
 
 /* Terms and numbers are stored without their high bits, and are compared as in RFC 1982. */

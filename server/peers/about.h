@@ -35,6 +35,11 @@ bool octo_about_moved(const struct octo_member *member);
 /* octo_about_replaces returns true if a move has replaced this address, spelled in this way. */
 bool octo_about_replaces(const struct octo_member *member, const char *address);
 
+/* octo_about_restore marks the move, if there is one, as that of an earlier cluster.
+ * octo_about_restored returns true for such a move. */
+void octo_about_restore(struct octo_member *member);
+bool octo_about_restored(const struct octo_member *member);
+
 /* octo_about_later returns true if the first of two moves of a member was begun later.
  * octo_about_precedes returns true if the move was begun before `term`. */
 bool octo_about_later(const struct octo_member *member, const struct octo_member *other);

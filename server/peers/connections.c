@@ -19,7 +19,9 @@ struct peer_connection {
     enum peer_state state;
     uint32_t generation; /* rises with each close, because the number is reused at once */
     octo_node_id node;   /* the dialled peer; 0 for an accepted connection */
+    uint32_t sought;     /* hash of the peer's address in the table, when it was dialled */
     uint64_t host_hash;  /* hash of the dialled address; 0 if there was no name */
+    bool for_messages;   /* It was dialled for the lane KERNEL. */
     bool writing;
     bool dirty; /* The connection is in the list, where it stays even if it closes. */
     struct peer_connection *next_dirty;
@@ -40,9 +42,9 @@ static octo_connection number_of(const struct octo_server *server,
 
 static const char *address_of(const struct octo_server *server, octo_node_id node)
 {
-    const struct octo_peer_table *table = &server->membership.table;
+    const char *address = octo_server_peer_address(server, node);
 
-    return octo_peer_table_has(table, node) ? table->nodes[octo_slot(node) - 1].address : "";
+    return address != NULL ? address : "";
 }
 
 /* ---- Closing --------------------------------------------------------------------------------- */
@@ -67,6 +69,30 @@ static void connection_fail(struct octo_server *server, struct peer_connection *
     connection_close(server, connection);
     server->setup.transport->closed(server->peers.endpoint, server->now,
                                     stream_of(server, connection));
+}
+
+/* Ends the connections that were dialled to another address than a peer has now. Those that are
+ * open end only for the peers in `slots`. */
+static void strays_end(struct octo_server *server, uint32_t slots)
+{
+    for (uint32_t i = 0; i < server->peers.count; i++) {
+        struct peer_connection *connection = &server->peers.connections[i];
+        if (connection->state == PEER_CLOSED || connection->node == 0 ||
+            (connection->state == PEER_OPEN &&
+             (slots & octo_members_bit(octo_slot(connection->node))) == 0))
+            continue;
+        const char *address = address_of(server, connection->node);
+        if (*address != '\0' && connection->sought != (uint32_t)server_host_hash(address))
+            connection_fail(server, connection);
+    }
+}
+
+void server_peers_leave(struct octo_server *server, uint32_t slots)
+{
+    if (server->peers.endpoint == NULL)
+        return;
+    strays_end(server, slots);
+    server_quic_leave(server, slots);
 }
 
 /* ---- Dialling -------------------------------------------------------------------------------- */
@@ -101,6 +127,7 @@ static void dial(struct octo_server *server, struct peer_connection *connection,
     octo_assert(connection->state == PEER_CLOSED || connection->state == PEER_RESOLVING);
     octo_assert(!connection->writing);
     connection->state = PEER_CONNECTING;
+    server->membership.attempts[octo_slot(connection->node)] += connection->for_messages;
     (void)octo_address_text(address, connection->remote);
     server_emit(server, &(struct octo_server_effect){
                             .kind = OCTO_SERVER_CONNECT,
@@ -130,6 +157,7 @@ static void dial_begin(struct octo_server *server, struct peer_connection *conne
     octo_assert(connection->state == PEER_CLOSED);
     connection->node = node;
     connection->host_hash = 0;
+    connection->sought = (uint32_t)server_host_hash(address_of(server, node));
     if (octo_address_parse(address_of(server, node), &address) != OCTO_ERR_OK) {
         connection_fail(server, connection);
     } else if (octo_address_numeric(&address)) {
@@ -146,9 +174,10 @@ void server_peers_resolved(struct octo_server *server, const struct octo_server_
     const uint32_t slot = server_connection_index(event->connection);
 
     server_name_resolved(server, event, address_of(server, octo_server_peer(server, slot)));
+    server->membership.attempts[slot] += event->looked_up.count == 0;
     if (server->peers.endpoint == NULL)
         return;
-    server_quic_dial(server, slot);
+    server_quic_resolved(server, slot);
     server_peers_stream_events(server); /* They may close some of these connections. */
     for (uint32_t i = 0; i < server->peers.count; i++) {
         struct peer_connection *connection = &server->peers.connections[i];
@@ -223,6 +252,9 @@ void server_peers_stream_events(struct octo_server *server)
         switch (event.kind) {
         case OCTO_TRANSPORT_CONNECT:
             octo_assert(event.stream < peers->count);
+            peers->connections[event.stream].for_messages = event.lane == OCTO_LANE_KERNEL;
+            if (event.lane == OCTO_LANE_KERNEL)
+                server_membership_dials(server, event.node);
             dial_begin(server, &peers->connections[event.stream], event.node);
             break;
         case OCTO_TRANSPORT_CLOSE:

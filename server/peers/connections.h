@@ -44,6 +44,9 @@ void server_peers_free(struct octo_server *server);
 
 /* server_peers_renew updates the transports' allow-lists after a change of the peer table. */
 void server_peers_renew(struct octo_server *server);
+/* server_peers_leave ends the connections to addresses that the peers in `slots` no longer have. It
+ * also ends the attempts to reach any peer at such an address. */
+void server_peers_leave(struct octo_server *server, uint32_t slots);
 void server_peers_event(struct octo_server *server, const struct octo_server_event *event);
 /* server_peers_resolved takes the event LOOKED_UP for the name of a peer. */
 void server_peers_resolved(struct octo_server *server, const struct octo_server_event *event);

@@ -13,6 +13,10 @@ void server_membership_init(struct octo_server *server)
 
 void server_membership_connected(struct octo_server *server, octo_node_id node)
 {
+    if (!server_quic_carries(&server->peers.quic, octo_slot(node)) ||
+        !server->peers.quic.carriers[octo_slot(node)].foreign)
+        octo_peer_table_found(&server->membership.table, node);
+    server->membership.attempts[octo_slot(node)] = 0;
     server->membership.to_introduce |= octo_members_bit(octo_slot(node));
     server->membership.relay.due |= octo_members_bit(octo_slot(node));
 }
@@ -156,30 +160,6 @@ static void moves_confirm(struct octo_server *server)
     }
 }
 
-static void moves_log(struct octo_server *server)
-{
-    struct octo_peer_table *table = &server->membership.table;
-
-    for (uint32_t set = table->news & table->present; set != 0; set &= set - 1) {
-        const struct octo_shim_node *node = &table->nodes[__builtin_ctz(set) - 1];
-        const struct octo_peer_moves *moves = &table->moves[__builtin_ctz(set) - 1];
-        char address[OCTO_LOG_QUOTE_BYTES], listed[OCTO_LOG_QUOTE_BYTES];
-        if (moves->hash == 0)
-            continue;
-        (void)octo_log_quote(moves->moved.address, strlen(moves->moved.address), address);
-        if (strcmp(node->address, moves->moved.address) == 0)
-            server_log(server, OCTO_SHIM_INFO, "node-moved", "node=%u address=%s", node->id,
-                       address);
-        else
-            server_log(
-                server, OCTO_SHIM_WARNING, "node-moved",
-                "node=%u address=%s listed=%s do=\"This node keeps to the listed address. If "
-                "that is obsolete, correct it under 'nodes' in the settings, and restart.\"",
-                node->id, address, octo_log_quote(node->address, strlen(node->address), listed));
-    }
-    table->news = 0;
-}
-
 /* A leader stops replicating to a node before its removal is committed, so the node may never learn
  * of that from its log. Returns true while its connection stays open for the notification. */
 static bool farewell(struct octo_server *server, uint32_t slot, octo_node_id id)
@@ -229,9 +209,10 @@ bool server_membership_ended(const struct octo_server *server)
             octo_node_removed(server->kernel.node, server->options.node_id));
 }
 
-void server_membership_rekey(struct octo_server *server, const struct octo_shim_options *options)
+void server_membership_reload(struct octo_server *server, const struct octo_shim_options *options)
 {
     for (uint32_t i = 0; i < options->node_count; i++) {
+        server_addresses_warn(server, &options->nodes[i]);
         if (octo_peer_table_rekey(&server->membership.table, &options->nodes[i])) {
             server->membership.table_changed = true;
             server_log(server, OCTO_SHIM_INFO, "key-changed", "node=%u", options->nodes[i].id);
@@ -252,14 +233,18 @@ void server_membership_iteration(struct octo_server *server)
     server_membership_follow_log(server);
     if (membership->changed_ever)
         removals_follow(server);
+    if (membership->leaving != 0)
+        server_addresses_follow(server);
     if (membership->table_changed) {
         membership->table_changed = false;
-        moves_log(server);
+        server_addresses_follow(server);
         server_peers_renew(server);
         if (server->setup.redis)
             server_info_peers(server);
         server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_PEERS});
     }
+    if (!membership->was_ready && server->kernel.view.leader != 0)
+        membership->was_ready = octo_server_unready(server) == NULL;
     if (server->peers.endpoint != NULL && membership->to_introduce != 0)
         introduce(server);
     if (server->peers.endpoint != NULL)

@@ -27,9 +27,13 @@ struct server_membership {
     struct octo_peer_table table;
     struct server_founders founders;
     struct server_relay relay;
+    /* By slot, this counts the dials for messages and the failed look-ups since the last answer. */
+    uint32_t attempts[OCTO_NODES_MAX + 1];
     bool log_changed;      /* The kernel may have another configuration. */
     bool changed_ever;     /* The log has had a membership change, so a peer may be removed. */
     bool table_changed;    /* The table may have changed. */
+    bool was_ready;        /* This process has once been up to date with a leader. */
+    uint32_t leaving;      /* These must not stay connected at an address that they have left. */
     uint32_t to_introduce; /* slots that need an introduction */
 };
 
@@ -46,12 +50,26 @@ bool server_membership_frame(struct octo_server *server, octo_node_id from, cons
 /* server_membership_ended returns true if this node's removal is committed, and it does not lead.
  */
 bool server_membership_ended(const struct octo_server *server);
-/* server_membership_rekey takes the public keys of the peers from new settings. */
-void server_membership_rekey(struct octo_server *server, const struct octo_shim_options *options);
+/* server_membership_reload takes the public keys of the peers from new settings. */
+void server_membership_reload(struct octo_server *server, const struct octo_shim_options *options);
 
 /* server_membership_follow_log updates the table from the kernel's members. The connections follow
  * in server_membership_iteration. */
 void server_membership_follow_log(struct octo_server *server);
 void server_membership_iteration(struct octo_server *server);
+
+/* addresses.c. These report that the kernel has read its log, that the connection for messages to a
+ * peer is about to be dialled, and that a second process with a peer's key has been refused. */
+void server_membership_booted(struct octo_server *server);
+void server_membership_dials(struct octo_server *server, octo_node_id node);
+void server_membership_contested(struct octo_server *server, octo_node_id node);
+/* server_membership_missed is octo_peer_table_missed for the server's table. */
+bool server_membership_missed(struct octo_server *server, octo_node_id node);
+/* server_membership_give executes the command `dial` for a peer. */
+void server_membership_give(struct octo_server *server, octo_node_id node, const char *address);
+/* server_addresses_follow logs the moves that are new in the table, and ends the connections that
+ * they make obsolete. server_addresses_warn logs the replaced addresses of a node in settings. */
+void server_addresses_follow(struct octo_server *server);
+void server_addresses_warn(const struct octo_server *server, const struct octo_shim_node *listed);
 
 #endif

@@ -20,6 +20,7 @@ void server_peers_refused(struct octo_server *server, const struct octo_transpor
     char detail[OCTO_KEY_TEXT_BYTES + 8] = "";
 
     if ((identity & TRANSPORT_PEER_IS_DUPLICATE) != 0) {
+        server_membership_contested(server, event->node);
         server_duplicate_of_peer(server, event->node,
                                  server_listening_end(remote, (uint16_t)identity, end), serving);
         return;

@@ -10,13 +10,23 @@ uint64_t server_host_hash(const char *host)
     return octo_hash(host, strlen(host), 0);
 }
 
+static uint64_t name_hash(const struct octo_address *name)
+{
+    return server_host_hash(name->host) + name->port;
+}
+
+bool server_name_is(const struct server_name *entry, const struct octo_address *name)
+{
+    return entry->hash == name_hash(name);
+}
+
 void server_name_refresh(struct octo_server *server, uint32_t index,
                          const struct octo_address *name, octo_node_id node)
 {
     octo_assert(index < SERVER_NAMES);
     struct server_name *entry = &server->names[index];
     const octo_connection number = octo_connection_of(OCTO_PORT_PEER, index);
-    const uint64_t hash = server_host_hash(name->host) + name->port;
+    const uint64_t hash = name_hash(name);
 
     if (entry->looking_up && entry->hash == hash && server->now - entry->asked < LOOK_UP_MAX_NS)
         return;

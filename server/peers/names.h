@@ -45,4 +45,7 @@ void server_name_failed(struct octo_server *server, uint32_t index, uint64_t hos
 void server_name_resolved(struct octo_server *server, const struct octo_server_event *event,
                           const char *text);
 
+/* server_name_is returns true if the entry's addresses are those of this name and port. */
+bool server_name_is(const struct server_name *entry, const struct octo_address *name);
+
 #endif

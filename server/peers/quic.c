@@ -38,21 +38,56 @@ static bool peer_address(const struct octo_server *server, uint32_t slot,
                OCTO_ERR_OK;
 }
 
+static bool is_at(const struct octo_address *address, const struct octo_udp_address *remote)
+{
+    struct octo_udp_address udp;
+
+    return octo_udp_address_of(address, &udp) && udp.port == remote->port &&
+           memcmp(udp.ip, remote->ip, sizeof udp.ip) == 0;
+}
+
 /* The endpoint compares a connection with its latest dial, which may precede a move. */
 static bool at_peer_address(const struct octo_server *server, uint32_t slot,
                             const struct octo_udp_address *remote)
 {
+    const struct server_name *name = &server->names[slot];
     struct octo_address address;
-    struct octo_udp_address udp;
 
-    return peer_address(server, slot, &address) && octo_address_numeric(&address) &&
-           octo_udp_address_of(&address, &udp) && udp.port == remote->port &&
-           memcmp(udp.ip, remote->ip, sizeof udp.ip) == 0;
+    if (!peer_address(server, slot, &address))
+        return false;
+    if (octo_address_numeric(&address))
+        return is_at(&address, remote);
+    const uint32_t count = server_name_is(name, &address) ? name->count : 0;
+    for (uint32_t i = 0; i < count; i++) {
+        memcpy(address.host, name->addresses[i], sizeof name->addresses[i]);
+        if (is_at(&address, remote))
+            return true;
+    }
+    return false;
+}
+
+/* Returns true if a connection may be that of the computer which a peer has left. The log has only
+ * hashes of the replaced addresses, so a listed name makes every other source suspect. */
+static bool at_replaced_address(const struct octo_server *server, uint32_t slot,
+                                const struct octo_udp_address *remote)
+{
+    const struct octo_peer_table *table = &server->membership.table;
+    const octo_node_id node = octo_server_peer(server, slot);
+    const char *listed = table->moves[slot - 1].address;
+    struct octo_address address;
+    char text[OCTO_END_BYTES];
+
+    if (octo_peer_table_replaced(table, node, octo_udp_address_text(remote, text)))
+        return !at_peer_address(server, slot, remote);
+    return octo_peer_table_replaced(table, node, listed) &&
+           octo_address_parse(listed, &address) == OCTO_ERR_OK &&
+           (!octo_address_numeric(&address) || is_at(&address, remote)) &&
+           !at_peer_address(server, slot, remote);
 }
 
 /* An attempt without an answer may mean that the peer uses TCP, so it must not change the address
  * that TCP tries next. */
-void server_quic_dial(struct octo_server *server, uint32_t slot)
+static void dial(struct octo_server *server, uint32_t slot)
 {
     const struct server_quic *quic = &server->peers.quic;
     const struct server_name *name = &server->names[slot];
@@ -62,7 +97,7 @@ void server_quic_dial(struct octo_server *server, uint32_t slot)
     if (quic->endpoint == NULL || !peer_address(server, slot, &address))
         return;
     if (!octo_address_numeric(&address)) {
-        if (name->count == 0)
+        if (name->count == 0 || !server_name_is(name, &address))
             return;
         memcpy(address.host, name->addresses[(name->next + quic->dials[slot] - 1) % name->count],
                sizeof name->addresses[0]);
@@ -71,14 +106,69 @@ void server_quic_dial(struct octo_server *server, uint32_t slot)
         server->setup.quic->dial(quic->endpoint, server->now, slot, &udp);
 }
 
-static void dial_begin(struct octo_server *server, uint32_t slot)
+/* Returns false if the peer has no name. */
+static bool name_refresh(struct octo_server *server, uint32_t slot)
 {
     struct octo_address address;
 
+    if (!peer_address(server, slot, &address) || octo_address_numeric(&address))
+        return false;
+    server_name_refresh(server, slot, &address, octo_server_peer(server, slot));
+    return true;
+}
+
+static void dial_begin(struct octo_server *server, uint32_t slot)
+{
     server->peers.quic.dials[slot]++;
-    if (peer_address(server, slot, &address) && !octo_address_numeric(&address))
-        server_name_refresh(server, slot, &address, octo_server_peer(server, slot));
-    server_quic_dial(server, slot);
+    (void)name_refresh(server, slot);
+    dial(server, slot);
+}
+
+/* ---- Connections from other addresses -------------------------------------------------------- */
+
+/* A connection that comes from another address than the peer's is logged once. `resolved` says that
+ * the peer's name, if it has one, has just been looked up. */
+static void carrier_verify(struct octo_server *server, uint32_t slot, bool resolved)
+{
+    struct quic_carrier *carrier = &server->peers.quic.carriers[slot];
+    char remote[OCTO_END_BYTES];
+
+    carrier->foreign = carrier->foreign && !at_peer_address(server, slot, &carrier->remote);
+    if (!carrier->foreign || (!resolved && name_refresh(server, slot)))
+        return;
+    /* After a restore, the peer may be at the address whose turn it is not. */
+    if (!carrier->turned && server_membership_missed(server, server->peers.ids[slot])) {
+        carrier->turned = true;
+        carrier_verify(server, slot, false);
+        return;
+    }
+    if (carrier->logged)
+        return;
+    carrier->logged = true;
+    server_log(server, OCTO_SHIM_WARNING, "node-unverified",
+               "node=%u address=%s why=\"the node connects from another address than its listed "
+               "one, so it has moved, is behind a NAT or is a copy\" do=\"If it has moved, run "
+               "octoctl members DIR move. If it is a copy, stop it.\"",
+               server->peers.ids[slot], octo_udp_address_text(&carrier->remote, remote));
+}
+
+void server_quic_resolved(struct octo_server *server, uint32_t slot)
+{
+    dial(server, slot);
+    if (server_quic_carries(&server->peers.quic, slot))
+        carrier_verify(server, slot, true);
+}
+
+void server_quic_leave(struct octo_server *server, uint32_t slots)
+{
+    const struct server_quic *quic = &server->peers.quic;
+
+    for (uint32_t rest = slots & quic->listed; rest != 0; rest &= rest - 1) {
+        const uint32_t slot = (uint32_t)__builtin_ctz(rest);
+        if (!server_quic_carries(quic, slot) ||
+            at_replaced_address(server, slot, &quic->carriers[slot].remote))
+            server->setup.quic->disconnect(quic->endpoint, server->now, slot);
+    }
 }
 
 /* ---- The choice of a transport --------------------------------------------------------------- */
@@ -154,9 +244,8 @@ void server_quic_allow(struct octo_server *server, const struct octo_transport_p
     octo_assert(err == OCTO_ERR_OK); /* The other transport has accepted the same list. */
     quic->listed = 0;
     for (uint32_t i = 0; i < count; i++) {
-        struct quic_carrier *carrier = &quic->carriers[peers[i].node_id];
-        if (carrier->foreign && at_peer_address(server, peers[i].node_id, &carrier->remote))
-            carrier->foreign = false;
+        if (server_quic_carries(quic, peers[i].node_id))
+            carrier_verify(server, peers[i].node_id, false);
         quic->listed |= 1u << peers[i].node_id;
         if ((before >> peers[i].node_id & 1) == 0)
             head_start(server, peers[i].node_id);
@@ -175,22 +264,24 @@ static void refusal_log(struct octo_server *server, uint32_t slot,
                          octo_udp_address_text(&server->peers.quic.carriers[slot].remote, serving));
 }
 
+/* Both nodes send on a connection, so one from a replaced address ends before its first message. */
 static void carrier_note(struct octo_server *server, uint32_t slot,
                          const struct octo_quic_event *event)
 {
-    struct quic_carrier *carrier = &server->peers.quic.carriers[slot];
+    struct server_quic *quic = &server->peers.quic;
+    const octo_node_id node = octo_server_peer(server, slot);
+    const bool suspect =
+        event->transport.detail != 0 || server->membership.table.moves[slot - 1].doubtful;
     char remote[OCTO_END_BYTES];
 
-    *carrier = (struct quic_carrier){.remote = event->remote,
-                                     .foreign = event->transport.detail != 0 &&
-                                                !at_peer_address(server, slot, &event->remote)};
-    if (carrier->foreign)
-        server_log(
-            server, OCTO_SHIM_WARNING, "node-unverified",
-            "node=%u address=%s why=\"the node connects from another address than its "
-            "listed one, so it has moved, is behind a NAT or is a copy\" do=\"If it has moved, "
-            "run octoctl members DIR move. If it is a copy, stop it.\"",
-            server->peers.ids[slot], octo_udp_address_text(&event->remote, remote));
+    quic->carriers[slot] = (struct quic_carrier){.remote = event->remote, .foreign = suspect};
+    if (at_replaced_address(server, slot, &event->remote)) {
+        server->setup.quic->disconnect(quic->endpoint, server->now, slot);
+        server_duplicate_of_peer(server, node, octo_udp_address_text(&event->remote, remote),
+                                 octo_server_peer_address(server, node));
+        return;
+    }
+    carrier_verify(server, slot, false);
 }
 
 uint32_t server_quic_unverified(const struct server_quic *quic)

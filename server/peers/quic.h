@@ -22,6 +22,8 @@ struct server_quic {
     struct quic_carrier {
         struct octo_udp_address remote;
         bool foreign; /* That is not the address at which the peer is dialled. */
+        bool turned;  /* The peer's other address has been tried; see server/peers/table.h. */
+        bool logged;
         struct transport_contest contest; /* Messages of the peer arrive over TCP as well. */
     } carriers[OCTO_NODES_MAX + 1];       /* These are valid for the peers in `carried`. */
 };
@@ -38,8 +40,10 @@ void server_quic_free(struct octo_server *server);
 
 void server_quic_allow(struct octo_server *server, const struct octo_transport_peer *peers,
                        uint32_t count);
-/* server_quic_dial gives the endpoint the address of a peer, if one is known. */
-void server_quic_dial(struct octo_server *server, uint32_t slot);
+/* server_quic_resolved reports that the look-up of a peer's name has ended. */
+void server_quic_resolved(struct octo_server *server, uint32_t slot);
+/* server_quic_leave ends the dials of these peers, and their connections at replaced addresses. */
+void server_quic_leave(struct octo_server *server, uint32_t slots);
 /* server_quic_bypassed reports that a message from a peer has arrived over TCP, from the process at
  * `sender`. It returns true if that connection has to be closed, and the message dropped. */
 bool server_quic_bypassed(struct octo_server *server, uint32_t slot,

@@ -1,5 +1,7 @@
 #include "server/peers/table.h"
 
+#include <stdio.h>
+
 static bool same_key(const struct octo_shim_node *a, const struct octo_shim_node *b)
 {
     return memcmp(a->public_key, b->public_key, OCTO_SHIM_KEY_BYTES) == 0;
@@ -10,8 +12,10 @@ octo_node_id octo_peer_table_duplicate(const struct octo_peer_table *peer_table,
 {
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         const struct octo_shim_node *other = &peer_table->nodes[slot - 1];
+        const struct octo_peer_moves *moves = &peer_table->moves[slot - 1];
+        const char *address = moves->doubtful ? moves->moved.address : other->address;
         if ((among & peer_table->present & octo_members_bit(slot)) != 0 &&
-            (same_key(other, node) || strcmp(other->address, node->address) == 0))
+            (same_key(other, node) || strcmp(address, node->address) == 0))
             return other->id;
     }
     return 0;
@@ -62,16 +66,37 @@ static void addresses_find(struct octo_peer_table *peer_table, uint32_t slot)
     node->address = moves->address;
     node->client_address = moves->client_address;
     moves->hash = 0;
+    moves->doubtful = false;
     if (move == NULL || !octo_about_decode(move, &moves->moved, moves->text))
         return;
     moves->hash = octo_hash(move->about, move->about_size, 0) | 1;
     peer_table->news |= moves->hash != before ? octo_members_bit(slot) : 0;
     if (node->id == peer_table->self)
         return;
+    moves->doubtful = moves->listed == node->id && octo_about_restored(move) &&
+                      octo_about_replaces(move, node->address) &&
+                      strcmp(node->address, moves->moved.address) != 0;
+    if (moves->doubtful && !moves->tries_backup)
+        return;
     if (moves->listed != node->id || octo_about_replaces(move, node->address))
         node->address = moves->moved.address;
     if (moves->listed != node->id || octo_about_replaces(move, node->client_address))
         node->client_address = moves->moved.client_address;
+}
+
+/* The truncation of the overruled move does not end the operator's address. */
+static void given_apply(struct octo_peer_table *peer_table, uint32_t slot)
+{
+    struct octo_peer_moves *moves = &peer_table->moves[slot - 1];
+    const struct octo_member *move = move_of(peer_table, slot);
+
+    if (moves->given_to != peer_table->nodes[slot - 1].id ||
+        (move != NULL && (moves->overruled.id == 0 || octo_about_later(move, &moves->overruled))))
+        moves->given_to = 0;
+    if (moves->given_to == 0)
+        return;
+    peer_table->nodes[slot - 1].address = moves->given;
+    moves->doubtful = false;
 }
 
 static void present_find(struct octo_peer_table *peer_table)
@@ -81,6 +106,7 @@ static void present_find(struct octo_peer_table *peer_table)
         if (known(peer_table, slot) && !superseded(peer_table, &peer_table->nodes[slot - 1]))
             peer_table->present |= octo_members_bit(slot);
         addresses_find(peer_table, slot);
+        given_apply(peer_table, slot);
     }
 }
 
@@ -222,4 +248,48 @@ bool octo_peer_table_rekey(struct octo_peer_table *peer_table, const struct octo
     peer_table->configured |= octo_members_bit(octo_slot(node->id));
     present_find(peer_table);
     return true;
+}
+
+void octo_peer_table_give(struct octo_peer_table *peer_table, octo_node_id id, const char *address)
+{
+    octo_assert(id != peer_table->self);
+    octo_assert(octo_peer_table_has(peer_table, id));
+    struct octo_peer_moves *moves = &peer_table->moves[octo_slot(id) - 1];
+    const struct octo_member *move = move_of(peer_table, octo_slot(id));
+
+    (void)snprintf(moves->given, sizeof moves->given, "%s", address);
+    moves->given_to = id;
+    moves->overruled = move != NULL ? *move : (struct octo_member){.id = 0};
+    present_find(peer_table);
+}
+
+bool octo_peer_table_missed(struct octo_peer_table *peer_table, octo_node_id id)
+{
+    struct octo_peer_moves *moves = &peer_table->moves[octo_slot(id) - 1];
+
+    if (!moves->doubtful || moves->found)
+        return false;
+    moves->tries_backup = !moves->tries_backup;
+    present_find(peer_table);
+    return true;
+}
+
+void octo_peer_table_found(struct octo_peer_table *peer_table, octo_node_id id)
+{
+    struct octo_peer_moves *moves = &peer_table->moves[octo_slot(id) - 1];
+
+    moves->found = moves->doubtful;
+}
+
+bool octo_peer_table_replaced(const struct octo_peer_table *peer_table, octo_node_id id,
+                              const char *address)
+{
+    if (id == peer_table->self || !octo_peer_table_has(peer_table, id))
+        return false;
+    const struct octo_shim_node *node = &peer_table->nodes[octo_slot(id) - 1];
+    const struct octo_member *move = move_of(peer_table, octo_slot(id));
+
+    return move != NULL && !octo_about_restored(move) && octo_about_replaces(move, address) &&
+           strcmp(address, node->address) != 0 &&
+           (node->client_address == NULL || strcmp(address, node->client_address) != 0);
 }

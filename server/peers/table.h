@@ -15,7 +15,14 @@
  *
  * A move overrides all three sources, but the settings only where they have a replaced address.
  * Like a membership, it counts before it is committed, because the nodes may need each other to
- * commit it. Of the move in the log and an introduced one, the later counts. */
+ * commit it. Of the move in the log and an introduced one, the later counts.
+ *
+ * Stale settings look like a move back, and a copy of the node may run at a replaced address. So
+ * only two things bring such an address back:
+ *
+ * - The operator gives it to this process. It then overrides everything until a later move.
+ * - The cluster is restored. Copies belong to the old cluster, and the new one may be at either
+ *   site, so the listed address and the backup's take turns until the node has answered. */
 #ifndef OCTO_SERVER_PEERS_TABLE_H
 #define OCTO_SERVER_PEERS_TABLE_H
 
@@ -30,6 +37,16 @@ struct octo_peer_moves {
     uint64_t hash;               /* This identifies the move that counts, or is 0 without one. */
     struct octo_shim_node moved; /* That move has these addresses, which point into `text`. */
     char text[OCTO_SHIM_ADDRESSES_MAX + 1];
+
+    /* The operator has given this address to the node `given_to`, unless that is 0, while the move
+     * `overruled` counted. */
+    char given[OCTO_SHIM_ADDRESSES_MAX + 1];
+    octo_node_id given_to;
+    struct octo_member overruled;
+
+    bool doubtful;     /* A move from before a restore has replaced the listed address. */
+    bool tries_backup; /* It is then the turn of that move's address. */
+    bool found;        /* The node has answered, so the turns are over. */
 };
 
 /* Sets of nodes have the bit 1 << slot. The struct points into itself, so it must not move. */
@@ -78,6 +95,20 @@ bool octo_peer_table_confirm(struct octo_peer_table *peer_table, octo_term term)
 /* octo_peer_table_rekey takes a peer's key from new settings, and returns true if it has changed.
  * It ignores a node that is not a peer, and a key that another node has. */
 bool octo_peer_table_rekey(struct octo_peer_table *peer_table, const struct octo_shim_node *node);
+
+/* octo_peer_table_give overrides the address of a peer, with one of at most OCTO_SHIM_ADDRESSES_MAX
+ * bytes. */
+void octo_peer_table_give(struct octo_peer_table *peer_table, octo_node_id id, const char *address);
+
+/* octo_peer_table_missed reports that a peer has not answered at its address, and returns true if
+ * that has changed as a result. octo_peer_table_found reports that it has answered. */
+bool octo_peer_table_missed(struct octo_peer_table *peer_table, octo_node_id id);
+void octo_peer_table_found(struct octo_peer_table *peer_table, octo_node_id id);
+
+/* octo_peer_table_replaced returns true if a move of this cluster has taken a peer from that
+ * address, which may be NULL, and nothing has brought it back. */
+bool octo_peer_table_replaced(const struct octo_peer_table *peer_table, octo_node_id id,
+                              const char *address);
 
 /* octo_peer_table_duplicate returns the node in `among` that has the key or the address of `node`,
  * or 0. */

@@ -87,6 +87,8 @@ static void trace_follow(struct octo_server *server, const struct octo_trace *tr
     if (trace->kind == OCTO_TRACE_READY || trace->kind == OCTO_TRACE_MEMBERS ||
         trace->kind == OCTO_TRACE_TRUNCATE || trace->kind == OCTO_TRACE_SNAPSHOT_INSTALLED)
         server->membership.log_changed = true;
+    if (trace->kind == OCTO_TRACE_READY)
+        server_membership_booted(server);
     if (trace->kind == OCTO_TRACE_TERM && trace->words[2] == server->options.node_id) {
         const enum octo_cause cause = octo_node_cause(server->kernel.node);
         octo_assert((uint32_t)cause < OCTO_CAUSE_COUNT);

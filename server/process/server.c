@@ -246,7 +246,7 @@ static void reload(struct octo_server *server, const struct octo_shim_options *o
     server->options.log_level = octo_shim_filled(options).log_level;
     if (server->setup.redis)
         server_redis_passwords(server, options);
-    server_membership_rekey(server, options);
+    server_membership_reload(server, options);
     server_log(server, OCTO_SHIM_INFO, "reloaded", "passwords=%u",
                (options->password != NULL ? 1u : 0u) +
                    (options->second_password != NULL ? 1u : 0u));
@@ -333,6 +333,13 @@ const struct octo_node *octo_server_kernel(const struct octo_server *server)
 octo_node_id octo_server_peer(const struct octo_server *server, uint32_t slot)
 {
     return octo_peer_table_at(&server->membership.table, slot);
+}
+
+const char *octo_server_peer_address(const struct octo_server *server, octo_node_id node)
+{
+    const struct octo_peer_table *table = &server->membership.table;
+
+    return octo_peer_table_has(table, node) ? table->nodes[octo_slot(node) - 1].address : NULL;
 }
 
 const char *octo_server_unhealthy(const struct octo_server *server)

@@ -44,8 +44,8 @@ static void ignored_log(const struct process *process, const struct octo_shim_op
         (void)snprintf(text + names.size, sizeof text - names.size, ",sentinel-listen");
     if (text[0] != '\0')
         octo_log(OCTO_SHIM_WARNING, "settings-ignored",
-                 "settings=%s do=\"These take effect at the next start. To change the address of a "
-                 "peer without one, run octoctl members DIR move.\"",
+                 "settings=%s do=\"These need a restart. To change the address of a peer without "
+                 "one, run octoctl members DIR move, with --local if there is no leader.\"",
                  text + 1);
 }
 

@@ -136,8 +136,10 @@ static const char *server_detail(uint8_t purpose, uint8_t detail)
                                          "apply-fails", "apply-failed",    "save-fails",
                                          "save-failed"};
     static const char *const actions[DETAILS_NAMED] = {
-        NULL,       "query",      "mistake",           "without-faults", "init", "backup",
-        "can-stop", "stays-down", [12] = "trusts-old", "trust-old",      "moves"};
+        NULL,        "query",       "mistake",      "without-faults",    "init",
+        "backup",    "can-stop",    "stays-down",   [12] = "trusts-old", "trust-old",
+        "moves",     "moves-again", "old-computer", "wrong-address",     "restores-move",
+        "first-move"};
     static const char *const client[DETAILS_NAMED] = {NULL,
                                                       "habits",
                                                       "greeting",

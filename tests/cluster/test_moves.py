@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Members move to other loopback addresses, and a reload names the settings that it ignores.
+"""Members move to other loopback addresses, to wrong ones and back. A node names the settings that it ignores.
 
 usage: test_moves.py BUILD [unittest arguments]
 """
 import re
+import shutil
 import signal
 import unittest
 
@@ -15,8 +16,8 @@ PROGRAMS = Programs.given()
 class MoveCase(FolderCase):
     settings = ""
 
-    def begin(self, programs=PROGRAMS):
-        self.cluster = self.enterContext(programs.cluster(self.home, 3, self.settings))
+    def begin(self, programs=PROGRAMS, count=3):
+        self.cluster = self.enterContext(programs.cluster(self.home, count, self.settings))
         self.cluster.serve()
         return self.cluster
 
@@ -39,13 +40,28 @@ class MoveCase(FolderCase):
         return self.cluster.wait(said, f"{words} says {pattern}")
 
     def move(self, via, node, host):
-        self.assertEqual(self.answers(f"node {node} is at ", via, "move", node, self.address(node, host)).returncode, 0)
+        force = ["--force"] if len(self.cluster.processes) < self.cluster.count else []
+        done = self.answers(f"node {node} is at ", via, "move", node, self.address(node, host), *force)
+        self.assertEqual(done.returncode, 0)
 
     def sees(self, node, other, address):
         def row():
             return [(peer.get("address"), peer["connected"]) for peer in self.cluster.status(node)["nodes"]
                     if peer["id"] == other]
         self.cluster.wait(lambda: row() == [(address, True)], f"node {node} is connected to {address}")
+
+    def old_computer_boots(self, node):
+        """Moves a node to host 3, and then starts a copy of it at its first address, as process 4."""
+        cluster = self.cluster
+        self.move(1, node, 3)
+        cluster.end(node, signal.SIGTERM)
+        shutil.copytree(cluster.place(node), cluster.place(4))
+        shutil.copy(cluster.config(node), cluster.config(4))
+        self.edit(node, self.address(node), self.address(node, 3))
+        cluster.start(node)
+        self.sees(1, node, self.address(node, 3))
+        cluster.start(4, flags=["--directory", cluster.place(4), "--client-listen", f"127.0.0.1:{free_ports(1)[0]}"])
+        cluster.wait(lambda: cluster.status(4)["last"], "the start of the copy")
 
     def logs(self, node, pattern):
         return self.cluster.wait(lambda: re.search(pattern, self.cluster.log(node)), f"{pattern} at node {node}")
@@ -72,6 +88,68 @@ class Moves(MoveCase):
         cluster.insist(2, "SET", "k", 2)
         for node in (1, 2, 3):
             self.assertNotIn("delete", cluster.log(node))
+
+    def old_computer_is_shunned(self, knows):
+        """Node 2 and the copy lack a write, and would elect a leader without it."""
+        cluster = self.begin()
+        cluster.lead(1)
+        cluster.insist(1, "SET", "k", "old")
+        if not knows:
+            cluster.end(2, signal.SIGTERM)
+        self.old_computer_boots(3)
+        if knows:
+            self.sees(2, 3, self.address(3, 3))
+            cluster.end(2, signal.SIGTERM)
+        cluster.insist(1, "SET", "k", "new")
+        if knows:
+            cluster.end(1)
+        cluster.start(2)
+        self.assertEqual(cluster.insist(2, "GET", "k"), b"new")
+        self.logs(2, f'warning address-ignored node=3 listed="{self.address(3)}" address="{self.address(3, 3)}" .* do=')
+        if not knows:
+            cluster.end(1)
+        cluster.insist(2, "SET", "k", "with node 3")
+        self.assertEqual(cluster.insist(3, "GET", "k"), b"with node 3")
+
+    def test_a_node_that_restarts_shuns_the_old_computer(self):
+        self.old_computer_is_shunned(knows=True)
+
+    def test_a_node_that_missed_the_move_leaves_the_old_computer(self):
+        self.old_computer_is_shunned(knows=False)
+
+    def test_a_wrong_address_is_corrected_without_a_leader(self):
+        cluster = self.begin(count=2)
+        self.move(1, 2, 9)
+        for node in (1, 2):
+            cluster.restart(node)
+        self.logs(1, f'address-ignored node=2 listed="{self.address(2)}" .* --local ')
+        self.answers("first add --local", 1, "move", 2, self.address(2))
+        self.assertEqual(self.answers("its own address", 2, "move", 2, self.address(2), "--local").returncode, 1)
+        self.assertEqual(self.answers("until it stops", 1, "move", 2, self.address(2), "--local").returncode, 0)
+        cluster.insist(1, "SET", "k", 1)
+        self.move(1, 2, 1)
+        cluster.restart(1)
+        self.assertEqual(cluster.insist(1, "GET", "k"), b"1")
+
+    def test_a_restore_finds_the_members_at_either_site(self):
+        cluster = self.begin(count=2)
+        cluster.insist(1, "SET", "k", "saved")
+        for node in (1, 2):
+            self.move(1, node, 3)
+        cluster.control("backup", cluster.place(1), "-o", self.home / "backup")
+        for host in (1, 3):  # The second time, each node lists the other one at its former address.
+            for node in (1, 2):
+                cluster.end(node)
+                shutil.rmtree(cluster.place(node))
+                self.edit(node, self.address(node), self.address(node, host))
+                cluster.control("restore", "--config", cluster.config(node), self.home / "backup")
+            for node in (1, 2):  # Each has read its log before the other one answers.
+                cluster.start(node)
+                cluster.wait(lambda: cluster.status(node)["last"], "the start")
+            self.assertEqual(cluster.insist(1, "GET", "k"), b"saved")
+            self.sees(1, 2, self.address(2, host))
+            self.sees(2, 1, self.address(1, host))
+            self.logs(1, "warning node-moved node=2 .* tries both addresses")
 
 
 class TcpMoves(Moves):
@@ -100,8 +178,13 @@ class TcpMoves(Moves):
         cluster = self.begin()
         self.assertEqual(self.answers("node 2 has that address", 1, "move", 3, self.address(2)).returncode, 1)
         self.assertEqual(self.answers("no such member", 1, "move", 9, self.address(3, 3)).returncode, 1)
-        for words in (["nowhere"], ["a:1", "b"], ["h" * 80 + ":1"], []):
+        for words in (["nowhere"], ["a:1", "b"], ["h" * 80 + ":1"], [], ["a:1", "b:1", "--local"]):
             self.assertEqual(self.members(1, "move", 3, *words).returncode, 2, words)
+        self.assertEqual(self.members(1, "remove", 3, "--local").returncode, 2)
+        self.assertEqual(self.answers("no such member", 1, "move", 9, "a:1", "--local").returncode, 1)
+        for words in (["move", 3, "0.0.0.0:1"], ["move", 3, "[::]:1", "--local"], ["move", 3, "a:1", "0:1"],
+                      ["add", "[::ffff:0.0.0.0]:1", self.home / "keys/3.pub"]):
+            self.assertEqual(self.answers("wildcard", 1, *words).returncode, 2, words)
 
         cluster.processes[1].send_signal(signal.SIGHUP)
         self.logs(1, " reloaded ")
@@ -109,7 +192,13 @@ class TcpMoves(Moves):
         self.edit(1, self.address(3), self.address(3, 3))
         self.edit(1, "nodes:", f"priority: 3\nlog-level: info\nsentinel-listen: 127.0.0.1:{free_ports(1)[0]}\nnodes:")
         cluster.processes[1].send_signal(signal.SIGHUP)
-        self.logs(1, "warning settings-ignored settings=nodes,priority,sentinel-listen ")
+        self.logs(1, "warning settings-ignored settings=nodes,priority,sentinel-listen .*restart.* --local ")
+
+        self.move(1, 2, 3)
+        self.sees(1, 2, self.address(2, 3))  # The connection stays until the member restarts.
+        self.assertNotIn("address-ignored", cluster.log(1))
+        cluster.processes[1].send_signal(signal.SIGHUP)
+        self.logs(1, f'warning address-ignored node=2 listed="{self.address(2)}"')
 
 
 class QuicMoves(Moves):
@@ -122,11 +211,24 @@ class QuicMoves(Moves):
         cluster.restart(1)  # A new process accepts a node from another address.
         self.logs(1, f"node-unverified node=3 address={self.address(3, 3)} ")
         self.move(1, 3, 3)
+        self.verified(1)
 
-        def verified():
-            done = PROGRAMS.octoctl("can-stop", cluster.place(1))
+    def verified(self, node):
+        def silent():
+            done = PROGRAMS.octoctl("can-stop", self.cluster.place(node))
             return done.returncode == 0 and "warning" not in done.stderr
-        cluster.wait(verified, "can-stop without a warning")
+        self.cluster.wait(silent, "can-stop without a warning")
+
+    def test_a_member_at_a_host_name_is_not_taken_for_a_copy(self):
+        cluster = self.begin()
+        name = f"localhost:{free_ports(1)[0]}"
+        self.answers("node 3 is at ", 1, "move", 3, name)
+        self.edit(3, self.address(3), name)
+        cluster.restart(3)
+        for _ in range(3):  # It depends on whose dial comes first.
+            cluster.restart(1)
+            cluster.wait(lambda: cluster.status(1).get("transport", {}).get("quic_peers") == 2, "two peers over QUIC")
+            self.verified(1)
 
 
 if __name__ == "__main__":

@@ -201,7 +201,7 @@ Test(server, a_full_cluster_refuses_a_new_member_and_says_why)
     bench = bench_open(SELF, OCTO_NODES_MAX);
     server->kernel.node = bench->node;
     server->kernel.view.role = OCTO_ROLE_LEADER;
-    connection->change = (struct admin_change){
+    connection->change = (struct octo_admin_change){
         .kind = OCTO_MEMBERS_ADD, .node = {.address = "10.0.0.16:1", .public_key = {16}}};
     admin_change_begin(server, connection);
     cr_assert_not_null(strstr(text, "at most 15 members: remove one first"), "%s", text);

@@ -199,6 +199,48 @@ Test(server_peer_table, settings_override_a_move_except_with_a_replaced_address)
     cr_assert_str_eq(peer_table.nodes[1].address, "two:2");
 }
 
+Test(server_peer_table, the_operators_address_lasts_until_a_later_move)
+{
+    const struct octo_members first = moved(described(), 2, "new:2", 5);
+    const struct octo_members wrong = moved(first, 2, "wrong:2", 5);
+    const struct octo_members later = moved(first, 2, "later:2", 6);
+
+    octo_peer_table_log(&peer_table, &wrong);
+    cr_assert(octo_peer_table_replaced(&peer_table, 2, "two:2"));
+    octo_peer_table_give(&peer_table, 2, "two:2");
+    cr_assert_not(octo_peer_table_replaced(&peer_table, 2, "two:2"));
+    octo_peer_table_introduce(&peer_table, &first);
+    octo_peer_table_log(&peer_table, &first);
+    octo_peer_table_log(&peer_table, &wrong);
+    cr_assert_str_eq(peer_table.nodes[1].address, "two:2");
+    octo_peer_table_log(&peer_table, &later);
+    cr_assert_str_eq(peer_table.nodes[1].address, "later:2");
+}
+
+/* The low bits of this term are 0. */
+Test(server_peer_table, only_a_restore_lets_a_replaced_address_take_turns)
+{
+    struct octo_members members = moved(described(), 2, "new:2", UINT32_MAX + 1ull);
+
+    octo_peer_table_log(&peer_table, &members);
+    cr_assert_not(octo_peer_table_missed(&peer_table, 2));
+    cr_assert_str_eq(peer_table.nodes[1].address, "new:2");
+
+    octo_about_restore(&members.items[1]);
+    octo_peer_table_log(&peer_table, &members);
+    for (uint32_t turn = 0; turn < 4; turn++) {
+        cr_assert_str_eq(peer_table.nodes[1].address, turn % 2 == 0 ? "two:2" : "new:2");
+        cr_assert(octo_peer_table_missed(&peer_table, 2));
+    }
+    octo_peer_table_found(&peer_table, 2);
+    cr_assert_not(octo_peer_table_missed(&peer_table, 2));
+    cr_assert_str_eq(peer_table.nodes[1].address, "two:2");
+
+    members = moved(members, 2, "newer:2", UINT32_MAX + 2ull);
+    octo_peer_table_log(&peer_table, &members);
+    cr_assert_str_eq(peer_table.nodes[1].address, "newer:2");
+}
+
 Test(server_peer_table, the_latest_move_counts_whatever_its_source)
 {
     const struct octo_members first = described();

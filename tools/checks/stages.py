@@ -33,7 +33,8 @@ UNTYPED = {"sim/scenario/embed.py", "tools/lint/headers.py", "tools/lint/kernel_
 KNOWN_SEEDS = "tests/bugs/known-seeds.txt"
 PREVIOUS = ("d4d2257", "f426765", "2c0fe5b", "caebf15", "8219142", "f15df81")  # the releases from which a cluster is upgraded
 # Each tests/cluster/test_previous_NAME.py runs beside all of them, except these, which test what one of them lacks.
-PREVIOUS_ONLY = dict.fromkeys(("commands", "digests", "sessions", "upgrade"), "d4d2257") | {"moves": "8219142"}
+PREVIOUS_ONLY = dict.fromkeys(("commands", "digests", "sessions", "upgrade"), "d4d2257") | {
+    "moves": "8219142", "addresses": "f15df81"}
 # For each cluster size, the short suite runs the seeds up to the first, --full to the second, and repetitions to the third.
 DEFAULT_SEEDS = 20, 100, 300
 # With each of these, --full runs 10 seeds, the repetitions 50, and the stage `soak` 50 new ones.

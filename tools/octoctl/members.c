@@ -76,21 +76,35 @@ static int add(const struct command *command, const char *const *words)
     return EXIT_DONE;
 }
 
+struct switches {
+    bool force, local;
+};
+
 /* `words` are the directory, "move", the node, the address, and the client address or NULL. */
 static int move(const struct command *command, const char *const *words, octo_node_id id,
-                bool force)
+                struct switches given)
 {
     const struct octo_shim_node node = {.id = id, .address = words[3], .client_address = words[4]};
     char why[OCTO_SHIM_WHY_BYTES];
-    const enum octo_err err = octo_shim_move(
-        words[0], &node, OCTO_SHIM_FORWARD | (force ? OCTO_SHIM_FORCE : 0), why, sizeof why);
+    const uint32_t how =
+        given.local ? OCTO_SHIM_LOCAL : OCTO_SHIM_FORWARD | (given.force ? OCTO_SHIM_FORCE : 0);
+    const enum octo_err err = octo_shim_move(words[0], &node, how, why, sizeof why);
 
     if (err != OCTO_ERR_OK) {
-        command_complain(command, "%s", why);
+        command_complain(command, "%s%s", why,
+                         err == OCTO_ERR_NOT_LEADER
+                             ? ". If wrong addresses prevent an election, first add --local on "
+                               "each of the other members"
+                             : "");
         return err == OCTO_ERR_RANGE ? EXIT_USAGE : EXIT_FAILED;
     }
-    printf("%s: node %u is at %s: start it with that address in its own settings\n", words[0], id,
-           node.address);
+    if (given.local)
+        printf("%s: this node dials node %u at %s until it stops: once there is a leader, repeat "
+               "the command without --local\n",
+               words[0], id, node.address);
+    else
+        printf("%s: node %u is at %s: start it with that address in its own settings\n", words[0],
+               id, node.address);
     return EXIT_DONE;
 }
 
@@ -109,11 +123,17 @@ static int change(const struct command *command, const char *directory,
     return EXIT_DONE;
 }
 
-static const struct command_flag force_flag = {
-    .name = "force",
-    .value = "",
-    .help = "make the change even if the cluster may stop serving",
-    .kind = COMMAND_SWITCH,
+static const struct command_flag flags[] = {
+    {.name = "force",
+     .value = "",
+     .help = "make the change even if the cluster may stop serving",
+     .kind = COMMAND_SWITCH,
+     COMMAND_INTO(struct switches, force)},
+    {.name = "local",
+     .value = "",
+     .help = "with move: change only this node, until it stops; needs no leader",
+     .kind = COMMAND_SWITCH,
+     COMMAND_INTO(struct switches, local)},
 };
 
 int octoctl_members(int argc, char **argv)
@@ -127,7 +147,7 @@ int octoctl_members(int argc, char **argv)
     const struct command command = {
         .name = "octoctl members",
         .usage = "octoctl members DIR [add ADDRESS KEY [CLIENTS]|promote N|demote N|remove N]\n"
-                 "       octoctl members DIR move N ADDRESS [CLIENTS]",
+                 "       octoctl members DIR move N ADDRESS [CLIENTS|--local]",
         .about =
             "Lists the members of a running cluster, or changes them. Any node accepts a change.\n"
             "  add      adds a learner, which gets all data but does not vote. It listens for\n"
@@ -138,29 +158,33 @@ int octoctl_members(int argc, char **argv)
             "  move     changes a member's addresses; the other members need no restart\n"
             "The command returns when the change is done. A change is refused if the resulting\n"
             "voters would lack a responsive majority, or a node that may lead.\n",
-        .flags = &force_flag,
-        .flag_count = 1,
+        .flags = flags,
+        .flag_count = sizeof flags / sizeof *flags,
         .words_max = 5,
     };
     const char *words[5] = {NULL};
     struct command_given given = {.words = words};
     uint64_t node;
-    bool force = false;
+    struct switches switches = {.force = false};
     int result = EXIT_DONE;
 
-    if (!directories_parse(&command, argc, argv, &force, &given, &result))
+    if (!directories_parse(&command, argc, argv, &switches, &given, &result))
         return result;
+    if (switches.local && (given.word_count < 2 || strcmp(words[1], "move") != 0)) {
+        command_complain(&command, "--local is only for 'move'");
+        return EXIT_USAGE;
+    }
     if (given.word_count == 1)
         return show(&command, words[0]);
     if (given.word_count >= 4 && strcmp(words[1], "add") == 0)
         return add(&command, words);
     if (given.word_count >= 4 && strcmp(words[1], "move") == 0 &&
         command_number(words[2], 1, OCTO_NODE_ID_MAX, &node))
-        return move(&command, words, (octo_node_id)node, force);
+        return move(&command, words, (octo_node_id)node, switches);
     for (uint32_t i = 0; given.word_count == 3 && i < sizeof changes / sizeof *changes; i++) {
         if (strcmp(words[1], changes[i].verb) == 0 &&
             command_number(words[2], 1, OCTO_NODE_ID_MAX, &node))
-            return change(&command, words[0], changes[i].kind, (octo_node_id)node, force);
+            return change(&command, words[0], changes[i].kind, (octo_node_id)node, switches.force);
     }
     command_complain(&command,
                      "needs 'add', an address and a key's file, or 'promote', 'demote' "

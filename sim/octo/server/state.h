@@ -4,7 +4,7 @@
  *     settings.c   what a seed selects: sizes, options, addresses and keys
  *     trace.c      the trace hash and the trace text
  *     host/        what the shim does for a real server: processes, connections, memory
- *     clients/     Redis clients, library calls, overloads, intruders and clones
+ *     clients/     Redis clients, library calls, overloads, intruders, clones and old computers
  *     checks/      what a server promises its host, its peers and its clients
  *     operator/    the procedures of the manual
  *     backups/     init, backup, restore and recover
@@ -227,7 +227,8 @@ struct server_engine {
     struct octo_transport monitored; /* The servers use this, which passes on to `transport`. */
     struct octo_quic quic;           /* Likewise, this passes on to octo_sim_quic. */
     struct flow *flows;
-    struct clone *clone; /* This is NULL in a run without clones. */
+    struct clone *clone;               /* This is NULL in a run without clones. */
+    struct old_computer *old_computer; /* This is NULL until one has booted. */
     bool redis, listens;
     bool directory_faults;   /* The run has the faults of host/directory.h. */
     bool names;              /* The addresses of peers are host names. */

@@ -24,6 +24,7 @@ struct wanted {
     struct octo_members saved; /* These are the members in the backup, after joint consensus. */
     bool recorded;             /* The file says so. */
     bool succeeds;             /* The file has their addresses, and cluster-id is unchanged. */
+    bool relists;              /* Some of those addresses are wrong. */
 };
 
 static void header_seal(uint8_t *header)
@@ -229,7 +230,7 @@ static void settings_write(struct backups *backups, const struct wanted *wanted)
         settings->options.node_id = wanted->ids[machine];
         settings->options.cluster_id = backups->cluster_id;
         settings->options.joins = settings->options.joins && wanted->succeeds;
-        if (!wanted->succeeds ||
+        if (!wanted->succeeds || wanted->relists ||
             wanted->saved.items[octo_slot(wanted->ids[machine]) - 1].about_size == 0)
             settings_list_all(world, wanted, settings);
         else
@@ -244,13 +245,15 @@ static bool cluster_choose(struct backups *backups, struct wanted *wanted, uint6
     const uint64_t way = backups_bits(bits, CHOICE_WAY) % 4;
     const uint64_t subset = backups_bits(bits, CHOICE_SUBSET);
     /* The manual requires another cluster-id for the second restore of a file. With one, the
-     * operator lists all nodes anew, which it has to do for those that have moved since the backup.
-     */
-    const bool new_id = backups->origin != replicas_of(world)->oracles ||
-                        operator_moved(world) != 0 || backups_bits(bits, CHOICE_NEW_ID) % 3 == 0;
+     * operator lists all nodes anew. Only the procedure of a move knows which lists are stale. */
+    bool relists;
+    const bool new_id = !operator_restores_moves(world, &relists) &&
+                        (backups->origin != replicas_of(world)->oracles ||
+                         operator_moved(world) != 0 || backups_bits(bits, CHOICE_NEW_ID) % 3 == 0);
     uint32_t used = 0;
 
     backup_read(backups, wanted, bits);
+    wanted->relists = relists;
     const struct octo_members *saved = wanted->recorded ? &wanted->saved : NULL;
     wanted->succeeds = wanted->saved.index != 0 && !new_id;
     const bool renumbers = !want_kept(world, wanted) || way == 1;

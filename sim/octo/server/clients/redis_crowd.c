@@ -1,6 +1,7 @@
 /* A crowd of clients connects to the leader at once, as after the restart of an application. Each
  * read from one of them keeps the process busy, as a TLS handshake does. A crowd as a whole takes
  * longer than an election timeout, so the server must make turns in between. */
+#include "sim/octo/server/clients/old_computer.h"
 #include "server/clients/clients.h"
 #include "sim/octo/server/clients/remote.h"
 
@@ -75,7 +76,7 @@ bool crowds_hold_up(struct octo_world *world, struct socket *socket)
 {
     struct crowds *const crowds = server_clients_of(world)->crowds;
 
-    if (socket->machine == 0 || socket->handler == NULL)
+    if (socket->machine == 0 || socket->handler == NULL || old_computer_has(world, socket))
         return false;
     if (crowds == NULL)
         return server_clients_of(world)->slow_reads != NULL && slow_reads_hold_up(world, socket);

@@ -1,5 +1,6 @@
 /* The connections of a process: what the system does for the effects ADOPT .. CLOSE. */
 #include "sim/faults/exempt.h"
+#include "sim/octo/server/clients/old_computer.h"
 #include "sim/octo/server/clients/state.h"
 
 #include <stdio.h>
@@ -290,6 +291,10 @@ void connection_accept(struct octo_world *world, struct socket *socket)
     struct octo_server_event event = {.kind = OCTO_SERVER_ACCEPTED,
                                       .accepted = {port, remote, local[port]}};
 
+    if (old_computer_has(world, socket)) {
+        old_computer_accept(world, socket);
+        return;
+    }
     (void)snprintf(remote, sizeof remote, "10.0.0.%u:%u", socket->other->actor,
                    32768 + socket->stream->number % 32768);
     socket->handler = &handler;

@@ -1,6 +1,7 @@
 /* This starts and ends the processes of a machine, as systemd and an operator do. */
 #include "sim/faults/exempt.h"
 #include "sim/octo/server/backups/backups.h"
+#include "sim/octo/server/clients/old_computer.h"
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/state.h"
 #include "sim/octo/storage.h"
@@ -17,8 +18,10 @@
 
 octo_node_id machine_at(const struct octo_world *world, uint8_t address)
 {
-    octo_node_id found = 0;
+    octo_node_id found = old_computer_at(world, address);
 
+    if (found != 0)
+        return found;
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const struct machine *const machine = machine_of(world, id);
         if (machine->process.server != NULL && machine->process.settings.address_of == address)
@@ -34,6 +37,8 @@ bool machine_listens(const struct octo_world *world, const struct socket *socket
     const struct process *const process = &machine_of(world, socket->machine)->process;
     const struct stream *const stream = socket->stream;
 
+    if (old_computer_has(world, socket))
+        return true;
     return (process->ports >> stream->port & 1) != 0 &&
            (stream->port != OCTO_PORT_PEER || process->settings.address_of == stream->address);
 }

@@ -5,7 +5,8 @@
  */
 #include "sim/faults/exempt.h"
 #include "sim/octo/server/clients/clients.h"
-#include "sim/octo/server/operator/state.h"
+#include "sim/octo/server/operator/moves.h"
+#include "sim/octo/server/state.h"
 #include "sim/octo/strict/strict.h"
 
 #include <inttypes.h>
@@ -188,10 +189,14 @@ static bool refusal_founded(struct octo_world *world, const struct request *requ
         return true;
     if (!serves(world, command->machine))
         return request->answer.code == OCTO_ERR_NOT_READY;
-    if (command->verb != VERB_ADD)
-        return false;
     octo_node_look(machine_kernel(world, command->machine), &view);
     octo_node_members(machine_kernel(world, command->machine), &members);
+    if (command->verb == VERB_MOVE && request->answer.code == OCTO_ERR_IDENTITY) {
+        members.items[octo_slot(command->id) - 1].id = 0;
+        return newcomer_conflict(world, &command->newcomer, &members) != 0;
+    }
+    if (command->verb != VERB_ADD)
+        return false;
     if (view.role == OCTO_ROLE_STARTING)
         return request->answer.code == OCTO_ERR_NOT_READY;
     if (view.role != OCTO_ROLE_LEADER)
@@ -199,9 +204,11 @@ static bool refusal_founded(struct octo_world *world, const struct request *requ
     if (request->answer.code == OCTO_ERR_FULL)
         return octo_members_count(octo_members_all(&members)) == OCTO_NODES_MAX ||
                request->may_close;
-    if (request->answer.code == OCTO_ERR_IDENTITY)
-        return newcomer_conflict(world, &command->newcomer, &members) != 0;
-    return false;
+    /* The leader may know the real address of a member that has another one in the log. */
+    const octo_node_id holder = machine_at(world, command->newcomer.address_of);
+    return request->answer.code == OCTO_ERR_IDENTITY &&
+           (newcomer_conflict(world, &command->newcomer, &members) != 0 ||
+            machine_astray(world, holder));
 }
 
 static void change_judge(struct octo_world *world, const struct request *request)
@@ -327,7 +334,7 @@ void answer_judge(struct octo_world *world, struct request *request, const char 
         [VERB_STOP] = "stopping",   [VERB_TRANSFER] = "leader", [VERB_CAMPAIGN] = "leader",
         [VERB_ADD] = "last",        [VERB_PROMOTE] = "last",    [VERB_DEMOTE] = "last",
         [VERB_REMOVE] = "last",     [VERB_MOVE] = "last",       [VERB_UPGRADE] = "machine_version",
-        [VERB_CAN_STOP] = "ready"};
+        [VERB_CAN_STOP] = "ready",  [VERB_DIAL] = "last"};
     const enum verb verb = request->command.verb;
     struct answer *answer = &request->answer;
     const int64_t value = answer_number(text, results[verb], -1);
@@ -354,6 +361,8 @@ void answer_judge(struct octo_world *world, struct request *request, const char 
         trust_judge(world, request, text);
     else if (verb == VERB_CAN_STOP)
         can_stop_judge(world, request);
+    else if (verb == VERB_DIAL)
+        dial_judge(world, request);
     else if (verb == VERB_STOP)
         stop_note(world, request->command.machine);
     else if (request->shadowed || forwarding_failed(world, request))

@@ -1,7 +1,7 @@
 /* Which machine is which member, and what the operator writes into the machines' settings. */
 #include "sim/octo/server/backups/backups.h"
+#include "sim/octo/server/operator/moves.h"
 #include "sim/octo/server/operator/operator.h"
-#include "sim/octo/server/operator/state.h"
 
 #include <stdio.h>
 
@@ -151,8 +151,10 @@ bool member_has(struct octo_world *world, const struct octo_member *member,
 bool member_is(struct octo_world *world, const struct octo_member *member, octo_node_id machine)
 {
     const struct newcomer own = newcomer_of(world, machine);
+    const struct octo_shim_node node = cluster_node(world, 0, own.address_of, own.key_of);
 
     return member_has(world, member, &own) ||
+           (machine_astray(world, machine) && about_has_key(member, &node)) ||
            (machine == machine_moving(world) &&
             member_has(world, member, &operator_of(world)->procedure.newcomer));
 }
@@ -183,7 +185,9 @@ octo_node_id newcomer_conflict(struct octo_world *world, const struct newcomer *
         const struct octo_member *member = &members->items[i];
         const octo_node_id machine = octo_oracles_node(operator_oracles(world), member->id);
         /* Before the first change, only the settings describe the founders. */
-        const bool settings_lag = machine == machine_moving(world) && member->about_size != 0;
+        const bool settings_lag =
+            (machine == machine_moving(world) || machine_astray(world, machine)) &&
+            member->about_size != 0;
         const struct newcomer other =
             machine == 0 || settings_lag ? (struct newcomer){0} : newcomer_of(world, machine);
         const bool same_key = about_has_key(member, &node) || other.key_of == newcomer->key_of;
@@ -339,6 +343,8 @@ bool operator_acquainted(struct octo_world *world, octo_node_id a, octo_node_id 
         return false;
     if (operator_of(world) == NULL || operator_members(world)->index == 0)
         return true;
+    if (move_misleads(world, a, b) || move_misleads(world, b, a))
+        return false;
     return (machine_knows(world, a) >> b & 1) != 0 && (machine_knows(world, b) >> a & 1) != 0;
 }
 

@@ -5,7 +5,7 @@
  * procedure, stops the machines that are no members, and inspects the status of the others.
  */
 #include "sim/octo/server/operator/operator.h"
-#include "sim/octo/server/operator/state.h"
+#include "sim/octo/server/operator/moves.h"
 
 #include <stdio.h>
 
@@ -272,6 +272,8 @@ static void on_window(struct octo_world *world, void *context)
                             replicas_of(world)->rollout.bits);
         if (!procedure_runs(&state->procedure))
             procedure_decide(world, window);
+        if (!procedure_runs(&state->procedure))
+            move_first_decide(world, window);
         query_decide(world, window);
         mistake_decide(world, window, 0, NULL);
     }

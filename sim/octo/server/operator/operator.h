@@ -47,4 +47,8 @@ bool operator_acquainted(struct octo_world *world, octo_node_id a, octo_node_id 
 /* operator_moved returns the machines that have begun to move to another address in this run. */
 uint32_t operator_moved(const struct octo_world *world);
 
+/* operator_restores_moves returns true if the present restore may keep cluster-id although members
+ * have moved. It sets *relists if the operator then has to list all present addresses. */
+bool operator_restores_moves(const struct octo_world *world, bool *relists);
+
 #endif

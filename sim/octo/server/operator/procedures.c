@@ -1,6 +1,6 @@
 /* The procedures of docs/kernel/running.md, as lists of steps. */
 #include "sim/octo/server/backups/backups.h"
-#include "sim/octo/server/operator/state.h"
+#include "sim/octo/server/operator/moves.h"
 
 #define CAREFUL_PPM 750000u
 
@@ -22,6 +22,8 @@ enum {
     CHOICE_AGE = 150,
     CHOICE_TWICE,
     CHOICE_GROWS,
+    CHOICE_PEER,
+    CHOICE_SITE,
 };
 
 static void step(struct procedure *procedure, enum step_kind kind, octo_node_id machine)
@@ -250,14 +252,94 @@ static void rollout_plan(struct octo_world *world, struct procedure *procedure)
 }
 
 /* The command comes while the member is down, or while it still runs at its old address. */
-static void move_plan(struct procedure *procedure)
+static void relocation_plan(struct procedure *procedure, octo_node_id machine)
 {
     const bool runs = one_in(procedure, CHOICE_KEEPS_RUNNING, 2);
 
-    step(procedure, runs ? STEP_MOVE : STEP_STOP, procedure->moving);
-    step(procedure, runs ? STEP_STOP : STEP_MOVE, procedure->moving);
-    step(procedure, STEP_START, procedure->moving);
-    step(procedure, STEP_CATCH_UP, procedure->moving);
+    step(procedure, runs ? STEP_MOVE : STEP_STOP, machine);
+    step(procedure, runs ? STEP_STOP : STEP_MOVE, machine);
+    step(procedure, STEP_START, machine);
+    step(procedure, STEP_CATCH_UP, machine);
+}
+
+/* A peer starts while the old computer runs. It may have been down during the move. */
+static void old_computer_plan(struct octo_world *world, struct procedure *procedure,
+                              octo_node_id peer)
+{
+    const octo_node_id machine = procedure->moving;
+
+    if (one_in(procedure, CHOICE_AWAY, 2) &&
+        machines_survive(world, 0, 0, 1u << machine | 1u << peer))
+        step(procedure, STEP_STOP, peer);
+    relocation_plan(procedure, machine);
+    step(procedure, STEP_OLD_BOOTS, machine);
+    step(procedure, STEP_STOP, peer);
+    step(procedure, STEP_START, peer);
+    step(procedure, STEP_PAUSE, 0);
+    step(procedure, STEP_OLD_ENDS, machine);
+}
+
+/* The existing connections hide the mistake until the nodes restart. No leader is elected then. */
+static void wrong_addresses_plan(const struct octo_world *world, struct procedure *procedure)
+{
+    uint32_t voters = machines_voters(world);
+
+    for (uint32_t left = host_count(voters) / 2 + 1; left > 0; left--) {
+        const octo_node_id machine = pick(procedure, CHOICE_EACH + left, voters);
+        step(procedure, STEP_MOVE_WRONGLY, machine);
+        voters &= ~(1u << machine);
+    }
+    step(procedure, STEP_STOP_ALL, 0);
+    step(procedure, STEP_START_ALL, 0);
+    step(procedure, STEP_CORRECT, 0);
+    procedure->dials = true;
+}
+
+/* The backup is older than the move; or the member is restored at its former address; or it stays,
+ * and the others' settings still have that address. */
+static void moved_restore_plan(const struct octo_world *world, struct procedure *procedure)
+{
+    enum { OLDER_BACKUP, STALE_SETTINGS, FORMER_SITE };
+    const uint64_t how = octo_min_u64(operator_bits(procedure->bits, CHOICE_SITE) % 4, FORMER_SITE);
+    const octo_node_id source =
+        pick(procedure, CHOICE_PEER, reliable(world, machines_members(world)));
+
+    if (how == OLDER_BACKUP)
+        step(procedure, STEP_BACKUP, source);
+    relocation_plan(procedure, procedure->moving);
+    if (how != OLDER_BACKUP)
+        step(procedure, STEP_BACKUP, source);
+    step(procedure, STEP_STOP_ALL, 0);
+    if (how == FORMER_SITE)
+        step(procedure, STEP_MOVE_BACK, procedure->moving);
+    step(procedure, STEP_RESTORE, 0);
+    step(procedure, STEP_START_ALL, 0);
+    step(procedure, STEP_REACH, 0);
+    step(procedure, STEP_CORRECT, 0);
+    procedure->restore = how == STALE_SETTINGS ? RESTORE_STALE : RESTORE_RELISTED;
+}
+
+static void move_plan(struct octo_world *world, struct procedure *procedure)
+{
+    const octo_node_id machine = procedure->moving;
+    const octo_node_id peer =
+        pick(procedure, CHOICE_PEER, machines_members(world) & ~(1u << machine));
+
+    if (move_continues(world, procedure, DECIDE_RESTORES_MOVE)) {
+        moved_restore_plan(world, procedure);
+        return;
+    }
+    if (move_continues(world, procedure, DECIDE_OLD_COMPUTER))
+        old_computer_plan(world, procedure, peer);
+    else
+        relocation_plan(procedure, machine);
+    if (move_continues(world, procedure, DECIDE_WRONG_ADDRESS)) {
+        wrong_addresses_plan(world, procedure);
+    } else if (move_continues(world, procedure, DECIDE_MOVES_AGAIN)) {
+        const octo_node_id next = one_in(procedure, CHOICE_SITE, 2) ? machine : peer;
+        step(procedure, STEP_MOVE_AGAIN, next);
+        relocation_plan(procedure, next);
+    }
 }
 
 /* This is the rolling restart of an upgrade. Half of the time it is cut down to one machine. */
@@ -274,9 +356,11 @@ static void restart_plan(struct octo_world *world, struct procedure *procedure)
         return;
     }
     if (move_decide(world, procedure, pick_or_leader(world, procedure, machines))) {
-        move_plan(procedure);
+        move_plan(world, procedure);
         return;
     }
+    if (procedure->only_moves)
+        return;
     if (one_in(procedure, CHOICE_VARIANT, 2))
         machines = 1u << pick_or_leader(world, procedure, machines);
     for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {

@@ -85,7 +85,7 @@ static void line_write(struct octo_world *world, const struct command *command, 
     const struct newcomer *newcomer = &command->newcomer;
     char key[OCTO_KEY_TEXT_BYTES];
 
-    if (command->verb != VERB_ADD && command->verb != VERB_MOVE &&
+    if (command->verb != VERB_ADD && command->verb != VERB_MOVE && command->verb != VERB_DIAL &&
         command->verb != VERB_MALFORMED) {
         if (command->id == 0)
             (void)snprintf(line, size, "%s%s", verbs[command->verb],
@@ -102,6 +102,10 @@ static void line_write(struct octo_world *world, const struct command *command, 
     if (command->verb == VERB_ADD) {
         (void)snprintf(line, size, "add %s %s%s%s", key, node.address, both ? " " : "",
                        both ? node.client_address : "");
+        return;
+    }
+    if (command->verb == VERB_DIAL) {
+        (void)snprintf(line, size, "dial %u %s", command->id, node.address);
         return;
     }
     if (command->verb == VERB_MOVE) {

@@ -15,7 +15,7 @@
  *     status.c       judges the answers to "status"
  *     readiness.c    judges the claims that a node is ready, or can be stopped
  *     trust.c        asks `can-stop --trust-old` while a member is silent
- *     moves.c        gives a member another address
+ *     moves.c        gives members other addresses, and corrects wrong ones
  *     rollout.c      rolls out a new release of the state machine, and judges its version
  *     peers.c        judges the servers' peer tables
  *
@@ -43,11 +43,16 @@ enum operator_decision {
     DECIDE_FAULTLESS = 3, /* A run without faults has an operator. */
     DECIDE_INIT = 4,   /* A new disk is initialized by the command, and not by its first process. */
     DECIDE_BACKUP = 5, /* A node is backed up before it restarts. */
-    DECIDE_CAREFUL = 6,     /* A rolling restart asks whether each node can be stopped. */
-    DECIDE_STAYS_DOWN = 7,  /* A node that has to be replaced is not started again. */
-    DECIDE_TRUSTS = 12,     /* The operator of this run uses `can-stop --trust-old`. */
-    DECIDE_TRUST_ASKS = 13, /* It does so in this election timeout. */
-    DECIDE_MOVES = 14,      /* The restart in this window is that of a member that moves. */
+    DECIDE_CAREFUL = 6,        /* A rolling restart asks whether each node can be stopped. */
+    DECIDE_STAYS_DOWN = 7,     /* A node that has to be replaced is not started again. */
+    DECIDE_TRUSTS = 12,        /* The operator of this run uses `can-stop --trust-old`. */
+    DECIDE_TRUST_ASKS = 13,    /* It does so in this election timeout. */
+    DECIDE_MOVES = 14,         /* The restart in this window is that of a member that moves. */
+    DECIDE_MOVES_AGAIN = 15,   /* That member, or another one, then takes the vacated address. */
+    DECIDE_OLD_COMPUTER = 16,  /* The member's old computer boots again. */
+    DECIDE_WRONG_ADDRESS = 17, /* Most voters are then moved to addresses that nobody has. */
+    DECIDE_RESTORES_MOVE = 18, /* The cluster is then restored with the same cluster-id. */
+    DECIDE_FIRST_MOVE = 19,    /* No procedure has begun in this window, so a move does. */
 };
 
 /* ---- Commands -------------------------------------------------------------------------------- */
@@ -59,6 +64,7 @@ enum verb {
     VERB_STOP,
     VERB_UPGRADE,
     VERB_CAN_STOP,
+    VERB_DIAL,
     VERB_TRANSFER,
     VERB_CAMPAIGN,
     VERB_ADD,
@@ -77,8 +83,8 @@ struct newcomer {
 struct command {
     enum verb verb;
     octo_node_id machine;     /* The command goes to this machine. */
-    octo_node_id id;          /* TRANSFER, PROMOTE, DEMOTE, REMOVE and MOVE have this argument. */
-    struct newcomer newcomer; /* MOVE uses only its address. */
+    octo_node_id id;          /* DIAL, TRANSFER and the changes of a member have this argument. */
+    struct newcomer newcomer; /* DIAL and MOVE use only its address. */
     const char *text; /* This is the line of MALFORMED, in which "@" stands for a public key. */
     bool force;
     bool trusts_old; /* This CAN_STOP has that option, and goes beside the procedure. */
@@ -146,40 +152,47 @@ struct request {
 /* ---- Procedures ------------------------------------------------------------------------------ */
 
 /* The table lists the steps as (name, text). Most of them concern one machine. */
-#define OPERATOR_STEPS(S)                                                                        \
-    S(ADD, "add") /* add a learner, initialize it with --joins, and start it */                  \
-    S(PROMOTE, "promote")                                                                        \
-    S(DEMOTE, "demote")                                                                          \
-    S(MOVE, "move") /* change its address in the log, and then in its own settings */            \
-    S(REMOVE, "remove")                                                                          \
-    S(REMOVE_UNSAFELY, "remove unsafely") /* try to remove a voter that the majority needs */    \
-    S(FILL, "fill")                       /* add absent members until the cluster refuses one */ \
-    S(USE_UP_IDS, "use up IDs")           /* add and remove them until IDs exceed the slots */   \
-    S(CLEAR, "clear")                     /* remove all absent members */                        \
-    S(TRANSFER, "transfer")               /* make the machine lead; with 0, any follower */      \
-    S(HAND_OVER, "hand over")             /* send "transfer" to the machine once */              \
-    S(CAMPAIGN, "campaign")                                                                      \
-    S(CAN_STOP, "can stop") /* ask the machine until it agrees */                                \
-    S(STOP, "stop")         /* send SIGTERM, and keep the machine down */                        \
-    S(STOP_ALL, "stop all")                                                                      \
-    S(STOP_COMMAND, "stop by command") /* and start it again */                                  \
-    S(KILL, "kill")                                                                              \
-    S(RENEW, "renew")   /* give it an empty disk, as the next newcomer */                        \
-    S(RELIST, "relist") /* write the members into its settings */                                \
-    S(START, "start")                                                                            \
-    S(START_ALL, "start all")                                                                    \
-    S(CATCH_UP, "catch up") /* ask for the status until the node is ready */                     \
-    S(PAUSE, "pause")                                                                            \
-    S(BACKUP, "backup")                                                                          \
-    S(RECOVER, "recover") /* make a backup from the disks of the survivors */                    \
-    S(RESTORE, "restore")                                                                        \
-    S(INSTALL_NEXT, "install the next release")                                                  \
-    S(INSTALL_PREVIOUS, "install the previous release")                                          \
-    S(AWAIT_RISE, "await the rise")  /* until a leader appends it, or for a while */             \
-    S(TRY_UPGRADE, "try to upgrade") /* send "upgrade" once */                                   \
-    S(UPGRADE, "upgrade")                                                                        \
-    S(COPY, "copy the directory")                                                                \
-    S(ROLL_BACK, "roll back") /* start the machine on that copy, or initialize it again */       \
+#define OPERATOR_STEPS(S)                                                                          \
+    S(ADD, "add") /* add a learner, initialize it with --joins, and start it */                    \
+    S(PROMOTE, "promote")                                                                          \
+    S(DEMOTE, "demote")                                                                            \
+    S(MOVE, "move")             /* change its address in the log, and then in its own settings */  \
+    S(MOVE_AGAIN, "move again") /* choose the vacated address for its next move */                 \
+    S(MOVE_WRONGLY, "move wrongly")                                                                \
+    S(MOVE_BACK, "move back") /* take the stopped machine to the vacated address */                \
+    S(REACH, "reach")         /* wait until a member is ready whose address in the log is wrong */ \
+    S(CORRECT, "correct the addresses")                                                            \
+    S(OLD_BOOTS, "boot the old computer")                                                          \
+    S(OLD_ENDS, "await that the old computer is unused")                                           \
+    S(REMOVE, "remove")                                                                            \
+    S(REMOVE_UNSAFELY, "remove unsafely") /* try to remove a voter that the majority needs */      \
+    S(FILL, "fill")                       /* add absent members until the cluster refuses one */   \
+    S(USE_UP_IDS, "use up IDs")           /* add and remove them until IDs exceed the slots */     \
+    S(CLEAR, "clear")                     /* remove all absent members */                          \
+    S(TRANSFER, "transfer")               /* make the machine lead; with 0, any follower */        \
+    S(HAND_OVER, "hand over")             /* send "transfer" to the machine once */                \
+    S(CAMPAIGN, "campaign")                                                                        \
+    S(CAN_STOP, "can stop") /* ask the machine until it agrees */                                  \
+    S(STOP, "stop")         /* send SIGTERM, and keep the machine down */                          \
+    S(STOP_ALL, "stop all")                                                                        \
+    S(STOP_COMMAND, "stop by command") /* and start it again */                                    \
+    S(KILL, "kill")                                                                                \
+    S(RENEW, "renew")   /* give it an empty disk, as the next newcomer */                          \
+    S(RELIST, "relist") /* write the members into its settings */                                  \
+    S(START, "start")                                                                              \
+    S(START_ALL, "start all")                                                                      \
+    S(CATCH_UP, "catch up") /* ask for the status until the node is ready */                       \
+    S(PAUSE, "pause")                                                                              \
+    S(BACKUP, "backup")                                                                            \
+    S(RECOVER, "recover") /* make a backup from the disks of the survivors */                      \
+    S(RESTORE, "restore")                                                                          \
+    S(INSTALL_NEXT, "install the next release")                                                    \
+    S(INSTALL_PREVIOUS, "install the previous release")                                            \
+    S(AWAIT_RISE, "await the rise")  /* until a leader appends it, or for a while */               \
+    S(TRY_UPGRADE, "try to upgrade") /* send "upgrade" once */                                     \
+    S(UPGRADE, "upgrade")                                                                          \
+    S(COPY, "copy the directory")                                                                  \
+    S(ROLL_BACK, "roll back") /* start the machine on that copy, or initialize it again */         \
     S(AWAIT_HALT, "await the halt")
 
 enum step_kind {
@@ -202,10 +215,16 @@ struct procedure {
     uint32_t step_count, step;
     struct newcomer newcomer; /* This is for STEP_ADD and STEP_MOVE. */
     octo_node_id moving;      /* This machine has yet to start at its new address. */
-    uint32_t survivors;       /* This is for STEP_RECOVER. */
-    uint32_t held;            /* The procedure keeps these machines down. */
-    bool careful;             /* It has the step CAN_STOP. */
-    uint32_t commands;        /* This counts the commands so far. */
+    uint8_t vacated;          /* The first machine that moves had this address. */
+    enum { RESTORE_ANEW = 0, RESTORE_STALE, RESTORE_RELISTED } restore; /* See operator.h. */
+    bool only_moves;         /* It has no steps unless a member moves. */
+    bool dials;              /* STEP_CORRECT may have no leader. */
+    uint32_t corrected;      /* That step has moved these machines, */
+    octo_node_id correcting; /* and its latest command was the move of this one. */
+    uint32_t survivors;      /* This is for STEP_RECOVER. */
+    uint32_t held;           /* The procedure keeps these machines down. */
+    bool careful;            /* It has the step CAN_STOP. */
+    uint32_t commands;       /* This counts the commands so far. */
 
     /* The rest describes the current step. */
     octo_time_ns began, resumes;
@@ -264,6 +283,9 @@ struct operator_state {
     uint32_t use_aliases; /* The settings of these machines have used an alias. */
     uint32_t moved;       /* These machines have begun to move, */
     uint32_t moves;       /* and this counts their moves. */
+    uint32_t astray;      /* The log may have a wrong address for these machines. */
+    uint32_t returned;    /* These have had an address for the second time. */
+    bool stale_restored;  /* A restore has kept settings with a replaced address. */
     bool active;          /* Some of the operator's kinds are on. */
     bool faults_on;       /* Some other kinds are on. */
     bool tidy;            /* This is the latest result of machines_tidy. */
@@ -366,25 +388,6 @@ bool stray_corrected(struct octo_world *world);
  * server exits in its next turn. The kernel's own view does not show this halt. */
 bool stray_halting(const struct octo_world *world, octo_node_id machine);
 
-/* ---- moves.c --------------------------------------------------------------------------------- */
-
-/* move_decide returns true if the procedure moves this machine, and then chooses its address. */
-bool move_decide(struct octo_world *world, struct procedure *procedure, octo_node_id machine);
-
-/* move_finish writes the new address into the machine's own settings. All others keep theirs. */
-void move_finish(struct octo_world *world, const struct procedure *procedure);
-
-/* move_obsoletes returns true if the machine has moved away from an address in some settings. */
-bool move_obsoletes(struct octo_world *world, octo_node_id machine, const char *address);
-
-/* machine_moving returns the machine that is moving, or 0. */
-static inline octo_node_id machine_moving(const struct octo_world *world)
-{
-    const struct procedure *procedure = &operator_of(world)->procedure;
-
-    return procedure_runs(procedure) ? procedure->moving : 0;
-}
-
 /* ---- rollout.c ------------------------------------------------------------------------------- */
 
 /* rollout_configure decides whether the world has an upgrade, and rollout_create installs the
@@ -463,8 +466,8 @@ octo_node_id newcomer_conflict(struct octo_world *world, const struct newcomer *
                                const struct octo_members *members);
 
 /* newcomer_of describes a machine, and member_is returns true if a member's metadata has that
- * machine's key and peer address, or the one to which it is moving. member_has compares it with the
- * key and the peer address of a newcomer. */
+ * machine's key and peer address, or the one to which it is moving, or any if it is astray.
+ * member_has compares it with the key and the peer address of a newcomer. */
 struct newcomer newcomer_of(struct octo_world *world, octo_node_id machine);
 bool member_is(struct octo_world *world, const struct octo_member *member, octo_node_id machine);
 bool member_has(struct octo_world *world, const struct octo_member *member,

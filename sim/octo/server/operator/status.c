@@ -1,6 +1,6 @@
 /* The answer to "status" agrees with the node's kernel. Once the cluster is at rest, it also shows
  * that the node's peer table holds exactly the members, and that the node is connected to them. */
-#include "sim/octo/server/operator/state.h"
+#include "sim/octo/server/operator/moves.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -151,7 +151,8 @@ static const char *row_inspect(struct octo_world *world, octo_node_id asked, con
         return "is no member";
     if (machine == 0)
         return says(row, "connected", "false") ? NULL : "is connected, but has never run";
-    if (!says(row, "address", machine_address(world, asked, machine)))
+    const bool sought = host_excused(world, machine) && move_misleads(world, asked, machine);
+    if (!sought && !says(row, "address", machine_address(world, asked, machine)))
         return "has a wrong address";
     return says(row, "connected", "true") || host_excused(world, machine) ? NULL
                                                                           : "is not connected";

@@ -2,7 +2,7 @@
  * committed membership or an answer shows that the goal is reached. The operator never gives up, so
  * a procedure that does not succeed once the faults have stopped violates liveness. */
 #include "sim/octo/server/backups/backups.h"
-#include "sim/octo/server/operator/state.h"
+#include "sim/octo/server/operator/moves.h"
 #include "sim/octo/strict/strict.h"
 #include "sim/workload/clients.h"
 
@@ -20,20 +20,9 @@ enum {
     CHOICE_INITIALIZED
 };
 
-enum progress {
-    PROGRESS_WAITS = 1,
-    PROGRESS_DONE,
-    PROGRESS_ABANDONED, /* The rest of the procedure would exceed the fault budget. */
-};
-
 static octo_node_id id_of(const struct octo_world *world, octo_node_id machine)
 {
     return replicas_of(world)->ids[machine];
-}
-
-static bool succeeded(const struct procedure *procedure)
-{
-    return procedure->answered && procedure->answer.ok;
 }
 
 static void start(struct octo_world *world, struct procedure *procedure, uint32_t machines)
@@ -62,9 +51,8 @@ static octo_node_id via(const struct octo_world *world, const struct procedure *
     return machines_pick(running, bits);
 }
 
-/* Sends a command to its machine, or to the leader if it names none. */
-static enum progress ask(struct octo_world *world, struct procedure *procedure,
-                         struct command command)
+enum progress step_ask(struct octo_world *world, struct procedure *procedure,
+                       struct command command)
 {
     /* Beside a permanent fault, the majority may need the members that the procedure has stopped.
      */
@@ -91,7 +79,7 @@ static enum progress ask_once(struct octo_world *world, struct procedure *proced
                               struct command command)
 {
     if (procedure->tries == 0)
-        (void)ask(world, procedure, command);
+        (void)step_ask(world, procedure, command);
     return procedure->waits ? PROGRESS_WAITS : PROGRESS_DONE;
 }
 
@@ -103,13 +91,13 @@ static enum progress absent_remove(struct octo_world *world, struct procedure *p
 
     if (absent == 0)
         return PROGRESS_DONE;
-    return ask(world, procedure, (struct command){.verb = VERB_REMOVE, .id = absent});
+    return step_ask(world, procedure, (struct command){.verb = VERB_REMOVE, .id = absent});
 }
 
 static enum progress absent_add(struct octo_world *world, struct procedure *procedure)
 {
-    return ask(world, procedure,
-               (struct command){.verb = VERB_ADD, .newcomer = newcomer_absent(world)});
+    return step_ask(world, procedure,
+                    (struct command){.verb = VERB_ADD, .newcomer = newcomer_absent(world)});
 }
 
 static bool members_full(const struct octo_members *members)
@@ -134,8 +122,8 @@ static enum progress add(struct octo_world *world, struct procedure *procedure,
     if (members_full(members) || newcomer_conflict(world, &procedure->newcomer, members) != 0)
         return absent_remove(world, procedure) == PROGRESS_DONE ? PROGRESS_ABANDONED
                                                                 : PROGRESS_WAITS;
-    return ask(world, procedure,
-               (struct command){.verb = VERB_ADD, .newcomer = procedure->newcomer});
+    return step_ask(world, procedure,
+                    (struct command){.verb = VERB_ADD, .newcomer = procedure->newcomer});
 }
 
 /* This is the step for PROMOTE, DEMOTE and REMOVE. */
@@ -164,23 +152,7 @@ static enum progress change(struct octo_world *world, struct procedure *procedur
     if (promotes && host_excused(world, machine))
         return PROGRESS_ABANDONED;
     state->may_vote |= promotes ? bit : 0;
-    return ask(world, procedure, command);
-}
-
-/* The operator forces the move if members that are down or absent block it. */
-static enum progress move(struct octo_world *world, struct procedure *procedure,
-                          octo_node_id machine)
-{
-    const struct command command = {.verb = VERB_MOVE,
-                                    .id = id_of(world, machine),
-                                    .newcomer = procedure->newcomer,
-                                    .force = procedure->answered &&
-                                             procedure->answer.code == OCTO_ERR_NOT_CONNECTED};
-
-    if (!change_shown(world, &command, operator_members(world)))
-        return ask(world, procedure, command);
-    move_finish(world, procedure);
-    return PROGRESS_DONE;
+    return step_ask(world, procedure, command);
 }
 
 static enum progress fill(struct octo_world *world, struct procedure *procedure)
@@ -207,12 +179,12 @@ static enum progress transfer(struct octo_world *world, struct procedure *proced
                           ~world->budget.impaired & ~procedure->held;
     const octo_node_id leader = replicas_leader(world);
 
-    if (succeeded(procedure) || (machine != 0 && machine == leader))
+    if (step_succeeded(procedure) || (machine != 0 && machine == leader))
         return PROGRESS_DONE;
     if ((able & (machine == 0 ? ~(1u << leader) : 1u << machine)) == 0)
         return PROGRESS_DONE;
-    return ask(world, procedure,
-               (struct command){.verb = VERB_TRANSFER, .id = id_of(world, machine)});
+    return step_ask(world, procedure,
+                    (struct command){.verb = VERB_TRANSFER, .id = id_of(world, machine)});
 }
 
 /* This is the step for a set of machines that are to stay down. */
@@ -256,9 +228,9 @@ static enum progress stop_by_command(struct octo_world *world, struct procedure 
 static enum progress catch_up(struct octo_world *world, struct procedure *procedure,
                               octo_node_id machine)
 {
-    if (host_excused(world, machine) || (succeeded(procedure) && procedure->answer.ready))
+    if (host_excused(world, machine) || (step_succeeded(procedure) && procedure->answer.ready))
         return PROGRESS_DONE;
-    return ask(world, procedure, (struct command){.verb = VERB_STATUS, .machine = machine});
+    return step_ask(world, procedure, (struct command){.verb = VERB_STATUS, .machine = machine});
 }
 
 /* The operator accepts an outage if the other voters are too few, or have failed for good. */
@@ -272,9 +244,10 @@ static enum progress can_stop(struct octo_world *world, struct procedure *proced
         others &= ~((uint32_t)host_excused(world, other) << other);
     const bool hopeless =
         2 * host_count(others) <= host_count(voters) || (others & machines_may_lead(world)) == 0;
-    if (succeeded(procedure) || host_excused(world, machine) || (hopeless && procedure->tries > 0))
+    if (step_succeeded(procedure) || host_excused(world, machine) ||
+        (hopeless && procedure->tries > 0))
         return PROGRESS_DONE;
-    return ask(world, procedure, (struct command){.verb = VERB_CAN_STOP, .machine = machine});
+    return step_ask(world, procedure, (struct command){.verb = VERB_CAN_STOP, .machine = machine});
 }
 
 static enum progress pause_for_elections(const struct octo_world *world,
@@ -299,10 +272,11 @@ static enum progress backup(struct octo_world *world, struct procedure *procedur
 {
     const bool stopped = (procedure->held >> machine & 1) != 0;
 
-    if (world->strict && procedure->answered && !succeeded(procedure))
+    if (world->strict && procedure->answered && !step_succeeded(procedure))
         return PROGRESS_ABANDONED;
-    if (!stopped && !succeeded(procedure))
-        return ask(world, procedure, (struct command){.verb = VERB_SNAPSHOT, .machine = machine});
+    if (!stopped && !step_succeeded(procedure))
+        return step_ask(world, procedure,
+                        (struct command){.verb = VERB_SNAPSHOT, .machine = machine});
     return backups_take(world, machine, stopped ? 0 : procedure->answer.value,
                         command_bits(procedure))
                ? PROGRESS_DONE
@@ -317,6 +291,7 @@ static enum progress restore(struct octo_world *world, const struct procedure *p
         return PROGRESS_ABANDONED;
     state->members_as_of = OCTO_NEVER;
     state->may_vote = 0;
+    moves_restored(world, procedure);
     return PROGRESS_DONE;
 }
 
@@ -381,9 +356,10 @@ static enum progress upgrade(struct octo_world *world, struct procedure *procedu
     replicas_of(world)->rollout.asked = true;
     if (once || !rollout_possible(world))
         return ask_once(world, procedure, command);
-    if (succeeded(procedure) && procedure->answer.value == replicas_of(world)->rollout.next.version)
+    if (step_succeeded(procedure) &&
+        procedure->answer.value == replicas_of(world)->rollout.next.version)
         return PROGRESS_DONE;
-    return ask(world, procedure, command);
+    return step_ask(world, procedure, command);
 }
 
 /* ---- The procedure --------------------------------------------------------------------------- */
@@ -401,7 +377,14 @@ static enum progress step_run(struct octo_world *world, struct procedure *proced
     case STEP_REMOVE:
         return change(world, procedure, VERB_REMOVE, machine);
     case STEP_MOVE:
-        return move(world, procedure, machine);
+    case STEP_MOVE_AGAIN:
+    case STEP_MOVE_WRONGLY:
+    case STEP_MOVE_BACK:
+    case STEP_REACH:
+    case STEP_CORRECT:
+    case STEP_OLD_BOOTS:
+    case STEP_OLD_ENDS:
+        return move_step_run(world, procedure, (struct step){kind, machine});
     case STEP_REMOVE_UNSAFELY:
         return ask_once(
             world, procedure,
@@ -439,7 +422,7 @@ static enum progress step_run(struct octo_world *world, struct procedure *proced
         machine_list(world, machine, machines_members(world));
         return PROGRESS_DONE;
     case STEP_START:
-        procedure->moving = 0;
+        procedure->moving = procedure->moving == machine ? 0 : procedure->moving;
         start(world, procedure, 1u << machine);
         return PROGRESS_DONE;
     case STEP_START_ALL:
@@ -497,7 +480,8 @@ void procedure_answered(struct octo_world *world, const struct answer *answer)
     procedure->waits = false;
     procedure->answered = true;
     procedure->answer = *answer;
-    procedure->failures = answer->ok && kind != STEP_CATCH_UP ? 0 : procedure->failures + 1;
+    const bool polls = kind == STEP_CATCH_UP || kind == STEP_REACH;
+    procedure->failures = answer->ok && !polls ? 0 : procedure->failures + 1;
     procedure->resumes = world->now;
     if (procedure->failures > 0)
         procedure->resumes += RETRY_NS
@@ -518,7 +502,7 @@ static void step_begin(struct octo_world *world, struct procedure *procedure)
         world->clients->progress = world->now;
 }
 
-static void procedure_start(struct octo_world *world, struct procedure *procedure)
+void procedure_start(struct octo_world *world, struct procedure *procedure)
 {
     text_request(world, 0, "operator", "begins %s", octo_fault_text(procedure->kind));
     step_begin(world, procedure);
