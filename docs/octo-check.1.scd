@@ -22,9 +22,8 @@ describes the formats and defines the anomalies.
 
 For registers and key-value stores, it searches for a total order of each key's
 operations that respects real time and explains every response. If none exists,
-it prints the longest order that it found, the operation that cannot follow it,
-the value that this operation requires, and the operations that write that
-value.
+it prints the operations that conflict, the longest order that it found, and the
+operation that cannot follow it.
 
 For transactions, sets, logs, queues, locks and banks, it prints an anomaly
 and the operations that show it. For a dependency cycle, it gives the reason for

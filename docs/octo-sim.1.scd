@@ -351,8 +351,8 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	execution, which must produce the same trace hash.
 
 *--counters*
-	Report every counter and table instead of a summary. A search of linked code
-	always has them.
+	Report every counter and table instead of a summary, with the kinds of fault that
+	never occurred and the system calls that were refused.
 
 *--json*
 	Print one JSON object per run, one per line. With *--seeds*, the output ends with

@@ -44,6 +44,12 @@ static void judge(const struct history *history)
     history_judge(history, scratch, STEPS_MAX, &judgement);
     octo_assert(judgement.verdict != 0);
     octo_assert(judgement.explained <= judgement.count);
+    if (judgement.verdict == OCTO_NOT_LINEARIZABLE && judgement.count > 0) {
+        struct conflict conflict;
+        conflict_find(history, &judgement, NULL, &conflict);
+        octo_assert(conflict.why[0] != '\0');
+        octo_assert(conflict.count > 0);
+    }
     history_judgement_free(&judgement);
 }
 
@@ -78,7 +84,7 @@ static void find(const struct history *history, size_t size)
     for (uint32_t i = 0; i < finding.citation_count; i++)
         octo_assert(finding.citations[i].op < history->count);
     octo_assert(out != NULL);
-    history_finding_print(out, history, &finding, 2, NULL, NULL);
+    history_finding_print(out, history, &finding, 2, NULL);
     explain_finding_json(&object, history, &finding);
     (void)fclose(out);
     history_finding_free(&finding);

@@ -71,7 +71,7 @@ sim_sources = elf_sources + files(
   'main/arguments.c',
   'main/flag_checks.c',
   'main/report/cases.c',
-  'main/report/cost.c',
+  'main/report/cost.c', 'main/report/faults.c',
   'main/run/confirm.c',
   'main/run/coverage.c',
   'main/run/determinism.c',

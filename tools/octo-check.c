@@ -271,7 +271,7 @@ static void print_finding(const char *path, const struct history *history, const
     if (finding->verdict == OCTO_OPS_VALID)
         return;
     (void)printf("  %s\n", finding->why);
-    history_finding_print(stdout, history, finding, 4, NULL, NULL);
+    history_finding_print(stdout, history, finding, 4, NULL);
 }
 
 /* Either `judgement` or `finding` is NULL. */

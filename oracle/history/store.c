@@ -148,7 +148,7 @@ static bool loss_report(struct store *store, uint32_t read, uint32_t old, uint32
         return half_report(store, key, number, write->witness, read);
     if (overlaps)
         write_cite(store, old, ", at the same time as another write");
-    write_cite(store, number, reopened ? ", which is durable" : "");
+    write_cite(store, number, reopened ? ", which must survive a restart" : "");
     if (overlaps && match->order_read != read)
         octo_checker_cite(&store->checker, match->order_read, "shows that this one came last");
     if (reopened)

@@ -348,6 +348,8 @@ static void report(void *context, const struct fs_change *change)
     line.text[line.size = 0] = '\0';
     if (text_watched(volume->world))
         describe(change, &line);
+    if (change->outcome != FS_WHOLE && volume->harmed != NULL)
+        volume->harmed(volume, fault_of(change, change->outcome), simfs_change_path(change));
     if (change->outcome != FS_WHOLE)
         simfs_fault(volume, fault_of(change, change->outcome), line.text);
     else

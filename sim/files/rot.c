@@ -225,6 +225,8 @@ void simfs_rot_apply(struct fs_volume *volume, struct fs_inode *inode,
     }
     if (text.size == 0)
         text_add(&text, "sector %s offset=%" PRIu64, inode->path, sector * FS_SECTOR);
+    if (volume->harmed != NULL)
+        volume->harmed(volume, (enum octo_fault)line->fault, inode->path);
     simfs_fault(volume, (enum octo_fault)line->fault, text.text);
 }
 

@@ -40,6 +40,8 @@ struct fs_volume {
     uint32_t (*guide)(struct fs_volume *volume, uint32_t detail, const char *path, uint32_t ppm);
     bool tears; /* With a guide, power losses damage every unsynced write that they can. */
     const struct fs_veto *veto; /* may be NULL */
+    /* If this is set, it hears of each file that a power loss or rot has harmed. */
+    void (*harmed)(struct fs_volume *volume, enum octo_fault fault, const char *path);
     /* These are for aimed.c. `error_guide` returns the chance of a fault at an operation, and may
      * rule some of its faults out. */
     uint32_t (*error_guide)(struct fs_volume *volume, struct fs_site *site);

@@ -8,7 +8,16 @@
 
 #define VALUE_BYTES     200u
 #define PRINTED_MAX     40u
-#define OPERATION_BYTES (VALUE_BYTES + 2 * HISTORY_SHOWN_BYTES + 48u)
+#define OPERATION_BYTES HISTORY_OPERATION_BYTES
+_Static_assert(OPERATION_BYTES >= VALUE_BYTES + 2 * HISTORY_SHOWN_BYTES + 48u, "the parts fit");
+
+/* The checker of stores takes these three functions for one. */
+static const char *change_name(const struct octo_op *op)
+{
+    if (op->count != 1)
+        return "batch";
+    return op->list[1] == OCTO_OP_NIL ? "delete" : "put";
+}
 
 /* "add 7", "poll 0 -> [[0 7]]", "txn [[:r 1 [3]]]", "send 8 (failed)". */
 static const char *operation_text(const struct history *history, uint32_t number,
@@ -16,7 +25,7 @@ static const char *operation_text(const struct history *history, uint32_t number
 {
     static const char *const names[] = {"",         "txn",     "add",     "read",    "send",
                                         "poll",     "enqueue", "dequeue", "acquire", "release",
-                                        "transfer", "abandon", "remove",  "change",  "get",
+                                        "transfer", "abandon", "remove",  "",        "get",
                                         "scan",     "sync",    "compact", "open"};
     static const char *const outcomes[] = {"", "", " (failed)", " (indeterminate)"};
     _Static_assert(sizeof names / sizeof names[0] == OCTO_OP_OPEN + 1, "every function has a name");
@@ -41,7 +50,10 @@ static const char *operation_text(const struct history *history, uint32_t number
                                              : nothing,
                     value, sizeof value);
     (void)snprintf(out, OPERATION_BYTES, "%s%s%s%s%s%s%s%s%s", key[0] != '\0' ? "key " : "", key,
-                   key[0] != '\0' ? ": " : "", op->drains ? "drain" : names[op->function],
+                   key[0] != '\0' ? ": " : "",
+                   op->drains                       ? "drain"
+                   : op->function == OCTO_OP_CHANGE ? change_name(op)
+                                                    : names[op->function],
                    argument[0] != '\0' ? " " : "", argument,
                    returns       ? " -> "
                    : transaction ? " "
@@ -51,10 +63,13 @@ static const char *operation_text(const struct history *history, uint32_t number
 }
 
 /* A whole history may be one line, so an event far from the start of its line gets a column. */
-static void line_locate(const void *context, const struct history_source *source,
-                        char text[HISTORY_LOCATION_BYTES])
+void history_locate(const struct history *history, const struct history_voice *voice,
+                    const struct history_source *source, char text[HISTORY_LOCATION_BYTES])
 {
-    const struct history *const history = context;
+    if (voice != NULL) {
+        voice->locate(voice->context, source, text);
+        return;
+    }
     const char *const end = memrchr(history->text, '\n', source->called);
     const uint32_t start = end == NULL ? 0 : (uint32_t)(end - history->text) + 1;
     char column[16] = "", process[HISTORY_SHOWN_BYTES];
@@ -70,7 +85,7 @@ static void line_locate(const void *context, const struct history_source *source
 
 void history_finding_print(FILE *out, const struct history *history,
                            const struct octo_ops_finding *finding, int indent,
-                           history_locator *locate, const void *context)
+                           const struct history_voice *voice)
 {
     for (uint32_t i = 0; i < finding->citation_count; i++) {
         const struct octo_citation *const citation = &finding->citations[i];
@@ -80,15 +95,15 @@ void history_finding_print(FILE *out, const struct history *history,
             (void)fprintf(out, "%*s... and %u more\n", indent, "", finding->citation_count - i);
             break;
         }
-        if (locate != NULL)
-            locate(context, source, location);
+        history_locate(history, voice, source, location);
+        if (voice != NULL && voice->operation != NULL)
+            voice->operation(voice->context, source, operation);
         else
-            line_locate(history, source, location);
+            (void)operation_text(history, citation->op, operation);
         (void)fprintf(out, "%*s", indent, "");
         if (history->model == HISTORY_MODEL_LIST_APPEND)
             (void)fprintf(out, "T%u, ", i + 1);
-        (void)fprintf(out, "%s: %s\n%*s", location,
-                      operation_text(history, citation->op, operation), indent + 2, "");
+        (void)fprintf(out, "%s: %s\n%*s", location, operation, indent + 2, "");
         if (citation->edge != NULL)
             (void)fprintf(out, "%s -> T%u: ", citation->edge,
                           (i + 1) % finding->citation_count + 1);
@@ -158,6 +173,7 @@ bool explain_finding_picture(struct view *view, const struct history *history,
     const uint32_t count = finding->citation_count;
     const uint32_t key = keys[count > 0 ? finding->citations[0].op : 0];
     struct lines lines = history_lines_make(history);
+    const uint32_t wrong = finding->cycle ? count - 1 : history_finding_wrong(history, finding);
     uint32_t bars = 0, marked = UINT32_MAX;
     uint32_t *const cited = calloc(history->count, sizeof *cited); /* 1 + the place */
     bool good = lines.ends != NULL && cited != NULL;
@@ -167,7 +183,7 @@ bool explain_finding_picture(struct view *view, const struct history *history,
     for (uint32_t i = 0; good && i < history->count; i++) {
         if (keys[i] != key)
             continue;
-        marked = count > 0 && cited[i] == count ? bars : marked;
+        marked = count > 0 && cited[i] == wrong + 1 ? bars : marked;
         good = bar_add(view, &lines, i, finding, cited[i] == 0 ? UINT32_MAX : cited[i] - 1);
         bars++;
     }

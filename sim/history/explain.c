@@ -2,8 +2,8 @@
  * cannot follow it. */
 #include "sim/history/explain.h"
 #include "oracle/verdict/verdict.h"
+#include "sim/history/conflict.h"
 #include "sim/history/lines.h"
-#include "sim/history/lost_append.h"
 #include "sim/history/reader.h"
 
 #include <inttypes.h>
@@ -11,8 +11,7 @@
 #include <string.h>
 
 #define SHOWN_LAST    10u /* the text shows this many operations of the order */
-#define TEXT_BYTES    256u
-#define WRITERS_MAX   4u
+#define TEXT_BYTES    EXPLAIN_TEXT_BYTES
 #define CONTEXT_BYTES 16u /* bytes shown before the first difference of two long values */
 
 /* ---- Values ---------------------------------------------------------------------------------- */
@@ -121,6 +120,8 @@ static const char *name_of(const struct history *history, uint8_t kind)
 
 static const char *answer_of(const struct octo_history_operation *operation)
 {
+    if (operation->outcomes == 0)
+        return " (failed)";
     if (operation->returned == OCTO_NEVER)
         return " (never answered)";
     if (operation->kind == OCTO_HISTORY_CAS && (operation->outcomes & OCTO_OUTCOME_OK) == 0)
@@ -130,12 +131,10 @@ static const char *answer_of(const struct octo_history_operation *operation)
     return "";
 }
 
-/* "cas 2 3 -> refused", "get -> x". */
-static const char *operation_text(const struct history *history, uint32_t number,
-                                  char out[TEXT_BYTES])
+const char *explain_operation(const struct history *history,
+                              const struct octo_history_operation *operation,
+                              const struct history_source *source, char out[EXPLAIN_TEXT_BYTES])
 {
-    const struct octo_history_operation *operation = &history->operations[number];
-    const struct history_source *source = &history->sources[number];
     char expected[HISTORY_SHOWN_BYTES];
     char value[HISTORY_SHOWN_BYTES];
     const bool is_cas = operation->kind == OCTO_HISTORY_CAS;
@@ -166,14 +165,8 @@ static size_t common_prefix(struct word a, struct word b)
     return same;
 }
 
-/* The value that the blocked operation needs, and the value that the key holds. */
-struct need {
-    char needs[TEXT_BYTES];
-    char holds[TEXT_BYTES];
-};
-
-static void need_make(const struct history *history, const struct history_judgement *judgement,
-                      struct need *need)
+void explain_need(const struct history *history, const struct history_judgement *judgement,
+                  struct explain_need *need)
 {
     const struct octo_history_operation *operation = &history->operations[judgement->blocked];
     const struct history_source *source = &history->sources[judgement->blocked];
@@ -213,73 +206,10 @@ static void print_operation(FILE *out, const struct history *history, const stru
     char client[HISTORY_SHOWN_BYTES];
     char text[TEXT_BYTES];
 
-    (void)fprintf(
-        out, "    line %-7" PRIu32 " client %-5s %s\n", history_lines_find(lines, source->called),
-        history_shown(history, source->client, client), operation_text(history, number, text));
-}
-
-static bool writes(const struct octo_history_operation *operation, struct octo_history_value value)
-{
-    return (operation->kind == OCTO_HISTORY_WRITE || operation->kind == OCTO_HISTORY_CAS) &&
-           operation->value.hash == value.hash && operation->value.size == value.size;
-}
-
-/* Prints the lines that write the value which the operation needs, as a hint at its origin. */
-static void print_writers(FILE *out, const struct history *history,
-                          const struct history_judgement *judgement, const struct lines *lines)
-{
-    const struct octo_history_operation *operation = &history->operations[judgement->blocked];
-    const bool is_cas = operation->kind == OCTO_HISTORY_CAS;
-    const struct octo_history_value value = is_cas ? operation->expected : operation->value;
-    uint32_t found = 0;
-    bool appended = false; /* the value may be a concatenation */
-
-    if ((operation->kind != OCTO_HISTORY_READ && !is_cas) ||
-        (operation->outcomes & OCTO_OUTCOME_OK) == 0)
-        return;
-    for (uint32_t i = 0; i < judgement->count; i++) {
-        const uint32_t number = judgement->operations[i];
-        appended = appended || history->operations[number].kind == OCTO_HISTORY_APPEND;
-        if (!writes(&history->operations[number], value))
-            continue;
-        if (found < WRITERS_MAX)
-            (void)fprintf(out, "%s%" PRIu32, found == 0 ? "  Written in line " : ", ",
-                          history_lines_find(lines, history->sources[number].called));
-        found++;
-    }
-    for (uint32_t i = 0; i < history->failure_count && found == 0; i++) {
-        const struct history_failure *failure = &history->failures[i];
-        if (failure->operation.key != operation->key || !writes(&failure->operation, value))
-            continue;
-        (void)fprintf(out, "  Written only in line %" PRIu32 ", and that failed",
-                      history_lines_find(lines, failure->called));
-        found++;
-    }
-    if (found == 0 && appended)
-        return;
-    (void)fprintf(out, "%s.\n",
-                  found == 0            ? "  Nobody ever writes that"
-                  : found > WRITERS_MAX ? " and others"
-                                        : "");
-}
-
-static void print_lost(FILE *out, const struct history *history,
-                       const struct history_judgement *judgement, const struct lines *lines)
-{
-    const struct history_source *const sources = history->sources;
-    char value[HISTORY_SHOWN_BYTES];
-    struct lost_append lost;
-
-    if (!lost_append_find(history, judgement, &lost))
-        return;
-    (void)fprintf(out,
-                  "  The append of %s in line %" PRIu32 " is lost: %s in line %" PRIu32
-                  ", and the later read in line %" PRIu32 " lacks it.\n",
-                  history_shown(history, sources[lost.append].value, value),
-                  history_lines_find(lines, sources[lost.append].called),
-                  lost.witness == lost.append ? "it is acknowledged" : "a read has it",
-                  history_lines_find(lines, sources[lost.witness].answered),
-                  history_lines_find(lines, sources[lost.read].answered));
+    (void)fprintf(out, "    line %-7" PRIu32 " client %-5s %s\n",
+                  history_lines_find(lines, source->called),
+                  history_shown(history, source->client, client),
+                  explain_operation(history, &history->operations[number], source, text));
 }
 
 /* Names the flag for a convention of Jepsen tests that would explain the violation. */
@@ -306,9 +236,15 @@ void explain_text(FILE *out, const struct history *history,
     const bool keyed = source->key.size > 0;
     struct lines lines = history_lines_make(history);
     char key[HISTORY_SHOWN_BYTES];
-    struct need need;
+    struct explain_need need;
 
-    need_make(history, judgement, &need);
+    if (judgement->verdict == OCTO_NOT_LINEARIZABLE) {
+        struct conflict conflict;
+        conflict_find(history, judgement, NULL, &conflict);
+        (void)fprintf(out, "  %s\n", conflict.why);
+        conflict_print(out, history, &conflict, 4, NULL);
+    }
+    explain_need(history, judgement, &need);
     (void)fprintf(out, "  %s%s%s longest order explains %" PRIu32 " of %" PRIu32 " operations%s\n",
                   keyed ? "Key " : "", keyed ? history_shown(history, source->key, key) : "",
                   keyed ? ": the" : "The", explained, judgement->count,
@@ -325,8 +261,6 @@ void explain_text(FILE *out, const struct history *history,
         (void)fprintf(out, " Its answer is in line %" PRIu32 ".",
                       history_lines_find(&lines, source->answered));
     (void)fputc('\n', out);
-    print_writers(out, history, judgement, &lines);
-    print_lost(out, history, judgement, &lines);
     print_hint(out, history, judgement);
     free(lines.ends);
 }
@@ -340,9 +274,9 @@ void explain_json(struct octo_json *object, const struct history *history,
     struct lines lines = history_lines_make(history);
     uint64_t *order = malloc((judgement->explained + (size_t)1) * sizeof *order);
     char text[TEXT_BYTES];
-    struct need need;
+    struct explain_need need;
 
-    need_make(history, judgement, &need);
+    explain_need(history, judgement, &need);
     octo_json_text(object, "key",
                    source->key.size == 0 ? NULL : history_shown(history, source->key, text));
     octo_json_number(object, "key_operations", judgement->count);
@@ -350,7 +284,9 @@ void explain_json(struct octo_json *object, const struct history *history,
         order[i] = history_lines_find(&lines, history->sources[judgement->order[i]].called);
     octo_json_numbers(object, "order", order, order == NULL ? 0 : judgement->explained);
     octo_json_text(object, "holds", need.holds);
-    octo_json_text(object, "operation", operation_text(history, judgement->blocked, text));
+    octo_json_text(
+        object, "operation",
+        explain_operation(history, &history->operations[judgement->blocked], source, text));
     octo_json_text(object, "client", history_shown(history, source->client, text));
     octo_json_number(object, "called_line", history_lines_find(&lines, source->called));
     octo_json_number(object, "answered_line", history_lines_find(&lines, source->answered));
@@ -373,7 +309,7 @@ static bool picture_add(struct view *view, const struct history *history, uint32
     (void)history_shown(history, source->client, client);
     (void)snprintf(text, sizeof text, "line %" PRIu32 "  client %s%s%s  %s", line, client,
                    keyed ? "  key " : "", keyed ? history_shown(history, source->key, key) : "",
-                   operation_text(history, number, words));
+                   explain_operation(history, operation, source, words));
     const struct view_operation bar = {
         .client = strtoull(client, NULL, 10),
         .asked = (double)operation->invoked,
@@ -389,15 +325,19 @@ static bool picture_judge(struct view *view, const struct history *history,
                           const struct history_judgement *judgement, uint32_t blocked)
 {
     static const char *const results[] = {"", "ok", "broken", "undecided"};
-    struct need need;
-    char why[3 * TEXT_BYTES] = "";
+    struct explain_need need;
+    struct conflict conflict = {.why = ""};
+    char why[CONFLICT_WHY_BYTES + 3 * TEXT_BYTES] = "";
 
     if (judgement->count > 0) {
-        need_make(history, judgement, &need);
+        if (judgement->verdict == OCTO_NOT_LINEARIZABLE)
+            conflict_find(history, judgement, NULL, &conflict);
+        explain_need(history, judgement, &need);
         (void)snprintf(why, sizeof why,
-                       "the longest order explains %" PRIu32 " of %" PRIu32
+                       "%s%sthe longest order explains %" PRIu32 " of %" PRIu32
                        " operations; what must come next needs %s, and there is %s",
-                       judgement->explained, judgement->count, need.needs, need.holds);
+                       conflict.why, conflict.count > 0 ? "; " : "", judgement->explained,
+                       judgement->count, need.needs, need.holds);
     }
     return view_judge(view, results[judgement->verdict], "linearizable", why, blocked);
 }

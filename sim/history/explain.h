@@ -6,6 +6,20 @@
 #include "sim/history/judge.h"
 #include "sim/view/view.h"
 
+#define EXPLAIN_TEXT_BYTES 256u
+
+/* explain_operation writes and returns a text such as "cas 2 3 -> refused" or "get -> x". */
+const char *explain_operation(const struct history *history,
+                              const struct octo_history_operation *operation,
+                              const struct history_source *source, char out[EXPLAIN_TEXT_BYTES]);
+
+/* What the blocked operation of a judgement needs, and what its key holds after the order. */
+struct explain_need {
+    char needs[EXPLAIN_TEXT_BYTES], holds[EXPLAIN_TEXT_BYTES];
+};
+void explain_need(const struct history *history, const struct history_judgement *judgement,
+                  struct explain_need *need);
+
 /* explain_text writes a few lines. explain_json adds the members key, key_operations, order (lines
  * of the file), holds, operation, client, called_line, answered_line and needs. The verdict must be
  * not linearizable or undecided. */

@@ -143,6 +143,17 @@ void history_find(const struct history *history, const struct octo_ops_options *
     history_scratch_unmap(&scratch);
 }
 
+/* A checker cites the wrong result last. Only the release that comes too late follows it. */
+uint32_t history_finding_wrong(const struct history *history,
+                               const struct octo_ops_finding *finding)
+{
+    uint32_t count = finding->cycle ? 0 : finding->citation_count;
+
+    if (count > 1 && history->ops[finding->citations[count - 1].op].function == OCTO_OP_RELEASE)
+        count--;
+    return count > 0 ? count - 1 : UINT32_MAX;
+}
+
 void history_finding_free(struct octo_ops_finding *finding)
 {
     free((void *)finding->citations);

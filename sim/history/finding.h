@@ -33,16 +33,37 @@ void history_finding_free(struct octo_ops_finding *finding);
 /* history_excuse_text says what `excused` of a finding counts. */
 const char *history_excuse_text(enum history_model model);
 
-/* A history_locator writes where an operation happened, such as "c2 at 4512 ms". */
-#define HISTORY_LOCATION_BYTES 96u
-typedef void history_locator(const void *context, const struct history_source *source,
-                             char text[HISTORY_LOCATION_BYTES]);
+/* history_finding_wrong returns the index of the citation whose result is wrong. The others are its
+ * witnesses. In a cycle all are equally wrong, and it returns UINT32_MAX, as without citations. */
+uint32_t history_finding_wrong(const struct history *history,
+                               const struct octo_ops_finding *finding);
+
+/* The simulator knows more about an operation than its history says. Where a voice is NULL, texts
+ * have the lines and the processes of the file. */
+#define HISTORY_LOCATION_BYTES  96u
+#define HISTORY_OPERATION_BYTES 376u
+struct history_voice {
+    const void *context;
+    /* These write "c2", and "c2 on n1 at 4512.250 ms". */
+    void (*client)(const void *context, const struct history_source *source,
+                   char text[HISTORY_LOCATION_BYTES]);
+    void (*locate)(const void *context, const struct history_source *source,
+                   char text[HISTORY_LOCATION_BYTES]);
+    /* This returns the time of the event at an offset of the text. */
+    uint64_t (*time_ns)(const void *context, uint32_t offset);
+    /* Unless this is NULL, it writes the operations of a finding. */
+    void (*operation)(const void *context, const struct history_source *source,
+                      char text[HISTORY_OPERATION_BYTES]);
+};
+
+void history_locate(const struct history *history, const struct history_voice *voice,
+                    const struct history_source *source, char text[HISTORY_LOCATION_BYTES]);
 
 /* history_finding_print writes the cited operations, each with its role or with the edge to the
  * next one, in lines that are indented by `indent` spaces. It writes at most 40, and not
- * finding->why. If `locate` is NULL, a location is a line number and a process. */
+ * finding->why. */
 void history_finding_print(FILE *out, const struct history *history,
                            const struct octo_ops_finding *finding, int indent,
-                           history_locator *locate, const void *context);
+                           const struct history_voice *voice);
 
 #endif

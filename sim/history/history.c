@@ -125,7 +125,7 @@ static bool failures_keep(struct history *history)
         if (!is_left_out(operation) || operation->kind == OCTO_HISTORY_READ)
             continue;
         history->failures[history->failure_count] =
-            (struct history_failure){*operation, history->sources[i].called};
+            (struct history_failure){*operation, history->sources[i]};
         history->failure_count++;
     }
     return true;

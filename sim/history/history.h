@@ -2,6 +2,7 @@
 #ifndef OCTO_SIM_HISTORY_HISTORY_H
 #define OCTO_SIM_HISTORY_HISTORY_H
 
+#include "sim/history/conflict.h"
 #include "sim/history/explain.h"
 #include "sim/history/finding.h"
 #include "sim/history/judge.h"

@@ -2,6 +2,7 @@
 history_sources = files(
   'appends.c',
   'citations.c',
+  'conflict.c',
   'edn.c',
   'edn_number.c',
   'edn_value.c',

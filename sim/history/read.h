@@ -84,7 +84,7 @@ struct history_source {
 /* A write or other update that certainly had no effect. */
 struct history_failure {
     struct octo_history_operation operation;
-    uint32_t called;
+    struct history_source source;
 };
 
 struct history_initial {

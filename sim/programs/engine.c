@@ -108,6 +108,7 @@ static void failure(const struct octo_world *world, struct programs_failure *out
     if (run->judgement->verdict.property == OCTO_PROPERTY_NONE &&
         !run->judgement->verdict.undecided)
         return;
+    harms_describe(world, &out->harms);
     FILE *const lines = fmemopen(out->evidence, sizeof out->evidence - 1, "w");
     octo_assert(lines != NULL);
     KIND_OR(start_explain(world, lines), explain, world, lines);

@@ -368,10 +368,18 @@ enum programs_check {
 
 #define PROGRAMS_EVIDENCE_BYTES 16384u
 
+/* What the faults of a run have hit. */
+struct programs_harms {
+    uint32_t nodes[OCTO_FAULT_COUNT]; /* that have had each kind, as far as it is known */
+    uint32_t delays;                  /* Threads were preempted or stalled so often. */
+    char lines[768];                  /* about files and threads, each with its newline */
+};
+
 /* What the engine knows of a failure besides its verdict. */
 struct programs_failure {
     uint64_t missing;   /* 1 more than the value that is lost or skipped, or 0 */
     uint64_t assertion; /* assertion_hash of the SDK's `always` that was false, or 0 */
+    struct programs_harms harms;
     char evidence[PROGRAMS_EVIDENCE_BYTES]; /* indented lines, or "" */
     struct test_results tests;              /* of `test` or `check`, also if they pass */
 };

@@ -256,6 +256,7 @@ static void citations_write(struct octo_json *object, const struct story *story)
         octo_json_number(&item, "operation", citation->operation);
         octo_json_number(&item, "transaction", citation->transaction);
         octo_json_number(&item, "to", citation->to);
+        octo_json_bool(&item, "witness", citation->is_witness);
         octo_json_text(&item, "edge", citation->edge);
         octo_json_text(&item, "text", citation->text);
         octo_json_close(&item);

@@ -200,6 +200,7 @@ struct sentence {
 struct citation {
     uint32_t operation;
     uint32_t transaction, to;  /* its number and that of the next one in a cycle, from 1, or 0 */
+    bool is_wrong, is_witness; /* Neither is set if the trace does not say. */
     char edge[8];              /* "" outside a cycle */
     char text[SENTENCE_BYTES]; /* its role, or the reason for the edge */
 };

@@ -1,4 +1,5 @@
 /* The sentences of a story of programs. */
+#include "sim/view/operation_words.h"
 #include "sim/view/output.h"
 #include "sim/view/story_programs.h"
 
@@ -41,15 +42,43 @@ bool citation_read(const struct parts *parts, struct citation *citation)
 
     (void)text_number(fields, "transaction", &transaction);
     (void)text_number(fields, "to", &to);
-    *citation = (struct citation){.transaction = (uint32_t)transaction, .to = (uint32_t)to};
+    *citation =
+        (struct citation){.transaction = (uint32_t)transaction,
+                          .to = (uint32_t)to,
+                          .is_wrong = text_is(programs_field(fields, "role="), "wrong"),
+                          .is_witness = text_is(programs_field(fields, "role="), "witness")};
     (void)snprintf(citation->edge, sizeof citation->edge, "%.*s", (int)edge.size, edge.at);
     story_add(citation->text, "%.*s", (int)role.size, role.at);
     return role.size > 0;
 }
 
-static void operation_write(struct story *story, struct parts parts, char *text)
+/* Writes the words of the operation at a line, and returns true if they are what it has read. */
+static bool operation_words(struct story *story, uint32_t line, char words[SENTENCE_BYTES])
 {
-    const struct text status = clients_status(parts.detail), what = after_bar(parts.detail);
+    const struct operation_row *const rows = story->view->operations.rows;
+    struct parts parts = story_read(story, line);
+    const uint32_t operation = clients_find(story->view, &parts, false);
+    char asked[SENTENCE_BYTES] = "";
+
+    if (parts.what == WHAT_REPLY && operation != VIEW_NONE &&
+        text_is(clients_status(parts.detail), "ok")) {
+        const struct text invocation =
+            after_bar(story_read(story, rows[operation].asked_line).detail);
+        story_add(asked, "%.*s", (int)invocation.size, invocation.at);
+    }
+    const struct text what = after_bar(story_read(story, line).detail);
+    if (operation_result_say((struct text){asked, strlen(asked)}, what, words))
+        return true;
+    operation_say(what, words);
+    return false;
+}
+
+static void operation_write(struct story *story, uint32_t line, char *text)
+{
+    char words[SENTENCE_BYTES] = "";
+    const bool reads = operation_words(story, line, words);
+    struct parts parts = story_read(story, line);
+    const struct text status = clients_status(parts.detail);
     const uint32_t operation = clients_find(story->view, &parts, false);
     const struct text target = programs_field(parts.detail, "node=");
     const struct citation *cited = NULL;
@@ -61,6 +90,7 @@ static void operation_write(struct story *story, struct parts parts, char *text)
     story_add(text, "%c%u %s", parts.node != 0 ? 'n' : 'c',
               parts.node != 0 ? parts.node : (unsigned)client,
               parts.what == WHAT_REQUEST  ? "begins"
+              : reads                     ? "reads"
               : text_is(status, "ok")     ? "succeeds"
               : text_is(status, "failed") ? "fails"
                                           : "learns no outcome");
@@ -70,11 +100,11 @@ static void operation_write(struct story *story, struct parts parts, char *text)
         story_add(text, " with a limit of %u ms", (unsigned)limit_ms);
     if (cited != NULL && cited->transaction != 0)
         story_add(text, " (T%u)", cited->transaction);
-    const bool cut = cited != NULL && cited->text[0] != '\0' && what.size > CITED_BYTES;
-    story_add(text, ":%s%.*s%s", what.size > 0 ? " " : "", (int)(cut ? CITED_BYTES : what.size),
-              what.at, cut ? "..." : "");
+    const bool cut = cited != NULL && cited->text[0] != '\0' && strlen(words) > CITED_BYTES;
+    story_add(text, "%s%s%.*s%s", reads ? "" : ":", words[0] != '\0' ? " " : "",
+              (int)(cut ? CITED_BYTES : sizeof words), words, cut ? "..." : "");
     if (cited != NULL && cited->to == 0 && cited->text[0] != '\0' && parts.what == WHAT_REPLY)
-        story_add(text, " [%s]", cited->text);
+        story_add(text, " [%s%s]", cited->is_wrong ? "wrong: " : "", cited->text);
 }
 
 /* Writes a line that holds a program's own text, in which nothing is renamed. */
@@ -106,7 +136,7 @@ static void sentence_write(const struct choice *choice, uint32_t line, char *tex
     struct citation citation;
 
     if (parts.what == WHAT_REQUEST || parts.what == WHAT_REPLY) {
-        operation_write(story, parts, text);
+        operation_write(story, line, text);
         return;
     }
     if (text_is(parts.word, "cites") && citation_read(&parts, &citation)) {

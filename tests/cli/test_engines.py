@@ -94,7 +94,7 @@ class Engines(FolderCase):
         for fault in ("reordering", "duplication"):
             done = self.run_it("--seeds 1..30 --ops 30 --keep-going -q", 1, WRONG="order", survives=fault + " pauses")
             self.assertRegex(done.stdout, f"once and in order\n +faults in all of these: {fault}\n")
-            self.assertEqual(done.stdout.count("broken: always"), 1)
+            self.assertEqual(done.stdout.count("broken: a check fails"), 1)
 
     def test_histories(self):
         runs = self.runs("--seeds 1..40", 0, CLIENTS="1", survives="partitions pauses")
@@ -129,7 +129,8 @@ class Engines(FolderCase):
                          {"durable-ack: # recovers the term up to #, but had promised #"})
 
     def test_report_lists_checks_and_probes(self):
-        report = self.run_it("--seeds 1..30 --ops 10", 0).stdout
+        self.assertNotRegex(self.run_it("--seeds 1..30 --ops 10", 0).stdout, "stayed off|never: |per second")
+        report = self.run_it("--seeds 1..30 --ops 10 --counters", 0).stdout
         self.assertIn("checks that were on: always, sometimes, agreement, progress, convergence, leaks\n", report)
         self.assertRegex(report, r"stayed off.*\n +linearizability +a model with")
         self.assertRegex(report, r"level-nine +\d+\n +never: unused\n")

@@ -100,8 +100,8 @@ HISTORIES = [
      "linearizable"),
     ("octo's own", OCTO, 0, "kv, 13 operations"),
     ("octo's own, in any order", "\n".join([OCTO.split("\n")[0], *reversed(OCTO.split("\n")[1:])]), 0, ""),
-    ("a failed write that was seen", OCTO + "1 100 110 get k = never\n", 1, "only in line 11, and that failed"),
-    ("a stale read", OCTO + "1 100 110 get k = v\n", 1, "Written in line 10."),
+    ("a failed write that was seen", OCTO + "1 100 110 get k = never\n", 1, "but the write of never had failed\n    line 11, process"),
+    ("a stale read", OCTO + "1 100 110 get k = v\n", 1, "client 1 read v from key k, but client"),
     ("an append that was lost", "octo-history 1\n1 1 2 append k ab = 2\n1 3 4 append k cd = 2\n", 1,
      "needs a value of 0 bytes; the key holds ab"),
     ("an append whose answer is too short", "octo-history 1\n1 1 2 append k abc = 2\n", 1, "less than its own"),
@@ -497,7 +497,7 @@ class OctoCheck(unittest.TestCase):
         if b"__asan_init" in (program := pathlib.Path(PROGRAM).read_bytes()) or b"__tsan_init" in program:
             self.skipTest("a sanitizer reserves terabytes of address space")
         self.assertEqual(run_limited(32, "--memory=16384GiB", "-", data=OCTO.encode()).returncode, 0)
-        self.assertIn(b"Written in line 1.", run_limited(32, "-", data=edn(("write", 1), ("write", 2), ("read", 1)).encode()).stdout)
+        self.assertIn(b"client 0 read 1 from the register, but client 0 had changed it to 2 before", run_limited(32, "-", data=edn(("write", 1), ("write", 2), ("read", 1)).encode()).stdout)
         octo = "octo-history 1\n" + "".join(f"1 {2 * i} {2 * i + 1} set k {i} = ok\n" for i in range(60000))
         writes = edn(*(("write", i) for i in range(60000)))
         for text, status in [(octo, 0), (writes + edn(("read", 0)), 1)]:

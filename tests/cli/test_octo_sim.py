@@ -192,7 +192,10 @@ class Runs(unittest.TestCase):
         self.assertIn(f"{run['acked']} acknowledged, {run['failed']} failed, {run['unknown']} with an unknown", report)
         self.assertEqual("are allowed" in report, run["acked"] < 60)
         injected = re.search(r"(?s)injected(.*)clients", report)[1]
-        self.assertEqual(sum(map(int, re.findall(r"\d+", injected))), sum(run["faults"].values()))
+        # These kinds only say more about a fault of another kind.
+        twice = ["crash-in-recovery", "majority-crash", *["disk-no-space"] * (run["faults"]["disk-full"] > 0)]
+        self.assertEqual(sum(map(int, re.findall(r"\d+", injected))), sum(n for kind, n in run["faults"].items() if kind not in twice))
+        self.assertNotIn("operator", injected)
         self.assertRegex(report, rf"(?s)checked .*linearizability.*trace hash {run['hash']}\n  next .*--counters")
         self.assertNotIn("linearizability", sim("--seed", 42, *SMALL, "--unbounded").stdout)
 
@@ -427,7 +430,10 @@ class Many(unittest.TestCase):
         self.assertEqual(alone["hash"], runs[11]["hash"], "a reused block changes nothing")
 
     def test_report(self):
-        done = sim("--seeds", "1..5", *SMALL, "--keep-going")
+        short = sim("--seeds", "1..1", *SMALL).stdout
+        self.assertRegex(short, r"^seeds 1\.\.1: 1 run, 1 ok, ")
+        self.assertLessEqual(len(short.splitlines()), 10)
+        done = sim("--seeds", "1..5", *SMALL, "--keep-going", "--counters")
         self.assertRegex(done.stdout, r"(?m)^seeds 1\.\.5: 5 runs, \d+ ok, ")
         for label in ("coverage probes", "liveness excuses", "runs per second", "acknowledged"):
             self.assertIn(label, done.stdout)
@@ -437,7 +443,7 @@ class Many(unittest.TestCase):
         checks = json.loads(sim("--seed", "3", *SMALL, "--json").stdout)["checks"]
         expected = {name: tuple(counts.values()) for name, counts in checks.items() if any(counts.values())}
         self.assertTrue(expected)
-        for words in (["--seeds", "3..3"], ["--seed", "3", "--counters"]):
+        for words in (["--seeds", "3..3", "--counters"], ["--seed", "3", "--counters"]):
             rows = re.findall(r"(?m)^    (\S+) +(\d+) +(\d+) +[\d.]+ % +(\d+)$", sim(*words, *SMALL).stdout)
             self.assertEqual({name: tuple(map(int, counts)) for name, *counts in rows}, expected)
 

@@ -148,7 +148,7 @@ class OwnMachine(unittest.TestCase):
         marks = json.loads(done.stdout.splitlines()[-1])["own_marks"]
         self.assertEqual(list(marks), ["refused-as-held", "ended-by-itself", "given-back-too-late"])
         self.assertNotIn(0, marks.values())
-        self.assertIn("  coverage probes of lease\n    refused-as-held ", run("", "--seeds", "1..2", program=LEASE).stdout)
+        self.assertIn("  coverage probes of lease\n    refused-as-held ", run("", "--seeds", "1..2", "--counters", program=LEASE).stdout)
 
     @unittest.skipIf(LEASE == "none", "likewise")
     def test_invariant_of_the_example(self):

@@ -74,17 +74,17 @@ class Reading(Case):
             self.assertNotRegex(text, self.TABLES)
             self.assertRegex(text, r"\n  injected  .*\n(?s:.*)  clients   operations: [1-9](?s:.*)linearizab")
             self.assertEqual(text.count("'edition: 2'"), 1)
-            # These are off, need a disk, or need more nodes.
-            self.assertNotRegex(re.search(r"(?s)\n  never     (.*?)\n  \w", text)[1], "pause|power-loss|symmetric|majority")
+            self.assertNotRegex(text, r"\n  (never|refused) ")
         for text in self.reports("--counters", status=0):
             self.assertRegex(text, r"linearizable +\d+  held")
+            # These are off, need a disk, or need more nodes.
             self.assertNotRegex(re.search(r"never: .*", text)[0], "pause|power-loss|symmetric|majority")
 
     def test_the_next_command_minimizes_the_failure(self):
         self.scenario(check="false", more="steps: [at 100ms restart n1]\n")
         single = self.tool("octo-sim", "test.yaml", "--seed", 1, status=1).stdout
         for text in *self.reports(status=1), single:
-            self.assertRegex(text, r"\n +faults:? +kill\n")
+            self.assertRegex(text, r"\n +faults:? +1 kill\n")
             command, = re.findall(r"(?m)^  next      (.*)$", text)
             self.assertRegex(command, r"octo-min --scenario \S*test.yaml --seed 1 --nodes 1 -o test-1.plan$")
         execute("sh", "-c", command, cwd=self.folder, status=0)
@@ -102,17 +102,27 @@ class Reading(Case):
         self.scenario(mix="swarm", more="edition: 2\n", **keys)
         text = self.tool("octo-sim", "test.yaml", "--seeds", "1..2", status=1).stdout
         self.assertNotIn("edition", text)
-        losses, errors = "power-loss,|power-loss$|crash-at-io", "-error|disk-full|open-failed|allocation-failed"
+        losses, errors = "power loss", "failed (write|sync|read|allocation)|full disk|to open a file"
 
         def remedies(seed):
             text = self.tool("octo-sim", "test.yaml", "--seed", seed, "-q").stdout
             keys = re.findall(r"write '([a-z-]+): off'", text)
-            kinds = re.search(r"(?s)\n  faults    (.*?)\n(  \w| +if )", text)[1]
+            kinds = re.search(r"(?s)\n  faults    (.*?[^,])\n", text)[1]
             self.assertEqual(keys, [key for key, pattern in (("power-losses", losses), ("disk-errors", errors)) if re.search(pattern, kinds)])
             return keys
         self.assert_seeds_show({"power-losses", "disk-errors"}, remedies)
         self.scenario(more="edition: 2\nsteps: [at 100ms power off n1 for 100ms]\nfaults: {power-loss: on}\n", **{**keys, "disk-errors": "off"})
         self.assertNotIn(": off", self.tool("octo-sim", "test.yaml", "--seed", 1, status=1).stdout)
+
+    def test_the_faults_of_a_failure_have_their_nodes_and_files(self):
+        self.scenario(nodes=2, node="echo a >meta.dat; exec sleep 1000", check="false", time="1s",
+                      more="steps: [at 100ms power off n2 for 100ms, at 300ms restart n1]\n")
+        self.run_seed("--record", "plan")
+        plan = self.folder / "plan"
+        plan.write_text(re.sub(r"(?m)^file-kept .*\n", "", plan.read_text()))
+        self.assertRegex(self.tool("octo-sim", "plan", status=1).stdout,
+                         r"^seed 1: broken: a check fails .*\n  why .*\n  faults    1 power loss \(n2\), 1 kill \(n1\)\n"
+                         r" +n2 lost unsynced changes of meta.dat\n")
 
     def test_a_test_that_does_not_start_is_not_for_the_minimizer(self):
         for keys in ({"node": "exit 1", "workload": "set", "invoke": "exec sleep 1000"},

@@ -120,7 +120,7 @@ class Removes(Case):
         self.assert_seeds_show({"deletes"}, shown)
         self.registers("undeletes")
         text = self.replay("crash by=n1 time=300ms fault=kill down=10ms", 'op time=100ms command="write 1 5"', 'op command="delete 1"', status=1)
-        self.assertRegex(text, r"'read \[1 5\]' of .*after 'delete \[1 nil\]'")
+        self.assertRegex(text, r"c\d read 5 from key 1, but c\d had deleted it")
         self.assertRegex(self.tool("octo-check", "run.edn", status=1).stdout, r"(?s)client \d+ +delete\n.*read -> 5")
 
     def test_a_client_prints_its_own_removes(self):

@@ -195,17 +195,44 @@ class Causes(Reports):
                            f"echo '0 {outcome} {f} [k {value}]'; sleep 0.01\n" for outcome, f, value in map(str.split, lines))
         for lines, why, told in (
                 ([':info :append "gone."', ':ok :append "b."', ':ok :get "b.gone."', ':ok :append "c."', ':ok :get "b.c."'],
-                 r"'gone.'\]' of c1 .* is lost: 'get \[k 'b.gone.'\]' .* has it, and the later 'get \[k 'b.c.'\]'",
-                 'The append of "gone." in line 1 is lost: a read has it in line 6, and the later read in line 10 lacks it.'),
+                 "^the append of 'gone.' to key k by c1 is lost: c1 read it, but a later read of c1 lacks it; ",
+                 r'(?s)append of "gone." .* is lost.*line 1,.*line 5,.*is the last read that has "gone.".*line 9,'),
                 ([':ok :append "a."', ':ok :append "gone."', ':ok :get "a."'], "'gone.'.* is lost: it was acknowledged",
-                 "is acknowledged in line 4, and the later read in line 6 lacks it.")):
+                 r'(?s)line 3,.*acknowledges "gone.".*line 5,.*lacks "gone."')):
             self.scenario(client=client(*lines), clients=1)
             run = self.run_seed("--history", "run.edn")
             self.assertEqual(run["signature"], "linearizable: no order of the operations explains a read")
             self.assertRegex(run["why"], why)
-            self.assertIn(told, self.tool("octo-check", "run.edn", status=1).stdout)
+            self.assertRegex(self.tool("octo-check", "run.edn", status=1).stdout, told)
         self.scenario(client=client(':ok :append "a."', ':ok :put "b."', ':ok :get "c."'), clients=1)
         self.assertNotIn("is lost", self.run_seed()["why"])
+
+    def test_a_conflict_of_registers_cites_all_of_its_operations(self):
+        def done(function, value, outcome="ok", process=0):
+            asked = re.sub(r"\w+\]", "nil]", value) if function == "read" else value
+            return [f"{process} :invoke :{function} {asked}", f"{process} :{outcome} :{function} {value}"]
+        first, rival = done("cas", "[4 [7 8]]"), done("cas", "[4 [7 9]]", process=1)
+        for lines, kind, why, roles in (
+                ([first[0], *rival, first[1]], "compare-and-set",
+                 "c1 changed key 4 from 7 to 8, but c1 also changed it from 7 to 9 at the same time",
+                 ["writes 7", "replaces 7 with 9", "replaces 7 too, which only one of them can"]),
+                (done("write", "[4 8]") + done("read", "[4 7]"), "read", "c1 read 7 from key 4, but c1 had changed it to 8, 10 ms earlier",
+                 ["writes 7", "writes 8, and is acknowledged", "begins after that, and still finds 7"]),
+                (done("write", "[4 8]", "info") + done("read", "[4 8]") + done("read", "[4 7]"), "read",
+                 "c1 read 7 from key 4, but c1 had already read 8, 10 ms earlier",
+                 ["writes 7", "writes 8", "shows that this has taken effect", "begins after that, and still finds 7"]),
+                (done("write", "[4 8]", "fail") + done("read", "[4 8]"), "read", "c1 read 8 from key 4, but the write of 8 had failed",
+                 ["fails, and so must have no effect", "finds 8"]),
+                (done("read", "[4 nil]"), "read", "c1 found key 4 absent, but c1 had set it to 7, 10 ms earlier",
+                 ["writes 7, and is acknowledged", "begins after that, and still finds nothing"])):
+            with self.subTest(why):
+                self.scenario(client="".join(f"echo '{line}'; sleep 0.01\n" for line in done("write", "[4 7]") + lines), clients=1, time="1s")
+                run = self.run_seed("--history", "run.edn", "--trace", "run.trace")
+                self.assertEqual(run["signature"], f"linearizable: no order of the operations explains a {kind}")
+                self.assertEqual(re.sub(r"\b1\d ms", "10 ms", run["why"]), f"{why}; no order of the operations explains a {kind}")
+                self.assertEqual(re.findall(r" role=(\w+) \| (.*)", (self.folder / "run.trace").read_text()),
+                                 [("witness", role) for role in roles[:-1]] + [("wrong", roles[-1])])
+                self.assertEqual(re.findall(r"(?m)^      (\S.*)", self.tool("octo-check", "run.edn", status=1).stdout), roles)
 
     def test_a_story_tells_every_fault_or_says_so(self):
         for restarts, left_out in (4, False), (9, True):
@@ -258,8 +285,8 @@ class Commands(Reports):
     def test_an_interrupted_search_reports(self):
         self.scenario(check="echo lost; false")
         for number in signal.SIGTERM, signal.SIGINT:
-            self.assertRegex(self.interrupted(number), r"(?s)seeds 1\.\.(\d+): \1 runs, 0 ok, \1 broken.*by signature.*"
-                             r"interrupted in seed (\d+), after \1 runs of which 0 were ok; --seeds \2\.\.99999999 goes on")
+            self.assertRegex(self.interrupted(number), r"(?s)seeds 1\.\.(\d+): \1 runs?, 0 ok, \1 broken.*by signature.*"
+                             r"interrupted in seed (\d+), after \1 runs? of which 0 were ok; --seeds \2\.\.99999999 goes on")
         summary = json.loads(self.interrupted(signal.SIGTERM, "--json").splitlines()[-1])
         self.assertEqual((summary["interrupted"], summary["complete"], summary["ok"]), (True, False, 0))
         self.scenario(node="echo x >file; sync file; echo done", more="faults:\n  crash-at-io: on\n", **{"check-node": "false"})

@@ -305,7 +305,7 @@ class Tools(Runs):
         plan = (self.folder / "min.plan").read_text()
         self.assertEqual(re.findall(r"(?m)^step of=(\d)", plan), ["2"])
         self.assertIn("\nclients 1\n", plan)
-        self.assertRegex(told, r"(?s)c1 succeeds: write.*n1 starts again.*c1 succeeds: read \[. nil\]")
+        self.assertRegex(told, r"(?s)c1 succeeds: write.*n1 starts again.*c1 reads key .: absent \[wrong: ")
         self.assertRegex(told, r"(?s)What happens:.*point of no return")
         drawn = re.search(r'<script id="run"[^>]*>([^<]*)', (self.folder / "min.html").read_text())[1]
         self.assertTrue(b"n1 starts again" in base64.b64decode(drawn))

@@ -110,7 +110,7 @@ class Reports(Case):
         words = "octo-sim", "--scenario", "test.yaml", "--keep-going", "--seeds"
         text = self.tool(*words, "15..17", "--counters", status=1).stdout
         self.assertRegex(text, r"seed 17: broken.*\n  vary      SIZE='<b>.* MODE=b\n")
-        self.assertRegex(text, r"always: big\n +SIZE=1: 0 of 2 runs failed\n.*: 1 of 1 runs failed\n")
+        self.assertRegex(text, r"always: big\n +SIZE=1: 0 of 2 runs failed\n.*: 1 of 1 run failed\n")
         self.assertIn("MODE=c: not run\n", text)
         self.assertIn(self.NEEDS + ", and with MODE=b\n", text)
         *runs, sums = map(json.loads, self.tool(*words, "32..33", "--json", status=1).stdout.splitlines())

@@ -246,7 +246,7 @@ class Stories(unittest.TestCase):
             self.tell(of_programs("-- request client=1 sequence=1 process=0 node=n1 | read nil", "n1 message c1 data size=1",
                                   "n1   send c1 data size=1", "n2 message c1 data size=1", *between, "n2   send c1 data size=1",
                                   "--   reply client=1 sequence=1 ok process=0 node=n1 | read 1", "-- cites client=1 sequence=1"),
-                      rf"c1 succeeds: read 1 \(n2 answers{ending}\)", at_fault="read")
+                      rf"c1 reads 1 \(n2 answers{ending}\)", at_fault="read")
 
     def test_a_disk_error_names_its_trigger_call_file_and_function(self):
         for lines, words in (
@@ -313,8 +313,8 @@ class Stories(unittest.TestCase):
                               "--   caller c1 connect in redial", "+--   socket c1 port=2 connects to n1", "-- log c1 gives up",
                               "-- calm", "-- control c1 has not recovered", "--   socket c1 port=3 connects to n1",
                               name="liveness", why="it is stuck; c1 has failed to read; its last error: it is busy"),
-                  r"Look at: where c1 \(port 2\) connects to n1, in redial; it never connects again\n", "reads the end", "EOF\n",
-                  "8.000 ms [^\n]* it is busy\n", r"c1 \| gives up", at_fault=None)
+                  r"Look at: where c1 \(port 2\) connects to n1, in redial; it never connects again\n", "reads the end", r"read \(EOF\)\n",
+                  r"8.000 ms [^\n]*it is busy\)\n", r"c1 \| gives up", at_fault=None)
 
     def test_an_operation_that_runs_out_of_time_is_told_in_a_run_without_faults(self):
         story = self.tell(of_programs("-- request client=1 sequence=1 process=0 timeout-ms=1 | read nil",

@@ -2,6 +2,7 @@
 
 #include "sim/farm/database/known.h"
 #include "sim/farm/database/observations.h"
+#include "sim/main/report/faults.h"
 #include "sim/main/report/list.h"
 #include "sim/main/report/observations.h"
 #include "sim/main/report/programs.h"
@@ -32,8 +33,10 @@ void farm_programs_kinds(FILE *out, struct farm_store *store,
     if (farm_store_step(store, row)) {
         const struct sim_known_run run = farm_known_run(NULL, sqlite3_column_text(row, 0), counts);
         farm_observations_of(store, group->scenario, &group->seed, &seen);
-        sim_kinds_print(out, "  faults:", options_of(arguments, group->scenario), run.faults,
-                        &seen);
+        sim_faults_print(out, "  faults:",
+                         &(struct sim_faults){.counts = run.faults,
+                                              .seen = &seen,
+                                              .options = options_of(arguments, group->scenario)});
     }
     (void)sqlite3_finalize(row);
 }
@@ -53,16 +56,12 @@ static void operations_print(FILE *out, struct farm_store *store)
 void farm_programs_summary(FILE *out, const struct farm_summary *summary,
                            const struct farm_counts *counts, struct farm_store *store)
 {
-    const struct farm_names *const faults = &summary->names[FARM_FAULTS];
-    struct sim_list never = {.out = out, .label = "never"}, held = {.out = out, .label = "held"};
+    struct sim_list held = {.out = out, .label = "held"};
 
     fputs("\nall runs\n", out);
-    sim_summary_faults(out, counts[FARM_FAULTS].sums);
-    for (uint32_t i = 0; i < faults->count; i++) {
-        if (counts[FARM_FAULTS].sums[i] == 0 && !faults->foreign[i])
-            sim_list_add(&never, "%.64s", faults->name[i]);
-    }
-    sim_list_end(&never);
+    sim_faults_sum_up(
+        out, "injected",
+        &(struct sim_faults){.counts = counts[FARM_FAULTS].sums, .seen = &summary->observations});
     operations_print(out, store);
     for (enum octo_property i = 1; i < OCTO_PROPERTY_COUNT; i++) {
         const struct sim_property *const property = &summary->cases.properties.of[i];

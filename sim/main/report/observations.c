@@ -13,7 +13,8 @@ void sim_observations_list(FILE *out, const struct observations *all, enum obser
     for (uint32_t i = 0; i < count; i++) {
         fprintf(out, "%s%s", i > 0 ? ", " : "", items[i].name);
         if (runs > 0 && (i + 1 == count || items[i + 1].count != items[i].count))
-            fprintf(out, " in %" PRIu64 " of %" PRIu64 " runs", items[i].count, runs);
+            fprintf(out, " in %" PRIu64 " of %" PRIu64 " run%s", items[i].count, runs,
+                    runs == 1 ? "" : "s");
     }
 }
 

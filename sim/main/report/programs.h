@@ -7,10 +7,9 @@
 
 #include <stdio.h>
 
-/* sim_kinds_print names the kinds of fault of one run, from its OCTO_FAULT_COUNT counts, and the
- * keys that turn off those of an edition. `options` is NULL if the scenario is not known. */
-void sim_kinds_print(FILE *out, const char *label, const struct octo_sim_options *options,
-                     const uint64_t *faults, const struct observations *seen);
+/* sim_names_print lists the first observations of a kind, with their counts. */
+void sim_names_print(FILE *out, const char *label, const struct observations *all,
+                     enum observation_kind kind);
 
 /* sim_news_print is the short form of sim_observations_tables. */
 void sim_news_print(FILE *out, const struct observations *all);

@@ -2,6 +2,7 @@
 
 #include "sim/engine/registry.h"
 #include "sim/main/report/cases.h"
+#include "sim/main/report/faults.h"
 #include "sim/main/report/observations.h"
 #include "sim/main/report/programs.h"
 #include "sim/main/report/summary.h"
@@ -20,7 +21,7 @@ static bool runs_programs(const struct sim_program *program)
 
 bool sim_report_is_short(const struct sim_program *program)
 {
-    return runs_programs(program) && !program->arguments.counters;
+    return !program->arguments.counters;
 }
 
 /* Coverage probes, liveness exemptions and silently corrupted sectors exist only for Octo's own
@@ -197,6 +198,23 @@ static void size_print(const struct sim_program *program, const struct octo_sim_
                 options->operations == 1 ? "" : "s");
 }
 
+/* The name of the property `always` would read as if the failure were not rare. */
+static void violation_print(const struct sim_program *program, const struct run_result *outcome)
+{
+    const struct octo_verdict *const verdict = &outcome->sim.verdict;
+    char signature[OCTO_SIGNATURE_BYTES];
+
+    octo_sim_signature(verdict, signature);
+    if (test_of_signature(signature) != NULL)
+        fprintf(program->out, ": %s fails", test_of_signature(signature));
+    else if (verdict->property != OCTO_PROPERTY_ALWAYS)
+        fprintf(program->out, ": %s", octo_property_text(verdict->property));
+    else
+        fprintf(program->out, ": %s fails",
+                options_kind(&outcome->options)->reports_tests ? "the test" : "a check");
+    fprintf(program->out, " at event %llu", (unsigned long long)verdict->event);
+}
+
 static void verdict_line(const struct sim_program *program, const struct run_result *outcome)
 {
     const struct octo_sim_result *result = &outcome->sim;
@@ -204,11 +222,14 @@ static void verdict_line(const struct sim_program *program, const struct run_res
     fprintf(program->out, "seed %llu: %s%s%s", (unsigned long long)outcome->options.seed,
             tint(program, outcome), sim_outcome_text(outcome), after);
     if (result->verdict.property != OCTO_PROPERTY_NONE) {
-        fprintf(program->out, ": %s at event %llu", octo_property_text(result->verdict.property),
-                (unsigned long long)result->verdict.event);
+        violation_print(program, outcome);
     } else if (outcome->stopped) {
         fprintf(program->out, " up to event %llu, where the run was stopped",
                 (unsigned long long)result->events);
+    }
+    if (options_kind(&outcome->options)->reports_tests) { /* Its command is all that it has. */
+        fputc('\n', program->out);
+        return;
     }
     size_print(program, &outcome->options,
                outcome->options.host == OCTO_SIM_HOST_SERVER ? "server" : "node");
@@ -219,27 +240,41 @@ static void verdict_line(const struct sim_program *program, const struct run_res
     fprintf(program->out, ")\n");
 }
 
+static void cause_lines(const struct sim_program *program, const struct run_result *outcome)
+{
+    const struct sim_faults faults = {.counts = outcome->sim.faults,
+                                      .seen = &outcome->observations,
+                                      .options = &outcome->options,
+                                      .harms = &outcome->failure.harms};
+    char causes[CAUSES_TEXT_BYTES];
+
+    if (user_engine() != NULL)
+        fprintf(program->out, "  faults    %s\n",
+                user_causes_text(outcome->sim.engine_causes, causes));
+    else if (runs_programs(program))
+        sim_faults_print(program->out, "faults", &faults);
+    else
+        sim_faults_sum_up(program->out, "faults", &faults);
+}
+
+/* What went wrong comes first, then where it shows, and then what it took. */
 static void failure_lines(const struct sim_program *program, const struct run_result *outcome)
 {
     const struct octo_verdict *verdict = &outcome->sim.verdict;
-    if (verdict->property != OCTO_PROPERTY_NONE) {
+
+    if (verdict->property == OCTO_PROPERTY_NONE && !verdict->undecided)
+        return;
+    const bool broken = verdict->property != OCTO_PROPERTY_NONE;
+    fprintf(program->out, "  why       %s\n%s", broken ? verdict->why : verdict->undecided_why,
+            outcome->failure.evidence);
+    /* The descriptions of the properties are in the terms of replicas that are linked in. */
+    if (broken && (!runs_programs(program) || !sim_report_is_short(program)))
         fprintf(program->out, "  property  %s: %s\n", octo_property_text(verdict->property),
                 octo_property_what(verdict->property));
-        fprintf(program->out, "  event     %llu\n", (unsigned long long)verdict->event);
-        fprintf(program->out, "  why       %s\n%s", verdict->why, outcome->failure.evidence);
-        char causes[CAUSES_TEXT_BYTES];
-        if (user_engine() != NULL)
-            fprintf(program->out, "  faults    %s\n",
-                    user_causes_text(outcome->sim.engine_causes, causes));
-        else if (runs_programs(program))
-            sim_kinds_print(program->out, "faults", &outcome->options, outcome->sim.faults,
-                            &outcome->observations);
-    } else if (verdict->undecided) {
-        fprintf(program->out, "  why       %s\n%s", verdict->undecided_why,
-                outcome->failure.evidence);
-    } else {
-        return;
-    }
+    if (broken)
+        cause_lines(program, outcome);
+    if (sim_report_is_short(program) && (!broken || sim_never_started(outcome)))
+        sim_names_print(program->out, "refused", &outcome->observations, OBSERVED_REFUSAL);
     char replay[SIM_REPLAY_BYTES];
     sim_replay_text(program, &outcome->options, replay);
     fprintf(program->out, "  replay    %s\n", replay);
@@ -305,8 +340,7 @@ void sim_report_run(const struct sim_program *program, const struct run_result *
         news_print(program, &outcome->observations);
     } else {
         sim_operations_print(program->out, &outcome->observations, 2);
-        if (counters || !runs_octo(program))
-            sim_properties_print(program->out, &properties, 2);
+        sim_properties_print(program->out, &properties, 2);
         sim_observations_tables(program->out, &outcome->observations, program->arguments.cost, 2);
     }
     if (passed && !runs_octo(program) && !options_kind(&program->arguments.options)->reports_tests)
@@ -491,17 +525,18 @@ static void sum_lines(const struct sim_program *program, const struct sim_sums *
 {
     sim_summary_sums(program, sums);
     news_print(program, &sums->observations);
-    if (sums->ok > 0)
+    if (sums->ok > 0 && !runs_octo(program))
         check_rows(program, sums->engine_checks, &sums->properties);
 }
 
 void sim_report_sums(const struct sim_program *program, const struct sim_sums *sums)
 {
     const struct sim_arguments *arguments = &program->arguments;
-    fprintf(program->out, "seeds %llu..%llu: %llu runs, %llu ok, %llu broken, %llu undecided",
+    fprintf(program->out, "seeds %llu..%llu: %llu run%s, %llu ok, %llu broken, %llu undecided",
             (unsigned long long)arguments->first, (unsigned long long)sums->last,
-            (unsigned long long)sums->runs, (unsigned long long)sums->ok,
-            (unsigned long long)sums->broken, (unsigned long long)sums->undecided);
+            (unsigned long long)sums->runs, sums->runs == 1 ? "" : "s",
+            (unsigned long long)sums->ok, (unsigned long long)sums->broken,
+            (unsigned long long)sums->undecided);
     size_print(program, &arguments->options, "node");
     fprintf(program->out, ", %s %s)\n", arguments->scenario_name != NULL ? "scenario" : "faults",
             arguments->scenario_name != NULL ? arguments->scenario.name

@@ -5,7 +5,7 @@
 #include "sim/main/run/seed_range.h"
 #include "sim/main/run/outcome.h"
 
-/* sim_report_is_short says whether the report is one of programs, without --counters. */
+/* sim_report_is_short says whether the report is a summary, as it is without --counters. */
 bool sim_report_is_short(const struct sim_program *program);
 
 /* sim_report_run prints the verdict and, for a failure, the violation and how to replay it. With

@@ -1,9 +1,9 @@
 #include "sim/main/report/summary.h"
 
 #include "sim/engine/registry.h"
+#include "sim/main/report/faults.h"
 #include "sim/main/report/list.h"
 #include "sim/main/report/programs.h"
-#include "sim/scenario/expected.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -28,60 +28,14 @@ static void ran_print(FILE *out, uint64_t virtual_ns, uint64_t wall_ns, uint64_t
     sim_list_end(&list);
 }
 
-/* A kind of fault belongs to the first group that lists a prefix of its name. */
-static const struct {
-    const char *one, *many, *words[5];
-} groups[] = {
-    {"crash", "crashes", {"power-loss", "kill", "crash-", "majority-crash", "apply-crash"}},
-    {"pause", "pauses", {"pause"}},
-    {"partition", "partitions", {"partition-", "node-"}},
-    {"network fault", "network faults", {"message-", "connection-", "look-up-"}},
-    {"disk fault", "disk faults", {"disk-", "open-failed"}},
-    {"clock fault", "clock faults", {"clock-"}},
-    {"client fault", "client faults", {"client-"}},
-    {"operator action", "operator actions", {"operator-", "terminate"}},
-    {"other fault", "other faults", {""}},
-};
-#define GROUPS (sizeof groups / sizeof groups[0])
-
-static size_t group_of(const char *name)
-{
-    for (size_t group = 0;; group++) {
-        const char *const *const words = groups[group].words;
-        for (size_t i = 0; i < sizeof groups[0].words / sizeof *words && words[i] != NULL; i++) {
-            if (strncmp(name, words[i], strlen(words[i])) == 0)
-                return group;
-        }
-    }
-}
-
-void sim_summary_faults(FILE *out, const uint64_t *faults)
-{
-    struct sim_list list = {.out = out, .label = "injected"};
-    uint64_t counts[GROUPS] = {0};
-
-    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
-        counts[group_of(octo_fault_text(fault))] += faults[fault];
-    for (size_t group = 0; group < GROUPS; group++) {
-        if (counts[group] > 0)
-            count_add(&list, counts[group], groups[group].one, groups[group].many);
-    }
-    if (list.lines == 0)
-        sim_list_add(&list, "no faults");
-    sim_list_end(&list);
-}
-
 void sim_summary_clients(FILE *out, uint64_t acked, uint64_t failed, uint64_t unknown)
 {
     if (acked + failed + unknown == 0)
         return;
     fprintf(out,
             "  clients   operations: %" PRIu64 " acknowledged, %" PRIu64 " failed, %" PRIu64
-            " with an unknown outcome\n",
-            acked, failed, unknown);
-    if (failed + unknown > 0)
-        fprintf(out, "%*sfailures and unknown outcomes are allowed; wrong answers are not\n",
-                SIM_LIST_INDENT, "");
+            " with an unknown outcome%s\n",
+            acked, failed, unknown, failed + unknown > 0 ? " (all are allowed)" : "");
 }
 
 void sim_summary_print(FILE *out, const struct run_result *outcome)
@@ -89,7 +43,10 @@ void sim_summary_print(FILE *out, const struct run_result *outcome)
     const struct octo_sim_result *const result = &outcome->sim;
 
     ran_print(out, result->virtual_ns, outcome->wall_ns, result->events, result->elections);
-    sim_summary_faults(out, result->faults);
+    if (result->verdict.property == OCTO_PROPERTY_NONE) /* A failure comes with its faults. */
+        sim_faults_sum_up(
+            out, "injected",
+            &(struct sim_faults){.counts = result->faults, .seen = &outcome->observations});
     if ((user_engine() == NULL || user_engine()->request != NULL) &&
         !options_kind(&outcome->options)->reports_tests)
         sim_summary_clients(out, result->acked, result->failed, result->unknown);
@@ -97,17 +54,11 @@ void sim_summary_print(FILE *out, const struct run_result *outcome)
 
 void sim_summary_sums(const struct sim_program *program, const struct sim_sums *sums)
 {
-    struct sim_list never = {.out = program->out, .label = "never"};
-
     ran_print(program->out, sums->virtual_ns, sums->wall_ns, sums->events, sums->elections);
-    sim_summary_faults(program->out, sums->faults);
-    /* A search that has stopped early has not had the time for most kinds. */
-    for (enum octo_fault fault = 0; sums->complete && fault < OCTO_FAULT_COUNT; fault++) {
-        if (sums->faults[fault] == 0 && fault_is_expected(&program->arguments.options, fault))
-            sim_list_add(&never, "%s", octo_fault_text(fault));
-    }
-    sim_list_end(&never);
-    sim_summary_clients(program->out, sums->acked, sums->failed, sums->unknown);
+    sim_faults_sum_up(program->out, "injected",
+                      &(struct sim_faults){.counts = sums->faults, .seen = &sums->observations});
+    if (user_engine() == NULL || user_engine()->request != NULL)
+        sim_summary_clients(program->out, sums->acked, sums->failed, sums->unknown);
 }
 
 void sim_summary_checks(const struct sim_program *program, const struct run_result *outcome)
@@ -135,7 +86,7 @@ void sim_summary_checks(const struct sim_program *program, const struct run_resu
                 SIM_LIST_INDENT, "");
 }
 
-static bool never_started(const struct run_result *outcome)
+bool sim_never_started(const struct run_result *outcome)
 {
     return strncmp(outcome->failure.evidence, CAUSE_LABEL, strlen(CAUSE_LABEL)) == 0;
 }
@@ -159,8 +110,10 @@ void sim_summary_next(const struct sim_program *program, const struct run_result
 
     if (sim_is_minimizable(outcome, false) && minimize_suggest(program, &outcome->options))
         return;
-    if (never_started(outcome) && program->arguments.replay == NULL)
+    if (sim_never_started(outcome) && program->arguments.replay == NULL)
         sim_list_add(&list, SIM_TRY_ADVICE);
+    else if (broken && program->arguments.replay != NULL && programs_of(&outcome->options) != NULL)
+        sim_list_add(&list, "octo-min PLAN keeps only the faults that it needs");
     else if (broken)
         sim_list_add(&list, "--record PLAN saves the run for the minimizer");
     else if (program->arguments.replay == NULL)
@@ -174,7 +127,7 @@ bool sim_is_minimizable(const struct run_result *outcome, bool others_start)
 {
     return run_status(outcome) == SIM_EXIT_BROKEN &&
            outcome->sim.verdict.property != OCTO_PROPERTY_NON_VACUOUS &&
-           (others_start || !never_started(outcome));
+           (others_start || !sim_never_started(outcome));
 }
 
 void sim_summary_search_next(const struct sim_program *program, const struct sim_sums *sums)
@@ -188,7 +141,8 @@ void sim_summary_search_next(const struct sim_program *program, const struct sim
             return;
         sim_list_add(&list, "--seed %" PRIu64 " --record PLAN saves the run for the minimizer",
                      options.seed);
-    } else if ((sums->broken > sums->known && sums->acked == 0) || sums->undecided == sums->runs) {
+    } else if (programs_of(&options) != NULL && ((sums->broken > sums->known && sums->acked == 0) ||
+                                                 sums->undecided == sums->runs)) {
         sim_list_add(&list, SIM_TRY_ADVICE);
     } else if (sums->broken == sums->known && sums->unmet[0] == '\0' && sums->last < UINT32_MAX) {
         sim_list_add(&list, "--seeds %" PRIu64 "..%" PRIu64 " runs more seeds", sums->last + 1,

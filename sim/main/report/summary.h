@@ -7,11 +7,10 @@
 /* sim_summary_print says what ran, which faults it met, and how the operations ended. */
 void sim_summary_print(FILE *out, const struct run_result *outcome);
 
-/* sim_summary_sums is the same for a search of programs, and adds the kinds that never occurred. */
+/* sim_summary_sums is the same for a search. */
 void sim_summary_sums(const struct sim_program *program, const struct sim_sums *sums);
 
-/* These print one line of it each, for OCTO_FAULT_COUNT counts or for any operations. */
-void sim_summary_faults(FILE *out, const uint64_t *faults);
+/* sim_summary_clients prints one line of it, for any operations. */
 void sim_summary_clients(FILE *out, uint64_t acked, uint64_t failed, uint64_t unknown);
 
 /* sim_summary_checks says what was checked in a run of Octo's own nodes that passed. */
@@ -19,9 +18,12 @@ void sim_summary_checks(const struct sim_program *program, const struct run_resu
 
 #define SIM_TRY_ADVICE "--try shows each step of a run without faults"
 
-/* These suggest the next command, after one run or after a search of programs. */
+/* These suggest the next command, after one run or after a search. */
 void sim_summary_next(const struct sim_program *program, const struct run_result *outcome);
 void sim_summary_search_next(const struct sim_program *program, const struct sim_sums *sums);
+
+/* sim_never_started says whether the report has a cause for a test that does not start. */
+bool sim_never_started(const struct run_result *outcome);
 
 /* sim_is_minimizable says whether the run has a failure that is worth a plan. A test that does not
  * start has none, unless it has started with other seeds. */

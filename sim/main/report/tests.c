@@ -64,16 +64,18 @@ static void sums_print(const struct sim_program *program, const struct sim_sums 
     FILE *const out = program->out;
 
     fprintf(out,
-            "seeds %" PRIu64 "..%" PRIu64 ": %" PRIu64 " runs, %" PRIu64 " ok, %" PRIu64
+            "seeds %" PRIu64 "..%" PRIu64 ": %" PRIu64 " run%s, %" PRIu64 " ok, %" PRIu64
             " broken, %" PRIu64 " undecided (%.1f s of virtual time in %.1f s)\n",
-            arguments->first, sums->last, sums->runs, sums->ok, sums->broken, sums->undecided,
-            (double)sums->virtual_ns / 1e9, (double)sums->wall_ns / 1e9);
+            arguments->first, sums->last, sums->runs, sums->runs == 1 ? "" : "s", sums->ok,
+            sums->broken, sums->undecided, (double)sums->virtual_ns / 1e9,
+            (double)sums->wall_ns / 1e9);
     if (!sums->complete && !sums->interrupted && test_search_has_race(search))
         fprintf(out, "  stopped before seed %" PRIu64 "; --keep-going continues\n", sums->last + 1);
     for (uint32_t i = 0; i < search->count; i++) {
         if (search->findings[i].known)
-            fprintf(out, "  known     %s (%" PRIu64 " of %" PRIu64 " seeds)\n",
-                    search->findings[i].signature, search->findings[i].runs, sums->runs);
+            fprintf(out, "  known     %s (%" PRIu64 " of %" PRIu64 " seed%s)\n",
+                    search->findings[i].signature, search->findings[i].runs, sums->runs,
+                    sums->runs == 1 ? "" : "s");
     }
     sim_observations_warn(out, &sums->observations, sums->runs);
     sim_news_print(out, &sums->observations);

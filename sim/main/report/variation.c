@@ -85,7 +85,8 @@ void sim_variation_print(FILE *out, const struct sim_variation *table, int inden
         if (row->runs == 0)
             fputs(": not run\n", out);
         else
-            fprintf(out, ": %" PRIu64 " of %" PRIu64 " runs failed\n", row->failed, row->runs);
+            fprintf(out, ": %" PRIu64 " of %" PRIu64 " run%s failed\n", row->failed, row->runs,
+                    row->runs == 1 ? "" : "s");
     }
     needs_print(out, table, indent);
 }

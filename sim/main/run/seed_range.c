@@ -216,9 +216,10 @@ static void interruption_report(const struct sim_program *program, void *context
     many->sums.interrupted = false;
     if (!program->arguments.json)
         fprintf(program->out,
-                "interrupted in seed %" PRIu64 ", after %" PRIu64 " runs of which %" PRIu64
-                " were ok; --seeds %" PRIu64 "..%" PRIu64 " goes on\n",
-                many->seed, many->sums.runs, many->sums.ok, many->seed, program->arguments.last);
+                "interrupted in seed %" PRIu64 ", after %" PRIu64 " run%s of which %" PRIu64
+                " %s ok; --seeds %" PRIu64 "..%" PRIu64 " goes on\n",
+                many->seed, many->sums.runs, many->sums.runs == 1 ? "" : "s", many->sums.ok,
+                many->sums.ok == 1 ? "was" : "were", many->seed, program->arguments.last);
 }
 
 /* A test that fails only with a stall may hide a race, so it ends no search. */

@@ -102,9 +102,10 @@ static void sums_print(const struct sim_program *program, const struct sweep *sw
                        sweep->failed);
     if (speaks)
         fprintf(program->out,
-                "the power failed at %" PRIu64 " points%s in %" PRIu64 " runs: %" PRIu64
+                "the power failed at %" PRIu64 " point%s%s in %" PRIu64 " run%s: %" PRIu64
                 " broken, %" PRIu64 " undecided\n",
-                sweep->swept, errors, sweep->runs, sweep->broken, sweep->undecided);
+                sweep->swept, sweep->swept == 1 ? "" : "s", errors, sweep->runs,
+                sweep->runs == 1 ? "" : "s", sweep->broken, sweep->undecided);
     if (sim_groups_wanted(program))
         sim_groups_report(program, &sweep->groups, NULL);
     if (interrupted || (speaks && sweep->is_out_of_time))

@@ -167,6 +167,7 @@ static void fault_counted(struct octo_world *world, enum octo_fault kind, uint32
     struct policies *const policies = run_of(world)->policies;
     const uint32_t nodes = world->options.node_count;
 
+    clues_fault(world, kind, actor);
     if (policies->armed.kind == kind)
         policies->armed.at_ns = 0;
     if (policies->tie_ppm == 0 || actor == 0 || actor > nodes || world_faults_off(world))

@@ -80,6 +80,10 @@ enum linux_clue_kind {
     CLUE_READ_ONLY,
     CLUE_SYNCS_MEMORY, /* It syncs a file in this folder, which a power loss empties. */
     CLUE_READS_AGAIN,  /* It waits for the input of linux_start_piped, and has read all of it. */
+    /* These say what faults have hit, for the report of any failure. */
+    CLUE_LOSES,      /* A power loss has lost or damaged an unsynced change of this file. */
+    CLUE_DISK_FAULT, /* The text is a clause, such as "write of db failed with EIO". */
+    CLUE_DELAYED,    /* A thread is preempted. The text says how and where, or is empty. */
     LINUX_CLUE_KINDS,
 };
 

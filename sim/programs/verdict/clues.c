@@ -65,7 +65,7 @@ static bool owes_answer(const struct programs_run *run, uint32_t computer)
 
 void clues_take(struct octo_world *world, const struct linux_clue *told)
 {
-    if (told->kind != CLUE_SYNCS_MEMORY && test_has_started(world))
+    if (told->kind != CLUE_SYNCS_MEMORY && told->kind < CLUE_LOSES && test_has_started(world))
         return;
     if (told->kind == CLUE_READS_AGAIN && !owes_answer(run_of(world), told->computer))
         return;
@@ -73,6 +73,7 @@ void clues_take(struct octo_world *world, const struct linux_clue *told)
         miss_forget(world, told);
         return;
     }
+    run_of(world)->clues->delays += told->kind == CLUE_DELAYED;
     struct clue *const clue = clue_note(world, told->kind, told->computer, told->text);
     clue->owner = (uint8_t)told->owner;
     clue->port = told->port;
@@ -120,4 +121,10 @@ void clues_exited(struct octo_world *world, const struct linux_exit *exit)
         return;
     exit_describe(world, exit, "", text, sizeof text);
     clue_note(world, CLUE_EXITS, exit->computer, text)->status = exit->status;
+}
+
+void clues_fault(struct octo_world *world, enum octo_fault kind, uint32_t actor)
+{
+    if (actor != 0 && actor <= world->options.node_count)
+        run_of(world)->clues->hit[kind] |= 1u << actor;
 }

@@ -39,6 +39,8 @@ struct clues {
     bool awaits_reply[LINUX_COMPUTERS];
     uint32_t hasty_client; /* It has answered a cited operation with `fail`, without a reply. */
     uint32_t doubts_date;  /* This computer has printed that a date is wrong, or 0. */
+    uint32_t hit[OCTO_FAULT_COUNT]; /* the nodes that have had each kind of fault */
+    uint32_t delays;                /* of threads */
     struct clue kept[CLUE_KINDS][CLUES_KEPT];
 };
 
@@ -54,6 +56,9 @@ void clues_exited(struct octo_world *world, const struct linux_exit *exit);
 /* clues_printed follows every line. */
 void clues_printed(struct octo_world *world, uint32_t computer, const char *text);
 
+/* clues_fault follows a fault of the world, whose actor may be no node. */
+void clues_fault(struct octo_world *world, enum octo_fault kind, uint32_t actor);
+
 /* clues_next returns the latest clue of a kind that is older than `after`, or NULL. `after` may be
  * NULL, and the computer 0 stands for all. */
 const struct clue *clues_next(const struct octo_world *world, uint32_t kind, uint32_t computer,
@@ -64,6 +69,11 @@ const struct clue *clues_next(const struct octo_world *world, uint32_t kind, uin
 
 /* test_has_started says whether an operation, a check or an assertion has succeeded. */
 bool test_has_started(const struct octo_world *world);
+
+/* ---- harms.c ---- */
+
+/* harms_describe says what the faults of a run have hit. The world may have been destroyed. */
+void harms_describe(const struct octo_world *world, struct programs_harms *harms);
 
 /* ---- causes.c ---- */
 

@@ -1,11 +1,11 @@
 /* This gives the history of a run to its checker, and turns what that finds into the verdict. */
 #include "sim/history/judge.h"
 #include "sim/base/arrays.h"
-#include "sim/history/finding.h"
-#include "sim/history/lost_append.h"
+#include "sim/history/conflict.h"
 #include "sim/programs/debug/debug.h"
 #include "sim/programs/verdict/verdict.h"
 #include "sim/workload/generated/op_lines.h"
+#include "sim/workload/generated/store_text.h"
 #include "sim/world/survey.h"
 
 #include <inttypes.h>
@@ -13,7 +13,7 @@
 
 #define SEARCH_BYTES ((size_t)1 << 30)
 #define SEARCH_STEPS 200000000u
-#define CITED_LAST   3u /* operations before the one that cannot be explained */
+#define KEPT_LAST    3u /* operations before the one that cannot be explained */
 #define SHOWN_BYTES  120
 #define CITED_MAX    40u
 
@@ -25,36 +25,117 @@ const struct history_event *event_at(const struct printed_history *history, uint
     return &history->events[next - 1];
 }
 
-/* Writes "c2 at 4.512 s: read [a 17]" for the completion of an operation. */
-static const char *operation_say(const struct programs_run *run,
-                                 const struct history_source *source, char text[SHOWN_BYTES + 48])
-{
-    const struct history_event *const event = event_at(&run->judgement->history, source->answered);
-    const char *const line = run->judgement->history.text + event->at;
-    const char *const function = strchr(strchr(line, ':') + 1, ':') + 1;
+/* ---- Citations ------------------------------------------------------------------------------- */
 
-    (void)snprintf(text, SHOWN_BYTES + 48, "'%.*s' of %s at %" PRIu64 " ms",
-                   (int)octo_min_u64(strcspn(function, "\n"), SHOWN_BYTES), function,
-                   linux_name(run->model, event->computer), event->time / (uint64_t)OCTO_MS);
-    return text;
+static void client_say(const void *context, const struct history_source *source,
+                       char text[HISTORY_LOCATION_BYTES])
+{
+    const struct programs_run *const run = context;
+    const struct history_event *const event = event_at(&run->judgement->history, source->called);
+
+    (void)snprintf(text, HISTORY_LOCATION_BYTES, "%s", linux_name(run->model, event->computer));
+}
+
+static void operation_locate(const void *context, const struct history_source *source,
+                             char text[HISTORY_LOCATION_BYTES])
+{
+    const struct programs_run *const run = context;
+    const struct history_event *const event = event_at(&run->judgement->history, source->called);
+    char node[8 + LINUX_HOST_BYTES] = "";
+
+    if (event->node != 0)
+        (void)snprintf(node, sizeof node, " on %.31s", linux_name(run->model, event->node));
+    (void)snprintf(text, HISTORY_LOCATION_BYTES, "%s%.35s at %" PRIu64 ".%03" PRIu64 " ms",
+                   linux_name(run->model, event->computer), node, event->time / (uint64_t)OCTO_MS,
+                   event->time / 1000 % 1000);
+}
+
+static uint64_t event_time(const void *context, uint32_t offset)
+{
+    const struct programs_run *const run = context;
+
+    return event_at(&run->judgement->history, offset)->time;
+}
+
+static void store_operation_say(const void *context, const struct history_source *source,
+                                char text[HISTORY_OPERATION_BYTES])
+{
+    const struct programs_run *const run = context;
+    const struct printed_history *const history = &run->judgement->history;
+    const char *const type = strchr(history->text + event_at(history, source->answered)->at, ':');
+    const char *const function = strchr(type + 1, ':') + 1;
+    const bool succeeds = strncmp(type, ":ok ", 4) == 0;
+
+    store_op_words(function, strcspn(function, "\n"), succeeds, text, SHOWN_BYTES);
+    if (!succeeds)
+        (void)snprintf(text + strlen(text), HISTORY_OPERATION_BYTES - SHOWN_BYTES, " (%s)",
+                       strncmp(type, ":fail ", 6) == 0 ? "failed" : "indeterminate");
+}
+
+static struct history_voice voice_of(const struct programs_run *run)
+{
+    return (struct history_voice){
+        .context = run,
+        .client = client_say,
+        .locate = operation_locate,
+        .time_ns = event_time,
+        .operation = run->programs->workload == GENERATED_STORE ? store_operation_say : NULL};
 }
 
 /* The minimizer finds an operation, and the faults around it, by the time at which it began. */
-static void operation_cite_as(const struct octo_world *world, const struct history_source *source,
-                              const char *role)
+static void operation_keep(const struct octo_world *world, const struct history_source *source)
+{
+    if (source == NULL)
+        return;
+    const struct history_event *const event =
+        event_at(&run_of(world)->judgement->history, source->called);
+    SURVEY_TELL(world, cited, operations_lane(event->computer) - 1, event->time);
+    op_lines_cite(world, event->computer - FIRST_CLIENT, event->time);
+}
+
+/* `fields` begins with a space. */
+static void operation_cite(const struct octo_world *world, const struct history_source *source,
+                           const char *fields, const char *role)
 {
     const struct history_event *const event =
         event_at(&run_of(world)->judgement->history, source->called);
 
-    SURVEY_TELL(world, cited, operations_lane(event->computer) - 1, event->time);
-    op_lines_cite(world, event->computer - FIRST_CLIENT, event->time);
-    text_request(world, 0, "cites", "client=%u sequence=%u began-ns=%" PRIu64 "%s",
-                 operations_lane(event->computer), event->operation + 1, event->time, role);
+    text_request(world, 0, "cites", "client=%u sequence=%u began-ns=%" PRIu64 "%s | %s",
+                 operations_lane(event->computer), event->operation + 1, event->time, fields, role);
 }
 
-static void operation_cite(const struct octo_world *world, const struct history_source *source)
+static const char *role_field(bool is_wrong)
 {
-    operation_cite_as(world, source, "");
+    return is_wrong ? " role=wrong" : " role=witness";
+}
+
+#define FINDING_BYTES 4096u
+_Static_assert(FINDING_BYTES <= PROGRAMS_EVIDENCE_BYTES, "a finding is evidence");
+
+/* Either `finding` or `conflict` is NULL. */
+static void evidence_keep(struct programs_run *run, const struct history *history,
+                          const struct octo_ops_finding *finding, const struct conflict *conflict)
+{
+    static const char cut[] = "    ...\n";
+    const struct history_voice voice = voice_of(run);
+    char *text = NULL;
+    size_t size = 0;
+    FILE *const out = open_memstream(&text, &size);
+
+    octo_assert(out != NULL);
+    if (finding != NULL)
+        history_finding_print(out, history, finding, 4, &voice);
+    else
+        conflict_print(out, history, conflict, 4, &voice);
+    const bool written = fclose(out) == 0;
+    octo_assert(written);
+    size_t kept = octo_min_u64(size, FINDING_BYTES - sizeof cut);
+    while (kept > 0 && text[kept - 1] != '\n')
+        kept--;
+    memcpy(run->judgement->evidence, text, kept);
+    (void)snprintf(run->judgement->evidence + kept, sizeof run->judgement->evidence - kept, "%s",
+                   kept < size ? cut : "");
+    free(text);
 }
 
 /* `answered` is the offset of the completion at which --until failure stops. */
@@ -67,75 +148,48 @@ static void answer_blame(const struct octo_world *world, uint32_t answered)
 
 /* ---- Registers ------------------------------------------------------------------------------- */
 
-/* Returns false if no append is lost. The search may be blocked by an innocent operation, which is
- * what earlier releases named in the signature. */
-static bool loss_report(struct octo_world *world, const struct history *history,
-                        const struct history_judgement *judgement, const char *blocked)
+/* The minimizer starts from the end of the longest order, even where fewer operations explain the
+ * conflict. */
+static void order_keep(const struct octo_world *world, const struct history *history,
+                       const struct history_judgement *judgement, const struct conflict *conflict)
 {
-    char texts[3][SHOWN_BYTES + 48];
-    struct lost_append lost;
-
-    if (!lost_append_find(history, judgement, &lost))
-        return false;
-    const uint32_t cited[3] = {lost.append, lost.witness, lost.read};
-    for (size_t i = 0; i < 3; i++) {
-        operation_cite(world, &history->sources[cited[i]]);
-        (void)operation_say(run_of(world), &history->sources[cited[i]], texts[i]);
-    }
-    answer_blame(world, history->sources[lost.read].answered);
-    const bool seen = lost.witness != lost.append;
-    world_break(world, OCTO_PROPERTY_LINEARIZABLE,
-                "no order of the operations explains " SAY_CAUSE("a read")
-                    SAY_FORMER("%s") "; %s is lost: %s%s, and the later %s lacks it",
-                blocked, texts[0], seen ? texts[1] : "it was acknowledged", seen ? " has it" : "",
-                texts[2]);
-    return true;
+    for (uint32_t left = (uint32_t)octo_min_u64(judgement->explained, KEPT_LAST); left > 0; left--)
+        operation_keep(world, &history->sources[judgement->order[judgement->explained - left]]);
+    operation_keep(world, conflict->origin);
+    operation_keep(world, conflict->newer);
+    operation_keep(world, &history->sources[judgement->blocked]);
 }
 
-/* The trace cites the operation that cannot be explained last. */
+/* If an append is lost, the search may be blocked by an innocent operation, which is what earlier
+ * releases named in the signature. */
 static void violation_report(struct octo_world *world, const struct history *history,
                              const struct history_judgement *judgement)
 {
     static const char *const kinds[] = {
         "", "a read", "a write", "a delete", "a compare-and-set", "an append"};
-    const struct octo_history_operation *const blocked = &history->operations[judgement->blocked];
-    const struct history_source *newer = NULL, *origin = NULL;
-    char first[SHOWN_BYTES + 48], second[SHOWN_BYTES + 48];
+    const char *const blocked = kinds[history->operations[judgement->blocked].kind];
+    const struct history_voice voice = voice_of(run_of(world));
+    struct conflict conflict;
 
     octo_assert(history->sources != NULL);
     check_judged(world, PROGRAMS_CHECKED_LINEARIZABLE, history->count);
-    if (loss_report(world, history, judgement, kinds[blocked->kind]))
-        return;
-    for (uint32_t i = 0; i < judgement->explained; i++) {
-        const uint32_t number = judgement->order[i];
-        const struct octo_history_operation *const operation = &history->operations[number];
-        const bool writes = operation->kind != OCTO_HISTORY_READ;
-        const bool agrees = blocked->kind == OCTO_HISTORY_READ &&
-                            operation->value.hash == blocked->value.hash &&
-                            operation->value.size == blocked->value.size;
-        if (agrees && writes)
-            origin = &history->sources[number];
-        if (agrees)
-            newer = NULL;
-        else if (operation->returned < blocked->invoked && (writes || newer == NULL))
-            newer = &history->sources[number];
+    conflict_find(history, judgement, &voice, &conflict);
+    evidence_keep(run_of(world), history, NULL, &conflict);
+    for (uint32_t i = 0; i < conflict.count; i++) {
+        operation_cite(world, conflict.cited[i].source, role_field(i + 1 == conflict.count),
+                       conflict.cited[i].role);
+        if (conflict.is_lost_append)
+            operation_keep(world, conflict.cited[i].source);
     }
-    for (uint32_t i =
-             judgement->explained - (uint32_t)octo_min_u64(judgement->explained, CITED_LAST);
-         i < judgement->explained; i++)
-        operation_cite(world, &history->sources[judgement->order[i]]);
-    if (origin != NULL)
-        operation_cite(world, origin);
-    if (newer != NULL)
-        operation_cite(world, newer);
-    operation_cite(world, &history->sources[judgement->blocked]);
-    holders_explain_register(world, history, judgement->blocked, newer);
-    answer_blame(world, history->sources[judgement->blocked].answered);
+    if (!conflict.is_lost_append) {
+        order_keep(world, history, judgement, &conflict);
+        holders_explain_register(world, history, judgement->blocked, conflict.newer);
+    }
+    answer_blame(world, conflict.cited[conflict.count - 1].source->answered);
     world_break(world, OCTO_PROPERTY_LINEARIZABLE,
-                "no order of the operations explains %s; it is %s%s%s", kinds[blocked->kind],
-                operation_say(run_of(world), &history->sources[judgement->blocked], first),
-                newer != NULL ? ", and it began after " : "",
-                newer != NULL ? operation_say(run_of(world), newer, second) : "");
+                SAY_NOTE("%s; ") "no order of the operations explains " SAY_CAUSE("%s")
+                    SAY_FORMER("%s"),
+                conflict.why, conflict.is_lost_append ? "a read" : blocked, blocked);
 }
 
 /* Only an operation that observes a write can contradict another one. */
@@ -206,44 +260,6 @@ static uint32_t name_number(const char *const *names, const char *name)
     return number;
 }
 
-static void operation_locate(const void *context, const struct history_source *source,
-                             char text[HISTORY_LOCATION_BYTES])
-{
-    const struct programs_run *const run = context;
-    const struct history_event *const event = event_at(&run->judgement->history, source->called);
-    char node[8 + LINUX_HOST_BYTES] = "";
-
-    if (event->node != 0)
-        (void)snprintf(node, sizeof node, " on %.31s", linux_name(run->model, event->node));
-    (void)snprintf(text, HISTORY_LOCATION_BYTES, "%s%.35s at %" PRIu64 ".%03" PRIu64 " ms",
-                   linux_name(run->model, event->computer), node, event->time / (uint64_t)OCTO_MS,
-                   event->time / 1000 % 1000);
-}
-
-#define FINDING_BYTES 4096u
-_Static_assert(FINDING_BYTES <= PROGRAMS_EVIDENCE_BYTES, "a finding is evidence");
-
-static void evidence_keep(struct programs_run *run, const struct history *history,
-                          const struct octo_ops_finding *finding)
-{
-    static const char cut[] = "    ...\n";
-    char *text = NULL;
-    size_t size = 0;
-    FILE *const out = open_memstream(&text, &size);
-
-    octo_assert(out != NULL);
-    history_finding_print(out, history, finding, 4, operation_locate, run);
-    const bool written = fclose(out) == 0;
-    octo_assert(written);
-    size_t kept = octo_min_u64(size, FINDING_BYTES - sizeof cut);
-    while (kept > 0 && text[kept - 1] != '\n')
-        kept--;
-    memcpy(run->judgement->evidence, text, kept);
-    (void)snprintf(run->judgement->evidence + kept, sizeof run->judgement->evidence - kept, "%s",
-                   kept < size ? cut : "");
-    free(text);
-}
-
 /* The last cited operation that succeeds shows the anomaly. Others may time out much later. */
 static void anomaly_blame(const struct octo_world *world, const struct history *history,
                           const struct octo_ops_finding *finding)
@@ -265,25 +281,26 @@ static void anomaly_report(struct octo_world *world, const struct history *histo
                            const struct octo_ops_finding *finding)
 {
     const uint32_t prompt = run_of(world)->judgement->history.prompt;
-    char role[OCTO_CITATION_BYTES + 64];
+    const uint32_t wrong = history_finding_wrong(history, finding);
 
     for (uint32_t i = 0; i < finding->citation_count && i < CITED_MAX; i++) {
         const struct octo_citation *const citation = &finding->citations[i];
-        int size = 0;
+        struct text_line fields = {.size = 0};
         if (history->model == HISTORY_MODEL_LIST_APPEND)
-            size += snprintf(role, sizeof role, " transaction=%u", i + 1);
+            text_add(&fields, " transaction=%u", i + 1);
         if (citation->edge != NULL)
-            size += snprintf(role + size, sizeof role - (size_t)size, " to=%u edge=%s",
-                             (i + 1) % finding->citation_count + 1, citation->edge);
-        (void)snprintf(role + size, sizeof role - (size_t)size, " | %s", citation->text);
-        operation_cite_as(world, &history->sources[citation->op], role);
+            text_add(&fields, " to=%u edge=%s", (i + 1) % finding->citation_count + 1,
+                     citation->edge);
+        text_add(&fields, "%s", role_field(finding->cycle || i == wrong));
+        operation_keep(world, &history->sources[citation->op]);
+        operation_cite(world, &history->sources[citation->op], fields.text, citation->text);
         const struct history_event *const answer =
             event_at(&run_of(world)->judgement->history, history->sources[citation->op].answered);
         if (answer->lacks_reply && strcmp(finding->anomaly, "failed-but-present") == 0)
             run_of(world)->clues->hasty_client = answer->computer;
     }
     check_judged(world, PROGRAMS_CHECKED_CONSISTENCY, octo_max_u64(finding->checked, 1));
-    evidence_keep(run_of(world), history, finding);
+    evidence_keep(run_of(world), history, finding, NULL);
     run_of(world)->judgement->missing = finding->missing;
     holders_explain(world, history, finding);
     anomaly_blame(world, history, finding);
@@ -305,6 +322,14 @@ static struct octo_ops_options checks_of(const struct programs *programs)
         .deadlines = programs->deadlines};
 }
 
+/* The citations are those that history_find has allocated. */
+static void store_finding_rename(struct octo_ops_finding *finding)
+{
+    store_role_words(finding->why, sizeof finding->why);
+    for (uint32_t i = 0; i < finding->citation_count; i++)
+        store_role_words((char *)finding->citations[i].text, OCTO_CITATION_BYTES);
+}
+
 /* Until a run has made its final reads, it is no surprise that they are missing. */
 static void anomalies_search(struct octo_world *world, const struct history *history)
 {
@@ -313,6 +338,8 @@ static void anomalies_search(struct octo_world *world, const struct history *his
     struct octo_ops_finding finding;
 
     history_find(history, &options, SEARCH_BYTES, &finding);
+    if (run->programs->workload == GENERATED_STORE)
+        store_finding_rename(&finding);
     if (finding.excused > 0 && !run->judgement->history.counted)
         observations_add(&run->reached, OBSERVED_EXCUSE, history_excuse_text(history->model),
                          finding.excused);

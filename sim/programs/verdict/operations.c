@@ -7,6 +7,7 @@
 #include "sim/history/edn.h"
 #include "sim/programs/verdict/verdict.h"
 #include "sim/workload/clients.h"
+#include "sim/workload/generated/store_text.h"
 #include "sim/workload/kinds.h"
 
 #include <errno.h>
@@ -298,6 +299,28 @@ static void wait_follow(struct octo_world *world, uint32_t computer, octo_node_i
         availability_asks(world, waiter, 0);
 }
 
+/* A store's keys and values are those of its adapter. */
+static void event_trace(const struct octo_world *world, const struct history_process *process,
+                        const struct printed *printed, octo_node_id node, uint32_t timeout_ms)
+{
+    static const char *const outcomes[TYPES] = {"", "ok ", "failed ", "unknown "};
+    const char *text = printed->function + 1;
+    char target[24] = "", limit[24] = "", words[TEXT_LINE_BYTES];
+
+    if (node != 0)
+        (void)snprintf(target, sizeof target, " node=n%u", node);
+    if (timeout_ms != 0)
+        (void)snprintf(limit, sizeof limit, " timeout-ms=%u", timeout_ms);
+    if (run_of(world)->programs->workload == GENERATED_STORE) {
+        store_op_words(text, strlen(text), printed->type == TYPE_OK, words, sizeof words);
+        text = words;
+    }
+    text_request(world, process->computer <= LINUX_CLIENT ? process->computer : 0,
+                 printed->type == TYPE_INVOKE ? "request" : "  reply",
+                 "client=%u sequence=%u %sprocess=%u%s%s | %s", operations_lane(process->computer),
+                 process->pending, outcomes[printed->type], process->number, target, limit, text);
+}
+
 bool operations_take(struct octo_world *world, uint32_t computer, octo_node_id node,
                      const char *text)
 {
@@ -307,10 +330,8 @@ bool operations_take(struct octo_world *world, uint32_t computer, octo_node_id n
 bool operations_take_limited(struct octo_world *world, uint32_t computer, octo_node_id node,
                              uint32_t timeout_ms, const char *text)
 {
-    static const char *const outcomes[TYPES] = {"", "ok ", "failed ", "unknown "};
     struct programs_run *const run = run_of(world);
     struct printed printed;
-    char target[24] = "", limit[24] = "";
 
     if (computer >= FIRST_ACTION || !printed_parse(text, &printed))
         return false;
@@ -329,16 +350,10 @@ bool operations_take_limited(struct octo_world *world, uint32_t computer, octo_n
         keys_see(&run->judgement->history, &printed);
     }
     event_add(world, process, node, &printed);
-    if (node != 0)
-        (void)snprintf(target, sizeof target, " node=n%u", node);
-    if (timeout_ms != 0)
-        (void)snprintf(limit, sizeof limit, " timeout-ms=%u", timeout_ms);
     event_count(world, &printed, &run->judgement->history.events[process->pending - 1]);
     event_credit(world, &printed, &run->judgement->history.events[process->pending - 1]);
-    text_request(world, computer <= LINUX_CLIENT ? computer : 0, invokes ? "request" : "  reply",
-                 "client=%u sequence=%u %sprocess=%u%s%s | %s", operations_lane(computer),
-                 process->pending, outcomes[printed.type], process->number, target, limit,
-                 printed.function + 1);
+    if (text_watched(world))
+        event_trace(world, process, &printed, node, timeout_ms);
     if (!invokes)
         process->pending = 0;
     if (printed.type == TYPE_OK || printed.type == TYPE_INFO)

@@ -1,6 +1,7 @@
 'use strict';
-// The operations that show an anomaly, above those of the clients. They are red, and have their text and their role
-// beside them. In a cycle, each has three rows: its text, its bar and the reason for its edge, which an arrow draws.
+// The operations that show an anomaly, above those of the clients, with their text and their role beside them. The wrong
+// one is red and has a cross, and its witnesses are amber and have a dot. In a cycle, all are red, and each has three
+// rows: its text, its bar and the reason for its edge, which an arrow draws.
 
 const CITED_MAX = 8;
 const CYCLE_ROWS = 3;
@@ -53,11 +54,12 @@ function drawCitedEdge(sheet, at, right) {
 function drawCitedAlone(sheet, at) {
     const {frame, pen, colors} = sheet;
     const {run, clients} = frame.model;
-    const {operation, text} = clients.cited[at];
+    const {operation, text, witness} = clients.cited[at];
+    const color = witness ? colors.cut : colors.bad;
     const {x, end, y} = citedBox(sheet, at);
     const node = Number(/^[^|]* node=n(\d+)/.exec(run.detail(run.tables.operation.asked_line[operation]))?.[1] ?? 0);
     const role = text || (operation === run.header.story.operation ? 'no order explains this' : '');
-    const label = `${end < frame.left ? '←' : x > frame.right ? '→' : '✕'} ${operationLabel(run, operation, 56)}` +
+    const label = `${end < frame.left ? '←' : x > frame.right ? '→' : witness ? '•' : '✕'} ${operationLabel(run, operation, 56)}` +
         (node > 0 ? ` on ${nodeText(run, node)}` : '');
     const words = role ? `${label}: ${role}` : label;
     const width = textWidth(words, 10);
@@ -67,17 +69,17 @@ function drawCitedAlone(sheet, at) {
         pen.start();
         pen.move(end, y);
         pen.to(end, frame.lane(node));
-        pen.stroke(colors.bad, 1, DOTTED);
+        pen.stroke(color, 1, DOTTED);
     }
     frame.shapes.add(THING.operation, operation, from, y - 5, from + width, y + 5);
     drawOperationBar(sheet, operation, false);
     if (Math.min(end, frame.right) - Math.max(x, frame.left) > width) {
         pen.text(Math.max(x, frame.left) + 4, y, words, colors.card, 10);
     } else if (from !== wanted && x - frame.left > textWidth(label, 10) && frame.right - end > textWidth(role, 10)) {
-        pen.text(x - 5, y, label, colors.bad, 10, 'right');
-        pen.text(end + 5, y, role, colors.bad, 10);
+        pen.text(x - 5, y, label, color, 10, 'right');
+        pen.text(end + 5, y, role, color, 10);
     } else {
-        drawWords(sheet, from, y, words, colors.bad);
+        drawWords(sheet, from, y, words, color);
     }
 }
 

@@ -89,8 +89,9 @@ function drawOperationBar(sheet, row, beside) {
     const accused = row === model.clients.accused;
     const ok = operation.answered_line[row] !== NONE;
     pen.fade(operation.read[row] ? 0.45 : 0.8);
-    const cited = model.clients.citedAt(row) >= 0;
-    pen.rect(x, y, cited ? Math.max(width, 4) : width, high, cited ? colors.bad : ok ? colors.good : colors.soft);
+    const cited = model.clients.cited[model.clients.citedAt(row)];
+    const color = cited ? (cited.witness ? colors.cut : colors.bad) : ok ? colors.good : colors.soft;
+    pen.rect(x, y, cited ? Math.max(width, 4) : width, high, color);
     pen.fade(1);
     if (accused)
         pen.rect(x, y + high - 1, width, 2, colors.bad);

@@ -178,7 +178,7 @@ class Plot {
             pen.start();
             pen.context.arc(x, y, 7, 0, 2 * Math.PI);
             pen.stroke(colors.card, 5);
-            pen.stroke(colors.bad, 2);
+            pen.stroke(cited.some(({operation, witness}) => operation === row && witness) ? colors.cut : colors.bad, 2);
         }
     }
 

@@ -2,7 +2,7 @@
 // The run: its header, its tables as columns, and the lines of its trace.
 
 /** @typedef {{result: string, property: string, event: number, why: string, line: number, node: number, time: number}} Verdict */
-/** @typedef {{operation: number, transaction: number, to: number, edge: string, text: string}} Citation */
+/** @typedef {{operation: number, transaction: number, to: number, witness: boolean, edge: string, text: string}} Citation */
 /**
  * @typedef {object} Story
  * @property {number} operation

@@ -15,4 +15,11 @@ void store_op_json(const struct generated_op *op, FILE *out);
 int64_t store_key_number(const char *text, size_t size);
 int64_t store_value_number(const char *text, size_t size);
 
+/* A history has only the numbers. store_op_words rewrites the `size` bytes of one of its events,
+ * such as "put [3 7]" with an optional error, as 'put k3 = "v7-..."'. store_role_words does the
+ * same, in place, for the keys and values in a sentence of the checker. Both cut off what does not
+ * fit. */
+void store_op_words(const char *event, size_t size, bool succeeds, char *out, size_t out_size);
+void store_role_words(char *text, size_t capacity);
+
 #endif

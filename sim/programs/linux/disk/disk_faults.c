@@ -1,5 +1,6 @@
 /* This gives the file operations of programs the errors, kills and signals of sim/files/aimed.c. */
 #include "sim/programs/linux/callers.h"
+#include "sim/programs/linux/clues.h"
 #include "sim/programs/linux/disk/disk.h"
 
 #include <errno.h>
@@ -19,6 +20,39 @@ static void refusal_trace(const struct disk *disk, const char *path, enum io_fau
                  calls[fault][0], path, calls[fault][1]);
 }
 
+/* Plans have other names for these system calls. */
+static const char *call_name(uint32_t detail)
+{
+    if (detail == FS_DETAIL + OCTO_FS_SYNC || detail == FS_DETAIL + OCTO_FS_SYNC_DIRECTORY)
+        return "fsync";
+    if (detail == FS_DETAIL + OCTO_FS_DATASYNC)
+        return "fdatasync";
+    return detail == FS_DETAIL_MAP ? "mmap" : simfs_detail_text(detail);
+}
+
+static void error_tell(const struct computer *computer, const struct fs_site *site,
+                       enum io_fault fault)
+{
+    static const char *const results[IO_KILL] = {
+        [IO_WRITE_FAILED] = "failed with EIO",
+        [IO_PARTLY_WRITTEN] = "failed with EIO after a part",
+        [IO_SHORT_WRITE] = "took only a part",
+        [IO_NO_SPACE] = "failed with ENOSPC",
+        [IO_PAGES_DROPPED] = "failed with EIO",
+        [IO_PAGES_NEVER_DURABLE] = "failed with EIO",
+        [IO_READ_FAILED] = "failed with EIO",
+        [IO_OPEN_FAILED] = "failed with EMFILE",
+        [IO_MAP_FAILED] = "failed with ENOMEM"};
+    const char *const call = call_name(site->detail);
+    char text[PATH_BYTES];
+
+    (void)snprintf(text, sizeof text, "%s of %s %s", call != NULL ? call : "use",
+                   site->path != NULL && site->path[0] != '\0' ? site->path
+                                                               : "the working directory",
+                   results[fault]);
+    clue_tell(computer, CLUE_DISK_FAULT, text);
+}
+
 static enum io_fault fault_at(struct disk *disk, const struct fs_site *site)
 {
     struct computer *const computer = disk->computer;
@@ -30,6 +64,8 @@ static enum io_fault fault_at(struct disk *disk, const struct fs_site *site)
     if (fault == IO_FAULTS)
         return fault;
     refusal_trace(disk, site->path, fault);
+    if (fault < IO_KILL)
+        error_tell(computer, site, fault);
     computer->powerless = fault == IO_KILL;
     computer->disk_failed |= fault < IO_KILL;
     if (disk->volume.lasting_count + 1 != lasting)

@@ -1,8 +1,24 @@
 /* Which disks a node has, and when they lose power. */
+#include "sim/programs/linux/clues.h"
 #include "sim/programs/linux/containers/container.h"
 #include "sim/programs/linux/disk/disk.h"
 #include "sim/programs/linux/disk/shared_disks.h"
 #include "sim/scenario/quirks.h"
+
+static void harm_tell(struct fs_volume *volume, enum octo_fault fault, const char *path)
+{
+    const struct disk *const disk = (const void *)((char *)volume - offsetof(struct disk, volume));
+    char text[PATH_BYTES];
+
+    if (fault != OCTO_FAULT_DISK_ROT && fault != OCTO_FAULT_DISK_ROT_DOUBLE &&
+        fault != OCTO_FAULT_DISK_UNREADABLE) {
+        clue_tell(disk->computer, CLUE_LOSES, path);
+        return;
+    }
+    (void)snprintf(text, sizeof text, "synced data of %s %s", path,
+                   fault == OCTO_FAULT_DISK_UNREADABLE ? "became unreadable" : "was damaged");
+    clue_tell(disk->computer, CLUE_DISK_FAULT, text);
+}
 
 static struct disk *disk_make(struct computer *computer, struct inode *top)
 {
@@ -12,6 +28,7 @@ static struct disk *disk_make(struct computer *computer, struct inode *top)
     simfs_volume_init(&disk->volume, &model->world->hosts[computer->node], model->settings.pool,
                       model->settings.file_system);
     disk->volume.guide = model->settings.disk_guide;
+    disk->volume.harmed = harm_tell;
     disk->volume.error_guide = model->settings.error_guide;
     disk->volume.fails_as_linux = !has_quirk(&model->world->options, QUIRK_FULL_DISKS_REFUSE_NAMES);
     octo_assert(top->node == NULL);

@@ -10,6 +10,7 @@
 #include "sim/faults/roles.h"
 #include "sim/plan/preemptions.h"
 #include "sim/programs/linux/callers.h"
+#include "sim/programs/linux/clues.h"
 #include "sim/programs/linux/threads/threads.h"
 #include "sim/scenario/quirks.h"
 #include "sim/programs/linux/files/files.h"
@@ -223,6 +224,22 @@ static void preemption_trace(const struct thread *thread, const struct preemptio
                  computer->node != 0 ? "" : " ", thread->id, thread->name, what, where);
 }
 
+/* To name a place reads symbols, which only the replay of a test has the time for. */
+static void preemption_tell(const struct thread *thread, const struct preemption *preemption)
+{
+    const struct octo_world *const world = thread->computer->model->world;
+    char text[PLACE_BYTES + 64] = "", place[PLACE_BYTES];
+
+    if (world->plan != NULL && world->hooks.diagnostics.output != NULL)
+        (void)snprintf(text, sizeof text, "%s was %s in %s",
+                       preemption->how == HOW_YIELD     ? "a goroutine"
+                       : preemption->how == HOW_PROCESS ? "a process"
+                                                        : "a thread",
+                       preemption->delay > DELAY_MOST_NS ? "stalled" : "delayed",
+                       thread_own_place(thread, place));
+    clue_tell(thread->computer, CLUE_DELAYED, text);
+}
+
 static void store_approach(struct thread *thread)
 {
     for (uint32_t i = 0; i < STORE_STEPS && !thread_stores(thread) && thread_execute(thread); i++)
@@ -247,6 +264,7 @@ static void thread_preempt(struct thread *thread, struct preemption preemption)
     if (preemption.how == HOW_PROCESS)
         thread->process->held_until = model_of(thread)->world->now + preemption.delay;
     preemption_trace(thread, &preemption);
+    preemption_tell(thread, &preemption);
     if (preemption.delay != 0)
         thread_delay(thread, preemption.delay);
     thread->call.kind = STOP_PREEMPTED;

@@ -1,0 +1,73 @@
+/* This tells which files and threads the faults of a run have hit, the latest first. */
+#include "sim/programs/verdict/verdict.h"
+
+#define SHOWN_MAX 3u /* files of a node, errors, or places of threads */
+
+static void losses_write(const struct octo_world *world, FILE *out)
+{
+    char name[SERVICE_HOST_BYTES];
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        uint32_t count = 0;
+        FOR_CLUES (loss, world, CLUE_LOSES, id) {
+            if (count == 0)
+                fprintf(out, "%s lost unsynced changes of ",
+                        computer_name(run_of(world), id, name));
+            if (count < SHOWN_MAX)
+                fprintf(out, "%s%s", count > 0 ? ", " : "", loss->text);
+            count++;
+        }
+        if (count > 0)
+            fputs(count > SHOWN_MAX ? " and other files\n" : "\n", out);
+    }
+}
+
+static void clue_write(const struct octo_world *world, const struct clue *clue, FILE *out)
+{
+    char name[SERVICE_HOST_BYTES];
+
+    if (!kind_of_run(world)->reports_tests)
+        fprintf(out, "on %s, ", computer_name(run_of(world), clue->computer, name));
+    fputs(clue->text, out);
+    if (clue->count > 1)
+        fprintf(out, " (%u times)", clue->count);
+    fputc('\n', out);
+}
+
+static void errors_write(const struct octo_world *world, FILE *out)
+{
+    uint32_t count = 0;
+
+    FOR_CLUES (error, world, CLUE_DISK_FAULT, 0) {
+        if (count++ < SHOWN_MAX)
+            clue_write(world, error, out);
+    }
+    if (count > SHOWN_MAX)
+        fputs("and there were earlier faults of files\n", out);
+}
+
+/* Where threads were delayed at many places, no single one means much. */
+static void delays_write(const struct octo_world *world, FILE *out)
+{
+    uint32_t places = 0;
+
+    FOR_CLUES (delay, world, CLUE_DELAYED, 0)
+        places++;
+    FOR_CLUES (delay, world, CLUE_DELAYED, 0) {
+        if (places <= SHOWN_MAX && delay->text[0] != '\0')
+            clue_write(world, delay, out);
+    }
+}
+
+void harms_describe(const struct octo_world *world, struct programs_harms *harms)
+{
+    *harms = (struct programs_harms){.delays = run_of(world)->clues->delays};
+    memcpy(harms->nodes, run_of(world)->clues->hit, sizeof harms->nodes);
+    FILE *const out = fmemopen(harms->lines, sizeof harms->lines - 1, "w");
+    octo_assert(out != NULL);
+    errors_write(world, out);
+    losses_write(world, out);
+    delays_write(world, out);
+    (void)fclose(out);
+    verdict_text_clean(harms->lines);
+}
