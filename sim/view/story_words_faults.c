@@ -189,6 +189,21 @@ static void repeats_add(const struct choice *choice, uint32_t line, char *text)
                   story_time(choice->story, first) / 1000);
 }
 
+/* The place in the line may be in an interpreter, so the thread's own function replaces it. */
+static void delay_write(const struct choice *choice, uint32_t line, char *text)
+{
+    const struct caller caller = caller_read(choice->story, line, 1);
+    const struct parts parts = story_read(choice->story, line);
+    const char *const in = memmem(parts.detail.at, parts.detail.size, " in ", 4);
+    const bool is_known = in != NULL && caller.functions[0] != '\0';
+
+    story_add(text, parts.node != 0 ? "n%u " : "", parts.node);
+    story_add(text, "%.*s%s",
+              (int)(is_known ? (size_t)(in + 4 - parts.detail.at) : parts.detail.size),
+              parts.detail.at, is_known ? caller.functions : "");
+    repeats_add(choice, line, text);
+}
+
 /* ---- Any fault ------------------------------------------------------------------------------- */
 
 static void kind_write(const struct choice *choice, uint32_t line, char *text)
@@ -229,6 +244,8 @@ void fault_write(const struct choice *choice, uint32_t line, char *text)
     if (call != VIEW_NONE) {
         story_add(text, strstr(text, subject) != NULL ? "its " : "n%u's ", node);
         failed_call_write(story, line, call, text);
+    } else if (choice->parts[line] == PART_STALL || choice->parts[line] == PART_PREEMPTION) {
+        delay_write(choice, line, text);
     } else if (parts.what != WHAT_FAULT) {
         story_add(text, node != 0 ? "n%u " : "", node);
         story_add(text, "%.*s", (int)parts.detail.size, parts.detail.at);
@@ -238,8 +255,6 @@ void fault_write(const struct choice *choice, uint32_t line, char *text)
         story_add(text, "n%u", node);
         (void)story_file_damage(parts, text);
     }
-    if (choice->parts[line] == PART_STALL || choice->parts[line] == PART_PREEMPTION)
-        repeats_add(choice, line, text);
     if (story->steps[line].kind == STEP_CRASH)
         outage_add(choice, line, text);
     if (choice_is_check(choice, line))

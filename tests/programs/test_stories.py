@@ -76,6 +76,14 @@ class Stories(Case):
                 self.assertEqual(self.run_seed("--trace", "trace", seed=run["seed"])["hash"], run["hash"])
                 self.assertRegex(self.viewed("plan"), rf"(?s)Look at: where n1 [^\n]*, in [^\n]*\b(main|serve)\b.*(n1's|its) {words}")
 
+    def test_the_trace_names_the_functions_of_python_that_make_a_call(self):
+        self.needs("/usr/bin/python3")
+        (self.folder / "db.py").write_text("import os\ndef save():\n    os.fsync(os.open('db', os.O_CREAT))\nsave()\n")
+        self.scenario(node="python3 -SE $OCTO_FILES/db.py; exec sleep 9", check="true", more="faults:\n  power-loss: on\n")
+        self.assertEqual(self.run_seed("--trace", "trace")["hash"], self.run_seed()["hash"])
+        self.assertRegex((self.folder / "trace").read_text(),
+                         r"caller n1 fsync in save at db.py:3 <- <module> at db.py:4\n.* file +sync db\n")
+
     def test_the_trace_has_what_a_client_does_with_a_connection(self):
         shutil.copy(BUILD / "tests/reset-calls", self.folder)
         self.scenario(node="exec $OCTO_FILES/reset-calls sink",

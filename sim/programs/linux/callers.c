@@ -84,27 +84,61 @@ static const char *function_of(char *place)
     return name_shorten(place);
 }
 
+struct callers {
+    int thread;
+    uint32_t count;
+    struct text_line names;
+    char last[PLACE_BYTES];
+};
+
+static void callers_add(struct callers *callers, const char *function)
+{
+    if (function == NULL || callers->count == FRAMES_SHOWN || strcmp(function, callers->last) == 0)
+        return;
+    text_add(&callers->names, "%s%s", callers->count++ > 0 ? " <- " : " in ", function);
+    (void)snprintf(callers->last, sizeof callers->last, "%s", function);
+}
+
+static void source_stack_take(void *context, const struct source_stack *stack)
+{
+    struct callers *const callers = context;
+    char function[sizeof stack->frames->function], place[PLACE_BYTES];
+
+    for (uint32_t i = 0; i < stack->count && stack->thread == callers->thread; i++) {
+        const struct source_frame *const frame = &stack->frames[i];
+        const char *const slash = strrchr(frame->file, '/');
+        memcpy(function, frame->function, sizeof function);
+        (void)snprintf(place, sizeof place, "%.90s at %.50s:%u", name_shorten(function),
+                       slash != NULL ? slash + 1 : frame->file, frame->line);
+        callers_add(callers, frame->is_own ? place : NULL);
+    }
+}
+
+/* Reading a language's stacks costs more. Python needs it, and the delays of a test gain their
+ * lines in Go. */
 void thread_callers_trace(const struct thread *thread, const char *step)
 {
     const struct computer *const computer = thread->computer;
     struct stack_frame frames[FRAMES_READ];
-    struct text_line names = {.size = 0};
-    char place[PLACE_BYTES], last[PLACE_BYTES] = "";
+    struct callers native = {.thread = thread->id}, source = native;
+    char place[PLACE_BYTES], note[LINUX_NOTE_BYTES];
 
     if (!is_wanted(computer) || thread->steps > STEPS_TRACED)
         return;
+    bool has_source = thread->process->space->threads.is_go && strcmp(step, "delay") == 0 &&
+                      computer->model->settings.tests_threads;
     const uint32_t count = stack_read(thread, frames, FRAMES_READ);
-    for (uint32_t i = 0, shown = 0; i < count && shown < FRAMES_SHOWN; i++) {
+    for (uint32_t i = 0; i < count && native.count < FRAMES_SHOWN && !has_source; i++) {
         (void)place_name(thread->process, frames[i].address, place);
-        const char *const function = function_of(place);
-        if (function == NULL || strcmp(function, last) == 0)
-            continue;
-        text_add(&names, "%s%s", shown++ > 0 ? " <- " : " in ", function);
-        (void)snprintf(last, sizeof last, "%s", function);
+        has_source = strstr(place, "(python") != NULL || strstr(place, "(libpython") != NULL;
+        callers_add(&native, function_of(place));
     }
-    names_clean(names.text);
+    if (has_source)
+        (void)language_stacks(thread->process, false, source_stack_take, &source, note);
+    char *const names = source.count > 0 ? source.names.text : native.names.text;
+    names_clean(names);
     text_request(computer->model->world, computer->node, "  caller", "%s %s%s", computer->label,
-                 step, names.text);
+                 step, names);
 }
 
 void caller_trace(const struct computer *computer)

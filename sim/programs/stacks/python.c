@@ -370,7 +370,8 @@ bool python_read(struct guest *guest, uint64_t runtime, uint32_t minor)
             thread_visit(&python, state);
             state = guest_word(guest, state + THREAD_NEXT);
         }
-        tasks_visit(&python, interpreter);
+        if (!guest->skips_tasks)
+            tasks_visit(&python, interpreter);
         interpreter = guest_word(guest, interpreter + INTERPRETER_NEXT);
     }
     return python.is_understood;

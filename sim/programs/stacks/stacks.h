@@ -47,6 +47,7 @@ struct guest {
     void *context;
     const struct guest_thread *threads;
     uint32_t thread_count;
+    bool skips_tasks;         /* Finding those of Python takes a walk of its heap. */
     uint64_t steps_left;      /* Each read takes some, and fails if there are none. */
     struct guest_page *pages; /* NULL at first; guest_release frees them. */
 };

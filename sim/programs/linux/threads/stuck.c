@@ -124,11 +124,13 @@ static bool is_unreadable(const struct process *process, char note[LINUX_NOTE_BY
     return note[0] != '\0';
 }
 
-enum language language_stacks(const struct process *process, linux_stack_visitor *visit,
-                              void *context, char note[LINUX_NOTE_BYTES])
+enum language language_stacks(const struct process *process, bool with_tasks,
+                              linux_stack_visitor *visit, void *context,
+                              char note[LINUX_NOTE_BYTES])
 {
     struct reading reading = {process, visit, context};
-    struct guest guest = {page_read, stack_pass, &reading, .steps_left = READ_STEPS};
+    struct guest guest = {page_read, stack_pass, &reading, .skips_tasks = !with_tasks,
+                          .steps_left = READ_STEPS};
 
     note[0] = '\0';
     if (is_unreadable(process, note))
@@ -249,7 +251,7 @@ static void process_look(struct stack_summary *summary, const struct process *pr
 {
     struct look look = {.summary = summary, .process = process};
     char note[LINUX_NOTE_BYTES];
-    const enum language language = language_stacks(process, stack_take, &look, note);
+    const enum language language = language_stacks(process, true, stack_take, &look, note);
 
     if (note[0] != '\0')
         summary_note(summary, origin_of(process), note);

@@ -190,7 +190,8 @@ void names_clean(char *text);
 
 /* language_stacks is linux_language_stacks for a process that has threads. */
 enum language { LANGUAGE_NATIVE = 1, LANGUAGE_PYTHON, LANGUAGE_GO, LANGUAGE_UNREAD };
-enum language language_stacks(const struct process *process, linux_stack_visitor *visit,
-                              void *context, char note[LINUX_NOTE_BYTES]);
+enum language language_stacks(const struct process *process, bool with_tasks,
+                              linux_stack_visitor *visit, void *context,
+                              char note[LINUX_NOTE_BYTES]);
 
 #endif
