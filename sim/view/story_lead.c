@@ -304,6 +304,18 @@ static uint32_t first_failed_find(const struct choice *choice)
     return call;
 }
 
+/* Returns the rename, deletion or truncation with which a program answers a failed call at once. */
+static uint32_t cleanup_find(const struct choice *choice, uint32_t call)
+{
+    for (uint32_t line = call; line <= choice->focus &&
+                               story_time(choice->story, line) == story_time(choice->story, call);
+         line++) {
+        if (choice->told[line] && choice->parts[line] == PART_FILE_NAME)
+            return line;
+    }
+    return VIEW_NONE;
+}
+
 static void call_place_add(const struct choice *choice, uint32_t line)
 {
     const struct caller caller = caller_read(choice->story, line, CALLERS_MAX);
@@ -337,7 +349,8 @@ static void places_add(const struct choice *choice, uint32_t fault, uint32_t los
     const uint32_t first = story->lead_count;
     const bool has_hit = fault == choice->fault && choice->hit != VIEW_NONE &&
                          choice->parts[choice->hit] >= PART_FILE;
-    const uint32_t calls[] = {first_failed_find(choice), lost_call_find(choice, loss),
+    const uint32_t failed = first_failed_find(choice);
+    const uint32_t calls[] = {failed, cleanup_find(choice, failed), lost_call_find(choice, loss),
                               has_hit ? choice->hit : VIEW_NONE};
     const bool of_thread = fault != VIEW_NONE && (choice->parts[fault] == PART_STALL ||
                                                   choice->parts[fault] == PART_PREEMPTION);

@@ -44,6 +44,13 @@ struct caller caller_read(struct story *story, uint32_t line, uint32_t most)
     return caller;
 }
 
+static bool is_unknown(struct story *story, uint32_t reply)
+{
+    const struct parts parts = story_read(story, reply);
+
+    return parts.what == WHAT_REPLY && !text_among(clients_status(parts.detail), "ok failed");
+}
+
 /* ---- Connections ----------------------------------------------------------------------------- */
 
 /* Returns what a client does in a line, such as "sends to n1 'bytes'", or nothing. */
@@ -117,6 +124,8 @@ static void sockets_tell(struct choice *choice, const struct span *span)
     choice_tell(choice, again != VIEW_NONE ? send_repeated(choice, again) : sent);
     choice_tell(choice, again);
     choice_tell(choice, read);
+    if (failed == VIEW_NONE && is_unknown(choice->story, span->last))
+        failed = sent;
     choice->own_step = failed < choice->own_step ? failed : choice->own_step;
 }
 
@@ -164,13 +173,6 @@ static bool span_read(const struct choice *choice, uint32_t row, struct span *sp
     *span = (struct span){attempts[row].line, ends ? attempts[row + 1].line : choice->focus,
                           .client = (uint32_t)operations[attempts[row].operation].client};
     return attempts[row].kind == ATTEMPT_ASKED && span->first <= choice->focus;
-}
-
-static bool is_unknown(struct story *story, uint32_t reply)
-{
-    const struct parts parts = story_read(story, reply);
-
-    return parts.what == WHAT_REPLY && !text_among(clients_status(parts.detail), "ok failed");
 }
 
 bool has_run_out(const struct choice *choice, uint32_t row)
@@ -321,6 +323,22 @@ static uint32_t crash_find(const struct choice *choice)
     return VIEW_NONE;
 }
 
+/* A wrong answer may be the late one to the client's operation before. */
+static void predecessor_tell(struct choice *choice, const struct span *wrong)
+{
+    struct span span, latest = {.last = 0};
+
+    for (uint32_t row = 0; row < choice->story->view->attempts.count; row++) {
+        if (span_read(choice, row, &span) && span.client == wrong->client &&
+            span.last < wrong->first && span.last > latest.last)
+            latest = span;
+    }
+    const uint32_t left = choice->left;
+    sockets_tell(choice, &latest);
+    if (choice->left < left)
+        choice_tell(choice, latest.last);
+}
+
 /* What a single node does for the cited operations is on its files. If it does not crash, they may
  * be wrong because of the client. */
 static void cited_steps_tell(struct choice *choice)
@@ -338,6 +356,8 @@ static void cited_steps_tell(struct choice *choice)
         choice_tell(choice, choice->left == left ? own : VIEW_NONE);
         call = call == VIEW_NONE && own != VIEW_NONE && choice->told[own] ? own : call;
     }
+    if (crash == VIEW_NONE && choice->span_count == 1)
+        predecessor_tell(choice, &choice->spans[0]);
     if (crash != VIEW_NONE && choice->span_count > 0) /* This shows how far it has come. */
         call = file_call_find(choice, &(struct span){0, crash, .node = 1}, PART_FILE, true);
     choice_tell(choice, call);
