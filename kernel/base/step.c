@@ -176,8 +176,3 @@ void octo_step_members_refuse(struct octo_step *step, uint64_t token, enum octo_
     effect->members.index = 0;
     effect->members.nodes = nodes;
 }
-
-void octo_step_deadline(struct octo_step *step, octo_time_ns at)
-{
-    step->effects->deadline = octo_min_u64(step->effects->deadline, at);
-}

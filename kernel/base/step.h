@@ -87,7 +87,10 @@ void octo_step_members_refuse(struct octo_step *step, uint64_t token, enum octo_
 void octo_step_abandoned(struct octo_step *step, octo_term term);
 
 /* octo_step_deadline lowers the node's next deadline to at. */
-void octo_step_deadline(struct octo_step *step, octo_time_ns at);
+static inline void octo_step_deadline(struct octo_step *step, octo_time_ns at)
+{
+    step->effects->deadline = octo_min_u64(step->effects->deadline, at);
+}
 
 static inline void octo_step_probe(struct octo_step *step, enum octo_mark probe)
 {

@@ -39,9 +39,9 @@ void octo_node_time_tick(struct octo_node *node, struct octo_step *step)
 {
     const struct octo_log *log = octo_wal_log(node->wal);
     const octo_time_ns due = node->machine.due;
-    const octo_time_ns time = octo_raft_time(&node->raft, step->now);
+    const octo_time_ns time = due != 0 ? octo_raft_time(&node->raft, step->now) : 0;
 
-    if (due == 0 || time == 0 || octo_snapshots_restoring(node->snapshots))
+    if (time == 0 || octo_snapshots_restoring(node->snapshots))
         return;
     if (node->applied < log->last && octo_log_time(log, log->last) >= due)
         return; /* an entry that will fire the timer is in flight */

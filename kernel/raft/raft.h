@@ -8,7 +8,7 @@
 #ifndef OCTO_KERNEL_RAFT_RAFT_H
 #define OCTO_KERNEL_RAFT_RAFT_H
 
-#include "kernel/snapshot/snapshot.h"
+#include "kernel/snapshot/queries.h"
 #include "kernel/base/step.h"
 #include "kernel/wal/wal.h"
 #include "kernel/wire/wire.h"

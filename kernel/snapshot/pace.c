@@ -1,5 +1,5 @@
 /* How a snapshot and the clients share a node: the frozen version, and the pace of the work. */
-#include "kernel/snapshot/state.h"
+#include "kernel/snapshot/queries.h"
 
 /* A snapshot is behind unless it has written or verified this many bytes for each byte of the log.
  * The log then grows by about a quarter of the state during a snapshot. */
@@ -11,22 +11,10 @@
 
 /* ---- The frozen version ---------------------------------------------------------------------- */
 
-/* A state machine with a heap of its own shows its size only in a snapshot. */
-uint64_t octo_snapshots_state_bytes(const struct octo_snapshots *snapshots)
-{
-    return octo_max_u64(octo_allocator_in_use(snapshots->content.machine->allocator),
-                        snapshots->newest.raw_bytes);
-}
-
 bool octo_snapshots_concurrent(const struct octo_snapshots *snapshots, const struct octo_step *step)
 {
     return snapshots->config->snapshot_frozen_bytes != 0 &&
            octo_machine_freezes(step->effects->machine);
-}
-
-bool octo_snapshots_frozen(const struct octo_snapshots *snapshots)
-{
-    return snapshots->content.machine->frozen != NULL;
 }
 
 bool octo_snapshot_freeze(struct octo_snapshots *snapshots, const struct octo_step *step)

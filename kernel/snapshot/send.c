@@ -1,12 +1,7 @@
 /* Reads snapshot chunks for peers: from the newest snapshot, or from the previous one if its
  * transfer is still in progress. */
 #include "kernel/base/disk_probe.h"
-#include "kernel/snapshot/state.h"
-
-octo_index octo_snapshots_kept(const struct octo_snapshots *snapshots)
-{
-    return snapshots->kept_over ? 0 : snapshots->kept.position.index;
-}
+#include "kernel/snapshot/queries.h"
 
 void octo_snapshots_release(struct octo_snapshots *snapshots)
 {
@@ -128,11 +123,6 @@ bool octo_snapshot_send_completion(struct octo_snapshots *snapshots, struct octo
     return true;
 }
 
-const struct octo_snapshot_chunk *octo_snapshots_chunk(const struct octo_snapshots *snapshots)
-{
-    return snapshots->chunk_read ? &snapshots->chunk : NULL;
-}
-
 bool octo_snapshot_being_read(const struct octo_snapshots *snapshots, uint32_t number)
 {
     for (uint32_t i = 0; i < octo_config_slots(snapshots->config); i++) {
@@ -149,11 +139,6 @@ void octo_snapshots_doubt(struct octo_snapshots *snapshots, struct octo_step *st
         snapshots->doubted = number;
     else
         octo_snapshots_release(snapshots); /* there is a newer one to send */
-}
-
-bool octo_snapshots_doubted(const struct octo_snapshots *snapshots)
-{
-    return snapshots->doubted != 0 && snapshots->doubted == snapshots->newest.number;
 }
 
 bool octo_snapshots_sending(const struct octo_snapshots *snapshots, octo_time_ns now)

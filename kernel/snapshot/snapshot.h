@@ -3,7 +3,7 @@
  *
  * Private to kernel/. Everything is asynchronous: calls change memory, octo_snapshots_drive emits
  * disk operations, completions come back through octo_snapshots_completion. One job runs at a time,
- * with one operation in flight.
+ * with one operation in flight. queries.h has the questions that every step asks.
  *
  * 1. The blocks (taken) or chunks (received) are written to file 0, the spare.
  * 2. SYNC, and the file is read back.
@@ -62,7 +62,6 @@ enum octo_snapshots_stage {
     OCTO_SNAPSHOTS_READY = 2,
     OCTO_SNAPSHOTS_FAILED = 3, /* octo_snapshots_reason says why; the node must halt */
 };
-enum octo_snapshots_stage octo_snapshots_stage(const struct octo_snapshots *snapshots);
 
 /* octo_snapshots_reason returns the cause of FAILED.
  * - IO: the disk cannot be read.
@@ -100,15 +99,12 @@ struct octo_snapshot_file {
     uint64_t raw_bytes; /* This is its size before compression. */
     bool versioned;     /* Only a node with OCTO_FORMATS_VERSIONS can read it. */
 };
-const struct octo_snapshot_file *octo_snapshots_newest(const struct octo_snapshots *snapshots);
 
-/* What has happened since the last call. octo_snapshots_newest has the details. */
 enum octo_snapshot_news {
     OCTO_SNAPSHOT_NO_NEWS = 0,
     OCTO_SNAPSHOT_SAVED = 1,     /* there is a new current snapshot */
     OCTO_SNAPSHOT_INSTALLED = 2, /* there is one from a leader, and its state is restored */
 };
-enum octo_snapshot_news octo_snapshots_news(struct octo_snapshots *snapshots);
 
 /* ---- Taking ---------------------------------------------------------------------------------- */
 
@@ -126,12 +122,6 @@ void octo_snapshots_take(struct octo_snapshots *snapshots, struct octo_step *ste
 bool octo_snapshots_concurrent(const struct octo_snapshots *snapshots,
                                const struct octo_step *step);
 
-/* octo_snapshots_frozen returns true while the state machine keeps a frozen version. */
-bool octo_snapshots_frozen(const struct octo_snapshots *snapshots);
-
-/* octo_snapshots_state_bytes estimates the size of the state. */
-uint64_t octo_snapshots_state_bytes(const struct octo_snapshots *snapshots);
-
 /* octo_snapshots_busy reports that a client is being served. octo_snapshots_applied also reports an
  * applied entry of this size, and returns false if the next one has to wait. */
 void octo_snapshots_busy(struct octo_snapshots *snapshots, octo_time_ns now);
@@ -145,7 +135,6 @@ struct octo_arena *octo_snapshots_stale(struct octo_snapshots *snapshots);
 /* octo_snapshots_holds returns true while no entry may be applied: the state is being restored, or
  * is being written without a frozen version that has reserve left. Only restoring stops reads. */
 bool octo_snapshots_holds(const struct octo_snapshots *snapshots);
-bool octo_snapshots_restoring(const struct octo_snapshots *snapshots);
 
 /* ---- Receiving ------------------------------------------------------------------------------- */
 
@@ -197,10 +186,8 @@ struct octo_snapshot_progress octo_snapshots_progress(const struct octo_snapshot
 /* ---- Sending --------------------------------------------------------------------------------- */
 
 /* A snapshot that is being sent when a newer one is saved is kept, so that the transfer can finish.
- * At most one is kept, until octo_snapshots_release or until space runs out. octo_snapshots_kept
- * returns its index, or 0 if there is none. octo_snapshots_of returns the file with this index if
- * it can be sent, and otherwise the newest. */
-octo_index octo_snapshots_kept(const struct octo_snapshots *snapshots);
+ * At most one is kept, until octo_snapshots_release or until space runs out. octo_snapshots_of
+ * returns the file with this index if it can be sent, and otherwise the newest. */
 void octo_snapshots_release(struct octo_snapshots *snapshots);
 const struct octo_snapshot_file *octo_snapshots_of(const struct octo_snapshots *snapshots,
                                                    octo_index index);
@@ -210,12 +197,9 @@ const struct octo_snapshot_file *octo_snapshots_of(const struct octo_snapshots *
 void octo_snapshots_need(struct octo_snapshots *snapshots, octo_time_ns until);
 
 /* octo_snapshots_doubt reports that a peer has received this whole file and rejects it, so it may
- * have been corrupted since it was verified. It hits the probe snapshot-doubted.
- * octo_snapshots_doubted returns true if that happened to the newest, or if its header was found
- * damaged during sending. */
+ * have been corrupted since it was verified. It hits the probe snapshot-doubted. */
 void octo_snapshots_doubt(struct octo_snapshots *snapshots, struct octo_step *step,
                           uint32_t number);
-bool octo_snapshots_doubted(const struct octo_snapshots *snapshots);
 
 /* octo_snapshots_find: the file of this index and content, if it can be sent; else NULL. */
 const struct octo_snapshot_file *octo_snapshots_find(const struct octo_snapshots *snapshots,
@@ -226,10 +210,6 @@ const struct octo_snapshot_file *octo_snapshots_find(const struct octo_snapshots
  * octo_snapshots_chunk in a later step, or never arrives. */
 void octo_snapshots_fetch(struct octo_snapshots *snapshots, struct octo_step *step, uint32_t slot,
                           octo_index index, uint64_t offset, uint64_t most);
-
-/* octo_snapshots_chunk returns the chunk that was read in this step, or NULL. Its bytes belong to
- * the event. */
-const struct octo_snapshot_chunk *octo_snapshots_chunk(const struct octo_snapshots *snapshots);
 
 /* octo_snapshots_sending returns whether a peer was sent a chunk recently. A new snapshot would
  * restart that transfer. */

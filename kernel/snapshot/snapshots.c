@@ -1,5 +1,5 @@
 /* Snapshots: memory, shared helpers, and the dispatch of events to the current work. */
-#include "kernel/snapshot/state.h"
+#include "kernel/snapshot/queries.h"
 
 /* One operation and its refusal, BEGUN, SAVED or INSTALLED, FAILED, NO_SPACE, and one to spare. */
 #define ITEMS 8u
@@ -156,33 +156,9 @@ void octo_snapshots_drive(struct octo_snapshots *snapshots, struct octo_step *st
 
 /* ---- Questions ------------------------------------------------------------------------------- */
 
-enum octo_snapshots_stage octo_snapshots_stage(const struct octo_snapshots *snapshots)
-{
-    return snapshots->stage;
-}
-
 enum octo_err octo_snapshots_reason(const struct octo_snapshots *snapshots)
 {
     return snapshots->reason;
-}
-
-const struct octo_snapshot_file *octo_snapshots_newest(const struct octo_snapshots *snapshots)
-{
-    return &snapshots->newest;
-}
-
-enum octo_snapshot_news octo_snapshots_news(struct octo_snapshots *snapshots)
-{
-    const enum octo_snapshot_news news = snapshots->news;
-
-    snapshots->news = OCTO_SNAPSHOT_NO_NEWS;
-    return news;
-}
-
-bool octo_snapshots_restoring(const struct octo_snapshots *snapshots)
-{
-    return snapshots->work == OCTO_SNAPSHOT_RESTORE ||
-           snapshots->preload.stage != OCTO_PRELOAD_NONE;
 }
 
 static void scan_check(const struct octo_snapshots *snapshots)

@@ -1,4 +1,4 @@
-/* What the files of kernel/snapshot/ share. Private to them. */
+/* What the files of kernel/snapshot/ share. Private to them, and to queries.h. */
 #ifndef OCTO_KERNEL_SNAPSHOT_STATE_H
 #define OCTO_KERNEL_SNAPSHOT_STATE_H
 

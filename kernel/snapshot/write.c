@@ -1,6 +1,6 @@
 /* Writes a snapshot, taken or received: prepares the spare, writes the blocks, and renames the
  * file. */
-#include "kernel/snapshot/state.h"
+#include "kernel/snapshot/queries.h"
 
 #define RECYCLE_TRIES 3u
 #define PAUSES        8u /* delay after a failed attempt, in units of disk_retry_ns */

@@ -369,6 +369,6 @@ void octo_wal_boot_advance(struct octo_wal *wal, struct octo_step *step)
         wal->votes.enabled = true;
         boot->stage = WAL_BOOT_VOTE;
     }
-    if (boot->stage == WAL_BOOT_VOTE && octo_wal_votes_are_saved(wal))
+    if (boot->stage == WAL_BOOT_VOTE && octo_wal_vote_saved(wal))
         ready(wal);
 }

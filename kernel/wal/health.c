@@ -44,8 +44,7 @@ void octo_wal_health_look(struct octo_wal *wal, octo_time_ns now)
 
     health->refusing = refuses(wal);
     octo_wal_health_pass(wal, now);
-    if (progress != health->progress ||
-        (octo_wal_flush_settled(wal) && octo_wal_votes_are_saved(wal)))
+    if (progress != health->progress || (octo_wal_flush_settled(wal) && octo_wal_vote_saved(wal)))
         health->stalled_ns = 0;
     health->progress = progress;
 }

@@ -355,14 +355,6 @@ uint64_t octo_wal_votes_newest(const struct octo_wal *wal)
     return wal->votes.newest_read;
 }
 
-bool octo_wal_votes_are_saved(const struct octo_wal *wal)
-{
-    const struct wal_votes *votes = &wal->votes;
-
-    return votes->saved && votes->newest_saved.term == votes->term &&
-           votes->newest_saved.vote == votes->vote;
-}
-
 /* The slot that the present stage writes. */
 static uint32_t slot_now(const struct wal_votes *votes)
 {
@@ -409,7 +401,7 @@ void octo_wal_votes_drive(struct octo_wal *wal, struct octo_step *step)
     if (!votes->enabled || votes->op != 0)
         return;
     if (votes->stage == WAL_VOTE_IDLE) {
-        if (octo_wal_votes_are_saved(wal) && votes->newest_saved.promise_ns == votes->promise_ns)
+        if (octo_wal_vote_saved(wal) && votes->newest_saved.promise_ns == votes->promise_ns)
             return;
         if (step->now < votes->not_before) {
             octo_step_deadline(step, votes->not_before);

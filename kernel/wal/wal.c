@@ -275,11 +275,6 @@ bool octo_wal_frees(const struct octo_wal *wal, octo_index index, uint64_t bytes
                octo_wal_segments_covered(wal, covered_by(wal, wal->snapshot)) * each + bytes;
 }
 
-const struct octo_log *octo_wal_log(const struct octo_wal *wal)
-{
-    return &wal->log;
-}
-
 /* Until the base record is durable, only the installed snapshot holds these entries, and its loss
  * would go undetected. */
 octo_index octo_wal_durable(const struct octo_wal *wal)
@@ -361,16 +356,6 @@ bool octo_wal_ahead(const struct octo_position *a, const struct octo_position *b
     return a->term > b->term || (a->term == b->term && a->index > b->index);
 }
 
-octo_index octo_wal_last(const struct octo_wal *wal)
-{
-    return wal->unproven != 0 ? wal->unproven - 1 : wal->log.last;
-}
-
-bool octo_wal_has_lost(const struct octo_wal *wal)
-{
-    return wal->watermark.index != 0;
-}
-
 bool octo_wal_watermark(const struct octo_wal *wal, struct octo_position *watermark)
 {
     *watermark = wal->watermark;
@@ -439,27 +424,7 @@ void octo_wal_set_vote(struct octo_wal *wal, octo_term term, octo_node_id vote)
     votes->vote = vote;
 }
 
-octo_term octo_wal_term(const struct octo_wal *wal)
-{
-    return wal->votes.term;
-}
-
-octo_node_id octo_wal_vote(const struct octo_wal *wal)
-{
-    return wal->votes.vote;
-}
-
-bool octo_wal_vote_saved(const struct octo_wal *wal)
-{
-    return octo_wal_votes_are_saved(wal);
-}
-
 /* ---- State ----------------------------------------------------------------------------------- */
-
-enum octo_wal_stage octo_wal_stage(const struct octo_wal *wal)
-{
-    return wal->stage;
-}
 
 enum octo_err octo_wal_reason(const struct octo_wal *wal)
 {

@@ -18,11 +18,10 @@
 
 #include "kernel/limits.h"
 #include "kernel/base/step.h"
+#include "kernel/wal/layout.h"
 #include "kernel/wal/log.h"
 #include "kernel/wal/record.h"
 #include "kernel/wire/messages.h"
-
-struct octo_wal; /* complete in kernel/wal/wal_state.h */
 
 size_t octo_wal_bytes(const struct octo_config *config);
 
@@ -32,15 +31,11 @@ struct octo_wal *octo_wal_init(const struct octo_config *config, struct octo_are
 /* octo_wal_boot begins recovery. With `format`, it first formats the directory for this node. */
 void octo_wal_boot(struct octo_wal *wal, struct octo_step *step, bool format);
 
-enum octo_wal_stage {
-    OCTO_WAL_IDLE = 0,
-    OCTO_WAL_OPENING = 1,    /* formatting, or reading identity and vote */
-    OCTO_WAL_WAITING = 2,    /* the directory is this node's; octo_wal_found is awaited */
-    OCTO_WAL_RECOVERING = 3, /* reading the log copies, or making the recovered tail durable */
-    OCTO_WAL_READY = 4,
-    OCTO_WAL_FAILED = 5, /* octo_wal_reason says why; the node must halt */
-};
-enum octo_wal_stage octo_wal_stage(const struct octo_wal *wal);
+static inline enum octo_wal_stage octo_wal_stage(const struct octo_wal *wal)
+{
+    return wal->stage;
+}
+
 enum octo_err octo_wal_reason(const struct octo_wal *wal);
 
 /* octo_wal_limits returns the limits in force before the first entry, as stored in the directory.
@@ -72,7 +67,10 @@ void octo_wal_flush(struct octo_wal *wal, struct octo_step *step);
 bool octo_wal_flush_halfway(struct octo_wal *wal, struct octo_step *step);
 
 /* octo_wal_log is the log in memory. */
-const struct octo_log *octo_wal_log(const struct octo_wal *wal);
+static inline const struct octo_log *octo_wal_log(const struct octo_wal *wal)
+{
+    return &wal->log;
+}
 
 /* octo_wal_append appends entry; if entry->index <= last, the log is truncated to entry->index - 1
  * first (only if the entry then fits). entry->index is base + 1 .. last + 1. READY only. FULL: the
@@ -169,7 +167,10 @@ bool octo_wal_past_entry(struct octo_wal *wal, octo_index index, struct octo_ent
  * entries from any peer. Returns false if there is no such mark. chain is 0 if it is unknown. */
 bool octo_wal_watermark(const struct octo_wal *wal, struct octo_position *watermark);
 /* octo_wal_has_lost is a quicker test: if it returns false, so does octo_wal_watermark. */
-bool octo_wal_has_lost(const struct octo_wal *wal);
+static inline bool octo_wal_has_lost(const struct octo_wal *wal)
+{
+    return wal->watermark.index != 0;
+}
 
 /* octo_wal_fetched appends a lost entry, the one after the log's end, from a peer that need not be
  * the leader. Fetched entries are proven only when they reach the high-water mark and match its
@@ -178,7 +179,11 @@ bool octo_wal_has_lost(const struct octo_wal *wal);
  * which case the fetched entries are dropped. */
 enum octo_err octo_wal_fetched(struct octo_wal *wal, const struct octo_entry *entry) OCTO_MUST_USE;
 void octo_wal_fetched_drop(struct octo_wal *wal);
-octo_index octo_wal_last(const struct octo_wal *wal);
+
+static inline octo_index octo_wal_last(const struct octo_wal *wal)
+{
+    return wal->unproven != 0 ? wal->unproven - 1 : wal->log.last;
+}
 
 /* OCTO_WATERMARK_UNKNOWN: the high-water mark's index is unknown, for example because no marker
  * could be read. The node does not vote until its log holds an entry of a later term than
@@ -202,8 +207,16 @@ struct octo_position octo_wal_vote_position(const struct octo_wal *wal);
 /* octo_wal_set_vote changes term and vote in memory and schedules their write. The term never
  * decreases, and within a term the vote changes only once, from 0. READY only. */
 void octo_wal_set_vote(struct octo_wal *wal, octo_term term, octo_node_id vote);
-octo_term octo_wal_term(const struct octo_wal *wal);
-octo_node_id octo_wal_vote(const struct octo_wal *wal);
+
+static inline octo_term octo_wal_term(const struct octo_wal *wal)
+{
+    return wal->votes.term;
+}
+
+static inline octo_node_id octo_wal_vote(const struct octo_wal *wal)
+{
+    return wal->votes.vote;
+}
 
 /* octo_wal_promised returns the longest lease that an earlier incarnation may have granted, or 0.
  * Call octo_wal_promise_kept once that time has passed since the boot. Until then, the next
@@ -212,7 +225,13 @@ octo_time_ns octo_wal_promised(const struct octo_wal *wal);
 void octo_wal_promise_kept(struct octo_wal *wal);
 
 /* octo_wal_vote_saved says whether exactly the present term and vote are durable in both copies. */
-bool octo_wal_vote_saved(const struct octo_wal *wal);
+static inline bool octo_wal_vote_saved(const struct octo_wal *wal)
+{
+    const struct wal_votes *votes = &wal->votes;
+
+    return votes->saved && votes->newest_saved.term == votes->term &&
+           votes->newest_saved.vote == votes->vote;
+}
 
 /* octo_wal_check asserts the cheap invariants. octo_wal_deep_check asserts all, between steps. */
 void octo_wal_check(const struct octo_wal *wal);
