@@ -121,7 +121,7 @@ kernel_sources = files(
   'wire/wire.c',
 )
 kernel_lib = static_library('octo-kernel', kernel_sources, include_directories: root,
-  c_args: strict + cc.get_supported_arguments('-fno-semantic-interposition'), pic: true,
+  c_args: simulation_args, pic: true,
   dependencies: [xxhash.partial_dependency(compile_args: true, includes: true),
     lz4.partial_dependency(compile_args: true, includes: true), sodium.partial_dependency(compile_args: true, includes: true)])
 kernel = declare_dependency(include_directories: root, link_with: kernel_lib, dependencies: [lz4, sodium])

@@ -515,7 +515,7 @@ static inline bool rules_apply(const struct octo_world *world, octo_node_id id)
 
 /* rules_step steps a kernel, and may check that step. rule_break notes a broken rule, with a
  * static text. rules_kept returns false, and records a violation, if there was one. */
-void rule_break(struct octo_world *world, octo_node_id id, const char *text);
+__attribute__((cold)) void rule_break(struct octo_world *world, octo_node_id id, const char *text);
 void rules_step(struct octo_world *world, octo_node_id id, const struct octo_event *event,
                 struct octo_effects *effects);
 bool rules_kept(struct octo_world *world);
@@ -550,7 +550,8 @@ bool space_halted(struct octo_world *world, octo_node_id id, enum octo_err reaso
 /* record_event adds a step to the trace hash, and text_event adds it to the trace text. */
 void record_event(struct octo_world *world, const struct octo_host_node *host,
                   const struct octo_event *event, const struct octo_effects *effects);
-void text_event(struct octo_world *world, octo_node_id id, const struct octo_event *event,
-                const struct octo_effects *effects);
+__attribute__((cold)) void text_event(struct octo_world *world, octo_node_id id,
+                                      const struct octo_event *event,
+                                      const struct octo_effects *effects);
 
 #endif

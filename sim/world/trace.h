@@ -60,8 +60,12 @@ struct text_line {
     struct trace_event event;
 };
 
-/* text_watched returns true if the world has a watcher. It is cheap. */
-bool text_watched(const struct octo_world *world);
+extern _Thread_local const struct octo_world *text_watched_world; /* NULL: none has a watcher */
+
+static inline bool text_watched(const struct octo_world *world)
+{
+    return text_watched_world == world;
+}
 
 /* text_request writes a whole line about node `id`, or about the world if that is 0. It does
  * nothing without a watcher. */

@@ -11,22 +11,17 @@
 _Thread_local bool octo_wrap_suspended;
 
 /* The watcher is not part of a world. Each thread has one, which watches one world. */
-static _Thread_local const struct octo_world *watched;
+_Thread_local const struct octo_world *text_watched_world;
 static _Thread_local struct octo_watch watcher;
 
 void octo_world_watch(struct octo_world *world, const struct octo_watch *watch)
 {
     if (watch != NULL) {
-        watched = world;
+        text_watched_world = world;
         watcher = *watch;
-    } else if (watched == world) {
-        watched = NULL;
+    } else if (text_watched(world)) {
+        text_watched_world = NULL;
     }
-}
-
-bool text_watched(const struct octo_world *world)
-{
-    return watched == world;
 }
 
 /* ---- Pieces ---------------------------------------------------------------------------------- */

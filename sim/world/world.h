@@ -235,9 +235,9 @@ static inline int64_t world_value_in(struct octo_world *world, enum plan_value n
 
 /* world_break records a violation at the current event. Its format is that of a report
  * (oracle/verdict/verdict.h). The caller sets world->over. */
-__attribute__((format(printf, 3, 4))) void world_break(struct octo_world *world,
-                                                       enum octo_property property,
-                                                       const char *format, ...);
+__attribute__((cold, format(printf, 3, 4))) void world_break(struct octo_world *world,
+                                                             enum octo_property property,
+                                                             const char *format, ...);
 
 /* finish_look handles OCTO_ITEM_FINISH. finish_faults_end is called when the fault-free interval
  * or the healing phase begins. */
