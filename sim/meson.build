@@ -193,6 +193,7 @@ sim_sources = elf_sources + files(
   'octo/server/host/apply_crash.c',
   'octo/server/host/apply_failure.c',
   'octo/server/host/connection.c',
+  'octo/server/host/curve.c',
   'octo/server/host/datagrams.c',
   'octo/server/host/directory.c',
   'octo/server/host/heap.c',

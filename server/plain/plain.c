@@ -103,6 +103,13 @@ static void key_make(const uint8_t random[32], uint8_t secret[OCTO_TRANSPORT_KEY
     public_key(secret, key);
 }
 
+enum octo_err plain_suite_init(const struct noise_suite *functions, void *block, size_t size,
+                               const struct octo_transport_config *config, octo_time_ns now,
+                               struct octo_endpoint **endpoint)
+{
+    return endpoint_init(functions, block, size, config, now, endpoint);
+}
+
 static enum octo_err init(void *block, size_t size, const struct octo_transport_config *config,
                           octo_time_ns now, struct octo_endpoint **endpoint)
 {

@@ -3,6 +3,7 @@
 #include "server/plain/plain.h"
 #include "server/transport/transport.h"
 #include "sim/machine/guard.h"
+#include "sim/octo/server/host/curve.h"
 #include "sim/octo/server/state.h"
 
 #include <stdio.h>
@@ -149,7 +150,7 @@ static void connections_draw(struct octo_world *world)
     servers->transport = &servers->plain;
     if (world->options.transport || world->options.quic != OCTO_SIM_QUIC_OFF ||
         unusual(world, UNUSUAL_NOISE, 32, &bits))
-        servers->transport = &octo_transport_noise;
+        servers->transport = curve_create(world);
     if (selected(world, UNUSUAL_BATCHING, BATCHING_PPM, &bits))
         servers->turn_ns = 1 + octo_range(bits, replicas_of(world)->config.election_timeout_ns /
                                                     TURNS_PER_ELECTION);

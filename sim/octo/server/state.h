@@ -224,6 +224,7 @@ struct server_engine {
     struct octo_server_sizes sizes;
     const struct octo_transport *transport; /* This is Noise, or `plain`. */
     struct octo_transport plain;
+    struct curve *curve;             /* NULL without Noise */
     struct octo_transport monitored; /* The servers use this, which passes on to `transport`. */
     struct octo_quic quic;           /* Likewise, this passes on to octo_sim_quic. */
     struct flow *flows;
