@@ -591,13 +591,17 @@ static inline void durable_run(const struct octo_simdisk *disk, uint32_t index, 
     static const struct simdisk_leaf holes;
     const struct simdisk_sector *sector = NULL;
 
-    if (index != SIMDISK_FILE_NONE && first < SIMDISK_SECTOR_NONE)
+    if (index != SIMDISK_FILE_NONE && first < SIMDISK_SECTOR_NONE) {
         sector = simdisk_tree_find(&disk->pool, &disk->files[index], (uint32_t)first);
+        if (count == SIMDISK_LEAF_SECTORS)
+            simdisk_leaf_fetch_next(&disk->pool, &disk->files[index], (uint32_t)first);
+    }
     if (sector == NULL)
         sector = holes.sectors;
     for (const uint8_t **end = bytes + count; bytes < end; bytes++, sector++) {
         const uint32_t slot = sector->durable;
         *bytes = slot == SIMDISK_SLOT_NONE ? NULL : simdisk_content(&disk->pool, slot);
+        __builtin_prefetch(*bytes);
     }
 }
 

@@ -83,13 +83,25 @@
 struct simdisk_pool {
     struct octo_arena *arena;
     uint8_t *base;       /* the arena's */
-    uint32_t free_first; /* recycled slots, linked through their first four bytes */
+    uint32_t free_first; /* the free slot that holds the top of the stack of recycled slots */
     uint32_t free_count;
     uint32_t fresh_first; /* slots of the newest chunk that were never used */
     uint32_t fresh_count;
     uint32_t slot_count; /* slots ever used; sum of octo_mix(slot) over them, for the check */
     uint64_t slot_sum;
 };
+
+/* The stack of recycled slots lives in some of those slots. The memory of the others is not
+ * touched, which matters because most have left the CPU's caches, and many are only used blank. */
+#define SIMDISK_STACK_SLOTS (SIMDISK_SLOT_BYTES / sizeof(uint32_t) - 2)
+
+struct simdisk_stack {
+    uint32_t below; /* slot of the next part, which is full */
+    uint32_t count;
+    uint32_t slots[SIMDISK_STACK_SLOTS];
+};
+
+_Static_assert(sizeof(struct simdisk_stack) == SIMDISK_SLOT_BYTES, "a part of the stack is a slot");
 
 /* simdisk_pool_reserve ensures that `count` slots can be taken, and returns false if the arena is
  * full. simdisk_pool_grow is its slow path, which allocates from the arena. */
@@ -254,6 +266,18 @@ static inline struct simdisk_sector *simdisk_tree_find(const struct simdisk_pool
     const uint32_t leaf = page->children[number / SIMDISK_LEAF_SECTORS];
     return leaf == SIMDISK_SLOT_NONE ? NULL : simdisk_leaf_sector(pool, leaf, number);
 }
+
+/* A log is read long after it was written, and its slots are scattered. simdisk_slot_fetch
+ * prefetches a slot, and simdisk_leaf_fetch_next the leaf after that of a sector. */
+static inline void simdisk_slot_fetch(const void *slot)
+{
+#pragma GCC unroll 8
+    for (size_t at = 0; at < SIMDISK_SLOT_BYTES; at += SIMDISK_SLOT_UNIT)
+        __builtin_prefetch((const uint8_t *)slot + at);
+}
+
+void simdisk_leaf_fetch_next(const struct simdisk_pool *pool, const struct simdisk_file *file,
+                             uint32_t number);
 
 /* simdisk_tree_get returns a sector's entry, and creates it as a clean hole (zeroed) if necessary.
  * Entries never move. simdisk_tree_slots returns an upper bound on the slots that `sectors`

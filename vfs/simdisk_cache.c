@@ -291,14 +291,6 @@ bool simdisk_cache_has_space(const struct octo_simdisk *disk, uint32_t index, ui
 
 /* ---- Reads ----------------------------------------------------------------------------------- */
 
-/* A log is read long after it was written, so each sector is prefetched while the previous one is
- * copied. */
-static void slot_fetch(const uint8_t *slot)
-{
-    for (size_t at = 0; at < SIMDISK_SLOT_BYTES; at += SIMDISK_SLOT_UNIT)
-        __builtin_prefetch(slot + at);
-}
-
 /* Copies bytes from `at` on that lie in one sector. */
 static void piece_read(const struct octo_simdisk *disk, const struct simdisk_file *file,
                        uint64_t at, uint8_t *to, uint32_t size)
@@ -322,12 +314,12 @@ static inline void leaf_copy(const struct octo_simdisk *disk, const struct simdi
             copy(to + (size_t)i * SIMDISK_SLOT_BYTES, simdisk_zeros);
         return;
     }
-    for (const struct simdisk_sector *last = sector + count - 1; sector <= last; sector++) {
-        if (sector < last && sector[1].cache < SIMDISK_SLOT_BLANK)
-            slot_fetch(simdisk_slot(&disk->pool, sector[1].cache));
-        copy(to, simdisk_content(&disk->pool, sector->cache));
-        to += SIMDISK_SLOT_BYTES;
+    for (uint32_t i = 1; i < count; i++) {
+        if (sector[i].cache != SIMDISK_SLOT_NONE && sector[i].cache < SIMDISK_SLOT_BLANK)
+            simdisk_slot_fetch(simdisk_slot(&disk->pool, sector[i].cache));
     }
+    for (uint32_t i = 0; i < count; i++)
+        copy(to + (size_t)i * SIMDISK_SLOT_BYTES, simdisk_content(&disk->pool, sector[i].cache));
 }
 
 #if defined(__x86_64__)
@@ -372,6 +364,7 @@ uint32_t simdisk_cache_read(const struct octo_simdisk *disk, uint32_t index, uin
         const uint32_t count =
             (uint32_t)octo_min_u64((total - done) / SIMDISK_SLOT_BYTES,
                                    SIMDISK_LEAF_SECTORS - number % SIMDISK_LEAF_SECTORS);
+        simdisk_leaf_fetch_next(&disk->pool, file, number);
         leaf_read(disk, simdisk_tree_find(&disk->pool, file, number), to + done, count);
         done += count * SIMDISK_SLOT_BYTES;
     }

@@ -221,10 +221,15 @@ static void check_pending(const struct octo_simdisk *disk)
 static void tally_pool(const struct octo_simdisk *disk, struct tally *tally)
 {
     uint32_t count = 0;
-    for (uint32_t slot = disk->pool.free_first; slot != SIMDISK_SLOT_NONE; count++) {
+    for (uint32_t slot = disk->pool.free_first; slot != SIMDISK_SLOT_NONE;) {
+        const struct simdisk_stack *part = simdisk_slot(&disk->pool, slot);
         octo_assert(count < disk->pool.free_count);
+        octo_assert(part->count <= SIMDISK_STACK_SLOTS);
         tally_slot(tally, slot);
-        slot = octo_get_u32(simdisk_slot(&disk->pool, slot));
+        for (uint32_t i = 0; i < part->count; i++)
+            tally_slot(tally, part->slots[i]);
+        count += 1 + part->count;
+        slot = part->below;
     }
     octo_assert(count == disk->pool.free_count);
 }

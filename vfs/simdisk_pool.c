@@ -10,13 +10,11 @@
 #define POOL_POISONS 1
 #endif
 
-/* A free slot is poisoned except for its link, as kernel/base/memory.c does with unallocated
- * memory. */
-#define LINK_BYTES 8u
+/* A free slot is poisoned, as kernel/base/memory.c does with unallocated memory, unless it holds a
+ * part of the stack. */
 #if defined(POOL_POISONS)
 #include <sanitizer/asan_interface.h>
-#define POISON(slot) \
-    ASAN_POISON_MEMORY_REGION((uint8_t *)(slot) + LINK_BYTES, SIMDISK_SLOT_BYTES - LINK_BYTES)
+#define POISON(slot)   ASAN_POISON_MEMORY_REGION((slot), SIMDISK_SLOT_BYTES)
 #define UNPOISON(slot) ASAN_UNPOISON_MEMORY_REGION((slot), SIMDISK_SLOT_BYTES)
 #else
 #define POISON(slot)   ((void)(slot))
@@ -65,12 +63,14 @@ uint32_t simdisk_pool_take(struct simdisk_pool *pool)
 {
     if (pool->free_count == 0)
         return take_fresh(pool);
-    const uint32_t slot = pool->free_first;
+    uint32_t slot = pool->free_first;
     octo_assert(slot != SIMDISK_SLOT_NONE);
-    void *at = simdisk_slot(pool, slot);
-    UNPOISON(at);
-    pool->free_first = octo_get_u32(at);
-    __builtin_prefetch(simdisk_slot(pool, pool->free_first));
+    struct simdisk_stack *top = simdisk_slot(pool, slot);
+    if (top->count > 0)
+        slot = top->slots[--top->count];
+    else
+        pool->free_first = top->below;
+    UNPOISON(simdisk_slot(pool, slot));
     pool->free_count--;
     return slot;
 }
@@ -79,11 +79,16 @@ void simdisk_pool_give(struct simdisk_pool *pool, uint32_t slot)
 {
     slot &= ~SIMDISK_SLOT_BLANK;
     octo_assert(slot != SIMDISK_SLOT_NONE);
-    void *at = simdisk_slot(pool, slot);
-    octo_put_u32(at, pool->free_first);
-    POISON(at);
+    struct simdisk_stack *top = simdisk_slot(pool, pool->free_first);
+    if (pool->free_count++ > 0 && top->count < SIMDISK_STACK_SLOTS) {
+        top->slots[top->count++] = slot;
+        POISON(simdisk_slot(pool, slot));
+        return;
+    }
+    top = simdisk_slot(pool, slot);
+    top->below = pool->free_first;
+    top->count = 0;
     pool->free_first = slot;
-    pool->free_count++;
 }
 
 /* ---- Trees ------------------------------------------------------------------------------------
@@ -113,6 +118,15 @@ struct simdisk_sector *simdisk_tree_descend(const struct simdisk_pool *pool,
         slot = page->children[child_number(leaf_number, level)];
     }
     return slot == SIMDISK_SLOT_NONE ? NULL : simdisk_leaf_sector(pool, slot, number);
+}
+
+void simdisk_leaf_fetch_next(const struct simdisk_pool *pool, const struct simdisk_file *file,
+                             uint32_t number)
+{
+    const struct simdisk_sector *next =
+        simdisk_tree_find(pool, file, (number | (SIMDISK_LEAF_SECTORS - 1)) + 1);
+    if (next != NULL)
+        simdisk_slot_fetch(next);
 }
 
 static uint32_t take_cleared(struct simdisk_pool *pool)
@@ -153,6 +167,7 @@ struct simdisk_sector *simdisk_tree_get(struct simdisk_pool *pool, struct simdis
             *slot = take_cleared(pool);
         file->leaf = simdisk_leaf_sector(pool, *slot, 0);
         file->leaf_last = number | (SIMDISK_LEAF_SECTORS - 1);
+        simdisk_leaf_fetch_next(pool, file, number);
     }
     return &file->leaf[number % SIMDISK_LEAF_SECTORS];
 }

@@ -16,4 +16,9 @@ uint32_t simdisk_peek_files(const struct octo_simdisk *disk, uint8_t kind,
 uint32_t simdisk_peek(const struct octo_simdisk *disk, struct octo_file file, uint64_t offset,
                       uint8_t *bytes, uint32_t size);
 
+/* simdisk_peek_durable stores `size` durable bytes instead, as octo_simdisk_durable_sector has
+ * them. */
+void simdisk_peek_durable(const struct octo_simdisk *disk, struct octo_file file, uint64_t offset,
+                          uint8_t *bytes, uint32_t size);
+
 #endif

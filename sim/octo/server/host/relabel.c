@@ -1,10 +1,10 @@
 /* This writes what a later release might have written. It follows docs/formats.md, and shares no
  * code with the kernel's readers. */
 #include "sim/octo/server/state.h"
+#include "vfs/peek/peek.h"
 
 #include <stdio.h>
 
-#define SECTOR    OCTO_SIMDISK_SECTOR_BYTES
 #define FILES_MAX 64u
 
 /* This is something stored whose checksum is at byte 8, and covers the bytes from 16 to `size`. */
@@ -34,14 +34,7 @@ uint32_t relabel_read(void *context, struct octo_file file, uint64_t offset, uin
     if (!octo_simdisk_durable_size(machine->host->disk, file, &end) || offset >= end)
         return 0;
     end = octo_min_u64(end, offset + size);
-    for (uint64_t at = offset, next; at < end; at = next) {
-        const uint8_t *sector = octo_simdisk_durable_sector(machine->host->disk, file, at / SECTOR);
-        next = octo_min_u64(end, octo_align_up(at + 1, SECTOR));
-        if (sector != NULL)
-            memcpy(bytes + (at - offset), sector + at % SECTOR, next - at);
-        else
-            memset(bytes + (at - offset), 0, next - at);
-    }
+    simdisk_peek_durable(machine->host->disk, file, offset, bytes, (uint32_t)(end - offset));
     for (uint32_t i = 0; i < state->patch_count; i++) {
         const struct patch *patch = &state->patches[i];
         const uint64_t from = octo_max_u64(offset, patch->offset);
