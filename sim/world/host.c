@@ -233,6 +233,19 @@ void host_clock_begin(struct octo_world *world, octo_node_id id)
 
 /* ---- The timer ------------------------------------------------------------------------------- */
 
+/* A node mostly returns to its earlier deadline, whose item can then be valid again. That counts as
+ * a new item. Long runs queue a new one, because their limits and tallies need an exact count. */
+static bool timer_reuse(struct octo_host_node *host, octo_time_ns wanted)
+{
+    struct octo_world *const world = host->world;
+
+    if (wanted != host->replaced_deadline || wanted <= world->now ||
+        world->items > world->items_max / 4)
+        return false;
+    world->items++;
+    return true;
+}
+
 /* Only one TIMER item is valid at a time. An earlier deadline replaces it. A later one takes effect
  * only when the item fires, which keeps most of the timeouts that never expire out of the queue. */
 void host_timer_set(struct octo_host_node *host, octo_time_ns wanted)
@@ -240,16 +253,23 @@ void host_timer_set(struct octo_host_node *host, octo_time_ns wanted)
     host->wanted = wanted;
     if (wanted >= host->deadline)
         return;
+    const bool reused = timer_reuse(host, wanted);
+    const uint64_t generation = reused ? host->replaced_generation : ++host->timer_tokens;
+    if (host->deadline != OCTO_NEVER) {
+        host->replaced_deadline = host->deadline;
+        host->replaced_generation = host->timer_generation;
+    }
     host->deadline = wanted;
-    host->timer_generation++;
-    world_at(host->world, wanted, OCTO_ITEM_TIMER, host->id, host->timer_generation);
+    host->timer_generation = generation;
+    if (!reused)
+        world_at(host->world, wanted, OCTO_ITEM_TIMER, host->id, generation);
 }
 
 static void timer_forget(struct octo_host_node *host)
 {
     host->deadline = OCTO_NEVER;
     host->wanted = OCTO_NEVER;
-    host->timer_generation++;
+    host->timer_generation = ++host->timer_tokens;
 }
 
 void host_timer(struct octo_world *world, const struct octo_item *item)

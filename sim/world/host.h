@@ -41,9 +41,13 @@ struct octo_host_node {
     /* Until then, a single multiplication by clock_rate gives the time. */
     octo_time_ns clock_plain_until;
 
-    octo_time_ns deadline; /* This is the time of the queued TIMER item, or OCTO_NEVER. */
-    octo_time_ns wanted;   /* the time that the engine requested; not before `deadline` */
-    uint64_t timer_generation;
+    octo_time_ns deadline;     /* This is the time of the queued TIMER item, or OCTO_NEVER. */
+    octo_time_ns wanted;       /* the time that the engine requested; not before `deadline` */
+    uint64_t timer_generation; /* the token of the valid TIMER item */
+    uint64_t timer_tokens;     /* the highest token so far */
+    /* The TIMER item that was replaced last. It stays in the queue until its time. */
+    octo_time_ns replaced_deadline;
+    uint64_t replaced_generation;
 
     struct octo_simdisk *disk;
     struct octo_disk_host disk_host;
