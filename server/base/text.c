@@ -16,10 +16,23 @@ void octo_put(struct octo_buffer *out, const char *format, ...)
     out->size += (uint32_t)size;
 }
 
+/* This is octo_put with "%s" for each text up to a NULL, and several times as fast. */
+static void put_texts(struct octo_buffer *out, const char *const *texts)
+{
+    octo_assert(out->size <= out->capacity);
+    for (; *texts != NULL; texts++) {
+        const size_t size = strlen(*texts);
+        octo_assert(size < out->capacity - out->size);
+        memcpy(out->bytes + out->size, *texts, size + 1);
+        out->size += (uint32_t)size;
+    }
+}
+
 void octo_put_metric_header(struct octo_buffer *out, const char *name, const char *type,
                             const char *help)
 {
-    octo_put(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
+    put_texts(out, (const char *const[]){"# HELP ", name, " ", help, "\n# TYPE ", name, " ", type,
+                                         "\n", NULL});
 }
 
 void octo_put_gauge(struct octo_buffer *out, const char *name, uint64_t value, const char *help)

@@ -34,13 +34,14 @@ void failover_observe(struct octo_server *server)
 {
     struct server_failover *failover = &server->redis.failover;
     const struct octo_resp_facts *facts = &server->redis.protocol.facts;
+    const uint32_t slots_up = server_peers_slots_up(&server->peers);
     uint32_t peers = 0;
     uint32_t up = 0;
 
     for (uint32_t i = 0; i < facts->node_count; i++) {
         const uint32_t bit = octo_members_bit(octo_slot(facts->nodes[i].id));
         peers |= bit;
-        up |= server_peers_up(server, facts->nodes[i].id) ? bit : 0;
+        up |= server_peers_know(&server->peers, facts->nodes[i].id) ? bit & slots_up : 0;
     }
     /* A request outlasts an election, so the node stays ready during one. */
     if (has_leader(server))

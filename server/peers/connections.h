@@ -58,6 +58,15 @@ octo_time_ns server_peers_deadline(const struct octo_server *server);
 /* server_peers_send queues a kernel message. It may drop the message. */
 void server_peers_send(struct octo_server *server, octo_node_id to, const uint8_t *message,
                        uint32_t size);
+
+/* server_peers_know returns true if the transport has this node, and no other, in its slot. */
+static inline bool server_peers_know(const struct server_peers *peers, octo_node_id node)
+{
+    return peers->endpoint != NULL && node != 0 && peers->ids[octo_slot(node)] == node;
+}
+
+/* A node is up if the transport knows it, and its slot is in the set of server_peers_slots_up. */
+uint32_t server_peers_slots_up(const struct server_peers *peers);
 bool server_peers_up(const struct octo_server *server, octo_node_id node);
 /* server_peers_current returns true if a peer is up and has reported that it knows all frames. */
 bool server_peers_current(const struct octo_server *server, octo_node_id node);

@@ -107,15 +107,10 @@ void server_peers_report(struct octo_server *server, const struct octo_transport
 
 /* ---- For the other parts --------------------------------------------------------------------- */
 
-static bool knows(const struct server_peers *peers, octo_node_id node)
-{
-    return peers->endpoint != NULL && node != 0 && peers->ids[octo_slot(node)] == node;
-}
-
 void server_peers_send(struct octo_server *server, octo_node_id to, const uint8_t *message,
                        uint32_t size)
 {
-    if (!knows(&server->peers, to))
+    if (!server_peers_know(&server->peers, to))
         return;
     if (over_quic(server, to))
         (void)server->setup.quic->send(server->peers.quic.endpoint, server->now, octo_slot(to),
@@ -130,7 +125,7 @@ enum octo_err octo_server_send(struct octo_server *server, octo_time_ns now, oct
 {
     if (server->peers.endpoint == NULL)
         return OCTO_ERR_NOT_READY;
-    if (!knows(&server->peers, to))
+    if (!server_peers_know(&server->peers, to))
         return OCTO_ERR_RANGE;
     /* The transport's time must not run backwards in the rest of a step. */
     if (server->effects == NULL)
@@ -142,11 +137,15 @@ enum octo_err octo_server_send(struct octo_server *server, octo_time_ns now, oct
                                          bytes, size);
 }
 
+uint32_t server_peers_slots_up(const struct server_peers *peers)
+{
+    return peers->endpoint != NULL ? peers->quic.carried | transport_connected(peers->endpoint) : 0;
+}
+
 bool server_peers_up(const struct octo_server *server, octo_node_id node)
 {
-    return knows(&server->peers, node) &&
-           (over_quic(server, node) ||
-            server->setup.transport->up(server->peers.endpoint, octo_slot(node), OCTO_LANE_KERNEL));
+    return server_peers_know(&server->peers, node) &&
+           (server_peers_slots_up(&server->peers) & octo_members_bit(octo_slot(node))) != 0;
 }
 
 bool server_peers_current(const struct octo_server *server, octo_node_id node)
@@ -157,7 +156,7 @@ bool server_peers_current(const struct octo_server *server, octo_node_id node)
 
 bool server_peers_old_alive(struct octo_server *server, octo_node_id node, octo_time_ns since)
 {
-    return knows(&server->peers, node) &&
+    return server_peers_know(&server->peers, node) &&
            transport_untagged_probe(server->peers.endpoint, octo_slot(node)) > since;
 }
 

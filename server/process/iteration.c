@@ -9,10 +9,13 @@ static octo_node_id leader(struct octo_server *server)
         server->leader_guess = 0;
         return server->kernel.view.leader;
     }
+    const uint32_t slots_up = server_peers_slots_up(&server->peers);
     for (uint32_t i = 0; i <= OCTO_NODES_MAX; i++) {
         octo_assert(server->leader_guess <= OCTO_NODES_MAX);
-        const octo_node_id id = octo_server_peer(server, server->leader_guess);
-        if (server_peers_up(server, id))
+        const octo_node_id id = (slots_up >> server->leader_guess & 1) != 0
+                                    ? octo_server_peer(server, server->leader_guess)
+                                    : 0;
+        if (server_peers_know(&server->peers, id))
             return id;
         server->leader_guess = server->leader_guess % OCTO_NODES_MAX + 1;
     }

@@ -351,16 +351,19 @@ const char *octo_server_unhealthy(const struct octo_server *server)
 
 void octo_server_look(const struct octo_server *server, struct octo_server_view *view)
 {
+    uint32_t connected = 0;
+
+    for (uint32_t set = server_peers_slots_up(&server->peers); set != 0; set &= set - 1) {
+        const uint32_t slot = (uint32_t)__builtin_ctz(set);
+        if (server_peers_know(&server->peers, octo_server_peer(server, slot)))
+            connected |= octo_members_bit(slot);
+    }
     *view = (struct octo_server_view){.kernel = server->kernel.view,
                                       .meter = &server->meter,
+                                      .connected = connected,
                                       .calls = server->calls.pending,
                                       .waits = server->waits.count,
                                       .now = server->now,
                                       .disk_pending = server->kernel.disk_pending,
                                       .restarts = server->lifecycle.restarts};
-    for (uint32_t set = server->membership.table.present; set != 0; set &= set - 1) {
-        const uint32_t slot = (uint32_t)__builtin_ctz(set);
-        if (server_peers_up(server, octo_server_peer(server, slot)))
-            view->connected |= octo_members_bit(slot);
-    }
 }

@@ -20,6 +20,10 @@ bool transport_peers_ok(const struct octo_transport_config *config);
 void transport_message_admit(octo_node_id self, struct octo_transport_event *event,
                              struct octo_transport_counts *counts);
 
+/* transport_connected returns the set of nodes whose KERNEL lane is up. The endpoint is one of
+ * octo_transport_noise or of its plain variant. */
+uint32_t transport_connected(const struct octo_endpoint *endpoint);
+
 /* transport_untagged_probe returns when a peer that is too old to have a tag last answered a PING,
  * and sends it another one. It returns 0 for any other peer, and for one that is not connected in
  * both directions. The endpoint is one of octo_transport_noise or of its plain variant. */

@@ -268,6 +268,7 @@ enum octo_err endpoint_init(const struct noise_suite *suite, void *block, size_t
     made->receiving_ns = full.receiving_ns;
     made->redial_ns = full.redial_ns;
     made->lanes = full.lanes;
+    made->links_used = made->dialed_count;
     for (octo_stream i = made->dialed_count; i < made->link_count; i++) {
         made->links[i].out = made->links[i].hand_out;
         made->links[i].out_capacity = sizeof made->links[i].hand_out;
@@ -399,6 +400,11 @@ static bool noise_up(const struct octo_endpoint *endpoint, octo_node_id node, en
            (endpoint->lanes >> lane & 1) != 0 && (endpoint->up[lane_kind(lane)] >> node & 1) != 0;
 }
 
+uint32_t transport_connected(const struct octo_endpoint *endpoint)
+{
+    return endpoint->up[lane_kind(OCTO_LANE_KERNEL)];
+}
+
 octo_time_ns transport_untagged_probe(struct octo_endpoint *endpoint, octo_node_id node)
 {
     if (!noise_up(endpoint, node, OCTO_LANE_KERNEL))
@@ -522,18 +528,31 @@ static bool next_link(struct octo_endpoint *endpoint, struct octo_transport_even
     return false;
 }
 
+__attribute__((noinline)) static bool next_of_links(struct octo_endpoint *endpoint,
+                                                    octo_time_ns now,
+                                                    struct octo_transport_event *event)
+{
+    if (next_change(endpoint, event) || next_link(endpoint, event))
+        return true;
+    pool_tick(endpoint, now); /* last, so that a link reports its end before it restarts */
+    return next_change(endpoint, event) || next_link(endpoint, event);
+}
+
+/* Every iteration of a server asks, and there is mostly nothing to report. */
 static bool noise_next(struct octo_endpoint *endpoint, octo_time_ns now,
                        struct octo_transport_event *event)
 {
+    uint32_t changed = 0;
+
     if (endpoint->message.kind != 0) {
         *event = endpoint->message;
         endpoint->message.kind = 0;
         return true;
     }
-    if (next_change(endpoint, event) || next_link(endpoint, event))
-        return true;
-    pool_tick(endpoint, now); /* last, so that a link reports its end before it restarts */
-    return next_change(endpoint, event) || next_link(endpoint, event);
+    for (uint32_t kind = 0; kind < LINK_KINDS; kind++)
+        changed |= (uint32_t)(endpoint->lost[kind] | endpoint->gained[kind]);
+    return (changed != 0 || endpoint->first != OCTO_STREAM_NONE || now >= endpoint->due) &&
+           next_of_links(endpoint, now, event);
 }
 
 static octo_time_ns noise_deadline(const struct octo_endpoint *endpoint)

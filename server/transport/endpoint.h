@@ -159,6 +159,7 @@ struct octo_endpoint {
     struct peer peers[OCTO_NODES_MAX + 1];
     struct link *links;
     uint32_t link_count, dialed_count;             /* the dialed ones come first */
+    uint32_t links_used;                           /* all later links have always been free */
     octo_stream first, last;                       /* the list of links with pending events */
     uint16_t gained[LINK_KINDS], lost[LINK_KINDS]; /* bit id: UP or DOWN has yet to be reported */
 

@@ -146,7 +146,7 @@ void pool_tick(struct octo_endpoint *endpoint, octo_time_ns now)
         return;
     forgive(endpoint, now);
     endpoint->due = OCTO_NEVER;
-    for (octo_stream i = 0; i < endpoint->link_count; i++) {
+    for (octo_stream i = 0; i < endpoint->links_used; i++) {
         struct link *const link = &endpoint->links[i];
         if (link_due(endpoint, link) <= now)
             link_act(endpoint, link, now);
@@ -320,6 +320,8 @@ octo_stream pool_accept(struct octo_endpoint *endpoint, octo_time_ns now, uint64
     octo_assert(!free_link->dialed);
     octo_assert(free_link->node == 0);
     free_link->source = source;
+    endpoint->links_used =
+        (uint32_t)octo_max_u64(endpoint->links_used, link_stream(endpoint, free_link) + 1);
     link_begin(endpoint, free_link, now);
     handshake_begin(endpoint, free_link);
     if (count >= endpoint->unproven_max)

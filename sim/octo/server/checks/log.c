@@ -120,7 +120,8 @@ void log_kernel_stepped(struct machine *machine, const struct octo_node *node,
 static bool is_of_kernel(const char *event)
 {
     for (enum octo_trace_kind kind = OCTO_TRACE_READY; kind < OCTO_TRACE_COUNT; kind++) {
-        if (strcmp(event, octo_trace_text(kind)) == 0)
+        const char *const text = octo_trace_text(kind);
+        if (*event == *text && strcmp(event, text) == 0)
             return true;
     }
     return strcmp(event, "stepped-down") == 0 || strcmp(event, "election") == 0;

@@ -284,13 +284,10 @@ void monitor_refused(struct machine *machine, const struct octo_transport_event 
                octo_refusal_text(refusal));
 }
 
-static bool monitor_next(struct octo_endpoint *endpoint, octo_time_ns now,
-                         struct octo_transport_event *event)
+__attribute__((noinline)) static void event_judge(const struct server_engine *servers,
+                                                  const struct octo_transport_event *event,
+                                                  octo_time_ns now)
 {
-    const struct server_engine *const servers = running();
-
-    if (!servers->transport->next(endpoint, now, event))
-        return false;
     if (event->kind == OCTO_TRANSPORT_MESSAGE) {
         message_judge(servers->stepping, event);
     } else if (event->kind == OCTO_TRANSPORT_CONNECT) {
@@ -303,6 +300,16 @@ static bool monitor_next(struct octo_endpoint *endpoint, octo_time_ns now,
         if (connection != NULL && connection->socket != NULL)
             clone_judge_close(servers->stepping, connection->socket);
     }
+}
+
+static bool monitor_next(struct octo_endpoint *endpoint, octo_time_ns now,
+                         struct octo_transport_event *event)
+{
+    const struct server_engine *const servers = running();
+
+    if (!servers->transport->next(endpoint, now, event))
+        return false;
+    event_judge(servers, event, now);
     return true;
 }
 

@@ -117,8 +117,8 @@ static const char *production_find(const struct expansion *expansion, const char
     const bool allowed[] = {true, watches, watches && clients->flushes};
 
     for (size_t i = 0; i < sizeof GRAMMAR / sizeof *GRAMMAR; i++) {
-        if (strncmp(GRAMMAR[i].name, name, size) == 0 && GRAMMAR[i].name[size] == '\0' &&
-            allowed[GRAMMAR[i].needs])
+        if (*GRAMMAR[i].name == *name && strncmp(GRAMMAR[i].name, name, size) == 0 &&
+            GRAMMAR[i].name[size] == '\0' && allowed[GRAMMAR[i].needs])
             return GRAMMAR[i].text;
     }
     octo_assert(strncmp(name, "password", size) == 0);

@@ -21,6 +21,22 @@ struct reports {
     uint32_t unread;    /* The page has this many samples that have not been judged. */
 };
 
+/* Joins texts up to a NULL, faster than snprintf would. Returns the length. */
+static size_t join(char *to, size_t capacity, const char *const *texts)
+{
+    size_t used = 0;
+
+    for (; *texts != NULL; texts++) {
+        const size_t size = strlen(*texts);
+        octo_assert(size < capacity - used);
+        memcpy(to + used, *texts, size + 1);
+        used += size;
+    }
+    return used;
+}
+
+#define JOIN(to, ...) join((to), sizeof(to), (const char *const[]){__VA_ARGS__, NULL})
+
 /* A path has the keys of nested objects, with dots between them. */
 static int64_t status_number(const char *text, const char *path)
 {
@@ -51,7 +67,7 @@ static int64_t expect(struct reports *reports, const char *metric, const char *p
     char line[NAME_BYTES + 2];
 
     if (metric != NULL) {
-        const int size = snprintf(line, sizeof line, "\n%s ", metric);
+        const size_t size = JOIN(line, "\n", metric, " ");
         const char *at = reports->latest != NULL ? strstr(reports->latest, line) : NULL;
         reports->latest = at = at != NULL ? at : strstr(reports->page, line);
         const uint32_t decimals = strstr(line, "_seconds ") || strstr(line, "_sum ") ? 9 : 0;
@@ -72,8 +88,8 @@ static int64_t expect_labelled(struct reports *reports, const char *family, cons
 {
     char metric[NAME_BYTES], path[NAME_BYTES];
 
-    (void)snprintf(metric, sizeof metric, "%s\"%s\"}", family, label);
-    (void)snprintf(path, sizeof path, "%s.%s", object != NULL ? object : "", label);
+    (void)JOIN(metric, family, "\"", label, "\"}");
+    (void)JOIN(path, object != NULL ? object : "", ".", label);
     return expect(reports, metric, object != NULL ? path : NULL, value);
 }
 
