@@ -4,8 +4,7 @@
 #ifndef OCTO_TESTS_SNAPSHOT_NODE_H
 #define OCTO_TESTS_SNAPSHOT_NODE_H
 
-#include "kernel/snapshot/snapshot.h"
-#include "kernel/snapshot/state.h"
+#include "kernel/snapshot/queries.h"
 #include "snapshot_disk.h"
 
 #include <criterion/criterion.h>
