@@ -49,8 +49,7 @@ uint64_t oracle_chain(uint64_t previous, const struct octo_entry *entry)
     if (entry->size > CHAIN_ONCE_BYTES - CHAIN_HEADER_BYTES)
         return chain_long(previous, entry);
     const uint32_t header_bytes = chain_header(bytes, entry);
-    /* not memcpy: gcc 12 compiles one that it knows to be short to `rep movs` */
     if (entry->size > 0)
-        memmove(bytes + header_bytes, entry->command, entry->size);
+        memcpy(bytes + header_bytes, entry->command, entry->size);
     return oracle_hash(bytes, header_bytes + entry->size, previous);
 }

@@ -54,7 +54,7 @@ uint64_t octo_entry_chain(uint64_t previous, const struct octo_entry *entry)
     if (entry->size > CHAIN_ONCE_BYTES - CHAIN_HEADER_BYTES)
         return chain_long(previous, entry);
     const uint32_t header_bytes = chain_header(bytes, entry);
-    if (entry->size > 0) /* not memcpy: gcc 12 would emit `rep movs` for a short one */
-        memmove(bytes + header_bytes, entry->command, entry->size);
+    if (entry->size > 0)
+        memcpy(bytes + header_bytes, entry->command, entry->size);
     return XXH3_64bits_withSeed(bytes, header_bytes + entry->size, previous);
 }

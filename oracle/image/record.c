@@ -206,8 +206,7 @@ const uint8_t *oracle_reader_bytes(struct oracle_reader *reader, uint64_t at, ui
     for (uint64_t done = 0; done < length;) {
         const uint64_t from = (at + done) % SECTOR_BYTES;
         const uint64_t run = octo_min_u64(SECTOR_BYTES - from, length - done);
-        /* Not memcpy: gcc 12 makes `rep movs` of one that it knows to be short. */
-        memmove(to + done, sector_at(reader, (at + done) / SECTOR_BYTES) + from, run);
+        memcpy(to + done, sector_at(reader, (at + done) / SECTOR_BYTES) + from, run);
         done += run;
     }
     return to;
@@ -350,7 +349,7 @@ __attribute__((noinline)) OCTO_FLAT static bool record_learn(const struct oracle
     struct kept_record *kept = &reader->verified->records[number];
     reader->verified->places[number] = place;
     kept->entry_chain = *entry_chain;
-    memmove(kept->bytes, bytes, length_of(bytes)); /* not memcpy, as in oracle_reader_bytes */
+    memcpy(kept->bytes, bytes, length_of(bytes));
     return true;
 }
 
