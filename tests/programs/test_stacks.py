@@ -130,7 +130,8 @@ class Native(Stacks):
     def test_an_idle_server_gets_one_stack(self):
         self.needs("redis-server")
         self.scenario(node="exec redis-server", clients=1, recovery="1s", client="echo 0 :invoke :read nil; sleep 99")
-        self.assertRegex(self.stacks(), r"^.* of sleep on c1 waits in .*\n.*\n.* on n1 is idle, waiting in epoll_wait\n(      .*\n)+$")
+        self.assertRegex(self.stacks(),
+                         r"^.* of sleep on c1 waits in .*\n.*\n.* on n1 is idle, waiting in epoll_wait\n(      .*\n)+$")
 
 
 class Languages(Stacks):
