@@ -31,7 +31,7 @@ struct caller caller_read(struct story *story, uint32_t line, uint32_t most)
     (void)snprintf(caller.call, sizeof caller.call, "%.*s", (int)call.size, call.at);
     (void)text_word(&rest);
     for (uint32_t i = 0; i < most && rest.size > 1; i++) {
-        const char *const arrow = memmem(rest.at, rest.size, " <- ", 4);
+        const char *const arrow = memmem(rest.at + 1, rest.size - 1, " <- ", 4);
         const size_t size = arrow != NULL ? (size_t)(arrow - rest.at) : rest.size;
         story_add(caller.functions, "%s%.*s",
                   i == 0   ? ""
@@ -166,12 +166,13 @@ static bool span_read(const struct choice *choice, uint32_t row, struct span *sp
     const struct view *const view = choice->story->view;
     const struct attempt_row *const attempts = view->attempts.rows;
     const struct operation_row *const operations = view->operations.rows;
+    const double client = operations[attempts[row].operation].client;
     const bool ends = row + 1 < view->attempts.count &&
                       attempts[row + 1].operation == attempts[row].operation &&
                       attempts[row + 1].line <= choice->focus;
 
     *span = (struct span){attempts[row].line, ends ? attempts[row + 1].line : choice->focus,
-                          .client = (uint32_t)operations[attempts[row].operation].client};
+                          .client = client < UINT32_MAX ? (uint32_t)client : 0};
     return attempts[row].kind == ATTEMPT_ASKED && span->first <= choice->focus;
 }
 

@@ -285,7 +285,7 @@ static void threads_tell(struct choice *choice, enum part part)
         if (choice->parts[line] != part)
             continue;
         thread_place_read(choice->story, line, places[count]);
-        while (strcmp(places[known], places[count]) != 0)
+        while (!thread_places_equal(places[known], places[count]))
             known++;
         if (known < count)
             continue;

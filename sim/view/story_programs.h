@@ -109,8 +109,10 @@ struct caller caller_read(struct story *story, uint32_t line, uint32_t most);
  */
 uint32_t send_repeated(const struct choice *choice, uint32_t line);
 
-/* thread_place_read writes where a stall or a preemption has stopped its thread. */
+/* thread_place_read writes where a stall or a preemption has stopped its thread, with the
+ * caller of that function. thread_places_equal ignores the line within the function. */
 void thread_place_read(struct story *story, uint32_t line, char text[SENTENCE_BYTES]);
+bool thread_places_equal(const char *one, const char *other);
 
 /* test_failure_find returns the line of output that says that the verdict's test has failed, or
  * VIEW_NONE. panic_write adds the message of choice->panic, and panic_place_write where it is. */

@@ -164,11 +164,27 @@ static void outage_add(const struct choice *choice, uint32_t crash, char *text)
 
 void thread_place_read(struct story *story, uint32_t line, char text[SENTENCE_BYTES])
 {
+    const struct caller caller = caller_read(story, line, 2);
     const struct text detail = story_read(story, line).detail;
     const char *const in = memmem(detail.at, detail.size, " in ", 4);
     const size_t skipped = in != NULL ? (size_t)(in + 4 - detail.at) : 0;
 
-    (void)snprintf(text, SENTENCE_BYTES, "%.*s", (int)(detail.size - skipped), detail.at + skipped);
+    if (caller.functions[0] != '\0')
+        memcpy(text, caller.functions, SENTENCE_BYTES);
+    else
+        (void)snprintf(text, SENTENCE_BYTES, "%.*s", (int)(detail.size - skipped),
+                       detail.at + skipped);
+}
+
+bool thread_places_equal(const char *one, const char *other)
+{
+    const char *const line = strstr(one, " at "), *const caller = strstr(one, ", called from ");
+    const char *const others = strstr(other, ", called from ");
+
+    if (line == NULL || (caller != NULL && caller < line))
+        return strcmp(one, other) == 0;
+    return strncmp(one, other, (size_t)(line + 4 - one)) == 0 &&
+           strcmp(caller != NULL ? caller : "", others != NULL ? others : "") == 0;
 }
 
 static void repeats_add(const struct choice *choice, uint32_t line, char *text)
@@ -181,7 +197,7 @@ static void repeats_add(const struct choice *choice, uint32_t line, char *text)
         if (choice->parts[at] != choice->parts[line])
             continue;
         thread_place_read(choice->story, at, other);
-        if (strcmp(own, other) == 0 && count++ == 0)
+        if (thread_places_equal(own, other) && count++ == 0)
             first = at;
     }
     if (count > 1)
@@ -192,15 +208,14 @@ static void repeats_add(const struct choice *choice, uint32_t line, char *text)
 /* The place in the line may be in an interpreter, so the thread's own function replaces it. */
 static void delay_write(const struct choice *choice, uint32_t line, char *text)
 {
-    const struct caller caller = caller_read(choice->story, line, 1);
+    char place[SENTENCE_BYTES];
+
+    thread_place_read(choice->story, line, place);
     const struct parts parts = story_read(choice->story, line);
     const char *const in = memmem(parts.detail.at, parts.detail.size, " in ", 4);
-    const bool is_known = in != NULL && caller.functions[0] != '\0';
-
+    const size_t size = in != NULL ? (size_t)(in + 4 - parts.detail.at) : 0;
     story_add(text, parts.node != 0 ? "n%u " : "", parts.node);
-    story_add(text, "%.*s%s",
-              (int)(is_known ? (size_t)(in + 4 - parts.detail.at) : parts.detail.size),
-              parts.detail.at, is_known ? caller.functions : "");
+    story_add(text, "%.*s%s", (int)size, parts.detail.at, place);
     repeats_add(choice, line, text);
 }
 

@@ -282,6 +282,13 @@ class Stories(unittest.TestCase):
                               "Look at: [^\n]* in get", at_fault=None)
             self.assertNotIn("other", story)
 
+    def test_the_delays_in_a_function_are_told_once_for_each_caller(self):
+        story = self.tell(of_programs(*(line for number, caller in enumerate(["add", "add", "check"]) for line in (
+            f"n1   caller n1 delay in get at a.go:{number} <- {caller} at b.go:1",
+            "+n1 preempt thread 9 (t) is preempted for 1.000 ms in lock (t)")), "n1 cites output"),
+            r"ms  [^\n]*in get at a.go:1, called from add at b.go:1 \[2 times", "called from check at b.go:1\n", at_fault=None)
+        self.assertNotIn("a.go:0", story)
+
     def test_a_crash_begins_with_its_message_and_its_place(self):
         for lines, message, place in (
                 (["thread 'main' panicked at /c/registry/src/index-1/db-1.0/src/a.rs:1:2:", "no such page", "note: run with"],
