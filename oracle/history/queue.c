@@ -2,6 +2,8 @@
  * element that is abandoned stays in the queue. */
 #include "oracle/history/checker.h"
 
+#include <stdio.h>
+
 struct item {
     uint32_t owed; /* enqueues that were acknowledged before the last dequeue began */
     uint32_t dequeues;
@@ -141,21 +143,23 @@ static void losses_check(struct queue *queue, struct last_read last)
     octo_checker_cite(checker, drain, "may have removed any number of elements");
     octo_checker_cite(checker, last.op, "is the %s dequeue",
                       last.final ? "final" : "last successful");
+    char excuse[64] = "";
+    if (excused > 0)
+        (void)snprintf(excuse, sizeof excuse, ", %u excused by indeterminate dequeues", excused);
     if (!last.final || drain != OCTO_OP_NEVER)
         (void)octo_checker_report(checker, NULL, "%" PRId64 " was never dequeued, but %s", value,
                                   last.final ? "the outcome of a drain is indeterminate"
                                              : "the queue was not drained");
     else if (!lost)
         (void)octo_checker_report(checker, "not-redelivered",
-                                  "%" PRId64 " was abandoned, and never dequeued (%u missing, %u "
-                                  "excused by indeterminate dequeues)",
-                                  value, missing, excused);
+                                  "%" PRId64 " was abandoned, and never dequeued (%u missing%s)",
+                                  value, missing, excuse);
     else {
         checker->finding->missing = (uint64_t)value + 1;
         (void)octo_checker_report(checker, "lost",
                                   "%" PRId64 " was acknowledged, but never dequeued (%u of %u "
-                                  "elements missing, %u excused by indeterminate dequeues)",
-                                  value, missing, owed, excused);
+                                  "elements missing%s)",
+                                  value, missing, owed, excuse);
     }
 }
 

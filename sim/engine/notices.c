@@ -44,7 +44,7 @@ void user_notices_print(uint32_t checks, FILE *out)
     char text[NOTICE_TEXT_BYTES];
 
     if (names_of(checks, NOTICE_EXT4, NOTICE_WRITTEN_BACK, text))
-        fprintf(out, "  file systems drawn: %s\n", text);
+        fprintf(out, "  simulated file systems: %s\n", text);
     if ((checks >> NOTICE_WRITTEN_BACK & 1) != 0)
         fputs("  warning: unsynced changes outgrew the simulator's memory, and some were made "
               "durable; that can hide a missing sync\n",

@@ -292,7 +292,13 @@ static bool invention_explain(const struct finder *finder)
     } else {
         say(finder, ", but nobody ever writes %s to it", found.text);
     }
-    cite(finder, finder->judgement->blocked, "finds %s", found.text);
+    if (finder->newer != NONE && !finder->has_appends)
+        cite(finder, finder->newer, "leaves %s there", value_of(finder, finder->newer).text);
+    if (finder->blocked->kind == OCTO_HISTORY_CAS)
+        cite(finder, finder->judgement->blocked, "succeeds, although the key cannot hold %s",
+             found.text);
+    else
+        cite(finder, finder->judgement->blocked, "finds %s", found.text);
     return true;
 }
 

@@ -105,10 +105,10 @@ class Protocols(FolderCase):
 
     def test_any_draws_a_real_file_system_and_min_keeps_it(self):
         variables, words = {"PROTOCOL": "log", "OMIT": "directory"}, ("--file-system", "any")
-        self.assertIn("file systems drawn: ext4, xfs, btrfs\n", self.sim(variables, "--seeds", "1..30", *words))
+        self.assertIn("simulated file systems: ext4, xfs, btrfs\n", self.sim(variables, "--seeds", "1..30", *words))
         variables["OMIT"] = "file"
         seed = self.failing_seed(variables, *words)
-        drawn = re.search(r"drawn: (\w+)\n", self.sim(variables, "--seed", seed, *words, status=1))[1]
+        drawn = re.search(r"file systems: (\w+)\n", self.sim(variables, "--seed", seed, *words, status=1))[1]
         self.assertIn(f"\nfile-system {drawn}\n", self.minimized(variables, "--seed", seed, *words)[1])
 
     def test_default_faults_aim_at_unlinks_and_acknowledgements(self):

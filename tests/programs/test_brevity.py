@@ -123,6 +123,9 @@ class Reading(Case):
         self.assertRegex(self.tool("octo-sim", "plan", status=1).stdout,
                          r"^seed 1: broken: a check fails .*\n  why .*\n  faults    1 power loss \(n2\), 1 kill \(n1\)\n"
                          r" +n2 lost unsynced changes of meta.dat\n")
+        self.scenario(check="false", time="50s", more="steps: [at 100ms power off n1 for 40s]\n")
+        self.assertRegex(self.tool("octo-sim", "test.yaml", "--seed", 1, status=1).stdout,
+                         r"\n  faults    1 power loss\n +a fault lasted 40 s\n +no unsynced change of a disk was lost\n")
 
     def test_a_test_that_does_not_start_is_not_for_the_minimizer(self):
         for keys in ({"node": "exit 1", "workload": "set", "invoke": "exec sleep 1000"},

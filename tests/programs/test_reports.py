@@ -222,7 +222,7 @@ class Causes(Reports):
                  "c1 read 7 from key 4, but c1 had already read 8, 10 ms earlier",
                  ["writes 7", "writes 8", "shows that this has taken effect", "begins after that, and still finds 7"]),
                 (done("write", "[4 8]", "fail") + done("read", "[4 8]"), "read", "c1 read 8 from key 4, but the write of 8 had failed",
-                 ["fails, and so must have no effect", "finds 8"]),
+                 ["leaves 7 there", "fails, and so must have no effect", "finds 8"]),
                 (done("read", "[4 nil]"), "read", "c1 found key 4 absent, but c1 had set it to 7, 10 ms earlier",
                  ["writes 7, and is acknowledged", "begins after that, and still finds nothing"])):
             with self.subTest(why):
@@ -310,8 +310,8 @@ class Commands(Reports):
         self.scenario(check="false", more="disk:\n  file-system: any\n")
         report = self.report("--trace", "trace", status=1)
         drawn = re.search(r"file-system=(\w+)", (self.folder / "trace").read_text())[1]
-        self.assertIn(f"file systems drawn: {drawn}\n", report)
-        self.assertNotIn("drawn", self.report("--file-system", "posix", status=1))
+        self.assertIn(f"simulated file systems: {drawn}\n", report)
+        self.assertNotIn("simulated file systems", self.report("--file-system", "posix", status=1))
 
     def test_rot_target_gets_a_note(self):
         self.scenario(check="true", more="schedule:\n  rot-target: vote\n")

@@ -13,6 +13,7 @@
 
 #define LABEL_COLUMNS  24
 #define NUMBER_COLUMNS 14
+#define STACKS_LABEL   "  stacks    " /* as in the evidence of a stuck program */
 
 static bool runs_programs(const struct sim_program *program)
 {
@@ -235,7 +236,7 @@ static void verdict_line(const struct sim_program *program, const struct run_res
                outcome->options.host == OCTO_SIM_HOST_SERVER ? "server" : "node");
     if (program->arguments.scenario_name != NULL)
         fprintf(program->out, ", scenario %s", program->arguments.scenario.name);
-    else if (outcome->options.faults != OCTO_SIM_FAULTS_SWARM)
+    else if (outcome->options.faults != OCTO_SIM_FAULTS_SWARM && !runs_programs(program))
         fprintf(program->out, ", faults %s", octo_sim_faults_text(outcome->options.faults));
     fprintf(program->out, ")\n");
 }
@@ -257,7 +258,7 @@ static void cause_lines(const struct sim_program *program, const struct run_resu
         sim_faults_sum_up(program->out, "faults", &faults);
 }
 
-/* What went wrong comes first, then where it shows, and then what it took. */
+/* What went wrong comes first, and then what it took. Stacks are long, so they follow that. */
 static void failure_lines(const struct sim_program *program, const struct run_result *outcome)
 {
     const struct octo_verdict *verdict = &outcome->sim.verdict;
@@ -265,14 +266,18 @@ static void failure_lines(const struct sim_program *program, const struct run_re
     if (verdict->property == OCTO_PROPERTY_NONE && !verdict->undecided)
         return;
     const bool broken = verdict->property != OCTO_PROPERTY_NONE;
-    fprintf(program->out, "  why       %s\n%s", broken ? verdict->why : verdict->undecided_why,
-            outcome->failure.evidence);
+    const char *const evidence = outcome->failure.evidence;
+    const char *const heading = strstr(evidence, STACKS_LABEL);
+    const char *const stacks = heading != NULL ? heading : evidence + strlen(evidence);
+    fprintf(program->out, "  why       %s\n%.*s", broken ? verdict->why : verdict->undecided_why,
+            (int)(stacks - evidence), evidence);
     /* The descriptions of the properties are in the terms of replicas that are linked in. */
     if (broken && (!runs_programs(program) || !sim_report_is_short(program)))
         fprintf(program->out, "  property  %s: %s\n", octo_property_text(verdict->property),
                 octo_property_what(verdict->property));
     if (broken)
         cause_lines(program, outcome);
+    fputs(stacks, program->out);
     if (sim_report_is_short(program) && (!broken || sim_never_started(outcome)))
         sim_names_print(program->out, "refused", &outcome->observations, OBSERVED_REFUSAL);
     char replay[SIM_REPLAY_BYTES];

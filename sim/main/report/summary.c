@@ -20,8 +20,8 @@ static void ran_print(FILE *out, uint64_t virtual_ns, uint64_t wall_ns, uint64_t
 {
     struct sim_list list = {.out = out, .label = "ran"};
 
-    sim_list_add(&list, "%.1f s of virtual time in %.2f s", (double)virtual_ns / 1e9,
-                 (double)wall_ns / 1e9);
+    sim_list_add(&list, "%.*f s of virtual time in %.2f s", virtual_ns < OCTO_SECOND ? 3 : 1,
+                 (double)virtual_ns / 1e9, (double)wall_ns / 1e9);
     count_add(&list, events, "event", "events");
     if (elections > 0)
         count_add(&list, elections, "election", "elections");
@@ -113,7 +113,7 @@ void sim_summary_next(const struct sim_program *program, const struct run_result
     if (sim_never_started(outcome) && program->arguments.replay == NULL)
         sim_list_add(&list, SIM_TRY_ADVICE);
     else if (broken && program->arguments.replay != NULL && programs_of(&outcome->options) != NULL)
-        sim_list_add(&list, "octo-min PLAN keeps only the faults that it needs");
+        sim_list_add(&list, "octo-min PLAN minimizes it and tells its story");
     else if (broken)
         sim_list_add(&list, "--record PLAN saves the run for the minimizer");
     else if (program->arguments.replay == NULL)

@@ -128,3 +128,13 @@ void clues_fault(struct octo_world *world, enum octo_fault kind, uint32_t actor)
     if (actor != 0 && actor <= world->options.node_count)
         run_of(world)->clues->hit[kind] |= 1u << actor;
 }
+
+void clues_length(struct octo_world *world, octo_time_ns length_ns)
+{
+    struct clues *const clues = run_of(world)->clues;
+
+    if (length_ns <= clues->longest_ns)
+        return;
+    clues->longest_ns = length_ns;
+    clues->longest_at = world->now;
+}

@@ -39,8 +39,10 @@ struct clues {
     bool awaits_reply[LINUX_COMPUTERS];
     uint32_t hasty_client; /* It has answered a cited operation with `fail`, without a reply. */
     uint32_t doubts_date;  /* This computer has printed that a date is wrong, or 0. */
-    uint32_t hit[OCTO_FAULT_COUNT]; /* the nodes that have had each kind of fault */
-    uint32_t delays;                /* of threads */
+    uint32_t hit[OCTO_FAULT_COUNT];      /* the nodes that have had each kind of fault */
+    uint32_t delays;                     /* of threads */
+    uint32_t timeouts;                   /* operations with a short limit that did not succeed */
+    octo_time_ns longest_ns, longest_at; /* the length and the start of the longest fault */
     struct clue kept[CLUE_KINDS][CLUES_KEPT];
 };
 
@@ -56,7 +58,9 @@ void clues_exited(struct octo_world *world, const struct linux_exit *exit);
 /* clues_printed follows every line. */
 void clues_printed(struct octo_world *world, uint32_t computer, const char *text);
 
-/* clues_fault follows a fault of the world, whose actor may be no node. */
+/* clues_fault follows a fault of the world, whose actor may be no node. clues_length follows one of
+ * the injector. */
+void clues_length(struct octo_world *world, octo_time_ns length_ns);
 void clues_fault(struct octo_world *world, enum octo_fault kind, uint32_t actor);
 
 /* clues_next returns the latest clue of a kind that is older than `after`, or NULL. `after` may be

@@ -1,12 +1,18 @@
 /* This tells which files and threads the faults of a run have hit, the latest first. */
 #include "sim/programs/verdict/verdict.h"
 
-#define SHOWN_MAX 3u /* files of a node, errors, or places of threads */
+#include <inttypes.h>
+
+#define LONG_FAULT_NS (30 * OCTO_SECOND)
+#define SHOWN_MAX     3u /* files of a node, errors, or places of threads */
 
 static void losses_write(const struct octo_world *world, FILE *out)
 {
     char name[SERVICE_HOST_BYTES];
 
+    if (world->faults[OCTO_FAULT_POWER_LOSS] + world->faults[OCTO_FAULT_CRASH_AT_IO] > 0 &&
+        clues_next(world, CLUE_LOSES, 0, NULL) == NULL)
+        fputs("no unsynced change of a disk was lost\n", out);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         uint32_t count = 0;
         FOR_CLUES (loss, world, CLUE_LOSES, id) {
@@ -59,12 +65,28 @@ static void delays_write(const struct octo_world *world, FILE *out)
     }
 }
 
+/* Neither of these has a kind of its own, but a failure may need it. */
+static void waits_write(const struct octo_world *world, FILE *out)
+{
+    const struct clues *const clues = run_of(world)->clues;
+    const octo_time_ns end =
+        world->quiet && world->quiet_since >= clues->longest_at ? world->quiet_since : world->now;
+    const octo_time_ns lasted = octo_min_u64(clues->longest_ns, end - clues->longest_at);
+
+    if (lasted >= LONG_FAULT_NS)
+        fprintf(out, "a fault lasted %" PRIu64 " s\n", lasted / (uint64_t)OCTO_SECOND);
+    if (clues->timeouts > 0)
+        fprintf(out, "%u operation%s did not succeed within a short time limit\n", clues->timeouts,
+                clues->timeouts == 1 ? "" : "s");
+}
+
 void harms_describe(const struct octo_world *world, struct programs_harms *harms)
 {
     *harms = (struct programs_harms){.delays = run_of(world)->clues->delays};
     memcpy(harms->nodes, run_of(world)->clues->hit, sizeof harms->nodes);
     FILE *const out = fmemopen(harms->lines, sizeof harms->lines - 1, "w");
     octo_assert(out != NULL);
+    waits_write(world, out);
     errors_write(world, out);
     losses_write(world, out);
     delays_write(world, out);

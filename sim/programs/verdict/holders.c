@@ -36,9 +36,9 @@ static void holders_say(struct octo_world *world, uint32_t have, uint32_t lack, 
     evidence_add(world, "  replicas  %s %s %s", nodes_name(world, lack, names[0]),
                  one ? "lacks" : "lack", subject);
     if (have != 0)
-        evidence_add(world, ", but %s still %s it: %s only %s, or %s diverged\n",
+        evidence_add(world, ", but %s still %s it: %s only %s, or the replicas have diverged\n",
                      nodes_name(world, have, names[1]), host_count(have) == 1 ? "has" : "have",
-                     names[0], one ? "lags" : "lag", one ? "has" : "have");
+                     names[0], one ? "lags" : "lag");
     else if (unread == 0)
         evidence_add(world, ": every node has lost it\n");
     else

@@ -352,6 +352,7 @@ bool operations_take_limited(struct octo_world *world, uint32_t computer, octo_n
     event_add(world, process, node, &printed);
     event_count(world, &printed, &run->judgement->history.events[process->pending - 1]);
     event_credit(world, &printed, &run->judgement->history.events[process->pending - 1]);
+    run->clues->timeouts += timeout_ms != 0 && printed.type > TYPE_OK;
     if (text_watched(world))
         event_trace(world, process, &printed, node, timeout_ms);
     if (!invokes)
