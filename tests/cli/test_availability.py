@@ -60,12 +60,12 @@ class Availability(FolderCase):
         self.runs(self.scenario("nodes: 7\nfaults:\n  node-cut-off: on\n") + " --seeds 1..10", 0, VOTERS=0b1110)
 
     def test_the_check_can_be_turned_off(self):
-        words = self.scenario("faults:\n  node-deaf: on\noracles:\n  availability: off\n") + " --seeds 1..3"
+        words = self.scenario("faults:\n  node-deaf: on\noracles:\n  availability: off\n") + " --seeds 1..3 --counters"
         self.assertRegex(self.run_it(words, 0, NEEDS_ALL=1).stdout, r"node-deaf +3\n(.*\n)* +availability +octo_engine_")
 
     def test_small_clusters_are_not_judged(self):
         self.assertRegex(self.run_it("--nodes 3", 0).stdout, r"checks that were on: .*availability\n")
-        self.assertRegex(self.run_it("--nodes 2", 0).stdout, r"\n +availability +octo_engine_availability, and three nodes\n")
+        self.assertRegex(self.run_it("--nodes 2 --counters", 0).stdout, r"\n +availability +octo_engine_availability, and three nodes\n")
 
     def test_bad_input(self):
         for claim, error in [({"WITHIN_MS": 99}, "from 100 ms to 10 minutes"), ({"FAULTS": 1 << 11}, "enum octo_permanent"),

@@ -263,7 +263,7 @@ class FatalBugs(FolderCase):
         self.assertEqual((row["verdict"], row["property"]), ("broken", "machine"))
         self.assertRegex(row["why"], why)
         again = run(fault, *shlex.split(row["replay"])[1:], **variables)
-        self.assertEqual((field("why", again.stdout), field("event", again.stdout)), (row["why"], str(row["event"])))
+        self.assertEqual((field("why", again.stdout), re.search(r"broken: .* at event (\d+)", again.stdout)[1]), (row["why"], str(row["event"])))
         again = run(fault, "--replay", self.plan, "--json", **variables)
         self.assertEqual(again.returncode, 1, again.stderr)
         self.assertNotIn("the plan expects", again.stderr)

@@ -159,7 +159,12 @@ class Stores(StoreCase):
         replay = json.loads(self.tool("octo-sim", "--replay", "all.plan", "--strict", "--json", status=1).stdout)
         self.assertEqual(replay["hash"], run["hash"])
         self.assertIn(run["signature"].split()[1], self.tool("octo-check", "history.edn", status=1).stdout)
-        self.tool("octo-min", "all.plan", "-o", "small.plan", status=0).stdout
+        story = self.tool("octo-min", "all.plan", "-o", "small.plan", status=0).stdout
+        report = self.tool("octo-sim", "small.plan", status=1).stdout
+        for text in story, report:
+            self.assertRegex(text, r'(put|batch) [^\n]*k\d+ = "v\d+-\.\.\."')
+            self.assertNotRegex(text, r"key \d|(put|get|batch|scan) \[")
+        self.assertRegex(report, r"\n +on n1, \w+ of \w+ (failed with E|took only)")
         lines = re.findall(r"(?m)^(op|io-fault|crash\S*) ", (self.folder / "small.plan").read_text())
         self.assertLessEqual(len(lines), 6, lines)
         self.tool("octo-sim", "--verify", "small.plan", status=1)

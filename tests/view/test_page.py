@@ -127,8 +127,8 @@ class Page(unittest.TestCase):
             rows += [(10 * at, "--", f"request  {name} process=0 node=n1 | {words}"),
                      (10 * at + (5 if at == 800 else 1), "--", f"  reply  {name} {outcome} process=0 node=n1 | {words}"),
                      (10 * at + 2, f"n{1 + at % 2}", f"log      INFO tick {at}")]
-        rows += [(20000, "--", rest) for rest in ("cites    client=1 sequence=801 | acknowledges 800",
-                                                  "cites    client=1 sequence=902 | lacks 800", "run      octo-sim --replay p",
+        rows += [(20000, "--", rest) for rest in ("cites    client=1 sequence=801 role=witness | acknowledges 800",
+                                                  "cites    client=1 sequence=902 role=wrong | lacks 800", "run      octo-sim --replay p",
                                                   "verdict  broken consistency event=20000: lost")]
         trace = pathlib.Path(self.folder.name) / "programs.trace"
         trace.write_text("".join(f"{time:8} {1000 * time:13}.000 {node} {'-     -' if node == '--' else 'F    0'} {rest}\n"
@@ -156,8 +156,8 @@ class Page(unittest.TestCase):
         self.assertEqual(run("page.plot.periods.map(({text, from, to}) => [text, from, to])"),
                          [["n1 | n2", 3e6, 5e6], ["kill", 8507e3, 8509e3]])
         self.assertTrue(7e6 < self.sight()[0] < 8e6 and 9011e3 < self.sight()[1] < 10e6, "it opens at the cited operations")
-        for label in "✕ c1 add 800 on n1: acknowledges 800", "✕ c1 read [901] on n1: lacks 800":
-            self.assertRegex(run("page.svg()"), f'fill="{run("page.sheet.colors.bad")}"[^>]*>{re.escape(label)}<')
+        for color, label in ("cut", "• c1 add 800 on n1: acknowledges 800"), ("bad", "✕ c1 read [901] on n1: lacks 800"):
+            self.assertRegex(run("page.svg()"), f'fill="{run("page.sheet.colors." + color)}"[^>]*>{re.escape(label)}<')
         self.browser.click(*self.in_plot(15e6, 3000))
         self.assertTrue(14e6 < self.sight()[0] < 15e6 < self.sight()[1] < 16e6)
         self.browser.wait("element('log-lines').textContent.includes('tick 1500')")
