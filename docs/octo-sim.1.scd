@@ -43,8 +43,8 @@ The first line of the report is the verdict:
 	All properties held.
 
 *broken*
-	A property was violated. The report names the property and the event, explains
-	the violation, and prints the command that reproduces the run.
+	A property was violated. The report names the property or the failed test,
+	explains the violation, lists the faults, and prints the command that reproduces the run.
 
 *undecided*
 	The run could not be judged, because a check or a program met a limit.

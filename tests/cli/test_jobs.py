@@ -22,7 +22,7 @@ resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 class Jobs(FolderCase):
     def alike(self, program, *words, jobs=3, **variables):
         """Returns the status and the output of both."""
-        one, many = (execute(program, *words, "--jobs", count, variables=variables) for count in (1, jobs))
+        one, many = (execute(program, *words, "--counters", "--jobs", count, variables=variables) for count in (1, jobs))
         self.assertEqual(one.returncode, many.returncode, many.stderr)
         for pair in zip(one.stdout.splitlines(), many.stdout.splitlines(), strict=True):
             if not re.match("  (wall time|.* per second) ", pair[0]):

@@ -560,7 +560,7 @@ class WrongFixes(Plans):
         self.build(f"echo 0 >data; sync; echo 1 >new; mv new data; sync .; echo data; {DONE}")
         for seed in range(1, 40):
             self.edit(r"^seed .*", f"seed {seed}")
-            if "drawn: ext4" in self.tool("octo-sim", "--replay", "a.plan").stdout:
+            if "file systems: ext4" in self.tool("octo-sim", "--replay", "a.plan").stdout:
                 break
         else:
             self.fail("no seed has drawn ext4")

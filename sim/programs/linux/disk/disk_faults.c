@@ -108,6 +108,11 @@ int64_t disk_perform(struct disk *disk, const struct fs_operation *operation, ui
     disk->volume.forced = fault < IO_KILL ? 1 + fault : 0;
     const int64_t result = simfs_perform(&disk->volume, operation, horizon);
     disk->volume.forced = 0;
+    if (fault == IO_FAULTS && result == -ENOSPC) /* The disk is full for a period. */
+        error_tell(disk->computer,
+                   &(struct fs_site){.detail = FS_DETAIL + operation->request.op,
+                                     .path = simfs_path(operation)},
+                   IO_NO_SPACE);
     return result;
 }
 
