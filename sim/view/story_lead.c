@@ -202,8 +202,10 @@ static void group_write(const struct view *view, const struct group *group, char
 
     for (const struct fault_name *row = own; name == NULL; row++)
         name = row->kind == NULL || strcmp(row->kind, group->kind) == 0 ? row : NULL;
-    for (uint32_t id = 1; id < VIEW_NODES; id++)
-        story_add(who, (group->nodes >> id & 1) != 0 ? ", n%u" : "", id);
+    for (uint32_t id = 1; id < VIEW_NODES; id++) {
+        if ((group->nodes >> id & 1) != 0)
+            story_add(who, ", n%u", id);
+    }
     story_add(who, "%s%s", group->clients[0] != '\0' ? ", " : "", group->clients);
     roles_rename(view, who, sizeof who);
     story_add(text, "%u %s", group->count, group->count == 1 ? name->one : name->many);

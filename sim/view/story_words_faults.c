@@ -214,7 +214,8 @@ static void delay_write(const struct choice *choice, uint32_t line, char *text)
     const struct parts parts = story_read(choice->story, line);
     const char *const in = memmem(parts.detail.at, parts.detail.size, " in ", 4);
     const size_t size = in != NULL ? (size_t)(in + 4 - parts.detail.at) : 0;
-    story_add(text, parts.node != 0 ? "n%u " : "", parts.node);
+    if (parts.node != 0)
+        story_add(text, "n%u ", parts.node);
     story_add(text, "%.*s%s", (int)size, parts.detail.at, place);
     repeats_add(choice, line, text);
 }
@@ -262,7 +263,8 @@ void fault_write(const struct choice *choice, uint32_t line, char *text)
     } else if (choice->parts[line] == PART_STALL || choice->parts[line] == PART_PREEMPTION) {
         delay_write(choice, line, text);
     } else if (parts.what != WHAT_FAULT) {
-        story_add(text, node != 0 ? "n%u " : "", node);
+        if (node != 0)
+            story_add(text, "n%u ", node);
         story_add(text, "%.*s", (int)parts.detail.size, parts.detail.at);
     } else if (!story_file_damage(parts, (char[SENTENCE_BYTES]){""})) {
         kind_write(choice, line, text);
