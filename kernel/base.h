@@ -113,8 +113,8 @@ const char *octo_err_text(enum octo_err err);
 /* octo_assert_failed reports a violated internal invariant and must not return. The host provides
  * it. The simulator turns the failure into the verdict "assert", and a real node stops
  * immediately. */
-__attribute__((noreturn, cold)) void octo_assert_failed(const char *expression, const char *file,
-                                                        int line);
+__attribute__((noreturn)) void octo_assert_failed(const char *expression, const char *file,
+                                                  int line);
 
 /* octo_assert is always enabled, even in release builds (invariant K5). The expression must have no
  * side effects. */
