@@ -36,7 +36,9 @@
  *     the others                     they cannot fail; query may describe an error in its result
  *
  * The node then halts, and keeps its log and its last complete snapshot. A server destroys the
- * state after a pause, and rebuilds it from those.
+ * state after a pause, and rebuilds it from those. That makes the same snapshot due again, so a
+ * failure that lasts keeps the node down. If compact cannot do its work but has left the state
+ * intact, it should therefore just return.
  */
 #ifndef OCTO_KERNEL_MACHINE_H
 #define OCTO_KERNEL_MACHINE_H
@@ -164,7 +166,8 @@ struct octo_machine {
      * unless it sets context->failure. A node calls it just before a snapshot that is due or
      * requested, and never while one is written or restored. The node serves nothing meanwhile, so
      * servers take their snapshots at different indexes (snapshot_log_bytes in kernel/config.h),
-     * and log slow-compact for a call that takes a heartbeat interval. It may be NULL. */
+     * and log slow-compact for a call that takes a heartbeat interval. The snapshot that all nodes
+     * take when the version rises has no such call. It may be NULL. */
     void (*compact)(struct octo_machine_context *context);
 
     /* digest returns a hash of the logical state. Equal states must have equal digests, regardless
@@ -221,7 +224,8 @@ struct octo_machine {
     void (*thaw)(struct octo_machine_context *context);
 };
 
-/* octo_machine_fail sets context->failure for `snapshot`. `error` must not be OCTO_ERR_OK. */
+/* octo_machine_fail sets context->failure for `snapshot`. `error` must not be OCTO_ERR_OK. Do not
+ * call it in query, digest or usage: the node would still use their results. */
 static inline void octo_machine_fail(const struct octo_machine_context *context,
                                      enum octo_err error)
 {

@@ -62,6 +62,7 @@ struct octo_machine_context octo_node_time_ask(const struct octo_node *node)
     struct octo_machine_context context = node->machine;
     const octo_time_ns applied = node->machine.time;
 
+    context.failure = OCTO_ERR_OK; /* A failed snapshot halts the node only in its next step. */
     if (applied == 0)
         return context;
     context.time = octo_raft_time(&node->raft, node->now);

@@ -145,13 +145,18 @@ static bool log_due(struct octo_node *node, struct octo_step *step, octo_index s
     const struct octo_config *config = &node->config;
     const bool counted =
         node->applied + config->snapshot_entries == octo_node_snapshot_next(node, step);
-    const bool many = counted || node->applied - snapshot >= 2 * (uint64_t)config->snapshot_entries;
+    const bool many = counted || node->applied - snapshot >=
+                                     staggered(2 * (uint64_t)config->snapshot_entries, phase);
 
     if (config->snapshot_log_bytes == 0)
         return many;
     const uint64_t bytes = octo_max_u64(octo_snapshots_state_bytes(node->snapshots) / 2,
                                         many ? 0 : config->snapshot_log_bytes);
-    const bool due = log_reaches(node, snapshot, staggered(bytes, phase));
+    /* With a large state on disk, all nodes would wait for octo_wal_pressed, which has no phase. */
+    const uint64_t pressed_bytes = (uint64_t)(config->segments_max / 2) * config->segment_bytes;
+    const bool due =
+        log_reaches(node, snapshot, staggered(bytes, phase)) ||
+        (phase != 0 && octo_wal_frees(node->wal, node->applied, staggered(pressed_bytes, phase)));
     if (counted && !due)
         octo_step_probe(step, OCTO_MARK_SNAPSHOT_DEFERRED);
     return due;

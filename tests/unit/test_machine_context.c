@@ -11,10 +11,12 @@ struct observed {
     bool in_timer;
     octo_index index, timer_index; /* These come from the latest calls. */
     uint32_t inits, snapshots, compactions;
-    bool busy; /* A snapshot is being written or restored. */
+    octo_index compacted; /* The latest compact came after this command. */
+    bool busy;            /* A snapshot is being written or restored. */
     bool compact_fails;
     uint64_t snapshot_fails_at; /* snapshot fails before this byte, unless it is 0. */
     octo_time_ns stopwatch, compact_ns;
+    uint32_t extra_bytes; /* init makes the state larger by this much. */
 };
 
 static struct observed *observed_of(const struct octo_machine_context *context)
@@ -25,6 +27,8 @@ static struct observed *observed_of(const struct octo_machine_context *context)
 static enum octo_err observed_init(struct octo_machine_context *context)
 {
     observed_of(context)->inits++;
+    if (observed_of(context)->extra_bytes != 0)
+        cr_assert_not_null(octo_alloc(context->allocator, observed_of(context)->extra_bytes));
     return raft_machine_init(context);
 }
 
@@ -39,6 +43,13 @@ static void observed_apply(struct octo_machine_context *context, const uint8_t *
     context->due = command == NULL ? 0 : context->time + OCTO_SECOND;
     if (context->index == observed->fails_at && observed->in_timer == (command == NULL))
         context->failure = OCTO_ERR_NO_SPACE;
+}
+
+static void observed_query(const struct octo_machine_context *context, const uint8_t *command,
+                           uint32_t size, struct octo_buffer *result)
+{
+    cr_assert_eq(context->failure, OCTO_ERR_OK);
+    raft_machine_query(context, command, size, result);
 }
 
 /* It writes one byte in each call. */
@@ -72,6 +83,7 @@ static void observed_compact(struct octo_machine_context *context)
 
     cr_assert_not(observed_of(context)->busy);
     observed_of(context)->compactions++;
+    observed_of(context)->compacted = observed_of(context)->index;
     *moved = *(struct raft_machine_state *)context->state;
     memset(context->state, 0xdd, sizeof *moved);
     context->state = moved;
@@ -107,6 +119,7 @@ static struct bench *bench_of(struct observed *observed, uint32_t snapshot_entri
     *observed = (struct observed){.machine = raft_machine};
     observed->machine.init = observed_init;
     observed->machine.apply = observed_apply;
+    observed->machine.query = observed_query;
     observed->machine.snapshot = observed_snapshot;
     observed->machine.restore = observed_restore;
     observed->machine.compact = observed_compact;
@@ -213,6 +226,10 @@ Test(machine_context, a_failure_in_compact_or_snapshot_halts_the_node_and_loses_
         if (!observed.compact_fails) {
             bench_settle(bench);
             cr_assert_eq(bench_traced(bench, OCTO_TRACE_SNAPSHOT_FAILED), 1);
+            uint8_t count[8]; /* The host may still answer the reads of that step. */
+            octo_node_query(bench->node, bench->machine, count, 0,
+                            &(struct octo_buffer){.bytes = count, .capacity = sizeof count});
+            cr_assert_eq(octo_get_u64(count), 6);
             bench_timer(bench);
         }
         cr_assert_eq(bench_traced(bench, OCTO_TRACE_COMPACT_FAILED), observed.compact_fails);
@@ -263,7 +280,6 @@ static struct bench *follower_of(struct observed *observed, octo_node_id id)
     bench->config.node_count = 5;
     bench->config.snapshot_log_bytes = 1u << 20;
     bench->config.snapshot_frozen_bytes = 4096;
-    bench_boot(bench);
     return bench;
 }
 
@@ -279,22 +295,61 @@ static void follow(struct bench *bench, octo_term term, octo_index after, const 
                                                .terms = terms});
 }
 
-Test(machine_context, nodes_that_freeze_still_compact_at_different_indexes)
+/* A member that is 0 selects a value that is too large to make a snapshot due. */
+struct trigger {
+    const char *name;
+    uint32_t entries, log_bytes, extra_bytes, segment_bytes, log_entries_max;
+    bool freezes;
+};
+
+static uint32_t or_else(uint32_t value, uint32_t otherwise)
 {
-    uint64_t indexes = 0;
+    return value != 0 ? value : otherwise;
+}
 
-    for (octo_node_id id = 1; id <= 5; id++) {
-        struct observed observed;
-        struct bench *bench = follower_of(&observed, id);
+/* Returns the index at which the node compacts first. */
+static octo_index first_compaction(const struct trigger *trigger, octo_node_id id)
+{
+    struct observed observed;
+    struct bench *bench = follower_of(&observed, id);
+    struct octo_config *config = &bench->config;
 
-        observed.machine.freeze = observed_freeze;
-        for (octo_index index = 0; index < 40 && observed.compactions == 0; index++)
-            follow(bench, 1, index, "1");
-        cr_assert_eq(observed.compactions, 1);
-        indexes |= 1ull << bench_view(bench).applied;
-        bench_free(bench);
+    observed.machine.freeze = trigger->freezes ? observed_freeze : NULL;
+    observed.extra_bytes = trigger->extra_bytes;
+    config->snapshot_entries = or_else(trigger->entries, 100000);
+    config->snapshot_log_bytes = or_else(trigger->log_bytes, 1u << 20);
+    config->segment_bytes = or_else(trigger->segment_bytes, 256 * 1024);
+    config->log_entries_max = or_else(trigger->log_entries_max, config->log_entries_max);
+    bench_boot(bench);
+    for (octo_index index = 0; observed.compactions == 0; index++) {
+        cr_assert_lt(index, 1000, "%s", trigger->name);
+        follow(bench, 1, index, "1");
     }
-    cr_assert_eq(__builtin_popcountll(indexes), 5);
+    bench_free(bench);
+    return observed.compacted;
+}
+
+Test(machine_context, nodes_compact_at_different_indexes_whatever_makes_a_snapshot_due)
+{
+    static const struct trigger triggers[] = {
+        {.name = "entries", .entries = 32},
+        {.name = "entries, with freeze", .entries = 32, .freezes = true},
+        {.name = "twice the entries, for a large state", .entries = 32, .extra_bytes = 8192},
+        {.name = "bytes", .log_bytes = 8192},
+        {.name = "half of the state", .log_bytes = 1024, .extra_bytes = 16384},
+        {.name = "half of the segments", .segment_bytes = 4096},
+        {.name = "half of the log in memory", .log_entries_max = 256},
+    };
+
+    for (size_t i = 0; i < sizeof triggers / sizeof *triggers; i++) {
+        octo_index indexes[6];
+        for (octo_node_id id = 1; id <= 5; id++) {
+            indexes[id] = first_compaction(&triggers[i], id);
+            for (octo_node_id other = 1; other < id; other++)
+                cr_expect_neq(indexes[id], indexes[other], "%s: nodes %u and %u", triggers[i].name,
+                              other, id);
+        }
+    }
 }
 
 Test(machine_context, the_snapshot_that_all_nodes_take_for_a_version_has_no_compact)
@@ -303,6 +358,7 @@ Test(machine_context, the_snapshot_that_all_nodes_take_for_a_version_has_no_comp
     struct observed observed;
     struct bench *bench = follower_of(&observed, 1);
 
+    bench_boot(bench);
     follow(bench, 1, 0, "1");
     bench_next_term(bench, (struct octo_entry){.kind = OCTO_ENTRY_VERSION,
                                                .command = version,
