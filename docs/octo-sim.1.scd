@@ -24,7 +24,7 @@ octo-sim - simulate a replicated cluster under injected faults, reproducibly fro
 with the built-in key-value state machine; the network, disks, clocks and clients
 are simulated. A program that links the simulator with its own state machine
 accepts the same flags. A scenario with *host: programs* runs unmodified Linux
-programs instead; see @manual@/docs/programs/reference.md. Octo can generate their
+programs instead; see @manual@/docs/programs/guide.md. Octo can generate their
 operations; see @manual@/docs/programs/workloads.md.
 
 Every random choice is derived from one number, the _seed_. That includes crashes,
@@ -201,7 +201,7 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 *--pack* _FILE_
 	Programs: write a _bundle_, which holds the plan and every file that the run
 	has read. The files from outside the system's folders are listed
-	(@manual@/docs/programs/bundles.md).
+	(@manual@/docs/programs/fixing.md).
 
 *--replay* _PLAN_
 	Run a plan or a bundle instead of a seed. A bundle runs the programs in it, so
@@ -293,6 +293,13 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	For programs: open gdb there on a process, which a name or an ID may choose. It can
 	run forwards and backwards. The arguments after two dashes go to gdb. With *--json*,
 	these three flags print to standard error.
+
+	A session covers one process from its exec or fork to its end, and does not stop at
+	signals that the program handles. It can have 256 breakpoints and watchpoints, of up to
+	4096 bytes each. Watchpoints also see what system calls write, and are slow on a host
+	without debug registers. So is a step back inside a long loop without system calls.
+	*rwatch*, *awatch*, *hbreak*, *catch syscall*, thread-local variables and the upper
+	halves of AVX registers are not supported.
 
 *--dump* _NODE_
 	Print the state of this node (role, term, vote, log and disk) at the event given
@@ -449,9 +456,35 @@ _operations_, _excused_cases_
 	Only for programs: objects that map each function to its counts of _ok_, _fail_ and
 	_info_, and each excuse to its cases. Functions after the 32nd count as _(others)_.
 
-_probes_, _refused_calls_, _idle_clients_, _idle_nodes_, _unread_nodes_, _isolated_nodes_, _absent_nodes_, _missing_evidence_, _missed_faults_, _failed_actions_, _cpuid_leaks_, _store_errors_, _lost_at_close_, _early_promises_
-	Only for programs: objects that map each probe and each refused call to its count, and the subject of each
-	warning to its runs (@manual@/docs/programs/reference.md).
+_probes_, _refused_calls_
+	Only for programs: objects that map each probe and each refused call to its count.
+
+_idle_clients_, _failing_functions_, _failed_actions_
+	Warnings of programs, as are the keys in the next four entries. Each is an object that
+	maps a subject to its runs (@manual@/docs/programs/checks.md). These name what never succeeded.
+
+_idle_nodes_, _unread_nodes_, _isolated_nodes_, _absent_nodes_, _fixed_clients_
+	Nodes without an operation, without final reads, without traffic, or without any
+	after the faults; adapters that ask only one node.
+
+_missed_faults_, _missed_triggers_, _missed_steps_, _missing_evidence_
+	What never occurred, and any other sign that a check had nothing to examine.
+
+_killed_shutdowns_, _hung_nodes_, _spinning_programs_, _flapping_services_
+	Programs that do not stop, hang after a disk error, spin, or keep restarting.
+
+_store_errors_, _lost_at_close_, _early_promises_, _cpuid_leaks_
+	A store's errors and losses without a fault, promises before *io_submit* had
+	completed, and code that may see the host's processor. _vanished_failures_ remains
+	for older readers, and is empty.
+
+_search_off_, _coverage_, _cost_
+	Only for programs: the strategies that the scenario turns off, and the results of
+	*--coverage* and *--cost*.
+
+_failed_tests_, _tests_, _plan_, _stall_ns_
+	Only for an existing test: the tests that failed in a run, and in a summary those of
+	each signature; for a run that was saved, its plan and its stall.
 
 _assertions_, _never_held_, _late_signals_
 	Only for programs: the number of their assertions, a list of those that never
@@ -460,7 +493,7 @@ _assertions_, _never_held_, _late_signals_
 _vary_
 	Only for a scenario with that section: the value of each variable. In a summary,
 	it has the _runs_ and the _failed_ runs of each value, and so has each signature
-	in _groups_ (@manual@/docs/programs/vary.md).
+	in _groups_ (@manual@/docs/programs/nothing-found.md).
 
 _availability_
 	An object that shows how much of the run this property has checked: the virtual
@@ -524,7 +557,7 @@ exceptions.
 
 *OCTO_COMPUTE_SECONDS*
 	The CPU time for which a simulated program may compute without a system call: 2 to
-	30, which is the default (@manual@/docs/programs/threads.md).
+	30, which is the default (@manual@/docs/programs/linux.md).
 
 *OCTO_GDB*
 	The program that *--gdb* starts. The default is *gdb*.

@@ -12,7 +12,7 @@
  * A power loss in a blocking call, octo_exit and a failed check leave the callback with longjmp, so
  * its language must survive that. C does. C++ and Rust do too, but their destructors do not run.
  * Python, Go, Java and other languages with an interpreter or a managed stack do not: test those as
- * unmodified programs (docs/programs/reference.md).
+ * unmodified programs (docs/programs/guide.md).
  */
 #ifndef OCTO_SIM_ENGINE_H
 #define OCTO_SIM_ENGINE_H

@@ -1,4 +1,4 @@
-/* The timed lines of a plan, taken in order (docs/programs/triggers.md). Private to sim/.
+/* The timed lines of a plan, taken in order (docs/plans.md). Private to sim/.
  *
  * A plan has its own clock and its own names of nodes. Both are those of the run, until a `wait`
  * line has ended:

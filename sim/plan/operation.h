@@ -1,4 +1,4 @@
-/* The operations of the workloads that Octo generates for programs (docs/programs/workloads.md), in
+/* The operations of the workloads that Octo generates for programs (docs/plans.md), in
  * the three forms that they take: a plan's text, a client's JSON and a history's EDN. Private to
  * sim/. */
 #ifndef OCTO_SIM_PLAN_OPERATION_H

@@ -1,5 +1,5 @@
 /* A `preemption` line can name a function in place of an address, so that it holds for another
- * build too (docs/programs/threads.md). Private to sim/. */
+ * build too (docs/plans.md). Private to sim/. */
 #ifndef OCTO_SIM_PLAN_PREEMPTIONS_H
 #define OCTO_SIM_PLAN_PREEMPTIONS_H
 

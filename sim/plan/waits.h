@@ -1,5 +1,5 @@
 /* The values by which a plan of programs follows them: `trigger=`, `loses=` and `from=`
- * (docs/programs/triggers.md). Private to sim/. */
+ * (docs/plans.md). Private to sim/. */
 #ifndef OCTO_SIM_PLAN_WAITS_H
 #define OCTO_SIM_PLAN_WAITS_H
 

@@ -1,4 +1,4 @@
-/* The engine that runs unmodified Linux programs (docs/programs/reference.md).
+/* The engine that runs unmodified Linux programs (docs/programs/checks.md).
  *
  * - tracer/ controls real processes and files. It makes all system calls of a run.
  * - inputs/ has the read-only files that programs see: those of the host, a root or a bundle.

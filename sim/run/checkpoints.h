@@ -1,4 +1,4 @@
-/* Checkpoints: a cache of runs that have been stopped on their way (docs/programs/checkpoints.md).
+/* Checkpoints: a cache of runs that have been stopped on their way (docs/programs/speed.md).
  * A run begins at the latest one that has its past, and gives the same result as from the start.
  * Private to sim/.
  *

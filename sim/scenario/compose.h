@@ -1,4 +1,4 @@
-/* How the reader of scenarios gets the roles of a compose file (docs/programs/compose.md). The
+/* How the reader of scenarios gets the roles of a compose file (docs/programs/containers.md). The
  * translation is in sim/programs/compose/, so that a user's simulator needs no library for JSON.
  * Private to sim/. */
 #ifndef OCTO_SIM_SCENARIO_COMPOSE_H

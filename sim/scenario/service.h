@@ -1,4 +1,4 @@
-/* The keys of a role that describe a service (docs/programs/compose.md). Private to sim/.
+/* The keys of a role that describe a service (docs/programs/containers.md). Private to sim/.
  *
  * A list ends with NULL, and is NULL itself if its key is not given. All texts last as long as the
  * process does. A path of the host is absolute, or relative to the scenario's folder. */

@@ -1,4 +1,4 @@
-/* This chooses how a seed of programs starts (docs/programs/checkpoints.md). */
+/* This chooses how a seed of programs starts (docs/programs/speed.md). */
 #include "sim/scenario/programs.h"
 #include "sim/scenario/settings.h"
 #include "sim/scenario/quirks.h"

@@ -4,7 +4,7 @@
 usage: test_docs.py BUILD [--update]            all of that
        test_docs.py BUILD [--update] PAGE...    the commands of these pages
        test_docs.py BUILD --help-texts          each --help
-       test_docs.py --links PAGE...             the links of these pages
+       test_docs.py --links PAGE...             the links of these pages, and the length of the manual
 
 In a code block of language `console`, a line that starts with "$ " is a command and the lines after it are its output.
 "..." stands for any text, or, as a whole line, for any lines. "seed N" stands for the seed that the last search has
@@ -36,6 +36,7 @@ COMMAND = re.compile(r"^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)", re.M)
 NUMBER = re.compile(r" *\b[0-9a-f]{12,}\b| *\d+")
 EXAMPLES = ("bank", "bank2", "counter", "lease", "node", "requests", "ship")
 SIMULATORS = ("octo-sim", "octo-min", "octo-farm")
+MANUAL_WORDS_MAX = 90_000  # in docs/, as `wc -w` counts them
 
 
 def octo_bugs():
@@ -115,6 +116,12 @@ def broken_links(page):
             yield f"{page.relative_to(ROOT)}: the link to {path}#{anchor} leads nowhere"
 
 
+def length_problems():
+    words = sum(len(page.read_text().split()) for page in ROOT.glob("docs/**/*.md"))
+    if words > MANUAL_WORDS_MAX:
+        yield f"the manual has {words} words, but may have only {MANUAL_WORDS_MAX}; leave out what no user needs"
+
+
 def runs_program(build, name):
     probe = [build / "tools/octo-sim", "--scenario", ROOT / "examples/programs/etcd/features/etcd.yaml", "--seed", "1", "--until", "1"]
     return shutil.which(name) and b"cannot be simulated here" not in subprocess.run(probe, capture_output=True).stderr
@@ -186,6 +193,7 @@ def main():
     problems, commands = [], 0
     if words[0] == "--links" or not words[1:]:
         problems += [problem for page in pages for problem in broken_links(page)]
+        problems += length_problems()
     if words[1:] in ([], ["--help-texts"]):
         problems += help_problems(build)
     if words[0] != "--links":

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What Octo aims by itself: outages, faults after moments, ties and episodes (docs/programs/search.md).
+"""What Octo aims by itself: outages, faults after moments, ties and episodes (docs/programs/faults.md).
 
 The place of a seed in its group selects its strategy. What it then draws is searched for, never assumed.
 

@@ -1,4 +1,4 @@
-"""Shared starts and checkpoints (docs/programs/checkpoints.md). A copy that fails leaves a note on standard error."""
+"""Shared starts and checkpoints (docs/programs/speed.md). A copy that fails leaves a note on standard error."""
 import json
 import os
 import pathlib

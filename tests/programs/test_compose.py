@@ -1,4 +1,4 @@
-"""Compose files (docs/programs/compose.md). A service without an image runs on the host's root."""
+"""Compose files (docs/programs/containers.md). A service without an image runs on the host's root."""
 import json
 import re
 import shutil

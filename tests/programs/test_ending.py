@@ -1,4 +1,4 @@
-"""The stricter end of a run: `ready-again`, the function `local` and `last-restart` (docs/programs/workloads.md).
+"""The stricter end of a run: `ready-again`, the function `local` and `last-restart` (docs/programs/checks.md).
 
 The server is that of workloads.c. Its client answers `local` with the shell command in LOCAL.
 """

@@ -1,4 +1,4 @@
-"""A run passes only with evidence (docs/programs/workloads.md). The server of workloads.c is broken in many ways.
+"""A run passes only with evidence (docs/programs/checks.md). The server of workloads.c is broken in many ways.
 
 Most runs follow one plan: six writes, a read, and a restart of all three nodes.
 """

@@ -1,6 +1,6 @@
 """Real servers from compose files. They take minutes.
 
-Shop is the example of docs/programs/compose.md, which `examples/programs/install shop` must have built. Servers also
+Shop is the example of examples/programs/README.md, which `examples/programs/install shop` must have built. Servers also
 needs docker-compose and nginx from conda-forge, in BUILD/compose-tools.
 """
 import json

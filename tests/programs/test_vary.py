@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The section `vary`: which values a seed gets, where they arrive, and how failures are traced to them.
 
-The values follow from the number of a seed's group, as docs/programs/vary.md states. No test here depends on a draw.
+The values follow from the number of a seed's group, as docs/programs/nothing-found.md states. No test here depends on a draw.
 
 Usage: test_vary.py BUILD [TEST...]
 """

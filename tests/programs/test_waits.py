@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Plans that follow the programs (docs/programs/triggers.md), and the minimizer that writes them.
+"""Plans that follow the programs (docs/plans.md), and the minimizer that writes them.
 
 usage: test_waits.py BUILD [TEST...]
 """

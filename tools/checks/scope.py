@@ -8,7 +8,7 @@ from builds import ALL_BUILDS, RELEASE, Build, Test
 from inputs import Check
 from report import Report
 
-START_GROUP = 16  # seeds; see docs/programs/checkpoints.md
+START_GROUP = 16  # seeds; see docs/programs/speed.md
 
 
 @dataclasses.dataclass

@@ -1,6 +1,6 @@
-/* This translates a compose file into the roles of a scenario (docs/programs/compose.md). It reads
- * the form that `docker compose config --format json` prints, so variables, anchors, env_file,
- * includes and profiles have been resolved. The rest of the engine knows only the roles.
+/* This translates a compose file into the roles of a scenario (docs/programs/containers.md). It
+ * reads the form that `docker compose config --format json` prints, so variables, anchors,
+ * env_file, includes and profiles have been resolved. The rest of the engine knows only the roles.
  *
  *     load.c      the file, or the output of Compose, as JSON
  *     services.c  the names of the roles, and what services say about each other

@@ -1,5 +1,5 @@
 /* With `last-restart`, some seeds restart the nodes once they have passed the final reads
- * (docs/programs/workloads.md). That is one decision, and so one line of the plan. Private to
+ * (docs/programs/checks.md). That is one decision, and so one line of the plan. Private to
  * sim/programs/. */
 #ifndef OCTO_SIM_PROGRAMS_FAULTS_LAST_RESTART_H
 #define OCTO_SIM_PROGRAMS_FAULTS_LAST_RESTART_H

@@ -1,4 +1,4 @@
-/* The policies decide which faults a seed has (docs/programs/search.md). Private to sim/programs/.
+/* The policies decide which faults a seed has (docs/programs/faults.md). Private to sim/programs/.
  *
  * They are pure: they read a view of the run, change only `struct policies`, and propose faults to
  * the injector. Each keeps what it intends to do next in a slot of its own, so none can crowd out

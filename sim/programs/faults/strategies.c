@@ -1,4 +1,4 @@
-/* This gives each seed its strategy (docs/programs/search.md). Independent draws would leave some
+/* This gives each seed its strategy (docs/programs/faults.md). Independent draws would leave some
  * of them out for dozens of seeds, so consecutive seeds take them in turn. */
 #include "sim/programs/faults/faults.h"
 #include "sim/scenario/quirks.h"

@@ -1,6 +1,6 @@
-/* What a container engine does for the services of a scenario (docs/programs/compose.md): it finds
- * their commands, checks their health, and orders their first starts. It also judges their health
- * after the faults. Private to sim/programs/. */
+/* What a container engine does for the services of a scenario (docs/programs/containers.md): it
+ * finds their commands, checks their health, and orders their first starts. It also judges their
+ * health after the faults. Private to sim/programs/. */
 #ifndef OCTO_SIM_PROGRAMS_FAULTS_SUPERVISOR_H
 #define OCTO_SIM_PROGRAMS_FAULTS_SUPERVISOR_H
 

@@ -1,4 +1,4 @@
-/* A crash test (docs/programs/crash-tests.md): the command `node` works alone and prints promises,
+/* A crash test (docs/programs/storage.md): the command `node` works alone and prints promises,
  * and `check-node` judges its files at each restart and at the end. */
 #include "sim/files/volume.h"
 #include "sim/programs/clients/clients.h"

@@ -1,5 +1,12 @@
 /* This reads the output of test runners, and their reports in JUnit's XML. Private to
- * sim/programs/. */
+ * sim/programs/.
+ *
+ * A test may print what looks like a result. Lines in another runner's format do not count if the
+ * command itself is pytest, unittest or Go's binary, or between the opening and closing lines of
+ * its own runner. Node has no opening line, so its output begins after the closing line of the
+ * runner before it. Lines in its own runner's format can only add a name to a run that has failed.
+ * A report in XML alone never fails a run. Node 24 reports a file in which a filter matches no test
+ * as passed, which does not count if the command or npm's output shows the filter. */
 #ifndef OCTO_SIM_PROGRAMS_LOGS_TEST_LINES_H
 #define OCTO_SIM_PROGRAMS_LOGS_TEST_LINES_H
 

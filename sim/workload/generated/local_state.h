@@ -1,4 +1,4 @@
-/* What a replica answers to the function `local` (docs/programs/workloads.md). Private to sim/.
+/* What a replica answers to the function `local` (docs/programs/checks.md). Private to sim/.
  *
  * Two answers are equal if they are the same JSON value, with these additions: every list is a set,
  * at any depth; null is the empty list; and numbers compare by their exact decimal value. */

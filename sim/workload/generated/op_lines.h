@@ -1,4 +1,4 @@
-/* Generated operations as the `op` lines of a plan (docs/programs/workloads.md). A plan that has
+/* Generated operations as the `op` lines of a plan (docs/plans.md). A plan that has
  * such lines replaces the generator. Private to the simulator and the minimizer. */
 #ifndef OCTO_SIM_WORKLOAD_GENERATED_OP_LINES_H
 #define OCTO_SIM_WORKLOAD_GENERATED_OP_LINES_H

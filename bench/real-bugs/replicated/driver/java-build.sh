@@ -1,5 +1,5 @@
 #!/bin/sh
-# Makes the class path and the archive of classes for java.sh. docs/programs/speed.md says how to list the classes.
+# Makes the class path and the archive of classes for java.sh. examples/programs/README.md says how to list the classes.
 set -eu
 export LC_ALL=C
 

@@ -1,5 +1,5 @@
-/* A reader of container images (docs/programs/images.md): an OCI layout or the output of `docker
- * save`, as a folder or a tar file. Private to sim/programs/inputs/.
+/* A reader of container images (docs/programs/containers.md): an OCI layout or the output of
+ * `docker save`, as a folder or a tar file. Private to sim/programs/inputs/.
  *
  *     store.c ──► manifest.c ──► layer.c ──► cache.c ──► tree.c
  *     its files   one image      its tars    unpacked    the layers, applied in order

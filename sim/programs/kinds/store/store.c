@@ -1,4 +1,4 @@
-/* The workload `store` (docs/programs/stores.md). Its adapter is the command `node` of the only
+/* The workload `store` (docs/programs/storage.md). Its adapter is the command `node` of the only
  * node, and its operations count as those of the first client.
  *
  *     fill --> work --> write --> crash --> write --> kill --> done

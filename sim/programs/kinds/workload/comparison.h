@@ -1,5 +1,5 @@
 /* With the function `local`, the replicas of each role have to agree after the faults
- * (docs/programs/workloads.md). Private to sim/programs/.
+ * (docs/programs/checks.md). Private to sim/programs/.
  *
  * A round asks each node once, and recovery.c repeats it while a role is open. Only answers of one
  * round are compared, because an idle cluster may still change. They are not in the history. */

@@ -1,5 +1,5 @@
 /* After the faults, a generated workload has to show that the cluster has recovered
- * (docs/programs/workloads.md). Private to sim/programs/.
+ * (docs/programs/checks.md). Private to sim/programs/.
  *
  *     ready -> read everything -> write a new value -> read it back -> compare -> restart
  *                     ^                  ^-----------------'                         |

@@ -1,4 +1,4 @@
-/* The files of a container (docs/programs/images.md). Private to sim/programs/linux/.
+/* The files of a container (docs/programs/containers.md). Private to sim/programs/linux/.
  *
  * Its root, its volumes and its bind mounts are *overlays*: writable trees that begin as inputs. A
  * name is grafted from the inputs when a program first looks at it, as if it had always been on the
