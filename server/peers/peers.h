@@ -2,6 +2,7 @@
 #ifndef OCTO_SERVER_PEERS_PEERS_H
 #define OCTO_SERVER_PEERS_PEERS_H
 
+#include "server/peers/connections.h"
 #include "server/peers/names.h"
 
 #endif

@@ -1,9 +1,10 @@
 #include "sim/octo/server/clients/old_computer.h"
+#include "server/peers/peers.h"
 #include "sim/faults/exempt.h"
 #include "sim/octo/server/state.h"
 
 #define ACTOR         (OCTO_ACTOR_CLIENT + PLAN_CLIENTS_MAX) /* No client has this number. */
-#define MESSAGE_BYTES 512u /* This suffices for heartbeats and votes. */
+#define MESSAGE_BYTES 512u /* This suffices for heartbeats, votes and most introductions. */
 
 /* This is one of the transport's streams. */
 struct link {
@@ -85,6 +86,23 @@ static void on_received(struct octo_world *world, void *context, const uint8_t *
 
 static const struct socket_handler handler = {on_connected, on_received, on_closed};
 
+/* A follower may have no message of its kernel for the member, but it introduces its members to
+ * all peers. Until it has read its log, it may pass on requests and older introductions. */
+static bool shows_move(struct octo_world *world, const struct old_computer *old,
+                       const struct octo_transport_event *event)
+{
+    const struct machine_settings *const own = cluster_settings(world, old->machine);
+    struct octo_members members;
+
+    if (event->size == 0 || event->bytes[0] != SERVER_FRAME_INTRODUCTION ||
+        octo_members_decode(event->bytes + 1, event->size - 1, &members) != OCTO_ERR_OK)
+        return false;
+    const struct octo_member *const member = &members.items[octo_slot(own->options.node_id) - 1];
+    const char *const address = cluster_node(world, 0, own->address_of, own->key_of).address;
+    return member->about_size > OCTO_SHIM_KEY_BYTES + strlen(address) &&
+           memcmp(member->about + OCTO_SHIM_KEY_BYTES, address, strlen(address)) == 0;
+}
+
 static void message_judge(struct octo_world *world, const struct old_computer *old,
                           octo_node_id sender)
 {
@@ -109,7 +127,8 @@ static void event_take(struct octo_world *world, struct old_computer *old,
         link->socket->stream->address = cluster_settings(world, peer)->address_of;
     } else if (event->kind == OCTO_TRANSPORT_CLOSE) {
         hang_up(world, &old->links[event->stream]);
-    } else if (event->kind == OCTO_TRANSPORT_MESSAGE && of_kernel) {
+    } else if (event->kind == OCTO_TRANSPORT_MESSAGE &&
+               (of_kernel || shows_move(world, old, event))) {
         message_judge(world, old, old->peers[event->node]);
     }
 }
