@@ -63,3 +63,14 @@ void octo_admin_change_write(const struct octo_admin_change *change,
                    node->client_address != NULL ? node->client_address : "",
                    change->force && !adds && !change->local ? " force" : "");
 }
+
+void octo_admin_change_reword(enum octo_err code, octo_node_id leader, char *text, size_t size)
+{
+    if (code == OCTO_ERR_NOT_LEADER && leader != 0)
+        (void)snprintf(text, size, "node %u leads: send the request to it", leader);
+    else if (code == OCTO_ERR_NOT_FOUND)
+        (void)snprintf(text, size, OCTO_ADMIN_NO_MEMBER);
+    else if (code == OCTO_ERR_TIMED_OUT)
+        (void)snprintf(text, size,
+                       "the leader has changed or did not answer: the change may be done or not");
+}

@@ -23,4 +23,7 @@ const char *octo_admin_change_check(const struct octo_admin_change *change, enum
 void octo_admin_change_write(const struct octo_admin_change *change,
                              char line[OCTO_ADMIN_REQUEST_BYTES]);
 
+/* octo_admin_change_reword replaces the text of a refusal if its code says more to an operator. */
+void octo_admin_change_reword(enum octo_err code, octo_node_id leader, char *text, size_t size);
+
 #endif

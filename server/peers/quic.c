@@ -133,14 +133,15 @@ static void carrier_verify(struct octo_server *server, uint32_t slot, bool resol
     struct quic_carrier *carrier = &server->peers.quic.carriers[slot];
     char remote[OCTO_END_BYTES];
 
-    carrier->foreign = carrier->foreign && !at_peer_address(server, slot, &carrier->remote);
-    if (!carrier->foreign || (!resolved && name_refresh(server, slot)))
-        return;
-    /* After a restore, the peer may be at the address whose turn it is not. */
-    if (!carrier->turned && server_membership_missed(server, server->peers.ids[slot])) {
+    for (;;) {
+        carrier->foreign = carrier->foreign && !at_peer_address(server, slot, &carrier->remote);
+        if (!carrier->foreign || (!resolved && name_refresh(server, slot)))
+            return;
+        /* After a restore, the peer may be at the address whose turn it is not. */
+        if (carrier->turned || !server_membership_missed(server, server->peers.ids[slot]))
+            break;
         carrier->turned = true;
-        carrier_verify(server, slot, false);
-        return;
+        resolved = false;
     }
     if (carrier->logged)
         return;

@@ -2,6 +2,8 @@
 #include "server/base/text.h"
 #include "server/process/options.h"
 
+#include <stdio.h>
+
 static bool texts_differ(const char *a, const char *b)
 {
     return a == NULL || b == NULL ? a != b : strcmp(a, b) != 0;
@@ -86,4 +88,21 @@ void octo_shim_ignored(const struct octo_shim_options *running,
         if (settings[i].differs)
             octo_put(names, ",%s", settings[i].name);
     }
+}
+
+bool octo_shim_ignored_fields(const struct octo_shim_options *running,
+                              const struct octo_shim_options *fresh, const char *running_sentinel,
+                              const char *fresh_sentinel, char fields[OCTO_IGNORED_FIELDS_BYTES])
+{
+    char text[OCTO_IGNORED_BYTES] = "";
+    struct octo_buffer names = {.bytes = (uint8_t *)text, .capacity = sizeof text - 1};
+
+    octo_shim_ignored(running, fresh, &names);
+    if (texts_differ(running_sentinel, fresh_sentinel))
+        octo_put(&names, ",sentinel-listen");
+    (void)snprintf(fields, OCTO_IGNORED_FIELDS_BYTES,
+                   "settings=%s do=\"These need a restart. To change the address of a peer without "
+                   "one, run octoctl members DIR move, with --local if there is no leader.\"",
+                   text + 1);
+    return names.size != 0;
 }

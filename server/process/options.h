@@ -26,6 +26,15 @@ struct octo_shim_options octo_shim_space(const struct octo_limits *limits);
 void octo_shim_ignored(const struct octo_shim_options *running,
                        const struct octo_shim_options *fresh, struct octo_buffer *names);
 
+#define OCTO_IGNORED_FIELDS_BYTES (OCTO_IGNORED_BYTES + 256u)
+
+/* octo_shim_ignored_fields writes the fields of the log line about those settings, and returns
+ * false if there are none. The Sentinel port is not among the options; its addresses may be NULL.
+ */
+bool octo_shim_ignored_fields(const struct octo_shim_options *running,
+                              const struct octo_shim_options *fresh, const char *running_sentinel,
+                              const char *fresh_sentinel, char fields[OCTO_IGNORED_FIELDS_BYTES]);
+
 /* octo_shim_machine returns the state machine that the node replicates. */
 const struct octo_machine *octo_shim_machine(const struct octo_shim_options *options);
 

@@ -34,13 +34,7 @@ static enum octo_err ask(const struct octo_complaint *complaint,
         3)
         return octo_complain(complaint, OCTO_ERR_OLD_RELEASE,
                              "the node does not know that request: upgrade it");
-    if (code == OCTO_ERR_NOT_LEADER && leader != 0)
-        (void)snprintf(refusal, sizeof refusal, "node %u leads: send the request to it", leader);
-    else if (code == OCTO_ERR_NOT_FOUND)
-        (void)snprintf(refusal, sizeof refusal, OCTO_ADMIN_NO_MEMBER);
-    else if (code == OCTO_ERR_TIMED_OUT)
-        (void)snprintf(refusal, sizeof refusal,
-                       "the leader has changed or did not answer: the change may be done or not");
+    octo_admin_change_reword((enum octo_err)code, leader, refusal, sizeof refusal);
     return octo_complain(complaint, (enum octo_err)code, refusal);
 }
 

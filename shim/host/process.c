@@ -33,20 +33,11 @@ struct process {
 
 static void ignored_log(const struct process *process, const struct octo_shim_options *fresh)
 {
-    const char *const running = process->host->sentinel_listen, *wanted = *process->sentinel_listen;
-    const bool sentinel =
-        running == NULL || wanted == NULL ? running != wanted : strcmp(running, wanted) != 0;
-    char text[OCTO_IGNORED_BYTES] = "";
-    struct octo_buffer names = {.bytes = (uint8_t *)text, .capacity = sizeof text - 1};
+    char fields[OCTO_IGNORED_FIELDS_BYTES];
 
-    octo_shim_ignored(process->options, fresh, &names);
-    if (sentinel)
-        (void)snprintf(text + names.size, sizeof text - names.size, ",sentinel-listen");
-    if (text[0] != '\0')
-        octo_log(OCTO_SHIM_WARNING, "settings-ignored",
-                 "settings=%s do=\"These need a restart. To change the address of a peer without "
-                 "one, run octoctl members DIR move, with --local if there is no leader.\"",
-                 text + 1);
+    if (octo_shim_ignored_fields(process->options, fresh, process->host->sentinel_listen,
+                                 *process->sentinel_listen, fields))
+        octo_log(OCTO_SHIM_WARNING, "settings-ignored", "%s", fields);
 }
 
 static void reload(const struct process *process)
