@@ -83,8 +83,6 @@ Flags cannot be abbreviated. A value follows as the next word or after *=*.
 	Never move to another run, which may have the same signature because of
 	another bug. For programs, never move from a skipped record of a log to the
 	loss of that record.
-	For programs, it also keeps a log's _skipped_ record from becoming a _lost_ one,
-	which is the only change of a signature that the minimizer allows.
 
 *--jobs* _N_
 	Replay candidates in _N_ processes, 1 to 64. The default is one per core. For
