@@ -191,6 +191,18 @@ static void unquote(char *text)
     }
 }
 
+/* A sentence would keep the letter of an escape such as \n. Signatures have been released so. */
+static void escapes_blank(char *text)
+{
+    char *to = text;
+
+    for (const char *from = text; *from != '\0'; from++) {
+        *to++ = *from;
+        from += from[0] == '\\' && from[1] != '\0' && strchr("nrt\\", from[1]) != NULL;
+    }
+    *to = '\0';
+}
+
 static void verdict_store(struct octo_verdict *verdict, enum octo_property property,
                           const struct texts *texts, const struct verdict_subject *subject)
 {
@@ -214,6 +226,8 @@ void verdict_set(struct octo_verdict *verdict, enum octo_property property, cons
     struct verdict_subject subject = {.topics = 0};
 
     report_read(report, &texts, &subject);
+    if (unquoted)
+        escapes_blank(texts.of[SENTENCE]);
     for (enum stream stream = SENTENCE; unquoted && stream < STREAMS; stream++)
         unquote(texts.of[stream]);
     verdict_store(verdict, property, &texts, &subject);
@@ -262,6 +276,7 @@ void verdict_rename(struct octo_verdict *verdict, const char *signature, const c
     memcpy(stored.finding.former, stored.finding.signature, VERDICT_SIGNATURE_BYTES);
     (void)snprintf(stored.finding.signature, VERDICT_SIGNATURE_BYTES, "%s", signature);
     (void)snprintf(verdict->why, sizeof verdict->why, "%s", why);
+    escapes_blank(verdict->why);
     unquote(verdict->why);
     stored.seal = seal_of(verdict);
     verdict->undecided_why[STORED_AT - 1] = '\0';

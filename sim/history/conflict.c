@@ -178,8 +178,8 @@ static void deed_say(const struct finder *finder)
 
     say(finder, "%s ", client_of(finder, number).text);
     if (finder->blocked->kind == OCTO_HISTORY_CAS)
-        say(finder, "changed %s from %s to %s", key_of(finder).text, found_of(finder).text,
-            value_of(finder, number).text);
+        say(finder, "succeeded with a compare-and-set of %s from %s to %s", key_of(finder).text,
+            found_of(finder).text, value_of(finder, number).text);
     else if (is_absent(finder->found))
         say(finder, "found %s absent", key_of(finder).text);
     else
@@ -290,7 +290,7 @@ static bool invention_explain(const struct finder *finder)
         say(finder, ", but nobody had begun to write %s", found.text);
         cite(finder, later, "writes %s, but begins too late", found.text);
     } else {
-        say(finder, ", but nobody ever writes %s to it", found.text);
+        say(finder, ", but nobody ever writes the value %s to it", found.text);
     }
     if (finder->newer != NONE && !finder->has_appends)
         cite(finder, finder->newer, "leaves %s there", value_of(finder, finder->newer).text);
@@ -302,16 +302,22 @@ static bool invention_explain(const struct finder *finder)
     return true;
 }
 
+static void write_cite(const struct finder *finder, uint32_t number,
+                       struct octo_history_value value, struct words words)
+{
+    if (is_absent(value))
+        cite(finder, number, "deletes the key");
+    else
+        cite(finder, number, "writes %s", words.text);
+}
+
 static void origin_cite(const struct finder *finder)
 {
     const uint32_t origin = finder->origin != NONE
                                 ? finder->origin
                                 : writer_find(finder, finder->found, finder->blocked->returned);
 
-    if (is_absent(finder->found))
-        cite(finder, origin, "deletes the key");
-    else
-        cite(finder, origin, "writes %s", found_of(finder).text);
+    write_cite(finder, origin, finder->found, found_of(finder));
 }
 
 static bool rival_explain(const struct finder *finder)
@@ -350,6 +356,8 @@ static bool staleness_explain(const struct finder *finder)
     say(finder, ", but %s had ", client_of(finder, finder->newer).text);
     if (deletes)
         say(finder, "deleted it");
+    else if (reads && is_absent(newer->value))
+        say(finder, "already found it absent");
     else
         say(finder, "%s %s",
             reads                      ? "already read"
@@ -360,7 +368,7 @@ static bool staleness_explain(const struct finder *finder)
     say(finder, "%s", gap_of(finder, finder->newer).text);
     origin_cite(finder);
     if (reads) {
-        cite(finder, writer_find(finder, newer->value, newer->returned), "writes %s", other.text);
+        write_cite(finder, writer_find(finder, newer->value, newer->returned), newer->value, other);
         cite(finder, finder->newer, "shows that this has taken effect");
     } else {
         cite(finder, finder->newer, "%s%s, and is acknowledged",

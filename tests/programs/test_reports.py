@@ -189,6 +189,12 @@ class Causes(Reports):
             self.scenario(check=f"printf 'a.LostException: gone\\n\\tat a.B.c(B.java:1)\\n{end}\\n'; exit 1")
             self.assertEqual(self.run_seed()["signature"], f"always: the command 'check' on # exits with status #: {cause}")
 
+    def test_an_escape_leaves_no_letter_in_the_sentence_but_stays_in_the_signature(self):
+        self.scenario(check="printf '%s' 'gone\\nfor good'; echo; exit 1")
+        run = self.run_seed()
+        self.assertRegex(run["why"], ": gone for good$")
+        self.assertRegex(run["signature"], ": gone nfor good$")
+
     def test_a_lost_append_is_named(self):
         def client(*lines):
             return "".join(f"echo '0 :invoke {f} [k {'nil' if f == ':get' else value}]'; sleep 0.01; "
@@ -214,7 +220,7 @@ class Causes(Reports):
         first, rival = done("cas", "[4 [7 8]]"), done("cas", "[4 [7 9]]", process=1)
         for lines, kind, why, roles in (
                 ([first[0], *rival, first[1]], "compare-and-set",
-                 "c1 changed key 4 from 7 to 8, but c1 also changed it from 7 to 9 at the same time",
+                 "c1 succeeded with a compare-and-set of key 4 from 7 to 8, but c1 also changed it from 7 to 9 at the same time",
                  ["writes 7", "replaces 7 with 9", "replaces 7 too, which only one of them can"]),
                 (done("write", "[4 8]") + done("read", "[4 7]"), "read", "c1 read 7 from key 4, but c1 had changed it to 8, 10 ms earlier",
                  ["writes 7", "writes 8, and is acknowledged", "begins after that, and still finds 7"]),
@@ -223,6 +229,9 @@ class Causes(Reports):
                  ["writes 7", "writes 8", "shows that this has taken effect", "begins after that, and still finds 7"]),
                 (done("write", "[4 8]", "fail") + done("read", "[4 8]"), "read", "c1 read 8 from key 4, but the write of 8 had failed",
                  ["leaves 7 there", "fails, and so must have no effect", "finds 8"]),
+                (done("write", "[4 nil]", "info") + done("read", "[4 nil]") + done("read", "[4 7]"), "read",
+                 "c1 read 7 from key 4, but c1 had already found it absent, 10 ms earlier",
+                 ["writes 7", "deletes the key", "shows that this has taken effect", "begins after that, and still finds 7"]),
                 (done("read", "[4 nil]"), "read", "c1 found key 4 absent, but c1 had set it to 7, 10 ms earlier",
                  ["writes 7, and is acknowledged", "begins after that, and still finds nothing"])):
             with self.subTest(why):

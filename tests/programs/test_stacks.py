@@ -116,6 +116,15 @@ class Python(Stacks):
         self.assertIn("    2 threads of python3 on n1 and n2 wait in clock_nanosleep\n      retry at node.py:4\n",
                       self.stacks())
 
+    def test_a_node_that_stops_serving_under_availability(self):
+        (self.folder / "node.py").write_text("import threading\ndef commit():\n    threading.Event().wait()\ncommit()\n")
+        self.scenario(nodes=3, node=f"exec {PYTHON} -S $OCTO_FILES/node.py", clients=1, time="3s", availability="1s",
+                      client="echo 0 :invoke :read nil; sleep 0.1; echo 0 :ok :read nil; "
+                             "echo 0 :invoke :read nil; sleep 2; echo 0 :ok :read nil")
+        self.assertEqual(self.run_seed()["property"], "availability")
+        self.assertIn("    3 threads of python3 on n1, n2 and n3 wait in Event.wait, without a timeout\n"
+                      "      commit at node.py:3\n", self.stacks())
+
     def test_many_stacks_are_cut_and_the_hint_shows_them(self):
         (self.folder / "many.py").write_text("import threading\n" + "".join(
             f"def f{i}(): threading.Event().wait()\nthreading.Thread(target=f{i}).start()\n" for i in range(20)))
@@ -127,11 +136,11 @@ class Python(Stacks):
 
 
 class Native(Stacks):
-    def test_an_idle_server_gets_one_stack(self):
+    def test_an_idle_server_gets_one_line(self):
         self.needs("redis-server")
         self.scenario(node="exec redis-server", clients=1, recovery="1s", client="echo 0 :invoke :read nil; sleep 99")
         self.assertRegex(self.stacks(),
-                         r"^.* of sleep on c1 waits in .*\n.*\n.* on n1 is idle, waiting in epoll_wait\n(      .*\n)+$")
+                         r"^.* of sleep on c1 waits in .*\n.*\n.* on n1 is idle, waiting in epoll_wait\n$")
 
 
 class Languages(Stacks):

@@ -164,7 +164,7 @@ class Stores(StoreCase):
         for text in story, report:
             self.assertRegex(text, r'(put|batch) [^\n]*k\d+ = "v\d+-\.\.\."')
             self.assertNotRegex(text, r"key \d|(put|get|batch|scan) \[")
-        self.assertRegex(report, r"\n +on n1, \w+ of \w+ (failed with E|took only)")
+        self.assertRegex(report, r"\n +on n1, \w+ of \w+ (failed with E|took ).* in \w+, called from \w+")
         lines = re.findall(r"(?m)^(op|io-fault|crash\S*) ", (self.folder / "small.plan").read_text())
         self.assertLessEqual(len(lines), 6, lines)
         self.tool("octo-sim", "--verify", "small.plan", status=1)

@@ -49,7 +49,7 @@ static void operations_print(FILE *out, struct farm_store *store)
     if (farm_store_step(store, row))
         sim_summary_clients(out, (uint64_t)sqlite3_column_int64(row, 0),
                             (uint64_t)sqlite3_column_int64(row, 1),
-                            (uint64_t)sqlite3_column_int64(row, 2));
+                            (uint64_t)sqlite3_column_int64(row, 2), false);
     (void)sqlite3_finalize(row);
 }
 

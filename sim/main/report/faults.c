@@ -84,8 +84,9 @@ bool sim_probe_is_fault(const char *name)
     return is_fault;
 }
 
-/* Adds the actions of the scenario and the delays of threads, and ends the list. */
-static void list_finish(struct sim_list *list, const struct sim_faults *faults, const char *none)
+/* Adds the actions of the scenario and the delays of threads, and ends the list. Returns false if
+ * that has only `none`. */
+static bool list_finish(struct sim_list *list, const struct sim_faults *faults, const char *none)
 {
     const uint32_t delays = faults->harms != NULL ? faults->harms->delays : 0;
     uint32_t count;
@@ -99,9 +100,11 @@ static void list_finish(struct sim_list *list, const struct sim_faults *faults, 
     if (delays > 0)
         sim_list_add(list, "%u %s", delays,
                      delays == 1 ? "delay of a thread" : "delays of threads");
-    if (list->lines == 0)
+    const bool has_faults = list->lines > 0;
+    if (!has_faults)
         sim_list_add(list, "%s", none);
     sim_list_end(list);
+    return has_faults;
 }
 
 /* ---- Sorts ----------------------------------------------------------------------------------- */
@@ -162,7 +165,7 @@ void sim_faults_sum_up(FILE *out, const char *label, const struct sim_faults *fa
             count_add(&list, sums[sort], sorts[sort].one, sorts[sort].many);
         sums[sort] = 0;
     }
-    list_finish(&list, faults, "no faults");
+    (void)list_finish(&list, faults, "no faults");
 }
 
 /* ---- The faults of a failure ----------------------------------------------------------------- */
@@ -246,11 +249,16 @@ static void remedies_print(FILE *out, const struct sim_faults *faults)
 void sim_faults_print(FILE *out, const char *label, const struct sim_faults *faults)
 {
     struct sim_list list = {.out = out, .label = label};
+    const char *line = faults->harms != NULL ? faults->harms->lines : "";
+    const size_t first = strcspn(line, "\n");
+    char none[128];
 
     for (const struct fault_name *name = fault_names; name->kind != NULL; name++)
         kind_add(&list, faults, name);
-    list_finish(&list, faults, "none");
-    for (const char *line = faults->harms != NULL ? faults->harms->lines : ""; *line != '\0';) {
+    (void)snprintf(none, sizeof none, "none%s%.*s", first > 0 ? ", but " : "", (int)first, line);
+    if (!list_finish(&list, faults, none))
+        line += first + (line[first] != '\0');
+    while (*line != '\0') {
         const size_t size = strcspn(line, "\n");
         fprintf(out, "%*s%.*s\n", SIM_LIST_INDENT, "", (int)size, line);
         line += size + (line[size] != '\0');

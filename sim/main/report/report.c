@@ -213,7 +213,8 @@ static void violation_print(const struct sim_program *program, const struct run_
     else
         fprintf(program->out, ": %s fails",
                 options_kind(&outcome->options)->reports_tests ? "the test" : "a check");
-    fprintf(program->out, " at event %llu", (unsigned long long)verdict->event);
+    if (!options_kind(&outcome->options)->reports_tests) /* A test fails at its end. */
+        fprintf(program->out, " at event %llu", (unsigned long long)verdict->event);
 }
 
 static void verdict_line(const struct sim_program *program, const struct run_result *outcome)

@@ -28,14 +28,14 @@ static void ran_print(FILE *out, uint64_t virtual_ns, uint64_t wall_ns, uint64_t
     sim_list_end(&list);
 }
 
-void sim_summary_clients(FILE *out, uint64_t acked, uint64_t failed, uint64_t unknown)
+void sim_summary_clients(FILE *out, uint64_t acked, uint64_t failed, uint64_t unknown, bool broken)
 {
     if (acked + failed + unknown == 0)
         return;
     fprintf(out,
             "  clients   operations: %" PRIu64 " acknowledged, %" PRIu64 " failed, %" PRIu64
             " with an unknown outcome%s\n",
-            acked, failed, unknown, failed + unknown > 0 ? " (all are allowed)" : "");
+            acked, failed, unknown, failed + unknown > 0 && !broken ? " (all are allowed)" : "");
 }
 
 void sim_summary_print(FILE *out, const struct run_result *outcome)
@@ -49,7 +49,8 @@ void sim_summary_print(FILE *out, const struct run_result *outcome)
             &(struct sim_faults){.counts = result->faults, .seen = &outcome->observations});
     if ((user_engine() == NULL || user_engine()->request != NULL) &&
         !options_kind(&outcome->options)->reports_tests)
-        sim_summary_clients(out, result->acked, result->failed, result->unknown);
+        sim_summary_clients(out, result->acked, result->failed, result->unknown,
+                            result->verdict.property != OCTO_PROPERTY_NONE);
 }
 
 void sim_summary_sums(const struct sim_program *program, const struct sim_sums *sums)
@@ -58,7 +59,8 @@ void sim_summary_sums(const struct sim_program *program, const struct sim_sums *
     sim_faults_sum_up(program->out, "injected",
                       &(struct sim_faults){.counts = sums->faults, .seen = &sums->observations});
     if (user_engine() == NULL || user_engine()->request != NULL)
-        sim_summary_clients(program->out, sums->acked, sums->failed, sums->unknown);
+        sim_summary_clients(program->out, sums->acked, sums->failed, sums->unknown,
+                            sums->broken > 0);
 }
 
 void sim_summary_checks(const struct sim_program *program, const struct run_result *outcome)
@@ -113,7 +115,7 @@ void sim_summary_next(const struct sim_program *program, const struct run_result
     if (sim_never_started(outcome) && program->arguments.replay == NULL)
         sim_list_add(&list, SIM_TRY_ADVICE);
     else if (broken && program->arguments.replay != NULL && programs_of(&outcome->options) != NULL)
-        sim_list_add(&list, "octo-min PLAN minimizes it and tells its story");
+        sim_list_add(&list, "octo-min with this plan minimizes it and tells its story");
     else if (broken)
         sim_list_add(&list, "--record PLAN saves the run for the minimizer");
     else if (program->arguments.replay == NULL)

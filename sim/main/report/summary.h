@@ -10,8 +10,9 @@ void sim_summary_print(FILE *out, const struct run_result *outcome);
 /* sim_summary_sums is the same for a search. */
 void sim_summary_sums(const struct sim_program *program, const struct sim_sums *sums);
 
-/* sim_summary_clients prints one line of it, for any operations. */
-void sim_summary_clients(FILE *out, uint64_t acked, uint64_t failed, uint64_t unknown);
+/* sim_summary_clients prints one line of it, for any operations. Beside a violation, it does not
+ * call them allowed. */
+void sim_summary_clients(FILE *out, uint64_t acked, uint64_t failed, uint64_t unknown, bool broken);
 
 /* sim_summary_checks says what was checked in a run of Octo's own nodes that passed. */
 void sim_summary_checks(const struct sim_program *program, const struct run_result *outcome);

@@ -23,6 +23,7 @@ bool programs_check_waited(struct octo_world *world, octo_time_ns waited)
 
     if (!operations_judge(world)) /* A violation in the history says more. */
         return false;
+    stacks_look_at_all(world);
     claim_broken(world, waited, claimed_ns(world));
     if (verdict->property == OCTO_PROPERTY_AVAILABILITY &&
         *service_complaint(world, complaint) != 0)

@@ -369,7 +369,7 @@ const char *fault_inject(struct octo_world *world, const struct fault *fault)
     if (fault->action == OCTO_SIM_DAMAGE && !damage_apply(world, fault))
         return "the sector holds no data that is synced";
     avoid_note(world, fault);
-    clues_length(world, fault->length_ns);
+    clues_length(world, fault->action, fault->client == 0 ? fault->node : 0, fault->length_ns);
     if (fault->origin <= FROM_PLAN)
         line_record(world, fault);
     if (fault->aim[0] != '\0')

@@ -116,17 +116,14 @@ static void source_stack_take(void *context, const struct source_stack *stack)
 
 /* Reading a language's stacks costs more. Python needs it, and the delays of a test gain their
  * lines in Go. */
-void thread_callers_trace(const struct thread *thread, const char *step)
+static struct text_line callers_read(const struct thread *thread, const char *step)
 {
-    const struct computer *const computer = thread->computer;
     struct stack_frame frames[FRAMES_READ];
     struct callers native = {.thread = thread->id}, source = native;
     char place[PLACE_BYTES], note[LINUX_NOTE_BYTES];
 
-    if (!is_wanted(computer) || thread->steps > STEPS_TRACED)
-        return;
     bool has_source = thread->process->space->threads.is_go && strcmp(step, "delay") == 0 &&
-                      computer->model->settings.tests_threads;
+                      thread->computer->model->settings.tests_threads;
     const uint32_t count = stack_read(thread, frames, FRAMES_READ);
     for (uint32_t i = 0; i < count && native.count < FRAMES_SHOWN && !has_source; i++) {
         (void)place_name(thread->process, frames[i].address, place);
@@ -135,10 +132,39 @@ void thread_callers_trace(const struct thread *thread, const char *step)
     }
     if (has_source)
         (void)language_stacks(thread->process, false, source_stack_take, &source, note);
-    char *const names = source.count > 0 ? source.names.text : native.names.text;
-    names_clean(names);
-    text_request(computer->model->world, computer->node, "  caller", "%s %s%s", computer->label,
-                 step, names);
+    struct text_line *const names = source.count > 0 ? &source.names : &native.names;
+    names_clean(names->text);
+    return *names;
+}
+
+void thread_callers_trace(const struct thread *thread, const char *step)
+{
+    const struct computer *const computer = thread->computer;
+
+    if (is_wanted(computer) && thread->steps <= STEPS_TRACED)
+        text_request(computer->model->world, computer->node, "  caller", "%s %s%s", computer->label,
+                     step, callers_read(thread, step).text);
+}
+
+bool thread_callers_append(const struct thread *thread, const char *step, uint32_t most,
+                           char text[CALLERS_TEXT_BYTES])
+{
+    const struct text_line names = callers_read(thread, step);
+    const char *name = names.text;
+    uint32_t count = 0;
+
+    for (; *name != '\0' && count < most; count++) {
+        const char *const joint = count == 0 ? " in " : ", called from ";
+        name += strlen(count == 0 ? " in " : " <- ");
+        const char *const next = strstr(name, " <- ");
+        const size_t size = next != NULL ? (size_t)(next - name) : strlen(name),
+                     used = strlen(text);
+        if (used + strlen(joint) + size >= CALLERS_TEXT_BYTES)
+            break;
+        (void)snprintf(text + used, CALLERS_TEXT_BYTES - used, "%s%.*s", joint, (int)size, name);
+        name += size;
+    }
+    return count > 0;
 }
 
 void caller_trace(const struct computer *computer)

@@ -17,6 +17,12 @@ struct thread *caller_find(const struct computer *computer);
 void caller_trace(const struct computer *computer);
 void thread_callers_trace(const struct thread *thread, const char *step);
 
+/* thread_callers_append adds " in F, called from G" to the text of a clue, with `most` functions or
+ * as many as fit. It returns false if it has added none. It costs too much for a search. */
+#define CALLERS_TEXT_BYTES 160u
+bool thread_callers_append(const struct thread *thread, const char *step, uint32_t most,
+                           char text[CALLERS_TEXT_BYTES]);
+
 /* These write the line `socket` for TCP, and ignore other files. `step` is such as "connects to". A
  * node gets a line only for an error, because the trace has its packets. */
 void socket_step_trace(const struct file *file, const char *step);

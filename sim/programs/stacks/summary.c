@@ -11,7 +11,6 @@
 
 #define GROUPS_MAX   512u
 #define FRAMES_SHOWN 8u
-#define IDLE_FRAMES  2u
 #define LINES_SHOWN  24u /* No group begins after so many. */
 #define NAMES_SHOWN  4u  /* of computers */
 #define PATH_SHOWN   72u
@@ -248,13 +247,12 @@ static bool folder_is_same(const char *file, const char *other)
  * packages that the program only uses, so it soon has just one frame for each folder. */
 static void frames_put(struct stack_group *group, const struct source_stack *stack)
 {
-    const uint32_t depth = depth_count(stack);
-    const uint32_t most = depth == 0 ? 1 : group->rank == RANK_IDLE ? IDLE_FRAMES : FRAMES_SHOWN;
+    const uint32_t depth = group->depth;
+    const uint32_t most = depth == 0 ? 1 : FRAMES_SHOWN;
     const char *file = "";
     uint32_t shown = 0;
     bool is_gap = false;
 
-    group->depth = depth;
     for (const struct source_frame *frame = stack->frames; frame < stack->frames + stack->count;
          frame++) {
         if (!frame->is_own)
@@ -325,7 +323,9 @@ void summary_add(struct stack_summary *summary, struct stack_origin origin,
     if (inner == stack->count)
         return;
     wait_describe(&group, stack, inner, activity);
-    frames_put(&group, stack);
+    group.depth = depth_count(stack);
+    if (group.rank != RANK_IDLE)
+        frames_put(&group, stack);
     groups_prepare(summary);
     group_add(summary, origin, &group);
 }
@@ -394,7 +394,7 @@ static void heading_put(struct line *line, const struct stack_group *group,
         put(line, " %s%s%s\n", group->verb, group->count > 1 ? "" : "s", group->how.text);
 }
 
-/* An idle stack is shown only for a computer that has nothing else. */
+/* A computer that has only idle stacks gets one line, which says so. */
 static bool is_wanted(const struct stack_group *group, bool seen[SUMMARY_COMPUTERS])
 {
     bool is_first = false;

@@ -129,7 +129,8 @@ void clues_fault(struct octo_world *world, enum octo_fault kind, uint32_t actor)
         run_of(world)->clues->hit[kind] |= 1u << actor;
 }
 
-void clues_length(struct octo_world *world, octo_time_ns length_ns)
+void clues_length(struct octo_world *world, enum octo_sim_action action, octo_node_id node,
+                  octo_time_ns length_ns)
 {
     struct clues *const clues = run_of(world)->clues;
 
@@ -137,4 +138,6 @@ void clues_length(struct octo_world *world, octo_time_ns length_ns)
         return;
     clues->longest_ns = length_ns;
     clues->longest_at = world->now;
+    clues->longest_action = action;
+    clues->longest_node = node;
 }

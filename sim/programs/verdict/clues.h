@@ -43,6 +43,8 @@ struct clues {
     uint32_t delays;                     /* of threads */
     uint32_t timeouts;                   /* operations with a short limit that did not succeed */
     octo_time_ns longest_ns, longest_at; /* the length and the start of the longest fault */
+    enum octo_sim_action longest_action;
+    octo_node_id longest_node; /* or 0 */
     struct clue kept[CLUE_KINDS][CLUES_KEPT];
 };
 
@@ -60,7 +62,8 @@ void clues_printed(struct octo_world *world, uint32_t computer, const char *text
 
 /* clues_fault follows a fault of the world, whose actor may be no node. clues_length follows one of
  * the injector. */
-void clues_length(struct octo_world *world, octo_time_ns length_ns);
+void clues_length(struct octo_world *world, enum octo_sim_action action, octo_node_id node,
+                  octo_time_ns length_ns);
 void clues_fault(struct octo_world *world, enum octo_fault kind, uint32_t actor);
 
 /* clues_next returns the latest clue of a kind that is older than `after`, or NULL. `after` may be

@@ -12,7 +12,7 @@ static void losses_write(const struct octo_world *world, FILE *out)
 
     if (world->faults[OCTO_FAULT_POWER_LOSS] + world->faults[OCTO_FAULT_CRASH_AT_IO] > 0 &&
         clues_next(world, CLUE_LOSES, 0, NULL) == NULL)
-        fputs("no unsynced change of a disk was lost\n", out);
+        fputs("no data on a disk was lost\n", out);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         uint32_t count = 0;
         FOR_CLUES (loss, world, CLUE_LOSES, id) {
@@ -65,6 +65,22 @@ static void delays_write(const struct octo_world *world, FILE *out)
     }
 }
 
+static void longest_write(const struct octo_world *world, octo_time_ns lasted, FILE *out)
+{
+    const struct clues *const clues = run_of(world)->clues;
+    const enum octo_sim_action action = clues->longest_action;
+    char name[SERVICE_HOST_BYTES];
+
+    if (clues->longest_node != 0 && (action == OCTO_SIM_STOP || action == OCTO_SIM_POWER_LOSS ||
+                                     action == OCTO_SIM_TERMINATE || action == OCTO_SIM_PAUSE))
+        fprintf(out, "%s was %s for", computer_name(run_of(world), clues->longest_node, name),
+                action == OCTO_SIM_PAUSE ? "paused" : "down");
+    else
+        fprintf(out, "a %s lasted",
+                action == OCTO_SIM_CUT || action == OCTO_SIM_MUTE ? "partition" : "fault");
+    fprintf(out, " %" PRIu64 " s\n", (lasted + OCTO_SECOND / 2) / (uint64_t)OCTO_SECOND);
+}
+
 /* Neither of these has a kind of its own, but a failure may need it. */
 static void waits_write(const struct octo_world *world, FILE *out)
 {
@@ -74,10 +90,10 @@ static void waits_write(const struct octo_world *world, FILE *out)
     const octo_time_ns lasted = octo_min_u64(clues->longest_ns, end - clues->longest_at);
 
     if (lasted >= LONG_FAULT_NS)
-        fprintf(out, "a fault lasted %" PRIu64 " s\n", lasted / (uint64_t)OCTO_SECOND);
+        longest_write(world, lasted, out);
     if (clues->timeouts > 0)
-        fprintf(out, "%u operation%s did not succeed within a short time limit\n", clues->timeouts,
-                clues->timeouts == 1 ? "" : "s");
+        fprintf(out, "Octo gave a short time limit to %u operation%s that then did not succeed\n",
+                clues->timeouts, clues->timeouts == 1 ? "" : "s");
 }
 
 void harms_describe(const struct octo_world *world, struct programs_harms *harms)

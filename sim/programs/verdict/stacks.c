@@ -47,6 +47,16 @@ void stacks_look_for_stall(const struct octo_world *world)
     stacks_read(world, computers, run->judgement->stacks);
 }
 
+/* A sound node may wait for a faulty one, and a client for either. */
+void stacks_look_at_all(const struct octo_world *world)
+{
+    bool computers[LINUX_COMPUTERS] = {false};
+
+    for (uint32_t i = 1; i <= LINUX_ACTION; i++)
+        computers[i] = true;
+    stacks_read(world, computers, run_of(world)->judgement->stacks);
+}
+
 void stacks_exercise(const struct octo_world *world)
 {
     bool computers[LINUX_COMPUTERS];
@@ -88,7 +98,9 @@ const char *stacks_text(const struct octo_world *world)
 {
     const struct judgement *const judgement = run_of(world)->judgement;
 
-    return judgement->verdict.property == OCTO_PROPERTY_LIVENESS || judgement->verdict.undecided
+    return judgement->verdict.property == OCTO_PROPERTY_LIVENESS ||
+                   judgement->verdict.property == OCTO_PROPERTY_AVAILABILITY ||
+                   judgement->verdict.undecided
                ? judgement->stacks
                : "";
 }

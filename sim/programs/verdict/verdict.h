@@ -118,11 +118,12 @@ const char *last_line_clause(const struct octo_world *world, uint32_t computer,
 
 /* ---- stacks.c: where stuck programs wait. Looking changes no run. ---- */
 
-/* These replace the stacks that explain a violation of liveness: with those of one computer; with
- * those of all that may have caused a stall; with those that stacks_keep has read at its first call
- * for a computer; or with none. */
+/* These replace the stacks that explain a violation of liveness or availability: with those of one
+ * computer; with those of all that may have caused a stall; with those of all; with those that
+ * stacks_keep has read at its first call for a computer; or with none. */
 void stacks_look(const struct octo_world *world, uint32_t computer);
 void stacks_look_for_stall(const struct octo_world *world);
+void stacks_look_at_all(const struct octo_world *world);
 void stacks_recall(const struct octo_world *world, uint32_t computer);
 void stacks_drop(const struct octo_world *world);
 void stacks_keep(const struct octo_world *world, uint32_t computer);

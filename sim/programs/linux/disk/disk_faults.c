@@ -6,6 +6,9 @@
 #include <errno.h>
 #include <sys/syscall.h>
 
+#define PATH_SHOWN    100u /* The result of the call has to fit behind it. */
+#define CALLERS_SHOWN 3u
+
 /* The file system never sees these calls, so it cannot trace them. */
 static void refusal_trace(const struct disk *disk, const char *path, enum io_fault fault)
 {
@@ -35,7 +38,7 @@ static void error_tell(const struct computer *computer, const struct fs_site *si
 {
     static const char *const results[IO_KILL] = {
         [IO_WRITE_FAILED] = "failed with EIO",
-        [IO_PARTLY_WRITTEN] = "failed with EIO after a part",
+        [IO_PARTLY_WRITTEN] = "took a part, and failed with EIO",
         [IO_SHORT_WRITE] = "took only a part",
         [IO_NO_SPACE] = "failed with ENOSPC",
         [IO_PAGES_DROPPED] = "failed with EIO",
@@ -44,12 +47,19 @@ static void error_tell(const struct computer *computer, const struct fs_site *si
         [IO_OPEN_FAILED] = "failed with EMFILE",
         [IO_MAP_FAILED] = "failed with ENOMEM"};
     const char *const call = call_name(site->detail);
-    char text[PATH_BYTES];
+    const char *const path =
+        site->path != NULL && site->path[0] != '\0' ? site->path : "the working directory";
+    const size_t skipped = strlen(path) - octo_min_u64(strlen(path), PATH_SHOWN);
+    /* Only the report of a single run has the time to read symbols. */
+    const struct thread *const caller =
+        computer->model->world->hooks.diagnostics.output != NULL ? caller_find(computer) : NULL;
+    char text[CALLERS_TEXT_BYTES];
 
-    (void)snprintf(text, sizeof text, "%s of %s %s", call != NULL ? call : "use",
-                   site->path != NULL && site->path[0] != '\0' ? site->path
-                                                               : "the working directory",
-                   results[fault]);
+    (void)snprintf(text, sizeof text, "%s of %s%s %s", call != NULL ? call : "use",
+                   skipped > 0 ? "..." : "", path + skipped, results[fault]);
+    if (caller != NULL && caller->call.kind == STOP_CALL)
+        (void)thread_callers_append(caller, tracer_call_name(caller->call.number), CALLERS_SHOWN,
+                                    text);
     clue_tell(computer, CLUE_DISK_FAULT, text);
 }
 

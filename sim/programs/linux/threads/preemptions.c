@@ -228,15 +228,18 @@ static void preemption_trace(const struct thread *thread, const struct preemptio
 static void preemption_tell(const struct thread *thread, const struct preemption *preemption)
 {
     const struct octo_world *const world = thread->computer->model->world;
-    char text[PLACE_BYTES + 64] = "", place[PLACE_BYTES];
+    char text[CALLERS_TEXT_BYTES] = "", place[PLACE_BYTES];
 
-    if (world->plan != NULL && world->hooks.diagnostics.output != NULL)
-        (void)snprintf(text, sizeof text, "%s was %s in %s",
+    if (world->plan != NULL && world->hooks.diagnostics.output != NULL) {
+        (void)snprintf(text, sizeof text, "%s was %s",
                        preemption->how == HOW_YIELD     ? "a goroutine"
                        : preemption->how == HOW_PROCESS ? "a process"
                                                         : "a thread",
-                       preemption->delay > DELAY_MOST_NS ? "stalled" : "delayed",
-                       thread_own_place(thread, place));
+                       preemption->delay > DELAY_MOST_NS ? "stalled" : "delayed");
+        if (!thread_callers_append(thread, "delay", 1, text))
+            (void)snprintf(text + strlen(text), sizeof text - strlen(text), " in %.120s",
+                           thread_own_place(thread, place));
+    }
     clue_tell(thread->computer, CLUE_DELAYED, text);
 }
 
