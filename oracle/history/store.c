@@ -170,7 +170,8 @@ static bool loss_report(struct store *store, uint32_t read, uint32_t old, uint32
         op->function == OCTO_OP_SCAN && op->count == 0 ? "the store is empty: " : "", key->name,
         match->value == OCTO_OP_NIL ? "is missing" : "has an old value",
         reopened ? " after a restart" : "", write->value == OCTO_OP_NIL ? "deletion" : "write",
-        acknowledged ? "acknowledged" : "read", write->follows_error ? " after an error" : "");
+        acknowledged ? "acknowledged" : "read",
+        write->follows_error ? " after an error in another operation" : "");
 }
 
 /* Returns the latest write of a value that began before the read ended, or NONE. One that has

@@ -21,6 +21,7 @@ struct finder {
     const struct octo_history_operation *blocked;
     struct octo_history_value found; /* what the blocked operation has read, or has expected */
     bool has_appends;
+    bool has_held; /* The key holds `found` somewhere in the order, or at its start. */
 
     /* These are operations of the order, or NONE. All but the first follow `origin`. */
     uint32_t origin; /* the last that writes `found` */
@@ -192,6 +193,7 @@ static void order_read(struct finder *finder)
 {
     bool changed = false; /* since the key has last held `found` */
 
+    finder->has_held = is_same(finder->found, finder->history->initial.value);
     for (uint32_t i = 0; i < finder->judgement->explained; i++) {
         const uint32_t number = finder->judgement->order[i];
         const struct octo_history_operation *const operation = &finder->history->operations[number];
@@ -200,6 +202,7 @@ static void order_read(struct finder *finder)
                    : reads && is_same(operation->value, finder->found)) {
             finder->origin = writes ? number : finder->origin;
             finder->rival = finder->newer = finder->seen = NONE;
+            finder->has_held = true;
             changed = false;
             continue;
         }
@@ -313,11 +316,7 @@ static void write_cite(const struct finder *finder, uint32_t number,
 
 static void origin_cite(const struct finder *finder)
 {
-    const uint32_t origin = finder->origin != NONE
-                                ? finder->origin
-                                : writer_find(finder, finder->found, finder->blocked->returned);
-
-    write_cite(finder, origin, finder->found, found_of(finder));
+    write_cite(finder, finder->origin, finder->found, found_of(finder));
 }
 
 static bool rival_explain(const struct finder *finder)
@@ -342,7 +341,8 @@ static bool rival_explain(const struct finder *finder)
 
 static bool staleness_explain(const struct finder *finder)
 {
-    if (finder->newer == NONE || (finder->has_appends && finder->origin == NONE))
+    if (finder->newer == NONE || !finder->has_held ||
+        (finder->has_appends && finder->origin == NONE))
         return false;
     const struct octo_history_operation *const operations = finder->history->operations;
     const struct octo_history_operation *const newer = &operations[finder->newer];
@@ -402,6 +402,9 @@ static void order_explain(const struct finder *finder, bool has_found)
     say(finder, ", but the longest order of the other operations leaves %.80s there", need.holds);
     if (has_found) {
         origin_cite(finder);
+        if (finder->origin == NONE)
+            cite(finder, writer_find(finder, finder->found, finder->blocked->returned),
+                 "would leave %s there, but has no place in that order", found_of(finder).text);
         cite(finder, finder->rival, "also expects %s", found_of(finder).text);
     }
     for (uint32_t left = (uint32_t)octo_min_u64(judgement->explained, LAST_CITED); left > 0; left--)

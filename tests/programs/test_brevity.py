@@ -125,7 +125,7 @@ class Reading(Case):
                          r" +n2 lost unsynced changes of meta.dat\n")
         self.scenario(check="false", time="50s", more="steps: [at 100ms power off n1 for 40s]\n")
         self.assertRegex(self.tool("octo-sim", "test.yaml", "--seed", 1, status=1).stdout,
-                         r"\n  faults    1 power loss\n +n1 was down for 40 s\n +no data on a disk was lost\n")
+                         r"\n  faults    1 power loss\n +n1 was down for 40 s\n +no data on a disk was lost by a power loss\n")
 
     def test_a_test_that_does_not_start_is_not_for_the_minimizer(self):
         for keys in ({"node": "exit 1", "workload": "set", "invoke": "exec sleep 1000"},

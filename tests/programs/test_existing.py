@@ -651,7 +651,8 @@ class Existing(Case):
         again = json.loads(self.sim(runs[-1]["plan"], "--json", "--strict", status=1).stdout)
         self.assertEqual(again["hash"], runs[-1]["hash"])
         self.assertRegex(self.sim(runs[-1]["plan"], status=1).stderr,
-                         r"seed \d+: broken: .+ fails\n  why .*\n(.*\n)*  faults    \d+ delays? of (a thread|threads)\n")
+                         r"seed \d+: broken: .+ fails\n  why .*\n(.*\n)*  faults    \d+ delays? of (a thread|threads)\n"
+                         r" +a (thread|process) was delayed in \w+( \(\d+ times\))?\n")
 
     def test_endless_spin_is_cheap(self):
         run = json.loads(self.sim("--seed", 1, "--json", *self.built("spin", "int main(void) { for (;;); }"), status=1).stdout)

@@ -232,6 +232,9 @@ class Causes(Reports):
                 (done("write", "[4 nil]", "info") + done("read", "[4 nil]") + done("read", "[4 7]"), "read",
                  "c1 read 7 from key 4, but c1 had already found it absent, 10 ms earlier",
                  ["writes 7", "deletes the key", "shows that this has taken effect", "begins after that, and still finds 7"]),
+                (done("cas", "[4 [5 8]]", "info") + done("read", "[4 8]"), "read",
+                 "c1 read 8 from key 4, but the longest order of the other operations leaves 7 there",
+                 ["is number 1 of that order", "would leave 8 there, but has no place in that order", "needs 8, and cannot come next"]),
                 (done("read", "[4 nil]"), "read", "c1 found key 4 absent, but c1 had set it to 7, 10 ms earlier",
                  ["writes 7, and is acknowledged", "begins after that, and still finds nothing"])):
             with self.subTest(why):

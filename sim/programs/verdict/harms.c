@@ -12,7 +12,7 @@ static void losses_write(const struct octo_world *world, FILE *out)
 
     if (world->faults[OCTO_FAULT_POWER_LOSS] + world->faults[OCTO_FAULT_CRASH_AT_IO] > 0 &&
         clues_next(world, CLUE_LOSES, 0, NULL) == NULL)
-        fputs("no data on a disk was lost\n", out);
+        fputs("no data on a disk was lost by a power loss\n", out);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         uint32_t count = 0;
         FOR_CLUES (loss, world, CLUE_LOSES, id) {
@@ -78,7 +78,7 @@ static void longest_write(const struct octo_world *world, octo_time_ns lasted, F
     else
         fprintf(out, "a %s lasted",
                 action == OCTO_SIM_CUT || action == OCTO_SIM_MUTE ? "partition" : "fault");
-    fprintf(out, " %" PRIu64 " s\n", (lasted + OCTO_SECOND / 2) / (uint64_t)OCTO_SECOND);
+    fprintf(out, " %" PRIu64 " s\n", (uint64_t)((lasted + OCTO_SECOND / 2) / OCTO_SECOND));
 }
 
 /* Neither of these has a kind of its own, but a failure may need it. */

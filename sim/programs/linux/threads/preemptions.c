@@ -239,6 +239,8 @@ static void preemption_tell(const struct thread *thread, const struct preemption
         if (!thread_callers_append(thread, "delay", 1, text))
             (void)snprintf(text + strlen(text), sizeof text - strlen(text), " in %.120s",
                            thread_own_place(thread, place));
+        else if (strstr(text, " at ") != NULL && strrchr(text, ':') != NULL)
+            *strrchr(text, ':') = '\0'; /* The lines of one function count as one place. */
     }
     clue_tell(thread->computer, CLUE_DELAYED, text);
 }
