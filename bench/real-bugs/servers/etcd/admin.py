@@ -25,7 +25,6 @@ def succeeds(command: Callable[[str], object], node: str) -> bool:
         return True
     except (OSError, Refused) as error:
         print(f"{node}: {error}", flush=True)
-        time.sleep(PAUSE_SECONDS)
         return False
 
 
@@ -59,13 +58,15 @@ def leave(node: str) -> None:
 
 def perform(verb: str) -> bool:
     if verb == "ready":
-        return all(succeeds(read, node) for node in MEMBERS)
+        if not (is_ready := all(succeeds(read, node) for node in MEMBERS)):
+            time.sleep(PAUSE_SECONDS)
+        return is_ready
     if verb == "snapshot":
         return succeeds(snapshot, TARGET)
     if verb == "transfer":  # Only the leader takes this request.
         return any(succeeds(transfer, node) for node in MEMBERS)
     while not any(succeeds(join if verb == "join" else leave, node) for node in MEMBERS if node != TARGET):
-        pass  # A change that fails may still take effect.
+        time.sleep(PAUSE_SECONDS)  # A change that fails may still take effect.
     return True
 
 
