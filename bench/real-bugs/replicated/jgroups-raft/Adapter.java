@@ -8,6 +8,7 @@ import org.jgroups.raft.blocks.ReplicatedStateMachine;
 /** The elements are the keys of a ReplicatedStateMachine. A read is a get of its ID, which goes through the log. */
 final class Adapter extends Server {
     private static final int ENTRY_BYTES = 25;
+    private static final int REJOIN_MS = 1000;
 
     private final RAFT raft;
     private final Store store;
@@ -44,7 +45,24 @@ final class Adapter extends Server {
         });
         store = new Store(channel);
         store.timeout(TIMEOUT_MS).allowDirtyReads(false);
-        channel.connect("set");
+        try {
+            channel.connect("set");
+        } catch (SecurityException refusal) {
+            channel.close();
+            throw refusal;
+        }
+    }
+
+    /** After a quick restart, the others refuse this node until they have dropped its former self from their view. */
+    private static Adapter join() throws Exception {
+        while (true) {
+            try {
+                return new Adapter();
+            } catch (SecurityException refusal) {
+                System.out.println(refusal.getMessage());
+                Thread.sleep(REJOIN_MS);
+            }
+        }
     }
 
     @Override
@@ -80,6 +98,6 @@ final class Adapter extends Server {
     }
 
     public static void main(String[] arguments) {
-        run(Adapter::new);
+        run(Adapter::join);
     }
 }
