@@ -314,7 +314,8 @@ class Parts(FolderCase):
         departures = {"asynq": queue, "bullmq": queue, "dramatiq": queue, "rq": queue, "redis-rs": {"concurrency"}}
         departures |= {"badger": {"deadlines", "odd-inputs"}, "lokijs": {"concurrency", "deadlines"}}
         departures |= {"etcd": {"consistency"}, "garage": no_log | {"setup-cluster"}, "nsq": {"duplicates"},
-                       "redis": no_log | {"setup-cluster"}, "sharedb": no_log}
+                       "pysyncobj": {"power-losses", "vary", "LOG_ENTRIES"}, "redis": no_log | {"setup-cluster"},
+                       "sharedb": no_log}
         for kind, template, usual in (("storage", "store", {"deadlines"}), ("clients", "client", set()),
                                       ("replicated", "cluster", set()), ("servers", "cluster", set())):
             for path in (BENCH / kind).glob("*/*.yaml"):

@@ -86,9 +86,9 @@ class Server(socketserver.ThreadingTCPServer):
 logging.basicConfig(level=logging.WARNING)
 own = endpoint(os.environ["OCTO_NODE"])
 members = [endpoint(host.removeprefix("n")) for host in os.environ["OCTO_MEMBERS"].split()]
-settings = SyncObjConf(journalFile="journal", fullDumpFile="dump", logCompactionMinEntries=int(os.environ["LOG_ENTRIES"]),
-                       connectionRetryTime=1, leaderFallbackTimeout=5, dynamicMembershipChange=True,
-                       onStateChanged=state_changed)
+# Only the operator compacts the log. A kill just after a dump loses the later entries, and low thresholds make that common.
+settings = SyncObjConf(journalFile="journal", fullDumpFile="dump", connectionRetryTime=1, leaderFallbackTimeout=5,
+                       dynamicMembershipChange=True, onStateChanged=state_changed)
 elements = Map()
 node = SyncObj(own, [peer for peer in members if peer != own], settings, consumers=[elements])
 Server(("", PORT), Handler).serve_forever(poll_interval=3600)

@@ -17,6 +17,7 @@ programs:
   survives: clock-step
   ready-again: on
   last-restart: on
+  power-losses: off  # The library syncs neither its journal nor its dump.
 actions:
   snapshot: python3 -S $OCTO_FILES/admin.py snapshot
   join:
@@ -27,5 +28,3 @@ actions:
     run: python3 -S $OCTO_FILES/admin.py leave
     after: stop
     timeout: 10m
-vary:
-  LOG_ENTRIES: [4, 16]
