@@ -128,7 +128,7 @@ class Bank(BankRollout):
                 6: "the code of version 2 refuses a snapshot that was written as version 1"}
 
     def simulate(self, seeds, bug=0):
-        return execute(BANK2, "--seeds", seeds, "--ops", "300", "--nodes", "3", "--host", "server",
+        return execute(BANK2, "--seeds", seeds, "--ops", "300", "--nodes", "3", "--host", "server", "--counters",
                        variables={"BANK_BUG": str(bug)})
 
     def test_is_rolled_out_under_load(self):

@@ -195,6 +195,10 @@ class Causes(Reports):
         self.assertRegex(run["why"], ": gone for good$")
         self.assertRegex(run["signature"], ": gone nfor good$")
 
+    def test_a_value_that_looks_like_a_heading_stays_in_its_line(self):
+        self.scenario(client="""echo '0 :invoke :read nil'; sleep 0.01; echo '0 :ok :read "  stacks    x"'""", clients=1)
+        self.assertIn('read -> "  stacks    x"\n', self.tool("octo-sim", "test.yaml", "--seed", 1, status=1).stdout)
+
     def test_a_lost_append_is_named(self):
         def client(*lines):
             return "".join(f"echo '0 :invoke {f} [k {'nil' if f == ':get' else value}]'; sleep 0.01; "

@@ -259,6 +259,16 @@ static void cause_lines(const struct sim_program *program, const struct run_resu
         sim_faults_sum_up(program->out, "faults", &faults);
 }
 
+/* Returns the line with which the stacks begin, or the end. A cited value may look like it. */
+static const char *stacks_find(const char *line)
+{
+    while (*line != '\0' && strncmp(line, STACKS_LABEL, strlen(STACKS_LABEL)) != 0) {
+        line += strcspn(line, "\n");
+        line += *line == '\n';
+    }
+    return line;
+}
+
 /* What went wrong comes first, and then what it took. Stacks are long, so they follow that. */
 static void failure_lines(const struct sim_program *program, const struct run_result *outcome)
 {
@@ -268,8 +278,7 @@ static void failure_lines(const struct sim_program *program, const struct run_re
         return;
     const bool broken = verdict->property != OCTO_PROPERTY_NONE;
     const char *const evidence = outcome->failure.evidence;
-    const char *const heading = strstr(evidence, STACKS_LABEL);
-    const char *const stacks = heading != NULL ? heading : evidence + strlen(evidence);
+    const char *const stacks = stacks_find(evidence);
     fprintf(program->out, "  why       %s\n%.*s", broken ? verdict->why : verdict->undecided_why,
             (int)(stacks - evidence), evidence);
     /* The descriptions of the properties are in the terms of replicas that are linked in. */
