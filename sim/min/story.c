@@ -36,6 +36,7 @@ static bool replay_read(const struct octo_plan *plan, const struct octo_machine 
     reader->view = view_create();
     if (reader->view == NULL || !min_replay_make(request, result))
         return false;
+    view_is_minimized(reader->view);
     if (plan_rate_of(plan) != NULL && plan_rate_of(plan)->needs_losses)
         view_losses_are_needed(reader->view);
     octo_sim_last_lines(&result->sim, reader->command, &watch);

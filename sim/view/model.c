@@ -321,6 +321,7 @@ static bool deal(struct view *view, const struct parts *parts, uint32_t line)
     case WHAT_OTHER:
     case WHAT_OTHER_DONE:
         view->needs_losses |= text_is(parts->word, "needed");
+        view->is_minimized |= text_is(parts->word, "minimized");
         if (text_is(parts->word, "routine"))
             text_keep(parts->detail, view->routine_kinds, sizeof view->routine_kinds);
         return (text_is(parts->word, "noreturn") ? no_return_take : server_mark)(view, parts, line);

@@ -304,6 +304,8 @@ struct view {
     const struct view_routine *routine; /* only during view_routine_learn */
     char routine_kinds[VIEW_KINDS_BYTES];
     bool needs_losses; /* See view_losses_are_needed. */
+    bool is_minimized; /* See view_is_minimized. */
+    bool of_test;      /* The only node runs an existing test, whose user knows no nodes. */
     bool untimed;
     bool failed, ended;
 };

@@ -50,6 +50,7 @@ void no_return_tell(struct story *story, uint32_t most)
     memmove(sentence + 1, sentence, (story->count++ - at) * sizeof *sentence);
     *sentence = (struct sentence){.line = mark->time > 0 ? mark->line : 0};
     (void)snprintf(sentence->text, SENTENCE_BYTES, "-- " MARK ": %s",
-                   mark->time > 0 ? "from here on, nearly every future fails in this way"
-                                  : "nearly every future fails in this way from the start");
+                   mark->time > 0
+                       ? "from here on, nearly every continuation of the run fails in this way"
+                       : "nearly every variation of the run fails in this way from the start");
 }

@@ -87,6 +87,25 @@ void operation_say(struct text operation, char text[SENTENCE_BYTES])
         story_add(text, " (%.*s)", TEXT(rest));
 }
 
+void operation_end_say(struct text invocation, struct text completion, bool is_ok,
+                       char text[SENTENCE_BYTES])
+{
+    struct text rest = completion;
+    const struct text function = form_take(&rest), value = form_take(&rest);
+    const size_t size = invocation.size;
+
+    if (is_ok && text_among(function, "dequeue pop") && text_is(value, "nil")) {
+        story_add(text, "%.*s returns nothing%s", TEXT(function),
+                  text_is(rest, ":final") ? " (final)" : "");
+    } else if (!is_ok && size > 0 && completion.size > size + 1 && completion.at[size] == ' ' &&
+               completion.at[size + 1] != '(' && memcmp(completion.at, invocation.at, size) == 0) {
+        operation_say(invocation, text); /* The rest is the error. */
+        story_add(text, " (%.*s)", (int)(completion.size - size - 1), completion.at + size + 1);
+    } else {
+        operation_say(completion, text);
+    }
+}
+
 bool operation_result_say(struct text invocation, struct text completion, char text[SENTENCE_BYTES])
 {
     struct text asked[2], told[2];
@@ -102,12 +121,14 @@ bool operation_result_say(struct text invocation, struct text completion, char t
         value = told[1];
     } else if (text_is(value, "nil")) {
         story_add(text, "the value: ");
-    } else {
+    } else if (!text_is(completion, ":final")) {
         value = whole;
     }
     if (text_is(value, "nil"))
         story_add(text, "absent");
     else
         story_add(text, "%.*s", TEXT(value));
+    if (text_is(completion, ":final"))
+        story_add(text, " (final)");
     return true;
 }

@@ -278,8 +278,9 @@ static void sentences_write(struct octo_json *object, const char *name,
     octo_json_close(&list);
 }
 
-static void story_write(struct octo_json *header, const struct story *story)
+static void story_write(struct octo_json *header, struct story *story)
 {
+    char text[SENTENCE_BYTES];
     struct octo_json object = octo_json_open(header, "story");
 
     octo_json_number(&object, "operation", story->operation);
@@ -292,6 +293,10 @@ static void story_write(struct octo_json *header, const struct story *story)
     octo_json_close(&list);
     sentences_write(&object, "lead", story->lead, story->lead_count);
     sentences_write(&object, "steps", story->sentences, story->count);
+    list = octo_json_open_list(&object, "stacks");
+    for (uint32_t line = 0; (line = story_stacks_next(story, line, text)) != VIEW_NONE; line++)
+        octo_json_text(&list, NULL, text);
+    octo_json_close(&list);
     octo_json_close(&object);
 }
 
@@ -304,7 +309,7 @@ static void fault_names_write(struct octo_json *header)
     octo_json_close(&object);
 }
 
-static void header_write(FILE *out, const struct view *view, const struct story *story,
+static void header_write(FILE *out, const struct view *view, struct story *story,
                          const struct view_about *about)
 {
     static const char *const types[] = {[U8] = "u8", [U32] = "u32", [F64] = "f64"};

@@ -47,6 +47,10 @@ bool roles_line(struct view *view, const struct parts *parts, uint32_t line)
          text_is(parts->word, "programs") && (word = text_word(&words)).size > 0;) {
         if (word.size > 6 && memcmp(word.at, "roles=", 6) == 0)
             hosts_read(view, (struct text){word.at + 6, word.size - 6});
+        if (text_is(word, "test")) {
+            view->of_test = true;
+            (void)snprintf(view->hosts[1], WORD_BYTES, "test");
+        }
     }
     if (!is_cluster_event(parts->word))
         return true;

@@ -36,9 +36,9 @@ static uint32_t sentence_write(struct story *story, const uint32_t *lines, uint3
 
 static uint32_t sentences_max(const struct story *story)
 {
-    /* The text form also has the verdict, for a stall a line for each node, and notes. */
-    const uint32_t others = 2u + story_about(story, TOPIC_RESTORE) +
-                            (story_about(story, TOPIC_STALL) ? story->view->node_count : 0);
+    /* For a stall, the text form also has a line for each node. */
+    const uint32_t others =
+        STORY_HEAD_LINES + (story_about(story, TOPIC_STALL) ? story->view->node_count : 0);
 
     return VIEW_STORY_LINES - others;
 }
@@ -84,6 +84,10 @@ struct story *story_create(struct view *view)
     }
     if (!engine)
         sentences_write(story);
+    if (!programs && !story_linked_lead(story)) {
+        story_destroy(story);
+        return NULL;
+    }
     no_return_tell(story, sentences_max(story));
     return story;
 }
@@ -99,39 +103,44 @@ void story_destroy(struct story *story)
 }
 
 /* A user's text may hold control characters, which must not reach a terminal or start a line. */
-static void line_print(const char *text, size_t size, FILE *out)
+static void text_print(const char *text, size_t size, FILE *out)
 {
     for (size_t i = 0; i < size; i++)
         fputc((unsigned char)text[i] < ' ' || text[i] == 0x7f ? ' ' : text[i], out);
+}
+
+static void line_print(const char *text, size_t size, FILE *out)
+{
+    text_print(text, size, out);
     fputc('\n', out);
 }
 
-static void verdict_print(const struct story *story, const char *why, FILE *out)
+static void lead_print(const struct story *story, FILE *out)
 {
-    uint32_t nodes = story_about(story, TOPIC_STALL) ? story->view->node_count : 0;
-
-    fprintf(out, "  and then: %.*s: ", (int)story->subject.property.size,
-            story->subject.property.at);
-    for (const char *end; nodes > 0 && (end = story_verdict_summary(why)) != NULL; nodes--) {
-        line_print(why, (size_t)(end - why), out);
-        fputs("            ", out);
-        why = end + 2;
+    for (uint32_t i = 0; i < story->lead_count; i++) {
+        fputs("  ", out);
+        text_print(story->lead[i].text, strlen(story->lead[i].text), out);
+        line_print(story->overflow.at, i == 0 ? story->overflow.size : 0, out);
     }
-    line_print(why, strlen(why), out);
 }
 
-/* When replicas differ, a restore is the first thing to suspect. */
-static void restore_print(const struct story *story, FILE *out)
+/* The verdict of a stall ends with the state of each node. */
+static void states_print(const struct story *story, FILE *out)
 {
-    const struct subject *const subject = &story->subject;
-    uint32_t line = 0;
+    const char *state = story->states;
 
-    if (!story_about(story, TOPIC_RESTORE) || subject->events.count == 0)
-        return;
-    while (line < story->end && view_line_at(story->view, line)->event < subject->events.items[0])
-        line++;
-    fprintf(out, "  The state of n%u was restored from a snapshot at %.3f ms.\n", subject->node,
-            story_time(story, line) / 1000);
+    for (uint32_t node = 1; state != NULL; node++) {
+        const char *const end =
+            node < story->view->node_count ? story_verdict_summary(state + 2) : NULL;
+        fputs(node == 1 ? "  at the end: " : "              ", out);
+        line_print(state + 2, end != NULL ? (size_t)(end - state - 2) : strlen(state + 2), out);
+        state = end;
+    }
+}
+
+void view_is_minimized(struct view *view)
+{
+    view->is_minimized = true;
 }
 
 void view_losses_are_needed(struct view *view)
@@ -145,11 +154,7 @@ bool view_story(struct view *view, FILE *out)
 
     if (story == NULL)
         return false;
-    restore_print(story, out);
-    for (uint32_t i = 0; i < story->lead_count; i++) {
-        fputs("  ", out);
-        line_print(story->lead[i].text, strlen(story->lead[i].text), out);
-    }
+    lead_print(story, out);
     if (story->untold_faults > 0)
         fprintf(out, "  (The story leaves out %u of the %u faults. The trace has every event.)\n",
                 story->untold_faults, story->faults);
@@ -162,8 +167,7 @@ bool view_story(struct view *view, FILE *out)
     }
     if (story->subject.why == NULL)
         fputs("  The trace does not end with a violation.\n", out);
-    else
-        verdict_print(story, story->subject.why, out);
+    states_print(story, out);
     story_stacks_print(story, out);
     story_destroy(story);
     return fflush(out) == 0 && ferror(out) == 0;

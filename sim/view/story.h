@@ -10,6 +10,7 @@
  *     story_rounds.c   folds the rounds that such a run repeats
  *     story_files.c    has the words for that engine's files
  *     story_programs.h does it for unmodified programs
+ *     story_lead.c     says first what went wrong, what it took, and where to look
  *     story.c          runs these in order and prints the result
  *
  * Everything is derived from the text of the trace. A step is identified by its line number.
@@ -175,12 +176,13 @@ struct subject {
 
 /* ---- The story ------------------------------------------------------------------------------- */
 
-#define DISTANCE_MAX   5u /* causes that are further from the violation are not followed */
-#define LEAD_MAX       8u
-#define CAUSES_MAX     1024u
-#define SENTENCE_BYTES 400u
-#define STALL_US       1000000.0 /* minimum length of the final part of a stall that is examined */
-#define REPEATS_MIN    3u        /* in a stall, this many equal steps are reported as one */
+#define DISTANCE_MAX     5u /* causes that are further from the violation are not followed */
+#define LEAD_MAX         8u
+#define STORY_HEAD_LINES 4u /* the lead of the kernel or an engine, and a note */
+#define CAUSES_MAX       1024u
+#define SENTENCE_BYTES   400u
+#define STALL_US         1000000.0 /* minimum length of the final part of a stall that is examined */
+#define REPEATS_MIN      3u        /* in a stall, this many equal steps are reported as one */
 
 struct cause {
     uint32_t line;
@@ -225,6 +227,8 @@ struct story {
     /* The result */
     struct sentence lead[LEAD_MAX]; /* what went wrong, what it took, and where to look */
     uint32_t lead_count;
+    struct text overflow; /* the part of the verdict for which lead[0] has no space */
+    const char *states;   /* the "; n1 ..." that ends the verdict of a stall, or NULL */
     struct sentence sentences[VIEW_STORY_LINES];
     uint32_t count;
     bool incomplete;                /* there were more causes than lines */
@@ -333,6 +337,10 @@ bool story_of_engine(struct story *story);
 /* story_of_programs does the same for unmodified programs. */
 bool story_of_programs(struct story *story);
 
+/* story_linked_lead writes the lead for the kernel or an engine, after the sentences. It returns
+ * false if memory is exhausted. */
+bool story_linked_lead(struct story *story);
+
 /* story_add appends to a sentence of at most SENTENCE_BYTES. */
 __attribute__((format(printf, 2, 3))) void story_add(char *text, const char *format, ...);
 
@@ -357,7 +365,10 @@ bool story_file_damage(struct parts parts, char *text);
 
 /* ---- The search ------------------------------------------------------------------------------ */
 
-/* story_stacks_print writes the lines of the trace that say where stuck programs wait. */
+/* story_stacks_next returns the first line from `line` on that says where stuck programs wait, or
+ * VIEW_NONE. It writes the text of that line, indented by its level. */
+uint32_t story_stacks_next(struct story *story, uint32_t line, char text[SENTENCE_BYTES]);
+/* story_stacks_print writes all such lines. */
 void story_stacks_print(struct story *story, FILE *out);
 /* story_stacks_place describes the first of those stacks, and returns its line. It returns
  * VIEW_NONE unless that stack is likely to be the stuck one. */

@@ -325,6 +325,11 @@ void last_words_tell(struct choice *choice)
             count++;
         }
     }
+    for (uint32_t row = 0; row < end && choice->summary == VIEW_NONE; row++) {
+        if (cited_read(choice, row, text) && begins_with(text, "====") &&
+            (strstr(text, "= ERRORS =") != NULL || strstr(text, "= FAILURES =") != NULL))
+            choice->summary = outputs[row].line;
+    }
     choice->last_words = outputs[end - 1].line;
     for (uint32_t row = head, count = 0; row < end && count < PANIC_MAX; row++) {
         if (cited_read(choice, row, text) && (row == head || !is_machinery(text))) {
@@ -337,7 +342,7 @@ void last_words_tell(struct choice *choice)
     for (uint32_t row = end, count = 0; row-- > 0 && count < LAST_MAX;) {
         if (!cited_read(choice, row, text))
             continue;
-        if (head == VIEW_NONE || !is_frame(text))
+        if ((head == VIEW_NONE || !is_frame(text)) && outputs[row].line < choice->summary)
             choice_tell(choice, outputs[row].line);
         count++;
     }
@@ -460,7 +465,8 @@ static bool clues_find(struct clues *clues)
                             .warns = level != LEVEL_INFO && level != LEVEL_PLAIN};
         output_brief(parts, text);
         const bool cited = clue.author == choice->cited, frame = is_frame(text);
-        const bool skipped = frame && (!cited || in_trace || choice->panic != VIEW_NONE);
+        const bool skipped = (cited && line >= choice->summary) ||
+                             (frame && (!cited || in_trace || choice->panic != VIEW_NONE));
         in_trace = cited ? frame : in_trace;
         clue.points = place_points(clues, &clue);
         if (!skipped && !clue_add(clues, clue, text,

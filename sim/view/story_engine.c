@@ -15,8 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LINES       (VIEW_STORY_LINES - 2u)
-#define ROUNDS_MAX  18u /* lines */
+#define LINES       (VIEW_STORY_LINES - STORY_HEAD_LINES)
+#define ROUNDS_MAX  16u /* lines */
 #define FAULTS_MAX  14u
 #define TURNING_MAX 12u
 #define CHAIN_MAX   5u

@@ -371,7 +371,7 @@ void story_file_outcomes(struct story *story, uint32_t line, bool with_call, cha
     else if (told > 0)
         overtakers_add(story, &harms[0], text);
     else if (harmed == 0 && kept > 0)
-        story_add(text, " keeps all unsynced changes");
+        story_add(text, " loses no data");
 }
 
 /* ---- Rot ------------------------------------------------------------------------------------- */

@@ -1,12 +1,14 @@
-/* The first lines of a story of programs: what went wrong, what it took, and where to look. */
+/* The first lines of a story: what went wrong, what it took, and where to look. */
 #include "sim/view/fault_names.h"
 #include "sim/view/story_programs.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
-#define GROUPS_MAX  24u
+#define GROUPS_MAX  64u
 #define NAMES_BYTES 100u
+#define MORE_BYTES  16u /* for the end of a list that is too long */
 #define CALLERS_MAX 5u
 #define PLACES_MAX  2u /* lines that say where to look */
 
@@ -46,6 +48,18 @@ static bool has_crashed(const struct choice *choice)
             strstr(subject->why, " dies of ") != NULL);
 }
 
+/* The text form has the whole verdict, even if that is longer than a sentence. */
+static void why_add(struct story *story, char *text)
+{
+    const char *const why = story->subject.why;
+    const size_t size = story->states != NULL ? (size_t)(story->states - why) : strlen(why);
+    const size_t used = strlen(text);
+
+    story_add(text, "%.*s", (int)size, why);
+    const size_t written = strlen(text) - used;
+    story->overflow = (struct text){why + written, size - written};
+}
+
 static void failure_add(const struct choice *choice)
 {
     const char *const why = choice->story->subject.why;
@@ -56,7 +70,7 @@ static void failure_add(const struct choice *choice)
     if (has_crashed(choice))
         panic_write(choice, message);
     if (message[0] == '\0' || choice->test_fails != VIEW_NONE) {
-        story_add(text, "%s", why);
+        why_add(choice->story, text);
         return;
     }
     const char *end = strstr(why, " after ");
@@ -138,8 +152,13 @@ static void group_take(struct story *story, uint32_t line, struct group *group)
         line + 1 < story->end && text_is(story_read(story, line + 1).word, "reset");
     struct parts parts = story_read(story, line + is_reset);
     const uint32_t cut = cut_nodes(story->view, line);
+    const char *const loses = memmem(parts.detail.at, parts.detail.size, "loses ", 6);
+    const size_t rest = loses != NULL ? parts.detail.size - (size_t)(loses - parts.detail.at) : 6;
+    const uint64_t connections = loses != NULL && text_is(parts.word, "network")
+                                     ? text_digits(&(struct text){loses + 6, rest - 6})
+                                     : 0;
 
-    group->count++;
+    group->count += connections > 0 ? (uint32_t)connections : 1;
     group->last = line;
     group->nodes |= cut != 0 ? cut : 1u << parts.node;
     /* The line of a link names its other end too. */
@@ -152,7 +171,8 @@ static void group_take(struct story *story, uint32_t line, struct group *group)
         if (is_reset || text_is(parts.word, "network"))
             group->nodes |= 1u << text_node(word);
     }
-    files_take(story, line, group);
+    if (story->view->of_programs)
+        files_take(story, line, group);
 }
 
 /* The power loss of the final check counts only if it has harmed a change. Returns the number of
@@ -164,7 +184,7 @@ static uint32_t groups_find(const struct choice *choice, struct group groups[GRO
     for (uint32_t line = 0; line <= choice->focus; line++) {
         const bool checks = choice->parts[line] == PART_FAULT && choice_is_check(choice, line);
         struct group fresh = {.kind = "check"};
-        if (checks)
+        if (checks && choice->story->view->of_programs)
             files_take(choice->story, line, &fresh);
         if (checks ? fresh.files[0] == '\0' : !choice_is_fault(choice, line))
             continue;
@@ -188,28 +208,31 @@ static uint32_t groups_find(const struct choice *choice, struct group groups[GRO
 static void group_write(const struct view *view, const struct group *group, char *text)
 {
     static const struct fault_name own[] = {
-        {"stall", "stall of a thread", "stalls of threads"},
-        {"preempt", "preemption of a thread", "preemptions of threads"},
+        {"stall", "long delay of a thread", "long delays of threads"},
+        {"preempt", "delay of a thread", "delays of threads"},
         {"action", "run", "runs"},
         {"spare", "change of a spare node", "changes of spare nodes"},
         {"check", "power loss in the final check", "power losses in the final check"},
         {NULL, "other fault", "other faults"},
     };
-    const bool loses = strcmp(group->kind, "power-loss") == 0 || strcmp(group->kind, "check") == 0;
+    const bool loses = view->of_programs && (strcmp(group->kind, "power-loss") == 0 ||
+                                             strcmp(group->kind, "check") == 0);
     const bool acts = strcmp(group->kind, "action") == 0;
     const struct fault_name *name = fault_name_find(group->kind, strlen(group->kind));
     char who[SENTENCE_BYTES] = "";
 
     for (const struct fault_name *row = own; name == NULL; row++)
         name = row->kind == NULL || strcmp(row->kind, group->kind) == 0 ? row : NULL;
-    for (uint32_t id = 1; id < VIEW_NODES; id++) {
+    for (uint32_t id = 1; id < VIEW_NODES && !view->of_test; id++) {
         if ((group->nodes >> id & 1) != 0)
             story_add(who, ", n%u", id);
     }
     story_add(who, "%s%s", group->clients[0] != '\0' ? ", " : "", group->clients);
     roles_rename(view, who, sizeof who);
     story_add(text, "%u %s", group->count, group->count == 1 ? name->one : name->many);
-    if (group->files[0] != '\0' && !loses)
+    if (group->files[0] != '\0' && !loses && view->of_test)
+        story_add(text, " (%s)", group->files);
+    else if (group->files[0] != '\0' && !loses)
         story_add(text, acts ? " of the action %s (%s)" : " (%s on %s)", group->files,
                   who[0] != '\0' ? who + 2 : "a client");
     else if (who[0] != '\0')
@@ -220,21 +243,46 @@ static void group_write(const struct view *view, const struct group *group, char
         story_add(text, ", which lost no data");
 }
 
+/* The most serious kinds come first. */
+static int by_kind(const void *a, const void *b)
+{
+    const struct group *const one = a, *const other = b;
+    const struct fault_name *const first = fault_name_find(one->kind, strlen(one->kind));
+    const struct fault_name *const second = fault_name_find(other->kind, strlen(other->kind));
+
+    if (first == NULL || second == NULL)
+        return first != NULL ? -1 : second != NULL ? 1 : strcmp(one->kind, other->kind);
+    return first < second ? -1 : first > second;
+}
+
 static void faults_add(const struct choice *choice)
 {
+    const struct view *const view = choice->story->view;
     struct group groups[GROUPS_MAX];
     const uint32_t count = groups_find(choice, groups);
-    char *const text = lead_add(choice, count > 0 ? groups[0].last : choice->focus, "Faults: ");
+    uint32_t written = 0, late = 0;
 
-    for (uint32_t i = 0; i < count; i++) {
-        story_add(text, "%s", i > 0 ? "; " : "");
-        group_write(choice->story->view, &groups[i], text);
+    qsort(groups, count, sizeof groups[0], by_kind);
+    char *text = lead_add(choice, count > 0 ? groups[0].last : choice->focus, "Faults: ");
+    if (!view->is_minimized && (count > 1 || (count == 1 && groups[0].count > 1)))
+        story_add(text, "(perhaps not all needed) ");
+    for (uint32_t first = 0; written < count; written++) {
+        char words[SENTENCE_BYTES] = "";
+        group_write(view, &groups[written], words);
+        if (written > 0 && strlen(text) + strlen(words) > SENTENCE_BYTES - MORE_BYTES) {
+            if (first > 0 || !view->of_programs) /* Only their lead has space for a second line. */
+                break;
+            first = written;
+            text = lead_add(choice, groups[first].last, "Also: ");
+        }
+        story_add(text, "%s%s", written > first ? "; " : "", words);
     }
-    uint32_t late = 0;
-    for (uint32_t row = 0; count == 0 && row < choice->story->view->attempts.count; row++)
+    if (written < count)
+        story_add(text, "; and more");
+    for (uint32_t row = 0; view->of_programs && count == 0 && row < view->attempts.count; row++)
         late += has_run_out(choice, row);
     if (late > 0)
-        story_add(text, "none, but %u operation%s ran into a short time limit", late,
+        story_add(text, "only a short time limit, which %u operation%s exceeded", late,
                   late == 1 ? "" : "s");
     else if (count == 0)
         story_add(text, "none");
@@ -271,9 +319,15 @@ static uint32_t fault_find(const struct choice *choice, uint32_t end)
     return VIEW_NONE;
 }
 
-/* Returns the fault that has lost data, or else the one that hits_tell has chosen, or the last. */
+/* Returns the fault that has lost data, or else the one that hits_tell has chosen, or the last.
+ * What follows a stuck client's first error has not caused that. */
 static uint32_t decisive_find(const struct choice *choice, uint32_t loss)
 {
+    const uint32_t cause =
+        choice->first_error != VIEW_NONE ? fault_find(choice, choice->first_error) : VIEW_NONE;
+
+    if (cause != VIEW_NONE)
+        return cause;
     if (loss == VIEW_NONE && choice->hit != VIEW_NONE && !choice_is_check(choice, choice->fault))
         return choice->fault;
     return fault_find(choice, loss != VIEW_NONE ? loss : choice->focus);
@@ -318,14 +372,15 @@ static uint32_t cleanup_find(const struct choice *choice, uint32_t call)
     return VIEW_NONE;
 }
 
-static void call_place_add(const struct choice *choice, uint32_t line)
+/* A remark says why the call matters. It precedes the functions, which may be cut off. */
+static void call_place_add(const struct choice *choice, uint32_t line, const char *remark)
 {
     const struct caller caller = caller_read(choice->story, line, CALLERS_MAX);
     char *const text = lead_add(choice, line, "Look at: ");
     char step[SENTENCE_BYTES] = "";
 
     step_write(choice, line, step);
-    story_add(text, "where %s%s%s", step, caller.functions[0] != '\0' ? ", in " : "",
+    story_add(text, "where %s%s%s%s", step, remark, caller.functions[0] != '\0' ? ", in " : "",
               caller.functions);
 }
 
@@ -339,7 +394,8 @@ static void thread_places_add(const struct choice *choice, uint32_t most)
             continue;
         const struct caller caller = caller_read(choice->story, line, CALLERS_MAX);
         thread_place_read(choice->story, line, place);
-        story_add(lead_add(choice, line, "Look at: "), "where a thread is delayed, in %s",
+        story_add(lead_add(choice, line, "Look at: "),
+                  "what races with a thread that is delayed in %s",
                   caller.functions[0] != '\0' ? caller.functions : place);
         most--;
     }
@@ -362,24 +418,24 @@ static void places_add(const struct choice *choice, uint32_t fault, uint32_t los
         panic_place_write(choice, place);
     if (place[0] != '\0')
         story_add(lead_add(choice, choice->panic, "Look at: "), "where it crashes, in %s", place);
+    if (choice->last_step != VIEW_NONE) /* Where it waits is only the result. */
+        call_place_add(choice, choice->last_step, ", and never connects again");
     const uint32_t stuck = story_stacks_place(story, place);
     if (stuck != VIEW_NONE)
         story_add(lead_add(choice, stuck, "Look at: "), "%s", place);
-    if (of_thread)
+    if (of_thread && story->lead_count < first + PLACES_MAX)
         thread_places_add(choice, first + PLACES_MAX - story->lead_count);
-    if (choice->last_step != VIEW_NONE) {
-        call_place_add(choice, choice->last_step);
-        story_add(story->lead[story->lead_count - 1].text, "; it never connects again");
-    }
     for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
         if (calls[i] != VIEW_NONE && story->lead_count < first + PLACES_MAX &&
             story->lead[story->lead_count - 1].line != calls[i])
-            call_place_add(choice, calls[i]);
+            call_place_add(choice, calls[i], "");
     }
     if (choice->own_step != VIEW_NONE &&
         story->lead_count <
             first + (choice->parts[choice->own_step] == PART_SOCKET ? PLACES_MAX : 1))
-        call_place_add(choice, choice->own_step);
+        call_place_add(choice, choice->own_step, choice->own_remark);
+    if (choice->cut != VIEW_NONE && story->lead_count < first + PLACES_MAX)
+        call_place_add(choice, choice->cut, " as it recovers");
 }
 
 /* ---- The whole ------------------------------------------------------------------------------- */
@@ -395,4 +451,114 @@ void lead_write(const struct choice *choice)
     places_add(choice, fault, loss);
     lead_quote(choice, choice->warnings[0], "Unusual: ");
     lead_quote(choice, choice->warnings[1], "Unusual: ");
+}
+
+/* ---- The kernel and engines ------------------------------------------------------------------ */
+
+/* In a plan, clocks share an offset, which is then no fault. Returns that, or 0. */
+static uint64_t common_offset_find(struct story *story)
+{
+    uint64_t offsets[VIEW_NODES] = {0};
+
+    for (uint32_t line = 0; line < story->end; line++) {
+        if (story->steps[line].kind != STEP_CLOCK)
+            continue;
+        const uint64_t offset = text_detail(story_read(story, line).detail);
+        for (uint32_t id = 0; id < VIEW_NODES; id++) {
+            if (story->view->node_count == 1 ||
+                (offsets[id] == offset && id != story_node(story, line)))
+                return offset;
+        }
+        offsets[story_node(story, line)] = offset;
+    }
+    return 0;
+}
+
+static void linked_faults_find(struct choice *choice)
+{
+    struct story *const story = choice->story;
+    const uint64_t common = common_offset_find(story);
+    uint64_t implied;
+
+    for (uint32_t line = 0; line < story->end; line++) {
+        const enum view_what what = (enum view_what)view_line_at(story->view, line)->what;
+        choice->calm = what == WHAT_CALM ? line : choice->calm;
+        if (what != WHAT_FAULT)
+            continue;
+        const struct parts parts = story_read(story, line);
+        if (!is_void_fault(parts) && !text_number(parts.detail, "implied", &implied) &&
+            (story->steps[line].kind != STEP_CLOCK || text_detail(parts.detail) != common))
+            choice->parts[line] = PART_FAULT;
+    }
+}
+
+/* Says whether a sentence shows the failure: a step that a stall repeats, the event at which a
+ * check has failed, or else an event that the verdict names. */
+static bool shows_failure(const struct story *story, const struct sentence *sentence)
+{
+    const struct subject *const subject = &story->subject;
+    const struct line_row *const row = view_line_at(story->view, sentence->line);
+    bool is_named = false;
+
+    if (row->what == WHAT_FAULT || row->node == 0)
+        return false;
+    if (story_about(story, TOPIC_STALL))
+        return strstr(sentence->text, " times since ") != NULL &&
+               (subject->node == 0 || subject->node == row->node);
+    if (subject->at_event)
+        return row->event == view_line_at(story->view, story->view->broke_line)->event;
+    for (uint32_t i = 0; i < subject->events.count; i++)
+        is_named |= row->event == subject->events.items[i];
+    return is_named;
+}
+
+/* When replicas differ, a restore is the first thing to suspect. */
+static void linked_place_add(const struct choice *choice)
+{
+    const struct story *const story = choice->story;
+    const struct subject *const subject = &story->subject;
+    uint32_t line = 0, at = story->count;
+
+    if (story_about(story, TOPIC_RESTORE) && subject->events.count > 0) {
+        while (line < story->end &&
+               view_line_at(story->view, line)->event < subject->events.items[0])
+            line++;
+        story_add(lead_add(choice, line, "Look at: "),
+                  "how n%u restores its state from a snapshot, at %.3f ms", subject->node,
+                  story_time(story, line) / 1000);
+        return;
+    }
+    while (at > 0 && !shows_failure(story, &story->sentences[at - 1]))
+        at--;
+    if (at-- == 0)
+        return;
+    const struct sentence *const sentence = &story->sentences[at];
+    const char *const end = strstr(sentence->text, "; "), *const repeats =
+                                                              strrchr(sentence->text, '[');
+    const char *const cut = end != NULL ? end : story_about(story, TOPIC_STALL) ? repeats : NULL;
+    size_t size = cut != NULL ? (size_t)(cut - sentence->text) : strlen(sentence->text);
+    size -= size > 0 && sentence->text[size - 1] == ' ';
+    story_add(lead_add(choice, sentence->line, "Look at: "), "%s %.3f ms, where %.*s",
+              story_about(story, TOPIC_STALL) ? "the step that repeats until" : "the step at",
+              story_time(story, sentence->line) / 1000, (int)size, sentence->text);
+}
+
+bool story_linked_lead(struct story *story)
+{
+    const struct subject *const subject = &story->subject;
+    struct choice choice = {story, .parts = calloc((size_t)story->end + 1, 1),
+                            .focus = story->end - (story->end > 0), .calm = VIEW_NONE};
+
+    if (choice.parts == NULL)
+        return false;
+    linked_faults_find(&choice);
+    story->states = story_about(story, TOPIC_STALL) ? story_verdict_summary(subject->why) : NULL;
+    char *const text = lead_add(&choice, story->end, "Failure: ");
+    if (!text_among(subject->property, "always crash machine")) /* These names add nothing. */
+        story_add(text, "%.*s: ", (int)subject->property.size, subject->property.at);
+    why_add(story, text);
+    faults_add(&choice);
+    linked_place_add(&choice);
+    free(choice.parts);
+    return true;
 }

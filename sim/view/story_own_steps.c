@@ -11,6 +11,45 @@
 #define ERROR_BYTES    24u  /* So much of an error identifies it. */
 #define SENDS_LINES    400u /* A send is compared with those among so many earlier lines. */
 
+/* Returns the last part of a frame's function, without what wrappers add to it. */
+static struct text method_of(struct text frame)
+{
+    const char *const place = memmem(frame.at, frame.size, " at ", 4);
+    const char *end = place != NULL ? place : frame.at + frame.size;
+
+    end -= end - frame.at > 3 && memcmp(end - 3, "-fm", 3) == 0 ? 3 : 0;
+    const char *start = end;
+    while (start > frame.at && start[-1] != '.' && start[-1] != ':')
+        start--;
+    start += start < end && *start == '_';
+    return (struct text){start, (size_t)(end - start)};
+}
+
+/* Of "f <- g <- h", this leaves out a function that only wraps one of its own name, whatever calls
+ * `main`, and the source lines of all but the first two. */
+static void functions_write(struct text rest, uint32_t most, char *text)
+{
+    struct text last = {"", 0};
+
+    for (uint32_t count = 0; count < most && rest.size > 1 && !text_is(last, "main");) {
+        const char *const arrow = memmem(rest.at + 1, rest.size - 1, " <- ", 4);
+        const size_t size = arrow != NULL ? (size_t)(arrow - rest.at) : rest.size;
+        const struct text frame = {rest.at + 1, size - 1}, method = method_of(frame);
+        const char *const place = count >= 2 ? memmem(frame.at, frame.size, " at ", 4) : NULL;
+        rest =
+            arrow != NULL ? (struct text){arrow + 3, rest.size - size - 3} : (struct text){"", 0};
+        if (method.size == last.size && memcmp(method.at, last.at, last.size) == 0)
+            continue;
+        story_add(text, "%s%.*s",
+                  count == 0   ? ""
+                  : count == 1 ? ", called from "
+                               : ", from ",
+                  (int)(place != NULL ? (size_t)(place - frame.at) : frame.size), frame.at);
+        last = method;
+        count++;
+    }
+}
+
 struct caller caller_read(struct story *story, uint32_t line, uint32_t most)
 {
     struct caller caller = {"", ""};
@@ -30,17 +69,7 @@ struct caller caller_read(struct story *story, uint32_t line, uint32_t most)
     const struct text call = text_word(&rest);
     (void)snprintf(caller.call, sizeof caller.call, "%.*s", (int)call.size, call.at);
     (void)text_word(&rest);
-    for (uint32_t i = 0; i < most && rest.size > 1; i++) {
-        const char *const arrow = memmem(rest.at + 1, rest.size - 1, " <- ", 4);
-        const size_t size = arrow != NULL ? (size_t)(arrow - rest.at) : rest.size;
-        story_add(caller.functions, "%s%.*s",
-                  i == 0   ? ""
-                  : i == 1 ? ", called from "
-                           : ", from ",
-                  (int)size - 1, rest.at + 1);
-        rest =
-            arrow != NULL ? (struct text){arrow + 3, rest.size - size - 3} : (struct text){"", 0};
-    }
+    functions_write(rest, most, caller.functions);
     return caller;
 }
 
@@ -124,9 +153,11 @@ static void sockets_tell(struct choice *choice, const struct span *span)
     choice_tell(choice, again != VIEW_NONE ? send_repeated(choice, again) : sent);
     choice_tell(choice, again);
     choice_tell(choice, read);
-    if (failed == VIEW_NONE && is_unknown(choice->story, span->last))
-        failed = sent;
-    choice->own_step = failed < choice->own_step ? failed : choice->own_step;
+    const bool waits = failed == VIEW_NONE && is_unknown(choice->story, span->last);
+    if ((waits ? sent : failed) >= choice->own_step)
+        return;
+    choice->own_step = waits ? sent : failed;
+    choice->own_remark = waits && read == VIEW_NONE ? " and reads no answer in time" : "";
 }
 
 /* ---- Files ----------------------------------------------------------------------------------- */
@@ -276,6 +307,7 @@ static void first_error_tell(struct choice *choice, uint32_t client, const char 
         }
     }
     choice_tell(choice, first.last);
+    choice->first_error = first.last;
     if (first.last == VIEW_NONE || before.last == 0)
         return;
     choice_tell(choice, before.first);
@@ -340,6 +372,25 @@ static void predecessor_tell(struct choice *choice, const struct span *wrong)
         choice_tell(choice, latest.last);
 }
 
+/* Returns the first call with which the only node shortens a file after its last restart. */
+static uint32_t cut_find(const struct choice *choice)
+{
+    uint32_t cut = VIEW_NONE;
+    uint64_t size, was;
+
+    for (uint32_t line = choice->focus + 1; line-- > 0;) {
+        if (view_line_at(choice->story->view, line)->what == WHAT_BOOT)
+            return story_time(choice->story, line) > 0 ? cut : VIEW_NONE;
+        if (choice->parts[line] != PART_FILE_NAME)
+            continue;
+        const struct text detail = story_read(choice->story, line).detail;
+        if (text_number(detail, "size", &size) && text_number(detail, "was", &was) && size > 0 &&
+            size < was)
+            cut = line;
+    }
+    return VIEW_NONE;
+}
+
 /* What a single node does for the cited operations is on its files. If it does not crash, they may
  * be wrong because of the client. */
 static void cited_steps_tell(struct choice *choice)
@@ -347,6 +398,8 @@ static void cited_steps_tell(struct choice *choice)
     const uint32_t crash = crash_find(choice);
     uint32_t call = VIEW_NONE;
 
+    choice->cut = choice->span_count > 0 ? cut_find(choice) : VIEW_NONE;
+    choice_tell(choice, choice->cut);
     for (uint32_t i = 0; i < choice->span_count; i++) {
         struct span span = choice->spans[i];
         const uint32_t left = choice->left;
@@ -362,7 +415,13 @@ static void cited_steps_tell(struct choice *choice)
     if (crash != VIEW_NONE && choice->span_count > 0) /* This shows how far it has come. */
         call = file_call_find(choice, &(struct span){0, crash, .node = 1}, PART_FILE, true);
     choice_tell(choice, call);
-    choice->own_step = choice->own_step != VIEW_NONE ? choice->own_step : call;
+    if (choice->own_step != VIEW_NONE)
+        return;
+    choice->own_step = call;
+    choice->own_remark =
+        crash != VIEW_NONE
+            ? " (its last call on a file before it goes down; see also how it recovers)"
+            : "";
 }
 
 /* In a cluster, the nodes do much at once, and the clients are seldom what is tested. */

@@ -17,9 +17,22 @@
 #define OVERLAPS_MAX   4u
 #define CLUES_LEAST    4u /* So many lines are reserved for output. */
 
+/* A store's history has an "open" that succeeds as the process starts, before it has opened
+ * anything. */
+static bool is_formal_open(struct story *story, uint32_t line)
+{
+    const struct parts parts = story_read(story, line);
+    const size_t size = strlen(" | open");
+
+    return (parts.what == WHAT_REQUEST || parts.what == WHAT_REPLY) && parts.detail.size > size &&
+           memcmp(parts.detail.at + parts.detail.size - size, " | open", size) == 0 &&
+           programs_field(parts.detail, "node=").size == 0;
+}
+
 void choice_tell(struct choice *choice, uint32_t line)
 {
-    if (line == VIEW_NONE || choice->told[line] || choice->left == 0)
+    if (line == VIEW_NONE || choice->told[line] || choice->left == 0 ||
+        is_formal_open(choice->story, line))
         return;
     choice->told[line] = true;
     choice->left--;
@@ -169,8 +182,7 @@ static bool is_small_fault(struct parts parts)
            text_is(name, "connection-reset");
 }
 
-/* These lines only describe other faults, or change nothing. */
-static bool is_void_fault(struct parts parts)
+bool is_void_fault(struct parts parts)
 {
     const struct text name = text_word(&parts.detail);
 
@@ -206,7 +218,7 @@ static enum part part_of(struct parts parts)
     if (is_cluster_event(parts.word))
         return PART_FAULT;
     return parts.time > 0 && text_among(parts.word, "boot calm leader exit check control differs "
-                                                    "unready restart")
+                                                    "unready restart close")
                ? PART_EVENT
                : PART_NONE;
 }
@@ -494,6 +506,10 @@ bool story_of_programs(struct story *story)
                             .calm = VIEW_NONE,
                             .test_fails = VIEW_NONE,
                             .own_step = VIEW_NONE,
+                            .own_remark = "",
+                            .first_error = VIEW_NONE,
+                            .cut = VIEW_NONE,
+                            .summary = VIEW_NONE,
                             .last_step = VIEW_NONE,
                             .silent_from = VIEW_NONE,
                             .fault = VIEW_NONE,

@@ -58,7 +58,11 @@ struct choice {
     uint32_t test_fails; /* the line of output that says so, or VIEW_NONE */
     uint32_t
         last_step; /* A client that is stuck makes no later call on a connection; or VIEW_NONE. */
-    uint32_t own_step; /* the most telling call on a file or connection, or VIEW_NONE */
+    uint32_t own_step;      /* the most telling call on a file or connection, or VIEW_NONE */
+    const char *own_remark; /* why it is so, or "" */
+    uint32_t first_error;   /* the first reply with the error of a stuck client, or VIEW_NONE */
+    uint32_t cut;           /* where the only node shortens a file as it recovers, or VIEW_NONE */
+    uint32_t summary;       /* A test runner prints its summary from this line on; or VIEW_NONE. */
 };
 
 /* choice_tell adds a line to the story, unless it is VIEW_NONE or the story is full. */
@@ -72,6 +76,9 @@ bool choice_is_fault(const struct choice *choice, uint32_t line);
 /* fault_kind returns the kind of such a line as in fault_names.h, or "stall", "preempt", "action"
  * or "spare". It is empty if the line tells only of a fault's end or result. */
 void fault_kind(struct parts parts, char kind[WORD_BYTES]);
+
+/* is_void_fault says whether the line of a fault only describes others, or changes nothing. */
+bool is_void_fault(struct parts parts);
 
 /* is_clock_step says whether the line of a fault moves a wall clock by minutes or more. */
 bool is_clock_step(struct parts parts);

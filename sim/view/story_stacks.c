@@ -41,20 +41,30 @@ uint32_t story_stacks_place(struct story *story, char text[SENTENCE_BYTES])
     return line;
 }
 
+uint32_t story_stacks_next(struct story *story, uint32_t line, char text[SENTENCE_BYTES])
+{
+    line = line > search_start(story) ? line : search_start(story);
+    for (; line < story->end && story->view->of_programs; line++) {
+        const struct parts parts = story_read(story, line);
+        if (!text_among(parts.word, "stacks stack frame"))
+            continue;
+        text[0] = '\0';
+        story_add(text, "%s%.*s",
+                  text_is(parts.word, "stacks")  ? "stacks: "
+                  : text_is(parts.word, "stack") ? "  "
+                                                 : "    ",
+                  (int)parts.detail.size, parts.detail.at);
+        for (char *at = text; *at != '\0'; at++)
+            *at = (char)(*at >= ' ' && *at <= '~' ? *at : '?');
+        return line;
+    }
+    return VIEW_NONE;
+}
+
 void story_stacks_print(struct story *story, FILE *out)
 {
-    for (uint32_t line = search_start(story); line < story->end; line++) {
-        const struct parts parts = story_read(story, line);
-        if (!text_among(parts.word, "stacks stack frame") || !story->view->of_programs)
-            continue;
-        fputs(text_is(parts.word, "stacks")  ? "  stacks: "
-              : text_is(parts.word, "stack") ? "    "
-                                             : "      ",
-              out);
-        for (size_t i = 0; i < parts.detail.size; i++) {
-            const char letter = parts.detail.at[i];
-            fputc(letter >= ' ' && letter <= '~' ? letter : '?', out);
-        }
-        fputc('\n', out);
-    }
+    char text[SENTENCE_BYTES];
+
+    for (uint32_t line = 0; (line = story_stacks_next(story, line, text)) != VIEW_NONE; line++)
+        fprintf(out, "  %s\n", text);
 }

@@ -11,6 +11,17 @@ static bool has(struct text text, const char *words)
     return memmem(text.at, text.size, words, strlen(words)) != NULL;
 }
 
+/* Appends the words of a trace, with `own` in place of the first `theirs`. */
+static void reworded_add(char *text, const char *words, const char *theirs, const char *own)
+{
+    const char *const at = strstr(words, theirs);
+
+    if (at != NULL)
+        story_add(text, "%.*s%s%s", (int)(at - words), words, own, at + strlen(theirs));
+    else
+        story_add(text, "%s", words);
+}
+
 void fault_kind(struct parts parts, char kind[WORD_BYTES])
 {
     static const char *const kinds[][3] = {
@@ -201,23 +212,30 @@ static void repeats_add(const struct choice *choice, uint32_t line, char *text)
             first = at;
     }
     if (count > 1)
-        story_add(text, " [%u times there since %.3f ms]", count,
+        story_add(text, " [the last of %u delays there since %.3f ms]", count,
                   story_time(choice->story, first) / 1000);
 }
 
-/* The place in the line may be in an interpreter, so the thread's own function replaces it. */
+/* The line is "thread 9 (name) is preempted for 1.000 ms in place". That place may be in an
+ * interpreter, so the thread's own function replaces it. */
 static void delay_write(const struct choice *choice, uint32_t line, char *text)
 {
-    char place[SENTENCE_BYTES];
+    char place[SENTENCE_BYTES], words[SENTENCE_BYTES] = "";
 
     thread_place_read(choice->story, line, place);
     const struct parts parts = story_read(choice->story, line);
     const char *const in = memmem(parts.detail.at, parts.detail.size, " in ", 4);
-    const size_t size = in != NULL ? (size_t)(in + 4 - parts.detail.at) : 0;
-    if (parts.node != 0)
+    story_add(words, "%.*s", in != NULL ? (int)(in + 4 - parts.detail.at) : 0, parts.detail.at);
+    if (parts.node != 0 && !choice->story->view->of_test)
         story_add(text, "n%u ", parts.node);
-    story_add(text, "%.*s%s", (int)size, parts.detail.at, place);
+    reworded_add(text, words, " is preempted ", " is delayed ");
+    story_add(text, "%s", place);
     repeats_add(choice, line, text);
+    const char *const length = strstr(words, " for ");
+    const double waited = story_time(choice->story, choice->focus) - parts.time;
+    if (length != NULL &&
+        waited + 1 < 1000 * (double)text_digits(&(struct text){length + 5, strlen(length + 5)}))
+        story_add(text, "; the failure comes before it continues");
 }
 
 /* ---- Any fault ------------------------------------------------------------------------------- */
@@ -265,7 +283,11 @@ void fault_write(const struct choice *choice, uint32_t line, char *text)
     } else if (parts.what != WHAT_FAULT) {
         if (node != 0)
             story_add(text, "n%u ", node);
-        story_add(text, "%.*s", (int)parts.detail.size, parts.detail.at);
+        char words[SENTENCE_BYTES] = "";
+        story_add(words, "%.*s", (int)parts.detail.size, parts.detail.at);
+        reworded_add(text, words, " closed after ", " cut after ");
+        if (text_is(parts.word, "network") && has(parts.detail, " silently"))
+            story_add(text, ": packets vanish, and neither end is told");
     } else if (!story_file_damage(parts, (char[SENTENCE_BYTES]){""})) {
         kind_write(choice, line, text);
     } else {

@@ -6,7 +6,8 @@
 #include <string.h>
 
 #define CITED_BYTES  120u   /* of an operation that has a role to tell */
-#define CALLERS_MAX  3u     /* functions in the sentence of a call */
+#define CALLERS_MAX  2u     /* functions in the sentence of a call */
+#define SHORT_BYTES  3      /* a slash and a name such as "v0" */
 #define AROUND_US    5000.0 /* A call on a file is told with what its node does so near to it, */
 #define AROUND_MAX   4u     /* in at most so many steps on each side, */
 #define AROUND_LINES 2000u  /* among so many lines. */
@@ -59,17 +60,18 @@ static bool operation_words(struct story *story, uint32_t line, char words[SENTE
     struct parts parts = story_read(story, line);
     const uint32_t operation = clients_find(story->view, &parts, false);
     char asked[SENTENCE_BYTES] = "";
+    const bool is_ok = text_is(clients_status(parts.detail), "ok");
 
-    if (parts.what == WHAT_REPLY && operation != VIEW_NONE &&
-        text_is(clients_status(parts.detail), "ok")) {
+    if (parts.what == WHAT_REPLY && operation != VIEW_NONE) {
         const struct text invocation =
             after_bar(story_read(story, rows[operation].asked_line).detail);
         story_add(asked, "%.*s", (int)invocation.size, invocation.at);
     }
     const struct text what = after_bar(story_read(story, line).detail);
-    if (operation_result_say((struct text){asked, strlen(asked)}, what, words))
+    const struct text invocation = {asked, strlen(asked)};
+    if (is_ok && operation_result_say(invocation, what, words))
         return true;
-    operation_say(what, words);
+    operation_end_say(invocation, what, is_ok, words);
     return false;
 }
 
@@ -125,6 +127,8 @@ static void quotation_write(const struct story *story, struct parts parts, char 
     roles_rename(story->view, text, SENTENCE_BYTES);
     if (acts)
         story_add(text, "%.*s", (int)parts.detail.size, parts.detail.at);
+    else if (text_is(parts.word, "exit") && strncmp(brief, "it ", 3) == 0)
+        story_add(text, "%s", brief + 2);
     else
         story_add(text, text_is(parts.word, "exit") ? ": %s" : " | %s", brief);
 }
@@ -154,7 +158,7 @@ static void sentence_write(const struct choice *choice, uint32_t line, char *tex
         return;
     }
     if (parts.what == WHAT_CALM) {
-        story_add(text, "faults end, and every link is open");
+        story_add(text, "faults end");
         return;
     }
     if (parts.node != 0) {
@@ -165,6 +169,8 @@ static void sentence_write(const struct choice *choice, uint32_t line, char *tex
     }
     if (parts.what == WHAT_BOOT)
         story_add(text, "starts again");
+    else if (text_is(parts.word, "close"))
+        story_add(text, "is asked to close the store and exit");
     else if (text_is(parts.word, "check"))
         story_add(text, " starts the command 'check'");
     else
@@ -215,7 +221,23 @@ static uint32_t activity_end(const struct choice *choice, uint32_t line, bool la
     return end;
 }
 
-/* Adds a step without the folders of its paths, and with "it" for the file of the step before. */
+/* Returns the first line of a sentence, which repeats no step of the node's sentence before. */
+static uint32_t activity_start(const struct choice *choice, uint32_t line)
+{
+    const uint32_t start = activity_end(choice, line, false);
+
+    for (uint32_t at = start; at-- > 0 && start - at < AROUND_LINES;) {
+        if (choice->told[at] && choice->parts[at] >= PART_FILE &&
+            story_node(choice->story, at) == story_node(choice->story, line)) {
+            const uint32_t next = activity_end(choice, at, true) + 1;
+            return next > start && next <= line ? next : start;
+        }
+    }
+    return start;
+}
+
+/* Adds a step without the folders of its paths, unless the name is too short to tell much, and
+ * with "it" for the file of the step before. */
 static void step_add(char *text, const char *step, const char *before)
 {
     const char *const file = strrchr(before, ' ');
@@ -223,7 +245,8 @@ static void step_add(char *text, const char *step, const char *before)
 
     for (struct text word; (word = text_word(&rest)).size > 0;) {
         const char *const slash = memrchr(word.at, '/', word.size - 1);
-        const char *const name = slash != NULL ? slash + 1 : word.at;
+        const char *const name =
+            slash != NULL && word.at + word.size - slash > SHORT_BYTES ? slash + 1 : word.at;
         if (file != NULL && text_is(word, file + 1) && word.size > sizeof "n15")
             story_add(text, " it");
         else
@@ -271,15 +294,18 @@ static void activity_write(const struct choice *choice, uint32_t line, char *tex
     char step[SENTENCE_BYTES], last[SENTENCE_BYTES] = "";
 
     story_add(text, "n%u", story_node(story, line));
-    for (uint32_t at = activity_end(choice, line, false); at <= end; at++) {
+    for (uint32_t at = activity_start(choice, line); at <= end; at++) {
         if (story_node(story, at) != story_node(story, line) || !activity_read(story, at, step) ||
             strcmp(step, last) == 0)
             continue;
         story_add(text, "%s", last[0] != '\0' ? "," : "");
         step_add(text, step, last);
-        uint64_t offset;
-        if (at == line && text_number(story_read(story, at).detail, "offset", &offset))
-            story_add(text, " at %llu", (unsigned long long)offset);
+        uint64_t number;
+        if (at == line && text_number(story_read(story, at).detail, "offset", &number))
+            story_add(text, " at offset %llu", (unsigned long long)number);
+        else if (at == line && strncmp(step, "truncates ", 10) == 0 &&
+                 text_number(story_read(story, at).detail, "size", &number))
+            story_add(text, " to %llu bytes", (unsigned long long)number);
         memcpy(last, step, sizeof last);
     }
     callers_add(story, line, text);

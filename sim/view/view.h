@@ -80,11 +80,15 @@ const char *view_routine_learn(struct view *view, const struct view_routine *rou
  * that the failure needs what the power losses have lost. Only then does it call a sync missing. */
 void view_losses_are_needed(struct view *view);
 
+/* Without view_is_minimized, or a line `minimized` in the trace, a story warns that the failure may
+ * not need all of its faults. */
+void view_is_minimized(struct view *view);
+
 #define VIEW_STORY_LINES 40u
 
-/* view_story writes why the run violated a property: the events that led to the violation, one
- * sentence each, and then the verdict, in at most VIEW_STORY_LINES lines. The stacks of stuck
- * programs follow. The page shows the same events. For a
+/* view_story writes what went wrong, the faults, where to look, and then the events that led to the
+ * violation, one sentence each, in at most VIEW_STORY_LINES lines. The stacks of stuck programs
+ * follow. The page shows the same. For a
  * run that violated nothing, view_story writes one line that says so. Afterwards the view accepts
  * no more lines. It returns false if memory is exhausted or writing fails (see errno). */
 bool view_story(struct view *view, FILE *out) __attribute__((warn_unused_result));

@@ -87,8 +87,8 @@ class Availability(FolderCase):
         self.assertEqual({run["property"] for run in failed}, {"availability"})
         seed = next(run["seed"] for run in failed if run["signature"] == f"{LATE}, beside node-deaf")
         story = self.run_it(f"min --seed {seed} --same-seed --for 0 --jobs 1 -o p.plan", 0, program=BROKEN_RAFT).stdout
-        self.assertRegex(story, r"Faults that it needs: permanent-fault\n(.*\n)*.* (n\d) stops receiving messages"
-                                r"(.*\n)*.* \2 can send but not receive.*\n(.*\n)* +\2 leads term")
+        self.assertRegex(story, r"Faults that it needs: permanent-fault\n(.*\n)*  Failure: .* (n\d) can send but not receive.*\n"
+                                r"(.*\n)*.* \2 stops receiving messages.*\n(.*\n)*.* \2 leads term")
         self.run_it("--replay p.plan --strict", 1, program=BROKEN_RAFT)
         self.run_it("--replay p.plan", 0, program=RAFT)
         farm = self.run_it(f"farm --seeds {seed}..{seed} --jobs 1 --db f.db", 1, program=BROKEN_RAFT)

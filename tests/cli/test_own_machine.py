@@ -207,7 +207,7 @@ class OwnMachine(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             plan, environment = os.path.join(folder, "small.plan"), {**os.environ, "LEASE_BUG": "1"}
             done = execute(LEASE, "min", "--seed", "1", "-o", plan, env=environment, status=0)
-            locks = re.findall(r"n1 applies entry \d: hold lock (\d+) for \d+ ms: token ([12])\n", done.stdout)
+            locks = re.findall(r" ms  n1 applies entry \d: hold lock (\d+) for \d+ ms: token ([12])\n", done.stdout)
             self.assertEqual([token for _, token in locks], ["1", "2"], done.stdout)
             self.assertEqual(len({lock for lock, _ in locks}), 1)
             self.assertIn("\nops 2\n", open(plan).read())

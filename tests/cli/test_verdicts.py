@@ -161,12 +161,13 @@ class Repetition(Case):
 
 class Stories(Case):
     def test_rounds_are_folded_and_one_is_whole(self):
-        story = self.story("leader-losing", "--seed 1")
+        failure, faults, place, story = self.story("leader-losing", "--seed 1").split("\n", 3)
+        self.assertRegex(f"{failure}\n{faults}\n{place}", r"^  Failure: liveness: .*\n  Faults: .*\n  Look at: the step that repeats")
         self.assertRegex(story, r"n1 has a timer expire; votes for n1 in term (\d+); sends ask to n2, n3 \[\d\d+ times since")
         term = re.search(r"votes for n1 in term (\d+); sends ask", story)[1]
         for line in ("n2 gets from n1 ask", "n3 gets from n1 ask", "n1 gets from n2 grant", "n1 gets from n3 refusal"):
             self.assertEqual(re.findall(line + r" \(term=(\d+)\)", story), [term])
-        self.assertLessEqual(len(story.splitlines()), 10)
+        self.assertLessEqual(len(story.splitlines()), 9)
 
     def test_the_story_follows_the_node_of_the_verdict(self):
         story = self.story("exits", "--seed 1")
@@ -176,7 +177,7 @@ class Stories(Case):
     def test_a_restore_comes_first(self):
         run = self.failures("machine-forgets", FORGETS)[0]
         story = self.story("machine-forgets", run["replay"].split(" ", 1)[1])
-        self.assertRegex(story, rf"\A  The state of {run['why'][:2]} was restored from a snapshot at ")
+        self.assertRegex(story, rf"\A  Failure: .*\n  Faults: .*\n  Look at: how {run['why'][:2]} restores its state from a snapshot")
         self.assertNotIn("deterministic", story)
 
     def test_the_subject_decides_and_the_sentence_does_not(self):
@@ -185,7 +186,7 @@ class Stories(Case):
         self.assertRegex(trace.read_text(), r" subject  nodes=n\d\+n\d events=\d+\+\d+ about=restore\+apply\n")
         trace.write_text(re.sub(r"( verdict  broken \S+ \S+ ).*", r"\1other words", trace.read_text()))
         again = execute(VIEW, trace, "--story", "-", status=0).stdout
-        self.assertEqual(again.splitlines(), [*story.splitlines()[:-1], "  and then: machine: other words"])
+        self.assertEqual(again.splitlines(), ["  Failure: other words", *story.splitlines()[1:]])
 
 
 if __name__ == "__main__":

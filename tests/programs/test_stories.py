@@ -11,10 +11,10 @@ from scenario import BUILD, HERE, Case
 
 KILL = "octo-plan 2\nscenario test.yaml\nbase calm\nquiet-ns 3000000000\ncrash by=n1 time=1s fault=kill down=100ms\n"
 # The lines of a plan, and what a story calls their faults.
-NOUNS = {"crash|crash-at-io": "kills? |power loss|stops? with SIGTERM", "pause": "pauses? ", "partition": ".*partition",
+NOUNS = {"crash|crash-at-io": "kills? |power loss|stops? with SIGTERM", "pause": r"pauses?\b", "partition": ".*partition",
          "clock": "(shifted|drifting) clock|jump", "client-fault": "(killed|paused) client|clients? cut off",
          "damage|disk|file-fault": "(corrupted|unreadable) sector|(erased|full|slow) disk|failed|write",
-         "action": "runs? of the action|changes? of", "release": "upgrade|rollback", "preemption": "preemption|stall"}
+         "action": "runs? of the action|changes? of", "release": "upgrade|rollback", "preemption": "(long )?delays? of"}
 
 
 class Stories(Case):
@@ -51,16 +51,17 @@ class Stories(Case):
             with self.subTest(plan):
                 self.tool("octo-sim", "--replay", plan, "--trace", self.folder / "trace", cwd=plan.parent)
                 trace = re.sub(r"verdict  ok\n", "verdict  broken always event=1: wrong\n", (self.folder / "trace").read_text())
-                story = self.tool("octo-view", "-", "--story", "-", input=trace, status=0).stdout
+                story = self.tool("octo-view", "-", "--story", "-", input=trace, status=0).stdout.replace("\n  Also: ", "; ")
                 self.assertNotRegex(story, "trigger|has the fault")
-                groups = [group for group in re.match(r"  Failure: .*\n  Faults: (.*)", story)[1].split("; ")
-                          if "in the final check" not in group and not group.startswith("none")]
+                groups = [group for group in re.match(r"  Failure: .*\n  Faults: (?:\(perhaps not all needed\) )?(.*)", story)[1].split("; ")
+                          if "in the final check" not in group and not group.startswith(("none", "only a short time limit"))]
                 for word, noun in NOUNS.items():
                     lines = re.findall(rf"(?m)^(?:{word}) (.*)", plan.read_text())
                     told = " ".join(group for group in groups if re.match(rf"\d+ ({noun})", group))
                     self.assertEqual(bool(told), bool(lines), f"{word} in {groups}")
                     if word in ("crash|crash-at-io", "pause"):
-                        self.assertEqual(set(re.findall(r"\bn\d+", told)), set(re.findall(r"by=(n\d+)", " ".join(lines))), groups)
+                        nodes = [] if re.search(r" programs nodes=.* test\n", trace) else re.findall(r"by=(n\d+)", " ".join(lines))
+                        self.assertEqual(set(re.findall(r"\bn\d+", told)), set(nodes), groups)
                 self.assertEqual([group for group in groups if not re.match(rf"\d+ ({'|'.join(NOUNS.values())})", group)], [])
 
     def test_each_disk_error_is_told_with_its_file_and_function(self):

@@ -114,7 +114,7 @@ class Short(Threads):
         self.checks(f"{RACES} opposite-order")
         told = self.tool("octo-min", "--scenario", "test.yaml", "--seed", self.search(200)[0]["seed"]).stdout
         self.assertIn(len(re.findall(r"(?m)^preemption ", told)), (1, 2), told)
-        self.assertRegex(told, r"c1 thread \d+ \(thread-races\) is preempted for .* in opposite_order\b")
+        self.assertRegex(told, r"c1 thread \d+ \(thread-races\) is delayed for .* in opposite_order\b")
 
     def test_a_minimized_race_survives_a_rebuild(self):
         def verify(program, words, plan="plan"):

@@ -148,6 +148,26 @@ class Page(unittest.TestCase):
         self.assertEqual(self.texts("#lead b")[:2], ["Failure:", "Faults:"])
         self.assertRegex(" ".join(self.texts("#moments span")), " partition: .* n2: kill ")
 
+    def test_stacks_and_operations_on_keys_are_plain_text(self):
+        tag = "</script><img src=x onerror=alert(1)>"
+        rows = ["-- -     - programs nodes=1 clients=1", "n1 F    0 boot     incarnation=1"]
+        for number, (ask, reply) in enumerate((("read [1 nil]", "read [1 24]"), ("read [2 nil]", "read [2 nil]"), ("read nil", "read [1 24]"),
+                                               ("cas [1 [24 25]]",) * 2, (f"write [1 7] {tag}",) * 2), 1):
+            rows += [f"-- -     - request  client=1 sequence={number} process=0 | {ask}",
+                     f"-- -     -   reply  client=1 sequence={number} ok process=0 | {reply}"]
+        rows += ["n1 F    0 fault    kill detail=1", "-- -     - stacks   where the programs wait", "-- -     - stack    thread 1 waits for a lock",
+                 f"-- -     - frame    {tag}", f"-- -     - verdict  broken liveness event=16: {tag}"]
+        trace = pathlib.Path(self.folder.name) / "keys.trace"
+        trace.write_text("".join(f"{at:8} {1000 * at:13}.000 {row}\n" for at, row in enumerate(rows)))
+        subprocess.run([VIEW, trace, "-o", trace.with_suffix(".html")], check=True)
+        self.browser.open(trace.with_suffix(".html"))
+        self.assertEqual(self.texts("#stacks"), [f"stacks: where the programs wait\n  thread 1 waits for a lock\n    {tag}"])
+        self.assertEqual(self.texts("#lead li")[0], f"Failure: {tag}")
+        self.assertEqual(self.texts("img"), [])
+        self.assertEqual(self.browser.run("[0, 1, 2, 3, 4].map((row) => operationText(page.run, row))"),
+                         ["c1 read key 1: 24", "c1 read key 2: absent", "c1 read [1 24]", "c1 compare-and-set key 1 from 24 to 25",
+                          f"c1 write 7 to key 1 {tag}"])
+
     def test_the_plot_leads_to_the_diagram(self):
         self.open_programs()
         run = self.browser.run

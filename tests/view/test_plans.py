@@ -93,6 +93,7 @@ class Plans(unittest.TestCase):
                         self.assertGreaterEqual(words.count(word), wanted.count(word), f"{word!r} in {words}")
                     pattern, client = STORIES[name]
                     self.assertRegex(chromium.run("element('story').textContent"), pattern)
+                    self.assertRegex(chromium.run("element('lead').textContent"), "^Failure: .*Faults: .")
                     self.assertEqual(chromium.run("page.run.tables.operation.client[page.model.clients.accused] ?? null"), client)
                     chromium.size(1280, 800, dark=True)
                     chromium.frame()

@@ -80,17 +80,18 @@ class Stories(unittest.TestCase):
 
     def test_a_wrong_vote_count_shows_the_membership_change(self):
         self.tell(saved("joint-election"),
+                  r"\A  Failure: election-safety: n2 leads term 2 with 1 of 2 votes\n  Faults: 1 kill \(n1\)\n"
+                  "  Look at: the step at 848.759 ms, where n2 becomes leader of term 2 with only its own vote\n",
                   "n1 is asked to change the membership to voters n2; learners n1",
                   "n2 switches to the membership of entry 3: voters n2, jointly with the old voters n1 and n2",
-                  "n2 becomes leader of term 2 with only its own vote[^\n]*membership of entry 3",
-                  "and then: election-safety: n2 leads term 2 with 1 of 2 votes", at_fault=None)
+                  "n2 becomes leader of term 2 with only its own vote[^\n]*membership of entry 3", at_fault=None)
 
     def test_a_wrong_answer_to_the_operator_shows_the_commands(self):
         self.tell(saved("old-snapshot"),
+                  "Failure: administration: ", r"Faults: \(perhaps not all needed\) 1 power loss \(n1\); 2 requested snapshots \(n1\)\n",
                   "n1 has saved its snapshot at entry 4", "n1 appends entry 5",
                   "n1 receives the administration command: snapshot\n",
-                  'n1 answers the administration command: {"snapshot":4}\n',
-                  "and then: administration: ", at_fault=None)
+                  'n1 answers the administration command: {"snapshot":4}\n', at_fault=None)
 
     def test_a_wrong_outcome_shows_the_operation_and_its_bytes(self):
         story = self.tell(written(
@@ -110,6 +111,7 @@ class Stories(unittest.TestCase):
 
     def test_a_stale_read_shows_the_read_and_what_it_missed(self):
         story = self.tell(saved("stale-read"),
+                          r"Faults: 1 pause \(n1\)\n  Look at: the step at 392.768 ms, where n1 answers the read",
                           "n1 is paused", "n3 becomes leader of term 2", "n3 moves its commit index from 0 to 2",
                           "n1 receives a read from client 18",
                           "n1 answers the read of client 18 from its state at entry 1 as leader in term 1; no node has confirmed",
@@ -118,10 +120,11 @@ class Stories(unittest.TestCase):
 
     def test_a_stall_shows_the_stuck_snapshot(self):
         self.tell(saved("stuck-snapshot"),
+                  "Failure: liveness: n2 is behind[^\n]*last progress\n", "Look at: the step that repeats until [^\n]*n2 starts to receive",
                   "n1 has saved its snapshot at entry 243 as snapshot.1", "n1 has sector 3 of snapshot.1 corrupted",
                   r"n2 discards the snapshot at entry 243: its checksum does not match \[163 times",
                   "n1 sends n2 the snapshot at entry 243[^\n]*the transfer is stuck",
-                  "and then: liveness: n2 is behind[^\n]*\n {12}n1 leads", at_fault=None)
+                  "at the end: n1 leads[^\n]*\n {14}n2 follows", at_fault=None)
 
     def test_a_write_is_followed_to_its_sync(self):
         start = [(1, "n1", "L1", "request  client=7 sequence=1 size=9"),
@@ -188,7 +191,7 @@ class Stories(unittest.TestCase):
 
     def test_lost_writes_of_real_servers_have_the_lines_that_explain_them(self):
         self.tell(saved("zookeeper-truncation"),
-                  r"\A  Failure: [^\n]*\n  Faults: 3 kills \(n1, n2, n3\)\n"
+                  r"\A  Failure: [^\n]*\n  Faults: \(perhaps not all needed\) 3 kills \(n1, n2, n3\)\n"
                   r"  Fault at 4230.000 ms: [^\n]*; just before, n2 [^\n]*renames it to currentEpoch\n"
                   r"  Look at: where n2 renames version-2/currentEpoch.tmp to version-2/currentEpoch\n"
                   r"  Unusual: n3 \| WARN Learner - Truncating log", "c1 succeeds: add 1", "n1 is killed", "n2 is the leader",
@@ -233,12 +236,12 @@ class Stories(unittest.TestCase):
                               *["n2 timer"] * 50, "n1 fault power-loss detail=1",
                               "n1 fault disk-sector-torn write wal/log offset=10 length=9", "n1 boot incarnation=2",
                               "n1   file write wal/log offset=19 length=9", "n1 cites output"),
-                  "n1 hears from n2, writes log at 10, sends to n2\n", "n1 loses power", "n1 writes log at 19\n", at_fault=None)
+                  "n1 hears from n2, writes log at offset 10, sends to n2\n", "n1 loses power", "n1 writes log at offset 19\n", at_fault=None)
 
     def test_the_faults_of_networks_are_told(self):
         self.tell(of_programs("-- network c1 loses 1 connection with n1 silently", "n2 network has the address 10.0.4.2",
                               "-- control c1 has not recovered; a new process tries the same"),
-                  "c1 loses 1 connection with n1 silently\n", "n2 has the address 10.0.4.2\n", "c1 has not recovered",
+                  "c1 loses 1 connection with n1 silently: packets vanish", "n2 has the address 10.0.4.2\n", "c1 has not recovered",
                   at_fault=None)
 
     def test_an_answer_names_the_node_that_gave_it(self):
@@ -267,7 +270,7 @@ class Stories(unittest.TestCase):
             "n1 fault crash-at-io detail=1", "+n1 fault disk-entry-lost create meta.dat", "+n1 fault disk-size-wrong extend x implied=1",
             "n2 fault power-loss detail=1", "+-- fault majority-crash detail=6", "-- client c1 is paused for 5 ms",
             "-- request client=1 sequence=1 process=0 node=n1 | read nil", "--   reply client=1 sequence=1 ok process=0 | read 1",
-            "n2 fault kill detail=2", "-- cites client=1 sequence=1"),
+            "n2 fault kill detail=2", "-- minimized plan", "-- cites client=1 sequence=1"),
             r"\n  Faults: 2 power losses \(n1, n2\), which lost unsynced changes of meta.dat; 1 paused client \(c1\)\n",
             at_fault="read")
         self.assertNotRegex(story, "clock|kill|leaves out|majority")
@@ -278,7 +281,8 @@ class Stories(unittest.TestCase):
             story = self.tell(of_programs(f"n1 log {report.replace(name, name + '2')}", f"{preempt} get (t)", f"{preempt} get (t)",
                                           f"n1 log {report}", f"{preempt} other (t)", "n1 log FAIL", "n1 cites output",
                                           name="always", why=f"{name} fails: got 1"),
-                              f"Failure: {name} fails: got 1\n  Faults: 2 preemptions", r"Fault at 5.000 ms: [^\n]*\[2 times there",
+                              f"Failure: {name} fails: got 1\n  Faults: [^\n]* 2 delays of threads",
+                              r"Fault at 5.000 ms: [^\n]*is delayed for [^\n]*\[the last of 2 delays there",
                               "Look at: [^\n]* in get", at_fault=None)
             self.assertNotIn("other", story)
 
@@ -286,7 +290,7 @@ class Stories(unittest.TestCase):
         story = self.tell(of_programs(*(line for number, caller in enumerate(["add", "add", "check"]) for line in (
             f"n1   caller n1 delay in get at a.go:{number} <- {caller} at b.go:1",
             "+n1 preempt thread 9 (t) is preempted for 1.000 ms in lock (t)")), "n1 cites output"),
-            r"ms  [^\n]*in get at a.go:1, called from add at b.go:1 \[2 times", "called from check at b.go:1\n", at_fault=None)
+            r"ms  [^\n]*in get at a.go:1, called from add at b.go:1 \[the last of 2 ", "called from check at b.go:1\n", at_fault=None)
         self.assertNotIn("a.go:0", story)
 
     def test_a_crash_begins_with_its_message_and_its_place(self):
@@ -318,16 +322,69 @@ class Stories(unittest.TestCase):
         self.tell(of_programs("n1 fault kill detail=1", *operation(1, "EOF", "--   socket c1 port=1 reads the end of the stream from n1"),
                               *(line for number in range(2, 20) for line in operation(number, "it is busy")),
                               "--   caller c1 connect in redial", "+--   socket c1 port=2 connects to n1", "-- log c1 gives up",
+                              "n2 fault kill detail=1",
                               "-- calm", "-- control c1 has not recovered", "--   socket c1 port=3 connects to n1",
                               name="liveness", why="it is stuck; c1 has failed to read; its last error: it is busy"),
-                  r"Look at: where c1 \(port 2\) connects to n1, in redial; it never connects again\n", "reads the end", r"read \(EOF\)\n",
+                  "Fault at 3.000 ms: n1 is killed\n",
+                  r"Look at: where c1 \(port 2\) connects to n1, and never connects again, in redial\n", "reads the end", r"read \(EOF\)\n",
                   r"8.000 ms [^\n]*it is busy\)\n", r"c1 \| gives up", at_fault=None)
 
     def test_an_operation_that_runs_out_of_time_is_told_in_a_run_without_faults(self):
         story = self.tell(of_programs("-- request client=1 sequence=1 process=0 timeout-ms=1 | read nil",
                                       "--   reply client=1 sequence=1 unknown process=0 | read nil", "-- calm", "n1 cites output"),
-                          "Faults: none, but 1 operation ran into a short time limit\n", "with a limit of 1 ms", at_fault=None)
+                          "Faults: only a short time limit, which 1 operation exceeded\n", "with a limit of 1 ms", at_fault=None)
         self.assertNotIn("faults end", story)
+
+    def test_the_faults_of_the_kernel_lack_those_of_every_run(self):
+        """Clocks share an offset in a plan, and the final check restarts nodes."""
+        story = self.tell(written(*[(0, f"n{id}", "--", f"fault    clock-offset detail={offset}") for id, offset in ((1, 7), (2, 9), (3, 9))],
+                                  (1, "n2", "F1", "fault    power-loss detail=1"), (1, "n2", "--", "fault    crash-in-recovery detail=1"),
+                                  (1, "n2", "--", "fault    disk-entry-lost detail=300000005"), (2, "--", "--", "calm"),
+                                  (3, "n3", "F1", "fault    kill detail=1"), (3, "--", "--", "minimized plan"),
+                                  verdict(3, "machine", "it is wrong")), at_fault=None)
+        self.assertEqual(story.splitlines()[:2], ["  Failure: it is wrong",
+                                                  "  Faults: 1 power loss (n2); 1 lost change of a directory (n2); 1 shifted clock (n1)"])
+
+    def test_a_long_verdict_is_told_once_and_whole(self):
+        why = "a \x1b" + "long " * 150 + "end"
+        for trace in written((1, "n1", "L1", "timer    clock=1"), verdict(1, "always", why)), of_programs(name="always", why=why):
+            story = self.tell(trace, at_fault=None)
+            self.assertEqual([line for line in story.splitlines() if "long" in line], [f"  Failure: {why}".replace("\x1b", " ")])
+
+    def test_an_existing_test_has_no_nodes_and_little_of_its_summary(self):
+        trace = of_programs("n1 preempt thread 9 (t) is preempted for 10.000 ms in get (t)", "n1 log ===== ERRORS =====",
+                            "n1 log cls = <class 'CallInfo'>", "n1 log E   OSError: 9", "n1 log -- Docs: https://x",
+                            "n1 log ERROR t.py::test_a", "n1 cites output", name="always", why="t.py::test_a fails")
+        story = self.tell(trace.replace("nodes=2 clients=1", "nodes=1 clients=1 test"), "Faults: 1 delay of a thread\n",
+                          r"ms  thread 9 \(t\) is delayed for 10.000 ms in get \(t\); the failure comes before it continues\n",
+                          r"test \| E   OSError", at_fault=None)
+        self.assertNotRegex(story, r"\bn1\b|always|cls|Docs|====")
+
+    def test_wrappers_are_left_out_of_the_callers(self):
+        self.tell(of_programs("n1   caller n1 write in Raw::put at a:1 <- Db::put at b:2 <- save at c:3 <- Db._save-fm <- run at d:4 "
+                              "<- main.main <- start", "+n1 fault disk-write-error detail=0",
+                              "+n1   file write log offset=0 length=4 error=EIO", "n1 cites output"),
+                  "Look at: [^\n]*, in Raw::put at a:1, called from save at c:3, from run, from main.main\n", at_fault=None)
+
+    def test_a_store_that_truncates_as_it_recovers(self):
+        def operation(number, words, *lines):
+            fields = f"client=1 sequence={number}"
+            return f"-- request {fields} process=0 | {words}", *lines, f"--   reply {fields} ok process=0 | {words}"
+        trace = of_programs(*operation(1, "put k = 1"), "n1 close gets the end of its input", "n1 exit it exits, which is allowed",
+                            "n1 boot incarnation=2", *operation(2, "open"),
+                            *operation(3, "scan", "n1   file unlink db/1/v0", "n1   file truncate db/log size=94 was=200"),
+                            "-- cites client=1 sequence=2 role=witness | opens", "+-- cites client=1 sequence=3 role=wrong | lacks k")
+        story = self.tell(re.sub(r".* n2 .*\n", "", trace), "Look at: where n1 truncates db/log as it recovers\n",
+                          "n1 is asked to close the store", "n1 exits, which", "deletes db/1/v0", "truncates log to 94 bytes", at_fault="scan")
+        self.assertNotIn(": open", story)
+        self.assertEqual(story.count("deletes"), 1)
+
+    def test_errors_and_empty_results_are_set_apart(self):
+        for ask, reply, words in (("add 64", "unknown process=0 | add 64 it is late", "no outcome: add 64 (it is late)"),
+                                  ("dequeue nil", "ok process=0 | dequeue nil :final", "dequeue returns nothing (final)"),
+                                  ("read nil", "ok process=0 | read [64] :final", "reads [64] (final)")):
+            self.tell(of_programs(f"-- request client=1 sequence=1 process=0 | {ask}", f"--   reply client=1 sequence=1 {reply}",
+                                  "-- cites client=1 sequence=1"), re.escape(words), at_fault="request")
 
     def test_a_run_without_a_violation_has_no_story(self):
         story = self.tell(written((1, "n1", "L1", "fault    kill detail=1"), (1, "--", "--", "verdict  ok")), at_fault=None)

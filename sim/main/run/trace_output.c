@@ -120,6 +120,8 @@ static void last_lines(const struct sim_program *program, struct sim_watching *w
 
     if (watching->plan != NULL && plan_routine(watching->plan, kinds))
         header_line(watching, &outcome->sim, "routine", kinds);
+    if (rate != NULL)
+        header_line(watching, &outcome->sim, "minimized", "plan");
     if (rate != NULL && rate->needs_losses)
         header_line(watching, &outcome->sim, "needed", "losses");
     anywhere.path = program->name;

@@ -44,10 +44,10 @@ static void first_line_trace(const struct octo_world *world)
         else
             text_add(&roles, "%s:%u", role->name, role->count);
     }
-    text_request(world, 0, "programs", "nodes=%u clients=%u file-system=%s%s",
+    text_request(world, 0, "programs", "nodes=%u clients=%u file-system=%s%s%s",
                  world->options.node_count,
                  run->kind->has_clients ? (uint32_t)programs_value(world, PROGRAMS_CLIENTS) : 1,
-                 run->file_system, roles.text);
+                 run->file_system, roles.text, run->kind->reports_tests ? " test" : "");
 }
 
 static void command_begin(struct octo_world *world, octo_node_id id, enum node_state state)

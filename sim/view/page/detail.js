@@ -230,8 +230,8 @@ function showStory(view) {
     const list = element('story');
     element('all').hidden = story.steps.length === 0;
     listMoments(view, story.steps.length === 0 ? list : element('moments'));
-    if (story.steps.length === 0)
-        return;
+    element('stacks').hidden = story.stacks.length === 0;
+    element('stacks').textContent = story.stacks.join('\n');
     element('lead').hidden = story.lead.length === 0;
     for (const {line, text} of story.lead) {
         const label = text.slice(0, text.indexOf(': ') + 1);
@@ -239,6 +239,8 @@ function showStory(view) {
         link.prepend(made('b', label));
         element('lead').appendChild(made('li', '')).append(link);
     }
+    if (story.steps.length === 0)
+        return;
     if (story.incomplete)
         list.append(made('li', 'More distant causes are left out.', {class: 'soft'}));
     for (const [at, {line, text}] of story.steps.entries()) {
@@ -247,7 +249,7 @@ function showStory(view) {
         list.append(item);
     }
     const last = storyItem(run, verdict.line === NONE ? run.line.time.length - 1 : verdict.line, run.end,
-        `${failureText(run)}: ${verdict.why}`, true);
+        run.header.programs ? failureText(run) : `${failureText(run)}: ${verdict.why}`, true);
     last.firstElementChild?.prepend(made('b', '✕'));
     list.append(last);
     list.classList.add('chain');

@@ -9,6 +9,7 @@
  * @property {boolean} incomplete
  * @property {number[]} events
  * @property {{line: number, text: string}[]} steps
+ * @property {string[]} stacks the lines that say where stuck programs wait
  * @property {{line: number, text: string}[]} lead repeats what matters most
  * @property {Citation[]} [cited] the operations that show an anomaly
  */

@@ -80,6 +80,26 @@ function replyText(run, row) {
 }
 
 /**
+ * An operation of a program on a key, in the words of the story. Any other text stays as it is.
+ * @param {Run} run
+ * @param {number} row
+ * @param {string} text its command or its reply
+ * @param {boolean} hasResult
+ */
+function keyedText(run, row, text, hasResult) {
+    const asks = commandText(run, row);
+    if (!run.header.programs)
+        return text;
+    if (/^(read|get) \[\S+ nil\]$/.test(asks))
+        return text.replace(/^(\w+) \[(\S+) (\[[^\]]*\]|[^\s\]]+)\]/, (_, verb, key, value) =>
+            `${verb} key ${key}${!hasResult ? '' : value === 'nil' ? ': absent' : `: ${value}`}`);
+    return text.replace(/^(write|append) \[(\S+) ([^\s\]]+)\]/, '$1 $3 to key $2')
+        .replace(/^(put|set) \[(\S+) ([^\s\]]+)\]/, '$1 key $2 = $3')
+        .replace(/^cas \[([^\s[]+) \[(\S+) ([^\s\]]+)\]\]/, 'compare-and-set key $1 from $2 to $3')
+        .replace(/^cas \[([^\s[]+) ([^\s\]]+)\]/, 'compare-and-set from $1 to $2');
+}
+
+/**
  * An operation with its client and its reply, or else with what became of it.
  * @param {Run} run
  * @param {number} row
@@ -93,7 +113,9 @@ function operationText(run, row) {
     // A program's reply need not repeat the arguments.
     const words = asks.match(/[\w-]+/g)?.filter((word) => word !== 'nil') ?? [];
     const lacks = run.header.programs && reply !== '' && words.some((word) => !reply.includes(word));
-    return `${clientText(run, operation.client[row])} ${lacks ? `${asks} → ` : ''}${reply || `${asks}: ${outcome}`}`;
+    const asked = keyedText(run, row, asks, false);
+    const told = keyedText(run, row, reply, status === 'ok');
+    return `${clientText(run, operation.client[row])} ${lacks ? `${asked} → ` : ''}${told || `${asked}: ${outcome}`}`;
 }
 
 /**
@@ -105,7 +127,8 @@ function operationText(run, row) {
 function operationLabel(run, row, letters) {
     const whole = operationText(run, row);
     const asks = commandText(run, row);
-    return shortened(whole.length > letters && !/^\S+( nil)?$/.test(asks) ? `${whole.split(' ', 1)[0]} ${asks}` : whole, letters);
+    return shortened(whole.length > letters && !/^\S+( nil)?$/.test(asks) ?
+        `${whole.split(' ', 1)[0]} ${keyedText(run, row, asks, false)}` : whole, letters);
 }
 
 /**
