@@ -72,6 +72,11 @@ static void list_write(const struct entry *entry, FILE *file)
     free(list);
 }
 
+static int indent_of(const struct entry *entry)
+{
+    return entry->group[0] != '\0' ? 4 : entry->section[0] != '\0' ? 2 : 0;
+}
+
 char *source_text(const struct entries *entries, const char *untranslated)
 {
     char *text = NULL;
@@ -80,7 +85,7 @@ char *source_text(const struct entries *entries, const char *untranslated)
 
     for (uint32_t i = 0; file != NULL && i < entries->count; i++) {
         const struct entry *entry = &entries->items[i];
-        fputs(entry->group[0] != '\0' ? "    " : entry->section[0] != '\0' ? "  " : "", file);
+        fprintf(file, "%*s", indent_of(entry), "");
         if (!entry->is_item)
             source_scalar_write(entry_name(entry), file);
         fputs(entry->is_item ? "- " : entry->is_section || entry->is_list ? ":" : ": ", file);
@@ -88,6 +93,8 @@ char *source_text(const struct entries *entries, const char *untranslated)
             list_write(entry, file);
         else if (!entry->is_section)
             source_scalar_write(entry_text(entry), file);
+        else if (i + 1 == entries->count || indent_of(entry + 1) <= indent_of(entry))
+            fputs(" {}", file); /* Without this, it would be read as an empty value. */
         fputc('\n', file);
     }
     for (const char *line = untranslated; file != NULL && line != NULL && *line != '\0';

@@ -131,6 +131,8 @@ class Plans(CallersCase):
         plan, report = self.minimized("keeps-a-cancelled-connection")
         self.assertLess(plan.count("timeout="), 4, plan)
         self.assertRegex(report, r"with a limit of \d+ ms")
+        self.assertRegex(self.tool("octo-sim", "plan", status=1).stdout,
+                         r"\n +(faults    none, but )?Octo gave a short time limit to \d+ operations? that then did not succeed\n")
 
     def test_a_plan_has_the_stall_that_it_needs(self):
         self.client("locks-twice-if-late", more="faults: {pause: on}\n", recovery="2s")
