@@ -405,7 +405,7 @@ class Existing(Case):
         self.assertIn("a date from", self.sim("test.yaml", status=2).stderr)
 
     def test_limit(self):
-        self.assertRegex(self.sim("--limit", "2s", "--", "sleep", "5", status=1).stderr, r"--limit(.|\n)*thread \d+ \(sleep\)")
+        self.assertRegex(self.sim("--limit", "2s", "--", "sleep", "5", status=1).stderr, r"--limit(.|\n)*thread \d+ of sleep on n1 waits in \w*nanosleep")
 
     def test_formats(self):
         for text, failed in FORMATS:
