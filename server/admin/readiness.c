@@ -29,6 +29,7 @@ static void sample(struct octo_server *server, octo_index commit)
         state->goal = state->goal_until = 0;
     }
     state->leader_commit = commit;
+    server->membership.fresh = 0;
     state->sample_at = server->now + config->heartbeat_ns / 2;
     if (view->applied < state->goal)
         return;

@@ -90,7 +90,7 @@ bool octo_address_loopback(const struct octo_address *address)
     return strcmp(address->host, "localhost") == 0;
 }
 
-/* A resolver also takes "0" and "0.0" for 0.0.0.0. */
+/* A resolver also takes "0", "0.0" and "0x0" for 0.0.0.0. */
 bool octo_address_wildcard(const char *text)
 {
     static const uint8_t mapped[16] = {[10] = 0xff, [11] = 0xff};
@@ -101,5 +101,5 @@ bool octo_address_wildcard(const char *text)
         return false;
     if (inet_pton(AF_INET6, address.host, &six) == 1)
         return IN6_IS_ADDR_UNSPECIFIED(&six) || memcmp(&six, mapped, sizeof mapped) == 0;
-    return address.host[strspn(address.host, "0.")] == '\0';
+    return address.host[0] == '0' && address.host[strspn(address.host, "0.xX")] == '\0';
 }

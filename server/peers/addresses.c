@@ -2,8 +2,9 @@
  *
  * A move may be committed before the member restarts, so a connection to its replaced address may
  * lead to the member itself. It may also lead to the old computer, which has booted again with a
- * copy. The connection therefore stays only if this process was up to date when it learned of the
- * move, and only until a second process with that key appears. */
+ * copy. The connection therefore stays only if it is older than the move, which means that it was
+ * up while this node was up to date and knew of no such move. It stays only until a second process
+ * with that key appears. */
 #include "server/base/text.h"
 #include "server/process/state.h"
 
@@ -64,11 +65,28 @@ static void move_log(const struct octo_server *server, uint32_t slot)
 
 /* ---- Connections ----------------------------------------------------------------------------- */
 
+/* A follower stays ready for a while after its leader's last message, which may precede a move. */
+void server_addresses_vet(struct octo_server *server)
+{
+    struct server_membership *membership = &server->membership;
+    const struct octo_node_view *view = &server->kernel.view;
+    const uint32_t fresh = view->role == OCTO_ROLE_LEADER ? 0 : membership->fresh;
+    const uint32_t slots = server_peers_slots_up(&server->peers) & ~fresh & ~membership->vetted;
+
+    if ((membership->was_ready && slots == 0) || view->leader == 0 ||
+        octo_server_unready(server) != NULL)
+        return;
+    membership->was_ready = true;
+    if (view->role == OCTO_ROLE_LEADER || view->commit >= server->admin.readiness.leader_commit)
+        membership->vetted |= slots;
+}
+
 void server_addresses_follow(struct octo_server *server)
 {
     struct server_membership *membership = &server->membership;
     const uint32_t news = membership->table.news & membership->table.present;
-    const uint32_t leaving = membership->leaving | (membership->was_ready ? 0 : news);
+    const uint32_t older = membership->vetted & server_peers_slots_up(&server->peers);
+    const uint32_t leaving = membership->leaving | (news & ~older);
 
     membership->table.news = membership->leaving = 0;
     for (uint32_t set = news; set != 0; set &= set - 1) {

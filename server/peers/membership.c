@@ -17,6 +17,8 @@ void server_membership_connected(struct octo_server *server, octo_node_id node)
         !server->peers.quic.carriers[octo_slot(node)].foreign)
         octo_peer_table_found(&server->membership.table, node);
     server->membership.attempts[octo_slot(node)] = 0;
+    server->membership.fresh |= octo_members_bit(octo_slot(node));
+    server->membership.vetted &= ~octo_members_bit(octo_slot(node));
     server->membership.to_introduce |= octo_members_bit(octo_slot(node));
     server->membership.relay.due |= octo_members_bit(octo_slot(node));
 }
@@ -243,8 +245,7 @@ void server_membership_iteration(struct octo_server *server)
             server_info_peers(server);
         server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_PEERS});
     }
-    if (!membership->was_ready && server->kernel.view.leader != 0)
-        membership->was_ready = octo_server_unready(server) == NULL;
+    server_addresses_vet(server);
     if (server->peers.endpoint != NULL && membership->to_introduce != 0)
         introduce(server);
     if (server->peers.endpoint != NULL)

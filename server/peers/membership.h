@@ -33,6 +33,8 @@ struct server_membership {
     bool changed_ever;     /* The log has had a membership change, so a peer may be removed. */
     bool table_changed;    /* The table may have changed. */
     bool was_ready;        /* This process has once been up to date with a leader. */
+    uint32_t fresh;        /* These have connected since the leader last told its commit index. */
+    uint32_t vetted;       /* These have not connected anew since this node was up to date. */
     uint32_t leaving;      /* These must not stay connected at an address that they have left. */
     uint32_t to_introduce; /* slots that need an introduction */
 };
@@ -71,5 +73,7 @@ void server_membership_give(struct octo_server *server, octo_node_id node, const
  * they make obsolete. server_addresses_warn logs the replaced addresses of a node in settings. */
 void server_addresses_follow(struct octo_server *server);
 void server_addresses_warn(const struct octo_server *server, const struct octo_shim_node *listed);
+/* server_addresses_vet notes the peers that are connected while this node is up to date. */
+void server_addresses_vet(struct octo_server *server);
 
 #endif

@@ -244,8 +244,10 @@ class Backup(FolderCase):
         for _ in range(2):
             cluster.control("backup", place, "-o", place / "today.backup")
         cluster.end(1)
+        before = sorted(os.listdir(place))
         for words in (["backup", place], ["backup", place, "--before-crash"], ["recover", place / "today.backup"]):
             self.refused(*words, "-o", place / "vote", why="a node's directory")
+        self.assertEqual(sorted(os.listdir(place)), before)
         cluster.start(1)
         self.assertEqual(cluster.insist(1, "GET", "k"), b"v")
 

@@ -44,11 +44,11 @@ class MoveCase(FolderCase):
         done = self.answers(f"node {node} is at ", via, "move", node, self.address(node, host), *force)
         self.assertEqual(done.returncode, 0)
 
-    def sees(self, node, other, address):
+    def sees(self, node, other, address, connected=True):
         def row():
             return [(peer.get("address"), peer["connected"]) for peer in self.cluster.status(node)["nodes"]
                     if peer["id"] == other]
-        self.cluster.wait(lambda: row() == [(address, True)], f"node {node} is connected to {address}")
+        self.cluster.wait(lambda: row() == [(address, connected)], f"node {node} has {address} with {connected=}")
 
     def old_computer_boots(self, node):
         """Moves a node to host 3, and then starts a copy of it at its first address, as process 4."""
@@ -117,6 +117,24 @@ class Moves(MoveCase):
     def test_a_node_that_missed_the_move_leaves_the_old_computer(self):
         self.old_computer_is_shunned(knows=False)
 
+    def test_a_node_that_was_cut_off_leaves_the_old_computer(self):
+        """Only the old computer of node 3 runs, so no second process contests it."""
+        cluster = self.begin(count=5)
+        cluster.lead(1)
+        cluster.end(3, signal.SIGTERM)
+        cluster.processes[2].send_signal(signal.SIGSTOP)
+        for node in (1, 4, 5):
+            self.sees(node, 2, self.address(2), connected=False)
+        self.move(1, 3, 3)
+        for node in (1, 4, 5):
+            cluster.end(node)
+        cluster.start(3)
+        connections = cluster.log(2).count("node-up node=3")
+        cluster.processes[2].send_signal(signal.SIGCONT)
+        cluster.wait(lambda: cluster.log(2).count("node-up node=3") > connections, "a connection to the old computer")
+        cluster.start(1)
+        self.sees(2, 3, self.address(3, 3), connected=False)
+
     def test_a_wrong_address_is_corrected_without_a_leader(self):
         cluster = self.begin(count=2)
         self.move(1, 2, 9)
@@ -183,7 +201,7 @@ class TcpMoves(Moves):
         self.assertEqual(self.members(1, "remove", 3, "--local").returncode, 2)
         self.assertEqual(self.answers("no such member", 1, "move", 9, "a:1", "--local").returncode, 1)
         for words in (["move", 3, "0.0.0.0:1"], ["move", 3, "[::]:1", "--local"], ["move", 3, "a:1", "0:1"],
-                      ["add", "[::ffff:0.0.0.0]:1", self.home / "keys/3.pub"]):
+                      ["move", 3, "0x0:1"], ["add", "[::ffff:0.0.0.0]:1", self.home / "keys/3.pub"]):
             self.assertEqual(self.answers("wildcard", 1, *words).returncode, 2, words)
 
         cluster.processes[1].send_signal(signal.SIGHUP)
