@@ -149,6 +149,20 @@ class Moves(MoveCase):
         cluster.restart(1)
         self.assertEqual(cluster.insist(1, "GET", "k"), b"1")
 
+    def test_the_first_move_follows_a_local_one(self):
+        """The log has no addresses yet, and must get the one in the settings as the replaced one."""
+        cluster = self.begin(count=2)
+        self.edit(2, self.address(2), self.address(2, 3))
+        cluster.restart(2)
+        self.answers("until it stops", 1, "move", 2, self.address(2, 3), "--local")
+        cluster.insist(1, "SET", "k", 1)
+        cluster.lead(1)
+        self.move(1, 2, 3)
+        cluster.restart(1)
+        self.logs(1, f'address-ignored node=2 listed="{self.address(2)}"')
+        self.sees(1, 2, self.address(2, 3))
+        self.assertEqual(cluster.insist(1, "GET", "k"), b"1")
+
     def test_a_restore_finds_the_members_at_either_site(self):
         cluster = self.begin(count=2)
         cluster.insist(1, "SET", "k", "saved")
