@@ -36,8 +36,8 @@ manual = get_option('prefix') / get_option('datadir') / 'doc/octo' # messages na
 simulation_args = strict + cc.get_supported_arguments('-fno-semantic-interposition', '-fno-plt')
 if cc.get_id() == 'gcc'
   simulation_args += '-fno-tree-slp-vectorize'
-  # `rep movs` and `rep stos` start slowly. Without descriptors, each use of a thread-local variable counts as a call.
-  simulation_args += cc.get_supported_arguments('-mstringop-strategy=libcall', '-mtls-dialect=gnu2')
+  # `rep movs` and `rep stos` start slowly.
+  simulation_args += cc.get_supported_arguments('-mstringop-strategy=libcall')
 endif
 
 subdir('common')
