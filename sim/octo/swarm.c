@@ -16,6 +16,7 @@
 
 #define LIBRARY_PPM        200000u
 #define SECOND_MACHINE_PPM 500000u /* of the runs with the library */
+#define FREEZES_ONE_IN     4u      /* of those: the key-value store freezes in all other runs */
 
 #define LEADERSHIP_PPM  300000u
 #define EACH_LEAST_NS   (200 * OCTO_MS)
@@ -320,7 +321,7 @@ static void draw_machine(struct octo_world *world)
         key.detail = FEATURE_WHOLE_CONTEXT;
         if (world_chance(world, &key, 1000000, false, &bits)) {
             replicas_of(world)->features |= 1u << FEATURE_WHOLE_CONTEXT;
-            world->machine = &context_machines[octo_mix(bits) % 2];
+            world->machine = &context_machines[octo_mix(bits) % FREEZES_ONE_IN == 0];
         }
     }
     key.detail = FEATURE_OWN_RECOVERY;
