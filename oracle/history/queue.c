@@ -141,8 +141,8 @@ static void losses_check(struct queue *queue, struct last_read last)
     }
     const int64_t value = missing_cite(queue, lost ? first : abandon);
     octo_checker_cite(checker, drain, "may have removed any number of elements");
-    octo_checker_cite(checker, last.op, "is the %s dequeue",
-                      last.final ? "final" : "last successful");
+    octo_checker_cite(checker, last.op, "is the %s dequeue, and %" PRId64 " is still missing",
+                      last.final ? "final" : "last successful", value);
     char excuse[64] = "";
     if (excused > 0)
         (void)snprintf(excuse, sizeof excuse, ", %u excused by indeterminate dequeues", excused);
