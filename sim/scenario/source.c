@@ -93,7 +93,8 @@ char *source_text(const struct entries *entries, const char *untranslated)
             list_write(entry, file);
         else if (!entry->is_section)
             source_scalar_write(entry_text(entry), file);
-        else if (i + 1 == entries->count || indent_of(entry + 1) <= indent_of(entry))
+        else if (i + 1 == entries->count ||
+                 (!entry[1].is_item && indent_of(entry + 1) <= indent_of(entry)))
             fputs(" {}", file); /* Without this, it would be read as an empty value. */
         fputc('\n', file);
     }
