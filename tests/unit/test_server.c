@@ -4,6 +4,7 @@
 #include "raft_bench.h"
 #include "server/backup/backup_file.h"
 #include "server/process/state.h"
+#include "server/transport/endpoint.h"
 #include "server/transport/transport.h"
 
 #include <criterion/criterion.h>
@@ -46,12 +47,6 @@ static void emit(void *context, const struct octo_server_effect *effect)
         snprintf(logged, sizeof logged, "%s %s", effect->log.event, effect->log.fields);
 }
 
-static bool peer_up(const struct octo_endpoint *endpoint, octo_node_id node, enum octo_lane lane)
-{
-    (void)endpoint, (void)lane;
-    return node != SELF;
-}
-
 static enum octo_err peer_send(struct octo_endpoint *endpoint, octo_time_ns now, octo_node_id to,
                                enum octo_lane lane, const uint8_t *bytes, uint32_t size)
 {
@@ -72,7 +67,6 @@ static void setup(void)
     uint8_t secret[OCTO_TRANSPORT_KEY_BYTES];
 
     transport = octo_transport_noise;
-    transport.up = peer_up;
     transport.send = peer_send;
     for (uint8_t i = 0; i < SELF; i++)
         transport.key_make((const uint8_t[32]){[1] = i + 1}, secret, nodes[i].public_key);
@@ -93,6 +87,7 @@ static void setup(void)
     server->kernel.view = bench_view(bench);
     octo_assert(server_peers_create(server, secret) == OCTO_ERR_OK);
     server_peers_renew(server);
+    server->peers.endpoint->up[lane_kind(OCTO_LANE_KERNEL)] = (uint16_t)~BIT(SELF);
     server->peers.current = BIT(1) | BIT(2);
 }
 
