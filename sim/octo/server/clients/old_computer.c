@@ -245,6 +245,7 @@ void old_computer_stop(struct octo_world *world)
         harms_link(world, old->machine, other, world->now + cluster_sizes(world)->silence_ns);
     timer_set(world, &old->timer, OCTO_NEVER);
     pool_give(&servers->pool, old->links, old->link_count * sizeof *old->links);
+    octo_memory_unpoison(old->block, old->block_bytes); /* The transport has poisoned its gaps. */
     pool_give(&servers->pool, old->block, old->block_bytes);
     old->endpoint = NULL;
 }
