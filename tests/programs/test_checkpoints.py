@@ -133,13 +133,17 @@ class Copies(Checkpoints):
 
     def test_a_farm_stays_within_its_memory_from_group_to_group(self):
         """A checkpoint keeps 80 MiB, and so does the seed that starts alone. The next group replaces the checkpoint."""
-        self.copied("large")
-        sizes = []
-        with self.spawn(TOOLS / "octo-farm", "--scenario", "test.yaml", "--seeds", "15..17", "--jobs", 1, "--memory", 384,
-                        "-q") as farm:
-            wait_for(lambda: sizes.append(memory_mib(farm.pid)) or farm.poll() is not None, "the end of the farm")
-            self.assertEqual(farm.returncode, 0)
-        self.assertTrue(80 < max(sizes) < 3 * 80, max(sizes))
+        def peak_mib(mode):
+            self.copied(mode)
+            sizes = []
+            with self.spawn(TOOLS / "octo-farm", "--scenario", "test.yaml", "--seeds", "15..17", "--jobs", 1, "--memory", 384,
+                            "-q") as farm:
+                wait_for(lambda: sizes.append(memory_mib(farm.pid)) or farm.poll() is not None, "the end of the farm")
+                self.assertEqual(farm.returncode, 0)
+            return max(sizes)
+
+        own, large = peak_mib(""), peak_mib("large")  # With sanitizers, Octo's own memory is almost that of a third copy.
+        self.assertTrue(80 < large < own + 2.5 * 80, (own, large))
 
     def test_no_process_outlives_a_kill(self):
         """The victim is octo-sim itself, the process that holds the checkpoint, a farm, or its worker."""
@@ -248,7 +252,7 @@ class Searches(Checkpoints):
             "crash-at-io by=n1 life=4 what=unlink path=busy nth=1 how=before down=10ms\n")
         plan = self.tool("octo-min", "long.plan", status=0).stdout
         self.assertEqual(re.findall(r"(?m)^crash.* fault=(\S+)", plan), ["power-loss"])
-        self.assertRegex(plan, r"before n1 deletes 'busy'\n.* n1 loses power\n")
+        self.assertRegex(plan, r"just before n1 deletes 'busy', n1 loses power\n")
 
     def test_a_power_loss_loses_only_the_change_that_matters(self):
         self.one_loss_is_left("faults:\n  power-loss: on\n", "crash by=n1 time=1s fault=power-loss down=10ms\n")
