@@ -299,7 +299,7 @@ class Running(FolderCase):
         self.assertEqual(third.get("/etc/octo/key.pub"), key)
 
     def move(self):
-        """Node 3 moves to a second network, and back."""
+        """Node 3 moves to a second network, and back. Then a wrong address is corrected."""
         first, _, third = machines = self.machines[:3]
         for machine in machines:
             machine.run(f"ip addr add 10.0.1.{machine.number}/24 dev {'br0' if machine is first else 'eth0'}")
@@ -308,6 +308,13 @@ class Running(FolderCase):
             self.wait(lambda: first.get("/run/octod.log").count(b"node-moved") >= moves, "the move at node 1")
             third.run(f"sed -i 's/{old}:/{new}:/' {SETTINGS}; systemctl restart octod")
             self.serves(third, *machines[:2])
+        local, correct = block("Moving a member", 1).splitlines()
+        self.succeeds(first, correct.replace("10.0.0.3", "10.0.1.3"))
+        for machine in machines[:2]:
+            self.wait(lambda: machine.get("/run/octod.log").count(b"node-moved") >= 3, "the wrong move")
+            self.logs(machine, "address-overridden", local)
+        self.succeeds(first, correct)
+        self.serves(third, *machines[:2])
 
     def join(self, machine, node, member, member_node):
         """The machine becomes that node. Its settings list only itself and one member."""
