@@ -1,0 +1,1 @@
+../../replicated/driver/client.py
