@@ -2,8 +2,10 @@
 
 With an argument, it is a command of an operator: form, ready or snapshot.
 """
+import email.utils
 import hashlib
 import hmac
+import http.client
 import json
 import os
 import re
@@ -12,13 +14,15 @@ import time
 from typing import Any
 
 import web  # type: ignore[import]
-from answers import Operation, serve  # type: ignore[import]
+from answers import TIMEOUT_SECONDS, Operation, serve  # type: ignore[import]
 
 S3_PORT, ADMIN_PORT = 3900, 3903
 NODES = "n1", "n2", "n3"
 BUCKET = "set"
 KEY_ID, SECRET = "GK" + "1" * 24, "2" * 64  # made up for this test
 LAYOUT_SECONDS = 2  # until all nodes have a new layout
+
+clock_offsets: dict[str, float] = {}  # of the nodes that have rejected a signature as too old
 
 
 def admin(node: str, name: str, body: object = None) -> Any:
@@ -36,9 +40,18 @@ def form() -> None:
     admin("n1", "AllowBucketKey", {"bucketId": bucket, "accessKeyId": KEY_ID, "permissions": {"read": True, "write": True}})
 
 
+def clock_offset(node: str) -> float:
+    """Garage accepts a signature for a day, and its clock may jump further. Like AWS's clients, follow that clock."""
+    connection = http.client.HTTPConnection(node, S3_PORT, timeout=TIMEOUT_SECONDS)
+    connection.request("HEAD", "/", headers={"Connection": "close"})
+    date: str = connection.getresponse().headers["Date"]
+    return email.utils.parsedate_to_datetime(date).timestamp() - time.time()
+
+
 def s3(node: str, method: str, path: str, query: str = "") -> str:
     """Signs the request with version 4 of AWS's signatures, which needs the members of `query` in order."""
-    now, payload = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()), "UNSIGNED-PAYLOAD"
+    now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time() + clock_offsets.get(node, 0)))
+    payload = "UNSIGNED-PAYLOAD"
     headers = {"host": node, "x-amz-content-sha256": payload, "x-amz-date": now}
     names, scope = ";".join(headers), f"{now[:8]}/garage/s3/aws4_request"
     canonical = "\n".join([method, path, query, *map(":".join, headers.items()), "", names, payload])
@@ -47,7 +60,12 @@ def s3(node: str, method: str, path: str, query: str = "") -> str:
     for part in *scope.split("/"), signed:
         key = hmac.digest(key, part.encode(), "sha256")
     headers["Authorization"] = f"AWS4-HMAC-SHA256 Credential={KEY_ID}/{scope}, SignedHeaders={names}, Signature={key.hex()}"
-    return str(web.request((node, S3_PORT), method, f"{path}?{query}", "x" * (method == "PUT"), headers))
+    try:
+        return str(web.request((node, S3_PORT), method, f"{path}?{query}", "x" * (method == "PUT"), headers))
+    except OSError as error:
+        if "Date is too old" in str(error):
+            clock_offsets[node] = clock_offset(node)
+        raise
 
 
 def elements(node: str) -> list[int]:
