@@ -240,6 +240,7 @@ MISTAKES = {
     "answers on standard error": ("client.py", "flush=True", "file=sys.stderr", "on standard error", "on standard output"),
     "does not read its input": ("octo.yaml", CLIENT, "true", "c1 ended without an answer", "read operations from standard input"),
     "has a syntax error": ("server.py", "while True:", "while True", "it fails before any success or fault", "--try"),
+    "may need a newer Python": ("server.py", "while True:", "while True", "the cause is unknown, but n1 ran /usr/", "venv/python3"),
 }
 
 

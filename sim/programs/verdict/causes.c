@@ -297,7 +297,8 @@ static bool version_blame(struct suspect *suspect)
         (void)snprintf(given, sizeof given, "%.*s", (int)(name - clue->text), clue->text);
         *strrchr(path, '/') = '\0';
         if (realpath(given, folder) != NULL && strcmp(folder, path) != 0)
-            return say(&suspect->cause, "%s ran %s, whereas your PATH finds %s%s", suspect->name,
+            return say(&suspect->cause, "%s%s ran %s, whereas your PATH finds %s%s",
+                       suspect->is_last_resort ? "the cause is unknown, but " : "", suspect->name,
                        clue->text, path, name) &&
                    say(&suspect->remedy,
                        "if you mean that one, write %s%s: your PATH is not passed on", path, name);
