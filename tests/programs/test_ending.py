@@ -215,6 +215,8 @@ class ReadyAgain(Ending):
         for again in "on", "off":
             self.served(ready='[ "$OCTO_MEMBERS" = "n1 n2 n3" ]', **{"ready-again": again})
             self.replay()
+        self.served(**{"setup-cluster": '[ "$OCTO_MEMBERS" = "n1 n2 n3" ]'})
+        self.replay()
 
     def test_a_client_releases_its_lock_first(self):
         self.again("true", workload="lock")
