@@ -316,11 +316,19 @@ class Parts(FolderCase):
         departures |= {"etcd": {"consistency"}, "garage": no_log | {"setup-cluster"}, "nsq": {"duplicates"},
                        "pysyncobj": {"power-losses", "vary", "LOG_ENTRIES"}, "redis": no_log | {"setup-cluster"},
                        "sharedb": no_log}
+        departures |= {"chitchat": no_log | {"power-losses", "disk-errors", "TOMBSTONE_SECONDS", "VALUE_BYTES"},
+                       "nats-cluster": {"consistency", "load", "setup-cluster", "LOG_ENTRIES", "MESSAGE_BYTES", "READ"},
+                       "nats-single": {"setup-cluster", "vary", "MESSAGE_BYTES", "DELETION"},
+                       "prometheus": {"power-losses", "vary", "BLOCK", "MEMORY_SNAPSHOT", "COMPRESS"},
+                       "rabbitmq": {"setup-cluster", "duplicates", "recovery"},
+                       "zookeeper": {"setup", "setup-cluster", "restart", "LOG_ENTRIES"}}
+        single = {"nsq", "hocuspocus", "nats-single", "prometheus", "rabbitmq"}
         for kind, template, usual in (("storage", "store", {"deadlines"}), ("clients", "client", set()),
-                                      ("replicated", "cluster", set()), ("servers", "cluster", set())):
+                                      ("replicated", "cluster", set()), ("servers", "cluster", set()),
+                                      ("unseen", "cluster", set())):
             for path in (BENCH / kind).glob("*/*.yaml"):
                 name = path.parent.name
-                first = settings(ROOT / "examples/programs/first" / {"nsq": "server"}.get(name, template) / "octo.yaml")
+                first = settings(ROOT / "examples/programs/first" / ("server" if name in single else template) / "octo.yaml")
                 if "check-node" not in path.read_text():
                     self.assertLessEqual({key for key, _ in first ^ settings(path)}, departures.get(name, usual), path)
 
