@@ -250,6 +250,7 @@ static void stop(struct octo_at *at, bool power_loss)
         simfs_records_lose(disk);
         simfs_files_lose(&disk->volume);
     }
+    simfs_advance(&disk->volume.fs, disk->volume.world->now);
     simfs_kill(&disk->volume.fs);
     disk->log.durable = disk->log.end;
     disk->log.busy_until = disk->doomed_ns = 0;

@@ -304,7 +304,9 @@ static void ask(void *context, struct fs_change *change, uint32_t outcomes)
                             : FS_BY_DEFAULT;
     }
     if (simfs_is_withdrawn(&judge->volume->fs, change, change->outcome))
-        withdrawal_note(world, change, QUIRK_NAMES_WITHDRAWN_LOSSES);
+        withdrawal_note(world, change,
+                        change->flushed ? QUIRK_NAMES_FLUSHED_WRITES
+                                        : QUIRK_NAMES_WITHDRAWN_LOSSES);
     if (change->outcome != FS_WHOLE &&
         (world->options.tuning.kinds[fault_of(change, change->outcome)] == OCTO_SIM_KIND_OFF ||
          simfs_is_withdrawn(&judge->volume->fs, change, change->outcome))) {

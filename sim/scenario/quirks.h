@@ -44,6 +44,7 @@ enum { PROGRAMS_NEWEST_RULES = 5 };
     Q(CLUSTERS_HAVE_NO_EPISODES, 1, 3) \
     Q(NAMES_WITHDRAWN_LOSSES, 1, 3)       /* See simfs_is_withdrawn. */ \
     Q(NAMES_EARLY_DELETIONS, 1, 4)        /* on btrfs; such a plan is stale */ \
+    Q(NAMES_FLUSHED_WRITES, 1, 4)         /* See simfs_release; such a plan is stale. */ \
     Q(FAILED_WRITES_LEAVE_A_PART, 1, 4)   /* even buffered ones */ \
     Q(DEPENDENCIES_ARE_REQUIRED, 1, 4)    /* in spite of Compose's `required: false` */ \
     Q(HELD_PACKETS_ARE_ACKNOWLEDGED, 1, 4) /* A slow link fires no timer of TCP. */ \

@@ -125,6 +125,11 @@ class WriteBack(Model):
     def test_a_rename_waits_only_for_the_commit_of_the_journal(self):
         self.assertEqual([self.survives("ext4", age, "echo 1234 >new; sync new; mv new file") for age in (9, 11)], [False, True])
 
+    def test_so_does_a_file_that_is_emptied_and_closed(self):
+        rewrite = "echo 1 >file; sync file; exec 3>file; echo 1234 >&3; sleep 5"
+        self.assertEqual([self.survives("ext4", age, f"{rewrite}; exec 3>&-") for age in (14, 16)], [False, True])
+        self.assertFalse(self.survives("ext4", 30, rewrite))
+
     def test_posix_does_not(self):
         self.assertFalse(self.survives("posix", 600, self.WRITES))
 

@@ -158,6 +158,39 @@ Test(files, ext4_commits_the_data_of_a_replacement_with_its_name)
     }
 }
 
+/* Whether every power loss leaves the rewritten file whole. The rewrite is at time 0. */
+static bool rewrite_survives(enum octo_fs_profile profile, bool closes, uint64_t seconds)
+{
+    bool whole = true;
+
+    for (uint64_t choice = 0, combinations = 1; choice < combinations; choice++) {
+        begin(profile);
+        script(A100);
+        const int fd = (int)CALL(OPEN, .path = "a", .flags = OCTO_FS_O_TRUNCATE);
+        cr_assert_eq(CALL(WRITE, .fd = fd, .data = "BBB", .size = 3), 3);
+        if (closes)
+            cr_assert_eq(CALL(CLOSE, .fd = fd), 0);
+        simfs_advance(&fs, seconds * OCTO_SECOND);
+        combinations = power_loss(choice, 0, UINT32_MAX);
+        whole &= strcmp(state_now(), "a=B3 ") == 0;
+    }
+    return whole;
+}
+
+Test(files, a_file_that_is_emptied_and_closed_is_durable_with_the_next_commit)
+{
+    for (enum octo_fs_profile profile = OCTO_FS_POSIX; profile < OCTO_FS_ANY; profile++) {
+        const uint64_t seconds = simfs_rules(profile).commit_seconds;
+        if (seconds == 0) {
+            cr_expect_not(rewrite_survives(profile, true, 1000));
+            continue;
+        }
+        cr_expect(rewrite_survives(profile, true, seconds));
+        cr_expect_not(rewrite_survives(profile, true, seconds - 1));
+        cr_expect_not(rewrite_survives(profile, false, seconds));
+    }
+}
+
 /* ---- Calls ----------------------------------------------------------------------------------- */
 
 Test(files, calls_refuse_what_posix_refuses)

@@ -64,6 +64,8 @@ static int truncate_file(struct fs *fs, struct fs_inode *inode, uint64_t size)
         return -EFBIG;
     if (size == old_size)
         return 0;
+    if (size == 0)
+        inode->emptied = fs->sequence;
     return cut(fs, (struct fs_change){.op = OCTO_FS_TRUNCATE, .inode = inode, .new_size = size},
                (struct fs_range){.from = round_up(size), .to = size < old_size ? UINT64_MAX : 0});
 }
@@ -268,8 +270,24 @@ static int open_file(struct fs *fs, const char *path, unsigned flags)
     return (int)slot + 1;
 }
 
+/* Linux: ext4_release_file, xfs_file_release and btrfs_release_file. */
+void simfs_release(struct fs *fs, struct fs_inode *inode)
+{
+    if (inode->emptied == 0)
+        return;
+    for (struct fs_change *change = fs->newest; change != NULL && change->sequence > inode->emptied;
+         change = change->older) {
+        if (change->inode == inode && change->op == OCTO_FS_WRITE) {
+            change->flushed = true;
+            change->flushed_at = fs->now;
+        }
+    }
+    inode->emptied = 0;
+}
+
 static void close_file(struct fs *fs, struct fs_descriptor *descriptor)
 {
+    simfs_release(fs, descriptor->inode);
     simfs_close(fs, descriptor->inode);
     descriptor->inode = NULL;
 }

@@ -93,7 +93,8 @@ struct fs_inode {
     uint64_t errors, errors_reported; /* These count failed syncs. */
     uint64_t renamed, renamed_at;     /* These are `sequence` and `made` of a durable rename. */
     uint64_t replaced, replaced_at;   /* The same, of its latest rename over another file. */
-    char path[OCTO_FS_PATH_BYTES];    /* This is its latest name, for the trace. */
+    uint64_t emptied; /* `sequence` of its truncation to 0 since the last simfs_release, or 0 */
+    char path[OCTO_FS_PATH_BYTES]; /* This is its latest name, for the trace. */
 };
 
 /* An entry is a name in a directory. It refers to NULL while the name is unused. */
@@ -155,6 +156,8 @@ struct fs_change {
     bool sized; /* Its new size is certain, but its data is not. */
     bool last;  /* With `size_follows_data`: after a power loss, this append gives the size. */
     bool overruled; /* A power loss has changed its outcome for `logs_new_names`. */
+    bool flushed;   /* simfs_release has started to write it back, at `flushed_at`. */
+    uint64_t flushed_at;
 
     enum fs_outcome outcome;
     enum fs_cause cause;
@@ -260,6 +263,10 @@ bool simfs_needs_space(struct fs *fs, const struct fs_operation *operation, uint
 /* simfs_error_take returns -EIO once for each descriptor after a failed sync, and otherwise 0. A
  * descriptor that is opened later gets the error only if no other one has. */
 int simfs_error_take(struct fs_descriptor *descriptor);
+
+/* simfs_release tells that an open file is closed. If the file has been truncated to 0, Linux then
+ * starts to write its new content back, which the next commit makes durable. */
+void simfs_release(struct fs *fs, struct fs_inode *inode);
 
 /* simfs_kill closes all descriptors. Unsynced changes stay unsynced. */
 void simfs_kill(struct fs *fs);
@@ -385,7 +392,7 @@ struct fs_judge {
 void simfs_power_loss(struct fs *fs, const struct fs_judge *judge);
 
 /* simfs_is_withdrawn says whether `size_needs_a_write` or `commit_seconds` excludes an outcome.
- * Releases up to 0.5.0 allowed those. */
+ * Earlier releases allowed those. */
 bool simfs_is_withdrawn(const struct fs *fs, const struct fs_change *change,
                         enum fs_outcome outcome);
 

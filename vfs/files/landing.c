@@ -71,6 +71,8 @@ bool simfs_is_withdrawn(const struct fs *fs, const struct fs_change *change,
 
     if (simfs_changes_name(change))
         return outcome == FS_LOST && is_committed(fs, change->made);
+    if (change->flushed && is_committed(fs, change->flushed_at))
+        return outcome != FS_WHOLE;
     /* Linux: ext4_rename starts to write the appends of a file that replaces another. */
     if (fs->rules.sized_replacement && change->appends && change->sequence < inode->replaced &&
         is_committed(fs, inode->replaced_at))

@@ -428,6 +428,16 @@ void disk_open(struct file *file)
     file->disk_errors_seen = inode->disk->failed_syncs;
 }
 
+void disk_close(const struct file *file)
+{
+    const struct inode *const inode = file->inode;
+
+    if (inode->disk == NULL || inode->node == NULL)
+        return;
+    simfs_advance(&inode->disk->volume.fs, inode->disk->volume.world->now);
+    simfs_release(&inode->disk->volume.fs, inode->node);
+}
+
 int disk_error_take(struct file *file)
 {
     if (file->inode->disk == NULL || file->inode->node == NULL)

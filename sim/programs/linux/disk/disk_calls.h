@@ -38,6 +38,8 @@ bool disk_page_needs_space(struct inode *inode, uint64_t offset);
  * since then, and otherwise 0. */
 void disk_open(struct file *file);
 int disk_error_take(struct file *file);
+/* disk_close precedes the release of a regular file; see simfs_release. */
+void disk_close(const struct file *file);
 
 struct sync {
     struct inode *inode;   /* NULL: the whole disk */

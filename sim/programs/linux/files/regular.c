@@ -207,6 +207,7 @@ static void regular_release(struct file *file)
 {
     file->inode->writers -= file_allows(file, true);
     sdk_file_close(file);
+    disk_close(file);
     inode_close(file->computer->model, file->inode);
 }
 
