@@ -20,6 +20,7 @@ import time
 import real
 
 BOUND_SECONDS = {"ext4": 45, "xfs": 75, "btrfs": 75}  # as in vfs/files/profiles.c
+COMMIT_SECONDS = {"ext4": 10, "xfs": 40, "btrfs": 40}  # likewise, for a rename and a rewrite
 BLOCK, STEPS = 4096, 80
 DATA = b"x" * BLOCK
 
@@ -37,6 +38,8 @@ class Trial:
             (top / name).write_bytes(bytes(BLOCK * steps))
         for name in ("append", *(f"old{step}" for step in range(steps))):
             (top / name).touch()
+        for step in range(steps):
+            (top / f"rewritten{step}").write_bytes(b"old")
         with real.opened(top / "store", os.O_RDWR) as fd:
             self.map = self.stack.enter_context(mmap.mmap(fd, 0))
         disk.sync()
@@ -44,6 +47,7 @@ class Trial:
     def change(self):
         step, top = len(self.times), self.disk.top
         (top / f"new{step}").write_bytes(DATA)
+        (top / f"rewritten{step}").write_bytes(DATA)
         (top / f"old{step}").rename(top / f"renamed{step}")
         for name in ("append", "overwrite"):
             with real.opened(top / name, os.O_WRONLY) as fd:
@@ -68,6 +72,7 @@ class Trial:
             for step, age in enumerate(self.ages):
                 kept = {name: data[step * BLOCK:(step + 1) * BLOCK] == DATA for name, data in contents.items()}
                 kept["new file"] = (top / f"new{step}").exists() and (top / f"new{step}").read_bytes() == DATA
+                kept["rewrite"] = (top / f"rewritten{step}").read_bytes() == DATA
                 kept["rename"] = (top / f"renamed{step}").exists()
                 yield from ((kind, age) for kind in kept if not kept[kind])
 
@@ -117,7 +122,8 @@ def main():
     if not all(oldest.values()):
         print("skipped: not even a young change was lost, so something else has synced the images")
         return 77
-    return int(any(age >= BOUND_SECONDS[kind] for kind, ages in oldest.items() for age in ages.values()))
+    return int(any(age >= (COMMIT_SECONDS if change in ("rename", "rewrite") else BOUND_SECONDS)[kind]
+                   for kind, ages in oldest.items() for change, age in ages.items()))
 
 
 if __name__ == "__main__":
