@@ -51,6 +51,7 @@ enum { PROGRAMS_NEWEST_RULES = 5 };
     Q(RULED_OUT_FAULTS_OCCUR, 1, 4)       /* The injector does not check for `off`. */ \
     Q(EPISODES_RARELY_ACT, 1, 4)          /* and no follower awaits a compaction */ \
     Q(STUCK_NODES_ARE_RESTARTED, 1, 4)    /* in every seed */ \
+    Q(STALLS_AFTER_ERRORS_FAIL, 1, 4)     /* See last_restart_rescues. */ \
     Q(READY_LACKS_MEMBERS, 1, 4)          /* It and `setup-cluster` get no OCTO_MEMBERS. */ \
     Q(RESETS_COME_ONLY_IN_WRITES, 1, 4)   /* unless a line names another call */ \
     Q(OUTAGES_OF_ROLES_SPARE_CLIENTS, 1, 4) \

@@ -255,6 +255,15 @@ static int by_kind(const void *a, const void *b)
     return first < second ? -1 : first > second;
 }
 
+static bool has_last_restart(const struct choice *choice)
+{
+    for (uint32_t line = 0; choice->story->view->of_programs && line <= choice->focus; line++) {
+        if (line > choice->calm && text_is(story_read(choice->story, line).word, "restart"))
+            return true;
+    }
+    return false;
+}
+
 static void faults_add(const struct choice *choice)
 {
     const struct view *const view = choice->story->view;
@@ -285,7 +294,7 @@ static void faults_add(const struct choice *choice)
         story_add(text, "only a short time limit, which %u operation%s exceeded", late,
                   late == 1 ? "" : "s");
     else if (count == 0)
-        story_add(text, "none");
+        story_add(text, has_last_restart(choice) ? "only the last restart" : "none");
 }
 
 /* Returns the last told outcome of a power loss that has harmed a change, or VIEW_NONE. */

@@ -47,10 +47,10 @@ class Ending(Case):
                          "settle": "100ms", "load": "20/s", "node": f"exec {SERVER} {workload} {flaws}",
                          "invoke": f"LOCAL={shlex.quote(local or '')} exec $OCTO_FILES/workloads invoke", **keys})
 
-    def replay(self, *lines, expect="ok"):
+    def replay(self, *lines, expect="ok", rules=5):
         """Runs three writes and these lines, and keeps the report and the trace."""
         ops = [f'op time=200ms command="{WRITES[self.workload].format(value)}"' for value in (1, 2, 3)]
-        (self.folder / "hand.plan").write_text("\n".join(["octo-plan 2", "scenario test.yaml", "rules 5", "", *lines, *ops, ""]))
+        (self.folder / "hand.plan").write_text("\n".join(["octo-plan 2", "scenario test.yaml", f"rules {rules}", "", *lines, *ops, ""]))
         done = self.tool("octo-sim", "--replay", "hand.plan", "--json", "--trace", "trace", "--history", "run.edn")
         self.assertTrue(done.stdout, done.stderr)
         run = json.loads(done.stdout)
@@ -284,7 +284,36 @@ class LastRestart(Ending):
         self.last("set", "forgets", nodes=1)
         lines, story = self.minimized("consistency: lost")
         self.assertEqual([line.split(" how")[0] for line in lines if not line.startswith("op")], ["engine what=last-restart"])
-        self.assertRegex(story, "(?s)What happens.*the last restart begins")
+        self.assertRegex(story, "(?s)What happens.*Faults: only the last restart.*the last restart begins")
+
+
+class DiskErrors(Ending):
+    """n1 is killed, and a sync fails at its next start. It then stays up without serving."""
+    FAULTS = "crash by=n1 time=400ms fault=kill down=50ms", "io-fault by=n1 life=2 what=sync path=mark nth=1 how=pages-never-durable"
+    STALL = "liveness: no operation succeeds after healing"
+
+    def stalls(self, first="", flaws="", **keys):
+        self.served(node=f"echo >>mark; sync mark || {{ {first or ':'}; exec sleep 999; }}; [ ! -e ruined ] || exec sleep 999; "
+                         f"exec {SERVER} set {flaws}", **{"nodes": 1, "disk-errors": "on", **keys})
+
+    def test_a_server_may_refuse_work_until_it_is_restarted(self):
+        self.stalls()
+        self.assertEqual(self.replay(*self.FAULTS)["faults"]["terminate"], 1)
+        self.assertIn("so Octo restarts n1", self.trace)
+
+    def test_it_then_has_to_serve_and_to_have_its_data(self):
+        self.stalls(": >ruined")
+        self.replay(*self.FAULTS, expect=self.STALL)
+        self.stalls(flaws="forgets")
+        self.replay(*self.FAULTS, expect="consistency: lost")
+
+    def test_a_minority_must_not_stall_the_cluster(self):
+        self.stalls(nodes=3)
+        self.replay(*self.FAULTS, expect=self.STALL)
+
+    def test_a_released_plan_has_no_such_restart(self):
+        self.stalls()
+        self.replay(*self.FAULTS, expect=self.STALL, rules=4)
 
 
 class StuckNodes(Ending):

@@ -92,7 +92,9 @@ static enum exit_context context_of(const struct octo_world *world, octo_node_id
     const bool supervised =
         !world->quiet || run_of(world)->phase == PHASE_WATCH ||
         world->now < octo_max_u64(world->quiet_since, host_late(world)) + recovery_time(world) ||
-        world->now < run_of(world)->judgement->restarted_at + recovery_time(world);
+        world->now < run_of(world)->judgement->restarted_at + recovery_time(world) ||
+        (run_of(world)->cluster->last_restart.has_rescued &&
+         world->now < run_of(world)->judgement->rescued_at + recovery_time(world));
     const struct node_status status = node_status(world, id);
     const bool explained = ending == ENDS_IN_PANIC && is_rotten(world, id);
 

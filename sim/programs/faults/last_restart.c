@@ -1,5 +1,6 @@
 #include "sim/engine/registry.h"
 #include "sim/programs/faults/faults.h"
+#include "sim/scenario/quirks.h"
 
 #define RESTART_PPM 500000u
 
@@ -68,12 +69,45 @@ static bool may_all_stop(const struct octo_world *world)
     return may;
 }
 
-bool last_restart_next(struct octo_world *world)
+static bool node_restart(struct octo_world *world, octo_node_id id, enum octo_fault kind)
 {
     static const enum octo_sim_action actions[OCTO_FAULT_COUNT] = {
         [OCTO_FAULT_TERMINATE] = OCTO_SIM_TERMINATE,
         [OCTO_FAULT_KILL] = OCTO_SIM_STOP,
         [OCTO_FAULT_POWER_LOSS] = OCTO_SIM_POWER_LOSS};
+
+    return fault_inject(world, &(struct fault){.origin = FROM_DECISION,
+                                               .action = actions[kind],
+                                               .kind = kind,
+                                               .node = id,
+                                               .length_ns = FAULT_RESTART_NS}) == NULL;
+}
+
+bool last_restart_rescues(struct octo_world *world)
+{
+    struct last_restart *const restart = &run_of(world)->cluster->last_restart;
+    const uint32_t nodes = census_needs_restart(world) & nodes_allowed(world);
+    const enum octo_fault kind = KINDS[fault_is_ruled_out(world, KINDS[0])];
+    char names[NODE_NAMES_BYTES];
+
+    if (restart->has_rescued || nodes == 0 || fault_is_ruled_out(world, kind) ||
+        has_quirk(&world->options, QUIRK_STALLS_AFTER_ERRORS_FAIL))
+        return false;
+    text_request(world, 0, "restart",
+                 "no node serves after errors of the disk, so Octo restarts %s",
+                 nodes_name(world, nodes, names));
+    for (uint32_t rest = nodes; rest != 0 && !world->over; rest &= rest - 1)
+        restart->has_rescued |= node_restart(world, nodes_nth(rest, 0), kind);
+    if (restart->has_rescued) {
+        observations_add(&run_of(world)->reached, OBSERVED_EXCUSE,
+                         "stalls after disk errors, until a restart", 1);
+        verdict_rescue_note(world);
+    }
+    return restart->has_rescued;
+}
+
+bool last_restart_next(struct octo_world *world)
+{
     struct last_restart *const restart = &run_of(world)->cluster->last_restart;
     bool restarted = false;
 
@@ -86,11 +120,7 @@ bool last_restart_next(struct octo_world *world)
         if (!restarted)
             text_request(world, 0, "restart",
                          "the final reads have passed; the last restart begins");
-        restarted |= fault_inject(world, &(struct fault){.origin = FROM_DECISION,
-                                                         .action = actions[restart->kind],
-                                                         .kind = restart->kind,
-                                                         .node = id,
-                                                         .length_ns = FAULT_RESTART_NS}) == NULL;
+        restarted |= node_restart(world, id, restart->kind);
     }
     if (restarted)
         verdict_restart_note(world);

@@ -7,7 +7,7 @@
 #include "sim/sim.h"
 
 struct last_restart {
-    bool decided;
+    bool decided, has_rescued;
     enum octo_fault kind;
     uint32_t left; /* These nodes have yet to restart, with bit n for node n. */
 };
@@ -17,5 +17,10 @@ struct last_restart {
  * the nodes run again, and have had `settle`. */
 bool last_restart_next(struct octo_world *world);
 bool last_restart_is_over(const struct octo_world *world);
+
+/* A server may refuse all work after a disk error. If that explains why no node can be read,
+ * last_restart_rescues restarts those servers as an operator would, and returns true. It does so
+ * once in a run, in every scenario, and without a decision. */
+bool last_restart_rescues(struct octo_world *world);
 
 #endif

@@ -50,8 +50,8 @@ static void failure_report(struct octo_world *world, bool hangs)
     output_trace(world, FIRST_CLIENT, "unready", "runs the command 'ready', which does not pass");
     if (off != 0)
         evidence_set(world,
-                     "  hint      'ready' must not wait for %s, out of service; $OCTO_MEMBERS "
-                     "has the nodes to ask\n",
+                     "  hint      if 'ready' asks %s, which is out of service, let it ask only "
+                     "$OCTO_MEMBERS\n",
                      nodes_name(world, off, names));
     check_judged(world, PROGRAMS_CHECKED_PROGRESS, 1);
     commands_stalled(world, why);

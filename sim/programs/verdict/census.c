@@ -192,19 +192,32 @@ bool census_suffices(struct octo_world *world, uint32_t serving, char lack[OCTO_
 }
 
 /* Nobody repairs a disk, so a role needs a majority of sound ones to make progress. */
-bool census_excuses_stall(struct octo_world *world, bool reads)
+static bool lacks_sound_majority(const struct octo_world *world, bool errors)
 {
-    const uint32_t damaged = nodes_harmed(world, HARM_DAMAGE, reads);
+    const uint32_t damaged = nodes_harmed(world, HARM_DAMAGE, errors);
 
     for (uint32_t rest = damaged; rest != 0; rest &= rest - 1) {
         const uint32_t role = roles_peers(world, nodes_nth(rest, 0));
-        if (2 * host_count(role & damaged) < host_count(role))
-            continue;
-        observations_add(&run_of(world)->reached, OBSERVED_EXCUSE,
-                         "recoveries without a majority of sound disks", 1);
-        return true;
+        if (2 * host_count(role & damaged) >= host_count(role))
+            return true;
     }
     return false;
+}
+
+bool census_excuses_stall(struct octo_world *world, bool reads)
+{
+    if (!lacks_sound_majority(world, reads))
+        return false;
+    observations_add(&run_of(world)->reached, OBSERVED_EXCUSE,
+                     "recoveries without a majority of sound disks", 1);
+    return true;
+}
+
+uint32_t census_needs_restart(const struct octo_world *world)
+{
+    return lacks_sound_majority(world, true) && !lacks_sound_majority(world, false)
+               ? census_failing(world)
+               : 0;
 }
 
 /* ---- The end of a run ------------------------------------------------------------------------ */

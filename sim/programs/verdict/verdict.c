@@ -144,6 +144,13 @@ void verdict_restart_note(struct octo_world *world)
     run_of(world)->judgement->restarted_at = world->now;
 }
 
+void verdict_rescue_note(struct octo_world *world)
+{
+    struct judgement *const judgement = run_of(world)->judgement;
+
+    judgement->rescued_at = octo_max_u64(judgement->rescued_at, world->now);
+}
+
 const char *nodes_name(const struct octo_world *world, uint32_t nodes, char text[NODE_NAMES_BYTES])
 {
     char name[SERVICE_HOST_BYTES];

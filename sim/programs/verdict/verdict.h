@@ -76,7 +76,8 @@ struct judgement {
     struct test_reader tests;         /* of `test` or `check` */
     char last_error[COMPLAINT_BYTES]; /* of an operation, as service_complaint returns it */
     octo_time_ns last_error_at;
-    octo_time_ns rescued_at; /* A keep-alive that the run has waited for fires then, or 0. */
+    /* A keep-alive that the run has waited for fires then, or stalled nodes restart; or 0. */
+    octo_time_ns rescued_at;
     struct sdk_state sdk;
     uint64_t missing;                       /* as in struct programs_failure */
     char evidence[PROGRAMS_EVIDENCE_BYTES]; /* lines about the operations that show an anomaly */
@@ -104,9 +105,10 @@ __attribute__((format(printf, 2, 3))) void evidence_add(struct octo_world *world
 /* verdict_withhold lets a run go on, but keeps it from passing. */
 __attribute__((format(printf, 2, 3))) void verdict_withhold(struct octo_world *world,
                                                             const char *format, ...);
-/* These set `final_since` and `restarted_at`. */
+/* These set `final_since`, `restarted_at` and `rescued_at`. */
 void verdict_final_note(struct octo_world *world);
 void verdict_restart_note(struct octo_world *world);
+void verdict_rescue_note(struct octo_world *world);
 /* nodes_name writes and returns the names of a set, as in "n1, n2 and n3". */
 const char *nodes_name(const struct octo_world *world, uint32_t nodes, char text[NODE_NAMES_BYTES]);
 /* deadlock_clause calls stacks_look, and writes a clause about the computer's

@@ -394,6 +394,11 @@ static bool operations_advance(struct octo_world *world, char why[OCTO_WHY_BYTES
         stage_begin(world, recovery->stage);
         return true;
     }
+    if (recovery->stage == STAGE_READ && recovery->complete == 0 && !some_lack(world) &&
+        last_restart_rescues(world)) {
+        round_begin(world, STAGE_RESTART, 0, 0);
+        return true;
+    }
     last_answers_bind(world);
     const bool continues = (recovery->stage == STAGE_READ    ? reads_judge
                             : recovery->stage == STAGE_WRITE ? write_judge
