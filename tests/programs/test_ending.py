@@ -296,10 +296,16 @@ class DiskErrors(Ending):
         self.served(node=f"echo >>mark; sync mark || {{ {first or ':'}; exec sleep 999; }}; [ ! -e ruined ] || exec sleep 999; "
                          f"exec {SERVER} set {flaws}", **{"nodes": 1, "disk-errors": "on", **keys})
 
+    def faults_of(self, *nodes):
+        return [line.replace("n1", f"n{node}") for node in nodes for line in self.FAULTS]
+
+    def restarts(self):
+        return re.findall("so Octo restarts (.*)", self.trace)
+
     def test_a_server_may_refuse_work_until_it_is_restarted(self):
         self.stalls()
         self.assertEqual(self.replay(*self.FAULTS)["faults"]["terminate"], 1)
-        self.assertIn("so Octo restarts n1", self.trace)
+        self.assertEqual(self.restarts(), ["n1"])
 
     def test_it_then_has_to_serve_and_to_have_its_data(self):
         self.stalls(": >ruined")
@@ -310,6 +316,23 @@ class DiskErrors(Ending):
     def test_a_minority_must_not_stall_the_cluster(self):
         self.stalls(nodes=3)
         self.replay(*self.FAULTS, expect=self.STALL)
+
+    def test_an_error_of_another_role_does_not_excuse_it(self):
+        self.stalls()
+        path = self.folder / "test.yaml"
+        before, node, after = re.split(r"(?m)^(  node: .*\n)", path.read_text().replace("nodes: 1\n", ""))
+        path.write_text(f"{before}{after}roles:\n  db:\n    count: 3\n    serves: on\n  {node}"
+                        "  metrics:\n    count: 1\n    node: echo >>mark; sync mark; exec sleep 999\n")
+        self.replay(*self.faults_of(1, 4), expect=self.STALL)
+        self.assertEqual(self.restarts(), ["metrics1"])
+
+    def test_nodes_restart_in_turn_unless_all_may_be_down(self):
+        self.stalls(": >ruined", nodes=3)
+        self.replay(*self.faults_of(1, 2, 3), expect=self.STALL)
+        self.assertEqual(self.restarts(), ["n1", "n2"])
+        self.stalls(nodes=3, **{"last-restart": "on"})
+        self.replay(*self.faults_of(1, 2, 3))
+        self.assertEqual(self.restarts(), ["n1, n2 and n3"])
 
     def test_a_released_plan_has_no_such_restart(self):
         self.stalls()

@@ -130,6 +130,11 @@ class WriteBack(Model):
         self.assertEqual([self.survives("ext4", age, f"{rewrite}; exec 3>&-") for age in (14, 16)], [False, True])
         self.assertFalse(self.survives("ext4", 30, rewrite))
 
+    def test_xfs_does_not_if_the_file_was_empty(self):
+        rewrite = ": >file; sync file; echo 1234 >file"
+        self.assertEqual([self.survives(profile, 41, rewrite) for profile in ("ext4", "btrfs", "xfs")], [True, True, False])
+        self.assertFalse(self.survives("ext4", 41, "rm file; echo 1234 >file"))
+
     def test_posix_does_not(self):
         self.assertFalse(self.survives("posix", 600, self.WRITES))
 

@@ -56,16 +56,22 @@ static int cut(struct fs *fs, struct fs_change made, struct fs_range space)
     return 0;
 }
 
+void simfs_emptying(struct fs *fs, struct fs_inode *inode)
+{
+    if (inode->content.size[FS_CACHED] > 0 || fs->rules.flushes_empty)
+        inode->emptied = fs->sequence;
+}
+
 static int truncate_file(struct fs *fs, struct fs_inode *inode, uint64_t size)
 {
     const uint64_t old_size = inode->content.size[FS_CACHED];
 
     if (too_big(0, size))
         return -EFBIG;
+    if (size == 0)
+        simfs_emptying(fs, inode);
     if (size == old_size)
         return 0;
-    if (size == 0)
-        inode->emptied = fs->sequence;
     return cut(fs, (struct fs_change){.op = OCTO_FS_TRUNCATE, .inode = inode, .new_size = size},
                (struct fs_range){.from = round_up(size), .to = size < old_size ? UINT64_MAX : 0});
 }
@@ -260,8 +266,9 @@ static int open_file(struct fs *fs, const char *path, unsigned flags)
         return -EINVAL;
     while (slot < OCTO_FS_OPEN_MAX && fs->open[slot].inode != NULL)
         slot++;
+    const uint64_t made = fs->inodes_made;
     int error = slot < OCTO_FS_OPEN_MAX ? simfs_open_path(fs, path, flags, &inode) : -EMFILE;
-    if (error == 0 && (flags & OCTO_FS_O_TRUNCATE) != 0)
+    if (error == 0 && (flags & OCTO_FS_O_TRUNCATE) != 0 && fs->inodes_made == made)
         error = truncate_file(fs, inode, 0);
     if (error != 0)
         return error;
@@ -275,8 +282,8 @@ void simfs_release(struct fs *fs, struct fs_inode *inode)
 {
     if (inode->emptied == 0)
         return;
-    for (struct fs_change *change = fs->newest; change != NULL && change->sequence > inode->emptied;
-         change = change->older) {
+    for (struct fs_change *change = fs->newest;
+         change != NULL && change->sequence >= inode->emptied; change = change->older) {
         if (change->inode == inode && change->op == OCTO_FS_WRITE) {
             change->flushed = true;
             change->flushed_at = fs->now;

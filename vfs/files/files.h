@@ -36,6 +36,7 @@ struct fs_rules {
     bool safe_file;          /* A sync of a file covers its names. */
     bool lean_datasync;      /* Of those, a datasync covers only the creation. */
     bool sized_replacement;  /* A file that replaces another by a rename has its size. */
+    bool flushes_empty;      /* simfs_emptying also counts for a file that is empty already. */
     bool splits_moves;       /* A sync of the directory that a file moved to leaves its old name. */
     bool logs_new_names;     /* A deletion rarely overtakes a new name of a synced file. */
     bool copy_on_write;      /* An overwrite needs space, and checksums make rot unreadable. */
@@ -93,7 +94,7 @@ struct fs_inode {
     uint64_t errors, errors_reported; /* These count failed syncs. */
     uint64_t renamed, renamed_at;     /* These are `sequence` and `made` of a durable rename. */
     uint64_t replaced, replaced_at;   /* The same, of its latest rename over another file. */
-    uint64_t emptied; /* `sequence` of its truncation to 0 since the last simfs_release, or 0 */
+    uint64_t emptied; /* fs.sequence at its simfs_emptying since the last simfs_release, or 0 */
     char path[OCTO_FS_PATH_BYTES]; /* This is its latest name, for the trace. */
 };
 
@@ -264,8 +265,10 @@ bool simfs_needs_space(struct fs *fs, const struct fs_operation *operation, uint
  * descriptor that is opened later gets the error only if no other one has. */
 int simfs_error_take(struct fs_descriptor *descriptor);
 
-/* simfs_release tells that an open file is closed. If the file has been truncated to 0, Linux then
- * starts to write its new content back, which the next commit makes durable. */
+/* simfs_emptying precedes the truncation of an existing file to 0. simfs_release tells that an open
+ * file is closed. After the former, Linux then starts to write the new content back, which the next
+ * commit makes durable. */
+void simfs_emptying(struct fs *fs, struct fs_inode *inode);
 void simfs_release(struct fs *fs, struct fs_inode *inode);
 
 /* simfs_kill closes all descriptors. Unsynced changes stay unsynced. */

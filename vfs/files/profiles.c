@@ -32,6 +32,7 @@ static const struct fs_rules profiles[OCTO_FS_ANY] = {
             .safe_file = true,         /* ALICE, table 3 (d) */
             .lean_datasync = true,     /* fsync(2); seen: rename-then-datasync */
             .sized_replacement = true, /* ext4(5), auto_da_alloc; seen: replace-then-dirsync */
+            .flushes_empty = true,     /* Linux: ext4_setattr */
             .commit_seconds = 10,      /* Linux: JBD2_DEFAULT_MAX_COMMIT_AGE */
             .write_back_seconds = 45,  /* Linux: dirty_expire_interval */
         },
@@ -58,6 +59,7 @@ static const struct fs_rules profiles[OCTO_FS_ANY] = {
             .logs_new_names = true,     /* Linux: btrfs_log_new_name; seen: switch-then-unlink */
             .copy_on_write = true,      /* btrfs(5), datacow and datasum */
             .size_needs_a_write = true, /* Linux: btrfs_finish_one_ordered */
+            .flushes_empty = true,      /* Linux: btrfs_setsize */
             .commit_seconds = 40,       /* Linux: BTRFS_DEFAULT_COMMIT_INTERVAL */
             .write_back_seconds = 75,   /* Linux: dirty_expire_interval */
         },

@@ -93,7 +93,7 @@ static enum exit_context context_of(const struct octo_world *world, octo_node_id
         !world->quiet || run_of(world)->phase == PHASE_WATCH ||
         world->now < octo_max_u64(world->quiet_since, host_late(world)) + recovery_time(world) ||
         world->now < run_of(world)->judgement->restarted_at + recovery_time(world) ||
-        (run_of(world)->cluster->last_restart.has_rescued &&
+        (run_of(world)->cluster->last_restart.rescued != 0 &&
          world->now < run_of(world)->judgement->rescued_at + recovery_time(world));
     const struct node_status status = node_status(world, id);
     const bool explained = ending == ENDS_IN_PANIC && is_rotten(world, id);

@@ -86,24 +86,28 @@ static bool node_restart(struct octo_world *world, octo_node_id id, enum octo_fa
 bool last_restart_rescues(struct octo_world *world)
 {
     struct last_restart *const restart = &run_of(world)->cluster->last_restart;
-    const uint32_t nodes = census_needs_restart(world) & nodes_allowed(world);
     const enum octo_fault kind = KINDS[fault_is_ruled_out(world, KINDS[0])];
+    uint32_t nodes = census_needs_restart(world) & nodes_allowed(world) & ~restart->rescued;
     char names[NODE_NAMES_BYTES];
+    bool restarted = false;
 
-    if (restart->has_rescued || nodes == 0 || fault_is_ruled_out(world, kind) ||
+    if (nodes == 0 || fault_is_ruled_out(world, kind) ||
         has_quirk(&world->options, QUIRK_STALLS_AFTER_ERRORS_FAIL))
         return false;
+    if (!run_of(world)->programs->restarts_last || !may_all_stop(world))
+        nodes = 1u << nodes_nth(nodes, 0);
+    restart->rescued |= nodes;
     text_request(world, 0, "restart",
                  "no node serves after errors of the disk, so Octo restarts %s",
                  nodes_name(world, nodes, names));
     for (uint32_t rest = nodes; rest != 0 && !world->over; rest &= rest - 1)
-        restart->has_rescued |= node_restart(world, nodes_nth(rest, 0), kind);
-    if (restart->has_rescued) {
+        restarted |= node_restart(world, nodes_nth(rest, 0), kind);
+    if (restarted) {
         observations_add(&run_of(world)->reached, OBSERVED_EXCUSE,
                          "stalls after disk errors, until a restart", 1);
         verdict_rescue_note(world);
     }
-    return restart->has_rescued;
+    return restarted;
 }
 
 bool last_restart_next(struct octo_world *world)

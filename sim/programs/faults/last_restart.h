@@ -7,9 +7,10 @@
 #include "sim/sim.h"
 
 struct last_restart {
-    bool decided, has_rescued;
+    bool decided;
     enum octo_fault kind;
-    uint32_t left; /* These nodes have yet to restart, with bit n for node n. */
+    uint32_t left;    /* These nodes have yet to restart, with bit n for node n. */
+    uint32_t rescued; /* last_restart_rescues has restarted these. */
 };
 
 /* last_restart_next restarts all nodes, or the next one if the scenario does not let them be down
@@ -20,7 +21,8 @@ bool last_restart_is_over(const struct octo_world *world);
 
 /* A server may refuse all work after a disk error. If that explains why no node can be read,
  * last_restart_rescues restarts those servers as an operator would, and returns true. It does so
- * once in a run, in every scenario, and without a decision. */
+ * once for each, and without a decision. Unless the last restart could stop all nodes together, a
+ * call restarts only one. */
 bool last_restart_rescues(struct octo_world *world);
 
 #endif

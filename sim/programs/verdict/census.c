@@ -192,21 +192,22 @@ bool census_suffices(struct octo_world *world, uint32_t serving, char lack[OCTO_
 }
 
 /* Nobody repairs a disk, so a role needs a majority of sound ones to make progress. */
-static bool lacks_sound_majority(const struct octo_world *world, bool errors)
+static uint32_t roles_lacking_majority(const struct octo_world *world, bool errors)
 {
     const uint32_t damaged = nodes_harmed(world, HARM_DAMAGE, errors);
+    uint32_t nodes = 0;
 
     for (uint32_t rest = damaged; rest != 0; rest &= rest - 1) {
         const uint32_t role = roles_peers(world, nodes_nth(rest, 0));
         if (2 * host_count(role & damaged) >= host_count(role))
-            return true;
+            nodes |= role;
     }
-    return false;
+    return nodes;
 }
 
 bool census_excuses_stall(struct octo_world *world, bool reads)
 {
-    if (!lacks_sound_majority(world, reads))
+    if (roles_lacking_majority(world, reads) == 0)
         return false;
     observations_add(&run_of(world)->reached, OBSERVED_EXCUSE,
                      "recoveries without a majority of sound disks", 1);
@@ -215,9 +216,9 @@ bool census_excuses_stall(struct octo_world *world, bool reads)
 
 uint32_t census_needs_restart(const struct octo_world *world)
 {
-    return lacks_sound_majority(world, true) && !lacks_sound_majority(world, false)
-               ? census_failing(world)
-               : 0;
+    if (roles_lacking_majority(world, false) != 0)
+        return 0;
+    return roles_lacking_majority(world, true) & census_failing(world);
 }
 
 /* ---- The end of a run ------------------------------------------------------------------------ */

@@ -62,7 +62,8 @@ bool census_suffices(struct octo_world *world, uint32_t serving, char lack[OCTO_
 /* census_excuses_stall says whether so many disks are damaged that no progress is due, and counts
  * that excuse. If the cluster still `reads`, disks that have returned errors count too. */
 bool census_excuses_stall(struct octo_world *world, bool reads);
-/* census_needs_restart returns census_failing if only those nodes would excuse a stall, or 0. */
+/* census_needs_restart returns the nodes of census_failing whose errors alone would excuse a stall.
+ */
 uint32_t census_needs_restart(const struct octo_world *world);
 
 /* census_judge follows the check of the history. It ends a run that lacks evidence, and then

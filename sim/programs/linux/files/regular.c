@@ -79,6 +79,8 @@ int64_t inode_resize(struct thread *thread, struct inode *inode, uint64_t size)
     if (error != 0 || (error = inode_open(thread, inode)) != 0)
         return error;
     error = inode_copy_up(thread, inode);
+    if (size == 0 && inode->size == 0 && inode->disk != NULL && error == 0)
+        simfs_emptying(disk_fs(inode->disk), inode->node);
     if (size != inode->size && error == 0)
         error = change_make(thread, inode,
                             (struct octo_fs_request){.op = OCTO_FS_TRUNCATE, .offset = size});
