@@ -148,6 +148,15 @@ bool member_has(struct octo_world *world, const struct octo_member *member,
     return about_has_key(member, &node) && about_has_address(member, &node);
 }
 
+bool member_is_at(struct octo_world *world, const struct octo_member *member,
+                  const struct newcomer *newcomer)
+{
+    const struct octo_shim_node node =
+        cluster_node(world, 0, newcomer->address_of, newcomer->key_of);
+
+    return about_has_address(member, &node);
+}
+
 bool member_is(struct octo_world *world, const struct octo_member *member, octo_node_id machine)
 {
     const struct newcomer own = newcomer_of(world, machine);

@@ -20,9 +20,13 @@ static bool change_matches(struct octo_world *world, const struct command *comma
     if (kinds[command->verb] != change->kind ||
         change->check != (command->force ? OCTO_MEMBERS_CHECK_NONE : OCTO_MEMBERS_CHECK_PROBE))
         return false;
+    memcpy(added.items[0].about, change->about, change->about_size);
+    /* Only a leader describes the address of a move. */
+    if (command->verb == VERB_MOVE && change->about_size > 0 &&
+        !member_is_at(world, &added.items[0], &command->newcomer))
+        return false;
     if (command->verb != VERB_ADD)
         return change->id == command->id;
-    memcpy(added.items[0].about, change->about, change->about_size);
     return newcomer_find(world, &command->newcomer, &added) != 0;
 }
 
@@ -51,6 +55,19 @@ static bool event_shadowed(struct octo_world *world, const struct octo_event *ev
     return false;
 }
 
+/* The answer to any other request that such an event fits cannot be judged either. */
+static void requests_shadow(struct octo_world *world, octo_node_id machine,
+                            const struct octo_event *event)
+{
+    for (struct request *request = operator_of(world)->processes[machine].requests; request != NULL;
+         request = request->next) {
+        if (!request->shadowed && event_matches(world, request, event)) {
+            request->shadowed = true;
+            request->owed = OCTO_NEVER;
+        }
+    }
+}
+
 static struct request *event_request(struct octo_world *world, octo_node_id machine,
                                      const struct octo_event *event)
 {
@@ -73,10 +90,13 @@ static void event_attribute(struct octo_world *world, octo_node_id machine,
     const bool changes = event->kind == OCTO_EVENT_MEMBERS;
 
     /* A node that does not lead need not describe the newcomer, so any "add" could be meant. */
-    if ((changes && event->members.change->kind == OCTO_MEMBERS_ADD &&
-         view->role != OCTO_ROLE_LEADER) ||
-        event_shadowed(world, event))
+    if (changes && event->members.change->kind == OCTO_MEMBERS_ADD &&
+        view->role != OCTO_ROLE_LEADER)
         return;
+    if (event_shadowed(world, event)) {
+        requests_shadow(world, machine, event);
+        return;
+    }
     struct request *request = event_request(world, machine, event);
     if (request == NULL) {
         world_break(world, OCTO_PROPERTY_ADMINISTRATION,

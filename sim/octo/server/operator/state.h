@@ -467,9 +467,12 @@ octo_node_id newcomer_conflict(struct octo_world *world, const struct newcomer *
 
 /* newcomer_of describes a machine, and member_is returns true if a member's metadata has that
  * machine's key and peer address, or the one to which it is moving, or any if it is astray.
- * member_has compares it with the key and the peer address of a newcomer. */
+ * member_has compares it with the key and the peer address of a newcomer, and member_is_at only
+ * with that address. */
 struct newcomer newcomer_of(struct octo_world *world, octo_node_id machine);
 bool member_is(struct octo_world *world, const struct octo_member *member, octo_node_id machine);
+bool member_is_at(struct octo_world *world, const struct octo_member *member,
+                  const struct newcomer *newcomer);
 bool member_has(struct octo_world *world, const struct octo_member *member,
                 const struct newcomer *newcomer);
 
