@@ -11,6 +11,8 @@ network:
 disk:
   latency: 200us
   jitter: 200us
+storage:
+  segment-bytes: 128KiB  # A leader whose log stays full does step down.
 workload:
   reads: 0%
   value-bytes: 3KiB
