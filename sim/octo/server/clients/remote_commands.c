@@ -173,9 +173,11 @@ bool remote_write(struct octo_world *world, struct redis_connection *connection,
         command = redis_translate(world, &command);
     if (command.size == 0 ||
         command.size > cluster_settings(world, connection->machine)->options.request_bytes_max) {
-        if (own)
+        /* A request that another node has taken with an ID must not be repeated without it. */
+        const bool refuses = own || once_repeats(world, number);
+        if (refuses)
             client_refused(world, number, OCTO_FATE_TOO_LARGE);
-        return own;
+        return refuses;
     }
     /* Several commands outside of a transaction are not one request. */
     const bool single = own || octo_get_u16(command.bytes + 2) == 1;
