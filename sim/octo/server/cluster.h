@@ -63,6 +63,13 @@ struct machine_settings {
     uint32_t founders; /* The identity file records this. It is 0 for a node that joins. */
 };
 
+/* settings_tag returns what server_founders_tag would for a process with these settings. A peer
+ * without a tag passes for one of release 0.1.1. */
+static inline uint8_t settings_tag(const struct machine_settings *settings)
+{
+    return (uint8_t)(0x80u | settings->founders);
+}
+
 struct machine_settings *cluster_settings(struct octo_world *world, octo_node_id machine);
 
 /* cluster_defers_upgrade returns that option of a machine's settings. */

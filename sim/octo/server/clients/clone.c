@@ -202,7 +202,8 @@ static void transport_start(struct octo_world *world, struct clone *clone, uint6
                                            .unproven_max = 1,
                                            .handshake_ns = sizes->handshake_ns,
                                            .silence_ns = sizes->silence_ns,
-                                           .redial_ns = sizes->redial_ns};
+                                           .redial_ns = sizes->redial_ns,
+                                           .tag = settings_tag(model)};
 
     memcpy(peer.key, cluster_node(world, 0, target->address_of, target->key_of).public_key,
            sizeof peer.key);

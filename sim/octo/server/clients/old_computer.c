@@ -189,7 +189,8 @@ static void transport_start(struct octo_world *world, struct old_computer *old, 
                                            .unproven_max = sizes->unproven_max,
                                            .handshake_ns = sizes->handshake_ns,
                                            .silence_ns = sizes->silence_ns,
-                                           .redial_ns = sizes->redial_ns};
+                                           .redial_ns = sizes->redial_ns,
+                                           .tag = settings_tag(own)};
 
     for (uint32_t set = members & ~(1u << old->machine); set != 0; set &= set - 1) {
         const octo_node_id machine = (octo_node_id)__builtin_ctz(set);
