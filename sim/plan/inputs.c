@@ -182,7 +182,7 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
         if (value[0] >= '1' && value[0] <= '0' + PROGRAMS_NEWEST_RULES && value[1] == '\0')
             plan->options.tuning.engine_values[PROGRAMS_RULES] = (uint64_t)(value[0] - '1');
         else
-            wants = "rules needs a number from 1 to 5";
+            wants = "rules needs a number from 1 to 6";
     } else if (strncmp(text, "trace-hash ", 11) == 0) {
         if (!plan_number(value, 16, UINT64_MAX, &values[PROGRAMS_TRACE_HASH]))
             wants = "trace-hash needs a hexadecimal number";

@@ -7,7 +7,7 @@
 
 #include "sim/scenario/programs.h"
 
-enum { PROGRAMS_NEWEST_RULES = 5 };
+enum { PROGRAMS_NEWEST_RULES = 6 };
 
 /* The table lists (name, first rules, last rules). */
 /* clang-format off */
