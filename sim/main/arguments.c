@@ -1,5 +1,6 @@
 #include "sim/main/arguments.h"
 
+#include "sim/base/save.h"
 #include "sim/engine/registry.h"
 #include "sim/run/world_memory.h"
 #include "sim/run/known/known.h"
@@ -241,6 +242,14 @@ static const char ending[] =
 const char *sim_build_text(void)
 {
     return OCTO_VERSION " " COMPILER;
+}
+
+bool sim_plan_save(const struct octo_plan *plan, const char *path)
+{
+    struct save save;
+
+    return save_begin(&save, path) &&
+           save_end(&save, octo_plan_write(plan, save.file, sim_build_text()));
 }
 
 static void version_print(const void *values)

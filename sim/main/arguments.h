@@ -104,4 +104,8 @@ void sim_avoidances_take(struct sim_arguments *arguments);
 /* sim_build_text names the build in reports: version and compiler. */
 const char *sim_build_text(void);
 
+/* sim_plan_save saves a plan under that name of the build, as sim/base/save.h describes. After an
+ * error, it returns false and sets errno. */
+bool sim_plan_save(const struct octo_plan *plan, const char *path) OCTO_MUST_USE;
+
 #endif

@@ -4,6 +4,7 @@
 
 #include "common/text/text.h"
 #include "sim/base/cache.h"
+#include "sim/base/save.h"
 #include "sim/main/test_build.h"
 #include "sim/main/test_environment.h"
 #include "sim/main/test_inputs.h"
@@ -386,20 +387,11 @@ static char *scenario_text(const struct draft *draft, const char *program)
 /* Another process may be reading the same file. */
 static bool file_put(const char *path, const void *bytes, size_t size, mode_t mode)
 {
-    char temporary[PATH_MAX + 32];
+    struct save save;
 
-    if (access(path, F_OK) == 0)
-        return true;
-    (void)snprintf(temporary, sizeof temporary, "%s.%ld", path, (long)getpid());
-    FILE *const file = fopen(temporary, "we");
-    const bool wrote = file != NULL && fwrite(bytes, 1, size, file) == size;
-    if (file != NULL && fclose(file) == 0 && wrote && chmod(temporary, mode) == 0 &&
-        rename(temporary, path) == 0)
-        return true;
-    const int problem = errno;
-    (void)unlink(temporary);
-    errno = problem;
-    return false;
+    return access(path, F_OK) == 0 ||
+           (save_begin(&save, path) && save_end(&save, fwrite(bytes, 1, size, save.file) == size &&
+                                                           fchmod(fileno(save.file), mode) == 0));
 }
 
 /* Writes a path that ends with a slash. */

@@ -447,18 +447,18 @@ static int plan_finish(struct program *program, struct min_search *search, struc
 /* A search for programs is slow, so it saves each better plan. The new file exists only while it is
  * written, because programs may see it. */
 static int search_and_finish(struct program *program, struct min_search *search,
-                             struct summary *summary, struct min_output *output)
+                             struct summary *summary, struct save *output)
 {
-    const bool saves = of_programs(&search->best) && output->moves;
+    const bool saves = of_programs(&search->best) && output->is_whole;
 
     if (saves) {
-        min_output_drop(output);
+        save_drop(output);
         program->output = output;
     }
     int status = search_run(program, search, summary);
     if (status == EXIT_OK)
         status = plan_finish(program, search, summary);
-    if (saves && !min_output_reopen(output) && status == EXIT_OK)
+    if (saves && !save_begin(output, output->path) && status == EXIT_OK)
         status = min_cannot_write(output);
     return status;
 }
@@ -466,7 +466,7 @@ static int search_and_finish(struct program *program, struct min_search *search,
 /* The result of minimizing a bundle travels as well, unless the user asks for a plan. Only the
  * inputs of the given run and of the last one are logged. */
 static bool bundle_begin(struct arguments *arguments, const struct octo_sim_options *options,
-                         struct min_output *bundle)
+                         struct save *bundle)
 {
     const char *const dot = arguments->output != NULL ? strrchr(arguments->output, '.') : ".plan";
 
@@ -481,7 +481,7 @@ static bool bundle_begin(struct arguments *arguments, const struct octo_sim_opti
     return begun;
 }
 
-static bool bundle_end(const struct min_search *search, struct min_output *bundle)
+static bool bundle_end(const struct min_search *search, struct save *bundle)
 {
     struct octo_sim_result result;
 
@@ -503,7 +503,7 @@ static int minimize(struct arguments *arguments, const struct octo_machine *mach
                                 .progress = min_progress_report,
                                 .context = &program};
     struct summary summary = {.lines = 0};
-    struct min_output output = {.path = NULL}, page = {.path = NULL}, bundle = {.path = NULL};
+    struct save output = {.path = NULL}, page = {.path = NULL}, bundle = {.path = NULL};
 
     if (arguments->pack != NULL || arguments->output != NULL)
         (void)plan_watch(true);
@@ -514,10 +514,12 @@ static int minimize(struct arguments *arguments, const struct octo_machine *mach
     /* Open the outputs before the search, so that a bad path does not waste it. */
     if (status == EXIT_OK && !bundle_begin(arguments, &search.best.options, &bundle))
         status = EXIT_USAGE;
-    else if (status == EXIT_OK && !min_output_open(&output, arguments->output))
+    else if (status == EXIT_OK && !save_begin(&output, arguments->output))
         status = min_cannot_write(&output);
-    else if (status == EXIT_OK && !min_output_open(&page, arguments->html))
+    else if (status == EXIT_OK && !save_begin(&page, arguments->html))
         status = min_cannot_write(&page);
+    programs_output_add(output.beside);
+    programs_output_add(page.beside);
     const char *const paths[] = {output.path, page.path, bundle.path};
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
         if (paths[i] != NULL && command_output_is_standard(paths[i]))
@@ -539,10 +541,10 @@ static int minimize(struct arguments *arguments, const struct octo_machine *mach
             status = EXIT_HARNESS;
         }
     } else {
-        min_output_drop(&output);
-        min_output_drop(&page);
+        save_drop(&output);
+        save_drop(&page);
     }
-    min_output_drop(&bundle);
+    save_drop(&bundle);
     min_events_free(&events);
     min_milestones_free(&program.milestones);
     min_pool_destroy(search.pool);

@@ -29,6 +29,7 @@
 #include <signal.h>
 #include <stdio.h>
 
+#include "sim/base/save.h"
 #include "sim/plan/values.h"
 #include "sim/scenario/vary.h"
 #include "sim/sim.h"
@@ -393,31 +394,11 @@ struct view *min_view(struct min_search *search, const char *path);
  * NULL or memory is exhausted. */
 char *min_story(struct view *view);
 
-/* ---- Output ---------------------------------------------------------------------------------- */
-
-struct min_output {
-    const char *path; /* NULL: standard output */
-    char place[PATH_MAX], beside[PATH_MAX + 8];
-    bool moves;
-    FILE *file; /* the stream to write to */
-};
-
-/* min_output_open begins a new file, without changing any existing file at `path`. On an error it
- * returns false and sets errno. */
-bool min_output_open(struct min_output *output, const char *path) OCTO_MUST_USE;
-/* min_output_reopen begins the file again, after it has been dropped or closed. */
-bool min_output_reopen(struct min_output *output) OCTO_MUST_USE;
-
-/* min_output_drop discards the new file. min_output_close moves it into place if it was written
- * successfully. On an error it returns false, sets errno, and leaves the old file unchanged. */
-void min_output_drop(struct min_output *output);
-bool min_output_close(struct min_output *output, bool wrote) OCTO_MUST_USE;
-
 /* ---- Picture --------------------------------------------------------------------------------- */
 
 /* min_picture writes the view of best as a page, and closes the page. On an error, or if the view
  * is NULL, it returns false and sets errno. */
 bool min_picture(const struct min_search *search, struct view *view,
-                 struct min_output *page) OCTO_MUST_USE;
+                 struct save *page) OCTO_MUST_USE;
 
 #endif

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-bool min_picture(const struct min_search *search, struct view *view, struct min_output *page)
+bool min_picture(const struct min_search *search, struct view *view, struct save *page)
 {
     const struct octo_plan *const plan = &search->best;
     const uint32_t lines = min_lines(plan) + plan_operations(plan);
@@ -14,5 +14,5 @@ bool min_picture(const struct min_search *search, struct view *view, struct min_
     (void)snprintf(title, sizeof title, "A minimized plan: %u line%s, %u node%s", lines,
                    lines == 1 ? "" : "s", nodes, nodes == 1 ? "" : "s");
     errno = ENOMEM;
-    return min_output_close(page, view != NULL && view_page(view, &about, page->file));
+    return save_end(page, view != NULL && view_page(view, &about, page->file));
 }

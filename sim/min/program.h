@@ -41,7 +41,7 @@ struct program {
     bool terminal;     /* Standard error is a terminal. */
     uint64_t shown_ms; /* The last line of progress was written then. */
     /* Unless this is NULL, it is closed, and gets each better plan. `saved` identifies the last. */
-    struct min_output *output;
+    struct save *output;
     uint64_t saved;
 };
 
@@ -71,8 +71,8 @@ bool min_tells_story(const struct arguments *arguments);
 
 /* min_result_write writes the report, the plan and its story, and closes `output`.
  * min_cannot_write reports errno for a file. Both return an exit status. */
-int min_result_write(const struct arguments *arguments, struct min_output *output,
+int min_result_write(const struct arguments *arguments, struct save *output,
                      const struct min_search *search, const struct summary *summary);
-int min_cannot_write(const struct min_output *output);
+int min_cannot_write(const struct save *output);
 
 #endif

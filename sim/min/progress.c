@@ -46,13 +46,13 @@ static void line_show(struct program *program, const struct min_search *search, 
 static void best_save(struct program *program, const struct min_search *search)
 {
     const uint64_t name = plan_hash(&search->best) ^ search->best.quiet_ns;
-    struct min_output *const output = program->output;
+    struct save *const output = program->output;
 
-    if (output == NULL || name == program->saved || !min_output_reopen(output))
+    if (output == NULL || name == program->saved || !save_begin(output, output->path))
         return;
     const bool wrote = octo_plan_write(&search->best, output->file,
                                        "octo-min " OCTO_VERSION "\n# The search had not finished.");
-    if (min_output_close(output, wrote))
+    if (save_end(output, wrote))
         program->saved = name;
 }
 

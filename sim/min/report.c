@@ -179,7 +179,7 @@ static void report(FILE *out, const struct arguments *arguments, const struct mi
     fputc('\n', out);
 }
 
-int min_cannot_write(const struct min_output *output)
+int min_cannot_write(const struct save *output)
 {
     min_complain("cannot write '%s': %s", output->path == NULL ? "-" : output->path,
                  strerror(errno));
@@ -239,7 +239,7 @@ static bool brief_write(const struct octo_plan *plan, const char *build)
     return wrote;
 }
 
-int min_result_write(const struct arguments *arguments, struct min_output *output,
+int min_result_write(const struct arguments *arguments, struct save *output,
                      const struct min_search *search, const struct summary *summary)
 {
     const bool words = min_tells_story(arguments);
@@ -273,7 +273,7 @@ int min_result_write(const struct arguments *arguments, struct min_output *outpu
         puts("\nWhat happens:");
         story_write(story, "", stdout);
     }
-    const int status = min_output_close(output, wrote) ? EXIT_OK : min_cannot_write(output);
+    const int status = save_end(output, wrote) ? EXIT_OK : min_cannot_write(output);
     if (status != EXIT_OK && output->path != NULL) { /* do not lose the search's result */
         min_complain("the plan goes to standard output instead");
         if (!octo_plan_write(&search->best, stdout, build))

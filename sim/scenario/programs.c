@@ -71,7 +71,7 @@ void programs_output_add(const char *path)
 {
     size_t count = 0;
 
-    if (registered == NULL || path == NULL || strcmp(path, "-") == 0)
+    if (registered == NULL || path == NULL || path[0] == '\0' || strcmp(path, "-") == 0)
         return;
     while (outputs[count] != NULL)
         count++;

@@ -411,7 +411,7 @@ void programs_support_use(const struct programs_support *support);
 const struct programs_support *programs_support(void); /* NULL: none is registered */
 
 /* programs_output_add names a file or folder that this process writes, so that programs do not find
- * it in a listing even while it is empty. The path must stay valid. NULL and "-" are ignored.
+ * it in a listing even while it is empty. The path must stay valid. NULL, "" and "-" are ignored.
  * programs_outputs returns them as a list that ends with NULL. Its caller may cut that short. */
 void programs_output_add(const char *path);
 const char **programs_outputs(void);

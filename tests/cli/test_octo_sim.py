@@ -8,6 +8,8 @@ import json
 import os
 import pathlib
 import re
+import resource
+import signal
 import tempfile
 import unittest
 
@@ -464,6 +466,27 @@ class Plans(FolderCase):
             _, again = run_json("--replay", self.plan)
             self.assertEqual((again["hash"], again["seed"]), (run["hash"], 11), flags)
             self.assertIn(f"--replay {self.plan}", again["replay"])
+
+    def test_a_recording_replaces_a_file_completely_or_not_at_all(self):
+        def files_limit():
+            signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
+            resource.setrlimit(resource.RLIMIT_FSIZE, (200, 200))
+
+        link = self.home / "link.plan"
+        link.symlink_to(self.plan.name)
+        self.plan.write_text("an earlier plan\n")
+        self.plan.chmod(0o640)
+        done = execute(PROGRAM, "--seed", 11, *SMALL, "--record", link, status=2, preexec_fn=files_limit)
+        self.assertIn("File too large", done.stderr)
+        self.assertEqual(self.plan.read_text(), "an earlier plan\n")
+        execute(PROGRAM, "--seed", 11, *SMALL, "--record", link, status=0)
+        self.assertTrue(link.is_symlink() and self.plan.read_text().startswith("octo-plan"))
+        self.assertEqual(self.plan.stat().st_mode & 0o777, 0o640)
+        self.assertEqual(sorted(self.home.glob("*.plan*")), [link, self.plan])
+        longest = self.home / ("x" * 255)  # No temporary name fits beside it.
+        longest.touch()
+        execute(PROGRAM, "--seed", 11, *SMALL, "--record", longest, status=0)
+        self.assertEqual(longest.read_bytes(), self.plan.read_bytes())
 
     def test_a_line_that_is_taken_out_changes_the_run(self):
         _, run = run_json("--seed", 11, *SMALL, "--faults", "all", "--record", self.plan)

@@ -1,4 +1,5 @@
 #include "common/output/output.h"
+#include "sim/base/save.h"
 #include "sim/farm/database/code_coverage.h"
 #include "sim/farm/report/formats.h"
 
@@ -56,12 +57,10 @@ bool farm_forms_write(const struct farm_arguments *arguments, const struct farm_
             write_form(stdout, form, summary, store, arguments);
             continue;
         }
-        FILE *file = fopen(path, "we");
-        if (file != NULL)
-            write_form(file, form, summary, store, arguments);
-        bool written = file != NULL && ferror(file) == 0;
-        if (file != NULL && fclose(file) != 0)
-            written = false;
+        struct save save;
+        if (save_begin(&save, path))
+            write_form(save.file, form, summary, store, arguments);
+        const bool written = save_end(&save, true);
         if (!written)
             farm_complain("cannot write %s: %s", path, strerror(errno));
         good = good && written;

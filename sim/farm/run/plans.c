@@ -1,5 +1,6 @@
 #include "sim/farm/run/plans.h"
 
+#include "sim/base/save.h"
 #include "sim/main/run/plan_folder.h"
 
 #include <ctype.h>
@@ -59,22 +60,6 @@ static void name_make(const char *signature, char name[NAME_BYTES + 2])
     name[used] = '\0';
 }
 
-/* The file appears whole or not at all. */
-static bool file_write(const char *path, const char *text)
-{
-    char *const beside = sqlite3_mprintf("%s.%d.new", path, (int)getpid());
-    FILE *const file = beside != NULL ? fopen(beside, "we") : NULL;
-    bool good = file != NULL && fputs(text, file) >= 0;
-
-    good = file != NULL && fclose(file) == 0 && good && rename(beside, path) == 0;
-    if (!good)
-        farm_complain("cannot write %s: %s", path, strerror(errno));
-    if (!good && file != NULL)
-        (void)remove(beside);
-    sqlite3_free(beside);
-    return good;
-}
-
 char *farm_plan_keep(const char *folder, const char *signature, const char *text)
 {
     char name[NAME_BYTES + 2];
@@ -83,8 +68,10 @@ char *farm_plan_keep(const char *folder, const char *signature, const char *text
     char *const path =
         sqlite3_mprintf("%s%s%s%08x.plan", folder, folder[strlen(folder) - 1] == '/' ? "" : "/",
                         name, (unsigned)XXH64(text, strlen(text), 0));
-    if (path != NULL && file_write(path, text))
+    if (path != NULL && save_text(path, text))
         return path;
+    if (path != NULL)
+        farm_complain("cannot write %s: %s", path, strerror(errno));
     sqlite3_free(path);
     return NULL;
 }

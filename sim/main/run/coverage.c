@@ -2,12 +2,10 @@
 
 #include "common/output/output.h"
 #include "sim/base/clock.h"
+#include "sim/base/save.h"
 #include "sim/coverage/coverage.h"
 
 #include <errno.h>
-#include <limits.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #define PAUSE_FACTOR 100u /* Between two updates pass so many times the duration of one. */
 
@@ -29,47 +27,30 @@ bool sim_coverage_begin(const struct sim_program *program)
            complain(program);
 }
 
-static bool file_write(const struct sim_arguments *arguments, FILE *file, uint64_t runs)
+static bool file_save(const struct sim_arguments *arguments, uint64_t runs)
 {
-    if (file == NULL)
+    struct save save;
+
+    if (!save_begin(&save, arguments->coverage))
         return false;
-    coverage_summarize(coverage_modules(), arguments->coverage_only, file, &saved);
+    coverage_summarize(coverage_modules(), arguments->coverage_only, save.file, &saved);
     saved.runs = runs;
     saved.runs_after = arguments->many ? arguments->first + runs - 1 - saved.last_seed : 0;
-    const bool written = ferror(file) == 0;
-    return fclose(file) == 0 && written;
-}
-
-/* A rename must not replace a link or a device. */
-static bool file_replace(const struct sim_arguments *arguments, uint64_t runs)
-{
-    char path[PATH_MAX + 32];
-    struct stat status;
-
-    if (lstat(arguments->coverage, &status) != 0 || !S_ISREG(status.st_mode))
-        return false;
-    (void)snprintf(path, sizeof path, "%s.%d.new", arguments->coverage, getpid());
-    if (file_write(arguments, fopen(path, "wxe"), runs) && rename(path, arguments->coverage) == 0)
-        return true;
-    (void)remove(path);
-    return false;
+    return save_end(&save, true);
 }
 
 bool sim_coverage_save(const struct sim_program *program, uint64_t runs)
 {
-    const struct sim_arguments *const arguments = &program->arguments;
-
-    return !coverage_is_open() || file_replace(arguments, runs) ||
-           file_write(arguments, command_output_open(arguments->coverage), runs) ||
-           complain(program);
+    return !coverage_is_open() || file_save(&program->arguments, runs) || complain(program);
 }
 
 void sim_coverage_update(const struct sim_program *program, uint64_t runs)
 {
-    if (!coverage_is_open() || sim_clock_ns() < due_ns)
+    if (!coverage_is_open() || sim_clock_ns() < due_ns ||
+        !save_is_whole(program->arguments.coverage))
         return;
     const uint64_t begin_ns = sim_clock_ns();
-    (void)file_replace(&program->arguments, runs); /* sim_coverage_save reports errors. */
+    (void)file_save(&program->arguments, runs); /* sim_coverage_save reports errors. */
     due_ns = begin_ns + PAUSE_FACTOR * (sim_clock_ns() - begin_ns);
 }
 

@@ -12,7 +12,7 @@ static bool cannot_write(const char *name, const char *path, const char *why)
 }
 
 bool sim_pack_begin(const char *name, const struct octo_sim_options *options, const char *path,
-                    struct min_output *output)
+                    struct save *output)
 {
     if (options->host != OCTO_SIM_HOST_PROGRAMS) {
         octo_complain_as(name, "--pack is for scenarios with 'host: programs'; other plans need no "
@@ -21,18 +21,18 @@ bool sim_pack_begin(const char *name, const struct octo_sim_options *options, co
     }
     if (strcmp(path, "-") == 0)
         return cannot_write(name, path, "--pack needs the name of a file");
-    if (!plan_watch(true) || !min_output_open(output, path))
+    if (!plan_watch(true) || !save_begin(output, path))
         return cannot_write(name, path, strerror(errno));
+    programs_output_add(output->beside);
     return true;
 }
 
 bool sim_pack_end(const char *name, const struct octo_plan *plan, uint64_t hash,
-                  struct min_output *output, FILE *listing)
+                  struct save *output, FILE *listing)
 {
     char error[BUNDLE_ERROR_BYTES];
     const bool packed = plan_pack(plan, hash, output->file, listing, error);
-    const bool closed = min_output_close(output, packed);
 
-    output->file = NULL;
-    return closed || cannot_write(name, output->path, packed ? strerror(errno) : error);
+    return save_end(output, packed) ||
+           cannot_write(name, output->path, packed ? strerror(errno) : error);
 }

@@ -8,8 +8,8 @@
  * bundle of a plan whose run has this trace hash, and lists the private files on `listing`. If they
  * return false, they have complained as the program `name`, and have dropped the output. */
 bool sim_pack_begin(const char *name, const struct octo_sim_options *options, const char *path,
-                    struct min_output *output) OCTO_MUST_USE;
+                    struct save *output) OCTO_MUST_USE;
 bool sim_pack_end(const char *name, const struct octo_plan *plan, uint64_t hash,
-                  struct min_output *output, FILE *listing) OCTO_MUST_USE;
+                  struct save *output, FILE *listing) OCTO_MUST_USE;
 
 #endif

@@ -68,10 +68,8 @@ static bool plan_load(struct sim_program *program, struct octo_plan *plan)
 static bool plan_save(const struct sim_program *program, const struct octo_plan *plan)
 {
     const char *path = program->arguments.record;
-    FILE *file = command_output_is_standard(path) ? stdout : fopen(path, "w");
-    bool wrote = file != NULL && octo_plan_write(plan, file, sim_build_text());
-    if (file != NULL && file != stdout)
-        wrote = fclose(file) == 0 && wrote;
+    const bool wrote = sim_plan_save(plan, path);
+
     if (!wrote)
         sim_complain(program, "cannot write '%s': %s; --record needs a file that can be written",
                      path, strerror(errno));
@@ -120,7 +118,7 @@ struct single {
     struct sim_watching *watching;
     const struct octo_plan *plan;
     struct octo_plan *recording;
-    struct min_output *bundle;
+    struct save *bundle;
     struct inspection *inspection;
     char unwritten[OCTO_SCENARIO_ERROR_BYTES]; /* why --keep or --history has failed, or "" */
 };
@@ -318,7 +316,7 @@ static enum sim_exit single_run(struct single *single, struct octo_plan *plan)
         status = sim_crash_supervise(program->machine, run_supervised, single);
     else
         sim_replay_notes(program, plan);
-    min_output_drop(single->bundle);
+    save_drop(single->bundle);
     return status;
 }
 
@@ -329,7 +327,7 @@ enum sim_exit sim_single(struct sim_program *program)
     struct octo_plan recording = {0};
     struct sim_watching watching;
     struct inspection inspection;
-    struct min_output bundle = {.path = NULL};
+    struct save bundle = {.path = NULL};
     const bool replay = program->arguments.replay != NULL;
     const bool record = program->arguments.record != NULL || program->arguments.pack != NULL;
     const bool branches = program->arguments.branches;

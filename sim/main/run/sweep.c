@@ -28,11 +28,7 @@
 
 static bool plan_save(const struct sim_program *program, struct octo_plan *plan, const char *path)
 {
-    FILE *const file = fopen(path, "w");
-    const bool wrote = file != NULL && octo_plan_named(plan, program->arguments.scenario_name) &&
-                       octo_plan_write(plan, file, sim_build_text());
-
-    if (file != NULL && fclose(file) == 0 && wrote)
+    if (octo_plan_named(plan, program->arguments.scenario_name) && sim_plan_save(plan, path))
         return true;
     sim_complain(program, "cannot write '%s': %s", path, strerror(errno));
     return false;

@@ -165,13 +165,11 @@ static void plan_save(struct test_search *search, struct test_finding *finding,
     memcpy(plan->expect, finding->signature, sizeof plan->expect);
     failed_tests_describe(plan, outcome);
     errno = ENAMETOOLONG;
-    FILE *const file = octo_plan_named(plan, search->program->arguments.scenario_name) &&
-                               test_plan_path(&plan->options, finding->signature, path)
-                           ? fopen(path, "we")
-                           : NULL;
-    const bool wrote = file != NULL && octo_plan_write(plan, file, sim_build_text());
+    const bool saved = octo_plan_named(plan, search->program->arguments.scenario_name) &&
+                       test_plan_path(&plan->options, finding->signature, path) &&
+                       sim_plan_save(plan, path);
     free(finding->plan);
-    finding->plan = file != NULL && fclose(file) == 0 && wrote ? strdup(path) : NULL;
+    finding->plan = saved ? strdup(path) : NULL;
     if (finding->plan == NULL)
         sim_complain(search->program,
                      "cannot save a plan in the cache: %s; OCTO_CACHE names another",

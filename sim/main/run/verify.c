@@ -187,9 +187,7 @@ static void failure_save(struct verifier *verifier)
         (verifier->evidence->finding.stage >= STAGE_OWN_SEED && !seed_record(verifier)))
         return;
     memcpy(verifier->failing.expect, result->signature, sizeof verifier->failing.expect);
-    FILE *const file = fopen(path, "we");
-    const bool wrote = file != NULL && octo_plan_write(&verifier->failing, file, sim_build_text());
-    result->saved = file != NULL && fclose(file) == 0 && wrote;
+    result->saved = sim_plan_save(&verifier->failing, path);
     if (!result->saved)
         (void)snprintf(result->note, sizeof result->note, "cannot write '%.400s': %s", path,
                        strerror(errno));
