@@ -1,6 +1,6 @@
 #include "sim/farm/arguments.h"
 
-#include "sim/farm/run/cpus.h"
+#include "sim/run/search/cpus.h"
 #include "sim/farm/database/inputs.h"
 #include "sim/main/run_flags.h"
 
@@ -466,7 +466,7 @@ bool farm_arguments_parse(struct farm_arguments *arguments, int argc, char **arg
                                 .shard = 1,
                                 .shards = 1,
                                 .memory_bytes = (uint64_t)1 << 30,
-                                .jobs = (uint32_t)octo_min_u64(farm_cpu_count(), FARM_JOBS_MAX)};
+                                .jobs = (uint32_t)octo_min_u64(cpus_usable(), FARM_JOBS_MAX)};
     if (argc > 1 && strcmp(argv[1], "report") == 0)
         arguments->command = FARM_REPORT;
     else if (argc > 1 && strcmp(argv[1], "merge") == 0)

@@ -4,6 +4,7 @@
 #include "sim/base/host_memory.h"
 #include "sim/engine/registry.h"
 #include "sim/run/checkpoints.h"
+#include "sim/run/search/cpus.h"
 #include "sim/main/run/pack.h"
 #include "sim/run/tries/tries.h"
 #include "sim/min/follow.h"
@@ -266,10 +267,8 @@ static bool pool_start(struct program *program, struct min_search *search)
 {
     const struct arguments *arguments = program->arguments;
     const bool programs = of_programs(&search->best);
-    const long cores = programs ? 1 : sysconf(_SC_NPROCESSORS_ONLN);
-    const uint32_t jobs = arguments->jobs != 0 ? arguments->jobs
-                          : cores < 1          ? 1
-                                               : (uint32_t)octo_min_u64(JOBS_MAX, (uint64_t)cores);
+    const uint32_t cores = programs ? 1 : (uint32_t)octo_min_u64(JOBS_MAX, cpus_usable());
+    const uint32_t jobs = arguments->jobs != 0 ? arguments->jobs : cores;
 
     if (arguments->for_ns != OCTO_NEVER)
         program->limit_ms = arguments->for_ns / OCTO_MS;

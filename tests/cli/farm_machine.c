@@ -6,7 +6,7 @@
  * `octo-farm-trapped --replay PLAN` replays a plan. */
 #include "sim/sim.h"
 #include "sim/farm/farm.h"
-#include "sim/farm/run/cpus.h"
+#include "sim/run/search/cpus.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -69,7 +69,7 @@ int main(int argc, char **argv)
 {
     struct octo_machine machine = octo_machine_kv;
     if (argc == 4 && strcmp(argv[1], "quota") == 0)
-        return printf("%u\n", farm_cpu_quota(argv[2], argv[3])) < 0;
+        return printf("%u\n", cpus_quota(argv[2], argv[3])) < 0;
     machine.apply = trapped_apply;
     if (argc > 1 && strcmp(argv[1], "--replay") == 0)
         return octo_sim_main(argc, argv, &machine);

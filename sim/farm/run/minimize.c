@@ -10,7 +10,7 @@
 
 #include "sim/base/child.h"
 #include "sim/main/run/plan_folder.h"
-#include "sim/farm/run/cpus.h"
+#include "sim/run/search/cpus.h"
 #include "sim/farm/run/plans.h"
 #include "sim/farm/database/rows.h"
 
@@ -119,7 +119,7 @@ static const char *watch(const struct maker *maker, const struct job *job, pid_t
         job->slow
             ? SLOW_BUDGETS * maker->arguments->programs_budget_ns + SECONDS_IN_ALL * OCTO_SECOND
             : maker->seconds * OCTO_SECOND + 3 * maker->arguments->budget_ns;
-    struct farm_meter meter = farm_meter_start(child, 0);
+    struct child_meter meter = child_meter_start(child, 0);
     for (;;) {
         siginfo_t ended = {0};
         if (waitid(P_PID, (id_t)child, &ended, WEXITED | WNOHANG | WNOWAIT) != 0 ||
@@ -127,9 +127,9 @@ static const char *watch(const struct maker *maker, const struct job *job, pid_t
             return NULL;
         if (*maker->stop)
             return "the farm was interrupted";
-        if (farm_meter_read(&meter) > limit_ns)
+        if (child_meter_read(&meter) > limit_ns)
             return "it took too long";
-        if (farm_is_too_large(child, 2 * maker->arguments->memory_bytes))
+        if (child_is_too_large(child, 2 * maker->arguments->memory_bytes))
             return "it needed too much memory";
         (void)poll(NULL, 0, POLL_MS);
     }

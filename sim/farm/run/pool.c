@@ -6,7 +6,7 @@
 #include "sim/run/isolation/isolate.h"
 #include "sim/run/checkpoints.h"
 #include "sim/farm/run/backlog.h"
-#include "sim/farm/run/cpus.h"
+#include "sim/run/search/cpus.h"
 #include "sim/base/host_limits.h"
 
 #include <errno.h>
@@ -24,11 +24,11 @@ _Static_assert(FARM_JOBS_MAX <= SIM_WORKERS_MAX, "each job has a worker");
 
 struct worker {
     uint32_t number;
-    uint64_t begin_ns;       /* when the first task of the queue began, at the latest */
-    struct farm_meter meter; /* of that task, for the process that runs it now */
-    uint64_t used_ns;        /* by that task, at the last reading of the meter */
-    uint64_t carried_ns;     /* of that, by earlier processes */
-    bool retried;            /* that task has already been killed once from outside */
+    uint64_t begin_ns;        /* when the first task of the queue began, at the latest */
+    struct child_meter meter; /* of that task, for the process that runs it now */
+    uint64_t used_ns;         /* by that task, at the last reading of the meter */
+    uint64_t carried_ns;      /* of that, by earlier processes */
+    bool retried;             /* that task has already been killed once from outside */
     uint32_t length;
     struct farm_task queue[QUEUE_LENGTH];
     enum farm_ending killed_for; /* 0: the farm has not killed it */
@@ -154,7 +154,7 @@ static void work(void *context, uint32_t number, int socket)
         result.ending = ending_of(&result.outcome);
         if (result.outcome.sim.used_bytes > pool->arguments->memory_bytes)
             too_large(&result, &block);
-        result.worker_cpu_ns = farm_cpu_ns(0);
+        result.worker_cpu_ns = cpus_used_ns(0);
         sim_worker_send(socket, &result, sizeof result);
     }
     checkpoints_destroy(cache);
@@ -167,7 +167,7 @@ static void begin_task(const struct pool *pool, struct worker *worker, uint64_t 
 {
     worker->begin_ns = sim_clock_ns();
     worker->used_ns = worker->carried_ns = 0;
-    worker->meter = farm_meter_start(pool->children.processes[worker->number], cpu_ns);
+    worker->meter = child_meter_start(pool->children.processes[worker->number], cpu_ns);
 }
 
 static bool start(struct pool *pool, struct worker *worker)
@@ -321,14 +321,14 @@ static void watch(struct pool *pool, struct worker *worker)
         return;
     if (runner != worker->meter.process) {
         worker->carried_ns = worker->used_ns;
-        worker->meter = farm_meter_start(runner, copy != 0 ? 0 : farm_cpu_ns(process));
+        worker->meter = child_meter_start(runner, copy != 0 ? 0 : cpus_used_ns(process));
     }
-    worker->used_ns = worker->carried_ns + farm_meter_read(&worker->meter);
+    worker->used_ns = worker->carried_ns + child_meter_read(&worker->meter);
     if (worker->used_ns >
         farm_budget_ns(pool->arguments,
                        pool->arguments->scenarios[worker->queue[0].scenario].options.host))
         worker->killed_for = FARM_HANG;
-    else if (farm_is_too_large(runner, pool->arguments->memory_bytes))
+    else if (child_is_too_large(runner, pool->arguments->memory_bytes))
         worker->killed_for = FARM_MEMORY;
     if (worker->killed_for != 0)
         (void)kill(process, SIGKILL);
@@ -347,13 +347,13 @@ static bool serve(struct pool *pool)
         }
         if (busy == 0 || pool->owner->request(pool->owner->context) == FARM_STOP)
             return true;
-        if (poll(pool->polled, jobs, FARM_LOOK_MS) < 0 && errno != EINTR)
+        if (poll(pool->polled, jobs, SEARCH_LOOK_MS) < 0 && errno != EINTR)
             return false;
         for (uint32_t i = 0; i < jobs; i++) {
             if (!hear(pool, &pool->workers[i]))
                 return false;
         }
-        if (sim_clock_ns() - looked_ns < FARM_LOOK_MS * OCTO_MS)
+        if (sim_clock_ns() - looked_ns < SEARCH_LOOK_MS * OCTO_MS)
             continue;
         looked_ns = sim_clock_ns();
         for (uint32_t i = 0; i < jobs; i++)

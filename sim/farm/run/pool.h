@@ -13,7 +13,7 @@ enum farm_ending {
     FARM_BROKEN,
     FARM_UNDECIDED,
     FARM_CRASH,  /* the worker died of a signal, or exited */
-    FARM_HANG,   /* more than --budget (see struct farm_meter) */
+    FARM_HANG,   /* more than --budget (see struct child_meter) */
     FARM_MEMORY, /* more than --memory */
     FARM_ENDING_COUNT,
 };

@@ -25,6 +25,20 @@ struct run_request sim_request(const struct sim_program *program)
                                 .cost = program->cost};
 }
 
+struct search_settings sim_search_settings(const struct sim_program *program,
+                                           const struct sim_block *block)
+{
+    const struct sim_arguments *const arguments = &program->arguments;
+
+    return (struct search_settings){.jobs = arguments->jobs > 1 ? arguments->jobs : 0,
+                                    .ordered = true,
+                                    .falls_back = true,
+                                    .machine = program->machine,
+                                    .name = program->name,
+                                    .block = block,
+                                    .no_checkpoints = arguments->no_checkpoints};
+}
+
 void sim_run_announce(const struct sim_program *program, const struct octo_sim_options *options)
 {
     char command[SIM_REPLAY_BYTES];

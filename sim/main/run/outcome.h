@@ -7,13 +7,18 @@
 #include "sim/main/report/properties.h"
 #include "sim/main/run/confirm.h"
 #include "sim/run/isolation/supervisor.h"
-#include "sim/run/run.h"
+#include "sim/run/search/search.h"
 
 /* These are the members of struct octo_sim_availability, as JSON names them. */
 #define SIM_AVAILABILITY_FIELDS(F) F(sound_ns) F(degraded_ns) F(requests) F(longest_ns) F(bound_ns)
 
 /* sim_request returns what all runs of the command line have in common. */
 struct run_request sim_request(const struct sim_program *program);
+
+/* sim_search_settings returns those of an ordered search under --jobs, without its callbacks. One
+ * job means that this process makes every run. */
+struct search_settings sim_search_settings(const struct sim_program *program,
+                                           const struct sim_block *block);
 
 /* sim_run_announce flushes the output, and prepares the report on a crash of the next run. */
 void sim_run_announce(const struct sim_program *program, const struct octo_sim_options *options);

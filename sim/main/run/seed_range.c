@@ -1,10 +1,8 @@
 #include "sim/main/run/seed_range.h"
 
 #include "sim/main/run/coverage.h"
-#include "sim/run/checkpoints.h"
 #include "sim/main/run/determinism.h"
 #include "sim/main/run/interruption.h"
-#include "sim/main/run/jobs.h"
 #include "sim/main/report/cases.h"
 #include "sim/main/report/groups.h"
 #include "sim/main/report/json.h"
@@ -13,6 +11,7 @@
 #include "sim/main/report/summary.h"
 #include "sim/main/report/tests.h"
 #include "sim/base/host_limits.h"
+#include "sim/world/trap.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -25,14 +24,26 @@ struct many {
     uint64_t seed;
     int signal; /* the signal that killed the last run; 0: none */
     struct sim_block block;
-    struct checkpoints *cache;
-    struct sim_jobs *jobs; /* NULL: this process makes every run */
+    struct search *search;
+    uint64_t added; /* the latest seed that the search has got */
+    bool failed;    /* A run could not be made. */
     struct sim_sums sums;
     struct sim_groups groups;
     struct run_result outcome;
     struct sim_difference difference;
     uint64_t begin_ns, prepared_ns;
     struct sim_progress progress;
+};
+
+/* A worker begins with the kinds of the search so far, which saves calls of a user's `text`. */
+struct seed_task {
+    uint64_t seed;
+    struct command_kinds kinds;
+};
+
+struct seed_result {
+    struct run_result outcome;
+    struct command_kinds kinds;
 };
 
 static void add_availability(struct octo_sim_availability *sums,
@@ -93,33 +104,57 @@ static void add(struct sim_sums *sums, const struct run_result *outcome)
         sums->used_bytes = result->used_bytes;
 }
 
-static bool run(struct many *many, const struct octo_sim_options *options)
+static bool seed_make(const struct sim_program *program, const struct search_worker *worker,
+                      const struct octo_sim_options *options, struct run_result *outcome)
 {
-    const struct sim_program *program = many->program;
     const struct checkpoint_order order = {.keeps_start = programs_start_is_shared(options) &&
                                                           options->seed < program->arguments.last};
     struct run_request request = sim_request(program);
 
-    sim_run_announce(program, options);
+    request.options = options;
+    request.block = worker->block;
+    return worker->here && program->tests != NULL
+               ? test_search_run(program->tests, request, outcome)
+               : search_make(worker, request, order, outcome);
+}
+
+/* Only this process explains a crash, and it writes straight to `many`, which outlives it. */
+static bool seed_make_here(struct many *many, const struct search_worker *worker,
+                           const struct octo_sim_options *options)
+{
+    const struct sim_program *const program = many->program;
+
     if (program->arguments.check_determinism)
         return sim_determinism_check(program, options, &many->block, &many->outcome,
                                      &many->difference);
-    request.options = options;
-    request.block = &many->block;
-    const bool taken = many->jobs != NULL &&
-                       sim_jobs_take(many->jobs, options->seed, &many->outcome, &many->sums.kinds);
-    if (!taken && !(program->tests != NULL
-                        ? test_search_run(program->tests, request, &many->outcome)
-                        : checkpoints_run(many->cache, &request, &order, &many->outcome))) {
-        sim_complain(program, "cannot create a world for seed %llu",
-                     (unsigned long long)options->seed);
+    do {
+        if (!seed_make(program, worker, options, &many->outcome)) {
+            sim_complain(program, "cannot create a world for seed %" PRIu64, options->seed);
+            return false;
+        }
+    } while (kinds_broke_run(&many->sums.kinds));
+    return true;
+}
+
+static bool seed_work(void *context, const struct search_worker *worker, const void *given,
+                      void *made)
+{
+    static struct command_kinds *kinds; /* of a worker, which shares them with its checkpoints */
+    struct many *const many = context;
+    const struct seed_task *const task = given;
+    struct seed_result *const result = made;
+    struct octo_sim_options options = many->program->arguments.options;
+
+    octo_sim_options_seed(&options, task->seed);
+    if (worker->here)
+        return seed_make_here(many, worker, &options);
+    if (kinds == NULL && (kinds = sim_shared_map(sizeof *kinds)) == NULL)
         return false;
-    }
-    const char *const note = taken ? sim_jobs_note(many->jobs) : checkpoints_note(many->cache);
-    if (note != NULL) {
-        sim_progress_clear(&many->progress);
-        sim_complain(program, "note: %s", note);
-    }
+    *kinds = task->kinds;
+    kinds_watch(kinds);
+    if (!seed_make(many->program, worker, &options, &result->outcome) || kinds_broke_run(kinds))
+        return false;
+    result->kinds = *kinds;
     return true;
 }
 
@@ -260,73 +295,130 @@ static void minimizable_take(struct sim_sums *sums, const struct run_result *out
     sums->minimizable_sort = sort;
 }
 
-static bool run_all(struct many *many)
+/* Prepares for the run of many->seed, and for a crash or an interruption during it. */
+static void seed_expect(struct many *many)
 {
-    const struct sim_arguments *arguments = &many->program->arguments;
-    for (;; many->seed++) {
-        struct octo_sim_options options = arguments->options;
-        octo_sim_options_seed(&options, many->seed);
-        progress_show(many);
-        if (many->sums.runs == 0 || sim_clock_ns() - many->prepared_ns >= PREPARE_NS ||
-            run_status(&many->outcome) != SIM_EXIT_OK) {
-            sim_interruption_prepare(many->program, interruption_report, many);
-            many->prepared_ns = sim_clock_ns();
-        }
-        if (!run(many, &options) || (kinds_broke_run(&many->sums.kinds) && !run(many, &options)))
-            return false;
-        many->signal = sim_crash_settle(&many->outcome);
-        add(&many->sums, &many->outcome);
-        many->sums.different += many->difference.found;
-        const enum sim_novelty novelty = run_status(&many->outcome) == SIM_EXIT_BROKEN
-                                             ? sim_groups_add(&many->groups, &many->outcome)
-                                             : SIM_FAILURE_NEW;
-        many->sums.known = many->groups.known_runs;
-        many->signal = novelty == SIM_FAILURE_KNOWN ? 0 : many->signal;
-        if (novelty != SIM_FAILURE_KNOWN && run_status(&many->outcome) == SIM_EXIT_BROKEN)
-            minimizable_take(&many->sums, &many->outcome);
-        if (many->program->tests != NULL && run_status(&many->outcome) == SIM_EXIT_BROKEN) {
-            sim_progress_clear(&many->progress);
-            sim_jobs_pause(many->jobs);
-            test_search_take(many->program->tests, &many->outcome, &many->sums);
-        }
-        report(many, novelty);
-        many->sums.complete =
-            options.seed == arguments->last || (sim_time_left_ns(many->program) == 0 &&
-                                                !sim_jobs_have_begun(many->jobs, options.seed + 1));
-        if (many->sums.complete || search_ends(many))
-            return true;
-        sim_coverage_update(many->program, many->sums.runs);
+    struct octo_sim_options options = many->program->arguments.options;
+
+    progress_show(many);
+    if (many->sums.runs == 0 || sim_clock_ns() - many->prepared_ns >= PREPARE_NS ||
+        run_status(&many->outcome) != SIM_EXIT_OK) {
+        sim_interruption_prepare(many->program, interruption_report, many);
+        many->prepared_ns = sim_clock_ns();
     }
+    octo_sim_options_seed(&options, many->seed);
+    sim_run_announce(many->program, &options);
+}
+
+static void outcome_take(struct many *many)
+{
+    many->signal = sim_crash_settle(&many->outcome);
+    add(&many->sums, &many->outcome);
+    many->sums.different += many->difference.found;
+    const bool broken = run_status(&many->outcome) == SIM_EXIT_BROKEN;
+    const enum sim_novelty novelty =
+        broken ? sim_groups_add(&many->groups, &many->outcome) : SIM_FAILURE_NEW;
+    many->sums.known = many->groups.known_runs;
+    many->signal = novelty == SIM_FAILURE_KNOWN ? 0 : many->signal;
+    if (broken && novelty != SIM_FAILURE_KNOWN)
+        minimizable_take(&many->sums, &many->outcome);
+    if (broken && many->program->tests != NULL) {
+        sim_progress_clear(&many->progress);
+        search_pause(many->search);
+        test_search_take(many->program->tests, &many->outcome, &many->sums);
+    }
+    report(many, novelty);
+}
+
+static enum search_answer seed_take(void *context, const struct search_run *run)
+{
+    struct many *const many = context;
+    const struct sim_program *const program = many->program;
+    const struct seed_result *const result = run->result;
+
+    many->failed = run->ending != SEARCH_DONE;
+    if (many->failed)
+        return SEARCH_STOP;
+    if (!run->here) {
+        many->outcome = result->outcome;
+        kinds_merge(&many->sums.kinds, &result->kinds);
+    }
+    if (run->note != NULL) {
+        sim_progress_clear(&many->progress);
+        sim_complain(program, "note: %s", run->note);
+    }
+    outcome_take(many);
+    many->sums.complete = many->seed == program->arguments.last ||
+                          (many->seed == many->added && sim_time_left_ns(program) == 0);
+    if (many->sums.complete || search_ends(many))
+        return SEARCH_STOP;
+    sim_coverage_update(program, many->sums.runs);
+    many->seed++;
+    seed_expect(many);
+    return SEARCH_GO_ON;
+}
+
+/* A trap belongs to the run that has crashed the previous process, so no worker may inherit it. */
+static void seeds_add(struct many *many)
+{
+    const struct sim_program *const program = many->program;
+    const uint64_t first = many->seed;
+
+    seed_expect(many);
+    for (uint64_t seed = first;
+         search_wants(many->search) && (seed == first || sim_time_left_ns(program) > 0); seed++) {
+        const bool trapped = trap_get()->call.number != 0 || trap_get()->text.number != 0;
+        struct octo_sim_options options = program->arguments.options;
+        octo_sim_options_seed(&options, many->added = seed);
+        search_add(many->search, &(struct seed_task){seed, many->sums.kinds},
+                   (struct search_order){.group = search_group(&options, 0), .here = trapped});
+        if (seed == program->arguments.last)
+            break;
+    }
+    if (search_finish(many->search))
+        many->sums.complete = true;
+}
+
+static struct search *seeds_open(struct many *many)
+{
+    const struct sim_arguments *const arguments = &many->program->arguments;
+    struct search_settings settings = sim_search_settings(many->program, &many->block);
+
+    settings.context = many;
+    settings.task_bytes = sizeof(struct seed_task);
+    settings.result_bytes = sizeof(struct seed_result);
+    settings.work = seed_work;
+    settings.take = seed_take;
+    if (arguments->options.host != OCTO_SIM_HOST_PROGRAMS)
+        settings.queue = SEARCH_QUEUE_MAX;
+    else /* A run of programs is long, and those in a queue still begin after the time is over. */
+        settings.queue = arguments->for_ns != 0 ? 1 : 2;
+    settings.ends_ns = arguments->for_ns != 0 ? many->program->began_ns + arguments->for_ns : 0;
+    return search_open(&settings);
 }
 
 static enum sim_exit run_and_sum(void *context)
 {
     struct many *const many = context;
     const struct sim_program *const program = many->program;
-    const bool parallel = program->arguments.jobs > 1;
-    const struct checkpoint_settings settings = {
-        .memory_bytes = program->arguments.no_checkpoints || parallel ? 0 : checkpoints_memory(1)};
 
     if (!sim_block_map(&many->block, &program->arguments.options, 0, NULL) ||
-        (many->cache = checkpoints_create(&settings)) == NULL ||
-        (parallel && (many->jobs = sim_jobs_create(program, &many->block)) == NULL)) {
+        (many->search = seeds_open(many)) == NULL) {
         sim_complain(program, "no address space for a world: %s", sim_limit_of_memory());
         return SIM_EXIT_HARNESS;
     }
     if (kinds_broke_run(&many->sums.kinds)) /* in the previous process: remove its trap */
         (void)sim_crash_settle(&many->outcome);
     kinds_watch(program->arguments.check_determinism ? NULL : &many->sums.kinds);
-    const bool good = run_all(many);
+    seeds_add(many);
     kinds_watch(NULL);
     sim_progress_clear(&many->progress);
-    sim_jobs_destroy(many->jobs);
-    many->jobs = NULL;
-    if (good && program->tests != NULL)
+    search_close(many->search);
+    if (!many->failed && program->tests != NULL)
         test_search_end(program->tests, &many->outcome);
-    checkpoints_destroy(many->cache);
     sim_block_unmap(&many->block);
     const bool saved = sim_coverage_save(program, many->sums.runs);
-    if (!good)
+    if (many->failed)
         return SIM_EXIT_HARNESS;
     judge_sums(program, &many->sums);
     sums_report(program, many);

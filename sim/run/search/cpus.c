@@ -1,10 +1,13 @@
-#include "sim/farm/run/cpus.h"
+#include "sim/run/search/cpus.h"
 
-#include "sim/main/run/outcome.h"
+#include "sim/base/clock.h"
+#include "sim/sim.h"
 
 #include <limits.h>
 #include <sched.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -69,7 +72,7 @@ static bool lists_cpu(char *controllers)
 }
 
 /* Each line is ID:CONTROLLERS:PATH. The line of version 2 names no controllers. */
-uint32_t farm_cpu_quota(const char *groups, const char *root)
+uint32_t cpus_quota(const char *groups, const char *root)
 {
     char line[PATH_MAX];
     uint64_t least = UINT32_MAX;
@@ -92,14 +95,14 @@ uint32_t farm_cpu_quota(const char *groups, const char *root)
     return (uint32_t)least;
 }
 
-uint32_t farm_cpu_count(void)
+uint32_t cpus_usable(void)
 {
     cpu_set_t allowed[CPUS_MAX / CPU_SETSIZE];
     const long cpus = sched_getaffinity(0, sizeof allowed, allowed) == 0
                           ? CPU_COUNT_S(sizeof allowed, allowed)
                           : sysconf(_SC_NPROCESSORS_ONLN);
     return (uint32_t)octo_min_u64(cpus < 1 ? 1 : (uint64_t)cpus,
-                                  farm_cpu_quota("/proc/self/cgroup", "/sys/fs/cgroup"));
+                                  cpus_quota("/proc/self/cgroup", "/sys/fs/cgroup"));
 }
 
 /* ---- Child processes ------------------------------------------------------------------------- */
@@ -111,7 +114,7 @@ static void read_process(pid_t process, const char *name, char text[LINE_BYTES])
     read_text(folder, name, text);
 }
 
-uint64_t farm_cpu_ns(pid_t process)
+uint64_t cpus_used_ns(pid_t process)
 {
     clockid_t clock;
     struct timespec time;
@@ -120,7 +123,7 @@ uint64_t farm_cpu_ns(pid_t process)
     return (uint64_t)time.tv_sec * OCTO_SECOND + (uint64_t)time.tv_nsec;
 }
 
-bool farm_is_too_large(pid_t process, uint64_t world_bytes)
+bool child_is_too_large(pid_t process, uint64_t world_bytes)
 {
     char text[LINE_BYTES];
     read_process(process, "statm", text);
@@ -138,18 +141,18 @@ static bool is_asleep(pid_t process)
     return name_end != NULL && strncmp(name_end, ") S", 3) == 0;
 }
 
-struct farm_meter farm_meter_start(pid_t process, uint64_t begin_cpu_ns)
+struct child_meter child_meter_start(pid_t process, uint64_t begin_cpu_ns)
 {
-    return (struct farm_meter){
+    return (struct child_meter){
         .process = process, .begin_cpu_ns = begin_cpu_ns, .looked_ns = sim_clock_ns()};
 }
 
-uint64_t farm_meter_read(struct farm_meter *meter)
+uint64_t child_meter_read(struct child_meter *meter)
 {
-    const uint64_t now_ns = sim_clock_ns(), cpu_ns = farm_cpu_ns(meter->process);
+    const uint64_t now_ns = sim_clock_ns(), cpu_ns = cpus_used_ns(meter->process);
     /* One sample says little about a long interval, in which this process may have been stopped. */
     if (is_asleep(meter->process))
-        meter->asleep_ns += octo_min_u64(now_ns - meter->looked_ns, OCTO_MS * 2 * FARM_LOOK_MS);
+        meter->asleep_ns += octo_min_u64(now_ns - meter->looked_ns, OCTO_MS * 2 * SEARCH_LOOK_MS);
     meter->looked_ns = now_ns;
     return meter->asleep_ns + (cpu_ns > meter->begin_cpu_ns ? cpu_ns - meter->begin_cpu_ns : 0);
 }
