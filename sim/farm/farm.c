@@ -80,7 +80,7 @@ static void progress(struct farm *farm)
         show_bar(farm, rate);
 }
 
-static enum farm_request request(void *context)
+static bool goes_on(void *context)
 {
     struct farm *farm = context;
     progress(farm);
@@ -88,7 +88,7 @@ static enum farm_request request(void *context)
         farm_store_try_commit(&farm->store);
         farm->committed_ns = sim_clock_ns();
     }
-    return interrupted || farm->store.failed || farm->store.outdated ? FARM_STOP : FARM_GO_ON;
+    return !interrupted && !farm->store.failed && !farm->store.outdated;
 }
 
 static void take(void *context, const struct farm_result *result)
@@ -107,7 +107,7 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
 {
     static struct farm farm;
     const struct sigaction action = {.sa_handler = interrupt};
-    const struct farm_owner owner = {&farm, next, take, request};
+    const struct farm_owner owner = {&farm, next, take, goes_on};
     farm = (struct farm){.arguments = arguments, .machine = machine, .begin_ns = sim_clock_ns()};
     bool parsed = false; /* Standard output is for a program. */
     programs_output_add(arguments->db);
@@ -133,7 +133,7 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     struct timespec began;
     (void)clock_gettime(CLOCK_REALTIME, &began);
     patience_begin(NULL, NULL);
-    const bool good = farm_inputs_watch(arguments) && farm_pool_run(arguments, machine, &owner) &&
+    const bool good = farm_inputs_watch(arguments) && farm_tasks_run(arguments, machine, &owner) &&
                       !farm.store.outdated;
     patience_end();
     input_log_close();

@@ -2,7 +2,7 @@
 #ifndef OCTO_SIM_FARM_DATABASE_STORE_H
 #define OCTO_SIM_FARM_DATABASE_STORE_H
 
-#include "sim/farm/run/pool.h"
+#include "sim/farm/run/tasks.h"
 
 #include <sqlite3.h>
 #include <sys/types.h>

@@ -1,7 +1,7 @@
-/* Worker processes. A run that crashes kills only its worker, and the crash becomes the run's
- * result. Private to sim/farm/. */
-#ifndef OCTO_SIM_FARM_RUN_POOL_H
-#define OCTO_SIM_FARM_RUN_POOL_H
+/* The farm's runs, as the tasks of a search. A run that crashes kills only its worker, and the
+ * crash becomes the run's result. Private to sim/farm/. */
+#ifndef OCTO_SIM_FARM_RUN_TASKS_H
+#define OCTO_SIM_FARM_RUN_TASKS_H
 
 #include "sim/main/run/outcome.h"
 #include "sim/run/pairs.h"
@@ -21,11 +21,10 @@ enum farm_ending {
 struct farm_task {
     uint32_t scenario; /* number in farm_arguments.scenarios */
     uint64_t seed;
-    bool retest;  /* It has failed in the baseline, so it must not wait or be dropped. */
-    bool explain; /* Set by the pool: the run has killed a worker, and is repeated to learn why. */
+    bool retest; /* It has failed in the baseline, so it must not wait or be dropped. */
 };
 
-/* The result that a worker sends back, or that the pool builds for a worker that died. For a run
+/* The result that a worker has made, or that stands for a worker that died. For a run
  * that did not end, the outcome holds only the options and the wall time. If a user's callback was
  * the cause, it also holds the verdict that the simulator gives that run. */
 struct farm_result {
@@ -35,7 +34,6 @@ struct farm_result {
     struct run_result outcome;
     struct sim_pairs pairs;
     struct command_kinds kinds; /* of all runs of the worker so far */
-    uint64_t worker_cpu_ns;     /* the CPU time of the worker process when the run ended */
 };
 
 /* The callbacks that supply the tasks and receive the results. */
@@ -43,16 +41,13 @@ struct farm_owner {
     void *context;
     bool (*next)(void *context, struct farm_task *task); /* false: no more */
     void (*result)(void *context, const struct farm_result *result);
-    enum farm_request {
-        FARM_GO_ON,
-        FARM_STOP
-    } (*request)(void *context); /* FARM_STOP abandons the running tasks. */
+    bool (*goes_on)(void *context); /* False abandons the running tasks. */
 };
 
-/* farm_pool_run runs the owner's tasks in arguments->jobs processes, until there are no more or the
- * owner asks to stop. If the computer runs out of processes or memory, it prints an error and
+/* farm_tasks_run runs the owner's tasks in arguments->jobs processes, until there are no more or
+ * the owner asks to stop. If the computer runs out of processes or memory, it prints an error and
  * returns false. */
-bool farm_pool_run(const struct farm_arguments *arguments, const struct octo_machine *machine,
-                   const struct farm_owner *owner) OCTO_MUST_USE;
+bool farm_tasks_run(const struct farm_arguments *arguments, const struct octo_machine *machine,
+                    const struct farm_owner *owner) OCTO_MUST_USE;
 
 #endif
