@@ -21,45 +21,40 @@ const struct avoidances *avoidances_of(const struct octo_sim_options *options, u
 
 /* ---- Lines ----------------------------------------------------------------------------------- */
 
-/* Returns AVOIDED_COUNT unless the line is a timed fault. A power loss that loses nothing could as
- * well be a kill. */
-static enum avoided_fault fault_of(const struct octo_plan_line *line)
+/* Returns FAULT_CLASS_NONE unless the line is a timed fault. A power loss that loses nothing could
+ * as well be a kill. */
+static enum fault_class fault_of(const struct octo_plan_line *line)
 {
     if (!line->timed || line->none)
-        return AVOIDED_COUNT;
+        return FAULT_CLASS_NONE;
     switch ((int)line->key.purpose) {
     case OCTO_DECIDE_CRASH:
-        if (line->fault == OCTO_FAULT_POWER_LOSS && !plan_line_has(line, VALUE_LOSES))
-            return AVOIDED_POWER_LOSS;
-        return line->fault == OCTO_FAULT_TERMINATE ? AVOIDED_SHUTDOWN : AVOIDED_CRASH;
     case OCTO_DECIDE_DAMAGE:
-        return line->fault == OCTO_FAULT_DISK_FULL   ? AVOIDED_FULL_DISK
-               : line->fault == OCTO_FAULT_DISK_SLOW ? AVOIDED_SLOW_DISK
-               : line->fault == OCTO_FAULT_DISK_WIPE ? AVOIDED_WIPE
-                                                     : AVOIDED_ROT;
     case OCTO_DECIDE_PAUSE:
-        return AVOIDED_PAUSE;
     case OCTO_DECIDE_PARTITION:
-        return AVOIDED_PARTITION;
+        return plan_line_has(line, VALUE_LOSES)
+                   ? FAULT_CLASS_KILL
+                   : fault_row_of((enum octo_fault)line->fault)->in_class;
     case OCTO_DECIDE_ACTION:
-        return AVOIDED_ACTION;
+        return FAULT_CLASS_ACTION;
     case OCTO_DECIDE_RELEASE:
-        return AVOIDED_RELEASE;
+        return FAULT_CLASS_RELEASE;
     case OCTO_DECIDE_CLIENT_FAULT:
-        return AVOIDED_CLIENT;
+        return FAULT_CLASS_CLIENT;
     case OCTO_DECIDE_CLOCK:
-        return AVOIDED_CLOCK_STEP;
+        return FAULT_CLASS_CLOCK_STEP;
     case OCTO_DECIDE_NETWORK:
-        return plan_line_value(line, VALUE_HOW) == PLAN_HOW_RESET ? AVOIDED_RESETS : AVOIDED_COUNT;
+        return plan_line_value(line, VALUE_HOW) == PLAN_HOW_RESET ? FAULT_CLASS_LINK_RESET
+                                                                  : FAULT_CLASS_NONE;
     default:
-        return AVOIDED_COUNT;
+        return FAULT_CLASS_NONE;
     }
 }
 
 const struct octo_plan_line *avoidance_last_fault(const struct octo_plan *plan)
 {
     for (uint32_t i = plan->count; i-- > 0;) {
-        if (fault_of(&plan->lines[i]) != AVOIDED_COUNT)
+        if (fault_of(&plan->lines[i]) != FAULT_CLASS_NONE)
             return &plan->lines[i];
     }
     return NULL;
@@ -73,7 +68,7 @@ static bool is_crash_at_io(const struct octo_plan_line *line)
 /* Returns the one node that a fault hits, or 0. */
 static octo_node_id victim_of(const struct octo_plan_line *line)
 {
-    return fault_of(line) == AVOIDED_PARTITION || line->key.actor > OCTO_SIM_NODES_MAX
+    return fault_of(line) == FAULT_CLASS_PARTITION || line->key.actor > OCTO_SIM_NODES_MAX
                ? 0
                : line->key.actor;
 }
@@ -158,7 +153,7 @@ static bool window_derive(const struct octo_plan *plan, uint32_t index, struct a
     const struct octo_plan_line *const fault = &plan->lines[index];
     struct trigger trigger;
 
-    while (index-- > 0 && fault_of(&plan->lines[index]) == AVOIDED_COUNT) {
+    while (index-- > 0 && fault_of(&plan->lines[index]) == FAULT_CLASS_NONE) {
         const struct octo_plan_line *const wait = &plan->lines[index];
         if (!plan_line_is_wait(wait) || fault->at_ns - wait->at_ns > REACH_NS ||
             plan_line_trigger(&plan->options, plan->data, wait, &trigger) != NULL ||
@@ -190,12 +185,12 @@ static uint32_t combination_derive(const struct octo_plan *plan, const struct oc
     fault_take(plan, fault, out);
     for (const struct octo_plan_line *line = plan->lines; line < plan->lines + plan->count;
          line++) {
-        const enum avoided_fault family = avoided_family(fault_of(line));
+        const enum fault_class family = avoided_family(fault_of(line));
         const enum plan_value length = plan_line_has(line, VALUE_FOR) ? VALUE_FOR : VALUE_DOWN;
         if (!line->timed || line->at_ns + (line >= fault) > fault->at_ns)
             continue;
         out->early &= !plan_line_is_wait(line) && line->key.purpose != OCTO_PLAN_OP;
-        if (family == AVOIDED_COUNT)
+        if (family == FAULT_CLASS_NONE)
             continue;
         out->begun[family]++;
         if (plan_line_has(line, length) &&
@@ -228,13 +223,13 @@ static bool rule_derive(const struct octo_plan *plan, struct avoidance *out)
             operation_derive(&plan->lines[i], out);
             return true;
         }
-        if (fault_of(&plan->lines[i]) != AVOIDED_COUNT && window_derive(plan, i, out))
+        if (fault_of(&plan->lines[i]) != FAULT_CLASS_NONE && window_derive(plan, i, out))
             return true;
     }
     /* The more faults overlap, the rarer is the combination. */
     for (uint32_t i = 0; i < plan->count; i++) {
         struct avoidance one = none;
-        if (fault_of(&plan->lines[i]) == AVOIDED_COUNT)
+        if (fault_of(&plan->lines[i]) == FAULT_CLASS_NONE)
             continue;
         const uint32_t lasting = combination_derive(plan, &plan->lines[i], &one);
         if (lasting >= most) {
@@ -255,7 +250,7 @@ const char *avoidance_derive(const struct octo_plan *plan, struct avoidance *out
     if (plan->expect[0] == '\0')
         return "it has no line 'expect', so it shows no failure";
     for (uint32_t i = 0; i < plan->count; i++)
-        faults += fault_of(&plan->lines[i]) != AVOIDED_COUNT || is_crash_at_io(&plan->lines[i]);
+        faults += fault_of(&plan->lines[i]) != FAULT_CLASS_NONE || is_crash_at_io(&plan->lines[i]);
     if (plan->base != OCTO_BASE_CALM)
         return "its faults come from its seed; minimize it with octo-min";
     if (faults > AVOIDANCE_FAULTS_MAX)
@@ -269,13 +264,17 @@ const char *avoidance_derive(const struct octo_plan *plan, struct avoidance *out
 
 /* ---- Words ----------------------------------------------------------------------------------- */
 
-#define AVOIDED_NOUN(name, noun) noun,
-static const char *const nouns[AVOIDED_COUNT] = {AVOIDED_FAULTS(AVOIDED_NOUN)};
-#undef AVOIDED_NOUN
+/* Databases of farms have digests of these words. */
+static const char *words_of(enum fault_class which)
+{
+    return which == FAULT_CLASS_KILL      ? "a crash"
+           : which == FAULT_CLASS_SIGTERM ? "a shutdown"
+                                          : fault_class_words(which);
+}
 
 static void fault_put(struct plan_text *text, const struct avoidance *avoidance)
 {
-    plan_put(text, "no %s", nouns[avoidance->fault]);
+    plan_put(text, "no%s", strchr(words_of(avoidance->fault), ' '));
     if (avoidance->action[0] != '\0')
         plan_put(text, " '%s'", avoidance->action);
     if (avoidance->role[0] != '\0')
@@ -303,12 +302,11 @@ static void window_put(struct plan_text *text, const struct avoidance *avoidance
 static void counts_put(struct plan_text *text, const char *before, const uint8_t *counts,
                        const uint8_t *without)
 {
-    for (enum avoided_fault fault = 0; fault < AVOIDED_COUNT; fault++) {
+    for (enum fault_class fault = 0; fault < FAULT_CLASS_COUNT; fault++) {
         const int count = counts[fault] - (without != NULL ? without[fault] : 0);
         if (count == 0)
             continue;
-        plan_put(text, "%s%s %s", before, strchr("ae", nouns[fault][0]) != NULL ? "an" : "a",
-                 nouns[fault]);
+        plan_put(text, "%s%s", before, words_of(fault));
         if (count > 1)
             plan_put(text, " (%d times)", count);
         before = " and ";

@@ -15,28 +15,13 @@
 #ifndef OCTO_SIM_PLAN_AVOIDANCE_H
 #define OCTO_SIM_PLAN_AVOIDANCE_H
 
+#include "sim/base/fault_kinds.h"
 #include "sim/plan/values.h"
 #include "sim/scenario/programs.h"
 
 #define AVOIDANCES_MAX       32u
 #define AVOIDANCE_FAULTS_MAX 16u /* A plan with more is not minimized. */
 #define AVOIDANCE_TEXT_BYTES 640u
-
-/* The table lists (name, noun). A power loss is also a crash. */
-/* clang-format off */
-#define AVOIDED_FAULTS(F) \
-    F(CRASH, "crash") F(POWER_LOSS, "power loss") F(SHUTDOWN, "shutdown") F(PAUSE, "pause") \
-    F(PARTITION, "partition") F(FULL_DISK, "full disk") F(SLOW_DISK, "slow disk") \
-    F(WIPE, "erased disk") F(ROT, "damaged sector") F(ACTION, "action") \
-    F(RELEASE, "change of release") F(CLIENT, "fault of a client") \
-    F(CLOCK_STEP, "step of a clock") F(RESETS, "reset of connections")
-/* clang-format on */
-enum avoided_fault {
-#define AVOIDED_ENUM(name, noun) AVOIDED_##name,
-    AVOIDED_FAULTS(AVOIDED_ENUM)
-#undef AVOIDED_ENUM
-        AVOIDED_COUNT,
-};
 
 enum avoidance_rule { AVOID_LOSS = 1, AVOID_WINDOW, AVOID_OPERATION, AVOID_COMBINATION };
 
@@ -49,7 +34,7 @@ struct avoidance {
     uint8_t operation;              /* OPERATION: the detail of a CRASH_AT_IO decision */
 
     /* WINDOW and COMBINATION prevent this fault. An empty name matches all. */
-    enum avoided_fault fault;
+    enum fault_class fault;
     char role[PROGRAMS_NAME_BYTES], action[PROGRAMS_NAME_BYTES];
 
     /* WINDOW: the plan's fault came delay_ns after this event, on such a node. */
@@ -57,7 +42,7 @@ struct avoidance {
     enum avoided_node { ON_ANY_NODE, ON_THAT_NODE, ON_ANOTHER_NODE } node;
 
     /* COMBINATION: so many faults had begun, and so many of those still lasted. */
-    uint8_t begun[AVOIDED_COUNT], lasting[AVOIDED_COUNT];
+    uint8_t begun[FAULT_CLASS_COUNT], lasting[FAULT_CLASS_COUNT];
     bool early; /* The cluster did not serve yet. */
 };
 
@@ -68,9 +53,10 @@ struct avoidances {
     struct avoidance items[AVOIDANCES_MAX];
 };
 
-static inline enum avoided_fault avoided_family(enum avoided_fault fault)
+/* A rule about kills is one about all crashes, and so includes power losses. */
+static inline enum fault_class avoided_family(enum fault_class fault)
 {
-    return fault == AVOIDED_POWER_LOSS ? AVOIDED_CRASH : fault;
+    return fault == FAULT_CLASS_POWER_LOSS ? FAULT_CLASS_KILL : fault;
 }
 
 /* avoidance_derive fills all of *out but its name. It returns NULL, or a static text that says why

@@ -6,14 +6,18 @@
 
 /* ---- Requests -------------------------------------------------------------------------------- */
 
+enum fault_kind programs_fault_kind(enum programs_fault fault)
+{
+#define KIND_OF(name) FAULT_KIND_##name,
+    static const enum fault_kind kinds[] = {PROGRAMS_FAULTS(KIND_OF)};
+
+    return fault < PROGRAMS_FAULT_COUNT ? kinds[fault] : FAULT_KIND_LINK_RESET;
+}
+
 const char *programs_fault_text(enum programs_fault fault)
 {
-#define FAULT_TEXT(name, text) text,
-    static const char *const texts[] = {PROGRAMS_FAULTS(FAULT_TEXT)};
-#undef FAULT_TEXT
-
     octo_assert(fault < PROGRAMS_FAULT_COUNT);
-    return texts[fault];
+    return fault_rows[programs_fault_kind(fault)].name;
 }
 
 const char *request_name(const struct programs *programs, size_t number)

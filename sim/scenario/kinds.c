@@ -28,10 +28,7 @@ bool kind_is_on_request(enum octo_fault fault)
 
 static bool is_of_power(enum octo_fault fault)
 {
-    return fault == OCTO_FAULT_POWER_LOSS || fault == OCTO_FAULT_CRASH_AT_IO ||
-           fault == OCTO_FAULT_DISK_SECTOR_LOST || fault == OCTO_FAULT_DISK_SECTOR_TORN ||
-           fault == OCTO_FAULT_DISK_SECTOR_GARBAGE || fault == OCTO_FAULT_DISK_ENTRY_LOST ||
-           fault == OCTO_FAULT_DISK_SIZE_WRONG || fault == OCTO_FAULT_DISK_SLOW;
+    return fault_row_of(fault)->in_class == FAULT_CLASS_POWER_LOSS || fault == OCTO_FAULT_DISK_SLOW;
 }
 
 bool kind_is_asked(const struct octo_sim_tuning *tuning, enum octo_fault fault)

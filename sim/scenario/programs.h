@@ -6,6 +6,7 @@
 #ifndef OCTO_SIM_SCENARIO_PROGRAMS_H
 #define OCTO_SIM_SCENARIO_PROGRAMS_H
 
+#include "sim/base/fault_kinds.h"
 #include "sim/scenario/settings.h"
 #include "sim/scenario.h"
 #include "sim/scenario/bundles.h"
@@ -126,15 +127,14 @@ struct programs_request {
     uint32_t ppm; /* for each window; 0: the seed selects it */
 };
 
+/* A scenario can request these kinds of sim/base/fault_kinds.def. Trace hashes have the numbers. */
 /* clang-format off */
 #define PROGRAMS_FAULTS(F) \
-    F(CLIENT_CRASH, "client-crash") F(CLIENT_PAUSE, "client-pause") \
-    F(CLIENT_PARTITION, "client-partition") F(UPGRADE, "upgrade") F(ROLLBACK, "rollback") \
-    F(CONNECTION_LOST, "connection-lost") F(CONNECTION_CUT, "connection-cut") \
-    F(LINK_SLOW, "link-slow") F(ADDRESS_CHANGE, "address-change") F(CLOCK_STEP, "clock-step")
+    F(CLIENT_CRASH) F(CLIENT_PAUSE) F(CLIENT_PARTITION) F(UPGRADE) F(ROLLBACK) F(CONNECTION_LOST) \
+    F(CONNECTION_CUT) F(LINK_SLOW) F(ADDRESS_CHANGE) F(CLOCK_STEP)
 /* clang-format on */
 enum programs_fault {
-#define PROGRAMS_FAULT_ENUM(name, text) PROGRAMS_##name,
+#define PROGRAMS_FAULT_ENUM(name) PROGRAMS_##name,
     PROGRAMS_FAULTS(PROGRAMS_FAULT_ENUM)
 #undef PROGRAMS_FAULT_ENUM
         PROGRAMS_FAULT_COUNT,
@@ -304,7 +304,9 @@ uint32_t programs_spares(const struct octo_sim_options *options);
 uint32_t programs_spared(const struct octo_sim_options *options);
 /* programs_counts returns those of a node's role, with the default for each unstated budget. */
 struct programs_counts programs_counts(const struct octo_sim_options *options, octo_node_id id);
-/* programs_fault_text (actions.c) returns the name of a kind. */
+/* These are in actions.c, and return the row and the name of a kind. Only the first accepts
+ * PROGRAMS_CONNECTION_RESET. */
+enum fault_kind programs_fault_kind(enum programs_fault fault);
 const char *programs_fault_text(enum programs_fault fault);
 /* programs_command returns the next of all commands, or NULL. *at is 0 at first. */
 const char *programs_command(const struct programs *programs, uint32_t *at);

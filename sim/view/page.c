@@ -6,7 +6,7 @@
 #include "sim/view/page.h"
 
 #include "common/json/json.h"
-#include "sim/view/fault_names.h"
+#include "sim/base/fault_kinds.h"
 #include "sim/view/story.h"
 
 #include <stdlib.h>
@@ -304,8 +304,8 @@ static void fault_names_write(struct octo_json *header)
 {
     struct octo_json object = octo_json_open(header, "faults");
 
-    for (const struct fault_name *name = fault_names; name->kind != NULL; name++)
-        octo_json_text(&object, name->kind, name->one);
+    for (enum fault_kind kind = 0; kind < FAULT_KINDS_COUNTED; kind++)
+        octo_json_text(&object, fault_rows[kind].name, fault_rows[kind].one);
     octo_json_close(&object);
 }
 

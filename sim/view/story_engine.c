@@ -8,7 +8,7 @@
  * 3. The other events that had a request, a note or a reply: those of the verdict's nodes first,
  *    and the latest first. */
 #include "sim/view/story_engine.h"
-#include "sim/view/fault_names.h"
+#include "sim/base/fault_kinds.h"
 #include "sim/view/model.h"
 
 #include <stdarg.h>
@@ -36,11 +36,10 @@ void story_add(char *text, const char *format, ...)
 
 void story_fault_add(char *text, struct text kind)
 {
-    const struct fault_name *const name = fault_name_find(kind.at, kind.size);
+    const struct fault_row *const row = &fault_rows[fault_kind_named(kind.at, kind.size)];
 
-    if (name != NULL)
-        story_add(text, " has %s %s", strchr("aeiou", name->one[0]) != NULL ? "an" : "a",
-                  name->one);
+    if (row->name != NULL)
+        story_add(text, " has %s %s", strchr("aeiou", row->one[0]) != NULL ? "an" : "a", row->one);
     else
         story_add(text, " has the fault %.*s", (int)kind.size, kind.at);
 }

@@ -1,5 +1,5 @@
 /* The first lines of a story: what went wrong, what it took, and where to look. */
-#include "sim/view/fault_names.h"
+#include "sim/base/fault_kinds.h"
 #include "sim/view/story_programs.h"
 
 #include <ctype.h>
@@ -84,7 +84,7 @@ static void failure_add(const struct choice *choice)
 
 /* The faults of one kind. */
 struct group {
-    char kind[WORD_BYTES];
+    enum fault_kind kind;
     uint32_t count, last;
     uint32_t nodes;
     char clients[NAMES_BYTES], files[NAMES_BYTES]; /* lists with commas */
@@ -131,7 +131,7 @@ static void files_take(struct story *story, uint32_t fault, struct group *group)
     const uint32_t call = failed_call_find(story, fault);
     char name[SENTENCE_BYTES] = "";
 
-    if (call != VIEW_NONE || strcmp(group->kind, "action") == 0) {
+    if (call != VIEW_NONE || group->kind == FAULT_KIND_ACTION) {
         struct text rest = story_read(story, call != VIEW_NONE ? call : fault).detail;
         const struct text first = text_word(&rest),
                           word = call != VIEW_NONE ? text_word(&rest) : first;
@@ -183,17 +183,17 @@ static uint32_t groups_find(const struct choice *choice, struct group groups[GRO
 
     for (uint32_t line = 0; line <= choice->focus; line++) {
         const bool checks = choice->parts[line] == PART_FAULT && choice_is_check(choice, line);
-        struct group fresh = {.kind = "check"};
+        struct group fresh = {.kind = FAULT_KIND_FINAL_POWER_LOSS};
         if (checks && choice->story->view->of_programs)
             files_take(choice->story, line, &fresh);
         if (checks ? fresh.files[0] == '\0' : !choice_is_fault(choice, line))
             continue;
         if (!checks)
-            fault_kind(story_read(choice->story, line), fresh.kind);
-        if (strcmp(fresh.kind, "crash-at-io") == 0)
-            (void)snprintf(fresh.kind, sizeof fresh.kind, "power-loss");
+            fresh.kind = line_fault_kind(story_read(choice->story, line));
+        if (fresh.kind == FAULT_KIND_CRASH_AT_IO)
+            fresh.kind = FAULT_KIND_POWER_LOSS;
         struct group *group = groups;
-        while (group < groups + count && strcmp(group->kind, fresh.kind) != 0)
+        while (group < groups + count && group->kind != fresh.kind)
             group++;
         if (group == groups + GROUPS_MAX)
             continue;
@@ -207,29 +207,19 @@ static uint32_t groups_find(const struct choice *choice, struct group groups[GRO
 /* Adds "2 power losses (n1, n2), which lost unsynced changes of meta.dat". */
 static void group_write(const struct view *view, const struct group *group, char *text)
 {
-    static const struct fault_name own[] = {
-        {"stall", "long delay of a thread", "long delays of threads"},
-        {"preempt", "delay of a thread", "delays of threads"},
-        {"action", "run", "runs"},
-        {"spare", "change of a spare node", "changes of spare nodes"},
-        {"check", "power loss in the final check", "power losses in the final check"},
-        {NULL, "other fault", "other faults"},
-    };
-    const bool loses = view->of_programs && (strcmp(group->kind, "power-loss") == 0 ||
-                                             strcmp(group->kind, "check") == 0);
-    const bool acts = strcmp(group->kind, "action") == 0;
-    const struct fault_name *name = fault_name_find(group->kind, strlen(group->kind));
+    const bool loses = view->of_programs && (group->kind == FAULT_KIND_POWER_LOSS ||
+                                             group->kind == FAULT_KIND_FINAL_POWER_LOSS);
+    const bool acts = group->kind == FAULT_KIND_ACTION;
+    const struct fault_row *const row = &fault_rows[group->kind];
     char who[SENTENCE_BYTES] = "";
 
-    for (const struct fault_name *row = own; name == NULL; row++)
-        name = row->kind == NULL || strcmp(row->kind, group->kind) == 0 ? row : NULL;
     for (uint32_t id = 1; id < VIEW_NODES && !view->of_test; id++) {
         if ((group->nodes >> id & 1) != 0)
             story_add(who, ", n%u", id);
     }
     story_add(who, "%s%s", group->clients[0] != '\0' ? ", " : "", group->clients);
     roles_rename(view, who, sizeof who);
-    story_add(text, "%u %s", group->count, group->count == 1 ? name->one : name->many);
+    story_add(text, "%u %s", group->count, group->count == 1 ? row->one : row->many);
     if (group->files[0] != '\0' && !loses && view->of_test)
         story_add(text, " (%s)", group->files);
     else if (group->files[0] != '\0' && !loses)
@@ -247,12 +237,8 @@ static void group_write(const struct view *view, const struct group *group, char
 static int by_kind(const void *a, const void *b)
 {
     const struct group *const one = a, *const other = b;
-    const struct fault_name *const first = fault_name_find(one->kind, strlen(one->kind));
-    const struct fault_name *const second = fault_name_find(other->kind, strlen(other->kind));
 
-    if (first == NULL || second == NULL)
-        return first != NULL ? -1 : second != NULL ? 1 : strcmp(one->kind, other->kind);
-    return first < second ? -1 : first > second;
+    return (int)one->kind - (int)other->kind;
 }
 
 static bool has_last_restart(const struct choice *choice)

@@ -261,13 +261,13 @@ bool choice_is_check(const struct choice *choice, uint32_t line)
 bool choice_is_fault(const struct choice *choice, uint32_t line)
 {
     const enum part part = (enum part)choice->parts[line];
-    char kind[WORD_BYTES];
 
     if (part != PART_FAULT && part != PART_SMALL_FAULT && part != PART_STALL &&
         part != PART_PREEMPTION)
         return false;
-    fault_kind(story_read(choice->story, line), kind);
-    return kind[0] != '\0' && !choice_is_check(choice, line);
+    const struct parts parts = story_read(choice->story, line);
+    return (parts.what == WHAT_FAULT || line_fault_kind(parts) != FAULT_KIND_NONE) &&
+           !choice_is_check(choice, line);
 }
 
 /* A run goes on after a wrong answer, a failed test or the start of a panic. Its later faults are

@@ -10,6 +10,7 @@
 #ifndef OCTO_SIM_VIEW_STORY_PROGRAMS_H
 #define OCTO_SIM_VIEW_STORY_PROGRAMS_H
 
+#include "sim/base/fault_kinds.h"
 #include "sim/view/story.h"
 
 #define HIT_US 30000.0 /* A fault has hit an event if it follows so soon. */
@@ -73,9 +74,9 @@ void choice_tell(struct choice *choice, uint32_t line);
 bool choice_is_check(const struct choice *choice, uint32_t line);
 bool choice_is_fault(const struct choice *choice, uint32_t line);
 
-/* fault_kind returns the kind of such a line as in fault_names.h, or "stall", "preempt", "action"
- * or "spare". It is empty if the line tells only of a fault's end or result. */
-void fault_kind(struct parts parts, char kind[WORD_BYTES]);
+/* line_fault_kind returns the kind of such a line. It is FAULT_KIND_NONE if the line tells only of
+ * a fault's end or result, or is a line `fault` of a later release. */
+enum fault_kind line_fault_kind(struct parts parts);
 
 /* is_void_fault says whether the line of a fault only describes others, or changes nothing. */
 bool is_void_fault(struct parts parts);

@@ -22,32 +22,20 @@ static void reworded_add(char *text, const char *words, const char *theirs, cons
         story_add(text, "%s", words);
 }
 
-void fault_kind(struct parts parts, char kind[WORD_BYTES])
+enum fault_kind line_fault_kind(struct parts parts)
 {
-    static const char *const kinds[][3] = {
-        {"stall", "", "stall"},
-        {"preempt", "", "preempt"},
-        {"action", " begins", "action"},
-        {"spare", "is ", "spare"},
-        {"release", "upgraded", "upgrade"},
-        {"release", "rolled back", "rollback"},
-        {"client", "is killed", "client-crash"},
-        {"client", "is paused", "client-pause"},
-        {"client", "is cut off", "client-partition"},
-        {"network", " silently", "connection-lost"},
-        {"network", " closed after ", "connection-cut"},
-        {"network", "has its data to ", "link-slow"},
-        {"network", "another address", "address-change"},
-    };
+    enum fault_kind kind = 0;
 
-    kind[0] = '\0';
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0] && kind[0] == '\0'; i++) {
-        if (text_is(parts.word, kinds[i][0]) && has(parts.detail, kinds[i][1]))
-            (void)snprintf(kind, WORD_BYTES, "%s", kinds[i][2]);
+    if (parts.what == WHAT_FAULT) {
+        const struct text name = text_word(&parts.detail);
+        return fault_kind_named(name.at, name.size);
     }
-    const struct text name = text_word(&parts.detail);
-    if (parts.what == WHAT_FAULT)
-        (void)snprintf(kind, WORD_BYTES, "%.*s", (int)name.size, name.at);
+    for (const struct fault_row *row = fault_rows; kind < FAULT_KIND_NONE; row++, kind++) {
+        if (row->trace_word != NULL && text_is(parts.word, row->trace_word) &&
+            has(parts.detail, row->trace_phrase))
+            break;
+    }
+    return kind;
 }
 
 /* ---- Triggers -------------------------------------------------------------------------------- */
@@ -244,23 +232,24 @@ static void kind_write(const struct choice *choice, uint32_t line, char *text)
 {
     struct story *const story = choice->story;
     const uint8_t node = story_node(story, line);
-    char kind[WORD_BYTES], sentence[SENTENCE_BYTES];
+    const enum fault_kind kind = line_fault_kind(story_read(story, line));
+    char sentence[SENTENCE_BYTES];
 
-    fault_kind(story_read(story, line), kind);
-    if (strcmp(kind, "connection-reset") == 0 && reset_write(story, line, text))
+    if (kind == FAULT_KIND_CONNECTION_RESET && reset_write(story, line, text))
         return;
     if (is_clock_step(story_read(story, line))) {
         clock_step_write(story_read(story, line), text);
-    } else if (strcmp(kind, "crash-at-io") == 0) {
+    } else if (kind == FAULT_KIND_CRASH_AT_IO) {
         crash_at_io_write(story, line, node, text);
-    } else if (strcmp(kind, "terminate") == 0) {
+    } else if (kind == FAULT_KIND_TERMINATE) {
         story_add(text, "n%u gets SIGTERM", node);
-    } else if (story->steps[line].kind != STEP_NONE && strcmp(kind, "connection-reset") != 0) {
+    } else if (story->steps[line].kind != STEP_NONE && kind != FAULT_KIND_CONNECTION_RESET) {
         story_sentence(story, line, 0, sentence);
         story_add(text, "%s", sentence);
     } else {
         story_add(text, node != 0 ? "n%u" : "a client", node);
-        story_fault_add(text, (struct text){kind, strlen(kind)});
+        struct text detail = story_read(story, line).detail;
+        story_fault_add(text, text_word(&detail));
     }
 }
 

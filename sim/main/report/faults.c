@@ -1,28 +1,15 @@
 #include "sim/main/report/faults.h"
 
+#include "sim/base/fault_kinds.h"
 #include "sim/main/report/list.h"
-#include "sim/view/fault_names.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 #define ACTION_PROBE "action-" /* The name of an action that has succeeded follows. */
-#define WORDS_MAX    6u
+#define ROWS_END     (fault_rows + FAULT_KINDS_COUNTED)
 
 /* ---- Counts ---------------------------------------------------------------------------------- */
-
-/* A result counts each of these kinds of programs as one of the world too. */
-static const enum octo_fault counted_as[PROGRAMS_FAULT_COUNT] = {
-    [PROGRAMS_CLIENT_CRASH] = OCTO_FAULT_COUNT, /* It has no probe. */
-    [PROGRAMS_CLIENT_PAUSE] = OCTO_FAULT_PAUSE,
-    [PROGRAMS_CLIENT_PARTITION] = OCTO_FAULT_PARTITION_CLIENTS,
-    [PROGRAMS_UPGRADE] = OCTO_FAULT_OPERATOR_RESTART,
-    [PROGRAMS_ROLLBACK] = OCTO_FAULT_OPERATOR_RESTART,
-    [PROGRAMS_ADDRESS_CHANGE] = OCTO_FAULT_OPERATOR_RESTART,
-    [PROGRAMS_CONNECTION_LOST] = OCTO_FAULT_CONNECTION_RESET,
-    [PROGRAMS_CONNECTION_CUT] = OCTO_FAULT_CONNECTION_RESET,
-    [PROGRAMS_LINK_SLOW] = OCTO_FAULT_MESSAGE_DELAYED,
-    [PROGRAMS_CLOCK_STEP] = OCTO_FAULT_CLOCK_OFFSET};
 
 static bool begins_with(const char *name, const char *start)
 {
@@ -45,32 +32,21 @@ static uint64_t probe_sum(const struct sim_faults *faults, const char *name)
     return count > 0 ? probes[count - 1].count : 0;
 }
 
-/* Returns OCTO_FAULT_COUNT for a kind that only programs have. */
-static enum octo_fault kind_of(const struct fault_name *name)
+/* Each fault counts once, although a result adds the kinds of programs to those of the world. */
+static uint64_t count_of(const struct sim_faults *faults, const struct fault_row *row)
 {
-    enum octo_fault kind = 0;
+    const enum octo_fault kind = row->counter;
 
-    while (kind < OCTO_FAULT_COUNT && strcmp(octo_fault_text(kind), name->kind) != 0)
-        kind++;
-    return kind;
-}
-
-/* Each fault counts once. Some kinds only say more about a crash or a full disk. */
-static uint64_t count_of(const struct sim_faults *faults, const struct fault_name *name)
-{
-    const enum octo_fault kind = kind_of(name);
-
-    if (kind == OCTO_FAULT_COUNT)
-        return probe_sum(faults, name->kind);
-    if (kind == OCTO_FAULT_CRASH_IN_RECOVERY || kind == OCTO_FAULT_MAJORITY_CRASH ||
-        kind == OCTO_FAULT_CRASH_AT_IO ||
+    if (row->is_own)
+        return probe_sum(faults, row->name);
+    if (row->is_detail ||
         (kind == OCTO_FAULT_DISK_NO_SPACE && faults->counts[OCTO_FAULT_DISK_FULL] > 0))
         return 0;
     uint64_t count = faults->counts[kind];
     count += kind == OCTO_FAULT_POWER_LOSS ? faults->counts[OCTO_FAULT_CRASH_AT_IO] : 0;
-    for (enum programs_fault own = 0; own < PROGRAMS_FAULT_COUNT; own++) {
-        if (counted_as[own] == kind)
-            count -= octo_min_u64(count, probe_sum(faults, programs_fault_text(own)));
+    for (const struct fault_row *own = fault_rows; own < ROWS_END; own++) {
+        if (own->is_own && own->counter == kind)
+            count -= octo_min_u64(count, probe_sum(faults, own->name));
     }
     return count;
 }
@@ -107,42 +83,7 @@ static bool list_finish(struct sim_list *list, const struct sim_faults *faults, 
     return has_faults;
 }
 
-/* ---- Sorts ----------------------------------------------------------------------------------- */
-
-/* A kind belongs to the first sort that lists a prefix of its name. The others stand alone. */
-static const struct sort {
-    const char *one, *many, *prefixes[WORDS_MAX];
-} sorts[] = {
-    {"crash", "crashes", {"power-loss", "kill", "crash-", "apply-crash"}},
-    {"partition", "partitions", {"partition-", "node-"}},
-    {"network fault",
-     "network faults",
-     {"message-", "connection-", "look-up-", "link-", "address-", "intruder"}},
-    {"disk fault", "disk faults", {"disk-", "open-failed"}},
-    {"clock fault", "clock faults", {"clock-"}},
-    {"client fault", "client faults", {"client-"}},
-    {"change of members",
-     "changes of members",
-     {"operator-grow", "operator-shrink", "operator-replace"}},
-    {"backup or restore",
-     "backups and restores",
-     {"operator-backup", "operator-restore", "operator-recover"}},
-    {"other admin command",
-     "other admin commands",
-     {"operator-transfer", "operator-snapshot", "operator-status", "operator-mistake"}},
-};
-#define SORT_COUNT (sizeof sorts / sizeof sorts[0])
-
-static size_t sort_of(const struct fault_name *name)
-{
-    for (size_t sort = 0; sort < SORT_COUNT; sort++) {
-        for (size_t i = 0; i < WORDS_MAX && sorts[sort].prefixes[i] != NULL; i++) {
-            if (begins_with(name->kind, sorts[sort].prefixes[i]))
-                return sort;
-        }
-    }
-    return SORT_COUNT;
-}
+/* ---- Families -------------------------------------------------------------------------------- */
 
 static void count_add(struct sim_list *list, uint64_t count, const char *one, const char *many)
 {
@@ -152,63 +93,55 @@ static void count_add(struct sim_list *list, uint64_t count, const char *one, co
 
 void sim_faults_sum_up(FILE *out, const char *label, const struct sim_faults *faults)
 {
+#define FAMILY_WORDS(id, one, many) [FAULT_FAMILY_##id] = {one, many},
+    static const char *const words[][2] = {FAULT_FAMILIES(FAMILY_WORDS)};
     struct sim_list list = {.out = out, .label = label};
-    uint64_t sums[SORT_COUNT + 1] = {0};
+    uint64_t sums[FAULT_FAMILY_COUNT] = {0};
 
-    for (const struct fault_name *name = fault_names; name->kind != NULL; name++)
-        sums[sort_of(name)] += count_of(faults, name);
-    for (const struct fault_name *name = fault_names; name->kind != NULL; name++) {
-        const size_t sort = sort_of(name);
-        if (sort == SORT_COUNT)
-            count_add(&list, count_of(faults, name), name->one, name->many);
+    for (const struct fault_row *row = fault_rows; row < ROWS_END; row++)
+        sums[row->family] += count_of(faults, row);
+    for (const struct fault_row *row = fault_rows; row < ROWS_END; row++) {
+        if (row->family == FAULT_FAMILY_NONE)
+            count_add(&list, count_of(faults, row), row->one, row->many);
         else
-            count_add(&list, sums[sort], sorts[sort].one, sorts[sort].many);
-        sums[sort] = 0;
+            count_add(&list, sums[row->family], words[row->family][0], words[row->family][1]);
+        sums[row->family] = 0;
     }
     (void)list_finish(&list, faults, "no faults");
 }
 
 /* ---- The faults of a failure ----------------------------------------------------------------- */
 
-static bool is_loss(enum octo_fault kind)
+/* Returns the nodes to name. */
+static uint32_t victims_of(const struct sim_faults *faults, const struct fault_row *row)
 {
-    return kind == OCTO_FAULT_DISK_SECTOR_LOST || kind == OCTO_FAULT_DISK_SECTOR_TORN ||
-           kind == OCTO_FAULT_DISK_SECTOR_GARBAGE || kind == OCTO_FAULT_DISK_ENTRY_LOST ||
-           kind == OCTO_FAULT_DISK_SIZE_WRONG;
-}
+    const enum octo_fault kind = row->counter;
 
-/* Returns the nodes to name. A fault of the network has two ends, and all clocks differ. */
-static uint32_t victims_of(const struct sim_faults *faults, const struct fault_name *name)
-{
-    const enum octo_fault kind = kind_of(name);
-
-    if (faults->harms == NULL || faults->options->node_count == 1 || kind == OCTO_FAULT_COUNT ||
-        begins_with(name->kind, "message-") || begins_with(name->kind, "connection-") ||
-        begins_with(name->kind, "partition-") || begins_with(name->kind, "clock-"))
+    if (faults->harms == NULL || faults->options->node_count == 1 || row->has_no_victim)
         return 0;
     return faults->harms->nodes[kind] |
            (kind == OCTO_FAULT_POWER_LOSS ? faults->harms->nodes[OCTO_FAULT_CRASH_AT_IO] : 0);
 }
 
 static void kind_add(struct sim_list *list, const struct sim_faults *faults,
-                     const struct fault_name *name)
+                     const struct fault_row *row)
 {
-    const uint64_t count = count_of(faults, name);
+    const uint64_t count = count_of(faults, row);
     char hosts[160] = "", host[SERVICE_HOST_BYTES];
     size_t used = 0;
 
-    if (count == 0 || (faults->harms != NULL && is_loss(kind_of(name))))
+    if (count == 0 || (faults->harms != NULL && row->is_loss))
         return;
-    if (kind_of(name) == OCTO_FAULT_CLOCK_OFFSET || kind_of(name) == OCTO_FAULT_CLOCK_DRIFT) {
-        sim_list_add(list, "%s", name->many); /* They count again at each start of a node. */
+    if (row->is_per_start) {
+        sim_list_add(list, "%s", row->many);
         return;
     }
-    for (uint32_t rest = victims_of(faults, name); rest != 0 && used < sizeof hosts;
+    for (uint32_t rest = victims_of(faults, row); rest != 0 && used < sizeof hosts;
          rest &= rest - 1)
         used += (size_t)snprintf(
             hosts + used, sizeof hosts - used, "%s%s", used == 0 ? " (" : ", ",
             programs_host(programs_of(faults->options), (octo_node_id)__builtin_ctz(rest), host));
-    sim_list_add(list, "%" PRIu64 " %s%s%s", count, count == 1 ? name->one : name->many, hosts,
+    sim_list_add(list, "%" PRIu64 " %s%s%s", count, count == 1 ? row->one : row->many, hosts,
                  used > 0 ? ")" : "");
 }
 
@@ -253,8 +186,8 @@ void sim_faults_print(FILE *out, const char *label, const struct sim_faults *fau
     const size_t first = strcspn(line, "\n");
     char none[128];
 
-    for (const struct fault_name *name = fault_names; name->kind != NULL; name++)
-        kind_add(&list, faults, name);
+    for (const struct fault_row *row = fault_rows; row < ROWS_END; row++)
+        kind_add(&list, faults, row);
     (void)snprintf(none, sizeof none, "none%s%.*s", first > 0 ? ", but " : "", (int)first, line);
     if (!list_finish(&list, faults, none))
         line += first + (line[first] != '\0');

@@ -56,7 +56,7 @@ static void memory_row(const struct sim_program *program, const char *label, siz
             (double)bytes / (1024.0 * 1024.0));
 }
 
-static void fault_rows(const struct sim_program *program, const uint64_t *faults)
+static void fault_rows_print(const struct sim_program *program, const uint64_t *faults)
 {
     uint64_t sum = 0;
     for (size_t fault = 0; fault < OCTO_FAULT_COUNT; fault++)
@@ -305,7 +305,7 @@ static void counter_rows(const struct sim_program *program, const struct run_res
     row(program, "crashes", result->crashes);
     row(program, "restarts", result->restarts);
     lie_rows(program, result->impaired, result->lies_told, result->lies_ended);
-    fault_rows(program, result->faults);
+    fault_rows_print(program, result->faults);
     operation_rows(program, result->acked, result->failed, result->unknown);
     excuse_rows(program, outcome->excuses);
     case_rows(program, &outcome->cases);
@@ -406,7 +406,7 @@ static void never_end(const struct never *never)
 static void sum_faults(const struct sim_program *program, const struct sim_sums *sums)
 {
     struct never never = {.program = program};
-    fault_rows(program, sums->faults);
+    fault_rows_print(program, sums->faults);
     for (size_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
         if (sums->faults[fault] == 0 &&
             (runs_programs(program)

@@ -18,8 +18,9 @@ struct avoid_run {
     uint32_t heard; /* bits of enum event_kind */
     /* The latest window that an event of this node has opened lasts until then. */
     octo_time_ns open_until[AVOIDANCES_MAX][OCTO_SIM_NODES_MAX + 1];
-    uint32_t begun[AVOIDED_COUNT];
-    octo_time_ns ends[AVOIDED_COUNT][AVOIDANCE_FAULTS_MAX]; /* of the latest faults of a family */
+    uint32_t begun[FAULT_CLASS_COUNT];
+    octo_time_ns ends[FAULT_CLASS_COUNT]
+                     [AVOIDANCE_FAULTS_MAX]; /* of the latest faults of a family */
     uint64_t prevented[AVOIDANCES_MAX];
 };
 
@@ -94,43 +95,18 @@ static bool window_is_open(const struct octo_world *world, uint32_t number, octo
 
 /* ---- Faults ---------------------------------------------------------------------------------- */
 
-static enum avoided_fault kind_of(const struct fault *fault)
+static enum fault_class class_of(const struct fault *fault)
 {
-    static const struct {
-        enum octo_sim_action action;
-        enum avoided_fault kind;
-    } kinds[] = {{OCTO_SIM_STOP, AVOIDED_CRASH},
-                 {OCTO_SIM_RESTART, AVOIDED_CRASH},
-                 {OCTO_SIM_POWER_LOSS, AVOIDED_POWER_LOSS},
-                 {OCTO_SIM_TERMINATE, AVOIDED_SHUTDOWN},
-                 {OCTO_SIM_PAUSE, AVOIDED_PAUSE},
-                 {OCTO_SIM_CUT, AVOIDED_PARTITION},
-                 {OCTO_SIM_FILL, AVOIDED_FULL_DISK},
-                 {OCTO_SIM_SLOW, AVOIDED_SLOW_DISK},
-                 {OCTO_SIM_ERASE_LOG, AVOIDED_WIPE},
-                 {OCTO_SIM_DAMAGE, AVOIDED_ROT},
-                 {OCTO_SIM_RUN, AVOIDED_ACTION},
-                 {OCTO_SIM_UPGRADE, AVOIDED_RELEASE},
-                 {OCTO_SIM_ROLL_BACK, AVOIDED_RELEASE}};
-
-    if (fault_is_clock_step(fault))
-        return AVOIDED_CLOCK_STEP;
-    if (fault->action == OCTO_SIM_NETWORK && fault->network.kind == PROGRAMS_CONNECTION_RESET)
-        return AVOIDED_RESETS;
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
-        if (kinds[i].action == fault->action)
-            return fault->client != 0 ? AVOIDED_CLIENT : kinds[i].kind;
-    }
-    return AVOIDED_COUNT;
+    return fault_rows[fault_kind_of(fault)].in_class;
 }
 
 /* A rule does not count the steps of its plan either. */
 void avoid_note(struct octo_world *world, const struct fault *fault)
 {
     struct avoid_run *const own = run_of(world)->avoid;
-    const enum avoided_fault family = avoided_family(kind_of(fault));
+    const enum fault_class family = avoided_family(class_of(fault));
 
-    if (own != NULL && family != AVOIDED_COUNT && fault->origin != FROM_STEP)
+    if (own != NULL && family != FAULT_CLASS_NONE && fault->origin != FROM_STEP)
         own->ends[family][own->begun[family]++ % AVOIDANCE_FAULTS_MAX] =
             world->now + fault->length_ns;
 }
@@ -139,7 +115,7 @@ static bool completes(const struct octo_world *world, const struct avoidance *ru
 {
     const struct avoid_run *const own = run_of(world)->avoid;
 
-    for (enum avoided_fault family = 0; family < AVOIDED_COUNT; family++) {
+    for (enum fault_class family = 0; family < FAULT_CLASS_COUNT; family++) {
         uint32_t lasting = 0;
         for (uint32_t i = 0; i < AVOIDANCE_FAULTS_MAX; i++)
             lasting += world->now < own->ends[family][i];
@@ -152,9 +128,9 @@ static bool completes(const struct octo_world *world, const struct avoidance *ru
 static bool names(const struct programs *programs, const struct avoidance *rule,
                   const struct fault *fault)
 {
-    if (rule->fault != kind_of(fault) && rule->fault != avoided_family(kind_of(fault)))
+    if (rule->fault != class_of(fault) && rule->fault != avoided_family(class_of(fault)))
         return false;
-    if (rule->fault == AVOIDED_ACTION)
+    if (rule->fault == FAULT_CLASS_ACTION)
         return strcmp(programs->cluster.actions[fault->number].name, rule->action) == 0;
     const struct programs_role *const role =
         rule->role[0] != '\0' ? programs_role(programs, fault->node) : NULL;

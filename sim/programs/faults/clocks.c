@@ -10,7 +10,8 @@ const char *clock_obstacle(const struct octo_world *world, const struct fault *f
 {
     const int64_t sum = world->hosts[fault->node].clock_steps_ns + fault->step_ns;
 
-    return fault_is_clock_step(fault) && (sum > SUM_MOST_NS || sum < -SUM_MOST_NS)
+    return fault_kind_of(fault) == FAULT_KIND_CLOCK_STEP &&
+                   (sum > SUM_MOST_NS || sum < -SUM_MOST_NS)
                ? "the clock would be off by more than a year"
                : NULL;
 }
@@ -18,7 +19,7 @@ const char *clock_obstacle(const struct octo_world *world, const struct fault *f
 void clock_apply(struct octo_world *world, const struct fault *fault)
 {
     world->hosts[fault->node].clock_steps_ns += fault->step_ns;
-    if (!fault_is_clock_step(fault)) {
+    if (fault_kind_of(fault) != FAULT_KIND_CLOCK_STEP) {
         record_fault(world, fault->kind, fault->node, 0, (uint64_t)fault->step_ns);
         return;
     }

@@ -118,15 +118,10 @@ void cluster_result(const struct octo_world *world, struct octo_sim_result *resu
 
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
         result->faults[fault] = world->faults[fault] - own->taken[fault];
-    result->faults[OCTO_FAULT_PAUSE] += own->counts[PROGRAMS_CLIENT_PAUSE];
-    result->faults[OCTO_FAULT_PARTITION_CLIENTS] += own->counts[PROGRAMS_CLIENT_PARTITION];
-    result->faults[OCTO_FAULT_OPERATOR_RESTART] += own->counts[PROGRAMS_UPGRADE] +
-                                                   own->counts[PROGRAMS_ROLLBACK] +
-                                                   own->counts[PROGRAMS_ADDRESS_CHANGE];
-    result->faults[OCTO_FAULT_CONNECTION_RESET] +=
-        own->counts[PROGRAMS_CONNECTION_LOST] + own->counts[PROGRAMS_CONNECTION_CUT];
-    result->faults[OCTO_FAULT_CLOCK_OFFSET] += own->counts[PROGRAMS_CLOCK_STEP];
-    result->faults[OCTO_FAULT_MESSAGE_DELAYED] += own->counts[PROGRAMS_LINK_SLOW];
+    for (enum programs_fault fault = 0; fault < PROGRAMS_FAULT_COUNT; fault++) {
+        const struct fault_row *const row = &fault_rows[programs_fault_kind(fault)];
+        result->faults[row->counter] += row->is_own ? own->counts[fault] : 0;
+    }
 }
 
 bool cluster_busy(const struct octo_world *world)

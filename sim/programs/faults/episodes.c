@@ -37,7 +37,7 @@ enum fault_name {
     FAULT_DEPOSE, FAULT_COUNT,
 };
 
-static const struct fault_row {
+static const struct episode_row {
     enum { AT_OPENING, IN_OUTAGE, AT_RETURN, AFTER_RETURN, SOON } timing; /* by the latest outage */
     enum episode_trigger trigger;
     uint8_t nth[2]; /* which occurrence of the trigger: from, to */
@@ -179,7 +179,7 @@ static void fault_arm(struct policies *policies, const struct octo_world *world,
                       enum fault_name name)
 {
     struct episode *const episode = &policies->episode;
-    const struct fault_row *const row = &FAULTS[name];
+    const struct episode_row *const row = &FAULTS[name];
     const octo_time_ns failover = episode->failover_ns;
     const octo_time_ns returns = octo_max_u64(episode->returns_ns, world->now);
     const uint32_t own = 1u << episode->target, all = roles_in_service(world);
@@ -488,7 +488,7 @@ static enum fault_name fault_propose(struct policies *policies, const struct run
                                      const struct intent *intent, struct proposals *out)
 {
     struct episode *const episode = &policies->episode;
-    const struct fault_row *const row = &FAULTS[episode->fault];
+    const struct episode_row *const row = &FAULTS[episode->fault];
     const octo_node_id leader = leader_guess(policies, view);
     const bool brief = eighths(episode, row->brief), delay = delays(episode->fault);
     struct intent aimed = {.bits = episode_bits(episode), .node = episode->target};

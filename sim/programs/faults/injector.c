@@ -8,6 +8,21 @@
 #define LONG_NS (60 * OCTO_SECOND) /* With `long-outage`, such a fault adds to `recovery`. */
 #define FLAPS   6u                 /* A flapping partition has this many periods. */
 
+enum fault_kind fault_kind_of(const struct fault *fault)
+{
+    if (fault->action == OCTO_SIM_NETWORK)
+        return programs_fault_kind(fault->network.kind);
+    if (fault->client != 0)
+        return programs_fault_kind(client_fault_kind(fault));
+    if (fault->kind != OCTO_FAULT_COUNT)
+        return fault_kind_counted(fault->kind);
+    return fault->action == OCTO_SIM_CLOCK       ? FAULT_KIND_CLOCK_STEP
+           : fault->action == OCTO_SIM_UPGRADE   ? FAULT_KIND_UPGRADE
+           : fault->action == OCTO_SIM_ROLL_BACK ? FAULT_KIND_ROLLBACK
+           : fault->action == OCTO_SIM_RUN       ? FAULT_KIND_ACTION
+                                                 : FAULT_KIND_NONE;
+}
+
 /* ---- Obstacles ------------------------------------------------------------------------------- */
 
 bool fault_is_used_up(const struct octo_world *world, enum octo_fault kind)
@@ -34,17 +49,10 @@ static bool request_is_off(const struct octo_world *world, const struct fault *f
 {
     const struct programs_cluster *const cluster = &run_of(world)->programs->cluster;
 
-    if (fault->action == OCTO_SIM_NETWORK)
-        return fault->network.kind < PROGRAMS_FAULT_COUNT &&
-               cluster->faults[fault->network.kind].kind == OCTO_SIM_KIND_OFF;
-    if (fault_is_clock_step(fault))
-        return cluster->faults[PROGRAMS_CLOCK_STEP].kind == OCTO_SIM_KIND_OFF;
-    if (fault->client != 0)
-        return cluster->faults[client_fault_kind(fault)].kind == OCTO_SIM_KIND_OFF;
-    if (fault->action == OCTO_SIM_UPGRADE)
-        return cluster->faults[PROGRAMS_UPGRADE].kind == OCTO_SIM_KIND_OFF;
-    if (fault->action == OCTO_SIM_ROLL_BACK)
-        return cluster->faults[PROGRAMS_ROLLBACK].kind == OCTO_SIM_KIND_OFF;
+    for (enum programs_fault own = 0; own < PROGRAMS_FAULT_COUNT; own++) {
+        if (programs_fault_kind(own) == fault_kind_of(fault))
+            return cluster->faults[own].kind == OCTO_SIM_KIND_OFF;
+    }
     return fault->action == OCTO_SIM_RUN &&
            cluster->actions[fault->number].effect != ACTION_CHECKS &&
            cluster->actions[fault->number].request.kind == OCTO_SIM_KIND_OFF;

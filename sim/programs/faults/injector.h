@@ -77,12 +77,6 @@ struct fault {
     char aim[TRIGGER_TEXT_BYTES]; /* the event that it follows, or "" */
 };
 
-/* fault_is_clock_step tells the kind `clock-step` from the steps that count as `clock-offset`. */
-static inline bool fault_is_clock_step(const struct fault *fault)
-{
-    return fault->action == OCTO_SIM_CLOCK && fault->kind == OCTO_FAULT_COUNT;
-}
-
 /* A directed link is cut until a time, and also in every second period of a flapping. */
 struct link_faults {
     octo_time_ns until, flaps_from, flaps_until, period_ns;
@@ -90,6 +84,8 @@ struct link_faults {
 
 /* ---- injector.c ------------------------------------------------------------------------------ */
 
+/* fault_kind_of returns the row of a fault. The steps `start` and `heal` have none. */
+enum fault_kind fault_kind_of(const struct fault *fault);
 /* fault_obstacle returns why a fault cannot be applied now, as a static text, or NULL.
  * fault_inject applies and records it, or returns that text. It may start and end processes, so it
  * must not be called during a system call. */

@@ -4,10 +4,13 @@
 
 #define RESTART_PPM 500000u
 
-/* These are in the order of the words of `how=`. */
-static const enum octo_fault KINDS[] = {OCTO_FAULT_TERMINATE, OCTO_FAULT_KILL,
-                                        OCTO_FAULT_POWER_LOSS};
-#define KIND_CHOICES (sizeof KINDS / sizeof KINDS[0])
+/* The rows of the ways to stop the nodes are in the order of the words of `how=`. */
+#define WAYS (FAULT_KIND_LAST_POWER_LOSS + 1u - FAULT_KIND_LAST_SIGTERM)
+
+static enum octo_fault stop_of(uint64_t way)
+{
+    return fault_rows[FAULT_KIND_LAST_SIGTERM + way].counter;
+}
 
 /* Returns the choices that the scenario allows, as bits. The mildest kind that it does not turn off
  * needs no request, unless that is a power loss. */
@@ -15,10 +18,10 @@ static uint32_t choices_allowed(const struct octo_world *world)
 {
     uint32_t allowed = 0;
 
-    for (uint32_t i = 0; i < KIND_CHOICES; i++) {
-        if (!fault_is_ruled_out(world, KINDS[i]) && !fault_is_used_up(world, KINDS[i]) &&
-            (programs_enable(&world->options, KINDS[i]) ||
-             (allowed == 0 && KINDS[i] != OCTO_FAULT_POWER_LOSS)))
+    for (uint32_t i = 0; i < WAYS; i++) {
+        if (!fault_is_ruled_out(world, stop_of(i)) && !fault_is_used_up(world, stop_of(i)) &&
+            (programs_enable(&world->options, stop_of(i)) ||
+             (allowed == 0 && stop_of(i) != OCTO_FAULT_POWER_LOSS)))
             allowed |= 1u << i;
     }
     return allowed;
@@ -50,9 +53,9 @@ static void decide(struct octo_world *world, struct last_restart *restart)
         return;
     const uint32_t drawn = nodes_pick(allowed << 1, octo_mix(bits)) - 1;
     const uint64_t how = world_value(world, VALUE_HOW, drawn);
-    restart->kind = KINDS[how < KIND_CHOICES && (allowed >> how & 1) != 0
-                              ? how
-                              : plan_value_refused(world, VALUE_HOW, drawn)];
+    restart->kind = stop_of(how < WAYS && (allowed >> how & 1) != 0
+                                ? how
+                                : plan_value_refused(world, VALUE_HOW, drawn));
     restart->left = nodes;
 }
 
@@ -86,7 +89,7 @@ static bool node_restart(struct octo_world *world, octo_node_id id, enum octo_fa
 bool last_restart_rescues(struct octo_world *world)
 {
     struct last_restart *const restart = &run_of(world)->cluster->last_restart;
-    const enum octo_fault kind = KINDS[fault_is_ruled_out(world, KINDS[0])];
+    const enum octo_fault kind = stop_of(fault_is_ruled_out(world, stop_of(0)));
     uint32_t nodes = census_needs_restart(world) & nodes_allowed(world) & ~restart->rescued;
     char names[NODE_NAMES_BYTES];
     bool restarted = false;

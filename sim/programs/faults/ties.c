@@ -22,12 +22,8 @@ static const char *name_of(const struct run_view *view, const struct fault *faul
 {
     if (fault->action == OCTO_SIM_RUN)
         return view->scenario->actions[fault->number].name;
-    if (fault->action == OCTO_SIM_NETWORK)
-        return fault->network.kind == PROGRAMS_CONNECTION_RESET
-                   ? octo_fault_text(OCTO_FAULT_CONNECTION_RESET)
-                   : programs_fault_text(fault->network.kind);
-    if (fault_is_clock_step(fault))
-        return programs_fault_text(PROGRAMS_CLOCK_STEP);
+    if (fault->action == OCTO_SIM_NETWORK || fault->action == OCTO_SIM_CLOCK)
+        return fault_rows[fault_kind_of(fault)].name;
     if (fault->client != 0)
         return "client-fault";
     if (fault->kind != OCTO_FAULT_COUNT)

@@ -175,32 +175,12 @@ static bool plan_applies(const struct sim_known_plan *plan, const char *at, cons
  * it. This returns the limit that says so. Runs do not count actions and the like as faults. */
 static const char *limit_implied(const struct avoidance *rule)
 {
+#define CLASS_LIMIT(id, words, limit) \
+    [FAULT_CLASS_##id] = sizeof(limit) > 1 ? "; faults " limit : "",
+    static const char *const limits[] = {FAULT_CLASSES(CLASS_LIMIT)};
     const bool loses_power = rule->rule == AVOID_LOSS || rule->rule == AVOID_OPERATION;
 
-    switch (loses_power ? AVOIDED_POWER_LOSS : rule->fault) {
-    case AVOIDED_POWER_LOSS:
-    case AVOIDED_CRASH:
-    case AVOIDED_SHUTDOWN:
-        return "; faults power-loss, kill, terminate, crash-*";
-    case AVOIDED_PAUSE:
-    case AVOIDED_PARTITION:
-        return "; faults partition-*, node-*, pause";
-    case AVOIDED_FULL_DISK:
-    case AVOIDED_SLOW_DISK:
-    case AVOIDED_WIPE:
-    case AVOIDED_ROT:
-        return "; faults disk-*";
-    case AVOIDED_CLOCK_STEP:
-        return "; faults clock-offset";
-    case AVOIDED_RESETS:
-        return "; faults connection-reset";
-    case AVOIDED_ACTION:
-    case AVOIDED_RELEASE:
-    case AVOIDED_CLIENT:
-    case AVOIDED_COUNT:
-        break;
-    }
-    return "";
+    return limits[loses_power ? FAULT_CLASS_POWER_LOSS : rule->fault];
 }
 
 static bool limits_faults(const char *at)

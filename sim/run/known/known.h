@@ -82,7 +82,7 @@ const char *sim_sort_text(uint32_t sort);
 /* The faults of the runs of one failure (known_offer.c). A zeroed one has no runs. */
 struct sim_offer {
     bool kinds[OCTO_FAULT_COUNT], unknown;
-    uint32_t lacking; /* Some run had no fault of these families. */
+    uint32_t lacking; /* Some run had no fault of these sorts. */
 };
 
 /* sim_offer_add adds the `faults` of a struct sim_known_run. sim_offer_print writes an entry that

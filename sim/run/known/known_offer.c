@@ -2,73 +2,65 @@
  * failure and little else. */
 #include "sim/run/known/known.h"
 
-#include <fnmatch.h>
 #include <stdio.h>
 
-/* Most runs have many kinds of fault. The entry names those of the first family that occurred in
- * every run, because a graver fault is the more likely cause. */
-static const struct {
-    const char *name, *kinds;
-} families[] = {
-    {"disk error", "@(disk-@(*-error|rot*|unreadable|no-space|wipe|swap)|open-failed)"},
-    {"power loss", "@(power-loss|crash-at-io)"},
-    {"kill or restart", "@(power-loss|kill|terminate|crash-*|majority-crash|operator-restart)"},
-    {"partition or pause", "@(partition-*|node-*|pause)"},
-    {"other", "*"},
-};
-#define FAMILIES (sizeof families / sizeof families[0])
-
-static bool belongs(enum octo_fault fault, size_t family)
+/* A power loss is also a restart, and the mildest sort stands for any fault. */
+static bool belongs(enum octo_fault fault, enum fault_harshness sort)
 {
-    return fnmatch(families[family].kinds, octo_fault_text(fault), FNM_EXTMATCH) == 0;
+    const enum fault_harshness own = fault_row_of(fault)->harshness;
+
+    return own == sort || sort == HARSH_OTHER || (sort == HARSH_STOP && own == HARSH_POWER);
 }
 
 uint32_t sim_harshest_sort(const uint64_t *faults)
 {
-    for (size_t family = 0; family < FAMILIES; family++) {
-        for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
-            if (faults[fault] > 0 && belongs(fault, family))
-                return (uint32_t)(FAMILIES - family);
-        }
-    }
-    return 0;
+    uint64_t sort = HARSH_NONE;
+
+    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
+        sort = octo_max_u64(sort, faults[fault] > 0 ? fault_row_of(fault)->harshness : HARSH_NONE);
+    return (uint32_t)sort;
 }
 
 const char *sim_sort_text(uint32_t sort)
 {
-    return sort == 0 ? SIM_KNOWN_NO_FAULT : families[FAMILIES - sort].name;
+    static const char *const texts[] = {SIM_KNOWN_NO_FAULT, "other",      "partition or pause",
+                                        "kill or restart",  "power loss", "disk error"};
+
+    return texts[sort];
 }
 
 void sim_offer_add(struct sim_offer *offer, const uint64_t *faults)
 {
     offer->unknown |= faults == NULL;
-    for (size_t family = 0; faults != NULL && family < FAMILIES; family++) {
+    for (enum fault_harshness sort = HARSH_OTHER; faults != NULL && sort <= HARSH_DISK; sort++) {
         bool occurred = false;
         for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
             offer->kinds[fault] |= faults[fault] > 0;
-            occurred = occurred || (faults[fault] > 0 && belongs(fault, family));
+            occurred = occurred || (faults[fault] > 0 && belongs(fault, sort));
         }
-        offer->lacking |= (uint32_t)!occurred << family;
+        offer->lacking |= (uint32_t)!occurred << sort;
     }
 }
 
+/* Most runs have many kinds of fault. The entry names those of the harshest sort that occurred in
+ * every run. */
 void sim_offer_print(FILE *out, const struct sim_offer *offer, const char *signature,
                      const char *scenarios)
 {
     const char *separator = "; faults ";
-    size_t family = 0;
+    enum fault_harshness sort = HARSH_DISK;
 
     fprintf(out, "%s%s%s", signature, scenarios[0] != '\0' ? "; scenario " : "", scenarios);
     if (offer->unknown)
         return;
-    while (family + 1 < FAMILIES && (offer->lacking >> family & 1) != 0)
-        family++;
+    while (sort > HARSH_OTHER && (offer->lacking >> sort & 1) != 0)
+        sort--;
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
-        if (!offer->kinds[fault] || !belongs(fault, family))
+        if (!offer->kinds[fault] || !belongs(fault, sort))
             continue;
         fprintf(out, "%s%s", separator, octo_fault_text(fault));
         separator = ", ";
     }
-    if ((offer->lacking >> family & 1) != 0)
+    if ((offer->lacking >> sort & 1) != 0)
         fprintf(out, "%s" SIM_KNOWN_NO_FAULT, separator);
 }
