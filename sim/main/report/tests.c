@@ -29,10 +29,10 @@ static void finding_print(FILE *out, const struct test_finding *finding, uint64_
     fprintf(out, "\n%s%s%s%s", *message != '\0' ? "  " : "", message, *message != '\0' ? "\n" : "",
             finding->evidence != NULL ? finding->evidence : "");
     if (finding->always && finding->runs == runs)
-        fputs(
-            "  note      it also fails without preemptions and stalls, so the schedule is not the "
-            "cause\n",
-            out);
+        fprintf(out,
+                "  note      it fails in %u seeds in a row, and also without preemptions and "
+                "stalls, which suggests that the schedule is not the cause\n",
+                TEST_ALWAYS_SEEDS);
     if (finding->plan == NULL)
         return;
     sim_shell_word(finding->plan, word, sizeof word);
@@ -49,9 +49,10 @@ static uint32_t list_print(FILE *out, const struct test_search *search, bool sta
         if (finding->known || (finding->stall_ns != 0) != stalled)
             continue;
         if (count++ == 0 && stalled)
-            fputs("These have failed only with a stall, as on a busy computer; --stall 0 turns "
-                  "stalls off:\n",
-                  out);
+            fputs(
+                "These have failed only with a stall, as on a busy computer. Each is a bug in the "
+                "code, or a test that relies on its speed; --stall 0 turns stalls off:\n",
+                out);
         finding_print(out, finding, runs);
     }
     return count;

@@ -296,12 +296,39 @@ static void stall_shorten(const struct test_search *search, struct test_finding 
     octo_plan_free(&plan);
 }
 
+/* The seed orders threads even without preemptions, so one such run does not rule out a race. This
+ * runs the seeds that the search has left out, until none of the findings has failed in all. */
+static void always_settle(struct test_search *search, uint64_t last_seed)
+{
+    const struct sim_arguments *const arguments = &search->program->arguments;
+    struct test_finding *const end = search->findings + search->count;
+    static struct run_result result;
+    struct run_request request = sim_request(search->program);
+    struct octo_sim_options options = arguments->options;
+    bool is_open = false;
+
+    for (struct test_finding *finding = search->findings; finding < end; finding++)
+        is_open |= finding->always &= finding->runs > last_seed - arguments->first;
+    request.options = &options;
+    request.block = search->block;
+    for (uint64_t done = last_seed - arguments->first + 1; is_open && done < TEST_ALWAYS_SEEDS;
+         done++) {
+        octo_sim_options_seed(&options, arguments->first + done);
+        const bool made = run_make(&request, &result);
+        is_open = false;
+        for (struct test_finding *finding = search->findings; finding < end; finding++)
+            is_open |= finding->always &= made && fails_with(&result, finding->signature);
+    }
+}
+
 void test_search_end(struct test_search *search, const struct run_result *last)
 {
     const struct sim_arguments *const arguments = &search->program->arguments;
 
     if (!arguments->quiet || arguments->test.under_runner || arguments->test.lists)
         output_show(search, last);
+    if (!arguments->json)
+        always_settle(search, last->options.seed);
     for (uint32_t i = 0, shortened = 0; i < search->count && shortened < SHORTENED_MAX; i++) {
         struct test_finding *const finding = &search->findings[i];
         if (finding->stall_ns == 0 || finding->plan == NULL)

@@ -6,6 +6,7 @@
 #include "sim/main/run/seed_range.h"
 
 #define TEST_FINDINGS_MAX 256u
+#define TEST_ALWAYS_SEEDS 10u
 
 /* A failed test, or a failure without a name. */
 struct test_finding {
@@ -16,7 +17,7 @@ struct test_finding {
     bool known;          /* in all of its runs */
     /* It has failed only with stalls, and does so with none longer than this. Otherwise 0. */
     octo_time_ns stall_ns;
-    bool always; /* It also fails without any preemption. */
+    bool always; /* It fails in the first TEST_ALWAYS_SEEDS seeds, and without any preemption. */
 };
 
 struct test_search {
@@ -48,8 +49,8 @@ void test_search_take(struct test_search *search, const struct run_result *outco
 /* test_search_has_race says whether a failure is not known, and needs no stall. */
 bool test_search_has_race(const struct test_search *search);
 
-/* test_search_end follows the last seed. It prints that output if it has printed none, and shortens
- * the stalls of the findings. */
+/* test_search_end follows the last seed. It prints that output if it has printed none, shortens
+ * the stalls of the findings, and settles their `always`. */
 void test_search_end(struct test_search *search, const struct run_result *last);
 
 /* test_output_of returns where the output of a test goes, or NULL. test_status returns the exit
