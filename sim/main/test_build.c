@@ -12,6 +12,8 @@
 #define WORDS_MAX     256u
 #define ANCESTORS_MAX 4u /* A script may stand between the runner and Octo. */
 
+#define CARGO_KINDS "--@(test|bin|example|bench)" /* Each selects targets by their name. */
+
 struct tool {
     const char *name;
     /* These are patterns of flags. The first two are repeated; the last change a build too. */
@@ -21,8 +23,11 @@ struct tool {
 static const struct tool tools[] = {
     {"go", "?(-)-@(race|msan|asan|cover|trimpath)", "?(-)-@(tags|covermode|coverpkg|mod)",
      "?(-)-@(?(gc|ld|asm|gccgo)flags|overlay|modfile|toolexec|compiler|buildmode|pgo)"},
-    {"cargo", "@(-r|--release|--all-features|--no-default-features|--workspace|--all)",
-     "@(-F|--features|--profile|-p|--package|--exclude)", "@(--config|--target|-Z*|-F?*)"},
+    {"cargo",
+     "@(-r|--@(release|all-features|no-default-features|workspace|all|lib|all-targets)|" CARGO_KINDS
+     "?(e)s)",
+     "@(-F|--features|--profile|-p|--package|--exclude|" CARGO_KINDS ")",
+     "@(--config|--target|-Z*|-F?*)"},
 };
 #define GO    (&tools[0])
 #define CARGO (&tools[1])
@@ -83,20 +88,52 @@ static void value_write(const char *value, FILE *out)
         fputc(*value == ' ' ? ',' : *value, out);
 }
 
-static bool flags_write(const struct tool *tool, const char *word, const char *end, FILE *out)
+/* The runner's arguments, and the binary that it has made of the source `target`. */
+struct invocation {
+    const struct tool *tool;
+    const char *arguments, *end, *program, *target;
+};
+
+/* The plan needs only its own target, and the others may be in other packages. Cargo names a binary
+ * after its target, with underscores for dashes, and adds a hash. */
+static bool selects_another(const struct invocation *call, const char *flag, const char *value)
 {
-    for (; word < end && strcmp(word, "--") != 0 && strcmp(word, "-args") != 0;
-         word += strlen(word) + 1) {
+    char pattern[NAME_MAX + 8];
+
+    if (strcmp(flag, "--lib") == 0)
+        return fnmatch("?(*/)@(main.rs|@(bin|tests|examples|benches)/*)", call->target,
+                       FNM_EXTMATCH) == 0;
+    if (value == NULL || !flag_matches(CARGO_KINDS, flag))
+        return false;
+    (void)snprintf(pattern, sizeof pattern, "*/%.*s-*", NAME_MAX, value);
+    for (char *at = pattern; at[2] != '\0'; at++)
+        *at = (char)(*at == '-' ? '?' : *at);
+    return fnmatch(pattern, call->program, 0) != 0;
+}
+
+static bool flags_write(const struct invocation *call, FILE *out)
+{
+    const struct tool *const tool = call->tool;
+
+    for (const char *word = call->arguments, *next;
+         word < call->end && strcmp(word, "--") != 0 && strcmp(word, "-args") != 0; word = next) {
+        next = word + strlen(word) + 1;
         if (flag_matches(tool->others, word))
             return false;
         const bool valued = flag_matches(tool->valued, word);
-        if (!valued && !flag_matches(tool->switches, word))
+        const char *value = strchr(word, '=') != NULL ? strchr(word, '=') + 1 : NULL;
+        const bool value_follows = valued && value == NULL && next < call->end;
+        if (value_follows) {
+            value = next;
+            next += strlen(next) + 1;
+        }
+        if ((!valued && !flag_matches(tool->switches, word)) || selects_another(call, word, value))
             continue;
         fputc(' ', out);
         value_write(word, out);
-        if (valued && strchr(word, '=') == NULL && word + strlen(word) + 1 < end) {
+        if (value_follows) {
             fputc('=', out);
-            value_write(word += strlen(word) + 1, out);
+            value_write(value, out);
         }
     }
     return true;
@@ -129,8 +166,11 @@ void test_build_describe(const char *program, char build[TEST_BUILD_BYTES])
     if (tool == CARGO)
         cargo_target_find(program, target);
     fputs(tool->name, out);
-    const bool repeats = arguments != NULL && target[0] != '\0' &&
-                         flags_write(tool, arguments, arguments + arguments_size, out);
+    const bool repeats =
+        arguments != NULL && target[0] != '\0' &&
+        flags_write(
+            &(struct invocation){tool, arguments, arguments + arguments_size, program, target},
+            out);
     fprintf(out, " %s", target);
     host_memory_require(fclose(out) == 0);
     (void)snprintf(build, TEST_BUILD_BYTES, "%s", repeats && size < TEST_BUILD_BYTES ? text : "");
@@ -160,6 +200,8 @@ static const struct tool *command_make(char *build, const char *program,
     words[count++] = tool == GO ? "-c" : "--no-run";
     words[count++] = tool == GO ? "-o" : "--message-format";
     words[count++] = tool == GO ? program : "json-render-diagnostics";
+    if (tool == CARGO)
+        words[count++] = "--color=never";
     for (const char *word; word = strsep(&build, " "), build != NULL;) {
         if (count + 1 == WORDS_MAX ||
             !(flag_matches(tool->switches, word) ||
@@ -205,11 +247,41 @@ static void artifact_take(const char *line, const char *target, char program[PAT
         memcpy(program, path, strlen(path) + 1);
 }
 
+/* The first error of a build, with its place or cause. */
+struct complaint {
+    char text[200];
+    enum { LACKS_ERROR = 0, LACKS_DETAIL, COMPLETE } state;
+};
+
+/* Go's errors have no mark. Until one of Cargo comes, the latest line stands in for it. */
+static void complaint_take(struct complaint *complaint, const struct tool *tool, const char *line)
+{
+    const size_t indent = strspn(line, " \t"), used = strlen(complaint->text);
+    const int size = (int)strcspn(line + indent, "\n");
+
+    if (complaint->state == COMPLETE || size == 0 || line[0] == '{' ||
+        strcmp(line, "Caused by:\n") == 0)
+        return;
+    if (complaint->state == LACKS_DETAIL) {
+        if (indent > 0 && line[indent] != '|')
+            (void)snprintf(complaint->text + used, sizeof complaint->text - used, " %.*s", size,
+                           line + indent);
+        complaint->state = COMPLETE;
+    } else if (indent == 0) {
+        (void)snprintf(complaint->text, sizeof complaint->text, "%.*s", size, line);
+        if (fnmatch(tool == GO ? "!(#*|go: downloading *|*: @(warning|note|In function)*)"
+                               : "error@(:|\\[)*",
+                    complaint->text, FNM_EXTMATCH) == 0)
+            complaint->state = LACKS_DETAIL;
+    }
+}
+
 bool test_build_run(const char *build, const char *folder, char program[PATH_MAX],
                     char error[OCTO_SCENARIO_ERROR_BYTES])
 {
     const char *words[WORDS_MAX];
-    char copy[TEST_BUILD_BYTES], complaint[160] = "", *line = NULL;
+    char copy[TEST_BUILD_BYTES], *line = NULL;
+    struct complaint complaint = {.state = LACKS_ERROR};
     size_t capacity = 0;
 
     (void)snprintf(copy, sizeof copy, "%s", build);
@@ -226,9 +298,7 @@ bool test_build_run(const char *build, const char *folder, char program[PATH_MAX
     for (rewind(output); getline(&line, &capacity, output) > 0;) {
         if (tool == CARGO)
             artifact_take(line, test_build_target(build), program);
-        if (complaint[0] == '\0' && strchr("{# \n", line[0]) == NULL &&
-            (tool == GO || strncmp(line, "warning", 7) != 0))
-            (void)snprintf(complaint, sizeof complaint, "%.*s", (int)strcspn(line, "\n"), line);
+        complaint_take(&complaint, tool, line);
     }
     free(line);
     (void)fclose(output);
@@ -237,6 +307,6 @@ bool test_build_run(const char *build, const char *folder, char program[PATH_MAX
                        tool->name, tool == GO ? folder : test_build_target(build));
     else
         (void)snprintf(error, OCTO_SCENARIO_ERROR_BYTES, "'%s test' cannot build the test: %s",
-                       tool->name, complaint);
+                       tool->name, complaint.text);
     return built && access(program, X_OK) == 0;
 }
