@@ -230,7 +230,7 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	status is 1 if a run fails; its plan is saved as _PLAN_.failed, or where *--record*
 	says. It is 0, _fixed_, if enough tries and seeds pass. Otherwise it is 4, _cannot
 	tell_, as it is without the rate that *octo-min*(1) records. *--known*, *--json*,
-	*--quiet*, *--jobs* and *--no-checkpoints* apply.
+	*--quiet*, *--jobs*, *--fail-on-warning* and *--no-checkpoints* apply.
 
 *--* _COMMAND_ [_ARGUMENT_]...
 	Run an existing test in the current folder and environment, without changing any

@@ -24,6 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     memset(&readers[0], 0, sizeof readers[0]);
     memset(reports, 0, sizeof reports);
+    readers[0].results.sought = test_name_digest("b.a");
     lines_read(&readers[0], data, size);
     readers[1] = readers[0];
     test_reader_report(&readers[0], &reports[0], (const char *)data, size);
@@ -33,7 +34,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         test_reader_blame(&readers[i], "it exits", false);
     const struct test_results *const results = &readers[0].results;
     octo_assert(results->failed_count == readers[1].results.failed_count);
-    octo_assert(results->passed_count == readers[1].results.passed_count);
+    octo_assert(results->names_passes == readers[1].results.names_passes);
+    octo_assert(results->sought_passed == readers[1].results.sought_passed);
     for (uint32_t i = 0; i < results->failed_count; i++) {
         const struct failed_test *const test = &results->failed[i];
         octo_assert(strcmp(test->name, readers[1].results.failed[i].name) == 0);

@@ -114,6 +114,7 @@ sim_sources = elf_sources + files(
   'main/run/trial.c',
   'main/run/verify.c',
   'main/run/verify_answer.c',
+  'main/run/verify_refusals.c',
   'main/run/verify_report.c',
   'main/run/verify_search.c',
   'main/run/verify_test.c',

@@ -439,7 +439,7 @@ programs_tests = {
   'threads': {'cases': ['Short']},
   'vary': {'suites': ['short']},
   'verify': {'cases': ['Verify']},
-  'verify-search': {'script': 'verify', 'cases': ['Search', 'Minimizing']},
+  'verify-search': {'script': 'verify', 'cases': ['Refusals', 'Search', 'Minimizing']},
   'waits': {'suites': ['short']},
   'workloads': {},
   'wrong-fixes': {'script': 'verify', 'cases': ['WrongFixes'], 'suites': ['slow']},

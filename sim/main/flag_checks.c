@@ -84,8 +84,7 @@ static const char *verify_flaw(const struct sim_arguments *arguments, uint32_t g
                                       : NULL;
     if (given != 0 || arguments->many || arguments->scenario_name != NULL ||
         arguments->replay != NULL || arguments->near != 0 || arguments->sweep != NULL ||
-        arguments->branches || arguments->check_determinism || arguments->strict ||
-        arguments->fail_on_warning)
+        arguments->branches || arguments->check_determinism || arguments->strict)
         return "--verify takes its runs from the plan, so it cannot be combined with --seed, "
                "--scenario, --replay, --strict and the like";
     if (arguments->trace != NULL || arguments->html != NULL || sim_stops(arguments) ||

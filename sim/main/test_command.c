@@ -16,6 +16,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -246,6 +247,13 @@ static void kind_find(struct test_command *test)
     test->under_runner = is_temporary(words[0]) || test_runner_of(words, environ) != RUNNER_NONE;
 }
 
+static bool has_flag(char *const *words, const char *flag)
+{
+    const size_t place = flag_find(words, flag);
+
+    return place != 0 && !test_word_silences(words, place);
+}
+
 /* pytest obeys only its last -r, so the flag follows that of the user and repeats its letters. */
 static const char *pytest_flag(char *const *words, size_t *after)
 {
@@ -280,9 +288,9 @@ static const char *naming_flag(const struct test_command *test, const struct pro
     }
     *after = strcmp(file_name(words[0]), "npx") == 0 && words[1] != NULL;
     if (strcmp(file_name(words[*after]), "jest") == 0)
-        return flag_find(words, "--verbose") == 0 ? "--verbose" : NULL;
+        return has_flag(words, "--verbose") ? NULL : "--verbose";
     if (strcmp(file_name(words[*after]), "vitest") == 0)
-        return flag_find(words, "--reporter") == 0 ? "--reporter=verbose" : NULL;
+        return has_flag(words, "--reporter") ? NULL : "--reporter=verbose";
     *after = 0;
     if (tool_find(words, "unittest") > 0) {
         while (words[*after + 1] != NULL)
@@ -290,11 +298,45 @@ static const char *naming_flag(const struct test_command *test, const struct pro
         return flag_find(words, "-v") == 0 ? "-v" : NULL;
     }
     return program->bytes != NULL && program->size > 4 &&
-                   memcmp(program->bytes, "\177ELF", 4) == 0 && flag_find(words, "-test.v") == 0 &&
+                   memcmp(program->bytes, "\177ELF", 4) == 0 && !has_flag(words, "-test.v") &&
                    memmem(program->bytes, program->size, "testing.(*M).Run", 16) != NULL &&
                    memmem(program->bytes, program->size, GO_MARK, strlen(GO_MARK)) != NULL
                ? "-test.v"
                : NULL;
+}
+
+bool test_word_silences(char *const *words, size_t index)
+{
+    /* These are patterns of the program, of its flags, and of a flag and its value in two words. */
+    static const struct {
+        const char *program, *flags, *flag, *value;
+    } quiet[] = {
+        {"*/deps/*", "@(-q|--quiet|--format=terse)", "--format", "terse"},
+        {"?(*/)ctest", "@(-Q|--quiet)", "", ""},
+        {"?(*/)@(pytest|python*)", "--no-summary", "", ""},
+        {"?(*/)@(npx|jest|vitest)", "@(--verbose=false|--reporter=dot)", "--reporter", "dot"},
+        {"?(*/)node", "--test-reporter=dot", "--test-reporter", "dot"},
+        {"*", "@(--gtest_brief?(=*)|-test.v=false)", "", ""},
+    };
+    const char *const word = words[index], *const next = words[index + 1];
+
+    for (size_t i = 0; index > 0 && i < sizeof quiet / sizeof quiet[0]; i++) {
+        const char *const flag = quiet[i].flag, *const value = quiet[i].value;
+        if (fnmatch(quiet[i].program, words[0], FNM_EXTMATCH) != 0)
+            continue;
+        if (fnmatch(quiet[i].flags, word, FNM_EXTMATCH) == 0 ||
+            (flag[0] != '\0' &&
+             ((strcmp(word, flag) == 0 && next != NULL && strcmp(next, value) == 0) ||
+              (strcmp(word, value) == 0 && strcmp(words[index - 1], flag) == 0))))
+            return true;
+    }
+    return false;
+}
+
+bool test_hides_inner_passes(char *const *words)
+{
+    return strcmp(file_name(words[0]), "ctest") == 0 && flag_find(words, "-V") == 0 &&
+           flag_find(words, "-VV") == 0 && flag_find(words, "--verbose") == 0;
 }
 
 /* ---- The scenario ---------------------------------------------------------------------------- */
@@ -352,7 +394,8 @@ static char *scenario_text(const struct draft *draft, const char *program)
     fprintf(out, "name: '%s'\nsummary: an existing test\nprograms:\n  test:\n",
             name[0] != '\0' ? name : "test");
     for (size_t i = 0; words[i] != NULL; i++) {
-        item_write(out, i == 0 ? program : words[i]);
+        if (draft->test->lists || !test_word_silences(words, i))
+            item_write(out, i == 0 ? program : words[i]);
         if (draft->flag != NULL && i == draft->flag_after)
             item_write(out, draft->flag);
     }

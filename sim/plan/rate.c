@@ -166,6 +166,8 @@ void plan_rate_write(const struct octo_plan *plan, FILE *file)
         fprintf(file, " succeeded=%u", rate->succeeded);
     if (rate->assertion != 0)
         fprintf(file, " assertion=%016" PRIx64, rate->assertion);
+    if (rate->hung_test != 0)
+        fprintf(file, " test=%016" PRIx64, rate->hung_test);
     fprintf(file, "%s%s%s", rate->searches ? " search=1" : "",
             rate->own_starts ? " starts=own" : "", rate->needs_losses ? " losses=needed" : "");
     for (uint32_t i = 0; i < rate->code_count; i++)
@@ -215,6 +217,8 @@ static bool rate_read(char *rest, struct octo_plan *plan)
             read = count_read(&rest, " ", UINT32_MAX, &rate.succeeded);
         else if (strcmp(name, "assertion") == 0)
             read = hash_read(&rest, &rate.assertion);
+        else if (strcmp(name, "test") == 0)
+            read = hash_read(&rest, &rate.hung_test);
         else if (strcmp(name, "search") == 0)
             read = rate.searches = word_read(&rest, "1");
         else if (strcmp(name, "starts") == 0)

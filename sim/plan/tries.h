@@ -57,6 +57,7 @@ struct plan_rate {
     uint32_t failed, tries;
     uint32_t succeeded; /* Each try that failed had at least so many successful operations. */
     uint64_t assertion; /* the hash of the name of an SDK's assertion that was false, or 0 */
+    uint64_t hung_test; /* test_name_digest of the test that did not end, or 0 */
     uint64_t digest;    /* of the plan that was measured */
     /* The last timed fault is harmless before this event, and still harms after its delay. It may
      * have no kind. */

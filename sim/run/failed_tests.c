@@ -1,6 +1,8 @@
 #include "sim/run/failed_tests.h"
 
 #include "oracle/verdict/verdict.h"
+#include "sim/base/texts.h"
+#include "sim/plan/tries.h"
 #include "sim/run/known/known.h"
 
 #include <stdlib.h>
@@ -31,20 +33,34 @@ static const struct failed_test *failed_find(const struct test_results *tests, c
     return NULL;
 }
 
-static enum sought_test sought_find(const struct octo_plan *plan, const struct run_result *result)
+static const struct octo_plan *sought_plan(const struct run_request *request)
 {
-    const struct test_results *const tests = &result->failure.tests;
-    const char *const name = plan != NULL ? test_of_signature(plan->expect) : NULL;
+    return request->sought != NULL ? request->sought : request->plan;
+}
 
-    if (name == NULL)
+uint64_t failed_tests_sought(const struct run_request *request)
+{
+    const struct octo_plan *const plan = sought_plan(request);
+
+    if (plan == NULL)
+        return 0;
+    if (test_of_signature(plan->expect) != NULL)
+        return test_name_digest(test_of_signature(plan->expect));
+    const struct plan_rate *const rate = request->sought != NULL ? plan_rate_of(plan) : NULL;
+    return rate != NULL ? rate->hung_test : 0;
+}
+
+static enum sought_test sought_find(uint64_t sought, const struct test_results *tests)
+{
+    if (sought == 0)
         return SOUGHT_NONE;
-    if (failed_find(tests, name) != NULL)
-        return SOUGHT_FAILS;
-    for (uint32_t i = 0; i < tests->passed_count; i++) {
-        if (tests->passed[i] == test_name_hash(name))
-            return SOUGHT_PASSES;
+    for (uint32_t i = 0; i < tests->failed_count; i++) {
+        if (test_name_digest(tests->failed[i].name) == sought)
+            return SOUGHT_FAILS;
     }
-    return tests->passed_count == 0 ? SOUGHT_UNLISTED : SOUGHT_ABSENT;
+    if (tests->sought_passed && tests->sought == sought) /* A checkpoint may seek another. */
+        return SOUGHT_PASSES;
+    return tests->names_passes ? SOUGHT_ABSENT : SOUGHT_UNLISTED;
 }
 
 /* Returns NULL if the verdict keeps its name. */
@@ -87,16 +103,16 @@ static void others_add(struct programs_failure *failure, const struct failed_tes
 
 void failed_tests_name(const struct run_request *request, struct run_result *result)
 {
-    const struct octo_plan *const plan = request->sought != NULL ? request->sought : request->plan;
+    const struct octo_plan *const plan = sought_plan(request);
     const struct test_results *const tests = &result->failure.tests;
     const char *const expect = plan != NULL ? plan->expect : "";
     char signature[OCTO_SIGNATURE_BYTES], why[OCTO_WHY_BYTES];
 
-    result->sought = sought_find(plan, result);
+    result->sought = sought_find(failed_tests_sought(request), tests);
     if (tests->failed_count == 0)
         return;
     const struct failed_test *named = failed_find(tests, test_of_signature(expect));
-    if (named == NULL && (expect[0] == '\0' || test_of_signature(expect) != NULL)) {
+    if (named == NULL && !begins_with(expect, "always:")) {
         named = unknown_find(request->known, result);
         result->options.tuning.engine_values[PROGRAMS_NAMED_BY_KNOWN] = named != tests->failed;
     }

@@ -11,9 +11,13 @@
  *  - a failed test that is not known;
  *  - any failed test.
  *
- * The verdict keeps its name of earlier releases if the plan expects that, if that is known, or if
- * only known tests have a name. The function also sets result->sought. */
+ * The verdict keeps its name of earlier releases if the plan expects such a name, if that is known,
+ * or if only known tests have a name. The function also sets result->sought. */
 void failed_tests_name(const struct run_request *request, struct run_result *result);
+
+/* failed_tests_sought returns test_name_digest of the test that has failed or hung in the request's
+ * plan, or 0. */
+uint64_t failed_tests_sought(const struct run_request *request);
 
 /* These write the signature of a failed test, and the sentence about it. */
 void failed_test_signature(const struct failed_test *test, char signature[OCTO_SIGNATURE_BYTES]);

@@ -28,7 +28,7 @@ static const struct judge_ruling rules[][RULES_MAX] = {
                       IS(WARNING, BROKEN), IS(INVALID, USAGE), IS(UNDECIDED, UNDECIDED),
                       IS(STALE, STALE)},
     [JUDGE_VERIFY] = {IS(FAILURE, BROKEN), IS(NO_VERDICT, HARNESS), IS(INVALID, USAGE),
-                      IS(UNDECIDED, UNDECIDED)},
+                      IS(UNDECIDED, UNDECIDED), IS(WARNING, BROKEN)},
     /* A farm's undecided runs are a finding only above the ceiling of their scenario. */
     [JUDGE_FARM]   = {IS(FAILURE, BROKEN), IS(INTERNAL_ERROR, HARNESS), IS(UNMET, BROKEN),
                       IS(UNDECIDED, UNDECIDED), IS(WARNING, BROKEN), IS(INCOMPLETE, HARNESS),

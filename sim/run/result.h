@@ -34,7 +34,7 @@ struct run_replay {
     char variables[2 * OCTO_WHY_BYTES]; /* why the environment may explain another trace hash */
 };
 
-/* What has become of the test whose failure a plan expects. */
+/* What has become of the test whose failure or hang a plan expects. */
 enum sought_test {
     SOUGHT_NONE = 0, /* It expects no such failure. */
     SOUGHT_FAILS,

@@ -28,7 +28,7 @@ bool run_open(struct run *run, const struct run_request *request)
     const struct sim_block *const block = request->block != NULL ? request->block : &run->own_block;
     const struct world_hooks hooks = {
         request->survey != NULL && request->survey->sees_start ? request->survey : NULL,
-        request->cost, request->diagnostics};
+        request->cost, request->diagnostics, failed_tests_sought(request)};
 
     *run = (struct run){
         .request = *request, .began_ns = sim_clock_ns(), .began_cpu_ns = cost_total_ns()};

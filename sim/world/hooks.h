@@ -20,6 +20,7 @@ struct world_hooks {
     const struct run_survey *survey;
     struct cost_account *cost;
     struct programs_diagnostics diagnostics;
+    uint64_t sought_test; /* as `sought` of struct test_results */
 };
 
 #endif

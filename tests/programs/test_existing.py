@@ -574,6 +574,106 @@ class Existing(Case):
         self.assertEqual(answer("test_a (m.C.test_a) ... ok\nRan 1 test in 0.001s\n\nOK"), "fixed")
         self.assertEqual(answer("Ran 2 tests in 0.001s\n\nOK"), "cannot_tell")
 
+    def answer(self, *words):
+        return json.loads(self.sim("--verify", "../bug.plan", "--no-search", "--json", "--jobs", 1, *words).stdout)["answer"]
+
+    def test_fixed_in_a_large_suite(self):
+        others = "".join(f"ok {n} - case {n}\n" for n in range(1, 5000))
+        self.sim("--seed", 2, "-q", "-o", "../bug.plan", *self.suite("not ok 1 - last"), name="octo-min", status=0)
+        for name, survived in ("last", 1), ("renamed", 0):
+            self.suite(f"{others}ok 5000 - {name}", 0)
+            done = self.sim("--verify", "../bug.plan", "--tries", 1, "--json", status=4)
+            self.assertEqual(json.loads(done.stdout)["survived"], survived)
+
+    def test_a_test_that_hung_has_to_end(self):
+        for begins, endings in (("no name", {"done": "fixed"}),
+                                ("=== RUN   TestA", {"--- PASS: TestA (0.00s)\nPASS": "fixed",
+                                                     "--- SKIP: TestA (0.00s)\n--- PASS: TestB (0.00s)\nPASS": "cannot_tell"})):
+            words = self.suite(begins, "$(sleep 1000)")
+            self.sim("--seed", 2, "-q", "--limit", "1s", "-o", "../bug.plan", *words, name="octo-min", status=0)
+            self.assertEqual(self.answer(), "still_fails")
+            for ending, answer in endings.items():
+                self.suite(f"{begins}\n{ending}", 0)
+                self.assertEqual(self.answer(), answer)
+        self.suite("--- FAIL: TestA (0.00s)")
+        self.assertRegex(self.sim("--verify", "../bug.plan", status=1).stdout, "fails differently.*\n  failure +test: TestA")
+
+    def test_quiet_flags_are_left_out(self):
+        (self.folder / "deps").mkdir()
+        for name, given, passed in (("deps/a-1f", "b --quiet", "b"), ("deps/a-1f", "--format terse terse", "terse"),
+                                    ("deps/a-1f", "--list --format terse", "--list --format terse"), ("ctest", "-Q -j2", "-j2"),
+                                    ("a", "-q --gtest_brief=1", "-q"), ("pytest", "--no-summary", "-rfEp"),
+                                    ("vitest", "--reporter dot", "--reporter=verbose"), ("jest", "--verbose=false", "--verbose")):
+            (self.folder / name).write_text('#!/bin/sh\necho "$@"\n')
+            (self.folder / name).chmod(0o755)
+            self.assertEqual(self.sim("--seed", 1, "--", f"./{name}", *given.split(), status=0).stdout, passed + "\n")
+
+    def test_a_released_plan_may_have_a_quiet_flag(self):
+        self.sim("--seed", 2, "-q", "-o", "../bug.plan", *self.suite("[  FAILED  ] S.T"), "--placeholder", name="octo-min", status=0)
+        plan = self.home / "bug.plan"
+        plan.write_text(plan.read_text().replace("--placeholder", "--gtest_brief=1"))
+        (self.folder / "suite").write_text('#!/bin/sh\n[ $# = 0 ] && echo "[       OK ] S.T (0 ms)"\necho "[  PASSED  ] 1 test."\n')
+        self.assertEqual(self.answer(), "fixed")
+
+    def ctest(self, *flags, **tests):
+        """Each test is a script, and may have properties after a `|`. Returns the words that run them."""
+        self.needs("ctest")
+        with open(self.folder / "CTestTestfile.cmake", "w") as file:
+            for name, test in tests.items():
+                script, _, properties = test.partition("|")
+                print(f'add_test({name} sh -c "{script}")\nset_tests_properties({name} PROPERTIES {properties or "LABELS a"})', file=file)
+        return "--", "ctest", *flags
+
+    def failed_tests(self, *words):
+        return json.loads(self.sim("--seed", 1, "--stall", 0, "--json", *words, status=1).stdout)["failed_tests"]
+
+    def test_each_ending_in_ctest_has_a_name(self):
+        endings = {"exits": ("exit 1", "Failed"), "aborts": ("kill -ABRT $$", "Subprocess aborted"),
+                   "killed": ("kill -KILL $$", "Subprocess killed"), "bus": ("kill -BUS $$", "Bus error"),
+                   "pipe": ("kill -PIPE $$", "SIGPIPE"), "segv": ("kill -SEGV $$", "Exception: SegFault"),
+                   "slow": ("exec sleep 9|TIMEOUT 1", "Timeout"), "inverted": (":|WILL_FAIL 1", "Failed"),
+                   "unready": (":|REQUIRED_FILES absent", "Not Run"),
+                   "silent": (':|PASS_REGULAR_EXPRESSION "a;b"', "Failed Required regular expression not found. Regex=[a"),
+                   "noisy": ("echo a|FAIL_REGULAR_EXPRESSION a", "Failed Error regular expression found in output. Regex=[a]")}
+        tests = {"sound": ":", "skipped": "exit 3|SKIP_RETURN_CODE 3", "off": "exit 1|DISABLED 1",
+                 **{name: test for name, (test, _) in endings.items()}}
+        for flags in [], ["-Q", "--repeat", "until-pass:2"]:
+            words = self.ctest(*flags, **tests)
+            self.assertEqual(self.failed_tests(*words), {name: message for name, (_, message) in endings.items()})
+        self.sim("--seeds", "2..2", "--stall", 0, *self.known(*(f"test: {name}" for name in endings)), *words, status=0)
+
+    def test_repeats_of_ctest(self):
+        first, second = "test -e a && exit; : >a; exit 1", "test -e b && kill -ABRT $$; : >b"
+        self.assertEqual(list(self.failed_tests(*self.ctest("--repeat", "until-fail:3", sound=":", second=second))), ["second"])
+        slow = "test -e a && exit; : >a; exec sleep 9|TIMEOUT 1"
+        for mode, flaky in ("until-pass:2", first), ("after-timeout:2", slow):
+            words = self.ctest("--repeat", mode, flaky=flaky, broken="exit 1")
+            self.assertEqual(list(self.failed_tests(*words)), ["broken"])
+        self.sim("--seeds", "2..2", "--stall", 0, *self.known("test: broken"), *words, status=0)
+        self.sim("--seed", 2, "-q", "-o", "../bug.plan", *self.ctest("--repeat", "until-pass:2", flaky="exit 1"),
+                 name="octo-min", status=0)
+        for flaky, answer in (first, "cannot_tell"), (":", "fixed"):
+            self.ctest(flaky=flaky)
+            self.assertEqual(self.answer(), answer)
+
+    def test_a_test_within_a_program_of_ctest_is_fixed(self):
+        words = self.ctest("--output-on-failure", outer="echo not ok 1 - inner; exit 1")
+        self.sim("--seed", 2, "-q", "-o", "../bug.plan", *words, name="octo-min", status=0)
+        self.assertIn("\nexpect test: inner\n", (self.home / "bug.plan").read_text())
+        for name, answer in ("other", "cannot_tell"), ("inner", "fixed"):
+            self.ctest(outer=f"echo ok 1 - {name}")
+            self.assertEqual(self.answer(), answer)
+
+    def test_the_schedule_is_cleared_only_if_other_seeds_fail(self):
+        """Chance decides, and neither preemptions nor stalls have a part in it."""
+        words = "--", "sh", "-c", "read id </proc/sys/kernel/random/uuid; case $id in [0-7]*) exit 1; esac"
+        for seed in self.seeds_until("a failure"):
+            done = self.sim("--seeds", f"{seed}..{seed}", *words)
+            if done.returncode == 1:
+                break
+        self.assertNotIn("not the cause", done.stderr)
+        self.assertRegex(self.sim("--seeds", "1..1", "--", "false", status=1).stderr, "fails in 10 seeds.*not the cause")
+
     def test_plan_follows_its_project(self):
         first = self.folder = self.home / "it's: #1"
         (first / ".git").mkdir(parents=True)
@@ -673,7 +773,7 @@ class Existing(Case):
         self.assertEqual(len(runs), 9)
         self.assertTrue(40e6 <= finding["stall_ns"] <= 100e6, finding)
         self.assertRegex(self.sim("--seeds", "1..9", *words, status=1).stderr,
-                         r"only with a stall.*--stall 0.*\nseed \d: TestLease fails .* with stalls of \d+ ms\n.*it has expired")
+                         r"only with a stall.*a bug in the code.*--stall 0.*\nseed \d: TestLease fails .* with stalls of \d+ ms\n.*it has expired")
         for limit in ("0", "15ms"):
             self.sim("--seeds", "1..9", "--stall", limit, *words, status=0)
         story = self.sim(finding["plan"], "-o", "../bug.plan", name="octo-min", status=0).stdout

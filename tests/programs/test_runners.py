@@ -201,7 +201,7 @@ class Journey(Case):
         self.assertIn(": cannot tell: ", self.shell(advice, failed))
         self.assertIn(": cannot tell: ", self.shell(verify, 4))
         self.edit(rename[0], rename[2], "(")
-        self.assertIn("cannot build the test", self.shell(verify, 4))
+        self.assertRegex(self.shell(verify, 4), rf"cannot build the test: .*{os.path.basename(rename[0])}:\d+:\d+")
 
 
 class Go(Journey):
@@ -227,6 +227,21 @@ class Cargo(Journey):
                                    ("stock/src/lib.rs", "let seen = *left.lock().unwrap(); thread::yield_now(); *left.lock().unwrap() = seen - 1;",
                                     "thread::yield_now(); *left.lock().unwrap() -= 1;"))
         self.packages(verify, plan, "cargo test --features shop", ("stock/src/lib.rs", "sells", "offers"), 4)
+
+    def test_one_quiet_target(self):
+        """Another test of the package does not compile, and the second that is selected is in another package."""
+        self.begin({**CARGO, "stock/src/lib.rs": "pub fn warns() { let unused = 1; }\n",
+                    "stock/tests/sales-desk.rs": "#[test]\nfn sells() { assert!(false); }\n",
+                    "stock/tests/foreign.rs": 'compile_error!("needs another platform");\n',
+                    "other/tests/second.rs": "#[test]\nfn second() {}\n"}, "cargo")
+        report = self.shell(f"{CARGO_RUNNER}='octo-sim --seeds 1..1 --' cargo test -q --test second --test sales-desk", 1)
+        self.shell(re.search(r"(?m)^  minimize +(.*)$", report)[1])
+        verify = re.search(r"(?m)^  verify +(.*)$", report)[1] + " --no-search"
+        self.edit("stock/tests/sales-desk.rs", "false", "true")
+        self.assertIn(": fixed: ", self.shell(verify))
+        self.edit("stock/tests/sales-desk.rs", "true", "absent")
+        self.assertRegex(self.shell(f"CARGO_TERM_COLOR=always {verify}", 4),
+                         r"cannot build the test: error\[E0425\]: .*`absent`.* --> stock/tests/sales-desk.rs:2")
 
 
 class Pytest(Journey):

@@ -12,7 +12,7 @@ import signal
 import subprocess
 import unittest
 
-from scenario import HERE, TOOLS, Case
+from scenario import HERE, TOOLS, Case, execute
 from harness import WAIT_SECONDS, Process
 
 # A kill between the two lines leaves a file that the next start refuses.
@@ -275,6 +275,21 @@ class Verify(Plans):
         self.verify(1, "still fails: in a try of the plan with today's scenario", search=True)
         self.tool("octo-sim", "--replay", "a.plan.failed", status=1)
 
+    def test_warnings_are_shown(self):
+        """The wrong fix never gets to the code that fails."""
+        self.scenario(node=". $OCTO_FILES/server", check=":", time="100ms", more="steps:\n  - at 50ms terminate n1\n")
+        server = "trap '%s' TERM; sleep 1000 & wait\n"
+        self.build(server % "echo octo: violated saved; exit")
+        self.minimize("step of=1\n")
+        self.build(server % "exit")
+        self.verify(0, r"^a.plan: fixed: .*\n$", "--fail-on-warning")
+        self.build(server % "trap : TERM; while :; do sleep 1000; done")
+        self.verify(0, r"fixed: .*\n  warning .* did not stop after SIGTERM: n1 in \d+ of \d+ runs\n$")
+        self.verify(1, "warning", "--fail-on-warning", "-q")
+        result = json.loads(self.verify(4, "cannot_tell", "--json", "--tries", 1))
+        self.assertEqual(list(result["warnings"]), ["killed_shutdowns"])
+        self.assertTrue(2 <= result["warnings"]["killed_shutdowns"]["n1"] <= result["runs"], result)
+
     def test_an_empty_folder_gets_a_warning(self):
         (self.folder / "plans").mkdir()
         self.assertIn("warning: nothing was verified", self.tool("octo-sim", "--verify", "plans", "-q", status=0).stderr)
@@ -349,6 +364,60 @@ class Verify(Plans):
         other.write_text(other.read_text().replace("name: test", "name: other"))
         self.assertIn("[unconfirmed]", self.farm(0, "--baseline", "old.db", "--plans", "others"))
         self.assertIn("[fixed]", self.farm(0, "--db", "old.db", "--mended", "--plans", "plans"))
+
+
+class Refusals(Plans):
+    """bench/wrong-fixes has the servers. They acknowledge an add that they could not save or copy."""
+    BENCH = HERE.parent.parent / "bench/wrong-fixes"
+    CHECK = "if (!saved && VERSION == CORRECT)"
+    subject = "full-disk"
+
+    def compile(self, old=CHECK, new=CHECK):
+        source = (self.BENCH / f"subjects/{self.subject}.c").read_text()
+        self.assertIn(old, source)
+        (self.folder / "subject.c").write_text(source.replace(old, new))
+        done = execute("cc", "-D_GNU_SOURCE", f"-I{HERE.parent.parent}", "-o", "subject", "subject.c", self.BENCH / "common.c",
+                       cwd=self.folder)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def prepare(self, lines, *bug, **keys):
+        self.needs("cc")
+        self.scenario(node="exec $OCTO_FILES/subject", invoke="exec $OCTO_FILES/subject client", workload="set", clients=1,
+                      time="500ms", recovery="1s", **keys)
+        self.compile(*bug)
+        self.assertRegex(self.minimize(lines), r"\ncites \d begun on-time delivered written\n")
+
+    def test_a_write_may_be_refused_because_of_a_fault(self):
+        self.prepare('step of=1\nop by=c1 time=100ms command="add 6"\nstep of=2\n',
+                     more="steps:\n  - at 50ms fill disk of n1 for 200ms\n  - at 200ms restart n1\n")
+        self.compile(self.CHECK, "if (!saved)")
+        self.verify(0, "fixed: .* 1 cited write is no longer acknowledged")
+        self.compile(self.CHECK, "if (message->value == 6)")
+        self.verify(4, "cannot tell: a cited operation was not acknowledged .*refused even alone and without faults")
+        self.compile("if (VERSION == REFUSE_ALL)", "if (true)")
+        self.assertNotIn("fixed", self.tool("octo-sim", "--verify", "a.plan", "--no-search").stdout)
+
+    def test_a_write_may_be_refused_because_of_another(self):
+        seven = "if (message->value == 7 && set.count == 1)\n return %s;\n" + self.CHECK
+        self.prepare('op by=c1 time=100ms command="add 6"\nop by=c1 time=200ms command="add 7"\n', self.CHECK, seven % "true")
+        self.compile(self.CHECK, seven % "false")
+        self.verify(0, "fixed: .* 1 cited write is no longer acknowledged")
+
+    def test_a_crash_need_not_wait_for_a_write_that_is_refused(self):
+        self.subject, version = "lone-primary", "VERSION == CORRECT"
+        self.prepare('partition time=50ms fault=partition-symmetric cut=n1/n2 for=200ms\nop by=c1 time=100ms node=n1 command="add 6"\n'
+                     "crash by=n1 time=145ms fault=kill down=10ms\n", version, "false", nodes=2, more="schedule:\n  from: 1ms\n")
+        self.assertRegex((self.folder / "a.plan").read_text(), r'\nwait .* answers".*\ncrash ')
+        self.compile(version, "true")
+        self.verify(0, "fixed: .* 1 cited write is no longer acknowledged")
+        self.compile("VERSION == WAIT_LONGER", "true")
+        self.verify(1, "still fails: in the plan's own run")
+
+    def test_an_answer_that_only_comes_after_the_crash_is_no_fix(self):
+        self.prepare('op by=c1 time=100ms command="add 6"\ncrash by=n1 time=120ms fault=kill down=10ms\n',
+                     "bool saved = save(&next);", "bool saved = true;", more="schedule:\n  from: 1ms\n")
+        self.compile("bool saved = save(&next);", "bool saved = true; sleep_ms(100);")
+        self.verify(1, "still fails")
 
 
 class Search(Plans):

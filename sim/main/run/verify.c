@@ -51,6 +51,9 @@ bool verifier_take(struct verifier *verifier, struct verify_run run,
     run.exceeded = report->exceeded;
     run.events = report->events;
     run.why = run.known ? signature : report->why;
+    result->runs++;
+    for (uint32_t i = 0; i < report->warnings.count; i++)
+        try_warnings_add(&result->warnings, &report->warnings.items[i]);
     if (verify_evidence_add(verifier->evidence, &run)) {
         memcpy(result->signature, signature, sizeof signature);
         memcpy(result->why, report->why, sizeof result->why);
@@ -83,13 +86,13 @@ static bool try_take(void *context, uint32_t index, const struct try_report *rep
 
     (void)index;
     return verifier_take(verifier, (struct verify_run){STAGE_TRY, .number = report->try.number},
-                         report, &verifier->plan);
+                         report, &verifier->tried);
 }
 
 static void tries_make(struct verifier *verifier)
 {
     const struct plan_rate *const rate = plan_rate_of(&verifier->plan);
-    struct batch batch = {BATCH_TRIES, &verifier->plan,
+    struct batch batch = {BATCH_TRIES, &verifier->tried,
                           .own_starts = rate != NULL && rate->own_starts, .take = try_take,
                           .context = verifier};
 
@@ -154,6 +157,9 @@ static void stages_run(struct verifier *verifier)
         (uint32_t)octo_min_u64(1 + SHORT_RUN_EVENTS / (report.events + 1), FACTOR_MOST);
     (void)verifier_take(verifier, (struct verify_run){.stage = STAGE_OWN_RUN}, &report,
                         &verifier->plan);
+    host_memory_require(octo_plan_copy(&verifier->tried, &verifier->plan));
+    if (!verifier->evidence->closed)
+        verifier_refusals_excuse(verifier, &report);
     tries_make(verifier);
     if (!verifier->evidence->closed)
         verifier_vary(verifier, moved);
@@ -254,6 +260,7 @@ static void child_verify(const void *context, void *data)
     if (!result->saved)
         test_command_drop(&verifier.built);
     octo_plan_free(&verifier.failing);
+    octo_plan_free(&verifier.tried);
     octo_plan_free(plan);
 }
 

@@ -35,6 +35,8 @@ struct verification {
     char signature[OCTO_SIGNATURE_BYTES], why[TRY_WHY_BYTES]; /* of a run that has failed, or "" */
     char entry[2 * OCTO_WHY_BYTES]; /* for --known, if that failure is not the plan's; or "" */
     bool saved;
+    uint32_t runs;
+    struct try_warnings warnings;            /* of all those runs; they do not change the answer */
     char note[2 * OCTO_WHY_BYTES];           /* for standard error, or "" */
     char hint[2 * OCTO_WHY_BYTES];           /* how the scenario has changed, or "" */
     char scenario[OCTO_SCENARIO_NAME_BYTES]; /* its name, or "" if no try was made */

@@ -164,6 +164,8 @@ static bool suffices(const struct verify_evidence *evidence, struct plan_text *t
                  "known failures, and the rest without a verdict",
                  evidence->seeds_passed, evidence->seeds, VERIFY_SEEDS_LEAST,
                  evidence->seeds_known);
+    if (evidence->refuses_anyway && evidence->survived == 0)
+        plan_put(text, "; a cited write is refused even alone and without faults");
     return text->used == 0;
 }
 
@@ -196,6 +198,9 @@ enum verify_answer verify_conclude(const struct verify_evidence *evidence,
     plan_put(&text, "failed %u of %u before, and survived %u of %u now%s", evidence->failed_before,
              evidence->tries_before, evidence->survived, evidence->tries,
              evidence->survived < evidence->tries ? "; the others did not count" : "");
+    if (evidence->refused > 0)
+        plan_put(&text, "; %u cited write%s no longer acknowledged in that situation",
+                 evidence->refused, evidence->refused == 1 ? " is" : "s are");
     if (evidence->variants > 0)
         plan_put(&text, "; %u variant%s passed", evidence->variants,
                  evidence->variants == 1 ? "" : "s");

@@ -52,7 +52,10 @@ struct verify_evidence {
     bool searches;
     bool binding;  /* The search may deny a fix without the plan's own failure. */
     bool is_today; /* It has the scenario's file, and not only the plan's copy. */
-    bool unmoved;  /* This is set later: the plan has a crash that no variant could move. */
+    /* The stages set these three. */
+    bool unmoved;        /* The plan has a crash that no variant could move. */
+    uint32_t refused;    /* cited writes that are refused now, but only in the plan's situation */
+    bool refuses_anyway; /* Another is refused even alone and without faults. */
 
     uint8_t waived; /* The plan's own run exceeds these limits. */
     uint32_t tries, survived, variants, loads;

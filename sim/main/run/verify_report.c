@@ -1,5 +1,6 @@
 /* The command --verify: its plans, its report and its exit status. */
 #include "common/json/json.h"
+#include "sim/main/report/observations.h"
 #include "sim/main/report/progress.h"
 #include "sim/main/run/interruption.h"
 #include "sim/main/run/plan_folder.h"
@@ -32,6 +33,31 @@ const char *verify_answer_text(enum verify_answer answer)
     return answers[answer].text;
 }
 
+/* The result is valid until the next call. */
+static const struct observations *warnings_of(const struct verification *result)
+{
+    static struct observations all;
+
+    all.count = 0;
+    for (uint32_t i = 0; i < result->warnings.count; i++) {
+        const struct observation *const item = &result->warnings.items[i];
+        observations_add(&all, item->kind, item->name, item->count);
+    }
+    return &all;
+}
+
+static void warnings_json(struct octo_json *object, const struct verification *result)
+{
+    const struct observations *const all = warnings_of(result);
+    struct octo_json map = octo_json_open(object, "warnings");
+
+    for (uint32_t i = 0; i < all->count; i++) {
+        if (i == 0 || all->items[i].kind != all->items[i - 1].kind)
+            sim_observations_map(&map, all, all->items[i].kind);
+    }
+    octo_json_close(&map);
+}
+
 static void json_print(FILE *out, const struct verify_request *request,
                        const struct verification *result)
 {
@@ -59,6 +85,8 @@ static void json_print(FILE *out, const struct verify_request *request,
     else
         octo_json_text(&object, "seed", NULL);
     octo_json_text(&object, "known_entry", result->entry[0] != '\0' ? result->entry : NULL);
+    octo_json_number(&object, "runs", result->runs);
+    warnings_json(&object, result);
     octo_json_line(&object);
 }
 
@@ -73,6 +101,7 @@ static void text_print(const struct sim_program *program, const struct verify_re
     sim_line_print(program->out, "", text);
     if (result->hint[0] != '\0')
         sim_line_print(program->out, "  hint", result->hint);
+    sim_observations_warn(program->out, warnings_of(result), result->runs);
     if (result->signature[0] == '\0')
         return;
     sim_line_print(program->out, "  failure", result->signature);
@@ -94,6 +123,7 @@ struct course {
     const char *path;
     uint32_t tries, survived; /* of that plan, so far */
     struct verify_seeds *seeds;
+    struct judge_search search;
 };
 
 static void counts_print(const struct sim_program *program, const struct course *course,
@@ -153,8 +183,7 @@ static void progress_show(void *context, const struct verify_evidence *so_far)
                             later);
 }
 
-static enum verify_answer plan_verify(struct course *course, const struct sim_known *known,
-                                      const char *path)
+static void plan_verify(struct course *course, const struct sim_known *known, const char *path)
 {
     const struct sim_program *const program = course->program;
     const struct sim_arguments *const arguments = &program->arguments;
@@ -182,9 +211,12 @@ static enum verify_answer plan_verify(struct course *course, const struct sim_kn
         sim_complain(program, "note: %s: %s", path, result.note);
     if (arguments->json)
         json_print(program->out, &request, &result);
-    else if (!arguments->quiet || answers[result.answer].status != SIM_EXIT_OK)
+    else if (!arguments->quiet || answers[result.answer].status != SIM_EXIT_OK ||
+             (arguments->fail_on_warning && result.warnings.count > 0))
         text_print(program, &request, &result);
-    return result.answer;
+    course->counts[result.answer]++;
+    course->search.found[FOUND_WARNING] |= result.warnings.count > 0;
+    judge_note(&course->search, answers[result.answer].status);
 }
 
 static enum sim_exit plans_verify(struct course *course)
@@ -193,15 +225,16 @@ static enum sim_exit plans_verify(struct course *course)
     static struct sim_known known;
     const struct sim_arguments *const arguments = &program->arguments;
     char error[SIM_KNOWN_ERROR_BYTES];
-    struct judge_search search = sim_search(program, JUDGE_VERIFY);
     struct sim_plans plans;
 
     if (arguments->known != NULL && !sim_known_read(&known, arguments->known, error)) {
         sim_complain(program, "%s", error);
         return SIM_EXIT_USAGE;
     }
-    if (!sim_is_folder(arguments->verify))
-        return answers[plan_verify(course, &known, arguments->verify)].status;
+    if (!sim_is_folder(arguments->verify)) {
+        plan_verify(course, &known, arguments->verify);
+        return sim_judge(program, &course->search);
+    }
     if (!sim_plans_find(&plans, arguments->verify)) {
         sim_complain(program, "cannot read all of '%s': %s", arguments->verify, strerror(errno));
         sim_plans_free(&plans);
@@ -210,14 +243,11 @@ static enum sim_exit plans_verify(struct course *course)
     if (plans.count == 0) /* This is no error: a project's CI begins without plans. */
         sim_complain(program, "warning: nothing was verified: '%s' has no plan or bundle",
                      arguments->verify);
-    for (course->plans = plans.count; course->done < plans.count; course->done++) {
-        const enum verify_answer answer = plan_verify(course, &known, plans.paths[course->done]);
-        course->counts[answer]++;
-        judge_note(&search, answers[answer].status);
-    }
+    for (course->plans = plans.count; course->done < plans.count; course->done++)
+        plan_verify(course, &known, plans.paths[course->done]);
     counts_print(program, course, false);
     sim_plans_free(&plans);
-    return sim_judge(program, &search);
+    return sim_judge(program, &course->search);
 }
 
 enum sim_exit sim_verify(const struct sim_program *program)
@@ -231,6 +261,7 @@ enum sim_exit sim_verify(const struct sim_program *program)
     *course = (struct course){
         .program = program,
         .plans = 1,
+        .search = sim_search(program, JUDGE_VERIFY),
         .seeds = verify_seeds_create(),
         .progress = sim_progress_begin(program->arguments.quiet, program->arguments.json)};
     /* The children discard their own standard error. */

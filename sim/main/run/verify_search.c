@@ -6,6 +6,7 @@
 #include "sim/plan/folder.h"
 #include "sim/plan/stalls.h"
 #include "sim/plan/values.h"
+#include "sim/run/failed_tests.h"
 
 #define LOAD_TRIES  4u /* times the verifier's factor */
 #define RECORDS_MAX 4096u
@@ -141,8 +142,7 @@ static void seeds_run(struct search *search)
     for (uint64_t i = 1; i <= VERIFY_SEEDS_MOST; i++)
         search->seeds[i] = i + (own != 0 && i >= own);
     search->digest = scenario_digest(&search->scenario.options);
-    if (test_of_signature(verifier->plan.expect) != NULL) /* That test decides each report. */
-        search->digest = text_mix(search->digest, verifier->plan.expect);
+    search->digest ^= failed_tests_sought(&verifier->request->batch.run); /* Reports tell of it. */
     search->digest += search->scenario.options.tuning.engine_values[PROGRAMS_STALL];
     while (verify_wants_seed(verifier->evidence)) {
         const uint64_t *const next = search->seeds + search->done;

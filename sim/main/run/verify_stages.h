@@ -11,6 +11,7 @@ struct verifier {
     struct verification *result;
     struct verify_evidence *evidence; /* that of the result */
     struct octo_plan plan;
+    struct octo_plan tried; /* a copy for the tries, which may allow for refused writes */
     uint32_t factor; /* Short runs are cheap, so they get this multiple of the usual counts. */
     /* This is the plan of the finding. If that is a seed, it has only the options. */
     struct octo_plan failing;
@@ -37,6 +38,10 @@ void verifier_scout(const struct verifier *verifier, const struct octo_plan *pla
 /* ---- verify_test.c: this accepts any plan of programs, and answers if it returns false ---- */
 
 bool verifier_test_prepare(struct verifier *verifier) OCTO_MUST_USE;
+
+/* ---- verify_refusals.c: this changes `tried`; `own` is the plan's own run ---- */
+
+void verifier_refusals_excuse(struct verifier *verifier, const struct try_report *own);
 
 /* ---- verify_variants.c: `moved` has seen the plan's own run ---- */
 

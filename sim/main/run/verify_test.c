@@ -129,6 +129,22 @@ static void variables_write(const struct programs_test *test, FILE *out)
     free(variables);
 }
 
+/* The fix of a named test shows only if the runner names the tests that pass. A plan of an earlier
+ * release may have a flag that prevents that. */
+static void command_write(const struct octo_plan *plan, const char *program, FILE *out)
+{
+    char *const *const words = programs_of(&plan->options)->test.service.command;
+    const bool is_named = test_of_signature(plan->expect) != NULL;
+
+    item_write(program, out);
+    if (is_named && test_hides_inner_passes(words))
+        item_write("-V", out);
+    for (size_t i = 1; words[i] != NULL; i++) {
+        if (!is_named || !test_word_silences(words, i))
+            item_write(words[i], out);
+    }
+}
+
 /* Copies the scenario of a command, with another program and this computer's variables. */
 static void scenario_renew(const struct octo_plan *plan, const char *program, FILE *out)
 {
@@ -140,9 +156,10 @@ static void scenario_renew(const struct octo_plan *plan, const char *program, FI
         const bool is_item = strncmp(line, ITEM_START, strlen(ITEM_START)) == 0;
         const bool lists_variables = strncmp(is_item ? key : line, "  test-environment:", 19) == 0;
         key = is_item ? key : line;
-        if (is_item && key + strlen("  test:\n") == line && strncmp(key, "  test:", 7) == 0)
-            item_write(program, out);
-        else if (!lists_variables)
+        const bool is_word = is_item && strncmp(key, "  test:", 7) == 0;
+        if (is_word && key + strlen("  test:\n") == line)
+            command_write(plan, program, out);
+        else if (!is_word && !lists_variables)
             fprintf(out, "%.*s\n", (int)strcspn(line, "\n"), line);
         if (strncmp(line, "programs:", strlen("programs:")) == 0)
             variables_write(test, out);

@@ -160,6 +160,7 @@ static void test_item(struct octo_world *world, const struct octo_item *item)
     node_finish(world, TEST_NODE);
     output_trace(world, TEST_NODE, "exit", "the test passes");
     check_passed(world, PROGRAMS_CHECKED_COMMAND);
+    property_judged(world, OCTO_PROPERTY_LIVENESS, 1);
     phase_begin(world, PHASE_DONE);
     if (!world->quiet)
         schedule_end(world);
@@ -171,6 +172,7 @@ static void test_look(struct octo_world *world)
 
     if (run_of(world)->phase == PHASE_DONE || world->now < programs_value(world, PROGRAMS_TIME))
         return;
+    test_reader_hang(&run_of(world)->judgement->tests);
     world_break(world, OCTO_PROPERTY_LIVENESS,
                 "the test does not end; it has run for %" PRIu64
                 " ms of virtual time, which --limit raises%s%s",

@@ -147,23 +147,6 @@ static void ctest_owner_find(struct test_reader *reader, const char *line)
                                                              : reader->ctest_latest;
 }
 
-static void ctest_fails(struct test_reader *reader, const char *name, const char *line,
-                        const char *message)
-{
-    struct tracked_test *const test = test_fails(reader, CTEST, name);
-
-    reader->ctest_latest = test_count_after(line, "#");
-    if (reader->ctest_failed_count < TESTS_FAILED_MAX)
-        reader->ctest_failed[reader->ctest_failed_count++] = reader->ctest_latest;
-    if (test == NULL)
-        return;
-    reader->tallies[CTEST].named += test->format != CTEST;
-    test->format = CTEST; /* Its program may have printed the same name. */
-    test->ctest_number = reader->ctest_latest;
-    if (test->test.message[0] == '\0')
-        test_message_add(test->test.message, message);
-}
-
 static bool is_ctest_failure(const struct test_reader *reader, uint32_t number)
 {
     for (uint32_t i = 0; i < reader->ctest_failed_count; i++) {
@@ -171,6 +154,57 @@ static bool is_ctest_failure(const struct test_reader *reader, uint32_t number)
             return true;
     }
     return false;
+}
+
+static void ctest_fails(struct test_reader *reader, const char *name, const char *line,
+                        const char *message)
+{
+    struct tracked_test *const test = test_fails(reader, CTEST, name);
+
+    reader->ctest_latest = test_count_after(line, "#");
+    if (reader->ctest_failed_count < TESTS_FAILED_MAX &&
+        !is_ctest_failure(reader, reader->ctest_latest))
+        reader->ctest_failed[reader->ctest_failed_count++] = reader->ctest_latest;
+    if (test == NULL)
+        return;
+    reader->tallies[CTEST].named += test->format != CTEST;
+    test->format = CTEST; /* Its program may have printed the same name. */
+    test->ctest_number = reader->ctest_latest;
+    if (test->test.message[0] == '\0')
+        test_message_add(test->test.message, message + strspn(message, "."));
+}
+
+/* With --repeat, CTest forgives a failure if a retry passes. The test is then no cause of the run's
+ * failure, but no evidence of a fix either. */
+static void ctest_passes(struct test_reader *reader, const char *name, const char *line)
+{
+    const uint32_t number = test_count_after(line, "#");
+    const uint64_t opened = reader->tallies[CTEST].opened;
+
+    FOR_TESTS (test, reader) {
+        if (test->state != TEST_FAILED || test->ctest_number != number || opened == 0 ||
+            test->order < opened)
+            continue;
+        test_discredit(reader, test);
+        reader->tallies[CTEST].named -= test->format == CTEST;
+        test->state = TEST_FREE;
+    }
+    test_passes(reader, name);
+}
+
+/* Only with -V does CTest show which tests have passed within a program. */
+static void ctest_output_follow(struct test_reader *reader, const char *line)
+{
+    const size_t digits = strspn(line, "0123456789");
+    char given[LINE_BYTES], method[LINE_BYTES], name[TEST_NAME_BYTES];
+
+    if (reader->tallies[CTEST].opened == 0 || digits == 0 || strncmp(line + digits, ": ", 2) != 0)
+        return;
+    const struct row *const row = test_pattern_find(line + digits + 2, given, method);
+    if (row == NULL || row->event != PASSES || given[0] == '\0')
+        return;
+    test_name_make(row->format, given, method, name);
+    test_passes(reader, name);
 }
 
 /* A failed program that names its own tests is more exact than its name in CTest, unless it has
@@ -248,10 +282,12 @@ static void result_follow(struct test_reader *reader, const struct row *row, con
         node_follow(reader, row->event, depth, given);
     } else if (row->format == JEST) {
         jest_follow(reader, row->event, depth, given);
-    } else if (row->event == PASSES) {
-        test_passes(reader, name);
+    } else if (row->format == CTEST && row->event == PASSES) {
+        ctest_passes(reader, name, line);
     } else if (row->format == CTEST) {
         ctest_fails(reader, name, line, message);
+    } else if (row->event == PASSES) {
+        test_passes(reader, name);
     } else if (row->format != VITEST || strstr(name, JOINT) != NULL) {
         failure_await(reader, row->format, name);
     } else { /* The summary of tests does not count a file. */
@@ -282,6 +318,7 @@ void test_launcher_line(struct test_reader *reader, const char *line)
 
     ctest_owner_find(reader, line);
     if (row == NULL) {
+        ctest_output_follow(reader, line);
         text_follow(reader, line);
         return;
     }

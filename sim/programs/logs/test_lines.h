@@ -17,7 +17,7 @@
 #define TEST_TITLES_MAX   16u
 #define TEST_TAG_BYTES    2048u /* The rest of a tag of XML is ignored. */
 
-/* A zeroed one has read nothing. */
+/* A zeroed one has read nothing. The caller may then set results.sought. */
 struct test_reader {
     struct test_results results; /* It gets the failed tests only from test_reader_blame. */
     struct tracked_test {
@@ -42,6 +42,7 @@ struct test_reader {
     bool recovered;                 /* A failed test has ended the process with its panic. */
     uint64_t ran;                   /* tests that passed or failed, by the summaries */
     bool some_ran, says_none, skipped;
+    bool sought_failed;  /* A retry may have passed since. */
     bool binary_is_idle; /* The latest of Go has skipped a test, or found none. */
     bool ends_badly;     /* The latest summary reports a failure. */
     bool has_tap_plan, has_tap_failure;
@@ -93,6 +94,9 @@ bool test_reader_objects(const struct test_reader *reader);
 /* test_reader_pass follows a success of the command. A test that has failed on the way does not
  * count as passed. */
 void test_reader_pass(struct test_reader *reader);
+
+/* test_reader_hang follows the end of the command's time, and sets results.hung. */
+void test_reader_hang(struct test_reader *reader);
 
 /* test_reader_blame follows a failure of the command, and lists the failed tests. One that was
  * still running gets the message `ending`. `crashed` says that a signal has ended the command. */

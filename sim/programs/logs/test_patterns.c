@@ -177,7 +177,9 @@ static const struct row launcher_rows[] = {
     {CTEST, PASSES, "*Test ~#%: {*} ..@ ~Passed ~%.% sec"},
     {CTEST, SKIPS, "*Test ~#%: {*} ..@Skipped ~%.% sec"},
     {CTEST, SKIPS, "*Test ~#%: {*} ..@Not Run (Disabled) ~%.% sec"},
+    {CTEST, FAILS, "*Test ~#%: {*} ..<*>\\*\\*\\*Exception: ~%.% sec"}, /* of most signals */
     {CTEST, FAILS, "*Test ~#%: {*} ..@\\*\\*\\*<*>~%.% sec"},
+    {CTEST, FAILS, "*Test ~#%: {*} ..@\\*\\*\\*<Failed  *>"}, /* It quotes patterns, one a line. */
     {CTEST, COUNTS, "%\\% tests passed*"},
     {CTEST, FAILS_FOR_NONE, "No tests were found!!!"},
 

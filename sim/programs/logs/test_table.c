@@ -32,7 +32,7 @@ void test_name_make(enum format format, const char *given, const char *method,
     else
         (void)snprintf(name, TEST_NAME_BYTES, "%.*s~%08x",
                        (int)test_start_size(whole, TEST_NAME_BYTES - 10), whole,
-                       test_name_hash(whole));
+                       (uint32_t)octo_hash(whole, strlen(whole), 0));
 }
 
 void test_message_add(char message[TEST_MESSAGE_BYTES], const char *text)
@@ -118,9 +118,14 @@ void test_passes(struct test_reader *reader, const char *name)
 {
     struct test_results *const results = &reader->results;
 
-    if (results->passed_count < TESTS_PASSED_MAX)
-        results->passed[results->passed_count++] = test_name_hash(name);
-    reader->some_ran = true;
+    results->sought_passed |= !reader->sought_failed && test_name_digest(name) == results->sought;
+    results->names_passes = reader->some_ran = true;
+}
+
+void test_discredit(struct test_reader *reader, const struct tracked_test *test)
+{
+    reader->sought_failed |= test_name_digest(test->test.name) == reader->results.sought;
+    reader->results.sought_passed &= !reader->sought_failed;
 }
 
 struct tracked_test *test_fails(struct test_reader *reader, enum format format, const char *name)
@@ -240,19 +245,17 @@ bool test_reader_objects(const struct test_reader *reader)
 
 void test_reader_pass(struct test_reader *reader)
 {
-    struct test_results *const results = &reader->results;
-
     FOR_TESTS (test, reader) {
-        const uint32_t count = results->passed_count;
-        if (test->state != TEST_FAILED)
-            continue;
-        const uint32_t hash = test_name_hash(test->test.name);
-        results->passed_count = 0;
-        for (uint32_t i = 0; i < count; i++) {
-            if (results->passed[i] != hash)
-                results->passed[results->passed_count++] = results->passed[i];
-        }
+        if (test->state == TEST_FAILED)
+            test_discredit(reader, test);
     }
+}
+
+void test_reader_hang(struct test_reader *reader)
+{
+    const struct tracked_test *const culprit = culprit_find(reader);
+
+    reader->results.hung = culprit != NULL ? test_name_digest(culprit->test.name) : 0;
 }
 
 /* Go prints logs like errors, so a parent that has said anything may have failed by itself too. */

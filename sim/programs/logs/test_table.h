@@ -32,6 +32,9 @@ struct tracked_test *test_fails(struct test_reader *reader, enum format format, 
 void test_passes(struct test_reader *reader, const char *name);
 bool test_is_ancestor(const struct tracked_test *test, const char *name);
 
+/* test_discredit keeps a test that has failed from counting as passed in this run. */
+void test_discredit(struct test_reader *reader, const struct tracked_test *test);
+
 /* A format that is first seen between the opening and the closing line of another runner is only
  * the output of that runner's tests, so test_format_close forgets it. */
 void test_format_seen(struct test_reader *reader, enum format format);

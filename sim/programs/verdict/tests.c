@@ -8,12 +8,18 @@
 
 void tests_begin(struct octo_world *world)
 {
-    run_of(world)->judgement->tests.results.unstarted = world->over;
+    struct test_results *const results = &run_of(world)->judgement->tests.results;
+
+    results->sought = world->hooks.sought_test;
+    results->unstarted = world->over;
 }
 
 bool tests_line(struct octo_world *world, const char *text)
 {
-    return test_reader_line(&run_of(world)->judgement->tests, text);
+    struct test_reader *const reader = &run_of(world)->judgement->tests;
+
+    reader->results.sought = world->hooks.sought_test; /* `check` has no tests_begin. */
+    return test_reader_line(reader, text);
 }
 
 void tests_break(struct octo_world *world, const struct linux_exit *exit, const char *who)

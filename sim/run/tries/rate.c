@@ -25,6 +25,7 @@ static void failure_add(struct measurement *measurement, const struct try_report
     if (first || report->successes < rate->succeeded)
         rate->succeeded = report->successes;
     rate->assertion = report->assertion;
+    rate->hung_test = report->hung_test;
     for (uint32_t i = 0; i < report->code_count; i++)
         plan_rate_add_code(rate, report->code[i]);
     for (uint32_t i = 0; i < TRY_COURSES_MAX; i++) {

@@ -201,7 +201,7 @@ static bool test_has_passed(const struct trial *trial, char *why)
         return miss(why, "the test that failed did not run, or was skipped");
     return trial->result->sought != SOUGHT_UNLISTED ||
            miss(why, "the output does not show that the test ran; let the command name the tests "
-                     "that pass, as with -v or -test.v");
+                     "that pass, as with -v and without -q");
 }
 
 static bool try_counts(const struct trial *trial, const struct octo_plan *plan, char *why)
@@ -281,6 +281,35 @@ static enum try_ending ending_of(const struct trial *trial, char *why)
                                                                          : TRY_SURVIVES;
 }
 
+void try_warnings_add(struct try_warnings *all, const struct observation *warning)
+{
+    struct observation *item = all->items;
+
+    while (item < all->items + all->count &&
+           (item->kind != warning->kind || strcmp(item->name, warning->name) != 0))
+        item++;
+    if (item == all->items + TRY_WARNINGS_MAX)
+        return;
+    if (item == all->items + all->count) {
+        *item = *warning;
+        item->count = 0;
+        all->count++;
+    }
+    item->count++;
+}
+
+/* A minimal plan leaves out most faults and operations on purpose, and a search of a few seeds may
+ * miss some. So only the warnings about the programs' behaviour are of interest. */
+static void warnings_take(struct try_warnings *warnings, const struct observations *all)
+{
+    for (const struct observation *item = all->items; item < all->items + all->count; item++) {
+        if (item->kind >= OBSERVED_FIRST_WARNING && item->kind != OBSERVED_IDLE_CLIENT &&
+            item->kind != OBSERVED_IDLE_NODE && item->kind != OBSERVED_MISSED_FAULT &&
+            item->kind != OBSERVED_MISSED_TRIGGER && item->kind != OBSERVED_MISSED_STEP)
+            try_warnings_add(warnings, item);
+    }
+}
+
 static void end_take(void *context, struct octo_world *world, const struct run_result *result)
 {
     struct try_report *const report = *(struct try_report **)context;
@@ -294,12 +323,16 @@ static void end_take(void *context, struct octo_world *world, const struct run_r
                                   .events = result->sim.events,
                                   .serves_ns = world->swarm.origin_ns,
                                   .assertion = result->failure.assertion,
+                                  .hung_test = result->failure.tests.hung,
                                   .code_count = watched.code.code_count};
     report->ending = ending_of(&watched, report->why);
+    warnings_take(&report->warnings, &result->observations);
     sim_offer_add(&report->offer, result->sim.faults);
     memcpy(report->code, watched.code.code, sizeof report->code);
     if (table == NULL)
         return;
+    if (table->course.missed != 0)
+        report->missed_wait = table->faults[table->course.missed - 1].number + 1;
     report->successes = try_successes(&watched);
     for (uint32_t i = 0; i < table->operation_count && i < TRY_COURSES_MAX; i++)
         report->courses[i] = table->operations[i].course;

@@ -12,8 +12,15 @@
 
 /* ---- tries.c --------------------------------------------------------------------------------- */
 
-#define TRY_WHY_BYTES   640u
-#define TRY_COURSES_MAX 2048u /* A rate cites no later operation. */
+#define TRY_WHY_BYTES    640u
+#define TRY_COURSES_MAX  2048u /* A rate cites no later operation. */
+#define TRY_WARNINGS_MAX 12u
+
+/* These are the first warnings of some runs. Each counts the runs that had it. */
+struct try_warnings {
+    uint32_t count;
+    struct observation items[TRY_WARNINGS_MAX];
+};
 
 enum try_ending {
     TRY_NOT_MADE = 0, /* Memory is exhausted, or the simulator has failed. */
@@ -30,12 +37,15 @@ struct try_report {
     bool known;             /* The request's `known` lists the failure. */
     struct sim_offer offer; /* for an entry there */
     uint8_t exceeded;       /* limits of the scenario (enum timed_limit) */
+    uint32_t
+        missed_wait; /* 1 more than the index of the first line that has waited in vain, or 0 */
     uint64_t events;
     octo_time_ns serves_ns; /* 0 or OCTO_NEVER: there was no such moment */
     struct plan_try try;    /* the one that it was, in a batch of tries */
+    struct try_warnings warnings;
     /* These are what struct plan_rate keeps of a failing try. */
     uint32_t successes, code_count;
-    uint64_t assertion, code[PLAN_CODE_MAX];
+    uint64_t assertion, hung_test, code[PLAN_CODE_MAX];
     uint8_t courses[TRY_COURSES_MAX];
 };
 
@@ -43,6 +53,9 @@ struct try_report {
  * If the run is a try of `plan`, it counts only if it has put the programs into that plan's
  * situation. If `plan` is NULL, any run that passes counts. */
 struct run_survey try_watch(const struct octo_plan *plan, struct try_report **report);
+
+/* try_warnings_add counts one more run with a warning, if there is space for it. */
+void try_warnings_add(struct try_warnings *all, const struct observation *warning);
 
 /* try_fails_with says whether a run has the failure that a plan with this signature expects. */
 bool try_fails_with(const struct try_report *report, const char *signature);
