@@ -27,7 +27,6 @@ enum {
     OTHER_RUN_PERCENT = 80,
     PROGRAMS_PERCENT = 55, /* Their rate and their point of no return need many slow replays. */
     FORMS_PERCENT = 75,
-    VARIABLES_PERCENT = 80,
     SHRINK_PERCENT = 88,
     RETREAT_PERCENT = 90,
     LOSSES_PERCENT = 95,
@@ -335,8 +334,6 @@ static int search_run(struct program *program, struct min_search *search, struct
                       : program->limit_events != 0 ? SEARCH_EXHAUSTED
                                                    : SEARCH_TIMED_OUT;
     octo_plan_free(&other.best);
-    stop_after(program, VARIABLES_PERCENT);
-    min_variables(search);
     stop_after(program, LOSSES_PERCENT);
     if (user_engine() != NULL)
         min_fewer_losses(search);
@@ -387,8 +384,6 @@ static bool retreat(struct program *program, struct min_search *search)
     if (program->limit_events != 0)
         min_pool_budget(program->pool, program->limit_events);
     const bool found = min_retreat(search, &program->milestones);
-    if (found)
-        min_variables(search);
     if (program->limit_events != 0)
         program->limit_events += min_pool_work(program->pool) - work;
     stop_after(program, 100);
@@ -421,6 +416,7 @@ static int plan_finish(struct program *program, struct min_search *search, struc
     if (confirmed) {
         if (!programs)
             stop_after(program, 100);
+        min_variables(search);
         summary->no_return = min_no_return_find(search, &times);
         min_window_find(search);
         (void)alarm(0);

@@ -156,7 +156,7 @@ bool min_survey(const struct min_search *search, struct run_survey survey);
 /* ---- Shrinking ------------------------------------------------------------------------------- */
 
 /* What the best plan does with another value of a variable of `vary`. */
-enum min_value { MIN_VALUE_UNTRIED, MIN_VALUE_FAILS, MIN_VALUE_PASSES };
+enum min_value { MIN_VALUE_UNTRIED, MIN_VALUE_FAILS, MIN_VALUE_PASSES, MIN_VALUE_UNCLEAR };
 
 struct min_search {
     struct min_pool *pool;
@@ -339,7 +339,7 @@ void min_workload_guess(struct min_search *search);
 void min_workload_sooner(struct min_search *search);
 void min_workload_shrink(struct min_search *search);
 
-/* min_variables fills search->values, and leaves best alone. min_variables_write prints them, with
+/* min_variables fills search->values, once best has its rate. min_variables_write prints them, with
  * `before` in front of each line. */
 void min_variables(struct min_search *search);
 void min_variables_write(const struct min_search *search, const char *before, FILE *out);

@@ -1,27 +1,40 @@
 /* This finds the values of `vary` that the failure of a minimized plan needs. */
 #include "sim/min/min.h"
+#include "sim/plan/tries.h"
 
-#define SCHEDULE_SEEDS 3u /* Another value shifts the order of threads. */
+#define TRIES_MOST 40u /* A rate that would need more gets only */
+#define TRIES_FEW  4u  /* so many, which may still show a failure. */
 
 struct trial {
     const struct octo_plan *best;
-    uint32_t variable, value;
+    uint32_t variable, value, tries;
 };
 
 static bool with_value(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct trial *const trial = context;
 
-    if (number >= SCHEDULE_SEEDS || !octo_plan_copy(plan, trial->best))
+    if (number >= trial->tries ||
+        !plan_try_make(plan, trial->best, (struct plan_try){.number = number + 1}))
         return false;
-    plan->luck += number;
     vary_pin(&plan->options, trial->variable, trial->value);
     return true;
 }
 
+/* Returns how many tries have to pass to rule out a value, or 0 if that takes too many. */
+static uint32_t tries_needed(const struct plan_rate *rate)
+{
+    for (uint32_t tries = 1; rate != NULL && tries <= TRIES_MOST; tries++) {
+        if (vary_is_evident(rate->failed, rate->tries, tries, 1))
+            return tries;
+    }
+    return 0;
+}
+
 static void value_try(struct min_search *search, uint32_t variable, uint32_t value)
 {
-    struct trial trial = {&search->best, variable, value};
+    const uint32_t needed = tries_needed(plan_rate_of(&search->best));
+    struct trial trial = {&search->best, variable, value, needed > 0 ? needed : TRIES_FEW};
     struct octo_plan plan;
     struct min_replay replay;
     const bool fails = min_pool_first(search->pool, search->signature,
@@ -31,7 +44,9 @@ static void value_try(struct min_search *search, uint32_t variable, uint32_t val
     if (fails)
         octo_plan_free(&plan);
     if (fails || !min_stop)
-        search->values[variable][value] = fails ? MIN_VALUE_FAILS : MIN_VALUE_PASSES;
+        search->values[variable][value] = fails        ? MIN_VALUE_FAILS
+                                          : needed > 0 ? MIN_VALUE_PASSES
+                                                       : MIN_VALUE_UNCLEAR;
     min_progress(search, "other values");
 }
 
@@ -98,5 +113,6 @@ void min_variables_write(const struct min_search *search, const char *before, FI
         fputc('\n', out);
     values_write(search, MIN_VALUE_FAILS, "It also fails with: ", before, out);
     values_write(search, MIN_VALUE_PASSES, "It does not fail with: ", before, out);
+    values_write(search, MIN_VALUE_UNCLEAR, "It fails too seldom to rule out: ", before, out);
     values_write(search, MIN_VALUE_UNTRIED, "There was no time to try: ", before, out);
 }

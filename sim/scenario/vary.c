@@ -160,3 +160,16 @@ void vary_quote(const char *setting, FILE *out)
     }
     fputc('\'', out);
 }
+
+/* This is Fisher's exact test, in fixed point and rounded up. */
+bool vary_is_evident(uint64_t failed, uint64_t with, uint64_t without, uint64_t choices)
+{
+    const uint64_t one = 1u << 20;
+    uint64_t chance = choices * one;
+
+    for (uint64_t i = 0; i < failed && i < with && 100 * chance >= one; i++) {
+        const uint64_t runs = with + without - i;
+        chance = chance / runs * (with - i) + (chance % runs * (with - i) + runs - 1) / runs;
+    }
+    return 100 * chance < one;
+}

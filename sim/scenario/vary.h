@@ -36,4 +36,9 @@ void vary_quote(const char *setting, FILE *out);
  * every combination of the scenario's. */
 uint32_t vary_turn(const struct octo_sim_options *options, uint32_t values);
 
+/* vary_is_evident takes the runs `with` some values, of which `failed` have failed, and the runs
+ * `without` them, which have all passed. It says whether chance gives that less than once in 100
+ * times. The values were picked afterwards from so many `choices`, which are fewer than 2^32. */
+bool vary_is_evident(uint64_t failed, uint64_t with, uint64_t without, uint64_t choices);
+
 #endif

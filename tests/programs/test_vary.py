@@ -112,7 +112,8 @@ class Reports(Case):
         self.assertRegex(text, r"seed 17: broken.*\n  vary      SIZE='<b>.* MODE=b\n")
         self.assertRegex(text, r"always: big\n +SIZE=1: 0 of 2 runs failed\n.*: 1 of 1 run failed\n")
         self.assertIn("MODE=c: not run\n", text)
-        self.assertIn(self.NEEDS + ", and with MODE=b\n", text)
+        self.assertNotIn("failed only with", text)
+        self.assertIn(self.NEEDS + ", and with MODE=b\n", self.tool(*words, "11..22", status=1).stdout)
         *runs, sums = map(json.loads, self.tool(*words, "32..33", "--json", status=1).stdout.splitlines())
         self.assertEqual([run["vary"] for run in runs],
                          [{"SIZE": self.HOSTILE, "MODE": "b"}, {"SIZE": "1", "MODE": "c"}])
@@ -126,7 +127,9 @@ class Reports(Case):
         self.tool("octo-farm", "merge", "all.db", "0.db", "1.db", status=0)
         text = self.tool("octo-farm", "report", "--html", "a.html", "--junit", "a.xml", "--markdown", "a.md",
                          "--ndjson", "a.json", "--counters", "all.db", status=1).stdout
-        self.assertRegex(text, r"(?s)2 x always: late\n.*MODE=c: 2 of 2 runs failed\n.*failed only with MODE=c, and")
+        self.assertRegex(text, r"(?s)2 x always: late\n.*MODE=c: 2 of 2 runs failed\n")
+        self.assertIn("failed only with MODE=b, and with SIZE='<b>", text)
+        self.assertNotIn("failed only with MODE=c", text)
         self.assertIn("SIZE=1: 2 of 4 runs failed\n", text)
         *runs, sums = map(json.loads, (self.folder / "a.json").read_text().splitlines())
         self.assertEqual(runs[2]["vary"], {"SIZE": self.HOSTILE, "MODE": "b"})
@@ -155,6 +158,13 @@ class Reports(Case):
         self.assertRegex(text, r"Values that it needs: SIZE='<b>.*'\nIt also fails with: MODE=a, MODE=c\n"
                                r"It does not fail with: SIZE=1\n")
         self.tool("octo-sim", "--replay", "short", status=1)
+
+    def test_a_rare_failure_rules_out_no_value_by_chance(self):
+        self.scenario(more="vary:\n  ADDED: [0, 3]\n", time="100ms", check="test $((($(od -An -N1 -tu1 /dev/urandom) + ADDED) % 8)) != 0")
+        seed = self.failing_run("always: .*")["seed"]
+        text = self.tool("octo-min", "--scenario", "test.yaml", "--seed", seed, "--jobs", 1, "-o", "short", status=0).stdout
+        self.assertRegex(text, r"(It also fails with|It fails too seldom to rule out): ADDED=\d\n")
+        self.assertNotIn("Values that it needs", text)
 
 
 if __name__ == "__main__":

@@ -41,16 +41,25 @@ static uint32_t variable_end(const struct sim_variation *table, uint32_t first)
     return end;
 }
 
-/* Says whether a variable has a value that fails, and one that was run but does not. */
+/* Says whether the values of a variable that never fail have had too many runs for a coincidence.
+ */
 static bool tells_apart(const struct sim_variation *table, uint32_t first, uint32_t end)
 {
-    bool fails = false, passes = false;
+    uint64_t failed = 0, runs[2] = {0}, values[2] = {0}, choices = 1;
 
     for (uint32_t i = first; i < end; i++) {
-        fails |= table->rows[i].failed > 0;
-        passes |= table->rows[i].failed == 0 && table->rows[i].runs > 0;
+        const struct sim_variation_row *const row = &table->rows[i];
+        const bool fails = row->failed > 0;
+        failed += row->failed;
+        runs[fails] += row->runs;
+        /* This is the number of ways to pick the failing values from those so far. */
+        if (row->runs > 0) {
+            choices = octo_min_u64(choices * (values[0] + values[1] + 1) / (values[fails] + 1),
+                                   UINT32_MAX);
+            values[fails]++;
+        }
     }
-    return fails && passes;
+    return runs[0] > 0 && vary_is_evident(failed, runs[1], runs[0], choices);
 }
 
 static void needs_print(FILE *out, const struct sim_variation *table, int indent)

@@ -28,7 +28,7 @@ const struct sim_variation *sim_variation_of(const struct octo_sim_options *opti
                                              const struct sim_vary_tally *failed);
 
 /* sim_variation_print prints a line for each value. A last line names the values without which
- * no run failed, although such runs were made. */
+ * no run failed, if there were enough such runs (vary_is_evident). */
 void sim_variation_print(FILE *out, const struct sim_variation *table, int indent);
 
 /* These add the member "vary", unless there is no variable. For a table it maps names and values
