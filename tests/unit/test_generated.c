@@ -3,6 +3,7 @@
 #include "sim/decision.h"
 #include "sim/workload/generated/answer.h"
 #include "sim/workload/generated/local_state.h"
+#include "sim/workload/generated/store_text.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>
@@ -222,6 +223,7 @@ Test(generated, a_mutated_line_is_refused_or_gives_a_readable_history)
 
 /* ---- Answers to `local` ---------------------------------------------------------------------- */
 
+#define SIXTY "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ01234567"
 static const struct {
     const char *odd, *usual, *difference; /* NULL: they are equal */
 } states[] = {
@@ -237,6 +239,11 @@ static const struct {
     {"{\"a\":{\"b\":[1,2]}}", "{\"a\":{\"b\":[1]}}",
      "under \"a\".\"b\", n3 has 2, which n1 and n2 lack"},
     {"{\"a\":1}", "{\"a\":1,\"b\":2}", "n3 lacks \"b\":2, which n1 and n2 have"},
+    {"\"" SIXTY "-one\"", "\"" SIXTY "-two\"",
+     "n3 has ...PQRSTUVWXYZ01234567-one\", but n1 and n2 have ...PQRSTUVWXYZ01234567-two\""},
+    {"[[1,\"" SIXTY "-a\"]]", "[[1,\"" SIXTY "-b\"]]",
+     "n3 lacks ...PQRSTUVWXYZ01234567-b\"], which n1 and n2 have, and has "
+     "...PQRSTUVWXYZ01234567-a\"], which n1 and n2 lack"},
 };
 #define STATES (sizeof states / sizeof states[0])
 
@@ -263,6 +270,27 @@ static const char *difference_of(const struct local_state *odd, const struct loc
                ? NULL
                : local_difference((struct local_group){odd, "n3", false},
                                   (struct local_group){usual, "n1 and n2", true}, text);
+}
+
+Test(generated, a_damaged_value_is_quoted_from_its_first_wrong_byte)
+{
+    struct generated_op put = generated_op_of(FUNCTION_PUT, 1, 7);
+    const struct generated_op get = generated_op_of(FUNCTION_GET, 1, 0);
+    struct answer answer = {.count = 0};
+    char request[600] = "", line[600];
+    FILE *const out = fmemopen(request, sizeof request, "w");
+
+    put.parts[0].size = 400;
+    store_op_json(&put, out);
+    cr_assert_eq(fclose(out), 0);
+    char *const value = strstr(request, "v7-400-");
+    cr_assert_not_null(value);
+    memset(value + 200, '0', 100);
+    (void)snprintf(line, sizeof line, "{\"type\":\"ok\",\"value\":\"%.407s\"}", value);
+    cr_assert_eq(answer_read(&get, line, strlen(line), &answer), ANSWER_READ);
+    cr_assert_str_eq(answer.foreign,
+                     "...000000000000000000000... (407 bytes, wrong from offset 200)");
+    answer_free(&answer);
 }
 
 Test(generated, states_of_replicas_compare_by_meaning)

@@ -8,6 +8,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#define EXCERPT_BYTES 21u /* of a text that Octo has not written */
+
 /* ---- JSON ------------------------------------------------------------------------------------ */
 
 struct json {
@@ -290,31 +292,36 @@ static bool balances_add(struct json *json, struct answer *answer)
     return true;
 }
 
-/* Reads a string of a store with `number_of`. */
-static bool string_add(struct json *json, int64_t (*number_of)(const char *text, size_t size),
-                       struct answer *answer)
+/* Reads a key or a value of a store. A long one is quoted from its damage on. */
+static bool string_add(struct json *json, bool is_key, struct answer *answer)
 {
     if (json_peek(json) != '"')
         return false;
     const char *const text = json->at + 1;
     (void)string_skip(json);
     const size_t size = (size_t)(json->at - 1 - text);
-    if ((*number_append(answer) = number_of(text, size)) >= 0 || answer->foreign[0] != '\0')
+    size_t damage = 0;
+    *number_append(answer) =
+        is_key ? store_key_number(text, size) : store_value_number(text, size, &damage);
+    if (answer->numbers[answer->count - 1] >= 0 || answer->foreign[0] != '\0')
         return true;
-    size_t shown = 0;
-    for (; shown < size && shown < ANSWER_FOREIGN_BYTES / 3; shown++)
-        answer->foreign[shown] =
-            isalnum((unsigned char)text[shown]) || text[shown] == '-' ? text[shown] : '?';
-    (void)snprintf(answer->foreign + shown, ANSWER_FOREIGN_BYTES - shown, "%s (%zu bytes)",
-                   shown < size ? "..." : "", size);
+    const size_t from = damage < EXCERPT_BYTES ? 0 : damage;
+    char shown[EXCERPT_BYTES + 1] = "", place[44] = "";
+    for (size_t i = 0; from + i < size && i < EXCERPT_BYTES; i++)
+        shown[i] =
+            isalnum((unsigned char)text[from + i]) || text[from + i] == '-' ? text[from + i] : '?';
+    if (from > 0)
+        (void)snprintf(place, sizeof place, ", wrong from offset %zu", from);
+    (void)snprintf(answer->foreign, ANSWER_FOREIGN_BYTES, "%s%s%s (%zu bytes%s)",
+                   from > 0 ? "..." : "", shown, from + EXCERPT_BYTES < size ? "..." : "", size,
+                   place);
     return true;
 }
 
 static bool pair_add(struct json *json, struct answer *answer)
 {
-    return json_take(json, "[") && string_add(json, store_key_number, answer) &&
-           json_take(json, ",") && string_add(json, store_value_number, answer) &&
-           json_take(json, "]");
+    return json_take(json, "[") && string_add(json, true, answer) && json_take(json, ",") &&
+           string_add(json, false, answer) && json_take(json, "]");
 }
 
 static bool integer_is(struct json *json, int64_t expected)
@@ -386,9 +393,7 @@ static const char *value_read(const struct generated_op *op, struct json json,
                    ? NULL
                    : "the balances as integers, such as {\"0\":95,\"1\":105} or [95,105]";
     case FUNCTION_GET:
-        return given && (null || string_add(&json, store_value_number, answer))
-                   ? NULL
-                   : "a string or null";
+        return given && (null || string_add(&json, false, answer)) ? NULL : "a string or null";
     case FUNCTION_SCAN:
         return given && list_add(&json, pair_add, answer) ? NULL
                                                           : "a list of [key, value] with strings";

@@ -5,7 +5,7 @@
 #include "sim/plan/operation.h"
 
 #define ANSWER_TEXT_BYTES    200u
-#define ANSWER_FOREIGN_BYTES 64u
+#define ANSWER_FOREIGN_BYTES 104u
 #define ANSWER_DEPTH_MAX     64u       /* A line that nests deeper does not count as JSON. */
 #define ANSWER_NULL          INT64_MIN /* in place of a balance */
 
@@ -23,7 +23,7 @@ struct answer {
     int64_t *numbers;
     size_t count;
     size_t ends[GENERATED_PARTS_MAX];
-    char foreign[ANSWER_FOREIGN_BYTES]; /* the beginning and the size of the first such text */
+    char foreign[ANSWER_FOREIGN_BYTES]; /* an excerpt and the size of the first such text */
     char *state;                        /* what an `ok` to `local` returns, as JSON */
     char error[ANSWER_TEXT_BYTES];      /* the client's, on one line, or "" */
 };

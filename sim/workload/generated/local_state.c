@@ -5,11 +5,12 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define BLANKS       " \t\r"
-#define ZEROS_MAX    24  /* A number that would need more zeros is written with an exponent. */
-#define EXPONENT_MAX 15u /* digits; a number with more stays as it was written */
-#define ITEM_BYTES   64u /* of a value within a sentence */
-#define ITEMS_SHOWN  3u
+#define BLANKS        " \t\r"
+#define ZEROS_MAX     24  /* A number that would need more zeros is written with an exponent. */
+#define EXPONENT_MAX  15u /* digits; a number with more stays as it was written */
+#define ITEM_BYTES    64u /* of a value within a sentence */
+#define CONTEXT_BYTES 20u /* of it, before a difference */
+#define ITEMS_SHOWN   3u
 
 /* NOLINTBEGIN(misc-no-recursion): answer_read has bounded the depth. */
 
@@ -270,15 +271,41 @@ const char *local_state_text(const struct local_state *state, char text[LOCAL_TE
     return text;
 }
 
-static void item_say(struct words *words, const struct local_state *state, bool named)
+/* Returns the whole text of an item, which the caller frees. */
+static char *item_text(const struct local_state *state, bool named)
 {
-    char text[ITEM_BYTES];
-    struct words item = {text, 0, sizeof text};
+    for (size_t capacity = ITEM_BYTES;; capacity *= 4) {
+        struct words item = {malloc(capacity), 0, capacity};
+        octo_assert(item.text != NULL);
+        if (named && state->name != NULL)
+            say(&item, "%s:", state->name);
+        value_say(&item, state);
+        if (item.size < capacity)
+            return item.text;
+        free(item.text);
+    }
+}
 
-    if (named && state->name != NULL)
-        say(&item, "%s:", state->name);
-    value_say(&item, state);
+/* A long item is quoted from just before its first difference from `other`, which may be NULL. */
+static void item_say(struct words *words, const struct local_state *state,
+                     const struct local_state *other, bool named)
+{
+    char *const whole = item_text(state, named), *const others =
+                                                     other != NULL ? item_text(other, named) : NULL;
+    char text[ITEM_BYTES];
+    size_t same = 0;
+
+    while (others != NULL && whole[same] != '\0' && whole[same] == others[same])
+        same++;
+    const bool is_long =
+        strlen(whole) >= ITEM_BYTES || (others != NULL && strlen(others) >= ITEM_BYTES);
+    size_t from = is_long && same > 2 * CONTEXT_BYTES ? same - CONTEXT_BYTES : 0;
+    while ((whole[from] & 0xc0) == 0x80)
+        from++;
+    say(&(struct words){text, 0, sizeof text}, "%s%s", from > 0 ? "..." : "", whole + from);
     say(words, "%s", text);
+    free(whole);
+    free(others);
 }
 
 /* Counts the items of `one` that `other` lacks, and keeps the first few. */
@@ -299,11 +326,11 @@ static size_t surplus_find(const struct local_state *one, const struct local_sta
 }
 
 static void surplus_say(struct words *words, const struct local_state *first[ITEMS_SHOWN],
-                        size_t count)
+                        size_t count, const struct local_state *others[ITEMS_SHOWN])
 {
     for (size_t i = 0; i < count && i < ITEMS_SHOWN; i++) {
         say(words, "%s", i == 0 ? " " : i + 1 < count ? ", " : " and ");
-        item_say(words, first[i], true);
+        item_say(words, first[i], others[i], true);
     }
     if (count > ITEMS_SHOWN)
         say(words, " and %zu more", count - ITEMS_SHOWN);
@@ -343,7 +370,7 @@ const char *local_difference(struct local_group odd, struct local_group usual,
                              char text[LOCAL_TEXT_BYTES])
 {
     struct words words = {text, 0, LOCAL_TEXT_BYTES};
-    const struct local_state *missing[ITEMS_SHOWN], *extra[ITEMS_SHOWN];
+    const struct local_state *missing[ITEMS_SHOWN] = {NULL}, *extra[ITEMS_SHOWN] = {NULL};
 
     octo_assert(!local_states_equal(odd.state, usual.state));
     while (member_enter(&odd, &usual))
@@ -351,21 +378,21 @@ const char *local_difference(struct local_group odd, struct local_group usual,
     say(&words, "%s%s ", words.size > 0 ? ", " : "", odd.names);
     if (odd.state->type != usual.state->type || odd.state->type == STATE_SCALAR) {
         say(&words, "%s ", have(odd));
-        item_say(&words, odd.state, false);
+        item_say(&words, odd.state, usual.state, false);
         say(&words, ", but %s %s ", usual.names, have(usual));
-        item_say(&words, usual.state, false);
+        item_say(&words, usual.state, odd.state, false);
         return text;
     }
     const size_t missing_count = surplus_find(usual.state, odd.state, missing);
     const size_t extra_count = surplus_find(odd.state, usual.state, extra);
     if (missing_count > 0) {
         say(&words, "%s", lack(odd));
-        surplus_say(&words, missing, missing_count);
+        surplus_say(&words, missing, missing_count, extra);
         say(&words, ", which %s %s%s", usual.names, have(usual), extra_count > 0 ? ", and " : "");
     }
     if (extra_count > 0) {
         say(&words, "%s", have(odd));
-        surplus_say(&words, extra, extra_count);
+        surplus_say(&words, extra, extra_count, missing);
         say(&words, ", which %s %s", usual.names, lack(usual));
     }
     return text;

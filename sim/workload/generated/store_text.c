@@ -100,7 +100,7 @@ int64_t store_key_number(const char *text, size_t size)
     return at == text + size && letters == key_letters(number) ? number : -1;
 }
 
-int64_t store_value_number(const char *text, size_t size)
+int64_t store_value_number(const char *text, size_t size, size_t *damage)
 {
     const char *at = text + 1, *const end = text + size;
     char head[HEAD_BYTES], block[BLOCK_BYTES];
@@ -116,8 +116,12 @@ int64_t store_value_number(const char *text, size_t size)
         return -1;
     for (int64_t from = 0; from < filling; from += BLOCK_BYTES) {
         const size_t count = block_fill(value, filling, from, block);
-        if (memcmp(text + head_size + from, block, count) != 0)
-            return -1;
+        for (size_t i = 0; i < count; i++) {
+            if (text[head_size + (size_t)from + i] != block[i]) {
+                *damage = head_size + (size_t)from + i;
+                return -1;
+            }
+        }
     }
     return value;
 }

@@ -11,9 +11,10 @@
 /* store_op_json writes the line that an adapter gets, with its end. */
 void store_op_json(const struct generated_op *op, FILE *out);
 
-/* These return the number of a key or an intact value, or -1 for any other text. */
+/* These return the number of a key or an intact value, or -1 for any other text. If only the
+ * filling of a value is wrong, *damage gets the offset of its first wrong byte. */
 int64_t store_key_number(const char *text, size_t size);
-int64_t store_value_number(const char *text, size_t size);
+int64_t store_value_number(const char *text, size_t size, size_t *damage);
 
 /* A history has only the numbers. store_op_words rewrites the `size` bytes of one of its events,
  * such as "put [3 7]" with an optional error, as 'put k3 = "v7-..."'. store_role_words does the
