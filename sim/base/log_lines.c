@@ -228,3 +228,38 @@ void log_line_read(const char *line, struct log_line *out)
     text_append(out, message, fields != NULL ? (size_t)(fields - message) : LOG_TEXT_BYTES);
     error_append(line, out);
 }
+
+enum log_level log_level_read(const char *line, struct log_line *out)
+{
+    log_line_read(line, out);
+    if (out->level != LEVEL_PLAIN || !isdigit((unsigned char)line[0]))
+        return out->level;
+    if (strstr(line, " # ") != NULL || strstr(line, " W | ") != NULL)
+        return LEVEL_WARNING;
+    return strstr(line, " E | ") != NULL || strstr(line, " C | ") != NULL ? LEVEL_ERROR
+                                                                          : LEVEL_PLAIN;
+}
+
+/* ---- Frames ---------------------------------------------------------------------------------- */
+
+/* Java's is "at module/package.Class.method(Class.java:1)". */
+bool log_frame_read(const char *line, char frame[LOG_FRAME_BYTES])
+{
+    line += strspn(line, " ");
+    if (strncmp(line, "File \"", 6) == 0) {
+        if (line[6] == '<' ||
+            (strstr(line, "/lib/python") != NULL && strstr(line, "-packages/") == NULL))
+            return false;
+        const size_t size = strlen(line + 5);
+        (void)snprintf(frame, LOG_FRAME_BYTES, "%s",
+                       line + 5 + (size < LOG_FRAME_BYTES ? 0 : size + 1 - LOG_FRAME_BYTES));
+        return true;
+    }
+    if (strncmp(line, "at ", 3) != 0 || strstr(line, ".java:") == NULL ||
+        is_among("java javax jdk sun ", line + 3, strcspn(line + 3, ".")))
+        return false;
+    const char *const method = memrchr(line, '.', strcspn(line, "("));
+    const char *const package = method != NULL ? memrchr(line, '.', (size_t)(method - line)) : NULL;
+    (void)snprintf(frame, LOG_FRAME_BYTES, "%s", package != NULL ? package + 1 : line + 3);
+    return true;
+}

@@ -19,21 +19,13 @@ static void output_copy(struct parts parts, char text[OUTPUT_BYTES])
     (void)snprintf(text, OUTPUT_BYTES, "%.*s", (int)parts.detail.size, parts.detail.at);
 }
 
-/* Signatures must not change, so log_line_read knows neither Redis's mark of a warning as one, nor
- * the letters of capnslog. */
 static enum log_level level_of(const struct view *view, const char *text)
 {
     struct log_line line;
 
     if (!view->of_programs)
         return text[0] == 'w' ? LEVEL_WARNING : text[0] == 'e' ? LEVEL_ERROR : LEVEL_INFO;
-    log_line_read(text, &line);
-    if (line.level != LEVEL_PLAIN || !isdigit((unsigned char)text[0]))
-        return line.level;
-    if (strstr(text, " # ") != NULL || strstr(text, " W | ") != NULL)
-        return LEVEL_WARNING;
-    return strstr(text, " E | ") != NULL || strstr(text, " C | ") != NULL ? LEVEL_ERROR
-                                                                          : LEVEL_PLAIN;
+    return log_level_read(text, &line);
 }
 
 bool output_take(struct view *view, const struct parts *parts, uint32_t line)

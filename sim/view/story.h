@@ -10,7 +10,7 @@
  *     story_rounds.c   folds the rounds that such a run repeats
  *     story_files.c    has the words for that engine's files
  *     story_programs.h does it for unmodified programs
- *     story_lead.c     says first what went wrong, what it took, and where to look
+ *     story_lead*.c    say first what went wrong, what it took, and where to look
  *     story.c          runs these in order and prints the result
  *
  * Everything is derived from the text of the trace. A step is identified by its line number.
@@ -373,6 +373,9 @@ void story_stacks_print(struct story *story, FILE *out);
 /* story_stacks_place describes the first of those stacks, and returns its line. It returns
  * VIEW_NONE unless that stack is likely to be the stuck one. */
 uint32_t story_stacks_place(struct story *story, char text[SENTENCE_BYTES]);
+/* story_stacks_error writes "log: " and the gravest last error of a stuck node, and returns its
+ * line. It returns VIEW_NONE if there is none, or only one of a connection. */
+uint32_t story_stacks_error(struct story *story, char text[SENTENCE_BYTES]);
 
 /* story_verdict_read fills story->subject. It returns false if the run violated no property. */
 bool story_verdict_read(struct story *story);

@@ -1,4 +1,5 @@
-/* The trace of stuck programs ends with their stacks, and so does its story. */
+/* The trace of stuck programs ends with their last errors and their stacks, and so does its story.
+ */
 #include "sim/view/story_programs.h"
 
 #include <string.h>
@@ -13,7 +14,8 @@ static uint32_t search_start(const struct story *story)
 /* Many threads of a healthy server wait as well, so only some waits single one out. */
 static bool is_suspect(const struct story *story, const char *heading)
 {
-    static const char *const signs[] = {" a lock", "Lock", " spin", " to send on a channel"};
+    static const char *const signs[] = {" a lock", "Lock", " spin", " to send on a channel",
+                                        " unusually long timeout"};
     const char *const why = story->subject.why;
     bool has_sign = strncmp(why, "a client ", 9) == 0 || strstr(why, " has a deadlock") != NULL;
 
@@ -41,18 +43,29 @@ uint32_t story_stacks_place(struct story *story, char text[SENTENCE_BYTES])
     return line;
 }
 
+uint32_t story_stacks_error(struct story *story, char text[SENTENCE_BYTES])
+{
+    const uint32_t line = story_stacks_next(story, 0, text);
+
+    return line != VIEW_NONE && text_is(story_read(story, line).word, "stuck") &&
+                   strstr(text, "'s last error of a connection") == NULL
+               ? line
+               : VIEW_NONE;
+}
+
 uint32_t story_stacks_next(struct story *story, uint32_t line, char text[SENTENCE_BYTES])
 {
     line = line > search_start(story) ? line : search_start(story);
     for (; line < story->end && story->view->of_programs; line++) {
         const struct parts parts = story_read(story, line);
-        if (!text_among(parts.word, "stacks stack frame"))
+        if (!text_among(parts.word, "stuck stacks stack frame"))
             continue;
         text[0] = '\0';
         story_add(text, "%s%.*s",
-                  text_is(parts.word, "stacks")  ? "stacks: "
-                  : text_is(parts.word, "stack") ? "  "
-                                                 : "    ",
+                  text_is(parts.word, "stuck")    ? "log: "
+                  : text_is(parts.word, "stacks") ? "stacks: "
+                  : text_is(parts.word, "stack")  ? "  "
+                                                  : "    ",
                   (int)parts.detail.size, parts.detail.at);
         for (char *at = text; *at != '\0'; at++)
             *at = (char)(*at >= ' ' && *at <= '~' ? *at : '?');

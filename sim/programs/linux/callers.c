@@ -68,10 +68,11 @@ static const char *name_shorten(char *name)
 static const char *function_of(char *place)
 {
     static const char *const wrappers[] = {
-        "syscall.",   "os.",    "net.",    "io.",    "io/",     "bufio.",   "fmt.",
-        "crypto/tls", "<std::", "<core::", "<&",     "alloc::", "<alloc:",  "golang.org/x/sys",
-        "tokio::",    "<tokio", "mio::",   "<mio::", "_start",  "rustix::", "testing.",
-        "__rust",     NULL};
+        "syscall.",   "os.",    "net.",    "io.",    "io/",     "bufio.",    "fmt.",
+        "crypto/tls", "<std::", "<core::", "<&",     "alloc::", "<alloc:",   "golang.org/x/sys",
+        "tokio::",    "<tokio", "mio::",   "<mio::", "_start",  "rustix::",  "testing.",
+        "__rust",     "net/",   "os/",     "path/",  "log.",    "encoding/", "compress/",
+        "reflect.",   NULL};
     static const char *const interpreters[] = {
         "(python", "(libpython", "(node",   "(libnode", "(libuv",   "(java", "(libjvm", "(libjava",
         "(libjli", "(libnio",    "(libnet", "(ruby",    "(libruby", "(perl", "(bash",   NULL};

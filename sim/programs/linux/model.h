@@ -286,6 +286,11 @@ struct thread {
     uint64_t idle_polls;     /* its latest calls in a row that found nothing and did not wait */
     struct spin spin;
     uint64_t cpu_ns;
+    struct past_waits { /* only for reports */
+        octo_time_ns began,
+            longest_ns; /* the start of its latest wait; the longest that has ended */
+        uint64_t count;
+    } waits;
     struct thread_options options;
     struct credentials user;
 

@@ -39,9 +39,13 @@ static bool is_excused(struct octo_world *world)
 static void failure_report(struct octo_world *world, bool hangs)
 {
     const struct programs_run *const run = run_of(world);
-    const uint32_t off = ((2u << world->options.node_count) - 2) & ~roles_in_service(world);
+    uint32_t off = 0; /* The last attempt has asked these nodes, which are out of service. */
     char why[OCTO_WHY_BYTES], names[NODE_NAMES_BYTES];
 
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (run->clues->asked_at[id] >= run->computers[FIRST_CLIENT].started)
+            off |= 1u << id & ~roles_in_service(world);
+    }
     (void)snprintf(why, sizeof why,
                    "the command 'ready' does not pass again after the faults; %" PRIu64
                    " ms have passed%s",
@@ -50,7 +54,7 @@ static void failure_report(struct octo_world *world, bool hangs)
     output_trace(world, FIRST_CLIENT, "unready", "runs the command 'ready', which does not pass");
     if (off != 0)
         evidence_set(world,
-                     "  hint      if 'ready' asks %s, which is out of service, let it ask only "
+                     "  hint      'ready' asks %s, which is out of service; let it ask only "
                      "$OCTO_MEMBERS\n",
                      nodes_name(world, off, names));
     check_judged(world, PROGRAMS_CHECKED_PROGRESS, 1);

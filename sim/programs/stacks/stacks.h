@@ -82,6 +82,7 @@ struct thread_activity {
     const char *call; /* the system call in which it waits; NULL: it runs */
     bool has_timeout;
     bool reads_input; /* The call reads the standard input. */
+    bool is_overdue;  /* It has waited much longer than ever before. */
     bool is_stuck;    /* It spins, or is part of a deadlock. */
     bool is_helper;   /* It is native, and waits for a condition beside an event loop or Python. */
     int holder, joined; /* It waits for the lock that this thread holds, or for its end; or 0. */

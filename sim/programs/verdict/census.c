@@ -65,6 +65,8 @@ void census_note(struct octo_world *world, const struct census_operation *operat
         return;
     if (operation->ok && healed)
         census->after |= node;
+    if (operation->ok && probes)
+        last_error_forget(&run->clues->errors[operation->node], operation->began);
     if (operation->ok && probes) /* Reads may go on while an exception stops all writes. */
         uncaught_served(&run->computers[operation->node].uncaught, operation->began,
                         healed && (census->wrote_after || !census->writes));

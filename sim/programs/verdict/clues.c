@@ -65,6 +65,9 @@ static bool owes_answer(const struct programs_run *run, uint32_t computer)
 
 void clues_take(struct octo_world *world, const struct linux_clue *told)
 {
+    if (told->kind == CLUE_DIALS &&
+        run_of(world)->computers[told->computer].command == PROGRAMS_READY)
+        run_of(world)->clues->asked_at[told->owner] = world->now;
     if (told->kind != CLUE_SYNCS_MEMORY && told->kind < CLUE_LOSES && test_has_started(world))
         return;
     if (told->kind == CLUE_READS_AGAIN && !owes_answer(run_of(world), told->computer))
@@ -81,7 +84,7 @@ void clues_take(struct octo_world *world, const struct linux_clue *told)
     clue->is_loopback = told->is_loopback;
 }
 
-/* These are the words of the common libraries for TLS and for tokens. */
+/* `words` are those of the common libraries for TLS and for tokens. */
 void clues_printed(struct octo_world *world, uint32_t computer, const char *text)
 {
     static const char *const words[] = {
@@ -92,6 +95,13 @@ void clues_printed(struct octo_world *world, uint32_t computer, const char *text
 
     for (size_t i = 0; clues->doubts_date == 0 && i < sizeof words / sizeof words[0]; i++)
         clues->doubts_date = strstr(text, words[i]) != NULL ? computer : 0;
+    if (computer > LINUX_CLIENT || text[0] == '\0')
+        return;
+    /* Programs warn of their settings at every start. */
+    const octo_time_ns started = run_of(world)->computers[computer].started;
+    last_error_forget(&clues->errors[computer], started);
+    last_error_follow(&clues->errors[computer], text, world->now,
+                      world->now >= started + OCTO_SECOND);
 }
 
 void clues_line(struct octo_world *world, uint32_t computer, const char *text, bool errors,

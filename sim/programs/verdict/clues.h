@@ -4,6 +4,7 @@
 #define OCTO_SIM_PROGRAMS_VERDICT_CLUES_H
 
 #include "sim/programs/linux/linux.h"
+#include "sim/programs/logs/last_error.h"
 #include "sim/scenario/programs.h"
 
 #define CLUES_KEPT      48u /* of each kind; a new one replaces the oldest */
@@ -44,7 +45,9 @@ struct clues {
     uint32_t timeouts;                   /* operations with a short limit that did not succeed */
     octo_time_ns longest_ns, longest_at; /* the length and the start of the longest fault */
     enum octo_sim_action longest_action;
-    octo_node_id longest_node; /* or 0 */
+    octo_node_id longest_node;                  /* or 0 */
+    octo_time_ns asked_at[LINUX_COMPUTERS];     /* when `ready` has last tried to connect to each */
+    struct last_error errors[LINUX_CLIENT + 1]; /* of each node, since it has started or served */
     struct clue kept[CLUE_KINDS][CLUES_KEPT];
 };
 

@@ -1,25 +1,62 @@
-/* This keeps where the programs of a stuck run wait, for its report and its trace. */
+/* This keeps the last errors of a stuck run's nodes and where its programs wait, for its report and
+ * its trace. */
+#include "sim/base/texts.h"
 #include "sim/programs/verdict/verdict.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define HEADING    "  stacks    "
-#define TAIL_BYTES 96u
+#define HEADING      "  stacks    "
+#define LOG_HEADING  "  log       "
+#define TAIL_BYTES   96u
+#define ERRORS_SHOWN 3u
+
+/* Writes the last errors of these nodes, the gravest first, and returns their size. */
+static size_t errors_write(const struct octo_world *world, const bool computers[LINUX_COMPUTERS],
+                           char text[STACKS_BYTES])
+{
+    static const char *const nouns[] = {[ERROR_OF_CONNECTION] = "error of a connection",
+                                        [ERROR_WARNING] = "warning",
+                                        [ERROR_PROPER] = "error"};
+    const struct programs_run *const run = run_of(world);
+    char name[SERVICE_HOST_BYTES];
+    size_t size = 0, count = 0;
+
+    for (enum error_rank rank = ERROR_PROPER; rank > ERROR_NONE; rank--) {
+        for (octo_node_id id = 1; id <= world->options.node_count && count < ERRORS_SHOWN; id++) {
+            const struct logged_error *const error = last_error_of(&run->clues->errors[id]);
+            if (!computers[id] || error->rank != rank || error->at < run->computers[id].started)
+                continue;
+            size += (size_t)snprintf(
+                text + size, STACKS_BYTES - size,
+                LOG_HEADING "%s's last %s, at %" PRIu64 " ms%s%s: %s%s%s\n",
+                computer_name(run, id, name), nouns[rank], error->at / (uint64_t)OCTO_MS,
+                error->frame[0] != '\0' ? ", in " : "", error->frame, error->message,
+                error->message[0] != '\0' && error->exception[0] != '\0' ? ": " : "",
+                error->exception);
+            count++;
+        }
+    }
+    text[size] = '\0';
+    verdict_text_clean(text);
+    return strlen(text);
+}
 
 /* A client that hangs is replaced at once, so a stop has to come just before. */
 static void stacks_read(const struct octo_world *world, const bool computers[LINUX_COMPUTERS],
                         char text[STACKS_BYTES])
 {
     const uint64_t ms = world->now / (uint64_t)OCTO_MS;
-    const size_t start = (size_t)snprintf(
-        text, STACKS_BYTES, HEADING "where the programs wait at %" PRIu64 " ms, innermost first\n",
-        ms);
+    const size_t heading = errors_write(world, computers, text);
+    const size_t start = heading + (size_t)snprintf(text + heading, STACKS_BYTES - heading,
+                                                    HEADING "where the programs wait at %" PRIu64
+                                                            " ms, innermost first\n",
+                                                    ms);
     const uint64_t hidden = linux_stacks(run_of(world)->model, computers, text + start,
                                          STACKS_BYTES - start - TAIL_BYTES);
 
     if (text[start] == '\0')
-        text[0] = '\0';
+        text[heading] = '\0';
     else if (hidden > 0)
         (void)snprintf(text + strlen(text), TAIL_BYTES,
                        "    and %" PRIu64 " more; --until %" PRIu64 "ms --stacks prints all\n",
@@ -112,9 +149,10 @@ void stacks_end(const struct octo_world *world)
         const size_t indent = strspn(line, " ");
         const char *const words = line + (indent == 2 ? strlen(HEADING) : indent);
         text_request(world, 0,
-                     indent == 2   ? "stacks"
-                     : indent == 4 ? "stack"
-                                   : "frame",
+                     begins_with(line, LOG_HEADING) ? "stuck"
+                     : indent == 2                  ? "stacks"
+                     : indent == 4                  ? "stack"
+                                                    : "frame",
                      "%.*s", (int)(end - words), words);
     }
     for (uint32_t i = 0; i < LINUX_COMPUTERS; i++) {

@@ -31,6 +31,14 @@ func serve() {
 	listener.Accept()
 }
 
+// This one is idle, so a report leaves it out.
+func await(work, quit chan int) {
+	select {
+	case <-work:
+	case <-quit:
+	}
+}
+
 func main() {
 	p := &pool{free: make(chan int)}
 	p.taken.Lock()
@@ -39,6 +47,7 @@ func main() {
 	}
 	go giveBack(p)
 	go serve()
+	go await(make(chan int), make(chan int))
 	pipe, _, _ := os.Pipe()
 	go io.Copy(io.Discard, pipe)
 	time.Sleep(time.Hour) // sleep

@@ -406,8 +406,15 @@ static void thread_step(struct thread *thread)
     else if (!start_call(thread, &result))
         return;
     thread->retry = result == CALL_WAITS;
+    if (thread->retry && !waited)
+        thread->waits.began = model_of(thread)->world->now;
     if (thread->retry)
         return;
+    if (waited) {
+        thread->waits.longest_ns = octo_max_u64(thread->waits.longest_ns,
+                                                model_of(thread)->world->now - thread->waits.began);
+        thread->waits.count++;
+    }
     const bool put_back = thread->put_back;
     thread->put_back = false;
     thread->waited = waited;

@@ -4,7 +4,9 @@
 #include <inttypes.h>
 #include <sys/syscall.h>
 
-#define FRAMES_MAX 16u
+#define FRAMES_MAX  16u
+#define WAITS_LEAST 3u  /* After so many waits of a thread, one is unusually long */
+#define LONG_FACTOR 10u /* if it takes this many times the longest, and at least a second. */
 
 const char *place_name(const struct process *process, uint64_t address, char text[PLACE_BYTES])
 {
@@ -191,18 +193,21 @@ struct thread_activity thread_activity(const struct thread *thread)
     struct byte_string spin = {NULL, 0, 0};
     const bool spins = spin_add(&spin, thread), waits = thread->retry && !spins;
     const uint64_t call = thread->call.number;
+    const octo_time_ns waited_ns = model_of(thread)->world->now - thread->waits.began;
     bool joins;
     const struct thread *const other = thread_awaited(thread, &joins);
 
     model_free(model_of(thread), spin.bytes);
-    return (struct thread_activity){.call = waits ? tracer_call_name(call) : NULL,
-                                    .has_timeout = thread->deadline != OCTO_NEVER,
-                                    .reads_input = waits &&
-                                                   (call == SYS_read || call == SYS_readv) &&
-                                                   (int)thread->call.arguments[0] == 0,
-                                    .is_stuck = spins || is_in_cycle(thread),
-                                    .holder = other != NULL && !joins ? other->id : 0,
-                                    .joined = other != NULL && joins ? other->id : 0};
+    return (struct thread_activity){
+        .call = waits ? tracer_call_name(call) : NULL,
+        .has_timeout = thread->deadline != OCTO_NEVER,
+        .reads_input =
+            waits && (call == SYS_read || call == SYS_readv) && (int)thread->call.arguments[0] == 0,
+        .is_overdue = waits && thread->waits.count >= WAITS_LEAST && waited_ns >= OCTO_SECOND &&
+                      waited_ns / LONG_FACTOR >= thread->waits.longest_ns,
+        .is_stuck = spins || is_in_cycle(thread),
+        .holder = other != NULL && !joins ? other->id : 0,
+        .joined = other != NULL && joins ? other->id : 0};
 }
 
 /* False: the process has no deadlock. */

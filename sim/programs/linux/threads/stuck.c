@@ -187,9 +187,11 @@ static void stack_take(void *context, const struct source_stack *stack)
 /* Stored plans rest on place_is_library, so that cannot learn these. */
 static bool place_is_own(const char *place)
 {
-    static const char *const starts[] = {"_start ", "start_thread ", "clone",   "__",
-                                         "alloc::", "tokio::",       "mio::",   "parking_lot",
-                                         "test::",  "the vDSO",      "ld-musl-"};
+    static const char *const starts[] = {"_start ", "start_thread ", "clone", "__",
+                                         "alloc::", "tokio::", "mio::", "parking_lot",
+                                         "test::", "the vDSO", "ld-musl-",
+                                         /* These are the threads of jemalloc. */
+                                         "background_work_sleep", "background_thread_entry"};
     const char *const name = place + (place[0] == '<');
 
     return !place_is_library(name) && !starts_with_any(name, starts, COUNT(starts)) &&
@@ -234,13 +236,15 @@ static bool is_wrapper(const struct process *process)
     return strncmp(activity.call, "wait", 4) == 0 || strncmp(activity.call, "rt_sig", 6) == 0;
 }
 
-static bool awaits_network(const struct process *process)
+/* A thread that spins may be the event loop. */
+static bool has_event_loop(const struct process *process)
 {
     static const char *const calls[] = {"accept", "epoll_"};
 
     for (const struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
-        if (thread->retry &&
-            starts_with_any(tracer_call_name(thread->call.number), calls, COUNT(calls)))
+        const struct thread_activity activity = thread_activity(thread);
+        if (activity.call != NULL ? starts_with_any(activity.call, calls, COUNT(calls))
+                                  : activity.is_stuck)
             return true;
     }
     return false;
@@ -258,7 +262,7 @@ static void process_look(struct stack_summary *summary, const struct process *pr
     if (language == LANGUAGE_GO || language == LANGUAGE_UNREAD ||
         (language == LANGUAGE_NATIVE && is_wrapper(process)))
         return;
-    look.has_helpers = language == LANGUAGE_PYTHON || awaits_network(process);
+    look.has_helpers = language == LANGUAGE_PYTHON || has_event_loop(process);
     for (const struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
         if (!look.is_told[thread->slot])
             native_take(&look, thread);
