@@ -21,6 +21,8 @@
 #define SEQUEL_US    500000.0  /* What a node says so soon after a wrong answer may explain that. */
 #define BURST_US     2000.0    /* Lines that are closer describe one step. */
 
+#define GO_PACKAGES "bufio bytes container encoding internal io net os reflect sort strings sync"
+
 enum points {
     POINTS_LEAST = 3, /* for a line to be told */
     POINTS_UNUSUAL = 5,
@@ -246,7 +248,13 @@ static bool panic_next(const struct choice *choice, uint32_t *row, char text[OUT
     return false;
 }
 
-/* Rust has the message in the line after the place, and Python after all frames. */
+static bool is_exception(const char *text)
+{
+    return memmem(text, strcspn(text, " "), "Exception", 9) != NULL;
+}
+
+/* Rust has the message in the line after the place, and Python after all frames. Java's loggers
+ * print the exception below their message. */
 void panic_write(const struct choice *choice, char *text)
 {
     char head[OUTPUT_BYTES], next[OUTPUT_BYTES];
@@ -261,17 +269,48 @@ void panic_write(const struct choice *choice, char *text)
             memcpy(head, next, sizeof head);
     }
     const char *const place = strstr(head, " panicked at ");
-    if (head[0] == '\0' || head[strlen(head) - 1] != ':' || !panic_next(choice, &row, next))
+    const bool has_next = head[0] != '\0' && panic_next(choice, &row, next);
+    if (!has_next || (head[strlen(head) - 1] != ':' && !is_exception(next)))
         story_add(text, "%s", head);
+    else if (head[strlen(head) - 1] != ':')
+        story_add(text, "%s: %s", head, next);
     else
         story_add(text, "%.*s: %s", (int)(place != NULL ? place + 9 - head : (int)strlen(head) - 1),
                   head, next);
 }
 
+/* Writes the program's own frames of Java or Python, and returns false if there are none. Of Java's
+ * chain of causes, the last with such frames counts. Python prints its innermost frame last. */
+static bool own_frames_write(const struct choice *choice, char *text)
+{
+    char line[OUTPUT_BYTES], frame[LOG_FRAME_BYTES];
+
+    for (uint32_t row = 0, count = 0; panic_next(choice, &row, line);) {
+        const bool of_python = begins_with(line + strspn(line, " "), "File \"");
+        if (log_frame_read(line, frame) && (of_python || count < PLACES_MAX)) {
+            text[count == 0 ? 0 : strlen(text)] = '\0';
+            story_add(text, "%s%s",
+                      count == 0   ? ""
+                      : count == 1 ? ", called from "
+                                   : ", from ",
+                      frame);
+            count += !of_python;
+        } else if (begins_with(line, "Caused by: ")) {
+            count = 0;
+        } else if (strstr(text, ".java:") != NULL && !is_frame(line)) {
+            break;
+        }
+    }
+    return text[0] != '\0';
+}
+
 void panic_place_write(const struct choice *choice, char *text)
 {
     char line[OUTPUT_BYTES];
+    bool skips = false; /* Go has two lines for each frame of its standard library. */
 
+    if (own_frames_write(choice, text))
+        return;
     for (uint32_t row = 0, count = 0; count < PLACES_MAX && panic_next(choice, &row, line);) {
         const char *const place = strstr(line, "panicked at "), *const crate =
                                                                     strstr(line, "/registry/src/");
@@ -282,12 +321,13 @@ void panic_place_write(const struct choice *choice, char *text)
             story_add(text, "%.*s", (int)strlen(file) - 1, file);
             return;
         }
-        if (begins_with(line, "File \"")) { /* Python prints its innermost frame last. */
-            (void)snprintf(text, SENTENCE_BYTES, "%.300s", line + 5);
-        } else if (is_frame(line) && !is_machinery(line) && !begins_with(text, "\"")) {
-            const char *const arguments =
-                strstr(start, ".java:") == NULL ? strrchr(start, '(') : NULL;
-            const bool is_source = strstr(start, ".go:") != NULL;
+        const bool is_source = strstr(start, ".go:") != NULL;
+        const bool is_standard =
+            strstr(line, "node:") != NULL ||
+            text_among((struct text){start, strcspn(start, "./")}, GO_PACKAGES);
+        skips = is_source ? skips : is_standard || is_machinery(line);
+        if (is_frame(line) && !skips && !is_machinery(line)) {
+            const char *const arguments = strrchr(start, '(');
             story_add(text, "%s%.*s",
                       count++ == 0 ? ""
                       : is_source  ? " at "
@@ -428,7 +468,7 @@ static bool clue_add(struct clues *clues, struct clue clue, const char *text, bo
     kind_of(clues, row)->usual_on |= routine ? node_bit(row) : 0;
     /* The exception below a warning says what that is about. */
     if (clues->lines.count > 1 && row[-1].warns && !row->warns && row[-1].author == row->author &&
-        kind_of(clues, row)->topic < 0 && memmem(text, strcspn(text, " "), "Exception", 9) != NULL)
+        kind_of(clues, row)->topic < 0 && is_exception(text))
         kind_of(clues, row - 1)->topic = POINTS_NETWORK;
     return true;
 }

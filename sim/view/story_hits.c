@@ -44,7 +44,11 @@ uint32_t trigger_find(const struct choice *choice, uint32_t fault)
         if (story_time(choice->story, line) < story_time(choice->story, fault) &&
             (found != VIEW_NONE || choice->parts[line] == PART_FAULT))
             break;
-        found = choice->parts[line] == PART_TRIGGER ? line : found;
+        /* An aim is traced with its fault, so an older one belongs to another. */
+        if (choice->parts[line] == PART_TRIGGER &&
+            (story_time(choice->story, fault) - story_time(choice->story, line) <= HIT_US ||
+             !text_is(story_read(choice->story, line).word, "aim")))
+            found = line;
     }
     return found;
 }
@@ -83,15 +87,21 @@ uint32_t lost_call_find(const struct choice *choice, uint32_t outcomes)
     if (worst == VIEW_NONE)
         return VIEW_NONE;
     lost_call_read(story_read(story, worst), call);
-    uint32_t found = VIEW_NONE;
+    /* A file that was written under a temporary name is found by its rename. */
+    char target[SENTENCE_BYTES] = " to ";
+    (void)story_file_harmed(story, worst, target);
+    const size_t size = strlen(target);
+    uint32_t found = VIEW_NONE, renamed = VIEW_NONE;
     for (uint32_t line = 0; line < outcomes; line++) {
         if (choice->parts[line] < PART_FILE || story_node(story, line) != story_node(story, worst))
             continue;
         const struct text detail = story_read(story, line).detail;
         if (detail.size >= strlen(call) && memcmp(detail.at, call, strlen(call)) == 0)
             found = line;
+        if (detail.size >= size && memcmp(detail.at + detail.size - size, target, size) == 0)
+            renamed = line;
     }
-    return found;
+    return found != VIEW_NONE ? found : renamed;
 }
 
 /* A caller and the fate of the pages may come between them. */
@@ -149,7 +159,9 @@ static uint32_t hit_tell(struct choice *choice, uint32_t fault)
     const uint8_t node = story_node(choice->story, fault);
     const uint32_t lost = lost_call_find(choice, outcomes_find(choice->story, fault));
     const uint32_t trigger = trigger_find(choice, fault);
-    uint32_t hit = recent_find(choice, fault, PART_FILE_NAME, 0);
+    const bool crashes = choice->story->steps[fault].kind == STEP_CRASH;
+    /* No other fault comes between the steps of an update of files. */
+    uint32_t hit = crashes ? recent_find(choice, fault, PART_FILE_NAME, 0) : VIEW_NONE;
 
     if (failed_call_find(choice->story, fault) != VIEW_NONE ||
         (lost == VIEW_NONE && choice_is_check(choice, fault)))
@@ -158,7 +170,7 @@ static uint32_t hit_tell(struct choice *choice, uint32_t fault)
         hit = trigger - 1;
     if (hit == VIEW_NONE && lost == VIEW_NONE)
         hit = if_rare(choice->story->view, recent_find(choice, fault, PART_OUTPUT, node));
-    if (hit == VIEW_NONE && lost == VIEW_NONE && choice->story->steps[fault].kind == STEP_CRASH)
+    if (hit == VIEW_NONE && lost == VIEW_NONE && crashes)
         hit = recent_find(choice, fault, PART_FILE, node);
     if (hit == VIEW_NONE)
         hit = lost;

@@ -12,8 +12,7 @@
 #define CALLERS_MAX 5u
 #define PLACES_MAX  2u /* lines that say where to look */
 
-/* Returns the text of a new line, or one that is discarded if the lead is full. */
-static char *lead_add(const struct choice *choice, uint32_t line, const char *label)
+char *lead_add(const struct choice *choice, uint32_t line, const char *label)
 {
     static _Thread_local struct sentence spare;
     struct story *const story = choice->story;
@@ -48,8 +47,7 @@ static bool has_crashed(const struct choice *choice)
             strstr(subject->why, " dies of ") != NULL);
 }
 
-/* The text form has the whole verdict, even if that is longer than a sentence. */
-static void why_add(struct story *story, char *text)
+void lead_why_add(struct story *story, char *text)
 {
     const char *const why = story->subject.why;
     const size_t size = story->states != NULL ? (size_t)(story->states - why) : strlen(why);
@@ -70,7 +68,7 @@ static void failure_add(const struct choice *choice)
     if (has_crashed(choice))
         panic_write(choice, message);
     if (message[0] == '\0' || choice->test_fails != VIEW_NONE) {
-        why_add(choice->story, text);
+        lead_why_add(choice->story, text);
         return;
     }
     const char *end = strstr(why, " after ");
@@ -85,6 +83,7 @@ static void failure_add(const struct choice *choice)
 /* The faults of one kind. */
 struct group {
     enum fault_kind kind;
+    const char *restart; /* the name of the restart after the faults that they belong to, or NULL */
     uint32_t count, last;
     uint32_t nodes;
     char clients[NAMES_BYTES], files[NAMES_BYTES]; /* lists with commas */
@@ -175,25 +174,35 @@ static void group_take(struct story *story, uint32_t line, struct group *group)
         files_take(story, line, group);
 }
 
-/* The power loss of the final check counts only if it has harmed a change. Returns the number of
- * groups. */
+/* Every run has the final check, so its power loss counts only if it has harmed a change. The other
+ * restarts after the faults always count. Returns the number of groups. */
 static uint32_t groups_find(const struct choice *choice, struct group groups[GROUPS_MAX])
 {
+    const char *restart = NULL;
     uint32_t count = 0;
 
     for (uint32_t line = 0; line <= choice->focus; line++) {
         const bool checks = choice->parts[line] == PART_FAULT && choice_is_check(choice, line);
-        struct group fresh = {.kind = FAULT_KIND_FINAL_POWER_LOSS};
-        if (checks && choice->story->view->of_programs)
+        const struct parts event = choice->parts[line] == PART_EVENT
+                                       ? story_read(choice->story, line)
+                                       : (struct parts){.time = 0};
+        if (event.word.size > 0 && text_is(event.word, "restart"))
+            restart = memmem(event.detail.at, event.detail.size, "last restart", 12) != NULL
+                          ? "the last restart"
+                          : "a restart after errors of the disk";
+        struct group fresh = {.kind = FAULT_KIND_FINAL_POWER_LOSS,
+                              .restart = checks ? restart : NULL};
+        if (checks && restart == NULL && choice->story->view->of_programs)
             files_take(choice->story, line, &fresh);
-        if (checks ? fresh.files[0] == '\0' : !choice_is_fault(choice, line))
+        if (checks ? restart == NULL && fresh.files[0] == '\0' : !choice_is_fault(choice, line))
             continue;
-        if (!checks)
+        if (!checks || restart != NULL)
             fresh.kind = line_fault_kind(story_read(choice->story, line));
         if (fresh.kind == FAULT_KIND_CRASH_AT_IO)
             fresh.kind = FAULT_KIND_POWER_LOSS;
         struct group *group = groups;
-        while (group < groups + count && group->kind != fresh.kind)
+        while (group < groups + count &&
+               (group->kind != fresh.kind || group->restart != fresh.restart))
             group++;
         if (group == groups + GROUPS_MAX)
             continue;
@@ -219,7 +228,12 @@ static void group_write(const struct view *view, const struct group *group, char
     }
     story_add(who, "%s%s", group->clients[0] != '\0' ? ", " : "", group->clients);
     roles_rename(view, who, sizeof who);
-    story_add(text, "%u %s", group->count, group->count == 1 ? row->one : row->many);
+    if (group->restart != NULL)
+        story_add(text, "%s, by %s%s", group->restart,
+                  group->kind == FAULT_KIND_TERMINATE ? "" : "a ",
+                  group->kind == FAULT_KIND_TERMINATE ? "SIGTERM" : row->one);
+    else
+        story_add(text, "%u %s", group->count, group->count == 1 ? row->one : row->many);
     if (group->files[0] != '\0' && !loses && view->of_test)
         story_add(text, " (%s)", group->files);
     else if (group->files[0] != '\0' && !loses)
@@ -233,24 +247,17 @@ static void group_write(const struct view *view, const struct group *group, char
         story_add(text, ", which lost no data");
 }
 
-/* The most serious kinds come first. */
+/* The most serious kinds come first, and the restarts after the faults last. */
 static int by_kind(const void *a, const void *b)
 {
     const struct group *const one = a, *const other = b;
 
+    if ((one->restart == NULL) != (other->restart == NULL))
+        return one->restart == NULL ? -1 : 1;
     return (int)one->kind - (int)other->kind;
 }
 
-static bool has_last_restart(const struct choice *choice)
-{
-    for (uint32_t line = 0; choice->story->view->of_programs && line <= choice->focus; line++) {
-        if (line > choice->calm && text_is(story_read(choice->story, line).word, "restart"))
-            return true;
-    }
-    return false;
-}
-
-static void faults_add(const struct choice *choice)
+void lead_faults_add(const struct choice *choice)
 {
     const struct view *const view = choice->story->view;
     struct group groups[GROUPS_MAX];
@@ -259,8 +266,11 @@ static void faults_add(const struct choice *choice)
 
     qsort(groups, count, sizeof groups[0], by_kind);
     char *text = lead_add(choice, count > 0 ? groups[0].last : choice->focus, "Faults: ");
-    if (!view->is_minimized && (count > 1 || (count == 1 && groups[0].count > 1)))
+    if (!view->is_minimized &&
+        (count > 1 || (count == 1 && groups[0].count > 1 && groups[0].restart == NULL)))
         story_add(text, "(perhaps not all needed) ");
+    if (count == 1 && groups[0].restart != NULL)
+        story_add(text, "only ");
     for (uint32_t first = 0; written < count; written++) {
         char words[SENTENCE_BYTES] = "";
         group_write(view, &groups[written], words);
@@ -280,11 +290,12 @@ static void faults_add(const struct choice *choice)
         story_add(text, "only a short time limit, which %u operation%s exceeded", late,
                   late == 1 ? "" : "s");
     else if (count == 0)
-        story_add(text, has_last_restart(choice) ? "only the last restart" : "none");
+        story_add(text, "none");
 }
 
-/* Returns the last told outcome of a power loss that has harmed a change, or VIEW_NONE. */
-static uint32_t loss_find(const struct choice *choice)
+/* Returns the last told outcome of a power loss that has harmed a change, or VIEW_NONE. Node 0 is
+ * any node. */
+static uint32_t loss_find(const struct choice *choice, uint32_t node)
 {
     struct story *const story = choice->story;
 
@@ -292,7 +303,8 @@ static uint32_t loss_find(const struct choice *choice)
         for (uint32_t at = line;
              choice->told[line] && at < story->end && story_is_file_outcome(story_read(story, at));
              at++) {
-            if (view_line_at(story->view, at)->what == WHAT_FAULT)
+            if (view_line_at(story->view, at)->what == WHAT_FAULT &&
+                (node == 0 || story_node(story, at) == node))
                 return line;
         }
     }
@@ -328,6 +340,13 @@ static uint32_t decisive_find(const struct choice *choice, uint32_t loss)
     return fault_find(choice, loss != VIEW_NONE ? loss : choice->focus);
 }
 
+/* Says whether the node of a line starts again before the line `end`. */
+static bool has_booted(const struct story *story, uint32_t line, uint32_t end)
+{
+    return story_after(story, line, end,
+                       (struct query){STEP_BOOT, .node = story_node(story, line)}) != VIEW_NONE;
+}
+
 static void decisive_add(const struct choice *choice, uint32_t fault)
 {
     struct story *const story = choice->story;
@@ -337,7 +356,9 @@ static void decisive_add(const struct choice *choice, uint32_t fault)
         return;
     story_add(label, "Fault at %.3f ms: ", story_time(story, fault) / 1000);
     lead_quote(choice, fault, label);
-    if (fault != choice->fault || trigger_find(choice, fault) != VIEW_NONE)
+    if (fault != choice->fault || trigger_find(choice, fault) != VIEW_NONE ||
+        story_time(story, fault) - story_time(story, choice->hit) > HIT_US ||
+        has_booted(story, choice->hit, fault))
         return;
     line_write(choice, choice->hit, hit);
     story_add(story->lead[story->lead_count - 1].text, "; just before, %s", hit);
@@ -396,40 +417,76 @@ static void thread_places_add(const struct choice *choice, uint32_t most)
     }
 }
 
-static void places_add(const struct choice *choice, uint32_t fault, uint32_t loss)
+/* The verdict has the place of a signal as " at <function>". */
+static void crash_place_add(const struct choice *choice)
 {
-    struct story *const story = choice->story;
-    const uint32_t first = story->lead_count;
-    const bool has_hit = fault == choice->fault && choice->hit != VIEW_NONE &&
-                         choice->parts[choice->hit] >= PART_FILE;
-    const uint32_t failed = first_failed_find(choice);
-    const uint32_t calls[] = {failed, cleanup_find(choice, failed), lost_call_find(choice, loss),
-                              has_hit ? choice->hit : VIEW_NONE};
-    const bool of_thread = fault != VIEW_NONE && (choice->parts[fault] == PART_STALL ||
-                                                  choice->parts[fault] == PART_PREEMPTION);
+    const char *const why = choice->story->subject.why, *const site = strstr(why, " at <");
+    const char *const last = strstr(why, "; its last line: ");
     char place[SENTENCE_BYTES] = "";
 
     if (has_crashed(choice))
         panic_place_write(choice, place);
+    if (place[0] == '\0' && site != NULL && (last == NULL || site < last) &&
+        text_is(choice->story->subject.property, "crash")) {
+        const char *const end = strstr(site, "> after ");
+        story_add(place, "%.*s",
+                  (int)(end != NULL ? (size_t)(end - site - 5) : strcspn(site + 5, ">")), site + 5);
+    }
     if (place[0] != '\0')
-        story_add(lead_add(choice, choice->panic, "Look at: "), "where it crashes, in %s", place);
+        story_add(lead_add(choice, choice->panic != VIEW_NONE ? choice->panic : choice->focus,
+                           "Look at: "),
+                  "where it crashes, in %s", place);
+}
+
+static void places_add(const struct choice *choice, uint32_t fault, uint32_t loss)
+{
+    struct story *const story = choice->story;
+    const uint32_t first = story->lead_count, most = first + PLACES_MAX;
+    /* Nodes of a cluster write all the time, so some write precedes any crash. */
+    const bool has_hit =
+        fault == choice->fault && choice->hit != VIEW_NONE &&
+        (choice->parts[choice->hit] == PART_FILE_NAME ||
+         (choice->parts[choice->hit] == PART_FILE &&
+          (story->view->node_count == 1 || trigger_find(choice, fault) != VIEW_NONE)));
+    /* Unless the run is minimized, a loss on another node than the cited one may be chance. */
+    const bool is_related = loss != VIEW_NONE && (story->view->is_minimized || choice->cited == 0 ||
+                                                  choice->cited >= VIEW_NODES ||
+                                                  story_node(story, loss) == choice->cited);
+    const uint32_t failed = first_failed_find(choice),
+                   lost = is_related ? lost_call_find(choice, loss) : VIEW_NONE;
+    const uint32_t calls[] = {failed, cleanup_find(choice, failed),
+                              failed != VIEW_NONE ? lost : VIEW_NONE,
+                              has_hit && choice->hit != lost ? choice->hit : VIEW_NONE};
+    const bool of_thread = fault != VIEW_NONE && (choice->parts[fault] == PART_STALL ||
+                                                  choice->parts[fault] == PART_PREEMPTION);
+    char place[SENTENCE_BYTES];
+
+    /* A crash is only the result of a loss, and a loss may be that of a failed call. */
+    if (lost != VIEW_NONE && failed == VIEW_NONE)
+        call_place_add(choice, lost,
+                       has_booted(story, lost, loss)
+                           ? " (not synced before its restart, nor by its recovery)"
+                           : " (not synced when the power fails)");
+    crash_place_add(choice);
     if (choice->last_step != VIEW_NONE) /* Where it waits is only the result. */
         call_place_add(choice, choice->last_step, ", and never connects again");
+    const uint32_t error = story_stacks_error(story, place);
+    if (error != VIEW_NONE)
+        story_add(lead_add(choice, error, "Look at: "), "%s", place + strlen("log: "));
     const uint32_t stuck = story_stacks_place(story, place);
     if (stuck != VIEW_NONE)
         story_add(lead_add(choice, stuck, "Look at: "), "%s", place);
-    if (of_thread && story->lead_count < first + PLACES_MAX)
-        thread_places_add(choice, first + PLACES_MAX - story->lead_count);
+    if (of_thread && story->lead_count < most)
+        thread_places_add(choice, most - story->lead_count);
     for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
-        if (calls[i] != VIEW_NONE && story->lead_count < first + PLACES_MAX &&
+        if (calls[i] != VIEW_NONE && story->lead_count < most &&
             story->lead[story->lead_count - 1].line != calls[i])
             call_place_add(choice, calls[i], "");
     }
     if (choice->own_step != VIEW_NONE &&
-        story->lead_count <
-            first + (choice->parts[choice->own_step] == PART_SOCKET ? PLACES_MAX : 1))
+        story->lead_count < (choice->parts[choice->own_step] == PART_SOCKET ? most : first + 1))
         call_place_add(choice, choice->own_step, choice->own_remark);
-    if (choice->cut != VIEW_NONE && story->lead_count < first + PLACES_MAX)
+    if (choice->cut != VIEW_NONE && story->lead_count < most)
         call_place_add(choice, choice->cut, " as it recovers");
 }
 
@@ -437,123 +494,16 @@ static void places_add(const struct choice *choice, uint32_t fault, uint32_t los
 
 void lead_write(const struct choice *choice)
 {
-    const uint32_t loss = loss_find(choice), fault = decisive_find(choice, loss);
+    /* A node that exits has stumbled over its own files. */
+    const uint32_t own = loss_find(choice, choice->cited);
+    const uint32_t loss = own != VIEW_NONE ? own : loss_find(choice, 0),
+                   fault = decisive_find(choice, loss);
 
     failure_add(choice);
-    faults_add(choice);
+    lead_faults_add(choice);
     decisive_add(choice, fault);
     lead_quote(choice, loss, "Lost: ");
     places_add(choice, fault, loss);
     lead_quote(choice, choice->warnings[0], "Unusual: ");
     lead_quote(choice, choice->warnings[1], "Unusual: ");
-}
-
-/* ---- The kernel and engines ------------------------------------------------------------------ */
-
-/* In a plan, clocks share an offset, which is then no fault. Returns that, or 0. */
-static uint64_t common_offset_find(struct story *story)
-{
-    uint64_t offsets[VIEW_NODES] = {0};
-
-    for (uint32_t line = 0; line < story->end; line++) {
-        if (story->steps[line].kind != STEP_CLOCK)
-            continue;
-        const uint64_t offset = text_detail(story_read(story, line).detail);
-        for (uint32_t id = 0; id < VIEW_NODES; id++) {
-            if (story->view->node_count == 1 ||
-                (offsets[id] == offset && id != story_node(story, line)))
-                return offset;
-        }
-        offsets[story_node(story, line)] = offset;
-    }
-    return 0;
-}
-
-static void linked_faults_find(struct choice *choice)
-{
-    struct story *const story = choice->story;
-    const uint64_t common = common_offset_find(story);
-    uint64_t implied;
-
-    for (uint32_t line = 0; line < story->end; line++) {
-        const enum view_what what = (enum view_what)view_line_at(story->view, line)->what;
-        choice->calm = what == WHAT_CALM ? line : choice->calm;
-        if (what != WHAT_FAULT)
-            continue;
-        const struct parts parts = story_read(story, line);
-        if (!is_void_fault(parts) && !text_number(parts.detail, "implied", &implied) &&
-            (story->steps[line].kind != STEP_CLOCK || text_detail(parts.detail) != common))
-            choice->parts[line] = PART_FAULT;
-    }
-}
-
-/* Says whether a sentence shows the failure: a step that a stall repeats, the event at which a
- * check has failed, or else an event that the verdict names. */
-static bool shows_failure(const struct story *story, const struct sentence *sentence)
-{
-    const struct subject *const subject = &story->subject;
-    const struct line_row *const row = view_line_at(story->view, sentence->line);
-    bool is_named = false;
-
-    if (row->what == WHAT_FAULT || row->node == 0)
-        return false;
-    if (story_about(story, TOPIC_STALL))
-        return strstr(sentence->text, " times since ") != NULL &&
-               (subject->node == 0 || subject->node == row->node);
-    if (subject->at_event)
-        return row->event == view_line_at(story->view, story->view->broke_line)->event;
-    for (uint32_t i = 0; i < subject->events.count; i++)
-        is_named |= row->event == subject->events.items[i];
-    return is_named;
-}
-
-/* When replicas differ, a restore is the first thing to suspect. */
-static void linked_place_add(const struct choice *choice)
-{
-    const struct story *const story = choice->story;
-    const struct subject *const subject = &story->subject;
-    uint32_t line = 0, at = story->count;
-
-    if (story_about(story, TOPIC_RESTORE) && subject->events.count > 0) {
-        while (line < story->end &&
-               view_line_at(story->view, line)->event < subject->events.items[0])
-            line++;
-        story_add(lead_add(choice, line, "Look at: "),
-                  "how n%u restores its state from a snapshot, at %.3f ms", subject->node,
-                  story_time(story, line) / 1000);
-        return;
-    }
-    while (at > 0 && !shows_failure(story, &story->sentences[at - 1]))
-        at--;
-    if (at-- == 0)
-        return;
-    const struct sentence *const sentence = &story->sentences[at];
-    const char *const end = strstr(sentence->text, "; "), *const repeats =
-                                                              strrchr(sentence->text, '[');
-    const char *const cut = end != NULL ? end : story_about(story, TOPIC_STALL) ? repeats : NULL;
-    size_t size = cut != NULL ? (size_t)(cut - sentence->text) : strlen(sentence->text);
-    size -= size > 0 && sentence->text[size - 1] == ' ';
-    story_add(lead_add(choice, sentence->line, "Look at: "), "%s %.3f ms, where %.*s",
-              story_about(story, TOPIC_STALL) ? "the step that repeats until" : "the step at",
-              story_time(story, sentence->line) / 1000, (int)size, sentence->text);
-}
-
-bool story_linked_lead(struct story *story)
-{
-    const struct subject *const subject = &story->subject;
-    struct choice choice = {story, .parts = calloc((size_t)story->end + 1, 1),
-                            .focus = story->end - (story->end > 0), .calm = VIEW_NONE};
-
-    if (choice.parts == NULL)
-        return false;
-    linked_faults_find(&choice);
-    story->states = story_about(story, TOPIC_STALL) ? story_verdict_summary(subject->why) : NULL;
-    char *const text = lead_add(&choice, story->end, "Failure: ");
-    if (!text_among(subject->property, "always crash machine")) /* These names add nothing. */
-        story_add(text, "%.*s: ", (int)subject->property.size, subject->property.at);
-    why_add(story, text);
-    faults_add(&choice);
-    linked_place_add(&choice);
-    free(choice.parts);
-    return true;
 }

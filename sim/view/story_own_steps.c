@@ -244,6 +244,17 @@ static void end_tell(struct choice *choice, const struct span *span)
     choice_tell(choice, ends ? span->last : span->first);
 }
 
+/* Returns the last told crash that is not of the final check, or VIEW_NONE. */
+static uint32_t crash_find(const struct choice *choice)
+{
+    for (uint32_t line = choice->focus + 1; line-- > 0;) {
+        if (choice->told[line] && choice->story->steps[line].kind == STEP_CRASH &&
+            choice_is_fault(choice, line))
+            return line;
+    }
+    return VIEW_NONE;
+}
+
 static void hit_operations_tell(struct choice *choice)
 {
     uint32_t faults[VIEW_STORY_LINES], count = 0, hit = 0;
@@ -264,6 +275,14 @@ static void hit_operations_tell(struct choice *choice)
         end_tell(choice, &hits[i]);
         sockets_tell(choice, &hits[i]);
     }
+    /* A crash breaks the connections of any client. That is a lead only if one then repeats a
+     * request. */
+    bool repeats = false;
+    for (uint32_t line = 0; line <= choice->focus; line++)
+        repeats |= choice->told[line] && choice->parts[line] == PART_SOCKET &&
+                   send_repeated(choice, line) != VIEW_NONE;
+    if (!repeats && crash_find(choice) != VIEW_NONE)
+        choice->own_step = VIEW_NONE;
 }
 
 /* Those before the cluster serves, and after the faults, are the same in every run. */
@@ -344,17 +363,6 @@ static bool stuck_client_tell(struct choice *choice)
 }
 
 /* ---- The whole ------------------------------------------------------------------------------- */
-
-/* Returns the last told crash that is not of the final check, or VIEW_NONE. */
-static uint32_t crash_find(const struct choice *choice)
-{
-    for (uint32_t line = choice->focus + 1; line-- > 0;) {
-        if (choice->told[line] && choice->story->steps[line].kind == STEP_CRASH &&
-            choice_is_fault(choice, line))
-            return line;
-    }
-    return VIEW_NONE;
-}
 
 /* A wrong answer may be the late one to the client's operation before. */
 static void predecessor_tell(struct choice *choice, const struct span *wrong)

@@ -148,4 +148,11 @@ void step_write(const struct choice *choice, uint32_t line, char *text);
 void choice_write(const struct choice *choice);
 void lead_write(const struct choice *choice);
 
+/* lead_add returns the text of a new line, which is discarded if the lead is full. lead_why_add
+ * adds the whole verdict, even if that is longer than a sentence, and lead_faults_add the line
+ * "Faults". */
+char *lead_add(const struct choice *choice, uint32_t line, const char *label);
+void lead_why_add(struct story *story, char *text);
+void lead_faults_add(const struct choice *choice);
+
 #endif

@@ -211,6 +211,12 @@ class ReadyAgain(Ending):
         self.again(f"{ONCE} || sleep 1000")
         self.assertIn("its last attempt does not end", self.replay(expect=UNREADY)["why"])
 
+    def test_the_hint_about_a_spare_needs_an_attempt_to_reach_it(self):
+        for asked in "n1", "n4":
+            self.again(f"{ONCE} || {{ timeout 0.1 bash -c ': >/dev/tcp/{asked}/9'; false; }}", nodes=4, spares=1)
+            self.replay(expect=UNREADY)
+            self.assertEqual("'ready' asks n4, which is out of service" in self.report(), asked == "n4")
+
     def test_it_gets_the_members(self):
         for again in "on", "off":
             self.served(ready='[ "$OCTO_MEMBERS" = "n1 n2 n3" ]', **{"ready-again": again})
@@ -284,7 +290,7 @@ class LastRestart(Ending):
         self.last("set", "forgets", nodes=1)
         lines, story = self.minimized("consistency: lost")
         self.assertEqual([line.split(" how")[0] for line in lines if not line.startswith("op")], ["engine what=last-restart"])
-        self.assertRegex(story, "(?s)What happens.*Faults: only the last restart.*the last restart begins")
+        self.assertRegex(story, "(?s)What happens.*Faults: only the last restart, by .*the last restart begins")
 
 
 class DiskErrors(Ending):

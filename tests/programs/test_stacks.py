@@ -125,6 +125,41 @@ class Python(Stacks):
         self.assertIn("    3 threads of python3 on n1, n2 and n3 wait in Event.wait, without a timeout\n"
                       "      commit at node.py:3\n", self.stacks())
 
+    def stall(self, node):
+        """Returns the report and the story of a node that never serves."""
+        (self.folder / "node.py").write_text("import sys, threading, time\n" + node)
+        self.scenario(node=f"exec {PYTHON} -Su $OCTO_FILES/node.py", clients=1, time="3s", recovery="3s",
+                      client="echo 0 :invoke :read nil; sleep 99")
+        report = self.tool("octo-sim", "--scenario", "test.yaml", "--seed", 1, "--trace", "trace", status=1).stdout
+        return report, self.tool("octo-view", "--story", "-", "trace", status=0).stdout
+
+    def test_the_last_error_of_a_stuck_node_precedes_the_stacks(self):
+        java = "ERROR cannot sync", "java.io.EOFException", "\tat java.base/java.io.In.read(In.java:1)", "\tat a.Peer.follow(Peer.java:2)"
+        for lines, kind, words in (
+                (["ERROR old", "ERROR no journal", "WARN slow", "ERROR connection refused", "INFO idle"], "error", ": [^\n]*no journal"),
+                (java, "error", r", in Peer.follow\(Peer.java:2\): [^\n]*cannot sync: java.io.EOFException"),
+                (["Traceback (most recent call last):", '  File "a.py", line 1, in run', '  File "a.py", line 2, in get', "KeyError: 7"],
+                 "error", ', in "a.py", line 2, in get: KeyError: 7'),
+                (["7:M 02 Jan 2024 15:04:05.001 # State changed: fail"], "warning", ": [^\n]*State changed: fail"),
+                (["WARN cannot vote", "java.net.ConnectException: refused"], "error of a connection", ": [^\n]*refused"),
+                ([], None, None)):
+            with self.subTest(lines):
+                report, story = self.stall(f"print('WARN no password'); time.sleep(2); print(*{lines!r}, sep='\\n'); time.sleep(99)")
+                wanted = rf"n1's last {kind}, at \d+ ms{words}\n"
+                self.assertEqual(len(re.findall("(?m)^  log ", report)), kind is not None, report)
+                if kind:
+                    self.assertRegex(report, rf"  log +{wanted}  faults .*\n  stacks ")
+                    self.assertRegex(story, rf"  log: {wanted}  stacks: ")
+                self.assertEqual("Look at: n1's last" in story, kind in ("error", "warning"), story)
+
+    def test_an_idle_thread_is_shown_if_it_waits_for_unusually_long(self):
+        for last, shown in (0.05, False), (3600, True):
+            report, story = self.stall("import select\ndef tick(seconds):\n    select.epoll().poll(seconds)\n"
+                                       f"for _ in range(5):\n    tick(0.05)\nwhile True:\n    tick({last})\n")
+            self.assertRegex(report, "on n1 waits in epoll_wait, with an unusually long timeout\n      tick at node.py:4\n" if shown
+                             else "on n1 is idle")
+            self.assertEqual("Look at: tick at node.py:4" in story, shown)
+
     def test_many_stacks_are_cut_and_the_hint_shows_them(self):
         (self.folder / "many.py").write_text("import threading\n" + "".join(
             f"def f{i}(): threading.Event().wait()\nthreading.Thread(target=f{i}).start()\n" for i in range(20)))

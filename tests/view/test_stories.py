@@ -305,6 +305,57 @@ class Stories(unittest.TestCase):
                       re.escape(f"  Failure: n1 exits: {message}\n  Faults: none\n  Look at: where it crashes, in {place}\n"),
                       at_fault=None)
 
+    def test_the_place_of_a_crash_is_in_the_programs_own_code(self):
+        for lines, place in (
+                (["ERROR cannot load", "java.lang.RuntimeException: no start", " at a.Main.run(Main.java:1)",
+                  "Caused by: java.io.EOFException", " at java.base/java.io.In.read(In.java:2)", " at a.b.Log.open(Log.java:3)",
+                  " at a.Main.load(Main.java:4)", "ERROR cannot stop", "java.lang.Error", "Caused by: a.B", " at a.C.f(C.java:5)"],
+                 "Log.open(Log.java:3), called from Main.load(Main.java:4)"),
+                (["panic: negative counter", "goroutine 1 [running]:", "sync.(*WaitGroup).Add(0x1)", " /go/src/sync/wg.go:1 +0x1",
+                  "db.stop(0x1)", " /db/stop.go:2 +0x1"], "db.stop at /db/stop.go:2"),
+                (["Traceback (most recent call last):", '  File "db.py", line 2, in load', "    json.load(file)",
+                  '  File "/usr/lib/python3.11/json/decoder.py", line 9, in decode', "ValueError: empty"], '"db.py", line 2, in load')):
+            self.tell(of_programs(*(f"n1 log {line}" for line in lines), "n1 cites output", why="n1 exits"),
+                      re.escape(f"Look at: where it crashes, in {place}\n"), at_fault=None)
+        self.tell(of_programs("n1 cites output", why="n1 dies of SIGSEGV at <load from main>; it has printed nothing"),
+                  "Look at: where it crashes, in load from main\n", at_fault=None)
+
+    def test_the_call_that_lacks_a_sync_precedes_the_crash(self):
+        loss = "n1 fault power-loss detail=1", "+n1 fault disk-sector-lost write state offset=0 length=9", "n1 boot incarnation=3"
+        crash = "n1 log panic: empty", "n1 log db.load(0x1)", "n1 cites output"
+        write = "n1   caller n1 write in save", "+n1   file write state offset=0 length=9"
+        rename = "n1   file write tmp offset=0 length=9", "n1   caller n1 rename in save", "+n1   file rename tmp to state"
+        for lines, words, is_recent in (
+                (write, r"writes state \(not synced when the power fails\)", True),
+                ((*write, *["n2 timer"] * 50), r"writes state \(not synced when the power fails\)", False),
+                ((*write, "n1 fault kill detail=1", "n1 boot incarnation=2"), r"writes state \(not synced before its restart, nor", False),
+                (rename, "renames tmp to state ", True)):
+            story = self.tell(of_programs(*lines, *loss, *crash), rf"Look at: where n1 {words}[^\n]*, in save\n  Look at: where it crashes",
+                              at_fault=None)
+            self.assertEqual("loses power; just before" in story, is_recent, story)
+
+    def test_what_accompanies_any_fault_is_no_lead(self):
+        lost_answer = ("-- request client=1 sequence=1 process=0 | add 1", "n1 fault kill detail=1",
+                       "--   socket c1 port=1 reads the end of the stream from n1", "--   reply client=1 sequence=1 unknown process=0 | add 1")
+        for trace in (of_programs("n1   file sync log", "n1 fault kill detail=1"),
+                      of_programs("n2   file rename a to b", "n1 fault pause detail=1"),
+                      re.sub(r".* n2 .*\n", "", of_programs(*lost_answer))):
+            self.assertNotIn("Look at", self.tell(trace, at_fault=None))
+
+    def test_a_fault_does_not_inherit_the_aim_of_an_earlier_one(self):
+        self.tell(of_programs("n1 aim before n1 syncs 'log'", "+n1 fault connection-reset detail=0", *["n2 timer"] * 50,
+                              "n1 fault kill detail=1"), r"Fault at \S+ ms: n1 is killed\n", at_fault=None)
+
+    def test_a_restart_after_the_faults_is_listed_with_its_kind(self):
+        last, rescue = "the final reads have passed; the last restart begins", "no node serves after errors of the disk, so Octo restarts n1"
+        for before, restart, kind, words in (
+                ([], last, "terminate", "only the last restart, by SIGTERM (n1, n2)"),
+                (["n1 fault pause detail=1"], last, "kill", "1 pause (n1); the last restart, by a kill (n1, n2)"),
+                ([], last, "power-loss", "only the last restart, by a power loss (n1, n2), which lost no data"),
+                (["n1 fault pause detail=1"], rescue, "terminate", "1 pause (n1); a restart after errors of the disk, by SIGTERM (n1, n2)")):
+            self.tell(of_programs(*before, "-- calm", f"-- restart {restart}", f"n1 fault {kind} detail=1", f"n2 fault {kind} detail=1",
+                                  "-- minimized plan"), re.escape(f"Faults: {words}\n"), at_fault=None)
+
     def test_a_client_that_sends_a_request_again_is_shown_doing_so(self):
         self.tell(of_programs("-- request client=1 sequence=1 process=0 node=n1 | add 1", "--   socket c1 port=1 sends to n1 'ADD 1'",
                               "n1 network has its connection to c1 closed after 2 bytes of a write",
