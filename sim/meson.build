@@ -241,6 +241,7 @@ sim_sources = elf_sources + files(
   'plan/folder.c',
   'plan/portable.c',
   'plan/headers.c',
+  'plan/host_files.c',
   'plan/inputs.c',
   'plan/key_words.c',
   'plan/kv_text.c',

@@ -218,8 +218,9 @@ bool min_tells_story(const struct arguments *arguments)
  * computer needs. The last two kinds stand in for a scenario's file that is missing. */
 static bool brief_write(const struct octo_plan *plan, const char *build)
 {
-    static const char *const omitted[] = {"# ",         "machine ",   "host ",   "ops ", "input ",
-                                          "processor ", "confirmed ", "folder ", "| "};
+    static const char *const omitted[] = {"# ",      "machine ",    "host ",      "ops ",
+                                          "input ",  "host-files ", "processor ", "confirmed ",
+                                          "folder ", "| "};
     const size_t count =
         sizeof omitted / sizeof omitted[0] - (access(plan->scenario, R_OK) != 0 ? 2 : 0);
     char *text = NULL;

@@ -39,11 +39,12 @@ static bool setting_pin(struct octo_sim_options *options, const char *text)
     return false;
 }
 
-static bool setting_inherit(struct programs *programs, const char *text)
+bool plan_unescape(const char *text, char *out, size_t bytes)
 {
-    char setting[VARY_SETTING_BYTES] = "", digits[3];
+    char digits[3];
+    size_t size = 0;
 
-    for (size_t size = 0; *text != '\0'; size++) {
+    for (; *text != '\0'; size++) {
         uint64_t byte = (unsigned char)*text++;
         if (byte == '%') {
             (void)snprintf(digits, sizeof digits, "%.2s", text);
@@ -51,11 +52,20 @@ static bool setting_inherit(struct programs *programs, const char *text)
                 return false;
             text += 2;
         }
-        if (byte == 0 || size + 1 == sizeof setting)
+        if (byte == 0 || size + 1 == bytes)
             return false;
-        setting[size] = (char)byte;
+        out[size] = (char)byte;
     }
-    return environment_inherit(&programs->environment, setting);
+    out[size] = '\0';
+    return true;
+}
+
+static bool setting_inherit(struct programs *programs, const char *text)
+{
+    char setting[VARY_SETTING_BYTES];
+
+    return plan_unescape(text, setting, sizeof setting) &&
+           environment_inherit(&programs->environment, setting);
 }
 
 static const char *const starts[] = {[PROGRAMS_START_OWN] = "own",
@@ -95,7 +105,8 @@ static void inputs_write(const struct programs *programs, FILE *file)
          line = strchr(line, '\n') + 1) {
         (void)snprintf(path, sizeof path, "%.*s", (int)strcspn(line, "\n"), line);
         source_name(path);
-        programs_add_line(&paths, path);
+        if (path[0] == '/')
+            programs_add_line(&paths, path);
     }
     for (char *rest = paths; rest != NULL && *rest != '\0';) {
         const char *const input = strsep(&rest, "\n");
@@ -134,6 +145,7 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
         fprintf(file, "trace-hash %016" PRIx64 "\n", values[PROGRAMS_TRACE_HASH]);
     fprintf(file, "processor %016" PRIx64 "\n", programs_support()->processor());
     inputs_write(programs, file);
+    plan_host_files_write(programs, file);
 }
 
 static bool input_compare(struct programs *programs, const char *value)
@@ -200,6 +212,9 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
     } else if (strncmp(text, "input ", 6) == 0) {
         if (!input_compare(programs, value))
             wants = "input needs a digest of 16 hexadecimal digits and an absolute path";
+    } else if (strncmp(text, "host-files ", 11) == 0) {
+        if (!plan_host_files_compare(programs, value))
+            wants = "host-files needs items as Octo writes them, and the path of a directory";
     } else {
         return plan_rate_header(text, plan, error);
     }

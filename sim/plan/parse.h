@@ -86,6 +86,13 @@ static inline bool plan_number(const char *word, int base, uint64_t most, uint64
  * the line, 0 if the line is not one of their headers, and -1 for an error. plan_programs_lost
  * returns true, and says why, if their files are not found. */
 void plan_programs_write(const struct octo_sim_options *options, FILE *file);
+/* plan_unescape replaces each %HH. False: one is malformed or 0, or the result does not fit. */
+bool plan_unescape(const char *text, char *out, size_t bytes);
+/* host_files.c: these write the headers `host-files`, and add to programs->changes what differs
+ * from the value of one. False: that is malformed. */
+struct programs;
+void plan_host_files_write(const struct programs *programs, FILE *file);
+bool plan_host_files_compare(struct programs *programs, const char *value);
 void plan_programs_locate(const struct octo_plan *plan, const char *folder, bool embedded);
 int plan_programs_header(const char *text, struct octo_plan *plan,
                          char error[OCTO_PLAN_ERROR_BYTES]);

@@ -76,7 +76,7 @@ static void cache_find(const char *folder, char cache[PATH_MAX])
 
 static bool may_have_folder(const char *line)
 {
-    static const char *const headers[] = {"scenario", "|", "folder", "input", "env"};
+    static const char *const headers[] = {"scenario", "|", "folder", "input", "host-files", "env"};
     bool may = false;
 
     for (size_t i = 0; i < sizeof headers / sizeof headers[0]; i++)

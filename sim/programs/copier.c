@@ -21,7 +21,7 @@ static uint64_t contents_digest(const struct programs *programs)
     for (size_t at = 0; at < seen.size; at += strcspn(programs->cache->inputs + at, "\n") + 1) {
         (void)snprintf(path, sizeof path, "%.*s", (int)strcspn(programs->cache->inputs + at, "\n"),
                        programs->cache->inputs + at);
-        if (programs_support()->digest(programs, path, &digest))
+        if (path[0] == '/' && programs_support()->digest(programs, path, &digest))
             sum = octo_mix(sum ^ digest);
     }
     seen.checked_ns = sim_clock_ns();

@@ -14,7 +14,14 @@ enum input_aspect {
     INPUT_CONTENTS, /* the bytes of a file; in release 0.5.0 also the names in a directory */
     INPUT_LISTING,  /* the names in a directory, which has the digest 1 if it can be listed */
     INPUT_ENTRY,    /* only in databases: one name of a listing */
+    INPUT_STATUS,   /* only in plans: INPUT_NAME, and the size */
+    INPUT_NAMES,    /* only in plans: INPUT_LISTING with generated files, and without `outputs` */
+    INPUT_TIME,     /* only in plans: the time of modification, as far as programs see it */
 };
+
+/* In `inputs` of struct programs_cache, one of these precedes the key of a file of the host that is
+ * no program or library. */
+enum input_use { INPUT_LOOKED_UP = '?', INPUT_OPENED = '=', INPUT_LISTED = '*' };
 
 /* Each text has a slash before, between and after its names, or is a single slash. */
 struct input_listing {

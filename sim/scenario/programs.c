@@ -56,14 +56,13 @@ char *file_folder(const char *path)
 void programs_add_line(char **lines, const char *line)
 {
     const size_t used = *lines != NULL ? strlen(*lines) : 0, size = strlen(line);
-
-    for (const char *at = *lines; at != NULL && *at != '\0'; at = strchr(at, '\n') + 1) {
-        if (strncmp(at, line, size) == 0 && at[size] == '\n')
-            return;
-    }
     char *const longer = realloc(*lines, used + size + 2);
+
     octo_assert(longer != NULL);
     (void)snprintf(longer + used, size + 2, "%s\n", line);
+    if (used > 0 && (memcmp(longer, longer + used, size + 1) == 0 ||
+                     memmem(longer, used, longer + used - 1, size + 2) != NULL))
+        longer[used] = '\0';
     *lines = longer;
 }
 

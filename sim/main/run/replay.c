@@ -32,7 +32,9 @@ void sim_replay_warn(const struct sim_program *program, const struct run_result 
 
 void sim_replay_notes(const struct sim_program *program, const struct octo_plan *plan)
 {
+    enum { NOTES_MAX = 40 }; /* Another release of Python differs in hundreds of files. */
     const struct programs *const programs = programs_of(&plan->options);
+    uint32_t count = 0;
 
     if (programs == NULL)
         return;
@@ -42,9 +44,12 @@ void sim_replay_notes(const struct sim_program *program, const struct octo_plan 
     if (programs->texts[PROGRAMS_TEST_BUILD] != NULL)
         sim_complain(program,
                      "note: a replay builds nothing; --verify builds and tests today's code");
-    if (programs->changes == NULL)
-        return;
-    for (const char *line = programs->changes; *line != '\0'; line = strchr(line, '\n') + 1)
-        sim_complain(program, "note: since the plan was made, %.*s", (int)strcspn(line, "\n"),
-                     line);
+    for (const char *line = programs->changes; line != NULL && *line != '\0';
+         line = strchr(line, '\n') + 1) {
+        if (++count <= NOTES_MAX)
+            sim_complain(program, "note: since the plan was made, %.*s", (int)strcspn(line, "\n"),
+                         line);
+    }
+    if (count > NOTES_MAX)
+        sim_complain(program, "note: %u more inputs differ", count - NOTES_MAX);
 }

@@ -6,11 +6,18 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-/* These differ between hosts that have the same programs, and stand for files that count. */
-static bool is_cache(const char *key)
+bool input_is_generated(const char *key)
 {
     return strstr(key, "ld.so.cache") != NULL || strstr(key, "/__pycache__") != NULL ||
            strstr(key, "/server/classes.jsa") != NULL;
+}
+
+/* These differ between hosts that have the same programs. */
+static bool is_ignored(const struct programs *programs, const char *key)
+{
+    struct input_facts facts;
+
+    return input_is_generated(key) || stray_examine(programs, key, &facts);
 }
 
 static uint64_t name_digest(uint32_t mode, const char *target)
@@ -50,7 +57,8 @@ void inputs_note_name(const struct programs *programs, const char *directory, co
     char key[PATH_MAX];
 
     if (!input_log_is_open() || (found->mode == 0 && may_be_secret(programs, name)) ||
-        (size_t)snprintf(key, sizeof key, "%s/%s", directory, name) >= sizeof key || is_cache(key))
+        (size_t)snprintf(key, sizeof key, "%s/%s", directory, name) >= sizeof key ||
+        is_ignored(programs, key))
         return;
     struct input_fact fact = {programs, INPUT_NAME, key,
                               name_digest(found->mode, found->target != NULL ? found->target : ""),
@@ -82,7 +90,7 @@ void inputs_note_contents(const struct programs *programs, const char *key, int 
 
 void inputs_note_file(const struct programs *programs, const char *key, int handle)
 {
-    if (!is_cache(key))
+    if (!is_ignored(programs, key))
         inputs_note_contents(programs, key, handle);
 }
 
@@ -95,7 +103,7 @@ static bool listing_counts(const struct programs *programs, const char *key)
     const char *root, *rest;
     const char *const within = host_split(programs, key, &root);
 
-    return *within != '\0' && !path_is_of_system(within) && !is_cache(key) &&
+    return *within != '\0' && !path_is_of_system(within) && !is_ignored(programs, key) &&
            strcmp(key, INPUTS_TOOLS) != 0 && strstr(key, "/site-packages") == NULL &&
            image_split(programs, key, &rest) == NULL;
 }
@@ -125,7 +133,7 @@ static void sorter_add(void *context, const char *name)
     char key[PATH_MAX];
 
     if ((size_t)snprintf(key, sizeof key, "%s/%s", sorter->fact->key, name) >= sizeof key ||
-        is_cache(key) || inputs_examine(programs, key, &facts) != 0)
+        is_ignored(programs, key) || inputs_examine(programs, key, &facts) != 0)
         return;
     char *const path = host_path(programs, key);
     fprintf(path != NULL && file_is_output(path) ? sorter->outputs : sorter->names, "%s/", name);
@@ -162,6 +170,27 @@ void inputs_note_listing(const struct programs *programs, const char *key, char 
     free(listing.outputs);
 }
 
+static void name_add(void *context, const char *name)
+{
+    const struct sorter *const sorter = context;
+    struct input_facts facts;
+    char key[PATH_MAX];
+
+    (void)snprintf(key, sizeof key, "%s/%s", sorter->fact->key, name);
+    if (!stray_examine(sorter->fact->programs, key, &facts))
+        fprintf(sorter->names, "%s/", name);
+}
+
+static bool names_read(const struct input_fact *fact)
+{
+    struct sorter sorter;
+
+    sorter_open(&sorter, fact);
+    const bool listed = host_list(fact->programs, fact->key, name_add, &sorter) == 0;
+    sorter_close(&sorter);
+    return listed;
+}
+
 /* Unlike inputs_list, this also meets the outputs. */
 static bool listing_read(const struct input_fact *fact)
 {
@@ -184,9 +213,14 @@ uint64_t inputs_fact_digest(const struct input_fact *fact)
 
     if (fact->aspect == INPUT_LISTING)
         return listing_read(fact);
+    if (fact->aspect == INPUT_NAMES)
+        return names_read(fact);
     if (fact->aspect == INPUT_CONTENTS)
         return inputs_digest(fact->programs, fact->key, &digest) ? digest | 1 : 0;
-    return inputs_examine(fact->programs, fact->key, &facts) == 0
-               ? name_digest(facts.mode, facts.target)
-               : 0;
+    if (inputs_examine(fact->programs, fact->key, &facts) != 0)
+        return 0;
+    if (fact->aspect == INPUT_TIME)
+        return input_is_generated(fact->key) ? 0 : octo_mix(facts.modified_ns);
+    digest = name_digest(facts.mode, facts.target);
+    return fact->aspect == INPUT_STATUS ? octo_mix(digest + facts.size) | 1 : digest;
 }

@@ -35,6 +35,13 @@ static bool is_users(const struct programs *programs, const char *key)
            bind_split(programs, key, &rest) != NULL;
 }
 
+bool inputs_are_of_host(const struct programs *programs, const char *key)
+{
+    const char *rest;
+
+    return !is_users(programs, key) && image_split(programs, key, &rest) == NULL;
+}
+
 const char *host_split(const struct programs *programs, const char *key, const char **root)
 {
     *root = is_users(programs, key) ? NULL : programs_root(programs, 0);
@@ -141,7 +148,7 @@ int host_examine(const struct programs *programs, const char *key, struct input_
     char *const path = host_path(programs, key);
     const bool exists = path != NULL && path_examine(programs, path, key, facts);
     free(path);
-    return exists ? 0 : -ENOENT;
+    return exists || locales_examine(programs, key, facts) ? 0 : -ENOENT;
 }
 
 struct filter {
@@ -173,7 +180,7 @@ int host_list(const struct programs *programs, const char *key, input_visitor *v
     else if (path != NULL)
         error = storage_list(path, visit, context);
     free(path);
-    return error;
+    return locales_list(programs, key, visit, context) ? 0 : error;
 }
 
 int host_open(const struct programs *programs, const char *key)
@@ -182,7 +189,7 @@ int host_open(const struct programs *programs, const char *key)
     const int handle = path != NULL ? storage_open(path) : -ENOENT;
 
     free(path);
-    return handle;
+    return handle == -ENOENT ? locales_open(programs, key) : handle;
 }
 
 static void shown_add(char shown[INPUTS_SHOWN_BYTES], const char *path)

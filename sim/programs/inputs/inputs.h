@@ -18,6 +18,7 @@
 #define INPUTS_FILES        "/octo/files" /* the scenario's folder */
 #define INPUTS_TOOLS        "/octo/bin"   /* the folder of the simulator's own program */
 #define INPUTS_ROOT         "/octo/root-n"
+#define INPUTS_LOCALES      "/usr/lib/locale"
 #define INPUTS_ROOT_BYTES   32u
 #define INPUTS_SHOWN_BYTES  2048u
 #define INPUTS_UNKNOWN      INT32_MIN
@@ -41,6 +42,7 @@ struct input_facts {
     uint32_t mode; /* of a regular file, a directory or a symbolic link; in images also a FIFO */
     struct input_identity identity;
     uint64_t size, modified_ns;
+    bool archived;     /* The host has it only in its archive of locales. */
     char target[4096]; /* of a link; otherwise "" */
 };
 
@@ -67,6 +69,20 @@ void inputs_shown(const struct programs *programs, char shown[INPUTS_SHOWN_BYTES
 /* inputs_digest hashes a file, or the names in a directory. False: it cannot be read. */
 bool inputs_digest(const struct programs *programs, const char *key, uint64_t *digest);
 
+/* inputs_are_of_host says whether a key is in the host's own tree or in a `root`. */
+bool inputs_are_of_host(const struct programs *programs, const char *key);
+/* input_is_generated says whether each host makes its own copy of a file, from files that count. */
+bool input_is_generated(const char *key);
+
+/* ---- strays.c: the files whose answers do not come from the host ---- */
+
+/* stray_examine returns whether a key is a stray, and then gives its facts. Their `mode` is 0 if it
+ * does not exist. stray_list names the strays in a directory that is one, which the host's names
+ * may repeat. stray_open opens the only one that is a regular file, as inputs_open does. */
+bool stray_examine(const struct programs *programs, const char *key, struct input_facts *facts);
+void stray_list(const char *key, input_visitor *visit, void *context);
+int stray_open(void);
+
 /* ---- facts.c: these fill the log of sim/results/input_log.h, if it is open ---- */
 
 struct input_fact;
@@ -84,8 +100,8 @@ void inputs_note_listing(const struct programs *programs, const char *key, char 
 /* inputs_note_file leaves out the files that only stand for others, such as the loader's cache.
  * inputs_note_contents takes any. */
 void inputs_note_contents(const struct programs *programs, const char *key, int handle);
-/* inputs_fact_digest returns the digest that a fact would have now. For a listing, it also sets
- * both texts of fact->listing, which the caller frees. */
+/* inputs_fact_digest returns the digest that a fact would have now. For a listing or names, it also
+ * sets both texts of fact->listing, which the caller frees. */
 uint64_t inputs_fact_digest(const struct input_fact *fact);
 
 #endif

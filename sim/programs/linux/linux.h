@@ -107,7 +107,7 @@ struct linux_observer {
     /* A process has ended, other than by linux_kill. */
     void (*exited)(struct octo_world *world, const struct linux_exit *exit);
     /* The run depends on the input with this key: a program, a library, or a file of the scenario.
-     */
+     * The key of any other begins with an enum input_use. */
     void (*input)(struct octo_world *world, const char *path);
     /* The power of a node fails at a file operation. Nothing runs there until linux_power_off. */
     void (*power_fails)(struct octo_world *world, octo_node_id id, octo_time_ns down);

@@ -85,6 +85,10 @@ int storage_examine_open(int handle, struct storage_facts *facts)
     struct stat status = {0};
     const int error = (int)or_errno(fstat(handle, &status));
 
+    if (S_ISREG(status.st_mode) && status.st_nlink == 0) {
+        status.st_dev = status.st_ino = 0;
+        status.st_ctim = status.st_mtim;
+    }
     *facts = facts_of(&status);
     return error;
 }
@@ -171,6 +175,25 @@ bool storage_is_fixed(int handle)
 
     return (seals >= 0 && (seals & F_SEAL_GROW) != 0) ||
            (fstat(handle, &status) == 0 && status.st_nlink > 0);
+}
+
+int storage_extract(int handle, uint64_t offset, uint64_t size)
+{
+    const int copy = storage_create_sealable();
+    uint8_t piece[PIECE_BYTES];
+    struct stat status;
+    bool whole = copy >= 0 && fstat(handle, &status) == 0;
+
+    for (uint64_t at = 0; whole && at < size; at += sizeof piece) {
+        const size_t part = (size_t)octo_min_u64(size - at, sizeof piece);
+        whole = storage_read(handle, offset + at, piece, part) == (int64_t)part &&
+                storage_write(copy, at, piece, part) == (int64_t)part;
+    }
+    if (copy < 0 || (whole && storage_seal(copy) == 0 &&
+                     futimens(copy, (struct timespec[]){status.st_mtim, status.st_mtim}) == 0))
+        return copy;
+    storage_close(copy);
+    return -EIO;
 }
 
 int storage_share(int handle)

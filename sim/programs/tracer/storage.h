@@ -20,6 +20,8 @@ struct storage_facts {
 /* ---- The host's files ---- */
 
 int storage_examine(const char *path, bool follow, struct storage_facts *facts);
+/* A file without a name has no `device` or `number`, and its `changed_ns` is its `modified_ns`. So
+ * two results of storage_extract for the same bytes have equal facts. */
 int storage_examine_open(int handle, struct storage_facts *facts);
 /* storage_link reads a symbolic link into `size` bytes, with a terminator. */
 int storage_link(const char *path, char *target, size_t size);
@@ -40,6 +42,8 @@ int storage_create(void);
 int storage_create_sealable(void);
 int storage_seal(int handle);
 bool storage_is_fixed(int handle);
+/* storage_extract returns a sealed copy of a range of a file, with its time of modification. */
+int storage_extract(int handle, uint64_t offset, uint64_t size);
 int storage_share(int handle); /* returns another handle of the same file */
 /* Processes that share a log may append to it at the same time. False: memory is exhausted. */
 int storage_create_log(void);

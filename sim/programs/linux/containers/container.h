@@ -78,6 +78,9 @@ bool files_provide(const struct container_start *start);
 bool input_examine(struct linux_model *model, const char *key, struct input_facts *facts);
 int input_list(struct linux_model *model, const char *key, char ***names, size_t *count);
 int input_open(struct linux_model *model, const char *key);
+/* input_look_note tells the log of inputs and the observer that a program has looked a name up. */
+void input_look_note(struct linux_model *model, const char *directory, const char *name,
+                     const struct input_name *found);
 /* input_changed returns the key of a file that has changed since the run opened it, or NULL. */
 const char *input_changed(const struct linux_model *model);
 

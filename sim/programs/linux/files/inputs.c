@@ -6,12 +6,14 @@
  */
 #include "sim/programs/linux/containers/container.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/results/input_log.h"
+#include "sim/scenario/quirks.h"
 
 #define BUCKETS 4096u
 
 struct input_answer {
     struct input_answer *next;
-    bool examined, listed;
+    bool examined, listed, looked_up;
     uint32_t mode; /* 0: it does not exist */
     struct input_identity identity;
     uint64_t size, modified_ns;
@@ -53,6 +55,54 @@ static int input_lacks(const struct linux_model *model, const char *verb, const 
     return -EIO;
 }
 
+static bool is_stray(const struct linux_model *model, const char *key, struct input_facts *facts)
+{
+    return !has_quirk(&model->world->options, QUIRK_STRAYS_ARE_INPUTS) &&
+           stray_examine(model->settings.inputs, key, facts);
+}
+
+/* The files of the user's are reported with their inodes. The loader's cache has a stand-in. */
+static void use_report(struct linux_model *model, enum input_use use, const char *key)
+{
+    const struct programs *const programs = model->settings.inputs;
+    struct input_facts facts;
+    char line[PATH_BYTES];
+
+    if (inputs_are_of_host(programs, key) && !programs_project_has(programs, key) &&
+        strstr(key, "/ld.so.cache") == NULL && !is_stray(model, key, &facts) &&
+        (size_t)snprintf(line, sizeof line, "%c%s", use, key) < sizeof line)
+        model->settings.observer->input(model->world, line);
+}
+
+void input_look_note(struct linux_model *model, const char *directory, const char *name,
+                     const struct input_name *found)
+{
+    char key[PATH_BYTES];
+
+    inputs_note_name(model->settings.inputs, directory, name, found);
+    if (strlen(directory) + strlen(name) + 1 >= sizeof key)
+        return;
+    memcpy(stpcpy(stpcpy(key, directory), "/"), name, strlen(name) + 1);
+    struct input_answer *const answer = answer_of(model, key);
+    if (!answer->looked_up)
+        use_report(model, INPUT_LOOKED_UP, key);
+    answer->looked_up = true;
+}
+
+/* This is inputs_examine, as the rules of the run have it. */
+static int facts_ask(const struct linux_model *model, const char *key, struct input_facts *facts)
+{
+    const bool is_old = has_quirk(&model->world->options, QUIRK_STRAYS_ARE_INPUTS);
+
+    if (is_stray(model, key, facts))
+        return facts->mode != 0 ? 0 : -ENOENT;
+    const int error = inputs_examine(model->settings.inputs, key, facts);
+    if (error == 0 && !is_old && input_is_generated(key) &&
+        inputs_are_of_host(model->settings.inputs, key))
+        facts->modified_ns = 0;
+    return error == 0 && is_old && facts->archived ? -ENOENT : error;
+}
+
 bool input_examine(struct linux_model *model, const char *key, struct input_facts *facts)
 {
     struct input_answer *const answer = answer_of(model, key);
@@ -66,7 +116,7 @@ bool input_examine(struct linux_model *model, const char *key, struct input_fact
                        answer->target != NULL ? answer->target : "");
         return answer->mode != 0;
     }
-    const int error = inputs_examine(model->settings.inputs, key, facts);
+    const int error = facts_ask(model, key, facts);
     if (error == INPUTS_UNKNOWN)
         (void)input_lacks(model, "looks for", key);
     answer->examined = error != INPUTS_UNKNOWN;
@@ -96,10 +146,18 @@ static void name_collect(void *context, const char *name)
 int input_list(struct linux_model *model, const char *key, char ***names, size_t *count)
 {
     struct input_answer *const answer = answer_of(model, key);
-    const int error = answer->listed ? 0
-                                     : inputs_list(model->settings.inputs, key, name_collect,
-                                                   &(struct collection){model, &answer->names});
+    struct collection collection = {model, &answer->names};
+    struct input_facts facts;
+    int error = 0;
 
+    if (!answer->listed) {
+        use_report(model, INPUT_LISTED, key);
+        error = inputs_list(model->settings.inputs, key, name_collect, &collection);
+    }
+    if (!answer->listed && is_stray(model, key, &facts)) {
+        stray_list(key, name_collect, &collection);
+        error = error == -ENOENT ? 0 : error;
+    }
     answer->listed = error == 0;
     *names = (void *)answer->names.bytes;
     *count = answer->names.size / sizeof **names;
@@ -119,10 +177,15 @@ static uint64_t version_of(int handle)
 int input_open(struct linux_model *model, const char *key)
 {
     struct input_answer *const answer = answer_of(model, key);
-    const int handle = inputs_open(model->settings.inputs, key);
+    struct input_facts facts;
 
-    if (answer->version == 0)
+    if (is_stray(model, key, &facts))
+        return stray_open();
+    const int handle = inputs_open(model->settings.inputs, key);
+    if (answer->version == 0) {
+        use_report(model, INPUT_OPENED, key);
         answer->version = version_of(handle);
+    }
     if (handle != INPUTS_DAMAGED)
         return handle == INPUTS_UNKNOWN ? input_lacks(model, "opens", key) : handle;
     model->world->engine->checks->undecided(

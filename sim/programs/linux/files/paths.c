@@ -1,4 +1,5 @@
 /* This resolves paths, as path_resolution(7) describes. */
+#include "sim/programs/linux/containers/container.h"
 #include "sim/programs/linux/processes/starts.h"
 
 #include <unistd.h>
@@ -23,9 +24,9 @@ static void input_note(const struct thread *thread, const struct place *place)
     if (place->directory->input == NULL || place->directory->writable ||
         (inode != NULL && (inode->input == NULL || inode->mount_point)))
         return;
-    inputs_note_name(model_of(thread)->settings.inputs, place->directory->input, place->name,
-                     &(struct input_name){inode != NULL ? inode->mode : 0,
-                                          inode != NULL ? inode->target : NULL});
+    input_look_note(model_of(thread), place->directory->input, place->name,
+                    &(struct input_name){inode != NULL ? inode->mode : 0,
+                                         inode != NULL ? inode->target : NULL});
 }
 
 /* This is one path that is being resolved, with the symbolic links that it has led through. */

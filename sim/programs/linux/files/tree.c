@@ -413,8 +413,8 @@ struct inode *directory_find(struct linux_model *model, struct inode *directory,
     model_free(model, key);
     const bool exists = input_examine(model, key, &facts);
     if (directory->writable)
-        inputs_note_name(
-            model->settings.inputs, directory->input, name,
+        input_look_note(
+            model, directory->input, name,
             &(struct input_name){exists ? facts.mode : 0, exists ? facts.target : NULL});
     if (!exists && !directory->users) /* A new file there would change the run. */
         inode_report_own(model, directory);

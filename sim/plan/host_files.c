@@ -1,0 +1,320 @@
+/* The header `host-files`: what a run has seen of one directory, besides its `input` files.
+ *
+ *     host-files ITEM... DIRECTORY/
+ *
+ *     NAME=sDDDDDDDDTTTT   it was looked up: digests of its status and of its time of modification
+ *     NAME=cDDDDDDDDTTTT   it was opened: the first digest is of its contents
+ *     .=aHHHHHHHH...       the hashes of names that were looked for, and did not exist
+ *     .=lHHHHHH...         the directory was listed: the hashes of all its names
+ *
+ * Hashes keep a plan short, and tell its readers neither the host's other files nor a secret that a
+ * test has tried as a name. */
+#include "sim/base/arrays.h"
+#include "sim/base/host_memory.h"
+#include "sim/base/project.h"
+#include "sim/base/texts.h"
+#include "sim/plan/parse.h"
+#include "sim/results/input_log.h"
+#include "sim/scenario/programs.h"
+
+#include <inttypes.h>
+#include <limits.h>
+
+#define HEADER        "host-files"
+#define WRAP_COLUMNS  2000  /* A line ends before the next item after this column. */
+#define LISTED_MAX    8192u /* A line could not hold more names. */
+#define ABSENT_DIGITS 8
+#define LISTED_DIGITS 6
+#define STATE_BYTES   sizeof "cDDDDDDDDTTTT"
+#define KEY_BYTES     (PATH_MAX + NAME_MAX + 1)
+#define RETIMED       "has another time of modification"
+
+static uint64_t digest_of(const struct programs *programs, enum input_aspect aspect,
+                          const char *key)
+{
+    return programs_support()->fact_digest(&(struct input_fact){programs, aspect, key, 0, NULL});
+}
+
+/* Writes "" if the key does not exist. */
+static void state_spell(const struct programs *programs, const char *key, bool opened,
+                        char state[STATE_BYTES])
+{
+    const uint64_t status = digest_of(programs, INPUT_STATUS, key);
+
+    state[0] = '\0';
+    if (status != 0)
+        (void)snprintf(
+            state, STATE_BYTES, "%c%08x%04x", opened ? 'c' : 's',
+            (uint32_t)((opened ? digest_of(programs, INPUT_CONTENTS, key) : status) >> 32),
+            (uint16_t)digest_of(programs, INPUT_TIME, key));
+}
+
+static void name_hash(const char *name, int digits, char hash[ABSENT_DIGITS + 1])
+{
+    (void)snprintf(hash, ABSENT_DIGITS + 1, "%08x", (uint32_t)octo_hash(name, strlen(name), 0));
+    hash[digits] = '\0';
+}
+
+/* Returns the names in a directory, each before a slash. The caller frees them. */
+static char *names_of(const struct programs *programs, const char *directory)
+{
+    struct input_listing listing;
+
+    (void)programs_support()->fact_digest(
+        &(struct input_fact){programs, INPUT_NAMES, directory, 0, &listing});
+    free(listing.outputs);
+    memmove(listing.names, listing.names + 1, strlen(listing.names));
+    return listing.names;
+}
+
+static size_t names_count(const char *names)
+{
+    size_t count = 0;
+
+    for (; *names != '\0'; names++)
+        count += *names == '/';
+    return count;
+}
+
+/* ---- Writing --------------------------------------------------------------------------------- */
+
+struct use {
+    char *directory;
+    const char *name; /* "" for the listing */
+    bool opened;
+};
+
+struct writer {
+    FILE *file;
+    const char *directory; /* of the line that has begun, or NULL */
+    int column;
+    char kind; /* of the last item, which further hashes may continue */
+};
+
+static int use_compare(const void *left, const void *right)
+{
+    const struct use *const a = left, *const b = right;
+    const int directories = strcmp(a->directory, b->directory), names = strcmp(a->name, b->name);
+
+    return directories != 0 ? directories : names != 0 ? names : b->opened - a->opened;
+}
+
+static void line_end(struct writer *writer)
+{
+    if (writer->directory != NULL)
+        fprintf(writer->file, " %s/\n", writer->directory);
+    *writer = (struct writer){.file = writer->file};
+}
+
+static void item_begin(struct writer *writer, const struct use *use, char kind)
+{
+    const bool hashes = kind == 'a' || kind == 'l';
+
+    if (writer->directory != NULL &&
+        (writer->column > WRAP_COLUMNS || strcmp(writer->directory, use->directory) != 0))
+        line_end(writer);
+    if (writer->directory == NULL)
+        fputs(HEADER, writer->file);
+    if (hashes && kind != writer->kind)
+        writer->column += fprintf(writer->file, " .=%c", kind);
+    else if (!hashes)
+        fputc(' ', writer->file);
+    for (const char *at = use->name; !hashes && *at != '\0'; at++)
+        writer->column +=
+            fprintf(writer->file, *at <= ' ' || strchr("%=<\"", *at) != NULL ? "%%%02X" : "%c",
+                    (unsigned char)*at);
+    writer->directory = use->directory;
+    writer->kind = kind;
+}
+
+/* The hashes are sorted, because the order of the host's names means nothing. */
+static void listing_write(struct writer *writer, const struct programs *programs,
+                          const struct use *use)
+{
+    char *const names = names_of(programs, use->directory), *rest = names;
+    const size_t count = names_count(names);
+    int64_t *const hashes = calloc(count + 1, sizeof *hashes);
+    char hash[ABSENT_DIGITS + 1];
+
+    host_memory_require(hashes != NULL);
+    for (size_t i = 0; i < count; i++) {
+        name_hash(strsep(&rest, "/"), LISTED_DIGITS, hash);
+        hashes[i] = strtoll(hash, NULL, 16);
+    }
+    qsort(hashes, count, sizeof *hashes, int64_compare);
+    if (count <= LISTED_MAX)
+        item_begin(writer, use, 'l');
+    for (size_t i = 0; count <= LISTED_MAX && i < count; i++)
+        writer->column += fprintf(writer->file, "%0*" PRIx64, LISTED_DIGITS, (uint64_t)hashes[i]);
+    free(hashes);
+    free(names);
+}
+
+/* Test runners search the folders above a project, whose paths would tell where that is. A hidden
+ * file may hold a password, which a digest of its contents would help to guess. */
+static void use_write(struct writer *writer, const struct programs *programs, const struct use *use)
+{
+    const char *const project = programs_project(programs);
+    const bool is_above = project != NULL && strcmp(use->directory, project) != 0 &&
+                          folder_contains(use->directory, project);
+    char key[KEY_BYTES], state[STATE_BYTES];
+
+    if (use->name[0] == '\0') {
+        if (!is_above)
+            listing_write(writer, programs, use);
+        return;
+    }
+    (void)snprintf(key, sizeof key, "%s/%s", use->directory, use->name);
+    state_spell(programs, key, use->opened && strstr(key, "/.") == NULL, state);
+    if (state[0] != '\0') {
+        item_begin(writer, use, state[0]);
+        writer->column += fprintf(writer->file, "=%s", state);
+    } else if (!is_above) {
+        item_begin(writer, use, 'a');
+        name_hash(use->name, ABSENT_DIGITS, state);
+        writer->column += fprintf(writer->file, "%s", state);
+    }
+}
+
+/* An `input` line says enough about its file, and so does any use below a directory about that. */
+static bool is_implied(const char *lines, const char *line)
+{
+    char text[KEY_BYTES];
+
+    (void)snprintf(text, sizeof text, "\n%s\n", line + 1);
+    if (strstr(lines, text) != NULL || begins_with(lines, text + 1))
+        return true;
+    (void)snprintf(text, sizeof text, "%c%s/", INPUT_LOOKED_UP, line + 1);
+    return line[0] == INPUT_LOOKED_UP && strstr(lines, text) != NULL;
+}
+
+void plan_host_files_write(const struct programs *programs, FILE *file)
+{
+    const char *const lines = programs->bundle == NULL ? programs->cache->inputs : NULL;
+    struct writer writer = {.file = file};
+    struct use *uses = NULL;
+    size_t count = 0;
+    char line[PATH_MAX];
+
+    for (const char *at = lines; at != NULL && *at != '\0'; at = strchr(at, '\n') + 1) {
+        if ((size_t)snprintf(line, sizeof line, "%.*s", (int)strcspn(at, "\n"), at) >=
+                sizeof line ||
+            line[0] == '/' || line[0] == '\0' || is_implied(lines, line))
+            continue;
+        char *const key = text_copy(line + 1);
+        char *const slash = line[0] == INPUT_LISTED ? NULL : strrchr(key, '/');
+        uses = array_grown(uses, count, sizeof *uses);
+        uses[count++] = (struct use){key, slash != NULL ? slash + 1 : "", line[0] == INPUT_OPENED};
+        if (slash != NULL)
+            *slash = '\0';
+    }
+    if (count > 0)
+        qsort(uses, count, sizeof *uses, use_compare);
+    for (size_t i = 0; i < count; i++) {
+        if (i == 0 || strcmp(uses[i].name, uses[i - 1].name) != 0 ||
+            strcmp(uses[i].directory, uses[i - 1].directory) != 0)
+            use_write(&writer, programs, &uses[i]);
+    }
+    line_end(&writer);
+    for (size_t i = 0; i < count; i++)
+        free(uses[i].directory);
+    free(uses);
+}
+
+/* ---- Comparing ------------------------------------------------------------------------------- */
+
+static void change_add(struct programs *programs, const char *directory, const char *name,
+                       const char *change)
+{
+    char note[KEY_BYTES + sizeof RETIMED + 1];
+
+    (void)snprintf(note, sizeof note, "%s/%s %s", directory, name, change);
+    programs_add_line(&programs->changes, name_clean(note));
+}
+
+static bool hashes_have(const char *hashes, const char *name, int digits)
+{
+    char hash[ABSENT_DIGITS + 1];
+
+    name_hash(name, digits, hash);
+    for (; *hashes != '\0'; hashes += digits) {
+        if (begins_with(hashes, hash))
+            return true;
+    }
+    return false;
+}
+
+static void names_compare(struct programs *programs, const char *directory, const char *state)
+{
+    const bool listed = state[0] == 'l';
+    char *const names = names_of(programs, directory);
+    size_t kept = 0;
+
+    for (char *rest = names; *rest != '\0';) {
+        const char *const name = strsep(&rest, "/");
+        if (hashes_have(state + 1, name, listed ? LISTED_DIGITS : ABSENT_DIGITS) != listed)
+            change_add(programs, directory, name, "is new");
+        else
+            kept++;
+    }
+    if (digest_of(programs, INPUT_STATUS, directory) == 0)
+        change_add(programs, directory, "", "is missing");
+    else if (listed && kept < strlen(state + 1) / LISTED_DIGITS)
+        change_add(programs, directory, "", "has lost names");
+    free(names);
+}
+
+/* A copy of a folder has other times throughout, so one of them is enough. */
+static void file_compare(struct programs *programs, const char *directory, const char *name,
+                         const char *recorded)
+{
+    char key[KEY_BYTES], state[STATE_BYTES];
+
+    (void)snprintf(key, sizeof key, "%s/%s", directory, name);
+    state_spell(programs, key, recorded[0] == 'c', state);
+    if (state[0] == '\0')
+        change_add(programs, directory, name, "is missing");
+    else if (strncmp(state, recorded, strlen("cDDDDDDDD")) != 0)
+        change_add(programs, directory, name, "has changed");
+    else if (strcmp(state, recorded) != 0 &&
+             (programs->changes == NULL || strstr(programs->changes, RETIMED) == NULL))
+        change_add(programs, directory, name, RETIMED);
+}
+
+static bool item_compare(struct programs *programs, const char *directory, char *item)
+{
+    const char *const escaped = strsep(&item, "=");
+    char name[NAME_MAX + 1];
+
+    if (item == NULL || item[0] == '\0' || item[1 + strspn(item + 1, "0123456789abcdef")] != '\0' ||
+        !plan_unescape(escaped, name, sizeof name) || name[0] == '\0' || strchr(name, '/') != NULL)
+        return false;
+    const size_t digits = strlen(item + 1);
+    const bool hashes = (item[0] == 'a' && digits % ABSENT_DIGITS == 0) ||
+                        (item[0] == 'l' && digits % LISTED_DIGITS == 0);
+    if (strcmp(name, ".") == 0 ? !hashes
+                               : strchr("cs", item[0]) == NULL || digits + 2 != STATE_BYTES)
+        return false;
+    if (programs->bundle != NULL || programs_support()->fact_digest == NULL)
+        return true;
+    if (hashes)
+        names_compare(programs, directory, item);
+    else
+        file_compare(programs, directory, name, item);
+    return true;
+}
+
+bool plan_host_files_compare(struct programs *programs, const char *value)
+{
+    char *const items = text_copy(value), *const space = strstr(items, " /");
+    bool valid = space != NULL && strlen(space) < PATH_MAX && last_name(space)[0] == '\0';
+
+    if (valid) {
+        space[strlen(space) - 1] = '\0';
+        *space = '\0';
+    }
+    for (char *rest = items; valid && rest != NULL;)
+        valid = item_compare(programs, space + 1, strsep(&rest, " "));
+    free(items);
+    return valid;
+}
