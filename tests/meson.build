@@ -277,8 +277,8 @@ endif
 if shim_sources.length() > 0
   released = [executable('released-1b6dbea-counter', 'released/1b6dbea/counter.c', dependencies: sim, c_args: '-w',
     kwargs: plain)]
-  # An example is here only if it uses something that those of earlier releases do not. None of caebf15 or f15df81
-  # does.
+  # An example is here only if it uses something that those of earlier releases do not. None of caebf15, f15df81
+  # or 1d27f10 does.
   samples = {
     'd4d2257': {'bank': [], 'counter': [], 'lease': [], 'log': [], 'node': [], 'requests': [], 'ship': []},
     'f426765': {'bank': [], 'bank2': [], 'blocks': [], 'queue': [], 'engines/primary-backup': []} +
@@ -366,6 +366,11 @@ guests += executable('linux-hosts', 'programs/hosts.c', c_args: '-D_GNU_SOURCE',
   dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none'])
 guests += executable('programs-ledger', 'programs/debugged/ledger.c', dependencies: dependency('threads'),
   c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE', '-O0', '-g2'], override_options: ['b_lto=false', 'b_sanitize=none'])
+if host_machine.cpu_family() == 'x86_64'
+  guests += executable('coreutils', 'programs/coreutils.c',
+    c_args: ['-D_GNU_SOURCE', '-ffreestanding', '-fno-stack-protector'], link_args: ['-nostdlib', '-static'],
+    override_options: ['b_lto=false', 'b_sanitize=none', 'b_pie=false', 'b_coverage=false'])
+endif
 foreach name, flag : {'counter': '-pie', 'counter-fixed': '-no-pie'}
   guests += executable(name, 'programs/counter.c', c_args: ['-D_GNU_SOURCE', '-fPIE'], link_args: flag,
     dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none', 'b_pie=false'])
@@ -405,6 +410,8 @@ programs_tests = {
   'first': {'cases': ['Init', 'Trials']},
   'first-mistakes': {'script': 'first', 'cases': ['Mistakes'], 'suites': ['slow']},
   'gdb': {'script': 'debugging', 'cases': ['Gdb'], 'suites': ['slow']},
+  'host-files': {'cases': ['Replays'], 'suites': ['short']},
+  'host-strays': {'script': 'host_files', 'cases': ['Strays']},
   'hosts': {'suites': ['slow']},
   'images': {},
   'inputs': {},

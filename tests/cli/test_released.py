@@ -25,7 +25,7 @@ from octo_cluster import Cluster
 SAMPLES = pathlib.Path(__file__).resolve().parent.parent / "released"
 PROGRAMS = SAMPLES / "f426765/programs"
 # These have the same kinds of samples; 1b6dbea has fewer.
-RELEASES = ("d4d2257", "f426765", "2c0fe5b", "caebf15", "8219142", "f15df81")
+RELEASES = ("d4d2257", "f426765", "2c0fe5b", "caebf15", "8219142", "f15df81", "1d27f10")
 BUILD = pathlib.Path()
 YEAR_2099_S = 129 * 365 * 86400
 
@@ -53,7 +53,7 @@ class Files(Released):
     def test_scenarios(self):
         """Each is read, and its first events run. The scenarios that are built in run to their end elsewhere."""
         scenarios = {}  # Most have the same text in several releases.
-        for release, count in zip(RELEASES, (97, 122, 127, 128, 128, 128), strict=True):
+        for release, count in zip(RELEASES, (97, 122, 127, 128, 128, 128, 128), strict=True):
             with tarfile.open(SAMPLES / release / "scenarios.tar.xz") as archive:
                 archive.extractall(self.path / release)
             paths = sorted((self.path / release).glob("scenarios/*.yaml"))
@@ -221,6 +221,9 @@ class Nodes(Released):
     def test_directories_of_f15df81(self):
         self.assert_starts("f15df81")
 
+    def test_directories_of_1d27f10(self):
+        self.assert_starts("1d27f10")
+
     def test_backup_of_d4d2257(self):
         self.assert_restores("d4d2257")
 
@@ -238,6 +241,9 @@ class Nodes(Released):
 
     def test_backup_of_f15df81(self):
         self.assert_restores("f15df81")
+
+    def test_backup_of_1d27f10(self):
+        self.assert_restores("1d27f10")
 
     def test_backup_with_watched_keys(self):
         """A client was watching key:1 and an absent key, so the key-value snapshot has version 3."""

@@ -87,6 +87,19 @@ class Case(FolderCase):
         self.assertEqual(run["verdict"], "ok", f"{run['why']}\n{text}")
         return text
 
+    def with_own_tools(self, plan):
+        """Returns a copy of a released plan whose shell runs the commands of coreutils.c in place of the host's."""
+        tools = self.folder / "tools"
+        tools.mkdir(exist_ok=True)
+        for name in "mv", "seq", "sleep", "sync":
+            if (BUILD / "tests/coreutils").exists():  # Only x86-64 has it, and can simulate programs.
+                shutil.copy(BUILD / "tests/coreutils", tools / name)
+        text, of_test = re.subn("PATH=/usr/bin", f"PATH={tools}:/usr/bin", plan.read_text())
+        if not of_test:
+            text = text.replace("\nhost programs\n", f"\nfolder {tools}\nhost programs\nenv PATH=/octo/files\n")
+        (self.folder / "copy.plan").write_text(text)
+        return self.folder / "copy.plan"
+
     def needs(self, program, module=None):
         if shutil.which(program) is None:
             self.skipTest(f"{program} is not installed")

@@ -20,7 +20,8 @@ from scenario import HERE, Case
 
 SAMPLES = HERE.parent / "released"
 # How many scenarios and plans the examples of each release have.
-COUNTS = {"2c0fe5b": (24, 12), "caebf15": (54, 41), "8219142": (61, 48), "f15df81": (67, 48)}
+COUNTS = {"2c0fe5b": (24, 12), "caebf15": (54, 41), "8219142": (61, 48), "f15df81": (67, 48),
+          "1d27f10": (72, 46)}
 WITHDRAWN = {("caebf15", "disks-3"), ("8219142", "disks-3")}  # A lone append leaves zeros on btrfs.
 TOLERANCE_MS = 10  # A fault at a file operation moves with the cost of the calls before it.
 
@@ -60,7 +61,7 @@ class Recorded(Released):
         self.assertTrue(plans)
         for plan in plans:
             with self.subTest(f"{plan.parts[-3]}: {plan.stem}"):
-                run = self.replay(plan, "--trace", "trace")
+                run = self.replay(self.with_own_tools(plan), "--trace", "trace")
                 self.assertEqual(run["verdict"], "ok", run["why"])
                 if (plan.parts[-3], plan.stem) in WITHDRAWN:
                     self.assertRegex(run["stale"], "how=zeros .*: this file system cannot lose or damage that change")
@@ -118,7 +119,7 @@ class Examples(Released, ImageCase):
     def test_each_file_of_known_failures_opens(self):
         """Their `avoid` lines name plans."""
         self.scenario(check="true")
-        for release in "8219142", "f15df81":
+        for release in "8219142", "f15df81", "1d27f10":
             files = sorted(self.unpack(release).glob("examples/**/*.known"))
             self.assertEqual(len(files), 8)
             for path in files:
@@ -128,10 +129,20 @@ class Examples(Released, ImageCase):
     def test_the_templates_pass(self):
         """They have `edition: 2`, and the adapters of a server, a store and a client."""
         self.needs("python3")
-        top = self.unpack("f15df81") / "examples/programs/first"
-        for kind in "server", "store", "client":
-            with self.subTest(kind):
-                self.tool("octo-sim", "--scenario", top / kind / "octo.yaml", "--seed", 1, status=0)
+        kinds = ["server", "store", "client"]
+        for release, names in ("f15df81", kinds), ("1d27f10", [*kinds, "cluster"]):
+            top = self.unpack(release) / "examples/programs/first"
+            for kind in names:
+                with self.subTest(f"{release}: {kind}"):
+                    self.tool("octo-sim", "--scenario", top / kind / "octo.yaml", "--seed", 1, status=0)
+
+    def test_a_plan_of_a_cluster_verifies_a_fix(self):
+        self.needs("python3")
+        shutil.copytree(SAMPLES / "1d27f10/cluster-test", self.folder, dirs_exist_ok=True)
+        self.assertIn("saved.plan: still fails", self.tool("octo-sim", "--verify", "saved.plan", status=1).stdout)
+        server = self.folder / "server.py"
+        server.write_text(server.read_text().replace("SYNC = False", "SYNC = True"))
+        self.assertIn("saved.plan: fixed", self.tool("octo-sim", "--verify", "saved.plan", status=0, timeout=None).stdout)
 
     def test_the_example_of_ci_passes(self):
         self.needs("redis-server")

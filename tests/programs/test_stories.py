@@ -49,7 +49,8 @@ class Stories(Case):
         self.assertGreater(len(plans), 10)
         for plan in plans:
             with self.subTest(plan):
-                self.tool("octo-sim", "--replay", plan, "--trace", self.folder / "trace", cwd=plan.parent)
+                self.tool("octo-sim", "--replay", self.with_own_tools(plan) if plan.parent.name == "plans" else plan,
+                          "--trace", self.folder / "trace", cwd=plan.parent)
                 trace = re.sub(r"verdict  ok\n", "verdict  broken always event=1: wrong\n", (self.folder / "trace").read_text())
                 story = self.tool("octo-view", "-", "--story", "-", input=trace, status=0).stdout.replace("\n  Also: ", "; ")
                 self.assertNotRegex(story, "trigger|has the fault")

@@ -31,7 +31,8 @@ from tree import Tree
 UNTYPED = {"sim/scenario/embed.py", "tools/lint/headers.py", "tools/lint/kernel_purity.py", "tools/octo-bugs",
            "tools/octo-min-table"}
 KNOWN_SEEDS = "tests/bugs/known-seeds.txt"
-PREVIOUS = ("d4d2257", "f426765", "2c0fe5b", "caebf15", "8219142", "f15df81")  # the releases from which a cluster is upgraded
+# The releases from which a cluster is upgraded.
+PREVIOUS = ("d4d2257", "f426765", "2c0fe5b", "caebf15", "8219142", "f15df81", "1d27f10")
 # Each tests/cluster/test_previous_NAME.py runs beside all of them, except these, which test what one of them lacks.
 PREVIOUS_ONLY = dict.fromkeys(("commands", "digests", "sessions", "upgrade"), "d4d2257") | {
     "moves": "8219142", "addresses": "f15df81"}
