@@ -158,7 +158,8 @@ def main() -> int:
                   repeats=bool(options.long or options.only))
     packages = ("--long" if {stages.recipes, stages.aarch64, *programs.STAGES} & set(chosen) else
                 "--full" if scope.remaining or options.update else "--check")
-    if subprocess.run([ROOT / "tools/install", packages]).returncode != 0:
+    flags = ["--packages", "git", "mmdebstrap"] if chosen == [programs.bare] else [packages]
+    if subprocess.run([ROOT / "tools/install", *flags]).returncode != 0:
         return 1
     try:
         if options.list:

@@ -177,6 +177,12 @@ def download(scope: Scope) -> None:
         scope.report.check(Check("the archive and the wheel in bare roots", test("download", str(folder))))
 
 
+def bare(scope: Scope) -> None:
+    """the README's two commands pass in a clone of the last commit, in a bare Debian 12; needs root"""
+    scope.report.check(Check("tools/start and tools/check in a bare Debian 12", show=True, may_skip=True,
+                             command=["tests/bare.sh", ROOT / "build-check-bare"]))
+
+
 def operations(scope: Scope) -> None:
     """roles, actions, upgrades and paused clients: Patroni, etcd, Redis and octod fail as documented, controls pass"""
     RELEASE.make(scope.report, "tools/octo-sim", "tools/octo-min", "tools/octod", "tools/octoctl")
@@ -285,6 +291,7 @@ STAGES: list[Stage] = [
     bundles,
     guest,
     download,
+    bare,
     operations,
     clusters,
     assertions,
