@@ -270,7 +270,7 @@ static void complaint_take(struct complaint *complaint, const struct tool *tool,
     } else if (indent == 0) {
         (void)snprintf(complaint->text, sizeof complaint->text, "%.*s", size, line);
         if (fnmatch(tool == GO ? "!(#*|go: downloading *|*: @(warning|note|In function)*)"
-                               : "error@(:|\\[)*",
+                               : "error[:[]*",
                     complaint->text, FNM_EXTMATCH) == 0)
             complaint->state = LACKS_DETAIL;
     }
