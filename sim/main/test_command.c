@@ -333,12 +333,6 @@ bool test_word_silences(char *const *words, size_t index)
     return false;
 }
 
-bool test_hides_inner_passes(char *const *words)
-{
-    return strcmp(file_name(words[0]), "ctest") == 0 && flag_find(words, "-V") == 0 &&
-           flag_find(words, "-VV") == 0 && flag_find(words, "--verbose") == 0;
-}
-
 /* ---- The scenario ---------------------------------------------------------------------------- */
 
 /* "TestJoin/two nodes" gives "testjoin-two-nodes". */

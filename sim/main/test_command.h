@@ -67,10 +67,6 @@ enum test_runner test_runner_of(char *const *words, char *const *variables);
  * pass, so that a scenario leaves it out. */
 bool test_word_silences(char *const *words, size_t index);
 
-/* test_hides_inner_passes says whether the command is CTest, and shows the output of only those
- * programs that fail, or of none. */
-bool test_hides_inner_passes(char *const *words);
-
 /* test_command_build compiles the test of a scenario that has `test-build`, and writes the path of
  * the binary. Go's is kept in the cache, for test_command_drop with the zeroed *built. False:
  * `error` says what has failed. */

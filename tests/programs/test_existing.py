@@ -657,12 +657,15 @@ class Existing(Case):
             self.assertEqual(self.answer(), answer)
 
     def test_a_test_within_a_program_of_ctest_is_fixed(self):
-        words = self.ctest("--output-on-failure", outer="echo not ok 1 - inner; exit 1")
-        self.sim("--seed", 2, "-q", "-o", "../bug.plan", *words, name="octo-min", status=0)
-        self.assertIn("\nexpect test: inner\n", (self.home / "bug.plan").read_text())
-        for name, answer in ("other", "cannot_tell"), ("inner", "fixed"):
-            self.ctest(outer=f"echo ok 1 - {name}")
-            self.assertEqual(self.answer(), answer)
+        for flags, name, fails, passes in (([], "outer", "echo --- FAIL: inner '(0.00s)'", ":"),
+                                           (["--output-on-failure"], "inner", "echo not ok 1 - inner", "echo ok 1 - inner")):
+            self.sim("--seed", 2, "-q", "-o", "../bug.plan", *self.ctest(*flags, outer=fails + "; exit 1"), name="octo-min", status=0)
+            self.assertIn(f"\nexpect test: {name}\n", (self.home / "bug.plan").read_text())
+            self.assertEqual(self.answer(), "still_fails")
+            self.ctest(outer=passes)
+            self.assertEqual(self.answer(), "fixed")
+        self.ctest(outer="echo ok 1 - other")
+        self.assertEqual(self.answer(), "cannot_tell")
 
     def test_the_schedule_is_cleared_only_if_other_seeds_fail(self):
         """Chance decides, and neither preemptions nor stalls have a part in it."""

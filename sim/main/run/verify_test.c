@@ -3,6 +3,7 @@
 #include "sim/main/run/verify_stages.h"
 
 #include "sim/base/project.h"
+#include "sim/base/texts.h"
 #include "sim/main/test_build.h"
 #include "sim/main/test_environment.h"
 #include "sim/plan/folder.h"
@@ -10,6 +11,7 @@
 #include "sim/scenario/source.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -129,15 +131,29 @@ static void variables_write(const struct programs_test *test, FILE *out)
     free(variables);
 }
 
+/* If CTest shows the output of the programs that fail, a failure may have the name of a test within
+ * one. Only -V then shows that pass. Otherwise -V would rename the failures. */
+static bool needs_verbose_ctest(const struct programs_test *test)
+{
+    bool shows_failures = false;
+
+    for (char *const *word = test->service.command; *word != NULL; word++)
+        shows_failures |= strcmp(*word, "--output-on-failure") == 0;
+    for (char **item = test->environment; item != NULL && *item != NULL; item++)
+        shows_failures |= begins_with(*item, "CTEST_OUTPUT_ON_FAILURE");
+    return shows_failures && fnmatch("?(*/)ctest", test->service.command[0], FNM_EXTMATCH) == 0;
+}
+
 /* The fix of a named test shows only if the runner names the tests that pass. A plan of an earlier
  * release may have a flag that prevents that. */
 static void command_write(const struct octo_plan *plan, const char *program, FILE *out)
 {
-    char *const *const words = programs_of(&plan->options)->test.service.command;
+    const struct programs_test *const test = &programs_of(&plan->options)->test;
+    char *const *const words = test->service.command;
     const bool is_named = test_of_signature(plan->expect) != NULL;
 
     item_write(program, out);
-    if (is_named && test_hides_inner_passes(words))
+    if (is_named && needs_verbose_ctest(test))
         item_write("-V", out);
     for (size_t i = 1; words[i] != NULL; i++) {
         if (!is_named || !test_word_silences(words, i))
