@@ -101,6 +101,14 @@ static bool digest(const struct programs *programs, const char *path, uint64_t *
     return true;
 }
 
+/* Each directory has the same two names, and a path exists if its length is even. */
+static uint64_t fact_digest(const struct input_fact *fact)
+{
+    if (fact->listing != NULL)
+        *fact->listing = (struct input_listing){strdup("/a/b c/"), NULL};
+    return strlen(fact->key) % 2 == 0;
+}
+
 static uint64_t processor(void)
 {
     return 1;
@@ -165,8 +173,10 @@ static bool begins(const uint8_t *data, size_t size, const char *line)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct programs_support support = {
-        .unsupported = unsupported, .digest = digest, .processor = processor};
+    static const struct programs_support support = {.unsupported = unsupported,
+                                                    .digest = digest,
+                                                    .fact_digest = fact_digest,
+                                                    .processor = processor};
     struct octo_plan plan;
 
     programs_support_use(&support);
@@ -230,6 +240,9 @@ void fuzz_seeds(const char *directory)
     SEED_TEXT(directory, "overlaps",
               PROGRAMS "rate 1/2 plan=1\nwindow 5ms after n1 prints 'a #'\n"
                        "partition time=1s cut=n1/n2 for=2s\naction time=2s name=\"compact\"\n");
+    SEED_TEXT(directory, "host-files",
+              PROGRAMS
+              "host-files .=l12ab34 a%20b=c0123abcd4567 .=a89abcdef d=s0123abcd0000 /e f/\n");
     SEED_TEXT(directory, "known",
               KNOWN "# a comment\ncrash: *; faults kill, crash-*\navoid a\n"
                     "avoid\ta ; scenario x, y*; faults pause\n");
