@@ -26,11 +26,12 @@ static const struct stray {
     {.key = INPUTS_LOCALES "/locale-archive"}, /* See locales.c. */
     {.key = "/usr/share/locale/locale.alias"},
     /* translations of messages into the default locale */
+    {.key = "/usr/share/locale", .mode = S_IFDIR | 0755},
     {.key = "/usr/share/locale/C"},
     {.key = "/usr/share/locale/C.UTF-8"},
     {.key = "/usr/share/locale/C.utf8"},
     /* libselinux, which coreutils loads */
-    {.key = "/etc/selinux/config"},
+    {.key = "/etc/selinux"},
     {.key = "/selinux"},
     /* the resolvers of Node.js and Go */
     {.key = "/etc/mdns.allow"},
