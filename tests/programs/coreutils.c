@@ -40,8 +40,9 @@ static bool ends_with(const char *text, const char *end)
 /* The seconds are the whole part of a decimal number. */
 static struct timespec number_of(const char *text)
 {
-    struct timespec number = {0, 0};
+    struct timespec number;
 
+    number.tv_sec = number.tv_nsec = 0; /* An initializer may call memset. */
     for (; *text != '\0' && *text != '.'; text++)
         number.tv_sec = 10 * number.tv_sec + *text - '0';
     for (long unit = 100000000; *text != '\0' && *++text != '\0'; unit /= 10)
