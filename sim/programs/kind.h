@@ -11,7 +11,7 @@ struct node_status {
     bool works_alone;      /* It may end when its work is done, and `check-node` judges it. */
     bool opens, closes;    /* It has not answered since its start; its input has ended. */
     bool has_to_go_on;     /* No disk error excuses its exit. */
-    bool stops_anyhow;     /* SIGTERM may come at a file operation, and excuses any exit. */
+    bool stops_anyhow;     /* SIGTERM may come at a file operation. */
     bool is_spared;        /* It gets no drawn fault, also none at a file operation. */
     const char *obstacle;  /* why a policy must not hit it, or NULL */
     uint64_t faults_limit; /* of each sort at file operations, so far; 0: none */

@@ -74,10 +74,12 @@ bool keys_fit_kind(const struct entries *entries, const struct programs *program
         return true;
     const uint32_t line = entry_line(entries, key->name);
     if (kind->drives_node)
-        return entries_refuse(entries, line,
-                              "the workload 'store' takes no '%s': its adapter is the command "
-                              "'node', which performs one operation at a time",
-                              key->name);
+        return entries_refuse(
+            entries, line,
+            "the workload 'store' takes no '%s': its adapter is the command "
+            "'node'%s",
+            key->name,
+            strcmp(key->name, "clients") == 0 ? "; 'concurrency' gives that several callers" : "");
     if (kind->generates_operations)
         return entries_refuse(entries, line,
                               "'%s' is for clients that print their own operations; a "

@@ -384,6 +384,10 @@ static void stop(int number)
     (void)number;
     if (makes("aborts-at-sigterm"))
         abort();
+    if (makes("segfaults-at-sigterm"))
+        (void)raise(SIGSEGV);
+    if (makes("fails-at-sigterm"))
+        _exit(1);
     if (is_compacting)
         (void)rename("new", "log");
     _exit(0);
@@ -397,7 +401,7 @@ int main(void)
 
     mistake = getenv("MISTAKE") != NULL ? getenv("MISTAKE") : "";
     (void)setvbuf(stdout, buffer, _IOFBF, sizeof buffer);
-    if (makes("ends-compaction-at-sigterm") || makes("aborts-at-sigterm"))
+    if (strstr(mistake, "-at-sigterm") != NULL)
         (void)signal(SIGTERM, stop);
     (void)pthread_mutex_lock(&lock);
     if (!store_open()) {

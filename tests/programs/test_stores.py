@@ -230,12 +230,14 @@ class Callers(StoreCase):
         (self.folder / "mistake").write_text("none")
         self.tool("octo-sim", "--verify", "small.plan", "--no-search", status=0)
 
-    def test_sigterm_comes_before_a_file_operation_and_excuses_any_exit(self):
+    def test_sigterm_comes_before_a_file_operation_and_excuses_no_crash(self):
         lines = ('op time=10ms command="put 1 1 4"\nop time=50ms command="compact"\n'
                  "io-fault by=n1 life=1 what=write path=new nth=1 how=terminate")
-        for mistake, status in ("ends-compaction-at-sigterm", 1), ("aborts-at-sigterm", 0), ("none", 0):
+        for mistake, broken in (("ends-compaction-at-sigterm", "consistency"), ("aborts-at-sigterm", "crash"),
+                                ("segfaults-at-sigterm", "crash"), ("fails-at-sigterm", None), ("none", None)):
             self.store(f"MISTAKE={mistake}")
-            self.assertEqual(self.replay(lines, status=status)["faults"]["terminate"], 1, mistake)
+            run = self.replay(lines, status=int(broken is not None))
+            self.assertEqual((run["faults"]["terminate"], run["property"]), (1, broken), mistake)
 
     def test_a_sweep_sends_sigterm_unless_that_or_kills_are_off(self):
         for more, status in ("", 1), ("faults: {terminate: off}\n", 0):

@@ -200,8 +200,7 @@ bool node_exited(struct octo_world *world, const struct linux_exit *exit)
     const enum exit_context context = context_of(world, id, ending);
     const bool fatal = ending >= ENDS_BY_ABORT || (stops && ending == ENDS_IN_PANIC);
     const bool ends = ends_command(world, exit, context) || (fatal && context == EXIT_ROTTEN_DISK);
-    const enum ruling usual = ends || fatal ? RULINGS[context][ending] : ALLOWED;
-    const enum ruling ruling = usual == CRASH && stops && status.stops_anyhow ? EXCUSED : usual;
+    const enum ruling ruling = ends || fatal ? RULINGS[context][ending] : ALLOWED;
 
     if (ruling == EXCUSED && (fatal || !(stops || (expected && ending == ENDS_CLEANLY))))
         case_exempted(world, CHECK_EXIT);
