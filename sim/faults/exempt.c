@@ -114,6 +114,9 @@ static uint32_t lasting(const struct octo_world *world, octo_node_id id)
 void harms_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a, octo_node_id b,
                  uint64_t detail)
 {
+    /* Programs get EMFILE, which is a lack of descriptors, and leaves the disk sound. */
+    if (fault == OCTO_FAULT_OPEN_FAILED && world->options.host == OCTO_SIM_HOST_PROGRAMS)
+        fault = OCTO_FAULT_ALLOCATION_FAILED;
     if (fault == OCTO_FAULT_MESSAGE_DELAYED)
         harms_link(world, a, b, world->now + detail);
     else if (fault == OCTO_FAULT_MESSAGE_LOST || fault == OCTO_FAULT_MESSAGE_CORRUPTED ||

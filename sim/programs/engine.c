@@ -104,7 +104,7 @@ static void failure(const struct octo_world *world, struct programs_failure *out
     out->missing = run->judgement->missing;
     out->assertion = run->reached.assertions.first_false;
     out->tests = run->judgement->tests.results;
-    out->evidence[0] = '\0';
+    (void)snprintf(out->evidence, sizeof out->evidence, "%s", stacks_text(world));
     if (run->judgement->verdict.property == OCTO_PROPERTY_NONE &&
         !run->judgement->verdict.undecided)
         return;

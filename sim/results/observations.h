@@ -48,7 +48,7 @@
     K(STORE_ERROR, "store_errors", "errors of a store whose disk has never failed") \
     K(LOST_AT_CLOSE, "lost_at_close", "acknowledged writes that an orderly close has lost") \
     K(EARLY_PROMISE, "early_promises", "promises before a request of io_submit had completed, whose loss is not simulated") \
-    K(HUNG_NODE, "hung_nodes", "nodes that hang after a disk error, although they end without faults")
+    K(HUNG_NODE, "hung_nodes", "nodes that hang after a disk error")
 /* clang-format on */
 
 enum observation_kind {

@@ -47,7 +47,7 @@ class Ending(Case):
                          "settle": "100ms", "load": "20/s", "node": f"exec {SERVER} {workload} {flaws}",
                          "invoke": f"LOCAL={shlex.quote(local or '')} exec $OCTO_FILES/workloads invoke", **keys})
 
-    def replay(self, *lines, expect="ok", rules=5):
+    def replay(self, *lines, expect="ok", rules=6):
         """Runs three writes and these lines, and keeps the report and the trace."""
         ops = [f'op time=200ms command="{WRITES[self.workload].format(value)}"' for value in (1, 2, 3)]
         (self.folder / "hand.plan").write_text("\n".join(["octo-plan 2", "scenario test.yaml", f"rules {rules}", "", *lines, *ops, ""]))
@@ -71,7 +71,7 @@ class Ending(Case):
 
 class Replicas(Ending):
     def test_equal_states_agree_in_one_round(self):
-        for values in (["[1,2,3]", "[3, 1, 2]", "[2,2,3,1]"], ["null", "[]", "null"], ["10", "1e1", "10.0"],
+        for values in (["[1,2,3]", "[3, 1, 2]", "[2,2,3,1]"], ['[null,1]', '[[],1]', '[1,null]'], ["10", "1e1", "10.0"],
                        ['{"a":[1,2],"b":"\\u00e4"}', '{"b":"ä","a":[2,1]}', '{"a":[1,2],"b":"ä"}']):
             with self.subTest(values):
                 self.served(local=holds(*values))
@@ -112,9 +112,20 @@ class Replicas(Ending):
         self.replay()
         self.assertIn("an answer of n3 to 'local'", self.report())
 
-    def test_null_from_every_node_is_undecided(self):
-        self.served(local=holds("null", "null", "null"))
-        self.assertIn("n1, n2 and n3 answer 'local' with the value null", self.replay(expect="undecided")["why"])
+    def test_an_empty_answer_from_every_node_is_undecided(self):
+        for value in "null", "[]", '""', "{}", "0", "false", '{"items":[],"revision":0}':
+            with self.subTest(value):
+                self.served(local=holds(value, value, value))
+                self.assertIn("n1, n2 and n3 answer 'local' with the value " + value.replace('"', "'"),
+                              self.replay(expect="undecided")["why"])
+        self.served(local=holds("[]", "[]", "[]"), more="oracles:\n  liveness: off\n")
+        self.replay(expect="undecided")
+        self.served(local=holds(*['{"items":[],"revision":4}'] * 3))
+        self.replay()
+
+    def test_a_drained_queue_is_rightly_empty(self):
+        self.served("queue", local=holds("null", "[]", "null"), functions="enqueue, dequeue, local")
+        self.replay()
 
     def test_answers_from_one_node_are_a_warning_and_others_show_that_a_node_serves(self):
         """The client takes every other operation to n1, as after a redirect."""
@@ -172,6 +183,44 @@ class Replicas(Ending):
         lines, story = self.minimized(DIFFER)
         self.assertLessEqual(len(lines), 1, lines)
         self.assertRegex(story, "(?s)What happens.*the replicas differ: n3 lacks 1, which n1 and n2 have")
+
+
+class FailingReplicas(Ending):
+    """The last node has had EIO. Each answers `local` with what a filter makes of the set."""
+    READ = """echo '{"f":"read","value":null,"node":"n'$NODE'"}' | $OCTO_FILES/workloads invoke"""
+    HOLE, STOPPED = "sed s/,2,/,/", r"sed 's/,2,.*]/]/'"
+    DIGEST = r"""cksum | sed 's/.*/{"type":"ok","value":"&"}/'"""
+
+    def failing(self, state, nodes=3, form="cat"):
+        self.served(local=f"{self.READ} | if [ $NODE = {nodes} ]; then {state}; else cat; fi | {form}", nodes=nodes, clients=1,
+                    recovery="2s", more=f"steps:\n  - at 400ms fail disk of n{nodes} for 50ms\n")
+
+    def replay(self, **how):
+        return super().replay("step of=1", **how)
+
+    def test_one_that_goes_on_has_to_agree(self):
+        for nodes, form in (3, "cat"), (3, self.DIGEST), (2, "cat"):
+            with self.subTest(nodes=nodes, form=form):
+                self.failing(self.HOLE, nodes, form)
+                self.replay(expect=DIFFER)
+                self.assertIn(f"n{nodes} went on to apply writes", self.report())
+                self.failing("cat", nodes, form)
+                self.replay()
+
+    def test_also_if_it_is_late_with_the_new_write(self):
+        self.failing(f"echo >>asked; if [ $(wc -l <asked) -lt 4 ]; then {self.STOPPED}; else {self.HOLE}; fi")
+        self.replay(expect=DIFFER)
+
+    def test_one_that_has_stopped_is_excused(self):
+        for nodes, form in (3, "cat"), (3, self.DIGEST), (2, "cat"):
+            with self.subTest(nodes=nodes, form=form):
+                self.failing(self.STOPPED, nodes, form)
+                self.assertTrue(self.replay()["excused_cases"])
+
+    def test_a_released_plan_asks_each_node_once(self):
+        self.failing(self.HOLE)
+        self.replay(rules=5)
+        self.assertEqual(len(re.findall(r" local +answers", self.trace)), 3)
 
 
 class Losses(Ending):
@@ -251,10 +300,16 @@ class LastRestart(Ending):
 
     def test_the_stages_have_their_order(self):
         self.last(local=holds(1, 1, 1), ready="true", **{"ready-again": "on"})
-        self.replay(LAST_RESTART)
-        reads = ["the final reads begin", "the replicas are compared"]
-        self.assertEqual(re.findall("|".join(["passes again", "the last restart begins", *reads]), self.trace),
-                         ["passes again", *reads, "the last restart begins", *reads])
+        stages = ["passes again", "the final reads begin", "the replicas are compared"]
+        for rules, repeated in (6, stages), (5, stages[1:]):
+            self.replay(LAST_RESTART, rules=rules)
+            self.assertEqual(re.findall("|".join(["the last restart begins", *stages]), self.trace),
+                             [*stages, "the last restart begins", *repeated])
+
+    def test_ready_has_to_pass_after_it(self):
+        self.last(ready="echo >>count; [ $(wc -l <count) -le 2 ]", **{"ready-again": "on"})
+        self.replay()
+        self.assertIn("after the last restart", self.replay(LAST_RESTART, expect=UNREADY)["why"])
 
     def test_a_correct_server_passes_and_one_that_forgets_fails(self):
         for workload in WRITES:
@@ -311,6 +366,31 @@ class DiskErrors(Ending):
     def test_a_server_may_refuse_work_until_it_is_restarted(self):
         self.stalls()
         self.assertEqual(self.replay(*self.FAULTS)["faults"]["terminate"], 1)
+        self.assertEqual(self.restarts(), ["n1"])
+
+    def test_one_that_answers_nothing_gets_a_warning_with_its_stack(self):
+        (self.folder / "hang.py").write_text("import time\ndef recover():\n    time.sleep(999)\nrecover()\n")
+        self.stalls("exec python3 -S $OCTO_FILES/hang.py")
+        self.assertEqual(self.replay(*self.FAULTS)["hung_nodes"], {"n1 in recover at hang.py:3": 1})
+        self.assertRegex(self.report(), r"(?s)warning +nodes that hang after a disk error.*  stacks .* on n1 waits .*recover at hang.py:3")
+        self.stalls(f"exec {SERVER} set write-only")
+        self.assertEqual(self.replay(*self.FAULTS)["hung_nodes"], {})
+        self.assertEqual(self.restarts(), ["n1"])
+        self.assertNotIn("stacks", self.report())
+
+    def test_a_lack_of_descriptors_or_space_excuses_no_hang(self):
+        for fault in "what=open path=mark nth=1 how=open-failed", "what=write path=mark nth=1 how=no-space":
+            faults = self.FAULTS[0], f"io-fault by=n1 life=2 {fault}"
+            for reaction, expect in ("exec sleep 999", self.STALL), (":", "ok"):
+                with self.subTest(fault, reaction=reaction):
+                    self.served(node=f"echo >>mark || {reaction}; exec {SERVER} set", nodes=1, **{"disk-errors": "on"})
+                    run = self.replay(*faults, expect=expect)
+                    self.assertEqual(run["faults"]["open-failed"] + run["faults"]["disk-full"], 1)
+                    self.assertEqual(self.restarts(), [])
+
+    def test_a_released_plan_keeps_its_restart_after_a_lack_of_descriptors(self):
+        self.served(node=f"echo >>mark || exec sleep 999; exec {SERVER} set", nodes=1, **{"disk-errors": "on"})
+        self.replay(self.FAULTS[0], "io-fault by=n1 life=2 what=open path=mark nth=1 how=open-failed", rules=5)
         self.assertEqual(self.restarts(), ["n1"])
 
     def test_it_then_has_to_serve_and_to_have_its_data(self):

@@ -340,6 +340,8 @@ void sim_report_run(const struct sim_program *program, const struct run_result *
     user_notices_print(result->engine_checks, program->out);
     if (run_status(outcome) == SIM_EXIT_OK)
         sim_observations_warn(program->out, &outcome->observations, 0);
+    if (result->verdict.property == OCTO_PROPERTY_NONE && !result->verdict.undecided)
+        fputs(outcome->failure.evidence, program->out); /* the stacks of a warning */
     if (!statistics)
         return;
     group_lines(program, &outcome->options);

@@ -86,7 +86,7 @@ static bool node_restart(struct octo_world *world, octo_node_id id, enum octo_fa
                                                .length_ns = FAULT_RESTART_NS}) == NULL;
 }
 
-bool last_restart_rescues(struct octo_world *world)
+bool last_restart_rescues(struct octo_world *world, uint32_t silent)
 {
     struct last_restart *const restart = &run_of(world)->cluster->last_restart;
     const enum octo_fault kind = stop_of(fault_is_ruled_out(world, stop_of(0)));
@@ -100,6 +100,7 @@ bool last_restart_rescues(struct octo_world *world)
     if (!run_of(world)->programs->restarts_last || !may_all_stop(world))
         nodes = 1u << nodes_nth(nodes, 0);
     restart->rescued |= nodes;
+    stacks_warn(world, nodes & silent);
     text_request(world, 0, "restart",
                  "no node serves after errors of the disk, so Octo restarts %s",
                  nodes_name(world, nodes, names));

@@ -22,7 +22,7 @@ bool last_restart_is_over(const struct octo_world *world);
 /* A server may refuse all work after a disk error. If that explains why no node can be read,
  * last_restart_rescues restarts those servers as an operator would, and returns true. It does so
  * once for each, and without a decision. Unless the last restart could stop all nodes together, a
- * call restarts only one. */
-bool last_restart_rescues(struct octo_world *world);
+ * call restarts only one. A node of `silent` has not even refused the reads, and gets a warning. */
+bool last_restart_rescues(struct octo_world *world, uint32_t silent);
 
 #endif

@@ -519,12 +519,7 @@ void health_watch(struct octo_world *world)
 
 bool health_is_excused(const struct octo_world *world)
 {
-    bool excused = harmed(world, roles_in_service(world), HARM_DAMAGE | HARM_DISK_LOST, 0);
-
-    for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        excused |= harmed(world, 1u << id, HARM_DISK_ERROR | HARM_MEMORY,
-                          run_of(world)->computers[id].started);
-    return excused;
+    return (census_damaged(world) | census_failing(world)) != 0;
 }
 
 /* Returns the first of these nodes that depends on no other one. */

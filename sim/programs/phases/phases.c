@@ -73,11 +73,12 @@ static void health_begin(struct octo_world *world)
         check_begin(world);
 }
 
-/* A workload has PHASE_READY before its final reads, and begins it itself. */
+/* A workload has PHASE_READY before its final reads, also after a restart, and begins it itself. */
 static void ready_look(struct octo_world *world)
 {
     if (!ready_again_look(world))
         return;
+    run_of(world)->phases->ready_again = (struct ready_again){.passed = false};
     if (kind_of_run(world)->drives_clients)
         phase_begin(world, PHASE_FINAL);
     else

@@ -48,8 +48,9 @@ static void failure_report(struct octo_world *world, bool hangs)
     }
     (void)snprintf(why, sizeof why,
                    "the command 'ready' does not pass again after the faults; %" PRIu64
-                   " ms have passed%s",
+                   " ms have passed%s%s",
                    (world->now - run->phase_since) / (uint64_t)OCTO_MS,
+                   run->judgement->restarted_at != 0 ? " after the last restart" : "",
                    hangs ? ", and its last attempt does not end" : "");
     output_trace(world, FIRST_CLIENT, "unready", "runs the command 'ready', which does not pass");
     if (off != 0)

@@ -110,16 +110,18 @@ void census_sent(struct octo_world *world, octo_node_id id)
 /* ---- Excuses --------------------------------------------------------------------------------- */
 
 /* Returns the nodes in service that have ever had one of `harms`. With `errors`, it adds those
- * whose disk has failed since their start: they may rightly refuse work until somebody restarts
- * them. */
+ * whose disk has returned EIO since their start: they may rightly refuse work until somebody
+ * restarts them. A lack of space, descriptors or memory passes, so it excuses nothing. */
 static uint32_t nodes_harmed(const struct octo_world *world, uint32_t harms, bool errors)
 {
+    const uint32_t failures =
+        HARM_DISK_ERROR |
+        (has_quirk(&world->options, QUIRK_RECOVERY_DEMANDS_LESS) ? HARM_MEMORY : 0);
     uint32_t nodes = 0;
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (harmed(world, 1u << id, harms, 0) ||
-            (errors && harmed(world, 1u << id, HARM_DISK_ERROR | HARM_MEMORY,
-                              run_of(world)->computers[id].started)))
+            (errors && harmed(world, 1u << id, failures, run_of(world)->computers[id].started)))
             nodes |= 1u << id;
     }
     return nodes & roles_in_service(world);

@@ -46,8 +46,8 @@ void census_answered(struct octo_world *world, const struct generated_op *op, oc
 /* census_sent follows the arrival of a node's data at another computer. */
 void census_sent(struct octo_world *world, octo_node_id id);
 
-/* These return the nodes in service whose disks have rotted or were erased, and those that have had
- * an error of their disk or memory since their start. */
+/* These return the nodes in service whose disks have rotted or were erased, and those whose disks
+ * have returned EIO since their start. */
 uint32_t census_damaged(const struct octo_world *world);
 uint32_t census_failing(const struct octo_world *world);
 /* census_in_doubt returns the nodes in service that an action has failed to remove or to add. Its

@@ -94,6 +94,30 @@ void stacks_look_at_all(const struct octo_world *world)
     stacks_read(world, computers, run_of(world)->judgement->stacks);
 }
 
+/* The summary of a search shows only the warning, so that has the first frame of a node. */
+void stacks_warn(struct octo_world *world, uint32_t nodes)
+{
+    struct programs_run *const run = run_of(world);
+    bool computers[LINUX_COMPUTERS] = {false};
+    char owner[LINUX_HOST_BYTES + 8], name[OBSERVATION_NAME_BYTES];
+
+    if (nodes == 0)
+        return;
+    for (uint32_t rest = nodes; rest != 0; rest &= rest - 1)
+        computers[nodes_nth(rest, 0)] = true;
+    stacks_read(world, computers, run->judgement->warned_stacks);
+    for (uint32_t rest = nodes; rest != 0; rest &= rest - 1) {
+        const char *const host = linux_name(run->model, nodes_nth(rest, 0));
+        (void)snprintf(owner, sizeof owner, " on %s ", host);
+        const char *const stack = strstr(run->judgement->warned_stacks, owner);
+        const char *const next = stack != NULL ? strchr(stack, '\n') : NULL;
+        const char *const frame = next != NULL && strspn(next + 1, " ") == 6 ? next + 7 : "";
+        (void)snprintf(name, sizeof name, "%s%s%.*s", host, *frame != '\0' ? " in " : "",
+                       (int)strcspn(frame, "\n"), frame);
+        observations_add(&run->reached, OBSERVED_HUNG_NODE, name_clean(name), 1);
+    }
+}
+
 void stacks_exercise(const struct octo_world *world)
 {
     bool computers[LINUX_COMPUTERS];
@@ -135,11 +159,10 @@ const char *stacks_text(const struct octo_world *world)
 {
     const struct judgement *const judgement = run_of(world)->judgement;
 
-    return judgement->verdict.property == OCTO_PROPERTY_LIVENESS ||
-                   judgement->verdict.property == OCTO_PROPERTY_AVAILABILITY ||
-                   judgement->verdict.undecided
-               ? judgement->stacks
-               : "";
+    if (judgement->verdict.property == OCTO_PROPERTY_LIVENESS ||
+        judgement->verdict.property == OCTO_PROPERTY_AVAILABILITY || judgement->verdict.undecided)
+        return judgement->stacks;
+    return judgement->verdict.property == OCTO_PROPERTY_NONE ? judgement->warned_stacks : "";
 }
 
 void stacks_end(const struct octo_world *world)

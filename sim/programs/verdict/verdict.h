@@ -82,6 +82,7 @@ struct judgement {
     uint64_t missing;                       /* as in struct programs_failure */
     char evidence[PROGRAMS_EVIDENCE_BYTES]; /* lines about the operations that show an anomaly */
     char stacks[STACKS_BYTES];              /* lines about where the programs wait */
+    char warned_stacks[STACKS_BYTES];       /* the same for a warning */
     char *kept_stacks[LINUX_COMPUTERS];     /* on the heap, or NULL */
 };
 
@@ -129,10 +130,12 @@ void stacks_look_at_all(const struct octo_world *world);
 void stacks_recall(const struct octo_world *world, uint32_t computer);
 void stacks_drop(const struct octo_world *world);
 void stacks_keep(const struct octo_world *world, uint32_t computer);
+/* stacks_warn warns that a set of nodes hangs, and keeps their stacks for a run that passes. */
+void stacks_warn(struct octo_world *world, uint32_t nodes);
 /* stacks_exercise is called periodically. For tests, OCTO_STACKS_ALWAYS makes it read all stacks.
  */
 void stacks_exercise(const struct octo_world *world);
-/* stacks_text returns their lines for the report, or "" if they do not explain the verdict.
+/* stacks_text returns their lines for the report, or "" if they explain no verdict or warning.
  * stacks_end writes those to the trace, and frees what was kept. */
 const char *stacks_text(const struct octo_world *world);
 void stacks_end(const struct octo_world *world);

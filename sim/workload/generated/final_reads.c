@@ -344,6 +344,15 @@ struct final_step final_reads_take(struct final_reads *reads, int64_t *position,
     return keys_take(reads, position, op, answer, last);
 }
 
+bool final_reads_show_data(const struct final_reads *reads)
+{
+    bool shows = reads->read_back && reads->kind != GENERATED_QUEUE;
+
+    for (size_t i = 0; i < reads->count; i++)
+        shows |= reads->elements[i].nodes != 0 && reads->elements[i].removes == 0;
+    return shows;
+}
+
 void final_reads_free(struct final_reads *reads)
 {
     free(reads->elements);

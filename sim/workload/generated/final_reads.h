@@ -75,6 +75,9 @@ struct final_step {
 struct final_step final_reads_take(struct final_reads *reads, int64_t *position,
                                    const struct generated_op *op, struct answer *answer, bool last);
 
+/* final_reads_show_data says whether the final reads have returned data that is still stored. */
+bool final_reads_show_data(const struct final_reads *reads);
+
 void final_reads_free(struct final_reads *reads);
 
 #endif

@@ -149,9 +149,14 @@ bool local_states_equal(const struct local_state *one, const struct local_state 
     return state_order(one, other) == 0;
 }
 
-bool local_state_is_null(const struct local_state *state)
+bool local_state_is_empty(const struct local_state *state)
 {
-    return state->type == STATE_LIST && state->count == 0 && state->text == NULL;
+    bool is_empty = state->type != STATE_SCALAR || strcmp(state->text, "0") == 0 ||
+                    strcmp(state->text, "false") == 0 || strcmp(state->text, "\"\"") == 0;
+
+    for (size_t i = 0; i < state->count && is_empty; i++)
+        is_empty = local_state_is_empty(&state->items[i]);
+    return is_empty;
 }
 
 static void items_sort(struct local_state *state)

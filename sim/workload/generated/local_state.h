@@ -23,8 +23,8 @@ struct local_state local_state_read(const char *json);
 void local_state_free(struct local_state *state);
 
 bool local_states_equal(const struct local_state *one, const struct local_state *other);
-/* local_state_is_null tells null from the empty list. */
-bool local_state_is_null(const struct local_state *state);
+/* local_state_is_empty says whether a state has nothing but null, false, 0 and "", at any depth. */
+bool local_state_is_empty(const struct local_state *state);
 
 /* local_state_text writes as much of a state as fits, and returns `text`. */
 const char *local_state_text(const struct local_state *state, char text[LOCAL_TEXT_BYTES]);

@@ -1,5 +1,6 @@
 #include "sim/programs/kinds/workload/comparison.h"
 #include "sim/programs/faults/faults.h"
+#include "sim/scenario/quirks.h"
 
 #include <inttypes.h>
 
@@ -11,31 +12,55 @@ static uint32_t first_role(const struct octo_world *world, uint32_t nodes)
     return nodes & roles_peers(world, nodes_nth(nodes, 0));
 }
 
-/* A node whose disk has failed may rightly stop applying writes, and still pass reads on. The other
- * excuses are those of the final reads, so they hold only for a node that does not serve. */
+/* Returns the nodes of the roles that have replicas. */
+static uint32_t nodes_compared(const struct octo_world *world)
+{
+    uint32_t nodes = programs_serving(&world->options) & roles_in_service(world), compared = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        nodes &= ~((uint32_t)service_of(world, id)->job << id);
+    for (uint32_t role; nodes != 0; nodes &= ~role) {
+        role = first_role(world, nodes);
+        compared |= host_count(role) > 1 ? role : 0;
+    }
+    return compared;
+}
+
+/* Released plans excuse these nodes whatever they answer. */
+static uint32_t nodes_failing(const struct octo_world *world)
+{
+    return has_quirk(&world->options, QUIRK_RECOVERY_DEMANDS_LESS) ? 0 : census_failing(world);
+}
+
+/* The excuses of the final reads hold only for a node that does not serve. */
 static uint32_t nodes_excused(const struct octo_world *world, uint32_t read)
 {
     uint32_t may_rest = run_of(world)->programs->min_serving != 0 ? ~0u : census_damaged(world);
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         may_rest |= (uint32_t)node_of(world, id)->joins << id;
-    return census_failing(world) | census_in_doubt(world) | (may_rest & ~read);
+    return (census_failing(world) & ~nodes_failing(world)) | census_in_doubt(world) |
+           (may_rest & ~read);
+}
+
+static uint32_t excused_now(const struct comparison *comparison)
+{
+    return comparison->excused | (comparison->failing & ~comparison->changed);
+}
+
+uint32_t comparison_sample(const struct octo_world *world)
+{
+    return (nodes_compared(world) & nodes_failing(world)) != 0 ? nodes_compared(world) : 0;
 }
 
 void comparison_begin(struct octo_world *world, struct comparison *comparison, uint32_t read,
                       bool has_data)
 {
-    uint32_t nodes = programs_serving(&world->options) & roles_in_service(world);
-
-    comparison_free(comparison);
+    comparison->open = nodes_compared(world);
     comparison->excused = nodes_excused(world, read);
+    comparison->failing = nodes_failing(world) & ~comparison->excused;
+    comparison->answered = 0;
     comparison->has_data = has_data;
-    for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        nodes &= ~((uint32_t)service_of(world, id)->job << id);
-    for (uint32_t role; nodes != 0; nodes &= ~role) {
-        role = first_role(world, nodes);
-        comparison->open |= host_count(role) > 1 ? role : 0;
-    }
     if (comparison->open == 0)
         verdict_withhold(world, "the replicas cannot be compared: 'local' needs a role with two "
                                 "nodes in service; add nodes, or leave it out of 'functions'");
@@ -59,6 +84,10 @@ void comparison_take(struct octo_world *world, struct comparison *comparison, oc
     }
     local_state_free(&node->answer);
     node->answer = local_state_read(answer->state);
+    if ((comparison->sampled >> id & 1) == 0)
+        node->first = local_state_read(answer->state);
+    comparison->sampled |= 1u << id;
+    comparison->changed |= (uint32_t)!local_states_equal(&node->first, &node->answer) << id;
     comparison->answered |= 1u << id;
     (void)local_state_text(&node->answer, text);
     verdict_text_clean(text);
@@ -104,21 +133,19 @@ static void dispute_keep(const struct octo_world *world, struct comparison *comp
 static void agreement_doubt(struct octo_world *world, const struct comparison *comparison,
                             uint32_t equal)
 {
+    const struct local_state *const state = &comparison->nodes[nodes_nth(equal, 0)].answer;
     const octo_node_id source = comparison->nodes[nodes_nth(equal, 0)].source;
-    bool all_null = comparison->has_data, one_source = source != 0;
-    char names[NODE_NAMES_BYTES], name[OBSERVATION_NAME_BYTES];
+    bool one_source = source != 0;
+    char names[NODE_NAMES_BYTES], name[OBSERVATION_NAME_BYTES], text[LOCAL_TEXT_BYTES];
 
-    for (uint32_t rest = equal; rest != 0; rest &= rest - 1) {
-        const struct compared_node *const node = &comparison->nodes[nodes_nth(rest, 0)];
-        all_null &= local_state_is_null(&node->answer);
-        one_source &= node->source == source;
-    }
-    if (all_null)
+    for (uint32_t rest = equal; rest != 0; rest &= rest - 1)
+        one_source &= comparison->nodes[nodes_nth(rest, 0)].source == source;
+    if (comparison->has_data && local_state_is_empty(state))
         verdict_withhold(world,
-                         "the replicas cannot be compared: %s answer 'local' with the value null, "
+                         "the replicas cannot be compared: %s answer 'local' with the value %.80s, "
                          "although they have data; it has to be a node's elements, a digest or a "
                          "revision",
-                         nodes_name(world, equal, names));
+                         nodes_name(world, equal, names), local_state_text(state, text));
     if (!one_source)
         return;
     (void)snprintf(name, sizeof name, "an answer to 'local' that is not from %.24s",
@@ -127,14 +154,19 @@ static void agreement_doubt(struct octo_world *world, const struct comparison *c
 }
 
 /* Returns whether the role needs no further round. An excused node counts if it agrees. */
-static bool round_closes(struct octo_world *world, struct comparison *comparison, uint32_t role)
+static bool round_closes(struct octo_world *world, struct comparison *comparison, uint32_t role,
+                         bool is_last)
 {
-    const uint32_t answered = comparison->answered & role, bound = answered & ~comparison->excused;
+    const uint32_t answered = comparison->answered & role;
+    const uint32_t bound = answered & ~excused_now(comparison);
     uint32_t equal = largest_group(comparison, bound != 0 ? bound : answered, false);
+    /* A failing node that differs may only be late with the new write. */
+    const uint32_t awaited = is_last ? 0 : answered & comparison->failing;
 
     if ((bound & ~equal) != 0) {
+        const bool go_on = (comparison->failing & role) != 0 && (bound & ~comparison->changed) == 0;
         dispute_keep(world, comparison, role, bound);
-        return census_excuses_stall(world, true);
+        return awaited == 0 && census_excuses_stall(world, !go_on);
     }
     for (uint32_t rest = answered & ~equal; rest != 0; rest &= rest - 1) {
         if (local_states_equal(&comparison->nodes[nodes_nth(equal, 0)].answer,
@@ -142,11 +174,11 @@ static bool round_closes(struct octo_world *world, struct comparison *comparison
             equal |= 1u << nodes_nth(rest, 0);
     }
     if (host_count(equal) < 2)
-        return census_excuses_stall(world, true);
+        return (awaited & ~equal) == 0 && census_excuses_stall(world, true);
     comparison->agreed = (comparison->agreed & ~role) | equal;
     if ((comparison->disputed & role & ~equal) == 0)
         comparison->disputed &= ~role;
-    if ((role & ~comparison->excused & ~equal) != 0)
+    if ((((role & ~excused_now(comparison)) | awaited) & ~equal) != 0)
         return false;
     agreement_doubt(world, comparison, equal);
     check_judged(world, PROGRAMS_CHECKED_CONVERGENCE, 1);
@@ -157,11 +189,11 @@ static bool round_closes(struct octo_world *world, struct comparison *comparison
     return true;
 }
 
-void comparison_round_end(struct octo_world *world, struct comparison *comparison)
+void comparison_round_end(struct octo_world *world, struct comparison *comparison, bool is_last)
 {
     for (uint32_t rest = comparison->open, role; rest != 0; rest &= ~role) {
         role = first_role(world, rest);
-        if (round_closes(world, comparison, role))
+        if (round_closes(world, comparison, role, is_last))
             comparison->open &= ~role;
     }
     comparison->answered = 0;
@@ -196,6 +228,10 @@ static void difference_report(struct octo_world *world, const struct comparison 
         verdict_text_clean(text);
         evidence_add(world, "      %s\n", text);
         output_trace(world, nodes_nth(group, 0), "differs", "%s", text);
+        if ((group & comparison->failing) != 0)
+            evidence_add(world,
+                         "      a disk error is no excuse, because %s went on to apply writes\n",
+                         odd.names);
         if (first[0] == '\0')
             memcpy(first, text, sizeof first);
     }
@@ -221,7 +257,7 @@ static void silence_report(struct octo_world *world, const struct comparison *co
                      "the replicas cannot be compared: fewer than two of %s%s answer 'local' with "
                      "'ok'%s",
                      nodes_name(world, role, names),
-                     (role & comparison->excused) != 0 ? " are sound and" : "", last);
+                     (role & excused_now(comparison)) != 0 ? " are sound and" : "", last);
 }
 
 /* A node that differs and then falls silent is judged like its last answer to the final reads. */
@@ -246,7 +282,7 @@ static void role_judge(struct octo_world *world, const struct comparison *compar
     if (disputed != 0)
         observations_add(reached, OBSERVED_EXCUSE, "replicas that differed early, and then stopped",
                          1);
-    for (uint32_t rest = role & ~comparison->agreed & ~comparison->excused; rest != 0;
+    for (uint32_t rest = role & ~comparison->agreed & ~excused_now(comparison); rest != 0;
          rest &= rest - 1) {
         (void)snprintf(name, sizeof name, "an answer of %.32s to 'local'",
                        linux_name(run_of(world)->model, nodes_nth(rest, 0)));
@@ -265,6 +301,7 @@ void comparison_judge(struct octo_world *world, struct comparison *comparison, o
 void comparison_free(struct comparison *comparison)
 {
     for (octo_node_id id = 1; id <= OCTO_SIM_NODES_MAX; id++) {
+        local_state_free(&comparison->nodes[id].first);
         local_state_free(&comparison->nodes[id].answer);
         local_state_free(&comparison->nodes[id].disputed);
     }

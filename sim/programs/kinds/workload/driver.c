@@ -290,6 +290,9 @@ static void operation_end(struct octo_world *world, uint32_t number, uint32_t sl
     const octo_node_id heard = service_heard(world, FIRST_CLIENT + number, own->began_event);
     if (ok && (heard == 0 || op->function == FUNCTION_LOCAL)) /* The history credits the others. */
         service_succeeded(world, FIRST_CLIENT + number, heard != 0 ? heard : op->node);
+    if (!lost &&
+        (answer->type != ANSWER_INFO || !run_of(world)->clues->awaits_reply[FIRST_CLIENT + number]))
+        driver->recovery.replied |= 1u << heard;
     if (ok && op->function == FUNCTION_LOCAL)
         comparison_hear(&driver->recovery.comparison, op->node, heard);
     lock_follow(client, slot, answer);

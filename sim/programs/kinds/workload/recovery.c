@@ -1,4 +1,5 @@
 #include "sim/programs/kinds/workload/driver.h"
+#include "sim/scenario/quirks.h"
 #include "sim/workload/clients.h"
 
 #include <inttypes.h>
@@ -18,6 +19,11 @@ static struct recovery *recovery_of(const struct octo_world *world)
 static struct generator *generator_of(const struct octo_world *world)
 {
     return &driver_of(world)->generator;
+}
+
+static bool asks_local(const struct recovery *recovery)
+{
+    return recovery->stage == STAGE_SAMPLE || recovery->stage == STAGE_COMPARE;
 }
 
 static octo_time_ns stage_end(const struct octo_world *world)
@@ -77,7 +83,7 @@ static bool is_wanted(const struct octo_world *world, octo_node_id id)
 
     if (recovery->nodes[id].ended)
         return false;
-    return recovery->stage == STAGE_READ || recovery->stage == STAGE_COMPARE ||
+    return recovery->stage == STAGE_READ || asks_local(recovery) ||
            (recovery->stage == STAGE_READ_BACK && (recovery->read >> id & 1) != 0) ||
            !enough_serve(world, recovery->complete);
 }
@@ -136,7 +142,7 @@ struct generated_op recovery_next(struct octo_world *world, octo_node_id id)
         node->position = 0;
     node->repeats = false;
     node->busy = true;
-    if (recovery->stage == STAGE_COMPARE) {
+    if (asks_local(recovery)) {
         struct generated_op local = generated_op_of(FUNCTION_LOCAL, 0, 0);
         local.node = id;
         return local;
@@ -184,7 +190,7 @@ bool recovery_take(struct octo_world *world, const struct generated_op *op, octo
     const bool last = began >= stage_end(world);
     const bool defers = last && (timers_are_pending(world) || backlog_shrinks(world));
 
-    if (recovery->stage == STAGE_COMPARE) {
+    if (asks_local(recovery)) {
         *node = (struct recovery_node){.ended = true};
         comparison_take(world, &recovery->comparison, op->node, answer);
         return false;
@@ -240,7 +246,7 @@ static void stage_begin(struct octo_world *world, enum recovery_stage stage)
         verdict_final_note(world);
     recovery->stage = stage;
     recovery->since = world->now;
-    recovery->answered = recovery->gains = 0;
+    recovery->answered = recovery->replied = recovery->gains = 0;
     /* The final reads of a lock have acquired it already. */
     recovery->complete = recovery->reads.kind == GENERATED_LOCK ? recovery->read : 0;
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
@@ -385,6 +391,35 @@ static bool some_lack(const struct octo_world *world)
     return lack;
 }
 
+/* Clients hear only from the nodes that serve. Any data of another node counts as a reply. */
+static uint32_t nodes_silent(const struct octo_world *world)
+{
+    const struct delivery_client *const senders = run_of(world)->judgement->deliveries.computers;
+    uint32_t sending = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        sending |= (uint32_t)(senders[id].delivered_at > recovery_of(world)->since) << id;
+    return ~(recovery_of(world)->replied | (sending & ~programs_serving(&world->options)));
+}
+
+static bool compares(const struct octo_world *world)
+{
+    return run_of(world)->programs->compares &&
+           (world->options.tuning.unjudged >> OCTO_PROPERTY_CONVERGENCE & 1) == 0;
+}
+
+/* Returns true if it has begun that stage. */
+static bool sample_begin(struct octo_world *world)
+{
+    const uint32_t nodes = compares(world) ? comparison_sample(world) : 0;
+
+    if (nodes != 0) {
+        text_request(world, 0, "recover", "the replicas show their state before a new write");
+        round_begin(world, STAGE_SAMPLE, nodes, world->now);
+    }
+    return nodes != 0;
+}
+
 /* Returns true if another of the three stages that read and write has begun. */
 static bool operations_advance(struct octo_world *world, char why[OCTO_WHY_BYTES])
 {
@@ -395,7 +430,7 @@ static bool operations_advance(struct octo_world *world, char why[OCTO_WHY_BYTES
         return true;
     }
     if (recovery->stage == STAGE_READ && recovery->complete == 0 && !some_lack(world) &&
-        last_restart_rescues(world)) {
+        last_restart_rescues(world, nodes_silent(world))) {
         round_begin(world, STAGE_RESTART, 0, 0);
         return true;
     }
@@ -408,6 +443,8 @@ static bool operations_advance(struct octo_world *world, char why[OCTO_WHY_BYTES
         stage_begin(world, recovery->stage);
         return true;
     }
+    if (continues && recovery->stage == STAGE_READ && sample_begin(world))
+        return true;
     if (continues)
         stage_begin(world, recovery->stage == STAGE_WRITE ? STAGE_READ_BACK : STAGE_WRITE);
     else if (generator_writes(generator_of(world)) && !run_of(world)->census->wrote)
@@ -430,12 +467,11 @@ static bool compare_begin(struct octo_world *world)
 {
     struct recovery *const recovery = recovery_of(world);
 
-    if (!run_of(world)->programs->compares ||
-        (world->options.tuning.unjudged >> OCTO_PROPERTY_CONVERGENCE & 1) != 0)
+    if (!compares(world))
         return false;
     text_request(world, 0, "recover", "the replicas are compared");
     comparison_begin(world, &recovery->comparison, recovery->read,
-                     recovery->reads.read_back && recovery->reads.kind != GENERATED_QUEUE);
+                     final_reads_show_data(&recovery->reads));
     recovery->round_count = 0;
     round_begin(world, STAGE_COMPARE, recovery->comparison.open, world->now);
     return true;
@@ -445,11 +481,12 @@ static bool compare_advance(struct octo_world *world)
 {
     struct recovery *const recovery = recovery_of(world);
     struct comparison *const comparison = &recovery->comparison;
+    const bool is_last = recovery->round_since >= stage_end(world);
 
-    comparison_round_end(world, comparison);
+    comparison_round_end(world, comparison, is_last);
     if (comparison->open == 0)
         return false;
-    if (recovery->round_since >= stage_end(world) && !timers_await(world, 0)) {
+    if (is_last && !timers_await(world, 0)) {
         comparison_judge(world, comparison, recovery->since);
         return false;
     }
@@ -472,7 +509,11 @@ static void reads_repeat(struct octo_world *world)
     memset(reads->bank.former, 0, sizeof reads->bank.former);
     for (size_t i = 0; i < reads->count; i++)
         reads->elements[i].nodes = 0;
-    stage_begin(world, STAGE_READ);
+    comparison_free(&recovery->comparison);
+    if (has_quirk(&world->options, QUIRK_RECOVERY_DEMANDS_LESS))
+        stage_begin(world, STAGE_READ);
+    else
+        recovery_begin(world);
 }
 
 /* A run that has failed or lacks its evidence needs no further stage. */
@@ -496,6 +537,9 @@ bool recovery_advance(struct octo_world *world, char why[OCTO_WHY_BYTES])
         return true;
     case STAGE_READY:
         stage_begin(world, STAGE_READ);
+        return true;
+    case STAGE_SAMPLE:
+        stage_begin(world, STAGE_WRITE);
         return true;
     case STAGE_COMPARE:
         return compare_advance(world) || restart_begin(world);

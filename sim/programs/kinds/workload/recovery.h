@@ -1,12 +1,13 @@
 /* After the faults, a generated workload has to show that the cluster has recovered
  * (docs/programs/checks.md). Private to sim/programs/.
  *
- *     ready -> read everything -> write a new value -> read it back -> compare -> restart
- *                     ^                  ^-----------------'                         |
- *                     |                    if nobody has returned it                 |
- *                     '--------------------------------------------------------------'
+ *     ready -> read everything -> sample -> write a new value -> read it back -> compare -> restart
+ *       ^                                          ^-----------------'                         |
+ *       |                                            if nobody has returned it                 |
+ *       '--------------------------------------------------------------------------------------'
  *
- * The first stage needs `ready-again`, and the last two `local` and `last-restart`.
+ * The first stage needs `ready-again`, and the last two `local` and `last-restart`. The sample
+ * needs `local` and a disk error; see comparison.h.
  *
  * Each stage has `recovery` for its attempts. The reads come first, because a write may repair a
  * replica, or reuse the offset of a lost record. This chooses the operations and their nodes, and
@@ -22,6 +23,7 @@ enum recovery_stage {
     STAGE_RELEASE = 1, /* `ready` needs the computer of a client, which may hold a lock. */
     STAGE_READY,
     STAGE_READ,
+    STAGE_SAMPLE,
     STAGE_WRITE,
     STAGE_READ_BACK,
     STAGE_COMPARE,
@@ -45,12 +47,13 @@ struct recovery_node {
 /* A set of nodes has bit n for node n. */
 struct recovery {
     enum recovery_stage stage;
-    octo_time_ns since;     /* The stage began then. */
-    uint32_t rounds;        /* of STAGE_WRITE */
-    uint32_t answered;      /* These nodes have answered `ok` in this stage, */
-    uint32_t complete;      /* and these have done all that it asks for. */
-    uint32_t read;          /* These have completed STAGE_READ. */
-    uint32_t gains;         /* So many answers have shown a backlog shrink in this stage, */
+    octo_time_ns since; /* The stage began then. */
+    uint32_t rounds;    /* of STAGE_WRITE */
+    uint32_t answered;  /* These nodes have answered `ok` in this stage, */
+    uint32_t complete;  /* and these have done all that it asks for. */
+    uint32_t replied;   /* These have replied to a client in this stage, if only with an error. */
+    uint32_t read;      /* These have completed STAGE_READ. */
+    uint32_t gains;     /* So many answers have shown a backlog shrink in this stage, */
     octo_time_ns gained_at; /* and the last of them then. */
     bool dropped;           /* An answer has lacked what its node had returned before. */
     bool is_excused; /* The latest has come at the end of the stage, but what it lacks may still
