@@ -1,7 +1,7 @@
 elf_sources = files('elf/file.c', 'elf/functions.c', 'elf/rust_names.c', 'elf/symbols.c', 'elf/unwind.c')
 sim_sources = elf_sources + files(
   'base/child.c', 'base/host_limits.c',
-  'base/cache.c',
+  'base/cache.c', 'base/variables.c',
   'base/project.c',
   'base/clock.c',
   'base/crash_site.c',
@@ -294,6 +294,7 @@ sim_sources = elf_sources + files(
   'scenario/apply.c',
   'scenario/damage.c',
   'scenario/date.c',
+  'scenario/contradictions.c',
   'scenario/demands.c',
   'scenario/edition.c',
   'scenario/expected.c',

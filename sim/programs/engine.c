@@ -1,5 +1,6 @@
 /* This is the table through which the world runs programs. */
 #include "sim/programs/programs.h"
+#include "sim/base/variables.h"
 #include "sim/engine/registry.h"
 #include "sim/faults/claim.h"
 #include "sim/faults/exempt.h"
@@ -377,6 +378,7 @@ void programs_use(void)
         .compose_init = compose_init,
     };
 
+    variables_warn();
     programs_support_use(&support);
     programs_inspector = &debug_inspector;
     compose_translator_use(compose_translate);

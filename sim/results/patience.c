@@ -1,6 +1,7 @@
 #include "sim/results/patience.h"
 
 #include "kernel/kernel.h"
+#include "sim/base/variables.h"
 
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -50,12 +51,9 @@ uint64_t patience_scale(enum patience_limit limit, uint64_t full)
     static uint64_t percents[PATIENCE_LIMITS];
 
     octo_assert(limit != PATIENCE_LOOP);
-    if (percents[limit] == 0) {
-        const char *const text =
-            getenv(limit == PATIENCE_CALLS ? "OCTO_CALLS_PERCENT" : "OCTO_SECOND_PERCENT");
-        const uint64_t given = text != NULL ? strtoull(text, NULL, 10) : 0;
-        percents[limit] = given >= 1 && given <= 100 ? given : 100;
-    }
+    if (percents[limit] == 0)
+        percents[limit] = variable_limit(limit == PATIENCE_CALLS ? VARIABLE_CALLS_PERCENT
+                                                                 : VARIABLE_SECOND_PERCENT);
     return full / 100 * percents[limit];
 }
 

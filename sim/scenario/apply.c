@@ -115,5 +115,7 @@ bool entries_apply(const struct entries *entries, struct scenario_origin *origin
          (programs->checks_episodes && !check_action_add(entries, &scenario->options)) ||
          !keys_fit_needs(entries, programs)))
         return false;
+    if (programs != NULL)
+        contradictions_find(entries, &scenario->options);
     return octo_sim_host_narrow(&scenario->options, why) || entries_refuse(entries, 0, "%s", why);
 }

@@ -241,10 +241,12 @@ struct programs {
     enum client_recovery client_recovery;
     octo_time_ns load_gap_ns;    /* between operations, on average; 0: `load` is not given */
     octo_time_ns long_outage_ns; /* the most that one adds; 0: the search decides */
+    octo_time_ns may_lose_ns;    /* 0 also if `may-lose` is not given; see its text */
     bool is_trial;               /* The run is that of --try. */
     uint32_t rot_kinds;          /* bits of enum rot_how; 0: the usual ones */
     char **images_paths;         /* This is `images`, as a list of service.h. */
     char *ignored; /* the keys of the compose file that have no effect, as a sentence, or NULL */
+    char *contradictions;             /* between its keys, one sentence per line, or NULL */
     const struct avoidances *avoided; /* by its seeds; see sim/plan/avoidance.h; may be NULL */
     struct vary vary;
     struct environment environment; /* of --env and of a plan */

@@ -157,6 +157,7 @@ static void programs_free(struct programs *programs)
     free(programs->test.environment);
     free(programs->images_paths);
     free(programs->ignored);
+    free(programs->contradictions);
     free(programs->folder);
     free(programs->changes);
     free(programs->place.plan);

@@ -134,6 +134,9 @@ bool test_folder_imply(struct entries *entries);
 /* edition.c. edition_apply gives a scenario the defaults of its edition, before its own entries. */
 bool edition_apply(struct apply apply);
 
+/* contradictions.c. contradictions_find fills in `contradictions`, once all keys have been read. */
+void contradictions_find(const struct entries *entries, const struct octo_sim_options *options);
+
 /* These check the keys of their files against the rest of a scenario of programs, at the end. */
 bool workload_keys_fit(const struct entries *entries, struct octo_scenario *scenario);
 bool damage_keys_fit(const struct entries *entries, const struct octo_scenario *scenario);

@@ -2,6 +2,7 @@
  * memory. */
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/observe.h"
+#include "sim/base/variables.h"
 #include "sim/programs/tracer/state.h"
 #include "sim/results/patience.h"
 
@@ -13,7 +14,6 @@
 #define PROBE_MOST_NS   320000000u /* The time between two probes doubles up to this. */
 #define WAITING_SECONDS 2u         /* of CPU time, after which a loop that only waits is endless */
 #define WAITING_NS      (WAITING_SECONDS * OCTO_SECOND)
-#define ENDLESS_SECONDS 30u         /* after which any computation is */
 #define LONG_PROBE_NS   OCTO_SECOND /* The first long probe comes then, and others ever later. */
 #define MEMORY_TICKS    8u          /* of the watchdog, between two looks at a process's size */
 
@@ -111,10 +111,7 @@ static bool run_sampled(struct tracee *tracee, unsigned reasons, struct stop *st
 
 uint32_t tracer_endless_seconds(void)
 {
-    const char *const text = getenv("OCTO_COMPUTE_SECONDS");
-    const uint64_t given = text != NULL ? strtoull(text, NULL, 10) : 0;
-
-    return given >= WAITING_SECONDS && given < ENDLESS_SECONDS ? (uint32_t)given : ENDLESS_SECONDS;
+    return variable_limit(VARIABLE_COMPUTE_SECONDS);
 }
 
 /* Returns true if the thread spins, and otherwise describes its stop.

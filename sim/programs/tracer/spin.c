@@ -7,6 +7,7 @@
 #include "sim/programs/tracer/spin.h"
 
 #include "kernel/kernel.h"
+#include "sim/base/variables.h"
 #include "sim/programs/tracer/decode.h"
 #include "sim/programs/tracer/memo.h"
 #include "sim/programs/tracer/state.h"
@@ -16,8 +17,6 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define FIRST_LIMIT_US     10000u
-#define LIMIT_VARIABLE     "OCTO_PROBE_MICROSECONDS" /* for tests of the probe */
 #define STEPS_MAX          1000u
 #define STEPS_LONG         24000u
 #define STEPS_SHORT        32u
@@ -72,13 +71,10 @@ static void watchdog_look(int signal)
 
 bool watchdog_start(void)
 {
-    const char *const text = getenv(LIMIT_VARIABLE);
-    const uint64_t given = text != NULL ? strtoull(text, NULL, 10) : 0;
     const struct sigaction action = {.sa_handler = watchdog_look, .sa_flags = SA_RESTART};
     struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = WATCHDOG_SIGNAL};
 
-    watchdog.first_limit_ns =
-        1000 * (given >= 100 && given <= FIRST_LIMIT_US ? given : FIRST_LIMIT_US);
+    watchdog.first_limit_ns = 1000 * (uint64_t)variable_limit(VARIABLE_PROBE_MICROSECONDS);
     const struct timespec period = {.tv_nsec = (long)watchdog.first_limit_ns / 2};
     if (timer_create(CLOCK_MONOTONIC, &event, &watchdog.timer) != 0)
         return false;
