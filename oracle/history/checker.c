@@ -171,7 +171,9 @@ bool octo_elements_collect(struct checker *checker, struct elements *elements,
         const uint32_t number = octo_numbering_add(&elements->numbering, op->value);
         struct element *const element = &elements->items[number];
         if (number == known)
-            *element = (struct element){op->value, 0, OCTO_OP_NEVER, OCTO_OP_NEVER, OCTO_OP_NEVER};
+            *element =
+                (struct element){op->value, 0, OCTO_OP_NEVER, OCTO_OP_NEVER, OCTO_OP_NEVER, false};
+        element->may_be_lost |= op->may_be_lost;
         if (op->outcome == OCTO_OP_FAIL)
             element->failed = i;
         else if (element->attempts++ == 0)
@@ -187,7 +189,7 @@ bool octo_elements_collect(struct checker *checker, struct elements *elements,
 bool octo_elements_observe(struct checker *checker, const struct elements *elements, uint32_t read,
                            int64_t value, uint32_t *number)
 {
-    static const struct element unknown = {0, 0, OCTO_OP_NEVER, OCTO_OP_NEVER, OCTO_OP_NEVER};
+    static const struct element unknown = {.first = OCTO_OP_NEVER, .failed = OCTO_OP_NEVER};
 
     *number = octo_numbering_find(&elements->numbering, value);
     const struct element *const element =

@@ -96,6 +96,7 @@ struct element {
     uint32_t first;        /* the first of those to be invoked */
     uint32_t acknowledged; /* the first one to complete as OK */
     uint32_t failed;
+    bool may_be_lost; /* as one of them */
 };
 
 struct elements {

@@ -1,5 +1,6 @@
 /* A log. Acknowledgements and polls together say which value is at which offset. Each poll must
- * then be a run of consecutive records, and a final poll must reach the acknowledged end. */
+ * then be a run of consecutive records, and a final poll must reach the acknowledged end.
+ * A value that may be lost makes no record, because another one may get its offset. */
 #include "oracle/history/checker.h"
 
 #include <stdlib.h>
@@ -34,12 +35,31 @@ static int64_t offset_at(const struct octo_op *poll, uint32_t index)
     return poll->list[2 * (size_t)index];
 }
 
-static int64_t highest_offset(const struct octo_op *poll)
+static bool may_be_lost(const struct log *log, int64_t value)
+{
+    const uint32_t number = octo_numbering_find(&log->elements.numbering, value);
+
+    return number != OCTO_OP_NEVER && log->elements.items[number].may_be_lost;
+}
+
+static bool is_record(const struct log *log, const struct octo_op *poll, uint32_t index)
+{
+    return !may_be_lost(log, poll->list[2 * (size_t)index + 1]);
+}
+
+static bool acknowledges(const struct log *log, const struct octo_op *op)
+{
+    return op_succeeded(op, OCTO_OP_SEND) && !may_be_lost(log, op->value);
+}
+
+static int64_t highest_offset(const struct log *log, const struct octo_op *poll)
 {
     int64_t highest = OCTO_OP_NIL;
 
-    for (uint32_t i = 0; i < poll->count; i++)
-        highest = offset_at(poll, i) > highest ? offset_at(poll, i) : highest;
+    for (uint32_t i = 0; i < poll->count; i++) {
+        if (offset_at(poll, i) > highest && is_record(log, poll, i))
+            highest = offset_at(poll, i);
+    }
     return highest;
 }
 
@@ -123,6 +143,8 @@ static bool poll_observe(struct log *log, uint32_t number)
 
     for (uint32_t i = 0; i < poll->count; i++) {
         const int64_t offset = offset_at(poll, i), value = poll->list[2 * (size_t)i + 1];
+        if (may_be_lost(log, value))
+            continue;
         struct record *const record = record_observe(log, number, offset, value);
         if (record == NULL)
             return false;
@@ -158,7 +180,7 @@ static bool records_collect(struct log *log)
         const struct octo_op *const op = &checker->ops[i];
         if (op_succeeded(op, OCTO_OP_POLL) && !poll_observe(log, i))
             return false;
-        if (!op_succeeded(op, OCTO_OP_SEND))
+        if (!acknowledges(log, op))
             continue;
         struct record *const record = record_observe(log, i, op->result, op->value);
         if (record == NULL)
@@ -195,7 +217,7 @@ static uint32_t first_without(const struct log *log, const struct record *record
          i++) {
         if (op_succeeded(&ops[i], OCTO_OP_POLL) && ops[i].value <= record->offset &&
             ops[i].invoked > ops[record->source].completed &&
-            (ops[i].count == 0 || highest_offset(&ops[i]) > record->offset))
+            (ops[i].count == 0 || highest_offset(log, &ops[i]) > record->offset))
             return i;
     }
     return OCTO_OP_NEVER;
@@ -204,7 +226,7 @@ static uint32_t first_without(const struct log *log, const struct record *record
 static bool missing_report(struct log *log, const struct record *record, uint32_t poll)
 {
     struct checker *const checker = &log->checker;
-    const bool passes = highest_offset(&checker->ops[poll]) > record->offset;
+    const bool passes = highest_offset(log, &checker->ops[poll]) > record->offset;
     const bool returns = record->last_poll != OCTO_OP_NEVER && record->last_poll > poll;
     const bool skipped = passes && (returns || record->offset < log->first);
 
@@ -236,6 +258,8 @@ static bool poll_check(struct log *log, uint32_t number, bool final)
     uint32_t next = record_find(log, poll->value);
 
     for (uint32_t i = 0; i < poll->count && next < count; i++) {
+        if (!is_record(log, poll, i))
+            continue;
         if (offset_at(poll, i) > log->records[next].offset)
             return missing_report(log, &log->records[next], number);
         next += offset_at(poll, i) == log->records[next].offset;
@@ -276,11 +300,11 @@ static bool log_init(struct log *log)
         return false;
     for (uint32_t i = 0; i < checker->count; i++) {
         const struct octo_op *const op = &checker->ops[i];
-        if (op_succeeded(op, OCTO_OP_SEND)) {
+        if (acknowledges(log, op)) {
             timeline_add(&log->acknowledged, op->completed, i, op->result);
             timeline_add(&log->known, op->completed, i, op->result);
         } else if (op_succeeded(op, OCTO_OP_POLL)) {
-            timeline_add(&log->known, op->completed, i, highest_offset(op));
+            timeline_add(&log->known, op->completed, i, highest_offset(log, op));
             shown += op->count;
         } else if (op->function == OCTO_OP_POLL && op->result > log->first) {
             log->first = op->result;

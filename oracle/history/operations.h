@@ -62,6 +62,7 @@ struct octo_op {
     bool
         drains; /* This dequeue repeats until the queue is empty. As INFO it may remove anything. */
     bool undelivered; /* No byte of this INFO dequeue can reach a node, so it excuses nothing. */
+    bool may_be_lost; /* A crash may have undone this change of a set, a log or a queue. */
     uint32_t process; /* Processes are numbered from 0, without gaps. */
     uint32_t invoked, completed; /* distinct positions, in real-time order; INFO never completes */
     uint32_t answered;           /* `completed`, or the position of the answer INFO if it has one */

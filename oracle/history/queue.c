@@ -7,6 +7,7 @@
 struct item {
     uint32_t owed; /* enqueues that were acknowledged before the last dequeue began */
     uint32_t dequeues;
+    uint32_t undone; /* So many of those may be lost, which puts the element back. */
     uint32_t last_dequeue;
     uint32_t last_end; /* the dequeue that completes last */
     bool abandoned;
@@ -28,7 +29,8 @@ static bool dequeue_check(struct queue *queue, uint32_t op, bool duplicates)
         return false;
     const struct element *const element = &queue->elements.items[number];
     struct item *const item = &queue->items[number];
-    if (item->dequeues++ < element->attempts || duplicates) {
+    if (item->dequeues++ < element->attempts + item->undone || duplicates) {
+        item->undone += checker->ops[op].may_be_lost;
         item->last_dequeue = op;
         if (item->dequeues == 1 ||
             checker->ops[op].completed > checker->ops[item->last_end].completed)
@@ -61,7 +63,7 @@ static bool abandon_check(struct queue *queue, uint32_t op, bool duplicates)
     const bool returns =
         item->dequeues > 0 && checker->ops[item->last_end].completed > checker->ops[op].invoked;
     checker->finding->redelivered += returns;
-    if (returns || item->dequeues < element->attempts || duplicates)
+    if (returns || item->dequeues < element->attempts + item->undone || duplicates)
         return true;
     octo_checker_cite(checker, element->first, "enqueues %" PRId64, value);
     octo_checker_cite(checker, item->last_end, "returns %" PRId64, value);
@@ -84,7 +86,7 @@ static uint32_t abandoned_mark(struct queue *queue, struct last_read last, uint3
             continue;
         const uint32_t number = octo_numbering_find(&queue->elements.numbering, op->result);
         struct item *const item = &queue->items[number];
-        if (item->dequeues > 0 || item->abandoned ||
+        if (item->dequeues > 0 || item->abandoned || queue->elements.items[number].may_be_lost ||
             queue->elements.items[number].acknowledged == OCTO_OP_NEVER)
             continue;
         item->abandoned = true;
@@ -123,7 +125,8 @@ static void losses_check(struct queue *queue, struct last_read last)
             excused++;
             drain = op->drains ? i : drain;
         }
-        if (!op_succeeded(op, OCTO_OP_ENQUEUE) || op->completed > checker->ops[last.op].invoked)
+        if (!op_succeeded(op, OCTO_OP_ENQUEUE) || op->may_be_lost ||
+            op->completed > checker->ops[last.op].invoked)
             continue;
         struct item *const item =
             &queue->items[octo_numbering_find(&queue->elements.numbering, op->value)];

@@ -11,7 +11,9 @@
  *
  * Two rules depend on the level. Only in a linearizable set does a read prove what it returns. And
  * only there does a remove cancel several adds: a replica of an observed-remove set cancels just
- * those that it has seen. */
+ * those that it has seen.
+ *
+ * Once a write that may be lost has begun, nothing proves its state, and no read proves either. */
 #include "oracle/history/set_removals.h"
 
 enum state { ABSENT, PRESENT, STATES };
@@ -21,6 +23,7 @@ struct writes {
     uint32_t count, open;
     uint32_t closed_at; /* the position at which the latest one closed */
     uint32_t proof;     /* or OCTO_OP_NEVER */
+    bool may_be_lost;   /* as one of them */
 };
 
 struct course {
@@ -59,7 +62,8 @@ bool octo_removals_collect(struct removals *removals)
     if (removals->is_removed == NULL || removals->is_stale == NULL)
         return false;
     for (const struct octo_op *op = checker->ops; op < checker->ops + checker->count; op++) {
-        if (op->function == OCTO_OP_REMOVE && element_written(removals, op) != OCTO_OP_NEVER)
+        if ((op->function == OCTO_OP_REMOVE || op->may_be_lost) &&
+            element_written(removals, op) != OCTO_OP_NEVER)
             removals->is_removed[element_written(removals, op)] = true;
     }
     return true;
@@ -91,13 +95,15 @@ static void proof_offer(struct sweep *sweep, uint32_t element, enum state state,
     const struct writes *const others = &course->to[opposite(state)];
     const bool leaves_adds =
         !sweep->removals->linearizable && state == ABSENT && course->to[PRESENT].count > 1;
+    const bool may_change = course->to[state].may_be_lost ||
+                            (others->may_be_lost && sweep->ops[op].function == OCTO_OP_READ);
     /* A read that has the element takes effect after its first add has begun. */
     const uint32_t add = sweep->removals->elements->items[element].first;
     const uint64_t began =
         octo_max_u64(sweep->ops[op].invoked, state == PRESENT ? sweep->ops[add].invoked : 0);
 
     if (course->to[state].proof == OCTO_OP_NEVER && others->proof == OCTO_OP_NEVER &&
-        others->open == 0 && others->closed_at < began && !leaves_adds)
+        others->open == 0 && others->closed_at < began && !leaves_adds && !may_change)
         course->to[state].proof = op;
     if (!course->is_listed && needs_watching(sweep, course)) {
         course->is_listed = true;
@@ -107,8 +113,11 @@ static void proof_offer(struct sweep *sweep, uint32_t element, enum state state,
 
 /* ---- Writes ---------------------------------------------------------------------------------- */
 
-static void write_open(struct course *course, enum state state)
+static void write_open(struct course *course, const struct octo_op *write)
 {
+    const enum state state = state_after(write);
+
+    course->to[state].may_be_lost |= write->may_be_lost;
     course->to[state].count++;
     course->to[state].open++;
     course->to[opposite(state)].proof = OCTO_OP_NEVER;
@@ -247,7 +256,7 @@ bool octo_removals_follow(struct removals *removals, struct last_read last)
         for (; next < checker->count && sweep.ops[next].invoked < successes.entries[i].at; next++) {
             const uint32_t element = element_followed(&sweep, next);
             if (element != OCTO_OP_NEVER)
-                write_open(&sweep.courses[element], state_after(&sweep.ops[next]));
+                write_open(&sweep.courses[element], &sweep.ops[next]);
         }
         completion_take(&sweep, successes.entries[i].op);
     }

@@ -1,5 +1,5 @@
-/* The elements of a set that have a remove which did not fail. set.c judges the others. Private to
- * oracle/history/. */
+/* The elements of a set that have a remove which did not fail, or an add that may be lost. set.c
+ * judges the others. Private to oracle/history/. */
 #ifndef OCTO_ORACLE_HISTORY_SET_REMOVALS_H
 #define OCTO_ORACLE_HISTORY_SET_REMOVALS_H
 

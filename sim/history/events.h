@@ -32,6 +32,7 @@ struct event {
     bool is_first : 1;   /* FAIL: `value` is the first offset that a log has retained */
     bool is_final : 1;
     bool is_undelivered : 1;
+    bool may_be_lost : 1;
 };
 
 struct events {

@@ -40,7 +40,7 @@ static uint64_t number_of(const struct history *history, struct history_slice fo
 /* The members of a map that this reader uses. */
 struct members {
     struct history_slice type, function, process, client, client_id, key, value, index, time, error,
-        final, first, undelivered, settings;
+        final, first, undelivered, may_lose, settings;
 };
 
 static bool members_read(struct reading *reading, struct members *members)
@@ -62,6 +62,7 @@ static bool members_read(struct reading *reading, struct members *members)
         {"clientid", offsetof(struct members, client_id)},
         {"client", offsetof(struct members, client)},
         {"undelivered?", offsetof(struct members, undelivered)},
+        {"may-lose?", offsetof(struct members, may_lose)},
         {"octo/check", offsetof(struct members, settings)},
     };
 
@@ -127,6 +128,7 @@ static bool event_read(struct reading *reading)
         .has_reason = members.error.size > 0 && !history_is(history, members.error, "nil"),
         .is_final = history_is(history, members.final, "true"),
         .is_undelivered = history_is(history, members.undelivered, "true"),
+        .may_be_lost = history_is(history, members.may_lose, "true"),
         .kind = members.function.size == 0 && is_transaction(history, members.value)
                     ? EVENT_OPS + OCTO_OP_TXN
                     : events_kind(history, members.function),

@@ -1,6 +1,6 @@
 /* Jepsen's log, and the history.txt beside it. An event is a process, a type, a function, a value
- * and, optionally, the words :final and :undelivered and an error. It starts a line, or follows the
- * name of a logger:
+ * and, optionally, the words :final, :undelivered or :may-lose, and an error. It starts a line, or
+ * follows the name of a logger:
  *
  *     3 :invoke :write 4
  *     INFO  jepsen.util - 3 :ok :write 4
@@ -193,6 +193,7 @@ static bool value_read(struct history *history, struct history_slice line, struc
         if (event->is_final)
             mark = word_cut(history, &rest);
         event->is_undelivered = history_is(history, mark, ":undelivered");
+        event->may_be_lost = history_is(history, mark, ":may-lose");
     }
     if (!event->has_reason)
         return true;

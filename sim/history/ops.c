@@ -190,6 +190,7 @@ static bool complete(struct pairing *pairing, const struct event *event, uint32_
     source->answered = event->at;
     op->final = op->final || event->is_final;
     op->undelivered = event->is_undelivered;
+    op->may_be_lost = event->may_be_lost;
     op->answered = position;
     if (event->type == EVENT_INFO)
         return true;

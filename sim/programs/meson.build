@@ -74,7 +74,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'tracer/vsyscall.c', 'tracer/watches.c',
     'verdict/assertions.c', 'verdict/causes.c', 'verdict/census.c', 'verdict/clues.c', 'verdict/deliveries.c',
     'verdict/exit_report.c', 'verdict/harms.c', 'verdict/history_check.c', 'verdict/holders.c', 'verdict/operations.c',
-    'verdict/participation.c', 'verdict/stacks.c',
+    'verdict/losses.c', 'verdict/participation.c', 'verdict/stacks.c',
     'verdict/streaks.c', 'verdict/tests.c', 'verdict/timers.c', 'verdict/verdict.c',
   ) + custom_target('call-names', output: 'call_names.c',
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])

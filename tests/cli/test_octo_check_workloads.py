@@ -20,6 +20,11 @@ def op(function, argument=None, result=None, *, process=0, outcome="ok", final=F
             {**event, "type": outcome, "value": argument if result is None else result, **({"final?": True} if final else {})}]
 
 
+def unsafe(events):
+    """A crash may have undone this operation."""
+    return [events[0], {**events[1], "may-lose?": True}]
+
+
 def overlap(first, second):
     return [first[0], second[0], first[1], second[1]]
 
@@ -33,7 +38,8 @@ def edn(value):
 
 
 def log_line(event):
-    return " ".join(edn(event[key]) for key in ("process", "type", "f", "value")) + " :final" * ("final?" in event)
+    marks = "".join(f" :{mark}" for mark in ("final", "may-lose") if f"{mark}?" in event)
+    return " ".join(edn(event[key]) for key in ("process", "type", "f", "value")) + marks
 
 
 FORMS = {
@@ -96,6 +102,17 @@ HISTORIES = [
     ("an operator who removes a node", op("remove", "n3", process="admin")[1:] + ADDED, [], "ok"),
     ("a client with a name that only removes", ADDED + op("remove", 1, process="cleaner") + LACKS, [], "ok"),
     ("removes from independent sets", op("add", [5, 1]) + op("remove", [5, 1]) + op("read", [5, None], [5, [1]]), [], "resurrected"),
+    ("an add that may be lost", KEPT + unsafe(op("add", 1)) + HAS + LACKS, ATOMIC, "ok"),
+    ("or kept", KEPT + unsafe(op("add", 1)) + HAS, ATOMIC, "ok"),
+    ("which excuses no other", KEPT + unsafe(op("add", 1)) + op("read", None, [1]), [], "lost"),
+    ("and no return after a remove", KEPT + unsafe(op("add", 1)) + HAS + op("remove", 1) + HAS, [], "resurrected"),
+    ("a remove that may be lost", ADDED + unsafe(op("remove", 1)) + LACKS + HAS, ATOMIC, "ok"),
+    ("an offset that is used again", op("send", 7, 0) + unsafe(op("send", 8, 2)) + op("poll", 0, [[0, 7], [2, 8]]) + op("send", 9, 1)
+     + op("poll", 0, [[0, 7], [1, 9]], final=True), [], "ok"),
+    ("an older record that goes with it", op("send", 7, 0) + unsafe(op("send", 8, 2)) + op("poll", 0, [], final=True), [], "lost"),
+    ("an enqueue that may be lost", op("enqueue", 1) + unsafe(op("enqueue", 2)) + op("dequeue", None, 1) + op("dequeue"), [], "ok"),
+    ("a dequeue that may be undone", op("enqueue", 1) + unsafe(op("dequeue", None, 1)) + op("dequeue", None, 1) + op("dequeue"), [], "ok"),
+    ("but only once", op("enqueue", 1) + unsafe(op("dequeue", None, 1)) + 2 * op("dequeue", None, 1), [], "duplicated"),
     ("a store", PUT + op("batch", BATCH) + op("delete", [2, None]) + OPEN + op("scan", None, [[1, 20]]), STORE, "ok"),
     ("a write that a restart loses", PUT + OPEN + got(1, None), STORE, "lost"),
     ("a write that is not visible at once", PUT + SYNC + op("put", [1, 11]) + got(1, 10), STORE, "stale"),

@@ -7,6 +7,7 @@
  * data, which it restores from a journal. Other nodes pass operations on to it. The flaws are:
  *
  *     forgets     there is no journal
+ *     buffers     the journal is written every 300 ms, and at SIGTERM
  *     caches      other nodes repeat their last answer to a read, for half a second
  *     lags        other nodes leave the latest element out of a set, for 10 s after an add
  *     standby     other nodes answer only `fail`
@@ -338,7 +339,7 @@ static void perform(const char *request, int file, long snapshot)
             append(0, atol(value));
     }
     SAY("\n");
-    if (journal != NULL)
+    if (journal != NULL && !has("buffers"))
         fflush(journal);
 }
 
@@ -497,6 +498,29 @@ static void journal_open(void)
     journal = fopen("journal", "a");
 }
 
+static volatile sig_atomic_t stops;
+
+static void stop(int number)
+{
+    stops = number;
+}
+
+/* Returns the timeout of the next poll. */
+static int journal_tend(void)
+{
+    static long due;
+
+    if (!has("buffers"))
+        return -1;
+    if (stops != 0)
+        exit(0);
+    if (now_ms() >= due) {
+        fflush(journal);
+        due = now_ms() + 300;
+    }
+    return 50;
+}
+
 static int serve(void)
 {
     const struct sockaddr_in address = {AF_INET, htons(PORT), {INADDR_ANY}, {0}};
@@ -513,7 +537,9 @@ static int serve(void)
     if (bind(files[0].fd, (const struct sockaddr *)&address, sizeof address) != 0 ||
         listen(files[0].fd, 64) != 0)
         return 1;
-    for (bool waits = false; poll(files, (nfds_t)used, waits ? 1 : -1) >= 0;) {
+    if (has("buffers"))
+        signal(SIGTERM, stop);
+    for (bool waits = false; poll(files, (nfds_t)used, waits ? 1 : journal_tend()) >= 0;) {
         int unused = used;
         waits = false;
         for (int i = used - 1; i > 0; i--) {
@@ -535,7 +561,7 @@ static int serve(void)
             used += unused == used;
         }
     }
-    return 1;
+    return 1; /* This also writes the journal. */
 }
 
 int main(int argc, char **argv)

@@ -168,6 +168,7 @@ static void fault_counted(struct octo_world *world, enum octo_fault kind, uint32
     const uint32_t nodes = world->options.node_count;
 
     clues_fault(world, kind, actor);
+    losses_fault(world, kind, actor);
     if (policies->armed.kind == kind)
         policies->armed.at_ns = 0;
     if (policies->tie_ppm == 0 || actor == 0 || actor > nodes || world_faults_off(world))

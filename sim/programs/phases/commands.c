@@ -122,6 +122,7 @@ void commands_item(struct octo_world *world, const struct octo_item *item)
         return;
     case ITEM_LOOK:
         stacks_exercise(world);
+        (void)losses_clock(world);
         nodes_look(world);
         search_tick(world, item->token);
         cluster_look(world);

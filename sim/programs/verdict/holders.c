@@ -132,8 +132,8 @@ static void set_losses_say(struct octo_world *world, const struct history *histo
     evidence_add(world, "\n");
 }
 
-void holders_explain(struct octo_world *world, const struct history *history,
-                     const struct octo_ops_finding *finding)
+static void nodes_explain(struct octo_world *world, const struct history *history,
+                          const struct octo_ops_finding *finding)
 {
     struct holders holders = {.have = 0};
     struct octo_micro_op write;
@@ -164,6 +164,62 @@ void holders_explain(struct octo_world *world, const struct history *history,
     holders_say(world, holders.have, holders.lack, subject);
     if (history->model == HISTORY_MODEL_SET && holders.have != 0)
         set_losses_say(world, history, &holders);
+}
+
+/* Returns the operation that has written what a finding misses, or OCTO_OP_NEVER. A log that loses
+ * its end uses those offsets again, which shows as another anomaly. */
+static uint32_t writer_find(const struct history *history, const struct octo_ops_finding *finding,
+                            struct octo_micro_op *write)
+{
+    const struct octo_op *const first = &history->ops[finding->citations[0].op];
+    const bool reuses = strcmp(finding->anomaly, "two-values-at-one-offset") == 0 ||
+                        strcmp(finding->anomaly, "reordered") == 0;
+
+    *write =
+        (struct octo_micro_op){.value = reuses ? first->value : (int64_t)(finding->missing - 1)};
+    if (reuses)
+        return first->function == OCTO_OP_SEND ? finding->citations[0].op : OCTO_OP_NEVER;
+    if (strcmp(finding->anomaly, "lost") != 0)
+        return OCTO_OP_NEVER;
+    if (history->model == HISTORY_MODEL_LIST_APPEND)
+        return write_find(history, finding, write) ? finding->citations[0].op : OCTO_OP_NEVER;
+    for (uint32_t i = 0; i < history->count && finding->missing != 0; i++) {
+        const struct octo_op *const op = &history->ops[i];
+        if ((op->function == OCTO_OP_ADD || op->function == OCTO_OP_SEND ||
+             op->function == OCTO_OP_ENQUEUE) &&
+            op->value == write->value && op->outcome != OCTO_OP_FAIL)
+            return i;
+    }
+    return OCTO_OP_NEVER;
+}
+
+/* A crash after which some node still had the write has not taken it. */
+static void age_explain(struct octo_world *world, const struct history *history,
+                        const struct octo_ops_finding *finding)
+{
+    struct octo_micro_op write;
+    const uint32_t writer = writer_find(history, finding, &write);
+    const uint32_t reader = finding->citations[finding->citation_count - 1].op;
+    uint32_t seen = writer;
+
+    if (writer == OCTO_OP_NEVER)
+        return;
+    for (uint32_t i = writer; i < history->count; i++) {
+        bool has = false;
+        if (history->ops[i].outcome == OCTO_OP_OK && op_reads(&history->ops[i], &write, &has) &&
+            has)
+            seen = i;
+    }
+    losses_explain(world, &history->sources[writer], history->sources[seen].called,
+                   history->sources[reader].answered);
+}
+
+void holders_explain(struct octo_world *world, const struct history *history,
+                     const struct octo_ops_finding *finding)
+{
+    nodes_explain(world, history, finding);
+    if (finding->citation_count >= 2)
+        age_explain(world, history, finding);
 }
 
 /* ---- Registers ------------------------------------------------------------------------------- */
@@ -219,4 +275,6 @@ void holders_explain_register(struct octo_world *world, const struct history *hi
     (void)snprintf(subject, sizeof subject, "the latest write to key %.*s", (int)key.size,
                    history->text + key.at);
     holders_say(world, have, lack, subject);
+    if (have == 0 && history->operations[newer - history->sources].kind != OCTO_HISTORY_READ)
+        losses_explain(world, newer, newer->called, history->sources[blocked].answered);
 }

@@ -101,6 +101,7 @@ static void event_add(struct octo_world *world, const struct history_process *pr
     history->events = array_grown(history->events, history->event_count, sizeof *history->events);
     history->events[history->event_count++] =
         (struct history_event){.time = world->now,
+                               .clock = losses_clock(world),
                                .event = world->events,
                                .at = (uint32_t)history->size,
                                .operation = process->pending - 1,
@@ -129,7 +130,7 @@ uint32_t operations_lane(uint32_t computer)
 /* What follows the function of an event. Offsets count from there. */
 struct tail {
     struct history_slice value; /* size 0: none */
-    bool final, undelivered;
+    bool final, undelivered, may_lose;
     const char *error;
 };
 
@@ -157,6 +158,7 @@ static struct tail tail_of(const struct printed *printed)
     tail.error += strspn(tail.error, " ");
     tail.final = tail.value.size > 0 && mark_take(&tail.error, ":final");
     tail.undelivered = tail.value.size > 0 && mark_take(&tail.error, ":undelivered");
+    tail.may_lose = tail.value.size > 0 && mark_take(&tail.error, ":may-lose");
     return tail;
 }
 
@@ -181,6 +183,22 @@ static bool is_write(const struct printed_history *history, const struct printed
     return function_is(printed, ":txn") && memmem(line, strcspn(line, "\n"), "append", 6) != NULL;
 }
 
+/* A dequeue without an outcome has an excuse of its own. */
+static enum history_change change_of(const struct printed_history *history,
+                                     const struct printed *printed,
+                                     const struct history_event *invocation)
+{
+    const bool writes = is_write(history, printed, invocation);
+    const struct history_slice value = tail_of(printed).value;
+    const bool takes =
+        function_is(printed, ":dequeue") &&
+        strncmp(printed->function + printed->function_size + value.at, "nil", 3) != 0;
+
+    if (printed->type == TYPE_OK && (writes || takes))
+        return CHANGE_ACKNOWLEDGED;
+    return printed->type == TYPE_INFO && writes ? CHANGE_UNKNOWN : CHANGE_NONE;
+}
+
 /* The node that has served a printed operation is the last one that its client has heard from. */
 static void event_credit(struct octo_world *world, const struct printed *printed,
                          const struct history_event *invocation)
@@ -199,6 +217,9 @@ static void event_credit(struct octo_world *world, const struct printed *printed
     run->judgement->history.events[run->judgement->history.event_count - 1].lacks_reply =
         printed->type == TYPE_FAIL && run->computers[invocation->computer].connected &&
         (heard == 0 || run->clues->awaits_reply[invocation->computer]);
+    run->judgement->history.events[run->judgement->history.event_count - 1].change =
+        change_of(&run->judgement->history, printed, invocation);
+    losses_answered(world);
     census_note(world, &(struct census_operation){
                            .node = invocation->node != 0 ? invocation->node : heard,
                            .began = invocation->time,
@@ -451,6 +472,7 @@ static void event_write(const struct printed_history *history, size_t index, FIL
             valued ? printed.function + printed.function_size + value.at : "nil");
     fputs(tail.final ? ", :final? true" : "", file);
     fputs(tail.undelivered ? ", :undelivered? true" : "", file);
+    fputs(tail.may_lose ? ", :may-lose? true" : "", file);
     fputs(*rest != '\0' ? ", :error \"" : "", file);
     for (const char *at = rest; *at != '\0'; at++)
         fprintf(file, "%s%c", *at == '"' || *at == '\\' ? "\\" : "", *at);
@@ -528,5 +550,7 @@ void operations_end(struct octo_world *world)
     free(history->text);
     free(history->events);
     free(history->processes);
+    free(run_of(world)->judgement->losses.crashes);
+    run_of(world)->judgement->losses = (struct losses){.crashes = NULL};
     *history = (struct printed_history){.size = 0};
 }

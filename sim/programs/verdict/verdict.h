@@ -9,6 +9,7 @@
 #include "sim/programs/verdict/census.h"
 #include "sim/programs/verdict/clues.h"
 #include "sim/programs/verdict/deliveries.h"
+#include "sim/programs/verdict/losses.h"
 
 #define COMPLAINT_BYTES  224u
 #define NODE_NAMES_BYTES 160u
@@ -17,13 +18,20 @@
 /* A line that a client has printed about an operation. */
 struct history_event {
     octo_time_ns time;
+    octo_time_ns clock; /* of losses_clock */
     uint64_t event;     /* of the world */
     uint32_t at;        /* in the text of the history */
     uint32_t operation; /* the number of its invocation among the events */
     uint32_t computer;
     octo_node_id node; /* that a generated operation was sent to; otherwise 0 */
     bool undelivered;  /* It waits for that mark (deliveries.h). */
-    bool lacks_reply;  /* It is a `fail`, although no reply to the client's request has come. */
+    enum history_change {
+        CHANGE_NONE = 0,
+        CHANGE_ACKNOWLEDGED,
+        CHANGE_UNKNOWN
+    } change;         /* that it ends */
+    bool may_be_lost; /* It has that mark (losses.h). */
+    bool lacks_reply; /* It is a `fail`, although no reply to the client's request has come. */
 };
 
 /* A process of a client, in Jepsen's sense, which has an operation in flight or may begin one. */
@@ -73,6 +81,7 @@ struct judgement {
     struct printed_history history;
     enum history_gap gap; /* what the final reads have left out */
     struct deliveries deliveries;
+    struct losses losses;
     struct test_reader tests;         /* of `test` or `check` */
     char last_error[COMPLAINT_BYTES]; /* of an operation, as service_complaint returns it */
     octo_time_ns last_error_at;
@@ -251,8 +260,8 @@ void check_judged(struct octo_world *world, enum programs_check check, uint64_t 
 
 /* ---- holders.c ------------------------------------------------------------------------------- */
 
-/* These add to the evidence which nodes have a write that a final read lacks. The read `blocked` of
- * a register has begun after the operation `newer`, which may be NULL. */
+/* These add to the evidence which nodes have a write that a final read lacks, and how old it was
+ * at a crash. The read `blocked` of a register has begun after the operation `newer`, or NULL. */
 void holders_explain(struct octo_world *world, const struct history *history,
                      const struct octo_ops_finding *finding);
 void holders_explain_register(struct octo_world *world, const struct history *history,

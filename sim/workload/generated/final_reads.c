@@ -124,10 +124,37 @@ static bool returns_note(struct final_reads *reads, const struct generated_op *o
     return reveals;
 }
 
-static void offset_note(struct final_reads *reads, int64_t offset)
+static void offset_note(struct final_reads *reads, int64_t offset, int64_t value)
 {
-    if (offset >= reads->log_end)
-        reads->log_end = offset + (offset < GENERATED_NUMBER_MAX);
+    struct final_element *const element = element_find(reads, 0, value);
+    const int64_t end = offset + (offset < GENERATED_NUMBER_MAX);
+
+    if (element != NULL && end > element->end)
+        element->end = end;
+    if (end > reads->log_end && (element == NULL || !element->may_be_lost))
+        reads->log_end = end;
+}
+
+void final_reads_release(struct final_reads *reads, int64_t value, bool removes)
+{
+    struct final_element *const element = element_find(reads, 0, value);
+
+    octo_assert(element != NULL);
+    if (removes)
+        element->removed = false;
+    if (removes || element->may_be_lost)
+        return;
+    element->may_be_lost = true;
+    reads->missing -= element->acknowledged && !element->returned;
+    element->acknowledged = false;
+    if (element->end == 0 || element->end < reads->log_end)
+        return;
+    reads->log_end = 0;
+    for (const struct final_element *other = reads->elements;
+         other < reads->elements + reads->count; other++) {
+        if (!other->may_be_lost && other->end > reads->log_end)
+            reads->log_end = other->end;
+    }
 }
 
 static void element_acknowledge(struct final_reads *reads, int64_t key, int64_t value)
@@ -155,7 +182,8 @@ void final_reads_note(struct final_reads *reads, const struct generated_op *op,
         element_acknowledge(reads, 0, answer->numbers[0]);
     (void)returns_note(reads, op, answer);
     for (size_t i = 0; reads->kind == GENERATED_LOG && i < answer->count; i += 2)
-        offset_note(reads, answer->numbers[i]);
+        offset_note(reads, answer->numbers[i],
+                    op->function == FUNCTION_SEND ? op->parts[0].value : answer->numbers[i + 1]);
     for (const struct generated_part *part = op->parts; part < op->parts + op->count; part++) {
         if (part->writes)
             element_acknowledge(reads, part->key, part->value);
@@ -239,7 +267,7 @@ static bool key_is_whole(const struct final_reads *reads, const struct generated
                 (uint16_t)((element->nodes & ~(1u << op->node)) | (uint32_t)has << op->node);
             continue;
         }
-        whole &= has || !(element->acknowledged || element->returned);
+        whole &= has || element->may_be_lost || !(element->acknowledged || element->returned);
         step->gains |= has && !had;
         step->drops |= had && !has;
         element->nodes |= (uint16_t)(has << op->node);

@@ -11,6 +11,8 @@ struct final_element {
     int64_t key, value;
     bool acknowledged; /* or abandoned. Otherwise it may or may not have been written. */
     bool returned;     /* by a read of a set or a list, or by a dequeue */
+    bool may_be_lost;  /* so no final read waits for it */
+    int64_t end;       /* In a log, this follows the highest offset at which it was seen. */
     uint16_t nodes;    /* These have returned it in their final reads. */
     uint16_t holders;  /* The latest read of a set on each of these nodes has returned it. */
     bool removed;      /* A remove has succeeded, so no final read may have it. */
@@ -29,7 +31,8 @@ struct final_reads {
     enum generated_kind kind;
     struct final_element *elements; /* sorted by key and value */
     size_t count;
-    int64_t log_end;  /* This follows the highest offset that any client has seen. */
+    int64_t
+        log_end; /* This follows the highest offset that any client has seen, and that must stay. */
     uint64_t missing; /* acknowledged elements that have not been returned */
     uint64_t excused; /* The caller sets this: so many may be missing from a queue. */
     uint64_t drained; /* The final reads have dequeued this many. */
@@ -43,6 +46,9 @@ struct final_reads {
 void final_reads_invoked(struct final_reads *reads, const struct generated_op *op);
 void final_reads_note(struct final_reads *reads, const struct generated_op *op,
                       const struct answer *answer);
+
+/* final_reads_release ends the wait for a write of a value, or for its removal: it may be lost. */
+void final_reads_release(struct final_reads *reads, int64_t value, bool removes);
 
 /* final_reads_may_remove says whether the element of a remove is acknowledged, is not known to be
  * removed, and was in the latest read on the operation's node. */

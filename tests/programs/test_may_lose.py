@@ -1,0 +1,166 @@
+"""The key `may-lose`, and the age of a lost write in reports (docs/programs/checks.md).
+
+usage: test_may_lose.py BUILD [Ages | Workloads | Reports | Redis]
+
+The server is that of workloads.c. With the flaw `truncates`, each restart loses the latest change.
+"""
+import json
+import shutil
+import unittest
+
+from scenario import BUILD, Case, example
+
+LOST = "consistency: lost"
+EXCUSE = "writes that 'may-lose' lets a crash take"
+HINT = "add 'may-lose' under 'programs'"
+
+
+def crash(time, fault="kill", node=1):
+    return f"crash by=n{node} time={time} fault={fault} down=50ms"
+
+
+def op(time, command):
+    return f'op time={time} command="{command}"'
+
+
+ADDS = op("100ms", "add 1"), op("1s", "add 2")
+
+
+class Served(Case):
+    def setUp(self):
+        super().setUp()
+        shutil.copy(BUILD / "tests/workloads", self.folder)
+
+    def served(self, may_lose, workload="set", flaws="truncates", steps=(), **keys):
+        if may_lose is not None:
+            keys["may-lose"] = may_lose
+        keys["more"] = keys.get("more", "schedule: {from: 10ms, to: 5s}\n") + f"steps: {json.dumps(steps)}\n" * bool(steps)
+        self.scenario(**{"workload": workload, "time": "5s", "recovery": "2s", "clients": 1, "invoke": "exec $OCTO_FILES/workloads invoke",
+                         "node": f"exec $OCTO_FILES/workloads serve {workload} {flaws}", **keys})
+
+    def replay(self, *lines, expect="ok"):
+        """octo-check has to judge the history in the same way."""
+        (self.folder / "hand.plan").write_text("\n".join(["octo-plan 2", "scenario test.yaml", "rules 6", "", *lines, ""]))
+        done = self.tool("octo-sim", "--replay", "hand.plan", "--strict", "--json", "--history", "run.edn")
+        self.assertTrue(done.stdout, done.stderr)
+        self.assertIn(done.returncode, (0, 1), done.stdout)
+        run = json.loads(done.stdout)
+        self.assertRegex(run["signature"] if run["verdict"] == "broken" else run["verdict"], f"^({expect})$", run["why"])
+        self.tool("octo-check", "run.edn", status=int(expect != "ok"))
+        return run
+
+    def report(self):
+        return self.tool("octo-sim", "--replay", "hand.plan").stdout
+
+    def search(self, scenario, seeds, *words, status):
+        done = self.tool("octo-sim", scenario, "--seeds", f"1..{seeds}", "--jobs", 1, "--json", *words, status=status, timeout=None)
+        return [json.loads(line) for line in done.stdout.splitlines()[:-1]]
+
+
+class Ages(Served):
+    def test_a_crash_may_take_only_young_writes(self):
+        self.served("1s")
+        self.assertEqual(self.replay(*ADDS, crash("1900ms"))["excused_cases"], {EXCUSE: 1})
+        self.replay(*ADDS, crash("2100ms"), expect=LOST)
+        self.served("1s", flaws="forgets")
+        self.replay(*ADDS, crash("1900ms"), expect=LOST)
+
+    def test_a_power_loss_is_a_crash_and_sigterm_is_not(self):
+        self.served("1s", setup="touch journal", **{"power-losses": "on"})
+        self.replay(ADDS[0], crash("500ms", "power-loss"))
+        self.served("1s")
+        self.replay(*ADDS, crash("1100ms", "terminate"), expect=LOST)
+        self.assertIn("'may-lose' does not apply", self.report())
+
+    def test_an_earlier_crash_excuses_nothing(self):
+        self.served("1s")
+        self.replay(ADDS[0], op("700ms", "read"), ADDS[1], crash("500ms"), crash("1100ms", "terminate"), expect=LOST)
+
+    def test_pauses_and_faults_of_disks_do_not_count(self):
+        for step in "pause n1", "pause n2", "slow disk of n1", "fail disk of n1", "fill disk of n1":
+            with self.subTest(step):
+                self.served("1s", nodes=2, steps=[f"at 1200ms {step} for 2s"])
+                self.replay(*ADDS, "step of=1", crash("3500ms"))
+                self.replay(*ADDS, "step of=1", crash("4900ms"), expect=LOST)
+                self.assertRegex(self.report(), r"was 3\d{3} ms old .*, or 1\d{3} ms without pauses")
+
+    def test_an_error_that_goes_on_does_not_count(self):
+        self.served("1s", node="(sleep 1.2; echo >other; sleep 9) & exec $OCTO_FILES/workloads serve set truncates", **{"disk-errors": "on"})
+        for operations, expect in (1, LOST), (100, "ok"):
+            self.replay(*ADDS, f"io-fault by=n1 life=1 what=write path=other nth=1 how=write-failed operations={operations}",
+                        crash("3500ms"), expect=expect)
+
+    def test_zero_allows_only_the_loss_of_what_was_never_acknowledged(self):
+        """The server gives no outcome for the value 6."""
+        for consistency in "eventual", "linearizable":
+            for may_lose, value, fault, passes in ((None, 6, "kill", False), ("0s", 6, "kill", True),
+                                                   ("0s", 6, "terminate", False), ("0s", 7, "kill", False)):
+                with self.subTest(consistency, may_lose=may_lose, value=value, fault=fault):
+                    self.served(may_lose, flaws="truncates doubts", consistency=consistency)
+                    self.replay(ADDS[0], op("1s", f"add {value}"), op("1100ms", "read"), crash("3s", fault),
+                                expect="ok" if passes else "consistency: (lost|stale-read)")
+
+
+class Workloads(Served):
+    def test_each_kind_of_change_may_be_undone(self):
+        for workload, lines, anomaly in (
+                ("log", [op("100ms", "send 1"), op("1s", "send 2"), op("1100ms", "poll 0")], "lost"),
+                ("log", [op("100ms", "send 1"), op("1s", "send 2"), op("3s", "send 3"), op("3500ms", "send 4")], "two-values-at-one-offset"),
+                ("queue", [op("100ms", "enqueue 1"), op("1s", "enqueue 2")], "lost")):
+            with self.subTest(lines):
+                self.served("1s", workload, recovery="30s")
+                self.assertLess(self.replay(*lines, crash("1500ms"))["virtual_ns"], 30e9, "the final reads have waited")
+                self.replay(*lines, crash("2500ms"), expect=f"consistency: {anomaly}")
+                self.assertIn("that is more than 'may-lose: 1s' allows", self.report())
+
+    def test_a_server_that_writes_in_time_passes_and_a_later_one_fails(self):
+        for workload, keys in ("set", {"consistency": "linearizable"}), ("log", {}), ("queue", {}):
+            with self.subTest(workload):
+                keys = {"flaws": "buffers", "mix": "swarm", "time": "3s", "load": "40/s", "clients": 2, "more": "faults: {kill: on}\n", **keys}
+                self.served("500ms", workload, **keys)
+                self.assertTrue(any(EXCUSE in run["excused_cases"] for run in self.search("test.yaml", 12, status=0)))
+                self.served("20ms", workload, **keys)
+                self.assertEqual(self.search("test.yaml", 32, status=1)[-1]["property"], "consistency")
+
+    def test_the_others_refuse_the_key(self):
+        for workload in "register", "list-append", "bank", "lock":
+            self.served("1s", workload)
+            self.assertIn(f"'may-lose' applies to set, log and queue, not to '{workload}'", self.tool("octo-sim", "test.yaml", status=2).stderr)
+        for keys in {"workload": "store"}, {"client": "true"}, {"check": "true"}, {"workload": "set", "invoke": "cat", "may-lose": "soon"}:
+            self.scenario(**{"may-lose": "1s", **keys})
+            self.assertIn("'may-lose'", self.tool("octo-sim", "test.yaml", status=2).stderr)
+
+
+class Reports(Served):
+    def test_a_loss_has_an_age_and_the_key_is_named_where_it_applies(self):
+        for workload, write in (("set", "add {}"), ("log", "send {}"), ("queue", "enqueue {}"),
+                                ("list-append", "txn append 1 {}"), ("register", "write 1 {}")):
+            with self.subTest(workload):
+                self.served(None, workload)
+                self.replay(op("100ms", write.format(1)), op("1s", write.format(2)), crash("1500ms"), expect=f"{LOST}|linearizable: .*")
+                self.assertRegex(self.report(), r"(?m)^  age +the write was 4\d\d ms old when n1 was killed at 15\d\d ms$")
+                self.assertEqual(HINT in self.report(), workload in ("set", "log", "queue"))
+
+    def test_a_write_that_was_only_read(self):
+        self.served(None, flaws="truncates doubts")
+        self.replay(ADDS[0], op("1s", "add 6"), op("1100ms", "read"), crash("3s"), expect=LOST)
+        self.assertRegex(self.report(), f"the write had not been acknowledged when n1 was killed.*\n.*{HINT}")
+
+    def test_a_crash_that_the_write_has_survived_is_not_blamed(self):
+        self.served(None, nodes=2)
+        self.replay(*ADDS, crash("1100ms", node=2), op("2s", "read"), crash("3s", "terminate"), expect=LOST)
+        self.assertNotRegex(self.report(), "  age |may-lose")
+
+
+class Redis(Served):
+    def test_everysec_keeps_its_promise_and_no_does_not(self):
+        self.needs("redis-server", module="redis")
+        scenario = example("redis-may-lose.yaml")
+        runs = self.search(scenario, 32, status=0)
+        self.assertEqual([run["verdict"] for run in runs], ["ok"] * 32)
+        self.assertTrue(all(run["faults"]["power-loss"] for run in runs))
+        self.assertEqual(self.search(scenario, 32, "--env", "APPENDFSYNC=no", status=1)[-1]["signature"], LOST)
+
+
+if __name__ == "__main__":
+    unittest.main(defaultTest=["Ages", "Workloads", "Reports"])
