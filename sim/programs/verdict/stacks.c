@@ -106,10 +106,11 @@ void stacks_warn(struct octo_world *world, uint32_t nodes)
     for (uint32_t rest = nodes; rest != 0; rest &= rest - 1)
         computers[nodes_nth(rest, 0)] = true;
     stacks_read(world, computers, run->judgement->warned_stacks);
+    const char *const all = strstr(run->judgement->warned_stacks, HEADING);
     for (uint32_t rest = nodes; rest != 0; rest &= rest - 1) {
         const char *const host = linux_name(run->model, nodes_nth(rest, 0));
         (void)snprintf(owner, sizeof owner, " on %s ", host);
-        const char *const stack = strstr(run->judgement->warned_stacks, owner);
+        const char *const stack = all != NULL ? strstr(all, owner) : NULL;
         const char *const next = stack != NULL ? strchr(stack, '\n') : NULL;
         const char *const frame = next != NULL && strspn(next + 1, " ") == 6 ? next + 7 : "";
         (void)snprintf(name, sizeof name, "%s%s%.*s", host, *frame != '\0' ? " in " : "",
