@@ -68,6 +68,8 @@ class Subject:
         for result in runs:
             if result["verdict"] == "broken" and result["property"] != "non-vacuous":
                 return result
+        if summary["ok"] == 0 and runs[0]["verdict"] == "broken":  # A version may refuse all writes.
+            return runs[0]
         if summary["ok"] != self.seeds:
             raise StepError(f"{self.name}: no seed fails, but only {summary['ok']} of {self.seeds} pass")
         return None
