@@ -110,6 +110,7 @@ sim_sources = elf_sources + files(
   'main/test_command.c',
   'main/test_environment.c',
   'main/test_inputs.c',
+  'main/test_words.c',
   'main/run/trace_output.c',
   'main/run/trial.c',
   'main/run/verify.c',

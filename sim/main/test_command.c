@@ -8,6 +8,7 @@
 #include "sim/main/test_build.h"
 #include "sim/main/test_environment.h"
 #include "sim/main/test_inputs.h"
+#include "sim/main/test_words.h"
 #include "sim/main/run/outcome.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/source.h"
@@ -16,7 +17,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -28,7 +28,6 @@
 #define SCENARIO_FILE    "test.yaml"
 #define CACHE_REFUSAL    "cannot write to the cache: %s; OCTO_CACHE names another"
 #define COMPILER_REFUSAL "that would simulate the compiler; run: "
-#define GO_MARK          "test.paniconexit0" /* Every test binary of Go has this flag. */
 
 __attribute__((format(printf, 2, 3))) static bool refuse(char *error, const char *format, ...)
 {
@@ -141,28 +140,6 @@ static const char *file_name(const char *path)
     return strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
 }
 
-/* Returns the place of a flag, with or without a value, or 0. */
-static size_t flag_find(char *const *words, const char *flag)
-{
-    for (size_t i = 1; words[i] != NULL; i++) {
-        if (strcspn(words[i], "=") == strlen(flag) && strncmp(words[i], flag, strlen(flag)) == 0)
-            return i;
-    }
-    return 0;
-}
-
-/* Returns the place of the word that names a tool, as a program or as Python's module; or -1. */
-static int tool_find(char *const *words, const char *tool)
-{
-    const size_t flag = flag_find(words, "-m");
-
-    if (strcmp(file_name(words[0]), tool) == 0)
-        return 0;
-    return flag != 0 && words[flag + 1] != NULL && strcmp(words[flag + 1], tool) == 0
-               ? (int)flag + 1
-               : -1;
-}
-
 static void word_write(const char *word, FILE *out)
 {
     char quoted[PATH_MAX];
@@ -195,12 +172,13 @@ static bool compiler_refuse(const struct test_command *test, char *error)
 {
     char *const *const words = test->words;
     const char *const verb = words[1] != NULL && words[1][0] == '+' ? words[2] : words[1];
-    const bool is_go = verb != NULL && tool_find(words, "go") == 0 && strcmp(verb, "test") == 0;
+    const bool is_go =
+        verb != NULL && test_tool_find(words, "go") == 0 && strcmp(verb, "test") == 0;
     char *advice = NULL;
     size_t size = 0;
 
     if (!is_go &&
-        (verb == NULL || tool_find(words, "cargo") != 0 ||
+        (verb == NULL || test_tool_find(words, "cargo") != 0 ||
          (strcmp(verb, "test") != 0 && strcmp(verb, "t") != 0 && strcmp(verb, "nextest") != 0)))
         return true;
     FILE *const out = open_memstream(&advice, &size);
@@ -226,7 +204,7 @@ static bool is_temporary(const char *program)
 
 enum test_runner test_runner_of(char *const *words, char *const *variables)
 {
-    if (flag_find(words, "-" GO_MARK) != 0)
+    if (test_flag_find(words, "-" GO_MARK) != 0)
         return RUNNER_GO;
     for (; variables != NULL && *variables != NULL; variables++) {
         if (strncmp(*variables, "CARGO_MANIFEST_DIR=", strlen("CARGO_MANIFEST_DIR=")) == 0 &&
@@ -243,94 +221,8 @@ static void kind_find(struct test_command *test)
     char *const *const words = test->words;
 
     for (size_t i = 0; i < sizeof listing / sizeof listing[0]; i++)
-        test->lists |= flag_find(words, listing[i]) != 0;
+        test->lists |= test_flag_find(words, listing[i]) != 0;
     test->under_runner = is_temporary(words[0]) || test_runner_of(words, environ) != RUNNER_NONE;
-}
-
-static bool has_flag(char *const *words, const char *flag)
-{
-    const size_t place = flag_find(words, flag);
-
-    return place != 0 && !test_word_silences(words, place);
-}
-
-/* pytest obeys only its last -r, so the flag follows that of the user and repeats its letters. */
-static const char *pytest_flag(char *const *words, size_t *after)
-{
-    static char flag[64] = "";
-    const char *letters = "";
-
-    for (size_t i = *after + 1; words[i] != NULL && strcmp(words[i], "--") != 0; i++) {
-        const char *const at =
-            words[i][0] == '-' ? words[i] + 1 + strspn(words[i] + 1, "lqsvx") : "";
-        if (*at != 'r' || (at[1] == '\0' && words[i + 1] == NULL))
-            continue;
-        letters = at[1] != '\0' ? at + 1 : words[++i];
-        *after = i;
-    }
-    (void)snprintf(flag, sizeof flag, "-r%.40sfEp", letters);
-    return flag;
-}
-
-/* A fix shows only if the output names the tests that pass. This returns the flag for that, or
- * NULL, and the word that it has to follow. */
-static const char *naming_flag(const struct test_command *test, const struct program_file *program,
-                               size_t *after)
-{
-    char *const *const words = test->words;
-
-    *after = 0;
-    if (test->lists)
-        return NULL;
-    if (tool_find(words, "pytest") >= 0) {
-        *after = (size_t)tool_find(words, "pytest");
-        return pytest_flag(words, after);
-    }
-    *after = strcmp(file_name(words[0]), "npx") == 0 && words[1] != NULL;
-    if (strcmp(file_name(words[*after]), "jest") == 0)
-        return has_flag(words, "--verbose") ? NULL : "--verbose";
-    if (strcmp(file_name(words[*after]), "vitest") == 0)
-        return has_flag(words, "--reporter") ? NULL : "--reporter=verbose";
-    *after = 0;
-    if (tool_find(words, "unittest") > 0) {
-        while (words[*after + 1] != NULL)
-            ++*after;
-        return flag_find(words, "-v") == 0 ? "-v" : NULL;
-    }
-    return program->bytes != NULL && program->size > 4 &&
-                   memcmp(program->bytes, "\177ELF", 4) == 0 && !has_flag(words, "-test.v") &&
-                   memmem(program->bytes, program->size, "testing.(*M).Run", 16) != NULL &&
-                   memmem(program->bytes, program->size, GO_MARK, strlen(GO_MARK)) != NULL
-               ? "-test.v"
-               : NULL;
-}
-
-bool test_word_silences(char *const *words, size_t index)
-{
-    /* These are patterns of the program, of its flags, and of a flag and its value in two words. */
-    static const struct {
-        const char *program, *flags, *flag, *value;
-    } quiet[] = {
-        {"*/deps/*", "@(-q|--quiet|--format=terse)", "--format", "terse"},
-        {"?(*/)ctest", "@(-Q|--quiet)", "", ""},
-        {"?(*/)@(pytest|python*)", "--no-summary", "", ""},
-        {"?(*/)@(npx|jest|vitest)", "@(--verbose=false|--reporter=dot)", "--reporter", "dot"},
-        {"?(*/)node", "--test-reporter=dot", "--test-reporter", "dot"},
-        {"*", "@(--gtest_brief?(=*)|-test.v=false)", "", ""},
-    };
-    const char *const word = words[index], *const next = words[index + 1];
-
-    for (size_t i = 0; index > 0 && i < sizeof quiet / sizeof quiet[0]; i++) {
-        const char *const flag = quiet[i].flag, *const value = quiet[i].value;
-        if (fnmatch(quiet[i].program, words[0], FNM_EXTMATCH) != 0)
-            continue;
-        if (fnmatch(quiet[i].flags, word, FNM_EXTMATCH) == 0 ||
-            (flag[0] != '\0' &&
-             ((strcmp(word, flag) == 0 && next != NULL && strcmp(next, value) == 0) ||
-              (strcmp(word, value) == 0 && strcmp(words[index - 1], flag) == 0))))
-            return true;
-    }
-    return false;
 }
 
 /* ---- The scenario ---------------------------------------------------------------------------- */
@@ -508,7 +400,8 @@ bool test_command_save(struct test_command *test, char error[OCTO_SCENARIO_ERROR
     if (test->under_runner)
         test_build_describe(test->words[0], draft.build);
     program_map(&program);
-    draft.flag = naming_flag(test, &program, &draft.flag_after);
+    if (!test->lists)
+        draft.flag = test_naming_flag(test->words, program.bytes, program.size, &draft.flag_after);
     const bool saved = files_save(test, &draft, &program, error);
     if (program.bytes != NULL)
         (void)munmap(program.bytes, program.size);

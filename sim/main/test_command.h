@@ -63,10 +63,6 @@ bool test_command_save(struct test_command *test,
 enum test_runner { RUNNER_NONE = 0, RUNNER_GO, RUNNER_CARGO };
 enum test_runner test_runner_of(char *const *words, char *const *variables);
 
-/* test_word_silences says whether words[index] only keeps a known runner from naming the tests that
- * pass, so that a scenario leaves it out. */
-bool test_word_silences(char *const *words, size_t index);
-
 /* test_command_build compiles the test of a scenario that has `test-build`, and writes the path of
  * the binary. Go's is kept in the cache, for test_command_drop with the zeroed *built. False:
  * `error` says what has failed. */

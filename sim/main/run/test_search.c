@@ -307,8 +307,10 @@ static void always_settle(struct test_search *search, uint64_t last_seed)
     struct octo_sim_options options = arguments->options;
     bool is_open = false;
 
-    for (struct test_finding *finding = search->findings; finding < end; finding++)
-        is_open |= finding->always &= finding->runs > last_seed - arguments->first;
+    for (struct test_finding *finding = search->findings; finding < end; finding++) {
+        finding->always &= finding->runs > last_seed - arguments->first;
+        is_open |= finding->always;
+    }
     request.options = &options;
     request.block = search->block;
     for (uint64_t done = last_seed - arguments->first + 1; is_open && done < TEST_ALWAYS_SEEDS;
@@ -316,8 +318,10 @@ static void always_settle(struct test_search *search, uint64_t last_seed)
         octo_sim_options_seed(&options, arguments->first + done);
         const bool made = run_make(&request, &result);
         is_open = false;
-        for (struct test_finding *finding = search->findings; finding < end; finding++)
-            is_open |= finding->always &= made && fails_with(&result, finding->signature);
+        for (struct test_finding *finding = search->findings; finding < end; finding++) {
+            finding->always &= made && fails_with(&result, finding->signature);
+            is_open |= finding->always;
+        }
     }
 }
 

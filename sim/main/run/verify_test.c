@@ -6,6 +6,7 @@
 #include "sim/base/texts.h"
 #include "sim/main/test_build.h"
 #include "sim/main/test_environment.h"
+#include "sim/main/test_words.h"
 #include "sim/plan/folder.h"
 #include "sim/plan/portable.h"
 #include "sim/scenario/source.h"
