@@ -239,6 +239,7 @@ void fuzz_seeds(const char *directory)
         "file-kept by=n1 life=2 what=others\nfile-lost by=n1 life=2 what=open path=a nth=1\n");
     SEED_TEXT(directory, "overlaps",
               PROGRAMS "rate 1/2 plan=1\nwindow 5ms after n1 prints 'a #'\n"
+                       "loses rename a#, write *\n"
                        "partition time=1s cut=n1/n2 for=2s\naction time=2s name=\"compact\"\n");
     SEED_TEXT(directory, "host-files",
               PROGRAMS

@@ -377,7 +377,9 @@ foreach name, flag : {'counter': '-pie', 'counter-fixed': '-no-pie'}
 endforeach
 # Each runs the `cases` of programs/test_SCRIPT.py, or all. The default script has the test's name. They take the build
 # folder, in which they may use any of these programs. All but the slow ones run with sanitizers.
-programs_needs = [guests, octo_sim, octo_min, octo_farm, octo_check, octo_view]
+omissions = executable('omissions', 'programs/omissions.c', dependencies: [programs_engine, sim],
+  c_args: strict + ['-D_GNU_SOURCE'], kwargs: plain)
+programs_needs = [guests, omissions, octo_sim, octo_min, octo_farm, octo_check, octo_view]
 programs_tests = {
   'aims': {},
   'assertions': {'cases': ['Lines', 'Searches', 'Setup']},
@@ -429,6 +431,8 @@ programs_tests = {
   'recovery': {'cases': ['Clients', 'Workloads', 'Backlogs']},
   'released': {'cases': ['Recorded'], 'suites': ['short']},
   'released-examples': {'script': 'released', 'cases': ['Examples'], 'suites': ['slow']},
+  'omissions': {'cases': ['Others']},
+  'omitted-classes': {'script': 'omissions', 'cases': ['Clusters', 'Stores'], 'suites': ['slow']},
   'removes': {},
   'replicas': {'cases': ['Mistakes'], 'suites': ['slow']},
   'reports': {},

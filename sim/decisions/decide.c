@@ -1,4 +1,5 @@
 /* Decisions under a plan, and the recorder. */
+#include "sim/plan/fault_classes.h"
 #include "sim/world/guard.h"
 #include "sim/base/host_memory.h"
 #include "sim/decisions/table.h"
@@ -238,6 +239,19 @@ uint64_t world_decide(struct octo_world *world, const struct octo_key *key)
     return decide_planned(world, &copy);
 }
 
+/* The class of an error at a file operation and of the last restart follows from a value, so their
+ * callers ask. A power loss at the creation of a node may never come, so it counts only then. */
+static bool is_admitted(struct octo_world *world, const struct octo_key *key, bool drawn)
+{
+    const enum fault_class which =
+        plan_decision_class(&world->options, &(struct octo_plan_line){.key = *key});
+
+    if (key->purpose == OCTO_DECIDE_CRASH && key->detail == OCTO_CRASH_FORMAT)
+        return !drawn || !world_leaves_out(world, which);
+    return fault_set_has(FAULT_SET_LAST, which) ||
+           world_admits(world, which, drawn && key->purpose != OCTO_DECIDE_STEP);
+}
+
 __attribute__((noinline)) bool world_chance_planned(struct octo_world *world,
                                                     const struct octo_key *key, uint32_t ppm,
                                                     bool forced, uint64_t *bits)
@@ -252,6 +266,8 @@ __attribute__((noinline)) bool world_chance_planned(struct octo_world *world,
         *bits = seeded_bits(world, key);
         injects = (forced && !plan_calm(world)) || octo_strikes(*bits, ppm);
     }
+    if (injects && world->options.host == OCTO_SIM_HOST_PROGRAMS)
+        injects = is_admitted(world, key, line == NULL);
     if (injects && recorder != NULL)
         record(world, key, *bits, 0);
     return injects;

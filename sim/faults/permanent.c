@@ -124,7 +124,9 @@ void permanent_draw(struct octo_world *world)
     const uint32_t ppm = claim_made(world) ? CLAIM_PPM : permanent_usual(world) ? PERMANENT_PPM : 0;
     if (answer == PLAN_SILENT && (permanent_wanted(world) || octo_strikes(permanent->bits, ppm)))
         fault = (uint8_t)fault_pick(world, permanent->bits);
-    if (fault == OCTO_FAULT_COUNT)
+    if (!world_admits(world, fault_row_of((enum octo_fault)fault)->in_class,
+                      answer == PLAN_SILENT) ||
+        fault == OCTO_FAULT_COUNT)
         return;
     world_planned_record(world, &key, permanent->bits, fault);
     const uint32_t operations = world->options.operations;

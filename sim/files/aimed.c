@@ -58,7 +58,7 @@ static uint32_t site_chance(struct fs_volume *volume, struct fs_site *site, bool
         const uint32_t bit = rest & -rest;
         const enum octo_fault kind = io_fault_kind((enum io_fault)__builtin_ctz(rest));
         const uint32_t rate = world->options.tuning.rates_ppm[kind];
-        if (!world->swarm.on[kind])
+        if (!world->swarm.on[kind] || world_leaves_kind_out(world, kind))
             continue;
         *due = (bit & OWN_RATES) != 0 && vacuous_fault_due(world, kind, volume->host->id);
         if (*due || ((bit & OWN_RATES) != 0 && rate != 0)) {
@@ -100,6 +100,7 @@ static enum io_fault fault_decide(struct fs_volume *volume, const struct fs_site
         (void)plan_value_refused(world, VALUE_HOW, fault);
         return IO_FAULTS;
     }
+    world->had.of[fault_row_of(io_fault_kind(fault))->in_class]++;
     if (SURVEYS(world, fails))
         world->hooks.survey->fails(world->hooks.survey->context);
     if (fault >= IO_KILL)

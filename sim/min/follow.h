@@ -145,6 +145,8 @@ void min_lines_float(struct min_search *search);
 
 /* min_losses_name gives a timed power loss the patterns of all that it has lost, if they fit. */
 void min_losses_name(struct octo_plan *plan, uint32_t index, const struct min_events *events);
+/* min_final_losses_name puts them into the rate, if the final check has the only fault. */
+void min_final_losses_name(struct min_search *search);
 
 /* ---- preemptions.c --------------------------------------------------------------------------- */
 

@@ -1,9 +1,12 @@
 /* Minimizes the power losses of nodes with files, so that each loses only the changes that
  * matter. */
+#include "sim/base/host_memory.h"
 #include "sim/engine/registry.h"
+#include "sim/plan/fault_classes.h"
 #include "sim/plan/file_words.h"
 #include "sim/min/follow.h"
 #include "sim/plan/parse.h"
+#include "sim/plan/tries.h"
 
 #define COUNTED_RUNS 4u /* the effort for losses that no pattern names */
 #define LISTED_MAX   8u /* A plan of programs names at most this many lost changes. */
@@ -114,20 +117,31 @@ static uint64_t patterns_list(const struct octo_plan_line *loss, const struct mi
     return (UINT64_C(1) << patterns->count) - 1;
 }
 
-/* Returns false if the set does not fit. The power loss then loses everything. */
-static bool patterns_set(struct octo_plan *plan, uint32_t index, const struct patterns *patterns,
-                         uint64_t set)
+/* Returns false if the set does not fit. */
+static bool patterns_write(const struct patterns *patterns, uint64_t set,
+                           char list[PLAN_PATTERN_BYTES])
 {
-    char list[PLAN_PATTERN_BYTES + 1] = "";
-    struct plan_text text = {list, sizeof list, 0};
-    const uint32_t count = plan->count;
+    char longer[PLAN_PATTERN_BYTES + 1] = "";
+    struct plan_text text = {longer, sizeof longer, 0};
 
     for (uint32_t i = 0; i < patterns->count; i++) {
         if ((set >> i & 1) != 0)
             plan_put(&text, "%s%s", text.used > 0 ? ", " : "", patterns->items[i]);
     }
+    memcpy(list, longer, PLAN_PATTERN_BYTES);
+    return text.used < PLAN_PATTERN_BYTES;
+}
+
+/* Returns false if the set does not fit. The power loss then loses everything. */
+static bool patterns_set(struct octo_plan *plan, uint32_t index, const struct patterns *patterns,
+                         uint64_t set)
+{
+    char list[PLAN_PATTERN_BYTES];
+    const bool fits = patterns_write(patterns, set, list);
+    const uint32_t count = plan->count;
+
     plan_line_unset(&plan->lines[index], VALUE_LOSES);
-    if (text.used < PLAN_PATTERN_BYTES)
+    if (fits)
         min_text_set(plan, &plan->lines[index], VALUE_LOSES, list);
     plan->count = index + 1;
     for (uint32_t i = index + 1; i < count; i++) {
@@ -136,7 +150,7 @@ static bool patterns_set(struct octo_plan *plan, uint32_t index, const struct pa
             !is_part_of(&plan->lines[index], line->key.actor, line->at_ns))
             plan->lines[plan->count++] = *line;
     }
-    return text.used < PLAN_PATTERN_BYTES;
+    return fits;
 }
 
 void min_losses_name(struct octo_plan *plan, uint32_t index, const struct min_events *events)
@@ -145,6 +159,25 @@ void min_losses_name(struct octo_plan *plan, uint32_t index, const struct min_ev
     const uint64_t all = patterns_list(&plan->lines[index], events, &patterns);
 
     (void)patterns_set(plan, index, &patterns, all);
+}
+
+void min_final_losses_name(struct min_search *search)
+{
+    struct octo_plan *const best = &search->best;
+    struct octo_plan_line last = {.at_ns = 0};
+    struct patterns patterns;
+
+    if (plan_rate_of(best) == NULL ||
+        plan_fault_counts(best).of[FAULT_CLASS_FINAL_POWER_LOSS] == 0 || !min_events_update(search))
+        return;
+    for (size_t i = 0; i < search->events->count; i++) {
+        const struct min_event *const one = &search->events->items[i];
+        if (one->event.kind == EVENT_NONE)
+            last = (struct octo_plan_line){.key.actor = (uint8_t)one->event.node, .at_ns = one->at};
+    }
+    struct plan_rate rate = *plan_rate_of(best);
+    if (patterns_write(&patterns, patterns_list(&last, search->events, &patterns), rate.loses))
+        host_memory_require(plan_rate_set(best, &rate));
 }
 
 static bool patterns_try(struct min_search *search, uint32_t index, const struct patterns *patterns,

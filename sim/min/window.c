@@ -111,6 +111,7 @@ void min_window_find(struct min_search *search)
     struct window window = {.search = search, .fault = avoidance_last_fault(plan)};
     struct avoidance rule;
 
+    min_final_losses_name(search);
     if (window.fault == NULL || plan_rate_of(plan) == NULL ||
         avoidance_derive(plan, &rule) != NULL || rule.rule == AVOID_LOSS ||
         rule.rule == AVOID_OPERATION)

@@ -1,6 +1,7 @@
 /* This derives a rule from a minimized plan, and puts it into words (avoidance.h). */
 #include "sim/plan/avoidance.h"
 
+#include "sim/plan/fault_classes.h"
 #include "sim/plan/file_words.h"
 #include "sim/plan/parse.h"
 #include "sim/plan/tries.h"
@@ -25,30 +26,11 @@ const struct avoidances *avoidances_of(const struct octo_sim_options *options, u
  * as well be a kill. */
 static enum fault_class fault_of(const struct octo_plan_line *line)
 {
-    if (!line->timed || line->none)
+    const enum fault_class which = line->timed ? plan_decision_class(NULL, line) : FAULT_CLASS_NONE;
+
+    if (which > FAULT_CLASS_LINK_RESET)
         return FAULT_CLASS_NONE;
-    switch ((int)line->key.purpose) {
-    case OCTO_DECIDE_CRASH:
-    case OCTO_DECIDE_DAMAGE:
-    case OCTO_DECIDE_PAUSE:
-    case OCTO_DECIDE_PARTITION:
-        return plan_line_has(line, VALUE_LOSES)
-                   ? FAULT_CLASS_KILL
-                   : fault_row_of((enum octo_fault)line->fault)->in_class;
-    case OCTO_DECIDE_ACTION:
-        return FAULT_CLASS_ACTION;
-    case OCTO_DECIDE_RELEASE:
-        return FAULT_CLASS_RELEASE;
-    case OCTO_DECIDE_CLIENT_FAULT:
-        return FAULT_CLASS_CLIENT;
-    case OCTO_DECIDE_CLOCK:
-        return FAULT_CLASS_CLOCK_STEP;
-    case OCTO_DECIDE_NETWORK:
-        return plan_line_value(line, VALUE_HOW) == PLAN_HOW_RESET ? FAULT_CLASS_LINK_RESET
-                                                                  : FAULT_CLASS_NONE;
-    default:
-        return FAULT_CLASS_NONE;
-    }
+    return plan_line_has(line, VALUE_LOSES) ? FAULT_CLASS_KILL : which;
 }
 
 const struct octo_plan_line *avoidance_last_fault(const struct octo_plan *plan)
@@ -240,6 +222,27 @@ static bool rule_derive(const struct octo_plan *plan, struct avoidance *out)
     return out->rule == AVOID_COMBINATION;
 }
 
+/* A defect that one reset or one sort of restart shows mostly shows with the others too. What the
+ * power loss of a final check loses, an earlier one may lose as well. */
+static bool classes_derive(const struct octo_plan *plan, struct avoidance *out)
+{
+    const struct plan_rate *const rate = plan_rate_of(plan);
+    const struct fault_counts counts = plan_fault_counts(plan);
+    const fault_set needed = fault_counts_set(&counts) & (FAULT_SET(RESET) | FAULT_SET_LAST);
+
+    if (needed != 0) {
+        out->rule = AVOID_CLASSES;
+        out->fault = (enum fault_class)__builtin_ctzll(needed);
+        out->classes = out->fault == FAULT_CLASS_RESET ? FAULT_SET(RESET) | FAULT_SET(LINK_RESET)
+                                                       : FAULT_SET_LAST;
+    } else if (counts.of[FAULT_CLASS_FINAL_POWER_LOSS] > 0) {
+        out->rule = AVOID_LOSS;
+        (void)snprintf(out->files, sizeof out->files, "%s",
+                       rate != NULL && rate->loses[0] != '\0' ? rate->loses : "any *");
+    }
+    return out->rule != 0;
+}
+
 const char *avoidance_derive(const struct octo_plan *plan, struct avoidance *out)
 {
     uint32_t faults = 0;
@@ -255,7 +258,7 @@ const char *avoidance_derive(const struct octo_plan *plan, struct avoidance *out
         return "its faults come from its seed; minimize it with octo-min";
     if (faults > AVOIDANCE_FAULTS_MAX)
         return "it has more than 16 faults; minimize it with octo-min";
-    if (!rule_derive(plan, out))
+    if (!rule_derive(plan, out) && !classes_derive(plan, out))
         return "it needs no crash, partition or the like that a seed could leave out; list its "
                "signature instead";
     memcpy(out->signature, plan->expect, sizeof out->signature);
@@ -330,6 +333,11 @@ const char *avoidance_text(const struct avoidance *avoidance, char text[AVOIDANC
                  operation != NULL ? operation
                                    : octo_disk_kind_text((enum octo_disk_kind)avoidance->operation),
                  avoidance->files);
+        break;
+    case AVOID_CLASSES:
+        plan_put(&out, "no %s",
+                 avoidance->fault == FAULT_CLASS_RESET ? "reset of any connection"
+                                                       : "last restart");
         break;
     case AVOID_COMBINATION:
         fault_put(&out, avoidance);

@@ -10,20 +10,31 @@
  *                  behind a wait
  *     operation    a line `crash-at-io`          cut the power at that operation on such a file
  *     combination  only faults at fixed times    inject one kind after and during the others
+ *     classes      single resets, or the last    have any reset, or any last restart
+ *                  restart
+ *     loss         only the power loss of the    lose what the header `loses` names, or without it
+ *                  final check                   any change, in any power loss
  *
  * Only what a seed draws is prevented, so a recorded plan replays without any rule. */
 #ifndef OCTO_SIM_PLAN_AVOIDANCE_H
 #define OCTO_SIM_PLAN_AVOIDANCE_H
 
-#include "sim/base/fault_kinds.h"
+#include "sim/base/fault_sets.h"
 #include "sim/plan/values.h"
 #include "sim/scenario/programs.h"
 
 #define AVOIDANCES_MAX       32u
 #define AVOIDANCE_FAULTS_MAX 16u /* A plan with more is not minimized. */
 #define AVOIDANCE_TEXT_BYTES 640u
+#define OMISSION_RULES_MAX   16u
 
-enum avoidance_rule { AVOID_LOSS = 1, AVOID_WINDOW, AVOID_OPERATION, AVOID_COMBINATION };
+enum avoidance_rule {
+    AVOID_LOSS = 1,
+    AVOID_WINDOW,
+    AVOID_OPERATION,
+    AVOID_COMBINATION,
+    AVOID_CLASSES
+};
 
 /* This has no pointers, because processes share it. */
 struct avoidance {
@@ -32,6 +43,8 @@ struct avoidance {
     enum avoidance_rule rule;
     char files[PLAN_PATTERN_BYTES]; /* LOSS: as `loses=`; OPERATION: one pattern */
     uint8_t operation;              /* OPERATION: the detail of a CRASH_AT_IO decision */
+
+    fault_set classes; /* CLASSES leaves these out, because the plan needs `fault`. */
 
     /* WINDOW and COMBINATION prevent this fault. An empty name matches all. */
     enum fault_class fault;
@@ -51,6 +64,25 @@ struct avoidances {
     const char *path;
     uint32_t count;
     struct avoidance items[AVOIDANCES_MAX];
+};
+
+/* What one run of a seed leaves out, besides what --known says: see struct run_request. It has no
+ * pointers, and a zeroed one changes nothing.
+ *
+ * The seed draws no fault of the `classes`, and takes other kinds where it has a choice. Each class
+ * stands for itself, so without KILL there may still be a LAST_KILL (see fault_set_whole). Without
+ * FINAL_POWER_LOSS, the power still fails for the final check, but no change is lost. The seed also
+ * follows the `rules`, which come from avoidance_derive and need no name. A shared start is not
+ * affected, and its events open no window of these rules.
+ *
+ * Steps, and the kinds that `require` still lacks, are never left out. Neither are the restarts
+ * that are no faults, such as the kill before a store's last reads. So ask result.faults what a run
+ * has had. The omission appears in no report and no replay command: to repeat or minimize such a
+ * run, make it again with a `recording` in the readable form, which replays exactly without it. */
+struct omission {
+    fault_set classes;
+    uint32_t rule_count; /* at most OMISSION_RULES_MAX */
+    struct avoidance rules[OMISSION_RULES_MAX];
 };
 
 /* A rule about kills is one about all crashes, and so includes power losses. */

@@ -10,6 +10,7 @@
  * has deleted the fault that it needs. */
 #include "sim/plan/parse.h"
 #include "sim/plan/tries.h"
+#include "sim/plan/waits.h"
 #include "sim/scenario/programs.h"
 
 #define HEADER_BYTES 384u
@@ -183,6 +184,8 @@ void plan_rate_write(const struct octo_plan *plan, FILE *file)
     }
     if (rate->window.kind != EVENT_NONE)
         window_write(rate->window, file);
+    if (rate->loses[0] != '\0')
+        fprintf(file, "loses %s\n", rate->loses);
 }
 
 /* Reads the next word, up to one of `stops`. */
@@ -268,6 +271,18 @@ static bool window_read(const char *text, const struct octo_plan *plan,
     return true;
 }
 
+static bool loses_read(const char *text, const struct octo_plan *plan,
+                       char error[OCTO_PLAN_ERROR_BYTES])
+{
+    struct plan_rate *const rate = rate_kept(plan);
+
+    if (strlen(text) >= sizeof rate->loses || !plan_losses_are_valid(text))
+        return plan_refuse(error, text, "loses needs a list as in loses=");
+    if (rate != NULL)
+        memcpy(rate->loses, text, strlen(text) + 1);
+    return true;
+}
+
 int plan_rate_header(const char *text, struct octo_plan *plan, char error[OCTO_PLAN_ERROR_BYTES])
 {
     const bool is_rate = strncmp(text, "rate ", 5) == 0;
@@ -275,6 +290,8 @@ int plan_rate_header(const char *text, struct octo_plan *plan, char error[OCTO_P
 
     if (strncmp(text, "window ", 7) == 0)
         return window_read(text + 7, plan, error) ? 1 : -1;
+    if (strncmp(text, "loses ", 6) == 0)
+        return loses_read(text + 6, plan, error) ? 1 : -1;
     if (!is_rate && strncmp(text, "cites ", 6) != 0)
         return 0;
     const char *const value = strchr(text, ' ') + 1;

@@ -133,10 +133,10 @@ static bool is_late_header(const char *text)
  * comments. */
 static void line_trim(char *text)
 {
-    char *comment =
-        text[0] == '|' || plan_is_header(text, "expect") || plan_is_header(text, "window")
-            ? NULL
-            : strchr(text, '#');
+    char *comment = text[0] == '|' || plan_is_header(text, "expect") ||
+                            plan_is_header(text, "window") || plan_is_header(text, "loses")
+                        ? NULL
+                        : strchr(text, '#');
     if (comment != NULL && strstr(text, "=\"") != NULL)
         comment = text + plan_span(text, "#"); /* a value in quotes may contain '#' */
     if (comment != NULL)

@@ -5,6 +5,7 @@
 #define OCTO_SIM_PLAN_TRIES_H
 
 #include "sim/plan.h"
+#include "sim/plan/values.h"
 #include "sim/scenario/trigger.h"
 
 /* ---- tries.c ---- */
@@ -62,6 +63,8 @@ struct plan_rate {
     /* The last timed fault is harmless before this event, and still harms after its delay. It may
      * have no kind. */
     struct trigger window;
+    /* If the power loss of the final check is the only fault: what it loses, as `loses=`. */
+    char loses[PLAN_PATTERN_BYTES];
     bool searches;     /* It is not from a release whose --verify made no search. */
     bool own_starts;   /* The start decides whether it fails, so its tries share none. */
     bool needs_losses; /* It would not fail if any one of its power losses lost nothing. */
@@ -93,8 +96,8 @@ uint32_t plan_rate_needs(const struct plan_rate *rate);
 bool plan_rate_has_code(const struct plan_rate *rate, uint64_t digest);
 void plan_rate_add_code(struct plan_rate *rate, uint64_t digest);
 
-/* These are for the headers `rate`, `cites` and `window`. plan_rate_header takes a plan of
- * programs. It returns 1 if it has consumed the line, 0 if that is no such header, and -1 for an
+/* These are for the headers `rate`, `cites`, `window` and `loses`. plan_rate_header takes a plan
+ * of programs. It returns 1 if it has consumed the line, 0 if that is no such header, and -1 for an
  * error. */
 void plan_rate_write(const struct octo_plan *plan, FILE *file);
 int plan_rate_header(const char *text, struct octo_plan *plan, char error[OCTO_PLAN_ERROR_BYTES]);

@@ -83,7 +83,7 @@ bool plan_loses(const char *patterns, const char *word, const char *path, uint64
     return false;
 }
 
-static bool losses_are_valid(const char *patterns)
+bool plan_losses_are_valid(const char *patterns)
 {
     static const char *const words[] = {"any",   "create", "write", "truncate", "allocate",
                                         "punch", "rename", "link",  "symlink",  "unlink",
@@ -131,7 +131,7 @@ const char *plan_line_flaw(const struct octo_plan *plan, const struct octo_plan_
     if (plan_line_floats(line) &&
         (key->identity[0] | key->identity[1] | key->incarnation | key->attempt) != 0)
         return "from= cannot be combined with life=, connection=, nth= and try=";
-    if (!losses_are_valid(plan_line_text(plan->data, line, VALUE_LOSES, text)))
+    if (!plan_losses_are_valid(plan_line_text(plan->data, line, VALUE_LOSES, text)))
         return "loses= needs kinds of change with their files, such as \"write *.log, any tmp/*\"";
     if (!plan_line_is_wait(line))
         return NULL;

@@ -37,4 +37,7 @@ bool plan_loss_take(const char **text, struct plan_loss *loss);
  * follows the word, as in "torn:2f", or to 0. */
 bool plan_loses(const char *patterns, const char *word, const char *path, uint64_t *seed);
 
+/* plan_losses_are_valid says whether a text is a list as in `loses=`. */
+bool plan_losses_are_valid(const char *patterns);
+
 #endif

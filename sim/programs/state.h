@@ -99,7 +99,7 @@ struct programs_run {
     struct cluster_run *cluster; /* faults/ */
     struct node *nodes;
     struct policies *policies;
-    struct avoid_run *avoid;     /* NULL: no known defect is avoided */
+    struct avoid_run *avoid;     /* NULL on the calm base */
     struct client_side *clients; /* clients/ */
     void *kind_state;            /* kinds/ */
     struct phases *phases;       /* phases/ */

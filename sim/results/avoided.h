@@ -9,4 +9,8 @@
 /* A run counts once, however many of the avoided plans have the signature of its failure. */
 #define OBSERVED_FAILS_AVOIDING "(runs that fail though avoided)"
 
+/* These follow the name of a plan and ": ". */
+#define OBSERVED_FAULTS_PREVENTED "faults prevented"
+#define OBSERVED_LOSSES_PREVENTED "losses prevented"
+
 #endif

@@ -3,6 +3,7 @@
 #ifndef OCTO_SIM_RUN_CHECKPOINT_BOARD_H
 #define OCTO_SIM_RUN_CHECKPOINT_BOARD_H
 
+#include "sim/plan/avoidance.h"
 #include "sim/run/checkpoints.h"
 #include "sim/decisions/past.h"
 #include "sim/run/pairs.h"
@@ -32,6 +33,7 @@ struct checkpoint_board {
     struct run_survey survey;
     _Alignas(max_align_t) uint8_t context[BOARD_CONTEXT_BYTES];
     struct sim_pairs pairs;
+    struct omission omission;
     struct run_result result;
     struct octo_plan plan;
     struct holder holders[HOLDERS_MAX];

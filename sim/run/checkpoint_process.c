@@ -65,6 +65,7 @@ static bool checkpoint_leave(void)
     if (!holder_become(world, &board->family))
         return true;
     *cost_unwaited_ns() = 0; /* This is another run. */
+    world->hooks.omission = board->request.omission;
     if (!past_continue(world, request_source(&board->request)))
         holder_abandon("the plan does not fit into the memory of the copy");
     return true;

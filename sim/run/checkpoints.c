@@ -116,12 +116,15 @@ static void holder_drop(struct checkpoint_board *board, struct holder *holder)
 }
 
 /* Returns the latest checkpoint that has the past of the run, or NULL. */
-static struct holder *holder_choose(struct checkpoint_board *board, struct run_source source)
+/* An omission is no part of a past, so a run with one uses and leaves only shared starts. */
+static struct holder *holder_choose(struct checkpoint_board *board,
+                                    const struct run_request *request)
 {
     struct holder *best = NULL;
 
     for (struct holder *holder = board->holders; holder < board->holders + HOLDERS_MAX; holder++) {
-        if (holder->pid == 0 || !past_fits(&holder->past, source))
+        if (holder->pid == 0 || (request->omission != NULL && !holder->past.shared) ||
+            !past_fits(&holder->past, request_source(request)))
             continue;
         holder->used = board->runs;
         best = best == NULL || holder->events > best->events ? holder : best;
@@ -200,6 +203,11 @@ static void request_post(struct checkpoint_board *board, const struct run_reques
     }
     if (request->pairs != NULL)
         board->request.pairs = &board->pairs;
+    if (request->omission != NULL) {
+        board->request.omission =
+            memcpy(&board->omission, request->omission, sizeof board->omission);
+        board->order.keeps_until = 0;
+    }
     board->done = false;
 }
 
@@ -238,7 +246,7 @@ static bool cache_run(struct checkpoints *cache, const struct run_request *reque
         return false;
     struct checkpoint_board *const board = cache->board;
     board->runs++;
-    const struct holder *const holder = holder_choose(board, request_source(request));
+    const struct holder *const holder = holder_choose(board, request);
     if (holder == NULL && !keeps)
         return false;
     if (order->keeps_until != 0)

@@ -2,6 +2,7 @@
 #ifndef OCTO_SIM_RUN_RESULT_H
 #define OCTO_SIM_RUN_RESULT_H
 
+#include "sim/base/fault_sets.h"
 #include "sim/faults/cases.h"
 #include "sim/results/observations.h"
 #include "sim/run/judge.h"
@@ -69,6 +70,9 @@ struct run_result {
 
     /* The rest is empty except for programs. */
     uint64_t memory_hash; /* 0 unless it was asked for */
+    /* Each fault counts once, as plan_fault_counts counts its line in a recording. FINAL_POWER_LOSS
+     * is 1 if that power loss has lost or damaged a change. */
+    struct fault_counts faults;
     enum sought_test sought;
     struct programs_failure failure;
     struct observations observations;

@@ -28,7 +28,7 @@ bool run_open(struct run *run, const struct run_request *request)
     const struct sim_block *const block = request->block != NULL ? request->block : &run->own_block;
     const struct world_hooks hooks = {
         request->survey != NULL && request->survey->sees_start ? request->survey : NULL,
-        request->cost, request->diagnostics, failed_tests_sought(request)};
+        request->cost, request->diagnostics, failed_tests_sought(request), request->omission};
 
     *run = (struct run){
         .request = *request, .began_ns = sim_clock_ns(), .began_cpu_ns = cost_total_ns()};
@@ -71,6 +71,7 @@ static void world_read(const struct octo_world *world, struct run_result *result
     if (world->options.host != OCTO_SIM_HOST_PROGRAMS)
         return;
     result->memory_hash = world->memory_hash;
+    result->faults = world->had;
     programs_support()->observe(world, &result->observations);
     programs_support()->failure(world, &result->failure);
     verdict_text_clean(result->failure.evidence);

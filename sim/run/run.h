@@ -12,6 +12,7 @@
 #include "sim/run/world_memory.h"
 #include "sim/world/hooks.h"
 
+struct omission;
 struct sim_known;
 struct sim_pairs;
 struct until;
@@ -21,6 +22,9 @@ struct run_request {
     const struct octo_machine *machine;
     const struct octo_plan *plan;
     const struct octo_sim_options *options; /* with their seed; ignored if there is a plan */
+    /* A seed of programs leaves this out (sim/plan/avoidance.h). A plan ignores it. It may differ
+     * between the runs of one cache of checkpoints, which still share their starts. */
+    const struct omission *omission;
     const struct sim_known *known;
     const struct octo_plan *sought; /* It expects the failure that is sought; NULL: `plan` does. */
     const struct environment *environment; /* of --env, for the plans that are still to be read */

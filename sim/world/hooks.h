@@ -1,4 +1,4 @@
-/* What a command wants to learn from a run. No hook affects the run. Private to sim/. */
+/* What a command wants to learn from a run. Only `omission` affects the run. Private to sim/. */
 #ifndef OCTO_SIM_WORLD_HOOKS_H
 #define OCTO_SIM_WORLD_HOOKS_H
 
@@ -20,7 +20,8 @@ struct world_hooks {
     const struct run_survey *survey;
     struct cost_account *cost;
     struct programs_diagnostics diagnostics;
-    uint64_t sought_test; /* as `sought` of struct test_results */
+    uint64_t sought_test;            /* as `sought` of struct test_results */
+    const struct omission *omission; /* Nothing reads it during a shared start. */
 };
 
 #endif

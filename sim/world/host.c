@@ -95,7 +95,7 @@ __attribute__((noinline)) static void wall_step(struct octo_world *world, octo_n
     }
     const uint64_t window = 1 + world->now / swarm->window_ns;
     host->clock_window_end = window * swarm->window_ns;
-    if (world_faults_off(world))
+    if (world_faults_off(world) || world_leaves_out(world, FAULT_CLASS_CLOCK_STEP))
         return;
     const struct octo_key key = {.purpose = OCTO_DECIDE_CLOCK,
                                  .detail = CLOCK_STEP,
@@ -114,6 +114,7 @@ __attribute__((noinline)) static void wall_step(struct octo_world *world, octo_n
     step = world_value_in(world, VALUE_STEP, step, -most, most);
     if (step == 0)
         return;
+    world->had.of[FAULT_CLASS_CLOCK_STEP]++;
     host->clock_steps_ns += step;
     record_fault(world, OCTO_FAULT_CLOCK_OFFSET, id, 0, (uint64_t)step);
 }

@@ -12,6 +12,7 @@
 #include "sim/base/panic.h"
 #include "sim/faults/availability.h"
 #include "sim/faults/faults.h"
+#include "sim/faults/left_out.h"
 #include "sim/faults/swarm.h"
 #include "sim/decisions/decide.h"
 #include "sim/world/engine.h"
@@ -97,6 +98,8 @@ struct octo_world {
     bool seeded;                  /* There is neither a plan nor a recording. */
 
     uint64_t faults[OCTO_FAULT_COUNT];
+    fault_set left_out; /* These three are for programs; see left_out.h. */
+    struct fault_counts had, prevented;
     uint32_t elections; /* The engine counts these. */
     uint32_t crashes, restarts;
     uint64_t deliveries;

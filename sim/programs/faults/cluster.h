@@ -45,6 +45,7 @@ struct cluster_run {
     octo_time_ns outage_ns; /* of the longest fault that lasted a minute, if `long-outage` is on */
     bool services_up;       /* All nodes have started and are healthy, and all jobs have ended. */
     bool last_check;        /* The nodes have been stopped for their last `check-node`. */
+    bool unplugs;           /* The power fails for a final check at this moment. */
     struct last_restart last_restart;
     struct link_faults links[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
     struct step_run steps[OCTO_SIM_STEPS_MAX];
@@ -74,6 +75,7 @@ static inline bool cluster_lacks(const struct octo_world *world,
                                  const struct cluster_run *run, enum programs_fault fault)
 {
     return scenario->faults[fault].kind == OCTO_SIM_KIND_ON && !plan_calm(world) &&
+           !world_leaves_out(world, fault_rows[programs_fault_kind(fault)].in_class) &&
            run->counts[fault] < (fault == PROGRAMS_CLIENT_CRASH
                                      ? world_required(world, OCTO_FAULT_CLIENT_CRASH)
                                      : 1);

@@ -23,6 +23,15 @@ enum fault_kind fault_kind_of(const struct fault *fault)
                                                  : FAULT_KIND_NONE;
 }
 
+enum fault_class fault_class_of(const struct octo_world *world, const struct fault *fault)
+{
+    const bool checks =
+        fault->action == OCTO_SIM_RUN &&
+        run_of(world)->programs->cluster.actions[fault->number].effect == ACTION_CHECKS;
+
+    return checks ? FAULT_CLASS_NONE : fault_rows[fault_kind_of(fault)].in_class;
+}
+
 /* ---- Obstacles ------------------------------------------------------------------------------- */
 
 bool fault_is_used_up(const struct octo_world *world, enum octo_fault kind)
@@ -378,8 +387,10 @@ const char *fault_inject(struct octo_world *world, const struct fault *fault)
         return "the sector holds no data that is synced";
     avoid_note(world, fault);
     clues_length(world, fault->action, fault->client == 0 ? fault->node : 0, fault->length_ns);
-    if (fault->origin <= FROM_PLAN)
+    if (fault->origin <= FROM_PLAN) { /* The others count as decisions. */
+        (void)world_admits(world, fault_class_of(world, fault), false);
         line_record(world, fault);
+    }
     if (fault->aim[0] != '\0')
         output_trace(world, fault->node, "aim", "%s", fault->aim);
     if (run_of(world)->programs->has_long_outages && fault->length_ns >= LONG_NS)

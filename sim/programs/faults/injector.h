@@ -84,8 +84,10 @@ struct link_faults {
 
 /* ---- injector.c ------------------------------------------------------------------------------ */
 
-/* fault_kind_of returns the row of a fault. The steps `start` and `heal` have none. */
+/* fault_kind_of returns the row of a fault. The steps `start` and `heal` have none.
+ * fault_class_of returns its class, of which the action for `check-episodes` has none. */
 enum fault_kind fault_kind_of(const struct fault *fault);
+enum fault_class fault_class_of(const struct octo_world *world, const struct fault *fault);
 /* fault_obstacle returns why a fault cannot be applied now, as a static text, or NULL.
  * fault_inject applies and records it, or returns that text. It may start and end processes, so it
  * must not be called during a system call. */

@@ -1,4 +1,5 @@
 #include "sim/engine/registry.h"
+#include "sim/programs/faults/avoid.h"
 #include "sim/programs/faults/faults.h"
 #include "sim/scenario/quirks.h"
 
@@ -38,8 +39,36 @@ static uint32_t nodes_allowed(const struct octo_world *world)
     return nodes;
 }
 
-/* A rule of `avoid` cannot veto a part of one decision, so a search with any has none. The run of
- * --try has restarted each node already. */
+static enum fault_class class_of(uint64_t way)
+{
+    return fault_rows[FAULT_KIND_LAST_SIGTERM + way].in_class;
+}
+
+static uint32_t way_draw(uint32_t ways, uint64_t bits)
+{
+    return nodes_pick(ways << 1, octo_mix(bits)) - 1;
+}
+
+/* Returns the allowed ways that the seed neither leaves out nor avoids. */
+static uint32_t ways_open(struct octo_world *world, const struct octo_key *key, uint32_t allowed)
+{
+    uint32_t open = allowed;
+    uint64_t bits;
+    uint8_t kind;
+
+    for (uint32_t way = 0; way < WAYS; way++) {
+        if (world_leaves_out(world, class_of(way)) ||
+            avoid_bars_stop(world, stop_of(way), nodes_allowed(world)))
+            open &= ~(1u << way);
+    }
+    if (open != allowed && world_planned(world, key, &bits, &kind) == PLAN_SILENT &&
+        octo_strikes(bits, RESTART_PPM) &&
+        world_leaves_out(world, class_of(way_draw(allowed, bits))))
+        world->prevented.of[class_of(way_draw(allowed, bits))]++;
+    return open;
+}
+
+/* The run of --try has restarted each node already. */
 static void decide(struct octo_world *world, struct last_restart *restart)
 {
     const struct programs_run *const run = run_of(world);
@@ -48,14 +77,18 @@ static void decide(struct octo_world *world, struct last_restart *restart)
     uint64_t bits;
 
     restart->decided = true;
-    if (!run->programs->restarts_last || run->programs->is_trial || allowed == 0 || nodes == 0 ||
-        !world_chance(world, &key, run->avoid == NULL ? RESTART_PPM : 0, false, &bits))
+    if (!run->programs->restarts_last || run->programs->is_trial || allowed == 0 || nodes == 0)
         return;
-    const uint32_t drawn = nodes_pick(allowed << 1, octo_mix(bits)) - 1;
-    const uint64_t how = world_value(world, VALUE_HOW, drawn);
-    restart->kind = stop_of(how < WAYS && (allowed >> how & 1) != 0
-                                ? how
-                                : plan_value_refused(world, VALUE_HOW, drawn));
+    const uint32_t open = ways_open(world, &key, allowed);
+    if (!world_chance(world, &key, open != 0 ? RESTART_PPM : 0, false, &bits))
+        return;
+    const uint32_t usual = way_draw(allowed, bits);
+    const uint32_t drawn = open == 0 || (open >> usual & 1) != 0 ? usual : way_draw(open, bits);
+    uint64_t way = world_value(world, VALUE_HOW, drawn);
+    if (way >= WAYS || (allowed >> way & 1) == 0)
+        way = plan_value_refused(world, VALUE_HOW, drawn);
+    world->had.of[class_of(way)]++;
+    restart->kind = stop_of(way);
     restart->left = nodes;
 }
 

@@ -212,11 +212,24 @@ void node_power_cut(struct octo_world *world, octo_node_id id)
                                                   .length_ns = FAULT_RESTART_NS});
 }
 
+static uint64_t losses_count(const struct octo_world *world)
+{
+    uint64_t count = 0;
+
+    for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
+        count += fault_row_of(kind)->is_loss ? world->faults[kind] : 0;
+    return count;
+}
+
 void node_unplug(struct octo_world *world, octo_node_id id)
 {
     const bool only_at_io = fault_is_ruled_out(world, OCTO_FAULT_POWER_LOSS);
+    const uint64_t losses = losses_count(world);
 
+    run_of(world)->cluster->unplugs = true;
     end_inject(world, id, only_at_io ? OCTO_FAULT_CRASH_AT_IO : OCTO_FAULT_POWER_LOSS, 1);
+    run_of(world)->cluster->unplugs = false;
+    world->had.of[FAULT_CLASS_FINAL_POWER_LOSS] |= losses_count(world) > losses;
 }
 
 void node_finish(struct octo_world *world, octo_node_id id)

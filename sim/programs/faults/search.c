@@ -1,5 +1,6 @@
 /* This shows a run to the policies, and takes what they propose to the injector. */
 #include "sim/decisions/table.h"
+#include "sim/programs/faults/avoid.h"
 #include "sim/programs/faults/faults.h"
 
 static void view_take(const struct octo_world *world, struct run_view *view)
@@ -16,7 +17,10 @@ static void view_take(const struct octo_world *world, struct run_view *view)
             kind_of_run(world)->drives_clients ? programs_value(world, PROGRAMS_TIMEOUT) : 0,
         .exposed = clients_exposed(world)};
     for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
-        view->on[kind] = world->swarm.on[kind] && !fault_is_used_up(world, kind);
+        view->on[kind] =
+            world->swarm.on[kind] && !fault_is_used_up(world, kind) &&
+            /* This kind stands for two classes, so only the injector can tell. */
+            (kind == OCTO_FAULT_CONNECTION_RESET || !world_leaves_kind_out(world, kind));
     view->on[OCTO_FAULT_MAJORITY_CRASH] &=
         view->on[OCTO_FAULT_KILL] || view->on[OCTO_FAULT_POWER_LOSS];
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
@@ -116,12 +120,14 @@ static void window_begin(struct octo_world *world, uint32_t number)
 /* The world has decided this at time 0, for the first directory entries (crash_format_begin). */
 static void early_loss_inject(struct octo_world *world, octo_node_id id)
 {
+    const struct fault fault = {.origin = FROM_DECISION,
+                                .action = OCTO_SIM_POWER_LOSS,
+                                .kind = OCTO_FAULT_POWER_LOSS,
+                                .node = id,
+                                .length_ns = world->schedule.format[id]};
+
     if (world->hosts[id].up && !world_faults_off(world) && !node_status(world, id).is_spared)
-        (void)fault_inject(world, &(struct fault){.origin = FROM_DECISION,
-                                                  .action = OCTO_SIM_POWER_LOSS,
-                                                  .kind = OCTO_FAULT_POWER_LOSS,
-                                                  .node = id,
-                                                  .length_ns = world->schedule.format[id]});
+        world->had.of[FAULT_CLASS_POWER_LOSS] += fault_inject(world, &fault) == NULL;
 }
 
 static void item_handle(struct octo_world *world, const struct octo_item *item)
@@ -286,7 +292,7 @@ uint32_t search_error_guide(struct fs_volume *volume, struct fs_site *site)
             fault_is_ruled_out(world, io_fault_kind(fault)) ||
             (fault >= IO_KILL &&
              (!kind_of_run(world)->tests_storage || !host_may_crash(world, volume->host->id) ||
-              run_of(world)->avoid != NULL)))
+              avoid_bars_stop(world, io_fault_kind(fault), 1u << volume->host->id))))
             site->faults &= ~(1u << fault);
     }
     const struct node_status status = node_status(world, volume->host->id);

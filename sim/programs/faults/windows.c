@@ -187,7 +187,8 @@ static uint64_t places_of(const struct octo_world *world, enum octo_fault kind)
 {
     const struct octo_sim_tuning *const tuning = &world->options.tuning;
 
-    if (!world->swarm.on[kind] || family_of(kind) == TARGET_FAMILIES || plan_calm(world))
+    if (!world->swarm.on[kind] || family_of(kind) == TARGET_FAMILIES || plan_calm(world) ||
+        world_leaves_kind_out(world, kind))
         return 0;
     return octo_max_u64(tuning->required_faults[kind], tuning->kinds[kind] == OCTO_SIM_KIND_ON);
 }

@@ -2,6 +2,7 @@
  * finds the end of that shared start, and lets the run's own seed take over there.
  *
  * Nothing here depends on whether a checkpoint is made at that moment. */
+#include "sim/programs/faults/avoid.h"
 #include "sim/programs/phases/phases.h"
 #include "sim/workload/clients.h"
 
@@ -57,6 +58,7 @@ static void own_draw(struct octo_world *world)
     octo_time_ns added_ns = 0;
 
     linux_reseed(run->model);
+    avoid_begin(world);
     if (!world->quiet) {
         world->swarm = (struct octo_swarm){.founders = 0};
         programs_draw(world);

@@ -1,6 +1,7 @@
 /* This draws the swarm configuration for programs. Real systems take seconds to notice a failure,
  * so faults last longer and are further apart than for Octo's own nodes. */
 #include "sim/faults/claim.h"
+#include "sim/programs/faults/avoid.h"
 #include "sim/programs/phases/phases.h"
 #include "sim/scenario/quirks.h"
 
@@ -179,6 +180,7 @@ void programs_draw(struct octo_world *world)
     const struct octo_sim_tuning *const tuning = &world->options.tuning;
     struct programs_run *const run = run_of(world);
 
+    avoid_begin(world);
     swarm_draw_faults(world);
     kinds_share(world);
     kinds_limit(world);

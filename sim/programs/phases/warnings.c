@@ -31,7 +31,8 @@ static void operator_observe(const struct octo_world *world, struct observations
         const struct action_state *const state = &run->cluster->actions[i];
         if (state->runs > 0 && state->successes == 0)
             observations_add(out, OBSERVED_FAILED_ACTION, action->name, 1);
-        if (state->runs == 0 && action->request.kind == OCTO_SIM_KIND_ON && !plan_calm(world))
+        if (state->runs == 0 && action->request.kind == OCTO_SIM_KIND_ON && !plan_calm(world) &&
+            !world_leaves_out(world, FAULT_CLASS_ACTION))
             observations_add(out, OBSERVED_MISSED_FAULT, action->name, 1);
     }
 }

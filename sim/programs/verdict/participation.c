@@ -116,7 +116,7 @@ bool service_fault_missed(const struct octo_world *world, enum octo_fault fault)
 {
     const bool error = fault == OCTO_FAULT_DISK_WRITE_ERROR || fault == OCTO_FAULT_DISK_SYNC_ERROR;
 
-    return world->faults[fault] == 0 && !plan_calm(world) &&
+    return world->faults[fault] == 0 && !plan_calm(world) && !world_leaves_kind_out(world, fault) &&
            (world->options.tuning.kinds[fault] == OCTO_SIM_KIND_ON ||
             (error && world->options.io_error_ppm > 0));
 }

@@ -304,6 +304,7 @@ static bool preempt_by_name(struct thread *thread, struct breakpoint *site)
     if (plan_line_has(line, VALUE_STEPS))
         given.steps = plan_line_value(line, VALUE_STEPS);
     thread->held_at = site->address;
+    model_of(thread)->world->had.of[FAULT_CLASS_THREAD]++;
     thread_preempt(thread, given);
     return true;
 }

@@ -1,0 +1,43 @@
+/* Sets and counts of the classes of fault in fault_kinds.h. All is pure. Private to sim/.
+ *
+ * sim/plan/fault_classes.h counts the faults of a plan, and struct run_result has those of a run.
+ * struct omission (sim/plan/avoidance.h) makes a seed leave a set out. */
+#ifndef OCTO_SIM_BASE_FAULT_SETS_H
+#define OCTO_SIM_BASE_FAULT_SETS_H
+
+#include "sim/base/fault_kinds.h"
+
+/* Bit n stands for enum fault_class n, and bit 0 is never set. The numbers may change with a
+ * release, so store fault_set_text instead. */
+typedef uint64_t fault_set;
+
+#define FAULT_SET(id)   ((fault_set)1 << FAULT_CLASS_##id)
+#define FAULT_SET_LAST  (FAULT_SET(LAST_SIGTERM) | FAULT_SET(LAST_KILL) | FAULT_SET(LAST_POWER_LOSS))
+#define FAULT_SET_BYTES 768u /* for the words or the text of any set */
+
+static inline bool fault_set_has(fault_set set, enum fault_class which)
+{
+    return (set >> which & 1) != 0;
+}
+
+struct fault_counts {
+    uint32_t of[FAULT_CLASS_COUNT];
+};
+
+/* fault_counts_set returns the classes that have a count. */
+fault_set fault_counts_set(const struct fault_counts *counts);
+
+/* The last restart and the final check have classes of their own. fault_set_plain replaces each by
+ * the way in which it stops a node, so LAST_SIGTERM becomes SIGTERM. fault_set_whole does the
+ * opposite, and adds: to leave out every SIGTERM, leave out fault_set_whole(FAULT_SET(SIGTERM)). */
+fault_set fault_set_plain(fault_set set);
+fault_set fault_set_whole(fault_set set);
+
+/* These write and return `text`. The words are "a kill, and a step of a clock", or "no fault". The
+ * text is "kill,clock-step", or "". fault_set_parse reads such a text. It returns false, and leaves
+ * *set alone, if a word is no class. */
+const char *fault_set_words(fault_set set, char text[FAULT_SET_BYTES]);
+const char *fault_set_text(fault_set set, char text[FAULT_SET_BYTES]);
+bool fault_set_parse(const char *text, fault_set *set) OCTO_MUST_USE;
+
+#endif
