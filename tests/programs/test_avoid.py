@@ -6,11 +6,12 @@ usage: test_avoid.py BUILD [TEST...]
 import json
 import re
 import shlex
+import shutil
 import sqlite3
 import unittest
 from contextlib import closing
 
-from scenario import EXAMPLES, Case
+from scenario import BUILD, EXAMPLES, Case
 
 IDLE = "exec sleep 999"
 FAILS = "crash: the command 'node' on # exits with status # after fatal: "
@@ -132,6 +133,38 @@ class Rules(Avoiding):
         self.avoid(*(f"crash by=n1 time={time}s fault=kill down=10ms" for time in (1, 2)), expect="twice")
         self.prevents()
 
+    def test_a_single_reset(self):
+        shutil.copy(BUILD / "tests/reset-calls", self.folder)
+        self.system("[ $OCTO_NODE = 1 ] && exec $OCTO_FILES/reset-calls sink; "
+                    "$OCTO_FILES/reset-calls greet | { read line; echo fatal: reset; kill $$; }",
+                    more="faults:\n  connection-reset: on\n  pause: on\n", nodes=2, time="4s")
+        self.avoid("connection-reset by=n2 to=n1 what=dialed-before-write from=3s")
+        self.prevents("pause")
+
+    def test_the_last_restart(self):
+        shutil.copy(BUILD / "tests/workloads", self.folder)
+        self.scenario(node="exec $OCTO_FILES/workloads serve set forgets", invoke="exec $OCTO_FILES/workloads invoke",
+                      workload="set", time="200ms", recovery="500ms", timeout="200ms", settle="100ms", load="20/s",
+                      **{"last-restart": "on"})
+        seed = self.failing_run("consistency: lost")["seed"]
+        self.tool("octo-min", "--scenario", "test.yaml", "--seed", seed, "-q", "-o", "a.plan", status=0)
+        (self.folder / "known").write_text("avoid a.plan\n")
+        self.search(seeds="1..2", status=0)
+        self.assertIn("most seeds avoid a.plan: no last restart\n", self.notes)
+        self.prevents(None)
+
+    def test_the_power_loss_of_the_final_check(self):
+        self.scenario(node="test -e begun || { touch begun; sync . begun; echo x >state; echo saved; }", time="100ms",
+                      more="faults:\n  power-loss: on\n", **{"check-node": "if grep -q saved; then test -s state; fi"})
+        (self.folder / "a.plan").write_text(
+            "octo-plan 2\nscenario test.yaml\nexpect always: the command 'check-node' on # exits with status #\n")
+        (self.folder / "known").write_text("avoid a.plan\n")
+        for files in "any \\*", ".*state":  # The minimizer names what is lost.
+            self.search(seeds="1..2", status=0)
+            self.assertRegex(self.notes, f'a.plan: no loss of "{files}"')
+            self.prevents("power-loss")
+            self.tool("octo-min", "a.plan", "-q", "-o", "a.plan", status=0)
+
     def test_steps_and_requirements_win(self):
         for more in "steps:\n  - at 300ms restart n1\n", "faults:\n  kill: on\nrequire:\n  kill: 1\n":
             self.system(IDLE, more)
@@ -210,11 +243,25 @@ class Searches(Avoiding):
         plan.write_text(re.sub(r"(?m)^expect .*", f"expect {signature[:-1]}+0x4c>", plan.read_text()))
         self.assertEqual(self.search(seeds="1..2", status=0)[2]["(runs that fail though avoided)"], 2)
 
+    def test_a_line_that_has_prevented_something_is_not_unused(self):
+        self.system(unsynced("config"))
+        for loses, unused in ("config", False), ("other", True):
+            self.avoid(LOSS.replace("config", loses), expect=f"no {loses}")
+            seed = next(seed for seed in self.seeds_until("a loss that is prevented") if unused or self.run_seed(
+                "--known", "known", seed=seed)["avoided"].get("a.plan: losses prevented"))
+            self.search(seeds=f"{seed}..{seed}")
+            self.assertEqual("unused" in self.notes, unused, self.notes)
+            farm = self.farm(f"{loses}.db", "--known", "known", seeds=f"{seed}..{seed}", status=None)
+            self.assertEqual("unused" in farm.stdout + farm.stderr, unused, farm.stdout)
+
     def test_bad_lines(self):
         self.system(IDLE)
+        self.avoid("loses nothing at all")
+        (self.folder / "a.plan").rename(self.folder / "c.plan")
         self.avoid(LOSS)
         for text, why in (("avoid", "expected the path"), ("avoid b.plan", "No such file"), ("avoid .", "no regular file"),
-                          ("avoid test.yaml", "expected 'octo-plan"), ("avoid a.plan\n" * 33, ":33: .*at most 32")):
+                          ("avoid test.yaml", "expected 'octo-plan"), ("avoid c.plan", "loses needs a list"),
+                          ("avoid a.plan\n" * 33, ":33: .*at most 32")):
             (self.folder / "known").write_text(text)
             self.assertRegex(self.tool("octo-sim", "--scenario", "test.yaml", "--known", "known", status=2).stderr, why)
         done = self.tool("octo-sim", "--scenario", "test.yaml", "--known", "/dev/stdin", status=2,

@@ -287,6 +287,7 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
         farm_cases_judge(&summary, store);
         farm_never_read(&summary, coverage, store);
         farm_observations_read(&summary, store);
+        sim_known_use_avoided(&summary.known, &summary.observations);
         farm_variation_count(store);
     }
     summary.cases.warned = arguments->fail_on_warning && summary.never.warnings[0] != '\0';

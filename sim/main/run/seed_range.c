@@ -421,6 +421,7 @@ static enum sim_exit run_and_sum(void *context)
     if (many->failed)
         return SIM_EXIT_HARNESS;
     judge_sums(program, &many->sums);
+    sim_known_use_avoided(&many->groups.known, &many->sums.observations);
     sums_report(program, many);
     sim_interruption_prepare(program, NULL, NULL);
     if (many->sums.complete)

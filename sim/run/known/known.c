@@ -2,6 +2,7 @@
 
 #include "common/text/text.h"
 #include "sim/base/host_memory.h"
+#include "sim/results/avoided.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -361,18 +362,41 @@ bool sim_known_lists(const struct sim_known *known, const char *signature,
     return false;
 }
 
+static void entry_use(struct sim_known *known, const struct sim_known_entry *entry)
+{
+    const size_t at = (size_t)(entry->text - known->text);
+
+    known->used[at / 8] |= (uint8_t)(1u << at % 8);
+}
+
 bool sim_known_use(struct sim_known *known, const char *signature, const struct sim_known_run *run)
 {
     bool listed = false;
 
     for (struct sim_known_entry entry = {.line = 0}; entry_next(known, &entry);) {
-        const size_t at = (size_t)(entry.text - known->text);
         if (!matches(known, &entry, signature, run))
             continue;
-        known->used[at / 8] |= (uint8_t)(1u << at % 8);
+        entry_use(known, &entry);
         listed = true;
     }
     return listed;
+}
+
+void sim_known_use_avoided(struct sim_known *known, const struct observations *all)
+{
+    uint32_t count;
+    const struct observation *const items = observations_of(all, OBSERVED_AVOIDED, &count);
+
+    for (struct sim_known_entry entry = {.line = 0}; entry_next(known, &entry);) {
+        const struct sim_known_plan *const plan = plan_of(known, &entry);
+        const size_t size = plan != NULL ? strlen(plan->rule.name) : 0;
+        for (uint32_t i = 0; plan != NULL && i < count; i++) {
+            if (items[i].count > 0 && strncmp(items[i].name, plan->rule.name, size) == 0 &&
+                (strcmp(items[i].name + size, ": " OBSERVED_FAULTS_PREVENTED) == 0 ||
+                 strcmp(items[i].name + size, ": " OBSERVED_LOSSES_PREVENTED) == 0))
+                entry_use(known, &entry);
+        }
+    }
 }
 
 bool sim_known_next_unused(const struct sim_known *known, struct sim_known_entry *entry)

@@ -70,6 +70,10 @@ bool sim_known_lists(const struct sim_known *known, const char *signature,
                      const struct sim_known_run *run);
 bool sim_known_use(struct sim_known *known, const char *signature, const struct sim_known_run *run);
 
+/* sim_known_use_avoided marks the entries `avoid` as used that have prevented a fault or a loss,
+ * according to the sum of the observations of a search. */
+void sim_known_use_avoided(struct sim_known *known, const struct observations *all);
+
 /* sim_known_next_unused advances *entry, which starts zeroed, to the next entry that was not used.
  * It returns false after the last. */
 bool sim_known_next_unused(const struct sim_known *known, struct sim_known_entry *entry);
