@@ -2,6 +2,7 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
+#include "sim/base/fault_sets.h"
 #include "sim/plan/avoidance.h"
 #include "sim/plan/folder.h"
 #include "sim/plan/tries.h"
@@ -250,4 +251,34 @@ Test(plan_programs, a_scenario_that_is_read_later_changes_no_plan_of_kernels)
     free(source);
     free(before);
     octo_plan_free(&plan);
+}
+
+Test(fault_sets, words_texts_and_the_classes_of_the_end)
+{
+    const fault_set all = ((fault_set)1 << FAULT_CLASS_COUNT) - 2;
+    const fault_set two = FAULT_SET(KILL) | FAULT_SET(CLOCK_STEP);
+    char text[FAULT_SET_BYTES];
+    fault_set set = 0;
+
+    cr_assert_str_eq(fault_set_words(0, text), "no fault");
+    cr_assert_str_eq(fault_set_words(FAULT_SET(PAUSE), text), "a pause");
+    cr_assert_str_eq(fault_set_words(two, text), "a kill, and a step of a clock");
+    cr_assert(strlen(fault_set_words(all, text)) < FAULT_SET_BYTES - 1);
+    cr_assert_str_eq(fault_set_text(two, text), "kill,clock-step");
+    cr_assert(fault_set_parse(fault_set_text(all, text), &set) && set == all);
+    cr_assert(!fault_set_parse("kill,kil", &set) && !fault_set_parse("kill,,pause", &set));
+    cr_assert(set == all && fault_set_parse("", &set) && set == 0);
+    cr_assert_eq(fault_set_plain(FAULT_SET(LAST_SIGTERM) | FAULT_SET(FINAL_POWER_LOSS) | two),
+                 FAULT_SET(SIGTERM) | FAULT_SET(POWER_LOSS) | two);
+    cr_assert_eq(fault_set_whole(FAULT_SET(POWER_LOSS) | FAULT_SET(RESET)),
+                 FAULT_SET(POWER_LOSS) | FAULT_SET(LAST_POWER_LOSS) | FAULT_SET(FINAL_POWER_LOSS) |
+                     FAULT_SET(RESET));
+}
+
+Test(fault_sets, each_kind_of_the_world_has_its_name_in_the_table)
+{
+    for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++) {
+        cr_assert_str_eq(fault_row_of(kind)->name, octo_fault_text(kind));
+        cr_assert(fault_row_of(kind)->counter == kind && !fault_row_of(kind)->is_own);
+    }
 }
