@@ -105,7 +105,7 @@ static const struct command_flag flags[] = {
     {"keep-going", 0, "", "with --seeds or --for, continue after a failure", COMMAND_SWITCH,
      INTO(keep_going)},
     {"jobs", 0, "N",
-     "run the seeds in N processes, with the same results: 1 to 256 (default 1; with --verify, one "
+     "make the runs in N processes, with the same results: 1 to 256 (default 1; with --verify, one "
      "for each core)",
      COMMAND_NUMBER, INTO(jobs), 1, SIM_JOBS_MAX},
     {"coverage", 0, "FILE",

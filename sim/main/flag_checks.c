@@ -122,8 +122,8 @@ static const char *jobs_flaw(const struct sim_arguments *arguments)
 {
     if (arguments->jobs <= 1 || arguments->verify != NULL)
         return NULL;
-    if (!arguments->many || arguments->sweep != NULL)
-        return "--jobs is for a range of seeds: give --seeds A..B, without --sweep";
+    if (!arguments->many && arguments->sweep == NULL && arguments->near == 0)
+        return "--jobs is for a range of seeds, --sweep and --near: give one of those";
     if (arguments->check_determinism || arguments->coverage != NULL || arguments->cost)
         return "--jobs cannot be combined with --check-determinism, --coverage and --cost";
     return NULL;

@@ -2,7 +2,8 @@
  * several outcomes of the changes that are unsynced there. Every trial is a plan on the calm base,
  * so a failure can be replayed or minimized without the sweep.
  *
- * A trial begins at a checkpoint before its point. */
+ * A trial begins at a checkpoint before its point, in a worker. This process makes the runs that
+ * are recorded. */
 #include "sim/main/run/sweep.h"
 
 #include "oracle/verdict/verdict.h"
@@ -13,6 +14,7 @@
 #include "sim/main/run/sweep_state.h"
 #include "sim/scenario/programs.h"
 #include "sim/base/host_limits.h"
+#include "sim/base/host_memory.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -116,27 +118,54 @@ static void interruption_report(const struct sim_program *program, void *sweep)
     sums_print(program, sweep, true);
 }
 
-/* Runs sweep->plan. A run that is recorded begins at the start. */
-static bool plan_run(struct sweep *sweep, const struct run_survey *survey,
-                     struct octo_plan *recording)
+/* Returns the request for a trial, whose lines it puts into sweep->plan. */
+static struct run_request request_of(struct sweep *sweep, const struct trial *trial)
 {
-    const struct checkpoint_order order = {
-        .keeps_until = sweep->plan.count > 0 ? sweep->plan.lines[0].at_ns : 0};
     struct run_request request = sim_request(sweep->program);
 
+    sweep->plan.count = 0;
+    for (uint32_t i = 0; i < trial->count; i++)
+        host_memory_require(octo_plan_add(&sweep->plan, &trial->lines[i]));
     request.plan = &sweep->plan;
     request.block = &sweep->block;
+    return request;
+}
+
+static bool trial_work(void *context, const struct search_worker *worker, const void *task,
+                       void *made)
+{
+    const struct trial *const trial = task;
+    struct trial_result *const result = made;
+    const struct run_survey survey = sweep_trial_survey(trial, &result->survey);
+    struct run_request request = request_of(context, trial);
+
+    request.survey = &survey;
+    return search_make(worker, request,
+                       (struct checkpoint_order){.keeps_until = trial->lines[0].at_ns},
+                       &result->outcome);
+}
+
+static void world_complain(struct sweep *sweep)
+{
+    sim_complain(sweep->program, "cannot create a world for seed %" PRIu64,
+                 sweep->plan.options.seed);
+    sweep->error = SIM_EXIT_HARNESS;
+}
+
+/* Runs a trial in this process and from the start. False: the sweep has failed. */
+static bool trial_record(struct sweep *sweep, const struct trial *trial,
+                         const struct run_survey *survey, struct octo_plan *recording)
+{
+    struct run_request request = request_of(sweep, trial);
+
     request.survey = survey;
     request.recording = recording;
-    const bool ran = checkpoints_run(sweep->cache, &request, &order, &sweep->outcome);
-    const char *const note = checkpoints_note(sweep->cache);
-    if (note != NULL) {
-        sim_progress_clear(&sweep->progress);
-        sim_complain(sweep->program, "note: %s", note);
-    }
-    if (ran)
+    search_pause(sweep->search);
+    if (run_make(&request, &sweep->outcome))
         missed_check(&sweep->outcome);
-    return ran;
+    else
+        world_complain(sweep);
+    return sweep->error == SIM_EXIT_OK;
 }
 
 /* A store that had all of `time` would be idle for most of it, and have all its files written back.
@@ -175,24 +204,14 @@ static void warnings_print(struct sweep *sweep, enum observation_kind kind, cons
     }
 }
 
-/* A plan with a point is recorded only if its result is reported. */
-enum sim_exit sweep_trial_run(struct sweep *sweep)
+/* Counts sweep->outcome, and returns whether it deserves a report. */
+static bool outcome_count(struct sweep *sweep)
 {
     const struct sim_program *const program = sweep->program;
-    struct run_result *const outcome = &sweep->outcome;
-    const bool lists = sweep->plan.count == sweep->prefix;
-    const struct run_survey survey = lists ? sweep_listing(sweep) : sweep_trial_survey(sweep);
-    struct octo_plan recording = {0};
+    const struct run_result *const outcome = &sweep->outcome;
+    const enum sim_exit status = run_status(outcome);
 
-    if (sweep_is_over(sweep))
-        return SIM_EXIT_UNDECIDED;
-    sim_interruption_prepare(program, interruption_report, sweep);
-    sim_run_announce(program, &sweep->plan.options);
-    bool ran = plan_run(sweep, &survey, lists ? &recording : NULL);
-    const enum sim_exit status = ran ? run_status(outcome) : SIM_EXIT_HARNESS;
-    const uint64_t wall_ns = outcome->wall_ns, cpu_ns = outcome->cpu_ns;
-    sweep->runs += ran;
-    sweep->has_tried |= !lists;
+    sweep->runs++;
     sweep->is_out_of_time = sweep->has_tried && sim_time_left_ns(program) == 0;
     sweep->broken += status == SIM_EXIT_BROKEN;
     if (status == SIM_EXIT_OK) {
@@ -204,33 +223,75 @@ enum sim_exit sweep_trial_run(struct sweep *sweep)
         warnings_print(sweep, OBSERVED_FLAPPING, "");
         warnings_print(sweep, OBSERVED_MISSING_EVIDENCE, "a power loss of the shared volume");
     }
-    const bool internal = ran && judge_is_internal_error(&outcome->sim.verdict);
+    const bool internal = judge_is_internal_error(&outcome->sim.verdict);
     sweep->undecided += status == SIM_EXIT_UNDECIDED;
     sweep->internal_errors += internal;
     /* A seed does not repeat a trial, so each group needs its plan. */
-    if (status == SIM_EXIT_BROKEN
-            ? sim_groups_add(&sweep->groups, outcome) <= SIM_FAILURE_HARSHER
-            : status == SIM_EXIT_UNDECIDED &&
-                  (internal ? sweep->internal_errors : sweep->undecided) == 1) {
-        ran = lists || plan_run(sweep, NULL, &recording);
-        outcome->wall_ns = wall_ns;
-        outcome->cpu_ns = cpu_ns;
-        if (ran)
-            failure_report(sweep, outcome, &recording);
+    if (status == SIM_EXIT_BROKEN)
+        return sim_groups_add(&sweep->groups, outcome) <= SIM_FAILURE_HARSHER;
+    return status == SIM_EXIT_UNDECIDED &&
+           (internal ? sweep->internal_errors : sweep->undecided) == 1;
+}
+
+/* A trial is recorded only if its result is reported. */
+static enum search_answer trial_take(void *context, const struct search_run *run)
+{
+    struct sweep *const sweep = context;
+    const struct trial *const trial = run->task;
+    const struct trial_result *const result = run->result;
+    const bool cuts_power = trial->lines[trial->prefix].key.purpose == OCTO_DECIDE_CRASH_AT_IO;
+    struct octo_plan recording = {0};
+
+    if (run->ending != SEARCH_DONE) {
+        world_complain(sweep);
+        return SEARCH_STOP;
     }
-    store_times_take(sweep, &recording);
+    if (run->note != NULL) {
+        sim_progress_clear(&sweep->progress);
+        sim_complain(sweep->program, "note: %s", run->note);
+    }
+    sweep->outcome = result->outcome;
+    missed_check(&sweep->outcome);
+    sweep->has_tried = true;
+    sweep->tried[trial->prefix] += trial->opens;
+    *(cuts_power ? &sweep->swept : &sweep->failed) += trial->opens;
+    if (outcome_count(sweep) && trial_record(sweep, trial, NULL, &recording)) {
+        sweep->outcome.wall_ns = result->outcome.wall_ns;
+        sweep->outcome.cpu_ns = result->outcome.cpu_ns;
+        failure_report(sweep, &sweep->outcome, &recording);
+    }
     octo_plan_free(&recording);
-    if (ran)
-        return status;
-    sim_complain(program, "cannot create a world for seed %" PRIu64, sweep->plan.options.seed);
-    return sweep->error = SIM_EXIT_HARNESS;
+    sim_interruption_prepare(sweep->program, interruption_report, sweep);
+    return sweep_is_over(sweep) ? SEARCH_STOP : SEARCH_GO_ON;
+}
+
+enum sim_exit sweep_points_list(struct sweep *sweep)
+{
+    const struct run_survey survey = sweep_listing(sweep);
+    struct octo_plan recording = {0};
+    enum sim_exit status = SIM_EXIT_HARNESS;
+
+    if (!search_finish(sweep->search) || sweep_is_over(sweep))
+        return SIM_EXIT_UNDECIDED;
+    sim_interruption_prepare(sweep->program, interruption_report, sweep);
+    sim_run_announce(sweep->program, &sweep->plan.options);
+    if (trial_record(sweep, &sweep->base, &survey, &recording)) {
+        status = run_status(&sweep->outcome);
+        sweep->listings++;
+        if (outcome_count(sweep))
+            failure_report(sweep, &sweep->outcome, &recording);
+        store_times_take(sweep, &recording);
+        sim_interruption_prepare(sweep->program, interruption_report, sweep);
+    }
+    octo_plan_free(&recording);
+    return status;
 }
 
 static void seed_sweep(struct sweep *sweep, uint64_t seed)
 {
     const struct sim_program *const program = sweep->program;
 
-    sweep_plan_begin(sweep, NULL);
+    sweep->base = (struct trial){.count = 0};
     sweep->points[0].count = sweep->points[1].count = sweep->tried[0] = sweep->tried[1] = 0;
     sweep->plan.options = program->arguments.options;
     octo_sim_options_seed(&sweep->plan.options, seed);
@@ -242,7 +303,7 @@ static void seed_sweep(struct sweep *sweep, uint64_t seed)
     sweep->plan.base = OCTO_BASE_CALM;
     sweep->plan.quiet_ns = sweep->plan.stage_ns =
         sweep->plan.options.tuning.engine_values[PROGRAMS_TIME];
-    const enum sim_exit listed = sweep_trial_run(sweep);
+    const enum sim_exit listed = sweep_points_list(sweep);
     if (listed == SIM_EXIT_UNDECIDED)
         return;
     if (listed == SIM_EXIT_OK) /* Its other warnings say nothing about the trials. */
@@ -277,12 +338,16 @@ static enum sim_exit seeds_sweep(struct sweep *sweep)
 {
     const struct sim_arguments *const arguments = &sweep->program->arguments;
     const uint64_t last = arguments->many ? arguments->last : arguments->options.seed;
+    struct search_settings settings = sim_search_settings(sweep->program, &sweep->block);
 
-    sweep->cache = checkpoints_create(&(struct checkpoint_settings){
-        .memory_bytes = arguments->no_checkpoints ? 0 : checkpoints_memory(1)});
-    if (sweep->cache == NULL ||
-        !sim_block_map(&sweep->block, &arguments->options, LINES_MAX, NULL)) {
-        checkpoints_destroy(sweep->cache);
+    settings.context = sweep;
+    settings.task_bytes = sizeof(struct trial);
+    settings.result_bytes = sizeof(struct trial_result);
+    settings.work = trial_work;
+    settings.take = trial_take;
+    settings.follow = sweep_states_try;
+    if (!sim_block_map(&sweep->block, &arguments->options, LINES_MAX, NULL) ||
+        (sweep->search = search_open(&settings)) == NULL) {
         sim_complain(sweep->program, "no address space for a world: %s", sim_limit_of_memory());
         return SIM_EXIT_HARNESS;
     }
@@ -291,7 +356,7 @@ static enum sim_exit seeds_sweep(struct sweep *sweep)
         if (seed == last || sim_time_left_ns(sweep->program) == 0)
             break;
     }
-    checkpoints_destroy(sweep->cache);
+    search_close(sweep->search);
     sim_block_unmap(&sweep->block);
     const enum sim_exit status = sweep->error != SIM_EXIT_OK ? sweep->error : sums_report(sweep);
     octo_plan_free(&sweep->plan);

@@ -64,20 +64,23 @@ static uint32_t round_of(uint64_t seed, uint32_t rank, uint32_t count)
 static void point_try(struct sweep *sweep, const struct octo_plan_line *point,
                       enum point_class class)
 {
+    const uint32_t prefix = sweep->base.prefix;
+
+    if (!search_wants(sweep->search))
+        return;
     if (class == CLASS_FAILURE) {
         sweep_failure_try(sweep, point);
         return;
     }
     (void)sim_progress_show(&sweep->progress, "seed %" PRIu64 ", %spoint %u of %u",
-                            sweep->plan.options.seed, sweep->prefix > 0 ? "recovery, " : "",
-                            sweep->tried[sweep->prefix] + 1, sweep->points[sweep->prefix].count);
+                            sweep->plan.options.seed, prefix > 0 ? "recovery, " : "",
+                            sweep->tried[prefix] + 1, sweep->points[prefix].count);
     sweep_point_try(sweep, point);
-    sweep->tried[sweep->prefix]++;
 }
 
 static void round_run(struct sweep *sweep, uint32_t round)
 {
-    const struct octo_plan *const points = &sweep->points[sweep->prefix];
+    const struct octo_plan *const points = &sweep->points[sweep->base.prefix];
 
     for (enum point_class class = 0; class < CLASSES; class ++) {
         uint32_t count = 0;
@@ -98,15 +101,17 @@ void sweep_rounds_run(struct sweep *sweep)
     bool recovers = sweep_recovery_crash(sweep, &crash);
 
     for (uint32_t round = 0; round < ROUNDS && !sweep_is_over(sweep); round++) {
-        sweep_plan_begin(sweep, NULL);
+        sweep->base = (struct trial){.count = 0};
         round_run(sweep, round);
-        /* A failure that one fault causes would only come again. */
-        if (!recovers || round < RECOVERY_ROUND || sweep->broken > sweep->groups.known_runs)
+        /* A failure that one fault causes would only come again, so this waits for the round. */
+        if (!recovers || round < RECOVERY_ROUND || !search_finish(sweep->search) ||
+            sweep->broken > sweep->groups.known_runs)
             continue;
-        sweep_plan_begin(sweep, &crash);
+        sweep->base = (struct trial){.lines = {crash}, .count = 1, .prefix = 1};
         if (round == RECOVERY_ROUND)
-            recovers = sweep_trial_run(sweep) == SIM_EXIT_OK;
+            recovers = sweep_points_list(sweep) == SIM_EXIT_OK;
         if (recovers)
             round_run(sweep, round - RECOVERY_ROUND);
     }
+    (void)search_finish(sweep->search);
 }

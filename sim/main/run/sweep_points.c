@@ -22,21 +22,13 @@ static void line_add(struct octo_plan *plan, const struct octo_plan_line *line)
     octo_assert(added);
 }
 
-void sweep_plan_begin(struct sweep *sweep, const struct octo_plan_line *crash)
-{
-    sweep->plan.count = 0;
-    if (crash != NULL)
-        line_add(&sweep->plan, crash);
-    sweep->prefix = sweep->plan.count;
-}
-
 /* ---- What the file system asks --------------------------------------------------------------- */
 
 static bool is_wanted(const struct sweep *sweep, const struct octo_key *key)
 {
-    if (sweep->prefix == 0)
+    if (sweep->base.prefix == 0)
         return true;
-    const struct octo_key *const crash = &sweep->plan.lines[0].key;
+    const struct octo_key *const crash = &sweep->base.lines[0].key;
     return key->actor == crash->actor && key->incarnation == crash->incarnation + 1 &&
            sweep->points[1].count < RECOVERY_POINTS;
 }
@@ -49,7 +41,7 @@ static void site_seen(void *context, octo_time_ns now, const struct octo_key *ke
     if ((faults & sweep->faults) == 0 || !is_wanted(sweep, key))
         return;
     line.bits = faults & sweep->faults;
-    line_add(&sweep->points[sweep->prefix], &line);
+    line_add(&sweep->points[sweep->base.prefix], &line);
 }
 
 /* A point after an acknowledgement is needed only if no operation follows it on its node. */
@@ -57,7 +49,7 @@ static void point_seen(void *context, octo_time_ns now, const struct octo_key *k
                        uint32_t outcomes)
 {
     struct sweep *const sweep = context;
-    struct octo_plan *const points = &sweep->points[sweep->prefix];
+    struct octo_plan *const points = &sweep->points[sweep->base.prefix];
     struct octo_plan_line line = {.key = *key, .at_ns = now, .readable = true};
     uint32_t last = points->count;
 
@@ -79,12 +71,12 @@ static void point_seen(void *context, octo_time_ns now, const struct octo_key *k
 static void change_seen(void *context, octo_time_ns now, const struct octo_key *key,
                         uint32_t outcomes)
 {
-    struct trial *const trial = context;
-    struct changes *const changes = &trial->changes;
+    struct point_survey *const survey = context;
+    struct changes *const changes = &survey->changes;
 
     (void)now;
-    if (key->purpose != OCTO_DECIDE_FILE_KEPT || key->actor != trial->point.actor ||
-        key->incarnation != trial->point.incarnation)
+    if (key->purpose != OCTO_DECIDE_FILE_KEPT || key->actor != survey->point.actor ||
+        key->incarnation != survey->point.incarnation)
         return;
     if (changes->count == 0)
         changes->newest_outcomes = outcomes;
@@ -98,30 +90,43 @@ struct run_survey sweep_listing(struct sweep *sweep)
     return (struct run_survey){.context = sweep, .asked = point_seen, .may_fail = site_seen};
 }
 
-struct run_survey sweep_trial_survey(struct sweep *sweep)
+struct run_survey sweep_trial_survey(const struct trial *trial, struct point_survey *survey)
 {
-    sweep->trial = (struct trial){.point = sweep->plan.lines[sweep->prefix].key};
+    *survey = (struct point_survey){.point = trial->lines[trial->prefix].key};
     return (struct run_survey){
-        .context = &sweep->trial, .context_bytes = sizeof sweep->trial, .asked = change_seen};
+        .context = survey, .context_bytes = sizeof *survey, .asked = change_seen};
 }
 
 /* ---- Trials ---------------------------------------------------------------------------------- */
 
-/* Runs the current point. One change has `outcome`, unless it is NULL, and the others are all kept
- * or all lost. */
-static void state_try(struct sweep *sweep, bool others_kept, const struct octo_key *change,
+static struct trial trial_with(struct trial trial, struct octo_plan_line line)
+{
+    octo_assert(trial.count < LINES_MAX);
+    trial.lines[trial.count++] = line;
+    return trial;
+}
+
+/* The trials that follow the first one of a power loss. */
+struct states {
+    struct search *search;
+    struct trial first;
+    uint64_t runs; /* of the sweep before the next of them */
+};
+
+/* One change has `outcome`, unless it is NULL, and the others are all kept or all lost. */
+static void state_try(struct states *states, bool others_kept, const struct octo_key *change,
                       enum fs_outcome outcome)
 {
-    const struct octo_key *const point = &sweep->plan.lines[sweep->prefix].key;
+    struct trial trial = states->first;
+    const struct octo_key *const point = &states->first.lines[trial.prefix].key;
     const struct octo_plan_line others = {.key = {.purpose = OCTO_DECIDE_FILE_KEPT,
                                                   .detail = FS_DETAIL_OTHERS,
                                                   .actor = point->actor,
                                                   .incarnation = point->incarnation},
                                           .readable = true};
 
-    sweep->plan.count = sweep->prefix + 1;
     if (others_kept)
-        line_add(&sweep->plan, &others);
+        trial = trial_with(trial, others);
     if (change != NULL) {
         struct octo_plan_line line = {.key = *change, .readable = true};
         if (outcome == FS_LOST)
@@ -129,30 +134,44 @@ static void state_try(struct sweep *sweep, bool others_kept, const struct octo_k
         else
             plan_line_set(&line, VALUE_HOW, outcome - FS_WHOLE);
         if (outcome > FS_WHOLE)
-            plan_line_set(&line, VALUE_SEED, octo_mix(sweep->runs) % (2 * FS_TEAR_SECTORS));
-        line_add(&sweep->plan, &line);
+            plan_line_set(&line, VALUE_SEED, octo_mix(states->runs) % (2 * FS_TEAR_SECTORS));
+        trial = trial_with(trial, line);
     }
-    (void)sweep_trial_run(sweep);
+    states->runs++;
+    search_add(states->search, &trial, (struct search_order){.group = 0});
 }
 
-static void power_try(struct sweep *sweep, const struct octo_plan_line *point)
+/* The first trial has lost all unsynced changes, and has listed them. */
+void sweep_states_try(void *context, const struct search_run *first)
 {
-    sweep->swept++;
-    sweep->plan.count = sweep->prefix;
-    line_add(&sweep->plan, point);
-    (void)sweep_trial_run(sweep); /* All are lost. */
-    const struct changes changes = sweep->trial.changes;
+    const struct sweep *const sweep = context;
+    struct states states = {sweep->search, *(const struct trial *)first->task,
+                            sweep->listings + first->number + 1};
+
+    if (first->ending != SEARCH_DONE)
+        return;
+    const struct changes changes = ((const struct trial_result *)first->result)->survey.changes;
     if (changes.count == 0)
         return;
-    state_try(sweep, true, NULL, FS_WHOLE);
+    states.first.opens = false;
+    state_try(&states, true, NULL, FS_WHOLE);
     for (enum fs_outcome damage = FS_WHOLE + 1; damage <= FS_GARBAGE; damage++) {
         if ((changes.newest_outcomes >> damage & 1) != 0)
-            state_try(sweep, true, &changes.keys[0], damage);
+            state_try(&states, true, &changes.keys[0], damage);
     }
     if (changes.count > 2)
-        state_try(sweep, false, &changes.keys[0], FS_WHOLE);
+        state_try(&states, false, &changes.keys[0], FS_WHOLE);
     for (uint32_t i = 0; changes.count > 1 && i < changes.count && i < SINGLES_MAX; i++)
-        state_try(sweep, true, &changes.keys[i], FS_LOST);
+        state_try(&states, true, &changes.keys[i], FS_LOST);
+}
+
+/* The trials of a point share a group, because they begin at one checkpoint. */
+static void trial_add(struct sweep *sweep, struct trial trial)
+{
+    const bool leads = trial.lines[trial.prefix].key.purpose == OCTO_DECIDE_CRASH_AT_IO;
+
+    search_add(sweep->search, &trial, (struct search_order){sweep->group, .leads = leads});
+    sweep->base.opens = false;
 }
 
 static struct octo_plan_line fault_line(const struct octo_plan_line *point, enum io_fault fault)
@@ -179,39 +198,31 @@ static void fault_try(struct sweep *sweep, const struct octo_plan_line *point, e
     struct octo_plan_line crash =
         plan_timed_line(OCTO_DECIDE_CRASH, OCTO_FAULT_POWER_LOSS, point->key.actor);
 
-    sweep->plan.count = sweep->prefix;
-    line_add(&sweep->plan, &line);
     if (fault != IO_WRITE_FAILED || !sweep_failure_comes_first(sweep, point))
-        (void)sweep_trial_run(sweep);
+        trial_add(sweep, trial_with(sweep->base, line));
     crash.at_ns = point->at_ns + AFTER_ERROR_NS;
     plan_line_set(&crash, VALUE_DOWN, DOWN_NS);
-    if ((harmful >> fault & 1) != 0 && sweep->cuts_power && crash.at_ns < sweep->plan.quiet_ns) {
-        line_add(&sweep->plan, &crash);
-        (void)sweep_trial_run(sweep);
-    }
-    sweep->plan.count = sweep->prefix;
+    if ((harmful >> fault & 1) != 0 && sweep->cuts_power && crash.at_ns < sweep->plan.quiet_ns)
+        trial_add(sweep, trial_with(trial_with(sweep->base, line), crash));
     plan_line_set(&line, VALUE_OPERATIONS, IO_FAULT_LASTS);
-    line_add(&sweep->plan, &line);
     if ((lasting >> fault & 1) != 0)
-        (void)sweep_trial_run(sweep);
+        trial_add(sweep, trial_with(sweep->base, line));
 }
 
 void sweep_failure_try(struct sweep *sweep, const struct octo_plan_line *point)
 {
-    const struct octo_plan_line line = fault_line(point, IO_WRITE_FAILED);
-
-    sweep->plan.count = sweep->prefix;
-    line_add(&sweep->plan, &line);
-    (void)sweep_trial_run(sweep);
+    sweep->group++;
+    trial_add(sweep, trial_with(sweep->base, fault_line(point, IO_WRITE_FAILED)));
 }
 
 void sweep_point_try(struct sweep *sweep, const struct octo_plan_line *point)
 {
+    sweep->group++;
+    sweep->base.opens = true;
     if (point->key.purpose == OCTO_DECIDE_CRASH_AT_IO) {
-        power_try(sweep, point);
+        trial_add(sweep, trial_with(sweep->base, *point));
         return;
     }
-    sweep->failed++;
     for (uint64_t rest = point->bits; rest != 0; rest &= rest - 1)
         fault_try(sweep, point, (enum io_fault)__builtin_ctzll(rest));
 }
