@@ -284,6 +284,7 @@ sim_sources = elf_sources + files(
   'run/result.c',
   'run/run.c',
   'run/search/cpus.c',
+  'run/search/groups.c',
   'run/search/pool.c',
   'run/search/search.c',
   'run/stale.c',

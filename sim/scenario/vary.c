@@ -132,6 +132,12 @@ void vary_pin(struct octo_sim_options *options, uint32_t variable, uint32_t choi
     *word = (*word & ~(0xffull << at)) | (uint64_t)(choice + 1) << at;
 }
 
+void sim_vary_count(struct sim_vary_tally *tally, const struct octo_sim_options *options)
+{
+    for (uint32_t i = 0; i < vary_of(options)->count; i++)
+        tally->runs[i][vary_choice(options, i)]++;
+}
+
 const char *vary_setting(const struct octo_sim_options *options, uint32_t variable)
 {
     return vary_of(options)->variables[variable].settings[vary_choice(options, variable)];

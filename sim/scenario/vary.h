@@ -25,6 +25,14 @@ const struct vary *vary_of(const struct octo_sim_options *options);
 uint32_t vary_choice(const struct octo_sim_options *options, uint32_t variable);
 void vary_pin(struct octo_sim_options *options, uint32_t variable, uint32_t choice);
 
+/* This counts runs by variable and value. */
+struct sim_vary_tally {
+    uint64_t runs[VARY_VARIABLES_MAX][VARY_VALUES_MAX];
+};
+
+/* sim_vary_count adds the run of these options. */
+void sim_vary_count(struct sim_vary_tally *tally, const struct octo_sim_options *options);
+
 /* vary_setting returns "NAME=VALUE" for that run. vary_value returns the VALUE of any setting. */
 const char *vary_setting(const struct octo_sim_options *options, uint32_t variable);
 const char *vary_value(const char *setting);

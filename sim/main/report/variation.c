@@ -3,12 +3,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-void sim_vary_count(struct sim_vary_tally *tally, const struct octo_sim_options *options)
-{
-    for (uint32_t i = 0; i < vary_of(options)->count; i++)
-        tally->runs[i][vary_choice(options, i)]++;
-}
-
 const struct sim_variation *sim_variation_of(const struct octo_sim_options *options,
                                              const struct sim_vary_tally *runs,
                                              const struct sim_vary_tally *failed)

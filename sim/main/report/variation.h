@@ -6,11 +6,6 @@
 #include "common/json/json.h"
 #include "sim/scenario/vary.h"
 
-/* This counts runs by variable and value. */
-struct sim_vary_tally {
-    uint64_t runs[VARY_VARIABLES_MAX][VARY_VALUES_MAX];
-};
-
 /* A table has a row for each value. The rows of one variable are adjacent. */
 struct sim_variation {
     uint32_t count;
@@ -20,9 +15,8 @@ struct sim_variation {
     } rows[VARY_VARIABLES_MAX * VARY_VALUES_MAX];
 };
 
-/* sim_vary_count adds the run of these options. sim_variation_of makes the table of two tallies,
+/* sim_variation_of makes the table of two tallies,
  * which is valid until the next call. */
-void sim_vary_count(struct sim_vary_tally *tally, const struct octo_sim_options *options);
 const struct sim_variation *sim_variation_of(const struct octo_sim_options *options,
                                              const struct sim_vary_tally *runs,
                                              const struct sim_vary_tally *failed);

@@ -162,11 +162,11 @@ static void plan_save(struct test_search *search, struct test_finding *finding,
     struct octo_plan *const plan = &search->recording;
     char path[PATH_MAX] = "";
 
-    memcpy(plan->expect, finding->signature, sizeof plan->expect);
+    memcpy(plan->expect, finding->group->signature, sizeof plan->expect);
     failed_tests_describe(plan, outcome);
     errno = ENAMETOOLONG;
     const bool saved = octo_plan_named(plan, search->program->arguments.scenario_name) &&
-                       test_plan_path(&plan->options, finding->signature, path) &&
+                       test_plan_path(&plan->options, finding->group->signature, path) &&
                        sim_plan_save(plan, path);
     free(finding->plan);
     finding->plan = saved ? strdup(path) : NULL;
@@ -178,15 +178,16 @@ static void plan_save(struct test_search *search, struct test_finding *finding,
 
 static struct test_finding *finding_get(struct test_search *search, const char *signature)
 {
-    for (uint32_t i = 0; i < search->count; i++) {
-        if (strcmp(search->findings[i].signature, signature) == 0)
-            return &search->findings[i];
-    }
-    if (search->count == TEST_FINDINGS_MAX)
+    struct sim_group *const group = sim_groups_get(&search->groups, signature);
+
+    if (group == NULL || group >= search->groups.groups + TEST_FINDINGS_MAX)
         return NULL;
-    struct test_finding *const finding = &search->findings[search->count++];
-    (void)snprintf(finding->signature, sizeof finding->signature, "%s", signature);
-    finding->known = true;
+    struct test_finding *const finding = &search->findings[group - search->groups.groups];
+    if (finding->group == NULL) {
+        finding->group = group;
+        group->known = true;
+        search->count++;
+    }
     return finding;
 }
 
@@ -207,12 +208,12 @@ static void stall_judge(struct test_search *search, struct failed_seed *seed,
         unstalled = *control_run(search, &search->recording, 0, true);
         seed->unstalled = &unstalled;
     }
-    if (finding->stall_ns != 0 && !fails_with(seed->unstalled, finding->signature))
+    if (finding->stall_ns != 0 && !fails_with(seed->unstalled, finding->group->signature))
         return;
     finding->stall_ns = 0;
     if (seed->is_first && seed->calm == NULL)
         seed->calm = control_run(search, &search->recording, 0, false);
-    finding->always = seed->is_first && fails_with(seed->calm, finding->signature);
+    finding->always = seed->is_first && fails_with(seed->calm, finding->group->signature);
 }
 
 static bool is_known(const struct sim_program *program, const struct run_result *outcome,
@@ -235,13 +236,15 @@ static void failure_take(struct test_search *search, struct failed_seed *seed,
     search->has_more |= finding == NULL && !known;
     if (finding == NULL)
         return;
-    finding->seed = finding->runs++ == 0 ? outcome->options.seed : finding->seed;
-    if (known || (!finding->known && finding->stall_ns == 0) || !seed_recall(search, outcome) ||
-        (!finding->known && plan_longest_stall(&search->recording) >= finding->stall_ns))
+    finding->group->seed =
+        finding->group->runs++ == 0 ? outcome->options.seed : finding->group->seed;
+    if (known || (!finding->group->known && finding->stall_ns == 0) ||
+        !seed_recall(search, outcome) ||
+        (!finding->group->known && plan_longest_stall(&search->recording) >= finding->stall_ns))
         return;
     output_show(search, outcome);
-    finding->known = false;
-    finding->seed = outcome->options.seed;
+    finding->group->known = false;
+    finding->group->seed = outcome->options.seed;
     (void)snprintf(finding->why, sizeof finding->why, "%s", why);
     free(finding->evidence);
     const char *const others = strstr(outcome->failure.evidence, "  also ");
@@ -274,7 +277,7 @@ bool test_search_has_race(const struct test_search *search)
     bool has = search->has_more;
 
     for (uint32_t i = 0; i < search->count; i++)
-        has |= !search->findings[i].known && search->findings[i].stall_ns == 0;
+        has |= !search->findings[i].group->known && search->findings[i].stall_ns == 0;
     return has;
 }
 
@@ -289,7 +292,7 @@ static void stall_shorten(const struct test_search *search, struct test_finding 
              i < SHORTENING_RUNS && (length = plan_stall_between(passes, finding->stall_ns)) != 0;
              i++) {
             const bool fails =
-                fails_with(control_run(search, &plan, length, true), finding->signature);
+                fails_with(control_run(search, &plan, length, true), finding->group->signature);
             *(fails ? &finding->stall_ns : &passes) = length;
         }
     }
@@ -308,7 +311,7 @@ static void always_settle(struct test_search *search, uint64_t last_seed)
     bool is_open = false;
 
     for (struct test_finding *finding = search->findings; finding < end; finding++) {
-        finding->always &= finding->runs > last_seed - arguments->first;
+        finding->always &= finding->group->runs > last_seed - arguments->first;
         is_open |= finding->always;
     }
     request.options = &options;
@@ -319,7 +322,7 @@ static void always_settle(struct test_search *search, uint64_t last_seed)
         const bool made = run_make(&request, &result);
         is_open = false;
         for (struct test_finding *finding = search->findings; finding < end; finding++) {
-            finding->always &= made && fails_with(&result, finding->signature);
+            finding->always &= made && fails_with(&result, finding->group->signature);
             is_open |= finding->always;
         }
     }

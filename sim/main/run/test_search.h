@@ -4,17 +4,18 @@
 #define OCTO_SIM_MAIN_RUN_TEST_SEARCH_H
 
 #include "sim/main/run/seed_range.h"
+#include "sim/run/search/groups.h"
 
 #define TEST_FINDINGS_MAX 256u
 #define TEST_ALWAYS_SEEDS 10u
 
 /* A failed test, or a failure without a name. */
 struct test_finding {
-    char signature[OCTO_SIGNATURE_BYTES], why[OCTO_WHY_BYTES];
-    uint64_t runs, seed; /* The seed is that of `why` and `plan`. */
-    char *plan;          /* its path, or NULL */
-    char *evidence;      /* indented lines, or NULL */
-    bool known;          /* in all of its runs */
+    /* Its seed is that of `why` and `plan`, and it is known if all of its runs are. */
+    struct sim_group *group;
+    char why[OCTO_WHY_BYTES];
+    char *plan;     /* its path, or NULL */
+    char *evidence; /* indented lines, or NULL */
     /* It has failed only with stalls, and does so with none longer than this. Otherwise 0. */
     octo_time_ns stall_ns;
     bool always; /* It fails in the first TEST_ALWAYS_SEEDS seeds, and without any preemption. */
@@ -28,7 +29,8 @@ struct test_search {
     FILE *output;  /* of that seed, or NULL */
     bool shown;    /* The output of a seed has been printed. */
     bool has_more; /* A failure is beyond TEST_FINDINGS_MAX. */
-    uint32_t count;
+    struct sim_groups groups;
+    uint32_t count; /* Each of the first groups has a finding. */
     struct test_finding findings[TEST_FINDINGS_MAX];
 };
 
