@@ -85,7 +85,7 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	mildest first. In JSON, the summary has them in _failures_.
 
 *--jobs* _N_
-	Run the seeds in _N_ processes: 1 to 256. The report and the status are those of one job,
+	Run seeds, *--sweep* or *--near* in _N_ processes: 1 to 256. Report and status are those of one job,
 	but what linked code prints is discarded.
 
 *--coverage* _FILE_

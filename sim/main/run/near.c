@@ -1,20 +1,22 @@
 #include "sim/main/run/near.h"
 
 #include "common/json/json.h"
-#include "sim/run/isolation/supervisor.h"
+#include "sim/base/host_memory.h"
 #include "sim/plan/bundle.h"
+#include "sim/run/search/groups.h"
 
 #include <inttypes.h>
 
 #define OTHERS_MAX 8u
 
 struct tries {
+    const struct sim_program *program;
+    struct octo_plan *plan;
     uint64_t alike, otherwise, passed, undecided;
     uint64_t incomplete; /* Of those that passed, so many lacked a fault of the plan. */
     uint64_t first_luck;
     bool internal_error;
-    char others[OTHERS_MAX][OCTO_SIGNATURE_BYTES];
-    uint32_t other_count;
+    struct sim_groups others;
     char undecided_why[OCTO_WHY_BYTES]; /* of the first, or of an internal error */
 };
 
@@ -29,44 +31,74 @@ static const char *flaw(const struct octo_plan *plan)
     return NULL;
 }
 
-static void other_add(struct tries *tries, const struct octo_verdict *verdict)
+/* A task is the luck of a try. */
+static bool try_work(void *context, const struct search_worker *worker, const void *luck,
+                     void *result)
 {
-    char signature[OCTO_SIGNATURE_BYTES];
-    uint32_t i = 0;
+    const struct tries *const tries = context;
+    struct run_request request = sim_request(tries->program);
 
-    tries->otherwise++;
-    octo_sim_signature(verdict, signature);
-    while (i < tries->other_count && strcmp(tries->others[i], signature) != 0)
-        i++;
-    if (i == tries->other_count && i < OTHERS_MAX)
-        memcpy(tries->others[tries->other_count++], signature, sizeof signature);
+    tries->plan->luck = *(const uint64_t *)luck;
+    request.plan = tries->plan;
+    request.block = worker->block;
+    request.compares = true;
+    return run_make(&request, result);
 }
 
-static bool try_make(const struct sim_program *program, const struct sim_block *block,
-                     const struct octo_plan *plan, struct tries *tries)
+static enum search_answer try_take(void *context, const struct search_run *run)
 {
-    struct run_request request = sim_request(program);
-    struct run_result result;
+    struct tries *const tries = context;
+    const struct run_result *const result = run->result;
+    char signature[OCTO_SIGNATURE_BYTES];
 
-    request.plan = plan;
-    request.block = block;
-    request.compares = true;
-    if (!run_make(&request, &result))
-        return false;
-    if (result.sim.verdict.property != OCTO_PROPERTY_NONE) {
-        if (!sim_crash_expected(&result.sim.verdict, plan->expect))
-            other_add(tries, &result.sim.verdict);
-        else if (tries->alike++ == 0)
-            tries->first_luck = plan->luck;
-    } else if (!result.sim.verdict.undecided) {
+    if (run->ending != SEARCH_DONE)
+        return SEARCH_STOP;
+    const struct octo_verdict *const verdict = &result->sim.verdict;
+    if (verdict->property != OCTO_PROPERTY_NONE) {
+        if (!sim_crash_expected(verdict, tries->plan->expect)) {
+            tries->otherwise++;
+            octo_sim_signature(verdict, signature);
+            (void)sim_groups_get(&tries->others, signature);
+        } else if (tries->alike++ == 0) {
+            tries->first_luck = *(const uint64_t *)run->task;
+        }
+    } else if (!verdict->undecided) {
         tries->passed++;
-        tries->incomplete += result.replay.stale[0] != '\0';
-    } else if (tries->undecided++ == 0 || judge_is_internal_error(&result.sim.verdict)) {
-        tries->internal_error = judge_is_internal_error(&result.sim.verdict);
-        (void)snprintf(tries->undecided_why, OCTO_WHY_BYTES, "%s",
-                       result.sim.verdict.undecided_why);
+        tries->incomplete += result->replay.stale[0] != '\0';
+    } else if (tries->undecided++ == 0 || judge_is_internal_error(verdict)) {
+        tries->internal_error = judge_is_internal_error(verdict);
+        (void)snprintf(tries->undecided_why, OCTO_WHY_BYTES, "%s", verdict->undecided_why);
     }
-    return true;
+    return SEARCH_GO_ON;
+}
+
+/* Returns false if a world cannot be created. A bundle needs the inputs of `setup-once`, so this
+ * process then makes the first try, and logs only that one. */
+static bool tries_make(struct tries *tries, const struct sim_block *block)
+{
+    const struct sim_arguments *const arguments = &tries->program->arguments;
+    const bool packs = arguments->pack != NULL;
+    struct search_settings settings = sim_search_settings(tries->program, block);
+    uint64_t luck = tries->plan->luck;
+
+    settings.context = tries;
+    settings.task_bytes = sizeof luck;
+    settings.result_bytes = sizeof(struct run_result);
+    settings.work = try_work;
+    settings.take = try_take;
+    struct search *const search = search_open(&settings);
+    host_memory_require(search != NULL);
+    for (uint32_t i = 0; i < arguments->near && search_wants(search); i++) {
+        luck++;
+        search_add(search, &luck, (struct search_order){.here = packs && i == 0});
+        if (packs && i == 0 && search_finish(search))
+            (void)plan_watch(false);
+    }
+    const bool made = search_finish(search);
+    search_close(search);
+    if (packs)
+        (void)plan_watch(true);
+    return made;
 }
 
 static void json_print(const struct sim_program *program, const struct octo_plan *plan,
@@ -103,8 +135,8 @@ static void text_print(const struct sim_program *program, const struct octo_plan
     if (tries->alike > 0)
         fprintf(out, "  first     luck %" PRIu64 "; --record PLAN or --pack FILE saves that try\n",
                 tries->first_luck);
-    for (uint32_t i = 0; i < tries->other_count; i++)
-        fprintf(out, "  other     %s\n", tries->others[i]);
+    for (uint32_t i = 0; i < tries->others.count && i < OTHERS_MAX; i++)
+        fprintf(out, "  other     %s\n", tries->others.groups[i].signature);
     if (tries->undecided > 0)
         fprintf(out, "  undecided %s\n", tries->undecided_why);
     if (tries->incomplete > 0)
@@ -117,25 +149,20 @@ static void text_print(const struct sim_program *program, const struct octo_plan
 enum sim_exit sim_near(const struct sim_program *program, const struct sim_block *block,
                        struct octo_plan *plan, bool *found)
 {
-    const bool packs = program->arguments.pack != NULL;
     struct judge_search search = sim_search(program, JUDGE_NEAR);
-    struct tries tries = {.alike = 0};
+    static struct tries tries;
 
     if (flaw(plan) != NULL) {
         sim_complain(program, "%s", flaw(plan));
         return SIM_EXIT_USAGE;
     }
-    for (uint32_t i = 0; i < program->arguments.near; i++) {
-        plan->luck++;
-        if (!try_make(program, block, plan, &tries)) {
-            sim_complain(program, "cannot create a world of %u nodes", plan->options.node_count);
-            return SIM_EXIT_HARNESS;
-        }
-        if (packs) /* The first try has run `setup-once`, whose inputs a bundle needs. */
-            (void)plan_watch(false);
+    memset(&tries, 0, sizeof tries);
+    tries.program = program;
+    tries.plan = plan;
+    if (!tries_make(&tries, block)) {
+        sim_complain(program, "cannot create a world of %u nodes", plan->options.node_count);
+        return SIM_EXIT_HARNESS;
     }
-    if (packs)
-        (void)plan_watch(true);
     (program->arguments.json ? json_print : text_print)(program, plan, &tries);
     plan->luck = tries.first_luck;
     *found = tries.alike > 0;
