@@ -118,6 +118,7 @@ unit_tests = {
   'room': [hook, vfs],
   'rpc': [hook, kernel],
   'scenario': sim,
+  'search': sim,
   'sessions': [hook, kernel],
   'install': [hook, kernel],
   'shard': [sim, declare_dependency(sources: files('../sim/farm/shard.c'))],
@@ -190,7 +191,7 @@ optimized_units = ['history', 'image', 'limits', 'oracles_end', 'pile_model', 's
 # These test code that the simulator of programs uses. The others run with sanitizers in tools/check --long.
 sanitized_units = ['command', 'fatal_line', 'files', 'generated', 'history', 'history_bank', 'history_ops',
   'history_redelivery', 'history_removals', 'history_store',
-  'judge', 'linearizable', 'list_append', 'plan', 'plan_programs', 'policies', 'scenario',
+  'judge', 'linearizable', 'list_append', 'plan', 'plan_programs', 'policies', 'scenario', 'search',
   'sites', 'text', 'verdict', 'verify', 'view']
 sanitized_units += ['drills_clients', 'drills_forged', 'drills_kernel', 'drills_server'] # Their input is malformed.
 foreach name, needs : unit_tests

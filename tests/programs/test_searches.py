@@ -4,7 +4,9 @@
 usage: test_searches.py BUILD
 """
 import json
+import re
 import resource
+import shutil
 import time
 import unittest
 
@@ -107,6 +109,34 @@ class Groups(SearchCase):
         runs, summary = self.search("test.yaml", "--sweep", "plans", "--keep-going", status=1)
         self.assertEqual([group["harshest_fault"] for group in summary["failures"]], ["kill or restart", "power loss"])
         self.assertEqual((len(runs), len(list((self.folder / "plans").iterdir()))), (2, 2))
+
+
+class Jobs(SearchCase):
+    def alike(self, *words):
+        """Returns the output and the plans, which three jobs must repeat."""
+        results = []
+        for jobs in 1, 3:
+            shutil.rmtree(self.folder / "plans", ignore_errors=True)
+            done = self.tool("octo-sim", *words, "--jobs", jobs, status=1)
+            results.append((re.sub(r'"(wall|cpu)_ns":\d+', "", done.stdout + done.stderr),
+                            {path.name: path.read_text() for path in self.folder.glob("plans/*")}))
+        self.assertEqual(*results)
+        return results[0]
+
+    def test_a_sweep_has_the_trials_of_one_job(self):
+        """Only a torn write fails, and where it is torn depends on the number of its run."""
+        self.scenario(node="printf %01500d 1 >file; echo saved", time="100ms",
+                      more="disk: {file-system: posix}\nfaults: {crash-at-io: on, kill: on}\n",
+                      **{"check-node": "read text <file; case ${#text} in 0 | 1500) ;; *) exit 1; esac"})
+        words = "test.yaml", "--sweep", "plans", "--json"
+        self.assertEqual(len(self.alike(*words)[1]), 1)
+        self.assertRegex("".join(self.alike(*words, "--keep-going")[1].values()), "how=torn")
+
+    def test_near_has_the_tries_of_one_job(self):
+        self.scenario(check="case $(($(od -An -N1 -tu1 /dev/urandom) % 3)) in 1) exit 1;; 2) kill -SEGV $$; esac",
+                      time="100ms")
+        next(seed for seed in self.seeds_until("a failure") if self.run_seed("--record", "a.plan", seed=seed)["verdict"] != "ok")
+        self.assertRegex(self.alike("a.plan", "--near", 24)[0], r"(?s)^[1-9]\d* of 24 tries .*  first  .*  other  ")
 
 
 if __name__ == "__main__":

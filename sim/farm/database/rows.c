@@ -90,6 +90,33 @@ enum octo_sim_host farm_replay_host(const char *replay)
                : OCTO_SIM_HOST_KERNEL;
 }
 
+/* Returns the end of a word that sim_shell_word has written. `out` gets its text, or is NULL. */
+static const char *word_read(const char *at, sqlite3_str *out)
+{
+    for (bool quoted = false; *at != '\0' && (quoted || *at != ' '); at++) {
+        const bool escapes = *at == '\\' && !quoted && at[1] != '\0';
+        quoted ^= *at == '\'';
+        if (out != NULL && *at != '\'')
+            sqlite3_str_appendchar(out, 1, at[escapes]);
+        at += escapes;
+    }
+    return at;
+}
+
+char *farm_replay_value(const char *replay, const char *flag)
+{
+    const size_t size = strlen(flag);
+
+    for (const char *at = replay; *(at = word_read(at, NULL)) != '\0';) {
+        if (strncmp(++at, flag, size) != 0 || at[size] != ' ')
+            continue;
+        sqlite3_str *const value = sqlite3_str_new(NULL);
+        (void)word_read(at + size + 1, value);
+        return sqlite3_str_finish(value);
+    }
+    return NULL;
+}
+
 /* The replay command also has the sizes that the seed drew. `usual` is the scenario's size, which
  * is the highest. */
 static uint64_t size_of(const char *replay, const char *flag, uint64_t usual)

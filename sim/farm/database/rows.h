@@ -100,8 +100,11 @@ struct farm_group {
 void farm_groups_open(struct farm_rows *rows, struct farm_store *store);
 bool farm_groups_next(struct farm_rows *rows, struct farm_group *group);
 
-/* farm_replay_host returns the host of a run's replay command. */
+/* A database has some settings of a run only in its replay command. farm_replay_host returns the
+ * host. farm_replay_value returns the value of a flag such as "--scenario", without its quotes, or
+ * NULL if there is none; sqlite3_free it. */
 enum octo_sim_host farm_replay_host(const char *replay);
+char *farm_replay_value(const char *replay, const char *flag);
 
 /* A group of the baseline that no run of this farm belongs to. */
 struct farm_former_group {

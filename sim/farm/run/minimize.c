@@ -14,8 +14,7 @@
 #include "sim/farm/run/plans.h"
 #include "sim/farm/database/rows.h"
 
-#define WORDS_MAX          32
-#define EXTRA_WORDS        12  /* most words that are added to a replay command */
+#define EXTRA_WORDS        12  /* most words besides those that select the run */
 #define SECONDS_EACH       20u /* longest time for minimizing one group */
 #define SECONDS_IN_ALL     400u
 /* So many groups of programs get the minimizer's own limit, which depends on the cost of a run. */
@@ -28,6 +27,7 @@
 /* The work for one group. The strings are the job's own, because the query has ended by then. */
 struct job {
     char *signature, *replay;
+    uint64_t seed;
     char *plan, *picture; /* paths; NULL without --pictures */
     char *kept, *text;    /* the path of its plan in the folder, and the plan; NULL: none yet */
     bool too_large, known, programs;
@@ -41,69 +41,35 @@ struct maker {
     char reason[256]; /* why the last child process did not succeed */
 };
 
-/* ---- Replay commands ------------------------------------------------------------------------- */
-
-/* Splits a line in place into words as sim_replay_text writes them: plain, or in single quotes. */
-static int words_split(char *line, char *words[WORDS_MAX])
-{
-    int count = 0;
-    char *out = line;
-
-    while (*line != '\0' && count < WORDS_MAX) {
-        words[count++] = out;
-        for (bool quoted = false; *line != '\0' && (quoted || *line != ' '); line++) {
-            if (*line == '\'')
-                quoted = !quoted;
-            else if (*line == '\\' && !quoted && line[1] != '\0')
-                *out++ = *++line;
-            else
-                *out++ = *line;
-        }
-        line += *line == ' ';
-        *out++ = '\0';
-    }
-    return count;
-}
-
-/* A database is untrusted input, so its commands may only select a run. */
-static bool is_harmless(char *const *words, int count)
-{
-    static const char *const flags[] = {"--scenario",    "--seed",      "--nodes",        "--ops",
-                                        "--faults",      "--io-errors", "--crash-cycles", "--host",
-                                        "--file-system", "--known"};
-    for (int i = 1; i < count; i++) {
-        if (strcmp(words[i], "--unbounded") == 0)
-            continue;
-        bool known = false;
-        for (size_t j = 0; j < sizeof flags / sizeof flags[0]; j++)
-            known = known || strcmp(words[i], flags[j]) == 0;
-        if (!known || ++i == count)
-            return false;
-    }
-    return count > 1;
-}
-
 /* ---- Child processes: a run may crash, or never end ------------------------------------------ */
 
 typedef int (*program_main)(int argc, char **argv, const struct octo_machine *machine);
 
-/* Runs the program with the flags of the replay command and the extra ones, which end with NULL. */
+/* Runs the program for the job's seed, with the extra flags, which end with NULL. A database is
+ * untrusted input, so it supplies only the values of these settings. */
 static _Noreturn void child_main(const struct maker *maker, program_main program,
                                  const struct job *job, const char *const *extra)
 {
-    char *words[WORDS_MAX + EXTRA_WORDS];
+    static const char *const settings[] = {"--scenario", "--known", "--nodes", "--ops", "--host"};
+    char *words[3 + 2 * sizeof settings / sizeof settings[0] + EXTRA_WORDS] = {
+        sqlite3_mprintf("%s", maker->arguments->simulator), sqlite3_mprintf("--seed"),
+        sqlite3_mprintf("%llu", (unsigned long long)job->seed)};
+    int count = 3;
 
-    int count = words_split(job->replay, words);
-    if (!is_harmless(words, count)) {
-        fputs("the replay command has unexpected arguments\n", stderr);
-        _exit(SIM_EXIT_HARNESS);
-    }
-    words[0] = sqlite3_mprintf("%s", maker->arguments->simulator);
-    /* A plan for the repository names its scenario by a relative path, which works in every
-     * checkout. */
-    for (int i = 2; i < count && maker->arguments->plans != NULL; i++) {
-        if (strcmp(words[i - 1], "--scenario") == 0)
-            words[i] = sqlite3_mprintf("%s", farm_from_here(words[i]));
+    for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
+        const char *value = farm_replay_value(job->replay, settings[i]);
+        if (value == NULL && i == 0) {
+            fputs("the replay command has unexpected arguments\n", stderr);
+            _exit(SIM_EXIT_HARNESS);
+        }
+        if (value == NULL)
+            continue;
+        /* A plan for the repository names its scenario by a relative path, which works in every
+         * checkout. */
+        if (i == 0 && maker->arguments->plans != NULL)
+            value = farm_from_here(value);
+        words[count++] = sqlite3_mprintf("%s", settings[i]);
+        words[count++] = sqlite3_mprintf("%s", value);
     }
     for (; *extra != NULL; extra++)
         words[count++] = sqlite3_mprintf("%s", *extra);
@@ -266,6 +232,7 @@ static uint32_t read_jobs(struct job *jobs, struct farm_store *store, const char
         const bool programs = farm_replay_host(group.replay) == OCTO_SIM_HOST_PROGRAMS;
         jobs[count] = (struct job){.signature = sqlite3_mprintf("%s", group.signature),
                                    .replay = sqlite3_mprintf("%s", group.replay),
+                                   .seed = group.seed,
                                    .plan = page != NULL ? path_of(page, &group, "plan") : NULL,
                                    .picture = page != NULL ? path_of(page, &group, "html") : NULL,
                                    .known = group.notes.known,
