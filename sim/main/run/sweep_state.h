@@ -77,7 +77,7 @@ struct run_survey sweep_trial_survey(const struct trial *trial, struct point_sur
 bool sweep_failure_comes_first(const struct sweep *sweep, const struct octo_plan_line *point);
 void sweep_failure_try(struct sweep *sweep, const struct octo_plan_line *point);
 void sweep_point_try(struct sweep *sweep, const struct octo_plan_line *point);
-void sweep_states_try(void *sweep, const struct search_run *first);
+void sweep_states_try(void *context, const struct search_run *first);
 
 /* sweep_recovery_crash finds the crash that leads into the recovery. It returns false if the sweep
  * has none. */

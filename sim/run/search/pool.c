@@ -167,6 +167,7 @@ static void receipt_take(struct pool *pool, uint32_t number, const struct receip
     job->run.result = result_of(pool, number, worker->completed++);
     if (pool->settings.ordered) {
         host_memory_require((job->copy = malloc(size)) != NULL);
+        octo_assert(job->copy != NULL);
         job->run.result = memcpy(job->copy, job->run.result, size);
     }
     memcpy(job->note, receipt->note, sizeof job->note);

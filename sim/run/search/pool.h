@@ -28,8 +28,7 @@ struct worker {
     uint32_t length;
     uint32_t completed; /* tasks of this process */
     bool absent;        /* It could not start, and is not tried again. */
-    /* These measure the first task. `carried_ns` is its time in the earlier processes that ran it.
-     */
+    /* These measure the first task, and `carried_ns` its time in earlier processes. */
     struct child_meter meter;
     uint64_t begin_ns, used_ns, carried_ns;
     enum search_ending killed_for; /* 0: the pool has not killed it */
@@ -52,9 +51,7 @@ struct pool {
 bool search_pool_open(struct pool *pool, const struct search_settings *settings) OCTO_MUST_USE;
 void search_pool_close(struct pool *pool);
 
-/* search_pool_give adds a job to the queue of a worker. If that cannot start, it becomes absent
- * instead.
- */
+/* search_pool_give queues a job for a worker. One that cannot start becomes absent instead. */
 void search_pool_give(struct pool *pool, uint32_t number, struct job *job);
 
 /* search_pool_wait waits up to SEARCH_LOOK_MS for jobs to end. Unless the search is ordered, their
