@@ -58,12 +58,14 @@ static uint64_t digest_of(const struct octo_plan *plan)
         plan_put(&out, " %s", vary_setting(&plan->options, i));
     digests[0] = steps_digest(&plan->options, octo_hash(text, out.used, 0));
     for (uint32_t i = 0; i < plan->count; i++) {
-        const struct octo_plan_line *const line = &plan->lines[i];
-        uint64_t *const digest = &digests[line->key.purpose == OCTO_PLAN_OP];
-        if (line->key.purpose == OCTO_DECIDE_BRANCH && line->key.detail != PLAN_BRANCH_ALL)
+        struct octo_plan_line line = plan->lines[i];
+        uint64_t *const digest = &digests[line.key.purpose == OCTO_PLAN_OP];
+        if (line.key.purpose == OCTO_DECIDE_BRANCH && line.key.detail != PLAN_BRANCH_ALL)
             continue;
+        /* A line without values is read as one of format 1, which would add `bits=0`. */
+        line.readable |= line.bits == 0 && line.names[0] == VALUE_UNUSED;
         out.used = 0;
-        plan_line_put(&out, plan, line);
+        plan_line_put(&out, plan, &line);
         *digest = octo_hash(text, out.used, *digest);
     }
     return octo_mix(digests[0]) ^ digests[1];
