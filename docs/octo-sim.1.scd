@@ -79,6 +79,12 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	It also limits a *--sweep*, of one *--seed* or of one seed after another. Runs that have begun are finished,
 	and there is at least one. A failure ends the search sooner, unless you give *--keep-going*.
 
+*--findings* _FOLDER_
+	For programs, with *--for* or *--seeds*: search on all cores, tell the failures apart, minimize each, and
+	keep a plan, a diagram and a bug report for each defect in _FOLDER_. The same command continues, and first
+	verifies the defects if the programs have changed. The status is 1 while one is open and not known.
+	In JSON, only the summary is printed, with the list in _defects_. See docs/programs/defects.md.
+
 *--keep-going*
 	With *--seeds*, *--for* or *--sweep*, continue after a failure. For programs and engines of your own, the
 	report groups the failures by signature and by the harshest sort of fault in their runs, and shows the

@@ -6,6 +6,7 @@ fuzzers = {
   'answer': files('fuzz_answer.c', 'replay.c', '../tools/load/answer.c'),
   'calls': files('fuzz_calls.c', 'replay.c'),
   'dns': files('fuzz_dns.c', 'replay.c', '../sim/programs/linux/network/dns_message.c'),
+  'findings': files('fuzz_findings.c', 'replay.c'),
   'gdb': files('fuzz_gdb.c', 'replay.c', '../sim/programs/gdb/conditions.c', '../sim/programs/gdb/packets.c'),
   'history': files('fuzz_history.c', 'replay.c'),
   'frames': files('fuzz_frames.c', 'replay.c'),

@@ -15,6 +15,11 @@ typedef uint64_t fault_set;
 #define FAULT_SET_LAST  (FAULT_SET(LAST_SIGTERM) | FAULT_SET(LAST_KILL) | FAULT_SET(LAST_POWER_LOSS))
 #define FAULT_SET_BYTES 768u /* for the words or the text of any set */
 
+static inline fault_set fault_set_of(enum fault_class which)
+{
+    return which != FAULT_CLASS_NONE ? (fault_set)1 << which : 0;
+}
+
 static inline bool fault_set_has(fault_set set, enum fault_class which)
 {
     return (set >> which & 1) != 0;

@@ -101,8 +101,7 @@ static enum io_fault fault_decide(struct fs_volume *volume, const struct fs_site
         return IO_FAULTS;
     }
     world->had.of[fault_row_of(io_fault_kind(fault))->in_class]++;
-    if (SURVEYS(world, fails))
-        world->hooks.survey->fails(world->hooks.survey->context);
+    SURVEY_TELL(world, fails, site, fault);
     if (fault >= IO_KILL)
         return fault;
     const bool repeats = world->plan == NULL || !plan_calm(world) || plan_branched(world);

@@ -102,11 +102,15 @@ static const struct command_flag flags[] = {
     {"for", 0, "TIME",
      "search for this time (90s, 10m, 2h): the seeds from 1 upwards, those of --seeds, or a sweep",
      COMMAND_CUSTOM, INTO(for_ns), .take = sim_duration_take, .wants = "a time as 90s, 10m or 2h"},
+    {"findings", 0, "FOLDER",
+     "programs: with --for or --seeds, tell the failures apart, minimize each, and keep a plan and "
+     "a bug report for each defect in FOLDER; the same command continues, and checks fixes",
+     COMMAND_TEXT, INTO(findings), .wants = "the name of a folder"},
     {"keep-going", 0, "", "with --seeds or --for, continue after a failure", COMMAND_SWITCH,
      INTO(keep_going)},
     {"jobs", 0, "N",
-     "make the runs in N processes, with the same results: 1 to 256 (default 1; with --verify, one "
-     "for each core)",
+     "make the runs in N processes, with the same results: 1 to 256 (default 1; with --verify and "
+     "--findings, one for each core)",
      COMMAND_NUMBER, INTO(jobs), 1, SIM_JOBS_MAX},
     {"coverage", 0, "FILE",
      "programs: write the functions and lines that the nodes reach, as LCOV; not of Java or Python",
@@ -288,7 +292,7 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
         .about = about,
         .examples = "  %1$s --seed 42\n"
                     "  %1$s test.yaml --seeds 1..100 --jobs 4\n"
-                    "  %1$s test.yaml --for 5m --keep-going\n"
+                    "  %1$s test.yaml --findings findings --for 1h\n"
                     "  %1$s --seeds 1..100 -- pytest tests/test_cluster.py\n"
                     "  %1$s bug.plan --html bug.html\n",
         .notes = ending,
@@ -552,6 +556,10 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
     if ((arguments->file != NULL && !file_take(program)) || !test_take(program))
         return false;
     programs_outputs()[0] = NULL;
+    if (arguments->findings != NULL && arguments->for_ns == 0 && !arguments->many) {
+        sim_complain(program, "--findings needs a limit: give --for TIME or --seeds A..B");
+        return false;
+    }
     if (arguments->for_ns != 0 && !arguments->many && (given & SIM_GIVEN_SEED) == 0) {
         arguments->many = true;
         arguments->first = 1;

@@ -37,6 +37,7 @@ struct sim_arguments {
     uint32_t tries;                       /* of each of its plans; 0: as many as needed */
     bool no_search;
     const char *sweep;                      /* the folder for its plans; NULL: no sweep */
+    const char *findings;                   /* its folder; NULL: none */
     const char *until, *gdb;                /* NULL: none */
     char *const *gdb_words;                 /* those after "--", up to NULL; or NULL */
     const char *commands[SIM_COMMANDS_MAX]; /* of --exec */
@@ -79,6 +80,7 @@ struct sim_program {
     struct cost_account *cost;     /* of --cost, or NULL */
     const struct sim_known *known; /* of --known, for seeds and single plans; or NULL */
     struct test_search *tests;     /* during a search of a `test`; otherwise NULL */
+    struct findings *findings;     /* during a search with --findings; otherwise NULL */
     uint64_t began_ns;             /* of the search, by sim_clock_ns */
     bool stdout_is_taken;          /* by a flag with the value - */
     FILE *out;                     /* where the report goes */

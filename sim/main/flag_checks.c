@@ -117,6 +117,22 @@ static const char *coverage_flaw(const struct sim_arguments *arguments)
     return NULL;
 }
 
+/* Returns why --findings does not go with the other flags, or NULL. */
+static const char *findings_flaw(const struct sim_arguments *arguments)
+{
+    struct octo_plan plan;
+
+    if (arguments->findings == NULL)
+        return NULL;
+    if (arguments->options.host != OCTO_SIM_HOST_PROGRAMS)
+        return "--findings needs a scenario of programs, or a command after --";
+    if (arguments->sweep != NULL || arguments->check_determinism || arguments->coverage != NULL ||
+        arguments->cost)
+        return "--findings cannot be combined with --sweep, --check-determinism, --coverage and "
+               "--cost";
+    return octo_plan_named(&plan, arguments->scenario_name) ? NULL : OCTO_PLAN_NAMED_WANTS;
+}
+
 /* Returns why --jobs does not go with the other flags, or NULL. */
 static const char *jobs_flaw(const struct sim_arguments *arguments)
 {
@@ -155,6 +171,8 @@ bool sim_flags_fit(const struct sim_program *program, uint32_t given)
 
     if (for_flaw(arguments) != NULL)
         text = for_flaw(arguments);
+    else if (findings_flaw(arguments) != NULL)
+        text = findings_flaw(arguments);
     else if (arguments->trial && sim_trial_flaw(arguments) != NULL)
         text = sim_trial_flaw(arguments);
     else if (verify_flaw(arguments, given) != NULL)

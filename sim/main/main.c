@@ -1,6 +1,7 @@
 /* octo_sim_main is the whole program octo-sim, for any state machine. */
 #include "common/output/output.h"
 #include "sim/base/texts.h"
+#include "sim/findings/findings.h"
 #include "sim/machine/previous.h"
 #include "sim/main/arguments.h"
 #include "sim/main/init.h"
@@ -77,6 +78,8 @@ static enum sim_exit dispatch(struct sim_program *program)
     if (!sim_coverage_begin(program))
         return SIM_EXIT_USAGE;
     program->began_ns = sim_clock_ns();
+    if (arguments->findings != NULL && !arguments->test.lists)
+        return sim_findings(program);
     if (arguments->sweep != NULL || arguments->many)
         sim_interruption_watch(program);
     const enum sim_exit done = arguments->sweep != NULL ? sim_sweep(program)

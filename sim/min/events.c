@@ -65,10 +65,12 @@ static void site_take(void *context, octo_time_ns now, const struct octo_key *ke
     events->sites[events->site_count++] = (struct min_site){*key, now, events->count, false};
 }
 
-static void failure_take(void *context)
+static void failure_take(void *context, const struct fs_site *site, uint32_t fault)
 {
     struct min_events *const events = context;
 
+    (void)site;
+    (void)fault;
     if (events->site_count < EVENTS_MAX && events->count < EVENTS_MAX)
         events->sites[events->site_count - 1].failed = true;
 }
@@ -103,7 +105,16 @@ bool min_events_record(struct min_search *search, const struct octo_plan *from,
     search->events->times = times;
     if (times != NULL)
         min_times_begin(times, from);
-    const bool ran = min_record(from, search->machine, &survey, plan, replay);
+    /* Only a seed leaves faults out, and a plan ignores the omission. */
+    const bool is_seed = search->job != NULL && from->base == OCTO_BASE_SEEDED && from->count == 0;
+    const struct run_request request = {search->machine,  is_seed ? NULL : from,
+                                        &from->options,   is_seed ? search->job->omission : NULL,
+                                        .sought = from,   .recording = plan,
+                                        .survey = &survey};
+    static struct run_result result;
+    const bool ran = min_replay_make(request, &result);
+    if (ran)
+        min_replay_take(&result, replay);
     search->cited = search->events->cited;
     return ran;
 }

@@ -173,6 +173,17 @@ octo_time_ns min_stall_from(octo_time_ns at);
  * events must be those of the best plan up to its last fault. */
 void min_victim_guess(struct min_search *search);
 
+/* ---- classes.c ------------------------------------------------------------------------------- */
+
+/* min_classes takes the place of min_programs for MIN_CLASSES. It begins with min_aftermath_cut
+ * (programs.c), which ends the run soon after the last cited operation. */
+void min_classes(struct min_search *search, fault_set suspects);
+void min_aftermath_cut(struct min_search *search);
+
+/* min_restarts_kill turns all power losses, and then all SIGTERMs, into kills if the failure stays.
+ */
+void min_restarts_kill(struct min_search *search);
+
 /* ---- handover.c ------------------------------------------------------------------------------ */
 
 /* If the verdict cites a write before an election and an operation after it, min_handover_guess

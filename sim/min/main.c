@@ -12,6 +12,7 @@
 #include "sim/min/tests.h"
 #include "sim/plan/bundle.h"
 #include "sim/plan/folder.h"
+#include "sim/results/signatures.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -62,11 +63,14 @@ static bool of_programs(const struct octo_plan *plan)
 /* ---- The search ------------------------------------------------------------------------------ */
 
 static volatile sig_atomic_t interrupted; /* by a signal other than the timer's */
+static volatile sig_atomic_t timed_out;
 
 static void stop(int signal)
 {
     if (signal != SIGALRM)
         interrupted = 1;
+    else
+        timed_out = 1;
     min_stop = 1;
 }
 
@@ -143,6 +147,8 @@ static int take_run(const struct arguments *arguments, struct min_search *search
         octo_plan_free(&given);
         return EXIT_USAGE;
     }
+    if (search->job != NULL && search->job->expect != NULL)
+        (void)snprintf(given.expect, sizeof given.expect, "%s", search->job->expect);
     /* A run of programs is slow, so this one also gives the events. */
     const bool programs = of_programs(&given);
     if (!programs)
@@ -171,7 +177,12 @@ static int take_run(const struct arguments *arguments, struct min_search *search
                                       : "");
         return EXIT_HELD;
     }
-    if (before->property == OCTO_PROPERTY_NON_VACUOUS) {
+    if (search->job != NULL && search->job->expect != NULL &&
+        !sim_signatures_equal(before->signature, search->job->expect)) {
+        min_complain("this run fails in another way: %s", before->signature);
+        return EXIT_HELD;
+    }
+    if (before->property == OCTO_PROPERTY_NON_VACUOUS && min_depth_of(search) != MIN_NOTHING) {
         min_complain(
             "this run does not fail, but is inconclusive (%s): there is nothing to minimize",
             before->signature);
@@ -271,10 +282,10 @@ static bool pool_start(struct program *program, struct min_search *search)
 
     if (arguments->for_ns != OCTO_NEVER)
         program->limit_ms = arguments->for_ns / OCTO_MS;
-    else if (programs)
-        program->limit_events = octo_max_u64(PROGRAMS_EVENTS, PROGRAMS_RUNS * search->given_events);
-    else
-        program->limit_events = DEFAULT_EVENTS;
+    if (arguments->for_ns == OCTO_NEVER || search->job != NULL)
+        program->limit_events =
+            programs ? octo_max_u64(PROGRAMS_EVENTS, PROGRAMS_RUNS * search->given_events)
+                     : DEFAULT_EVENTS;
     if (arguments->no_checkpoints)
         checkpoints_memory_limit(0);
     search->pool = program->pool = min_pool_create(jobs, &search->best.options, search->machine,
@@ -296,10 +307,16 @@ static void programs_shrink(struct program *program, struct min_search *search,
     min_progress(search, "recorded");
     search->thorough = program->limit_ms == 0 && program->limit_events == 0;
     stop_after(program, PROGRAMS_PERCENT);
+    if (min_depth_of(search) == MIN_CLASSES || (search->job != NULL && search->job->suspects != 0))
+        min_classes(search, search->job->suspects);
+    if (min_depth_of(search) != MIN_WHOLE || (search->job != NULL && !min_events_update(search)))
+        return;
     min_milestone_add(&program->milestones, search);
     min_preemptions_guess(search);
     min_milestone_add(&program->milestones, search);
     min_programs(search);
+    if (search->job != NULL)
+        min_restarts_kill(search);
     min_milestone_add(&program->milestones, search);
     const bool stopped = min_stop;
     stop_after(program, FORMS_PERCENT);
@@ -365,7 +382,9 @@ static void rate_measure(const struct program *program, struct min_search *searc
                                             .stop = &min_stop};
 
     min_progress(search, "rate");
-    if (!sim_rate_measure(&search->best, &settings, RATE_TRIES) || !min_losses_are_needed(search))
+    search->needs_losses =
+        sim_rate_measure(&search->best, &settings, RATE_TRIES) && min_losses_are_needed(search);
+    if (!search->needs_losses)
         return;
     struct plan_rate rate = *plan_rate_of(&search->best);
     rate.needs_losses = true;
@@ -430,13 +449,34 @@ static int plan_finish(struct program *program, struct min_search *search, struc
     }
     if (!min_no_return_mark(&search->best, summary->no_return))
         summary->no_return.at_ns = OCTO_NEVER;
-    min_test_describe(search);
-    if (min_tells_story(program->arguments) || program->arguments->html != NULL)
-        summary->view =
-            min_view(search, program->arguments->output != NULL ? program->arguments->output
-                                                                : program->arguments->pack);
-    summary->seconds = (double)min_elapsed_ms(program) / 1000.0;
     return EXIT_OK;
+}
+
+/* A plan that is not minimized whole gets no rate, which would take as many runs again. */
+static int draft_finish(struct min_search *search)
+{
+    if (min_depth_of(search) == MIN_NOTHING)
+        return EXIT_OK;
+    if (!min_programs_confirm(search, NULL)) {
+        min_complain("the shorter plan does not fail when it is replayed again");
+        return EXIT_HARNESS;
+    }
+    search->needs_losses = min_losses_are_needed(search);
+    return EXIT_OK;
+}
+
+static void story_make(const struct program *program, struct min_search *search,
+                       struct summary *summary)
+{
+    const struct arguments *const arguments = program->arguments;
+    const char *const path = search->job != NULL && search->job->home != NULL ? search->job->home
+                             : arguments->output != NULL                      ? arguments->output
+                                                                              : arguments->pack;
+
+    min_test_describe(search);
+    if (min_tells_story(arguments) || arguments->html != NULL)
+        summary->view = min_view(search, path);
+    summary->seconds = (double)min_elapsed_ms(program) / 1000.0;
 }
 
 /* A search for programs is slow, so it saves each better plan. The new file exists only while it is
@@ -452,7 +492,10 @@ static int search_and_finish(struct program *program, struct min_search *search,
     }
     int status = search_run(program, search, summary);
     if (status == EXIT_OK)
-        status = plan_finish(program, search, summary);
+        status = min_depth_of(search) == MIN_WHOLE ? plan_finish(program, search, summary)
+                                                   : draft_finish(search);
+    if (status == EXIT_OK)
+        story_make(program, search, summary);
     if (saves && !save_begin(output, output->path) && status == EXIT_OK)
         status = min_cannot_write(output);
     return status;
@@ -495,6 +538,7 @@ static int minimize(struct arguments *arguments, const struct octo_machine *mach
     struct min_events events = {.count = 0};
     struct min_search search = {.events = &events,
                                 .machine = machine,
+                                .job = arguments->job,
                                 .progress = min_progress_report,
                                 .context = &program};
     struct summary summary = {.lines = 0};
@@ -546,6 +590,25 @@ static int minimize(struct arguments *arguments, const struct octo_machine *mach
     view_destroy(summary.view);
     octo_plan_free(&search.best);
     return status;
+}
+
+struct min_outcome min_job_run(const struct min_job *job, const struct octo_machine *machine)
+{
+    struct arguments arguments = {.options = job->plan == NULL ? *job->options
+                                                               : octo_sim_options_default(),
+                                  .plan = job->plan,
+                                  .scenario = job->plan == NULL ? job->scenario : NULL,
+                                  .output = job->output,
+                                  .html = job->html,
+                                  .jobs = 1,
+                                  .for_ns = job->for_ns,
+                                  .no_checkpoints = job->no_checkpoints,
+                                  .same_seed = true,
+                                  .quiet = true,
+                                  .job = job};
+    const int status = minimize(&arguments, machine);
+
+    return (struct min_outcome){(enum sim_exit)status, .finished = !timed_out && !interrupted};
 }
 
 int octo_min_main(int argc, char **argv, const struct octo_machine *machine)

@@ -10,6 +10,7 @@
  * - crashes.c removes crashes that later lines count, and losses.c the lost changes of files.
  * - programs.c is the search for unmodified programs. cuts.c removes their faults and operations,
  *   and workload.c simplifies the operations. follow.h lists the steps that tie faults to events.
+ * - job.h offers that search to other commands, and cause.h tells the defects of its plans apart.
  * - changes.c finds the time from which such a candidate differs from the best plan.
  * - variables.c finds the values of `vary` that their failure needs.
  * - readable.c replaces bits by named values.
@@ -30,6 +31,7 @@
 #include <stdio.h>
 
 #include "sim/base/save.h"
+#include "sim/min/job.h"
 #include "sim/plan/values.h"
 #include "sim/scenario/vary.h"
 #include "sim/sim.h"
@@ -161,6 +163,8 @@ enum min_value { MIN_VALUE_UNTRIED, MIN_VALUE_FAILS, MIN_VALUE_PASSES, MIN_VALUE
 struct min_search {
     struct min_pool *pool;
     const struct octo_machine *machine;
+    const struct min_job *job;   /* NULL: the search is that of a command line */
+    bool needs_losses;           /* as min_losses_are_needed has said of the final plan */
     enum octo_property property; /* of the failure */
     char signature[OCTO_SIGNATURE_BYTES];
     uint64_t symptom;
@@ -182,6 +186,11 @@ struct min_search {
     void (*progress)(void *context, const struct min_search *search, const char *phase);
     void *context;
 };
+
+static inline enum min_depth min_depth_of(const struct min_search *search)
+{
+    return search->job != NULL ? search->job->depth : MIN_WHOLE;
+}
 
 /* min_plan_arrange moves the lines that give commands to the end, and counts the operations.
  * min_lines returns the number of other lines, and min_operations that of the operations of a

@@ -22,6 +22,7 @@ struct arguments {
     bool no_checkpoints, same_seed, quiet, json;
     struct test_command test;              /* Its scenario is then `scenario`. */
     const struct sim_known *known_entries; /* of `known`, or NULL */
+    const struct min_job *job;             /* NULL: they come from a command line */
     bool users; /* The program has a user's code, and is its own simulator. */
 };
 

@@ -179,7 +179,7 @@ static void time_shorten(struct min_search *search, uint32_t part)
 
 /* Nothing after the last cited operation can have caused its answer. It has mostly ended soon, and
  * otherwise by its timeout. */
-static void aftermath_cut(struct min_search *search)
+void min_aftermath_cut(struct min_search *search)
 {
     const octo_time_ns margins[] = {
         MARGIN_NS, MARGIN_NS + search->best.options.tuning.engine_values[PROGRAMS_TIMEOUT]};
@@ -330,7 +330,7 @@ void min_programs(struct min_search *search)
         search->effort_ends = 0;
         return;
     }
-    aftermath_cut(search);
+    min_aftermath_cut(search);
     min_tail_cut(search);
     min_victim_guess(search);
     permanent_sooner(search);

@@ -109,7 +109,7 @@ static void traps_find(struct run_request *request)
 
 bool min_replay_make(struct run_request request, struct run_result *result)
 {
-    const struct octo_plan *const plan = request.plan;
+    const struct octo_plan *const plan = request.plan != NULL ? request.plan : request.sought;
     const size_t bytes = octo_world_bytes(&plan->options) + octo_plan_room(plan->count);
     struct sim_block block = {min_block_map(bytes), bytes};
 

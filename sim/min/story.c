@@ -27,17 +27,23 @@ static void take_line(void *context, uint64_t event, const char *text)
 }
 
 /* Returns false if the replay ran out of memory. If only the view did, it sets reader->failed. */
-static bool replay_read(const struct octo_plan *plan, const struct octo_machine *machine,
-                        struct reader *reader, struct run_result *result)
+static bool replay_read(const struct min_search *search, struct reader *reader,
+                        struct run_result *result)
 {
+    struct cause own, *const cause = search->job != NULL ? search->job->cause : &own;
+    const struct run_survey survey = cause_survey(cause);
     const struct octo_watch watch = {.context = reader, .line = take_line};
-    const struct run_request request = {.machine = machine, .plan = plan, .watch = &watch};
+    const struct run_request request = {search->machine, &search->best, .watch = &watch,
+                                        .survey = &survey};
 
     reader->view = view_create();
     if (reader->view == NULL || !min_replay_make(request, result))
         return false;
-    view_is_minimized(reader->view);
-    if (plan_rate_of(plan) != NULL && plan_rate_of(plan)->needs_losses)
+    cause_take(cause, result, search->signature);
+    cause_reduce(cause, search->needs_losses);
+    if (min_depth_of(search) == MIN_WHOLE)
+        view_is_minimized(reader->view);
+    if (search->needs_losses)
         view_losses_are_needed(reader->view);
     octo_sim_last_lines(&result->sim, reader->command, &watch);
     return true;
@@ -58,7 +64,7 @@ static struct view_routine *routine_find(const struct min_search *search)
     struct octo_sim_result result;
 
     if (plan->options.host != OCTO_SIM_HOST_PROGRAMS || min_lines(plan) == 0 ||
-        !octo_plan_copy(&calm, plan))
+        min_depth_of(search) == MIN_NOTHING || !octo_plan_copy(&calm, plan))
         return NULL;
     calm.count = 0;
     for (uint32_t i = 0; i < plan->count; i++) {
@@ -100,11 +106,11 @@ struct view *min_view(struct min_search *search, const char *path)
     struct run_result result;
 
     command_write(path != NULL ? path : "PLAN", command);
-    bool read = replay_read(&search->best, search->machine, &reader, &result);
+    bool read = replay_read(search, &reader, &result);
     if (read && reader.failed && result.sim.events > TAIL_EVENTS) {
         view_destroy(reader.view);
         reader = (struct reader){.from = result.sim.events - TAIL_EVENTS, .command = command};
-        read = replay_read(&search->best, search->machine, &reader, &result);
+        read = replay_read(search, &reader, &result);
     }
     struct view_routine *const routine = read ? routine_find(search) : NULL;
     if (routine != NULL)
@@ -127,4 +133,18 @@ char *min_story(struct view *view)
         return text;
     free(text);
     return NULL;
+}
+
+const char *min_plan_story(const char *text)
+{
+    const char *story = text;
+
+    for (const char *line = text; *line != '\0';) {
+        const bool is_comment = line[0] == '#' || line[0] == '\n';
+        line += strcspn(line, "\n");
+        line += *line == '\n';
+        if (!is_comment)
+            story = line;
+    }
+    return story + strspn(story, "\n");
 }

@@ -5,6 +5,7 @@
 #include "sim/scenario/trigger.h"
 
 struct code_place;
+struct fs_site;
 struct fs_volume;
 struct octo_key;
 struct run_result;
@@ -33,7 +34,8 @@ struct run_survey {
     void (*asked)(void *context, octo_time_ns now, const struct octo_key *key, uint32_t outcomes);
     /* It makes an IO_FAULT decision, with the bits of the possible enum io_fault. */
     void (*may_fail)(void *context, octo_time_ns now, const struct octo_key *key, uint32_t faults);
-    void (*fails)(void *context); /* The latest of those decisions injects its fault. */
+    /* The latest of those decisions injects this enum io_fault. */
+    void (*fails)(void *context, const struct fs_site *site, uint32_t fault);
     /* A preemption by number begins here, and then the thread stops here. The `followed` one, if
      * any, delays nothing: `place` gets only the program's own functions that its thread reaches
      * next. */

@@ -47,7 +47,7 @@ SIM_LAYERS = {
     "world": ["world", "decisions", "faults", "workload", "files"],
     "engines": ["octo", "release", "programs", "engine", "foreign", "machine"],
     "run": ["run"],
-    "commands": ["farm", "min", "main"],
+    "commands": ["farm", "findings", "min", "main"],
 }
 # The layers inside sim/programs/, from the lowest up, with their members of struct programs_run. The lowest has the
 # files state.* and kind.h. The other files at the top of sim/programs/ are above all of them.

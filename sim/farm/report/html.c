@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <time.h>
 
-#include "sim/farm/report/markup.h"
+#include "sim/main/report/markup.h"
 #include "sim/farm/database/coverage_gaps.h"
 #include "sim/farm/report/page.h"
 
@@ -39,7 +39,7 @@ void farm_page_time(FILE *out, uint64_t ms)
 void farm_page_replay(FILE *out, const char *replay)
 {
     fputs("<code class=\"replay\" title=\"one click selects the line\">", out);
-    farm_markup(out, replay);
+    markup_write(out, replay);
     fputs("</code>", out);
 }
 
@@ -59,7 +59,7 @@ void farm_page_svg(const struct farm_page *page, const char *id, uint32_t width,
             "<svg role=\"img\" aria-labelledby=\"%s-t %s-d\" viewBox=\"0 0 %u %u\" width=\"%u\""
             " height=\"%u\">\n<title id=\"%s-t\">%s</title>\n<desc id=\"%s-d\">",
             id, id, width, height, width, height, id, title, id);
-    farm_markup(page->out, description);
+    markup_write(page->out, description);
     fputs("</desc>\n", page->out);
 }
 
@@ -124,7 +124,7 @@ static void put_notice(FILE *out, const char *heading, const char *text)
     if (text[0] == '\0')
         return;
     fprintf(out, "<p class=\"partial\" role=\"note\"><strong>%s:</strong> ", heading);
-    farm_markup(out, text);
+    markup_write(out, text);
     fputs("</p>\n", out);
 }
 
@@ -145,7 +145,7 @@ static void put_verdict(const struct farm_page *page)
     if (!summary->complete) {
         fputs("<p class=\"partial\" role=\"note\"><strong>Not the whole farm.</strong> ",
               page->out);
-        farm_markup(page->out, summary->progress);
+        markup_write(page->out, summary->progress);
         fputs("</p>\n", page->out);
     }
     farm_cases_tell_failures(page->out, &summary->cases, put_reason);
@@ -212,7 +212,7 @@ static void put_tiles(const struct farm_page *page)
 static void put_fact(FILE *out, const char *name, const char *text)
 {
     fprintf(out, "<dt>%s</dt><dd>", name);
-    farm_markup(out, text);
+    markup_write(out, text);
     fputs("</dd>\n", out);
 }
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "sim/farm/report/markup.h"
+#include "sim/main/report/markup.h"
 #include "sim/farm/database/coverage_gaps.h"
 #include "sim/farm/database/observations.h"
 #include "sim/farm/database/rows.h"
@@ -37,11 +37,11 @@ static void begin_test(struct suite *suite, const char *name, uint64_t wall_ns)
 {
     suite->tests++;
     fprintf(suite->out, "    <testcase classname=\"octo-farm.");
-    farm_markup(suite->out, suite->scenario->name);
+    markup_write(suite->out, suite->scenario->name);
     fputc('"', suite->out);
-    farm_markup_attribute(suite->out, "name", name);
+    markup_attribute(suite->out, "name", name);
     fputs(" time=\"", suite->out);
-    farm_markup_seconds(suite->out, wall_ns);
+    markup_seconds(suite->out, wall_ns);
     fputc('"', suite->out);
 }
 
@@ -51,10 +51,10 @@ static void put_trouble(struct suite *suite, const char *tag, const char *type, 
 {
     fprintf(suite->out, ">\n      <%s", tag);
     if (type != NULL)
-        farm_markup_attribute(suite->out, "type", type);
-    farm_markup_attribute(suite->out, "message", message);
+        markup_attribute(suite->out, "type", type);
+    markup_attribute(suite->out, "message", message);
     fputc('>', suite->out);
-    farm_markup(suite->out, body);
+    markup_write(suite->out, body);
     fprintf(suite->out, "</%s>\n    </testcase>\n", tag);
 }
 
@@ -229,8 +229,8 @@ static void put_whole(struct suite *suite, const struct farm_summary *summary)
 static void put_property(FILE *out, const char *name, const char *value)
 {
     fputs("      <property", out);
-    farm_markup_attribute(out, "name", name);
-    farm_markup_attribute(out, "value", value);
+    markup_attribute(out, "name", name);
+    markup_attribute(out, "value", value);
     fputs("/>\n", out);
 }
 
@@ -272,7 +272,7 @@ static void put_totals(FILE *out, const struct suite *suite, uint64_t wall_ns)
             " tests=\"%" PRIu64 "\" failures=\"%" PRIu64 "\" errors=\"%" PRIu64
             "\" skipped=\"%" PRIu64 "\" time=\"",
             suite->tests, suite->failures, suite->errors, suite->skipped);
-    farm_markup_seconds(out, wall_ns);
+    markup_seconds(out, wall_ns);
     fputc('"', out);
 }
 
@@ -284,9 +284,9 @@ static void put_suite(FILE *out, const struct suite *suite, const struct farm_su
     if (gmtime_r(&begin, &parts) != NULL)
         (void)strftime(stamp, sizeof stamp, "%Y-%m-%dT%H:%M:%S", &parts);
     fputs("  <testsuite", out);
-    farm_markup_attribute(out, "name", suite->scenario->name);
+    markup_attribute(out, "name", suite->scenario->name);
     put_totals(out, suite, suite->scenario->tally.wall_ns);
-    farm_markup_attribute(out, "timestamp", stamp);
+    markup_attribute(out, "timestamp", stamp);
     fputs(">\n    <properties>\n", out);
     put_property(out, "summary", suite->scenario->summary);
     put_property(out, "build", summary->build);
@@ -393,7 +393,7 @@ static void put_measure(struct suite *suite, const char *name, bool failed, cons
         return;
     }
     fputs(">\n      <system-out>", suite->out);
-    farm_markup(suite->out, text);
+    markup_write(suite->out, text);
     fputs("</system-out>\n    </testcase>\n", suite->out);
 }
 

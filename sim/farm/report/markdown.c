@@ -9,6 +9,7 @@
 #include "sim/farm/database/known.h"
 #include "sim/farm/database/coverage_gaps.h"
 #include "sim/farm/run/plans.h"
+#include "sim/min/job.h"
 #include "sim/farm/report/report.h"
 #include "sim/farm/database/rows.h"
 #include "sim/farm/database/variation.h"
@@ -81,7 +82,7 @@ static void put_block(FILE *out, const char *text)
 
 static void put_story(FILE *out, const char *plan)
 {
-    char *const story = strdup(farm_plan_story(plan));
+    char *const story = strdup(min_plan_story(plan));
     size_t used = 0;
 
     for (const char *at = story; at != NULL && *at != '\0';) {

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "sim/farm/database/variation.h"
-#include "sim/farm/report/markup.h"
+#include "sim/main/report/markup.h"
 
 #define CELL 16u
 #define LEFT 170u
@@ -38,7 +38,7 @@ static void put_columns(FILE *out, const struct map *map)
         const uint32_t i = map->columns[column];
         fprintf(out, "<text transform=\"translate(%u %u) rotate(-60)\"%s>",
                 LEFT + column * CELL + 11, TOP - 6, all->runs[i] == 0 ? " class=\"never\"" : "");
-        farm_markup(out, map->names->name[i]);
+        markup_write(out, map->names->name[i]);
         fputs("</text>\n", out);
     }
 }
@@ -50,9 +50,9 @@ static void put_cell(FILE *out, const struct map *map, uint32_t scenario, uint32
     const struct farm_counts *counts = &map->coverage->of[scenario][map->kind];
     fprintf(out, "<rect class=\"h%u\" x=\"%u\" width=\"%u\" height=\"%u\"><title>",
             level(counts->runs[name], row->tally.runs), LEFT + column * CELL, CELL - 1, CELL - 1);
-    farm_markup(out, row->name);
+    markup_write(out, row->name);
     fputs(": ", out);
-    farm_markup(out, map->names->name[name]);
+    markup_write(out, map->names->name[name]);
     fprintf(out, " in %" PRIu64 " of %" PRIu64 " runs, %" PRIu64 " times</title></rect>",
             counts->runs[name], row->tally.runs, counts->sums[name]);
 }
@@ -63,7 +63,7 @@ static void put_row(FILE *out, const struct map *map, uint32_t scenario)
     const struct farm_counts *counts = &map->coverage->of[scenario][map->kind];
     fprintf(out, "<g class=\"row\" transform=\"translate(0 %u)\">", TOP + scenario * CELL);
     fprintf(out, "<text x=\"%u\" y=\"12\" text-anchor=\"end\">", LEFT - 8);
-    farm_markup_short(out, map->page->summary->scenarios[scenario].name, 24);
+    markup_short(out, map->page->summary->scenarios[scenario].name, 24);
     fprintf(out, "</text><rect class=\"none\" x=\"%u\" width=\"%u\" height=\"%u\"/>", LEFT,
             map->count * CELL - 1, CELL - 1);
     for (uint32_t i = 0; i < map->count; i++) {
@@ -100,7 +100,7 @@ static void put_never(FILE *out, const struct map *map)
         if (all->runs[i] != 0 || map->names->foreign[i])
             continue;
         fputs(any ? ", " : "<p class=\"names\"><strong>Never in any scenario:</strong> ", out);
-        farm_markup(out, map->names->name[i]);
+        markup_write(out, map->names->name[i]);
         any = true;
     }
     fputs(any ? "</p>\n" : "<p class=\"names\">Each of them occurred.</p>\n", out);
@@ -159,7 +159,7 @@ static void put_counts(const struct farm_page *page, enum observation_kind kind,
     fputs("<dl class=\"facts\">\n", page->out);
     for (uint32_t i = 0; i < count; i++) {
         fputs("<dt>", page->out);
-        farm_markup(page->out, items[i].name);
+        markup_write(page->out, items[i].name);
         fputs("</dt><dd>", page->out);
         farm_page_count(page->out, items[i].count);
         fputs("</dd>\n", page->out);
@@ -170,7 +170,7 @@ static void put_counts(const struct farm_page *page, enum observation_kind kind,
 void farm_page_lines(FILE *out, char *text)
 {
     for (const char *line; (line = strsep(&text, "\n")) != NULL && *line != '\0';) {
-        farm_markup(out, line);
+        markup_write(out, line);
         fputs("<br>\n", out);
     }
 }
@@ -201,7 +201,7 @@ static void put_assertions(const struct farm_page *page)
     fputs("<ul>\n", page->out);
     for (uint32_t i = 0; i < list->unheld; i++) {
         fputs("<li>", page->out);
-        farm_markup(page->out, list->names[i]);
+        markup_write(page->out, list->names[i]);
         fputs("</li>\n", page->out);
     }
     fputs("</ul>\n</section>\n", page->out);

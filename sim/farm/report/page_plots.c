@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "sim/farm/report/markup.h"
+#include "sim/main/report/markup.h"
 
 #define WIDTH        1080u
 #define LEFT         56.0
@@ -175,7 +175,7 @@ void farm_page_causes(const struct farm_page *page)
         const double width = 720.0 * (double)cause.runs / (double)most;
         const uint32_t y = at * 26 + 4;
         fprintf(page->out, "<text x=\"216\" y=\"%u\" text-anchor=\"end\">", y + 14);
-        farm_markup_short(page->out, cause.cause, 34);
+        markup_short(page->out, cause.cause, 34);
         fprintf(
             page->out,
             "</text><rect class=\"red\" x=\"228\" y=\"%u\" width=\"%.1f\" height=\"18\" rx=\"2\"/>"
@@ -200,7 +200,7 @@ static void put_first(const struct farm_page *page, const struct farm_group *gro
     /* no space on the right: the label goes left of the point */
     const bool right = x > RIGHT - 160;
     fprintf(page->out, "<g class=\"row\"><text x=\"%.1f\" y=\"%.1f\">", LEFT, y - 12);
-    farm_markup_short(page->out, group->signature, NAME_LENGTH);
+    markup_short(page->out, group->signature, NAME_LENGTH);
     fprintf(page->out, "</text><path class=\"stem\" d=\"M%.1f %.1fH%.1f\"/>", LEFT, y, x);
     fprintf(page->out, "<circle class=\"red\" cx=\"%.1f\" cy=\"%.1f\" r=\"4.5\"/>", x, y);
     fprintf(page->out, "<text class=\"dim\" x=\"%.1f\" y=\"%.1f\" text-anchor=\"%s\">",

@@ -7,7 +7,7 @@
 #include "sim/base/texts.h"
 #include "sim/farm/database/known.h"
 #include "sim/farm/database/variation.h"
-#include "sim/farm/report/markup.h"
+#include "sim/main/report/markup.h"
 #include "sim/main/report/observations.h"
 #include "sim/farm/run/minimize.h"
 
@@ -83,9 +83,9 @@ static void put_scenario(FILE *out, const struct farm_scenario *scenario)
 {
     const struct farm_tally *tally = &scenario->tally;
     fputs("<tr><th scope=\"row\"", out);
-    farm_markup_attribute(out, "title", scenario->summary);
+    markup_attribute(out, "title", scenario->summary);
     fputc('>', out);
-    farm_markup(out, scenario->name);
+    markup_write(out, scenario->name);
     fputs("</th>", out);
     if (tally->runs == 0)
         fputs("<td>0</td><td class=\"left fair\" colspan=\"10\">skipped</td>", out);
@@ -98,7 +98,7 @@ static void put_scenario(FILE *out, const struct farm_scenario *scenario)
         put_over(out, "undecided", tally->undecided, tally->runs, scenario->undecided_max_ppm);
     if (scenario->unmet[0] != '\0') {
         fputs("<tr class=\"over\"><td colspan=\"12\">", out);
-        farm_markup(out, scenario->unmet);
+        markup_write(out, scenario->unmet);
         fputs("</td></tr>\n", out);
     }
 }
@@ -138,7 +138,7 @@ static void table_begin(FILE *out, const char *const *heads, size_t count)
 static void row_begin(FILE *out, const char *name)
 {
     fputs("<tr><th scope=\"row\">", out);
-    farm_markup(out, name);
+    markup_write(out, name);
     fputs("</th>", out);
 }
 
@@ -239,7 +239,7 @@ static void put_link(FILE *out, const char *path)
         fprintf(out, plain ? "%c" : "%%%02X", (unsigned char)*at);
     }
     fputs("\">", out);
-    farm_markup(out, name);
+    markup_write(out, name);
     fputs("</a>", out);
 }
 
@@ -256,15 +256,15 @@ static void put_group(const struct farm_page *page, const struct farm_group *gro
     fprintf(out, "<details%s><summary><b>", number < GROUPS_OPEN ? " open" : "");
     farm_page_count(out, group->runs);
     fputs("&nbsp;&times;</b> ", out);
-    farm_markup(out, group->signature);
+    markup_write(out, group->signature);
     put_status(out, group->notes.status);
     fputs("</summary>\n<dl class=\"facts\">\n<dt>first</dt><dd>", out);
-    farm_markup(out, group->scenario);
+    markup_write(out, group->scenario);
     fprintf(out, ", seed %" PRIu64, group->seed);
     if (group->scenarios > 1)
         fprintf(out, "; in %" PRIu64 " scenarios", group->scenarios);
     fputs("</dd>\n<dt>why</dt><dd>", out);
-    farm_markup(out, group->why);
+    markup_write(out, group->why);
     char *const values = farm_variation_text(page->store, group->signature);
     if (values != NULL) {
         fputs("</dd>\n<dt>vary</dt><dd>", out);
@@ -278,16 +278,16 @@ static void put_group(const struct farm_page *page, const struct farm_group *gro
         put_link(out, group->notes.plan);
     } else if (group->notes.no_plan != NULL) {
         fputs("</dd>\n<dt>not minimized</dt><dd>", out);
-        farm_markup(out, group->notes.no_plan);
+        markup_write(out, group->notes.no_plan);
     }
     if (group->notes.kept != NULL) {
         fputs("</dd>\n<dt>regression test</dt><dd>", out);
-        farm_markup(out, group->notes.kept);
+        markup_write(out, group->notes.kept);
     }
     char *const entry = farm_known_offer(page->store, group->signature);
     if (entry != NULL) {
         fputs("</dd>\n<dt>entry for --known</dt><dd>", out);
-        farm_markup(out, entry);
+        markup_write(out, entry);
     }
     free(entry);
     fputs("</dd>\n<dt>look at it</dt><dd>", out);
@@ -314,7 +314,7 @@ void farm_page_groups(const struct farm_page *page)
     if (count > FARM_GROUPS_SHOWN) {
         fprintf(page->out, "<p class=\"soft\">%" PRIu64 " more groups are not shown; ",
                 count - FARM_GROUPS_SHOWN);
-        farm_markup(page->out, farm_called);
+        markup_write(page->out, farm_called);
         fputs(" report names them.</p>\n", page->out);
     }
     fputs("</section>\n", page->out);
@@ -332,7 +332,7 @@ void farm_page_former_groups(const struct farm_page *page)
     for (farm_former_groups_open(&rows, page->store); farm_former_groups_next(&rows, &group);
          count++) {
         fputs("<details><summary>", out);
-        farm_markup(out, group.signature);
+        markup_write(out, group.signature);
         put_status(out, group.status);
         fprintf(out,
                 "</summary>\n<p>%" PRIu64 " of its %" PRIu64
@@ -340,7 +340,7 @@ void farm_page_former_groups(const struct farm_page *page)
                 group.passed, group.runs);
         if (group.answer != NULL) {
             fputs("<p>", out);
-            farm_markup(out, group.answer);
+            markup_write(out, group.answer);
             fputs("</p>\n", out);
         }
         farm_page_replay(out, group.replay);
@@ -355,9 +355,9 @@ void farm_page_former_groups(const struct farm_page *page)
 static void put_slow_run(FILE *out, const struct farm_run *run)
 {
     fputs("<tr><th scope=\"row\">", out);
-    farm_markup(out, run->scenario);
+    markup_write(out, run->scenario);
     fprintf(out, "</th><td>%" PRIu64 "</td><td class=\"left\">", run->seed);
-    farm_markup(out, run->verdict);
+    markup_write(out, run->verdict);
     fputs("</td><td>", out);
     farm_page_time(out, run->wall_ns / 1000000);
     if (run->ended) {

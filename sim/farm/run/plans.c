@@ -76,20 +76,6 @@ char *farm_plan_keep(const char *folder, const char *signature, const char *text
     return NULL;
 }
 
-const char *farm_plan_story(const char *text)
-{
-    const char *story = text;
-
-    for (const char *line = text; *line != '\0';) {
-        const bool is_comment = line[0] == '#' || line[0] == '\n';
-        line += strcspn(line, "\n");
-        line += *line == '\n';
-        if (!is_comment)
-            story = line;
-    }
-    return story + strspn(story, "\n");
-}
-
 const char *farm_from_here(const char *path)
 {
     static char relative[PATH_MAX];

@@ -17,9 +17,6 @@ char *farm_plan_read(const char *path) OCTO_MUST_USE;
  * text, so it never overwrites another plan. */
 char *farm_plan_keep(const char *folder, const char *signature, const char *text) OCTO_MUST_USE;
 
-/* farm_plan_story returns the comments at the end of a plan's text, which tell its story. */
-const char *farm_plan_story(const char *text);
-
 /* farm_from_here returns "./REST" for a path below the working directory, and otherwise the path.
  * The result is valid until the next call. */
 const char *farm_from_here(const char *path);

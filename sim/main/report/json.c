@@ -4,6 +4,7 @@
 
 #include "oracle/verdict/verdict.h"
 #include "sim/engine/registry.h"
+#include "sim/findings/findings.h"
 #include "sim/main/run/coverage.h"
 #include "common/json/json.h"
 
@@ -274,8 +275,12 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
     put_commands(&object, &sums->kinds);
     if (arguments->options.host == OCTO_SIM_HOST_PROGRAMS)
         sim_observations_json(&object, &sums->observations);
-    sim_groups_json(&object, groups);
-    put_variation(&object, &arguments->options, sums, groups);
+    if (program->findings != NULL) {
+        findings_json(&object, program->findings);
+    } else {
+        sim_groups_json(&object, groups);
+        put_variation(&object, &arguments->options, sums, groups);
+    }
     if (program->tests != NULL)
         sim_findings_json(&object, program->tests);
     put_availability(&object, &sums->availability);

@@ -62,7 +62,7 @@ static void add_all(uint64_t *sums, const uint64_t *values, size_t count)
         sums[i] += values[i];
 }
 
-static void add(struct sim_sums *sums, const struct run_result *outcome)
+void sim_sums_add(struct sim_sums *sums, const struct run_result *outcome)
 {
     const struct octo_sim_result *result = &outcome->sim;
     const enum sim_exit status = run_status(outcome);
@@ -184,8 +184,7 @@ static void report(struct many *many, enum sim_novelty novelty)
     }
 }
 
-/* Checks the requirements on all runs together. */
-static void judge_sums(const struct sim_program *program, struct sim_sums *sums)
+struct judge_search sim_sums_judge(const struct sim_program *program, struct sim_sums *sums)
 {
     const struct octo_scenario *scenario = &program->arguments.scenario;
     const uint32_t own = OCTO_FAULT_COUNT + OCTO_MARK_COUNT;
@@ -210,19 +209,14 @@ static void judge_sums(const struct sim_program *program, struct sim_sums *sums)
         if (!program->arguments.json)
             fprintf(program->out, "%s\n", why);
     }
-}
-
-static enum sim_exit status_of(const struct sim_program *program, const struct sim_sums *sums)
-{
     struct judge_search search = sim_search(program, JUDGE_RANGE);
-
     search.found[FOUND_DIFFERENCE] = sums->different != 0;
     search.found[FOUND_FAILURE] = sums->broken > sums->known;
     search.found[FOUND_INTERNAL_ERROR] = sums->internal_errors != 0;
     search.found[FOUND_UNMET] = sums->unmet[0] != '\0';
     search.found[FOUND_UNDECIDED] = sums->undecided != 0;
     search.found[FOUND_WARNING] = sums->warned;
-    return sim_judge(program, &search);
+    return search;
 }
 
 static void sums_report(const struct sim_program *program, struct many *many)
@@ -313,7 +307,7 @@ static void seed_expect(struct many *many)
 static void outcome_take(struct many *many)
 {
     many->signal = sim_crash_settle(&many->outcome);
-    add(&many->sums, &many->outcome);
+    sim_sums_add(&many->sums, &many->outcome);
     many->sums.different += many->difference.found;
     const bool broken = run_status(&many->outcome) == SIM_EXIT_BROKEN;
     const enum sim_novelty novelty =
@@ -420,7 +414,7 @@ static enum sim_exit run_and_sum(void *context)
     const bool saved = sim_coverage_save(program, many->sums.runs);
     if (many->failed)
         return SIM_EXIT_HARNESS;
-    judge_sums(program, &many->sums);
+    const struct judge_search search = sim_sums_judge(program, &many->sums);
     sim_known_use_avoided(&many->groups.known, &many->sums.observations);
     sums_report(program, many);
     sim_interruption_prepare(program, NULL, NULL);
@@ -433,7 +427,7 @@ static enum sim_exit run_and_sum(void *context)
         sim_crash_raise(many->signal);
     if (!saved)
         return SIM_EXIT_USAGE;
-    return test_status(program, &many->outcome, status_of(program, &many->sums));
+    return test_status(program, &many->outcome, sim_judge(program, &search));
 }
 
 enum sim_exit sim_many(struct sim_program *program)

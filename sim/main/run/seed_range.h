@@ -38,6 +38,11 @@ struct sim_sums {
     char unmet[OCTO_SCENARIO_ERROR_BYTES]; /* an unmet requirement on all runs together; "": none */
 };
 
+/* sim_sums_add counts a run. sim_sums_judge checks the requirements on all runs together, prints
+ * those that are unmet unless --json is given, and returns what the judge needs. */
+void sim_sums_add(struct sim_sums *sums, const struct run_result *outcome);
+struct judge_search sim_sums_judge(const struct sim_program *program, struct sim_sums *sums);
+
 /* sim_many performs the runs, reports them, and returns the exit status. */
 enum sim_exit sim_many(struct sim_program *program);
 

@@ -13,6 +13,7 @@
 /* An output begins like one of these patterns. NUL and bytes beyond ASCII count as spaces. */
 static const char *const heads[] = {
     "octo-plan [0-9]*",
+    "octo-findings [0-9]*",
     " octo-bundle*",
     "       [0-9]    *[0-9].[0-9][0-9][0-9] [-n][-1-9]*", /* a trace */
     "{:index 0, :time [0-9]*, :process [0-9]*, :type :invoke, :f :*",
@@ -85,7 +86,7 @@ static bool is_temporary(const char *path, const struct storage_facts *facts)
 struct survey {
     const char *folder;
     uint32_t count;
-    bool has_clients, has_node;
+    bool has_clients, has_node, has_findings;
     bool foreign_to_keep, foreign_to_plans;
 };
 
@@ -94,6 +95,7 @@ static void entry_survey(void *context, const char *name)
     struct survey *const survey = context;
     const bool of_computer =
         fnmatch("[a-z]*([a-z0-9-])[0-9]?(.log|.*.core)", name, FNM_EXTMATCH) == 0;
+    const bool is_state = strcmp(name, "state.txt") == 0;
     struct storage_facts facts;
     char *path;
 
@@ -101,23 +103,25 @@ static void entry_survey(void *context, const char *name)
     survey->has_clients |= strcmp(name, "clients") == 0;
     survey->has_node |= fnmatch("*1", name, 0) == 0;
     survey->foreign_to_keep |= !of_computer && strcmp(name, "clients") != 0;
-    if (survey->foreign_to_plans)
+    if (survey->foreign_to_plans && !is_state)
         return;
     const int size = asprintf(&path, "%s/%s", survey->folder, name);
     octo_assert(size >= 0);
     if (storage_examine(path, true, &facts) == 0)
-        survey->foreign_to_plans = !S_ISREG(facts.mode) || !file_is_output(path);
+        survey->foreign_to_plans |= !S_ISREG(facts.mode) || !file_is_output(path);
+    survey->has_findings |= is_state && has_output_head(path);
     free(path);
 }
 
-/* A folder is an output if it has only outputs, or only what --keep writes. */
+/* A folder is an output if it has only outputs, only what --keep writes, or the state of
+ * --findings. */
 static bool is_output_folder(const char *path, bool in_use)
 {
     struct survey survey = {.folder = path};
 
     if (storage_list(path, entry_survey, &survey) != 0 || (survey.count == 0 && !in_use))
         return false;
-    return !survey.foreign_to_plans ||
+    return !survey.foreign_to_plans || survey.has_findings ||
            (!survey.foreign_to_keep && (in_use || (survey.has_clients && survey.has_node)));
 }
 

@@ -119,13 +119,26 @@ static int head_size(const char *text)
     return size;
 }
 
+static const char *plan_name(const struct sim_known_entry *entry)
+{
+    return entry->text + strlen(AVOID) + strspn(entry->text + strlen(AVOID), BLANKS);
+}
+
+static bool plan_path(const char *file, const struct sim_known_entry *entry, char whole[PATH_MAX])
+{
+    const char *const name = plan_name(entry);
+    const char *const slash = name[0] != '/' ? strrchr(file, '/') : NULL;
+    const int size = head_size(name), folder = slash != NULL ? (int)(slash - file) + 1 : 0;
+
+    return size > 0 &&
+           (size_t)snprintf(whole, PATH_MAX, "%.*s%.*s", folder, file, size, name) < PATH_MAX;
+}
+
 static bool plan_add(struct sim_known *known, const char *path, const struct sim_known_entry *entry,
                      char error[SIM_KNOWN_ERROR_BYTES])
 {
-    const char *const name =
-        entry->text + strlen(AVOID) + strspn(entry->text + strlen(AVOID), BLANKS);
-    const char *const slash = name[0] != '/' ? strrchr(path, '/') : NULL;
-    const int size = head_size(name), folder = slash != NULL ? (int)(slash - path) + 1 : 0;
+    const char *const name = plan_name(entry);
+    const int size = head_size(name);
     char whole[PATH_MAX], why[OCTO_PLAN_ERROR_BYTES] = "expected the path of a minimized plan";
     struct stat status;
 
@@ -133,9 +146,7 @@ static bool plan_add(struct sim_known *known, const char *path, const struct sim
         (void)snprintf(why, sizeof why, "replay commands need this line in a regular file");
     } else if (known->plan_count == AVOIDANCES_MAX) {
         (void)snprintf(why, sizeof why, "a file has at most %u such lines", AVOIDANCES_MAX);
-    } else if (size > 0 &&
-               (size_t)snprintf(whole, sizeof whole, "%.*s%.*s", folder, path, size, name) <
-                   sizeof whole &&
+    } else if (plan_path(path, entry, whole) &&
                sim_known_plan_read(&known->plans[known->plan_count], whole, why)) {
         known->plans[known->plan_count++].line = entry->line;
         return true;
@@ -215,6 +226,17 @@ static void rules_give(const struct sim_known *known, const char *path,
         avoided->items[avoided->count++] = plan->rule;
         applied[plan - known->plans] = true;
     }
+}
+
+bool sim_known_plan_path(const struct sim_known *known, uint32_t index, const char *file,
+                         const char *scenario, char path[PATH_MAX])
+{
+    for (struct sim_known_entry entry = {.line = 0}; entry_next(known, &entry);) {
+        if (entry.line == known->plans[index].line)
+            return plan_applies(&known->plans[index], entry.text, scenario) &&
+                   plan_path(file, &entry, path);
+    }
+    return false;
 }
 
 void sim_known_avoid(const struct sim_known *known, const char *path,

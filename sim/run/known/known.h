@@ -17,6 +17,7 @@
 #include "sim/sim.h"
 #include "sim/results/signatures.h"
 
+#include <limits.h>
 #include <stdio.h>
 
 #define SIM_KNOWN_BYTES       65536u
@@ -50,6 +51,11 @@ bool sim_known_read(struct sim_known *known, const char *path,
 /* sim_known_plan_read (known_plan.c) fills all of *known but its line, or says why it cannot. */
 bool sim_known_plan_read(struct sim_known_plan *known, const char *path,
                          char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
+
+/* sim_known_plan_path writes the path of plans[index], for entries that were read from `file`. It
+ * returns false if that entry does not apply to the scenario. */
+bool sim_known_plan_path(const struct sim_known *known, uint32_t index, const char *file,
+                         const char *scenario, char path[PATH_MAX]) OCTO_MUST_USE;
 
 /* sim_known_avoid changes the options of these scenarios, so that their seeds avoid the plans that
  * apply to each. `path` names the file in replay commands, and must last as the process does.

@@ -209,10 +209,11 @@ static void jobs_deliver(struct search *search)
 
 /* ---- The loop -------------------------------------------------------------------------------- */
 
-static bool loop(struct search *search, bool may_ask)
+/* It also ends when only so many tasks are `left`. */
+static bool loop(struct search *search, bool may_ask, uint32_t left)
 {
     for (jobs_deliver(search); goes_on(search); jobs_deliver(search)) {
-        if (workers_feed(search, may_ask) || search->count == 0)
+        if (workers_feed(search, may_ask) || search->count <= left)
             return true;
         if (search->pool.present > 0)
             search_pool_wait(&search->pool);
@@ -222,12 +223,17 @@ static bool loop(struct search *search, bool may_ask)
 
 bool search_wants(struct search *search)
 {
-    return loop(search, true);
+    return loop(search, true, 0);
 }
 
 bool search_finish(struct search *search)
 {
-    return loop(search, false);
+    return loop(search, false, 0);
+}
+
+bool search_await(struct search *search)
+{
+    return search->count > 0 && loop(search, false, search->count - 1);
 }
 
 void search_pause(struct search *search)

@@ -117,6 +117,10 @@ void search_close(struct search *search);
 bool search_wants(struct search *search) OCTO_MUST_USE;
 bool search_finish(struct search *search);
 
+/* search_await runs the loop until the sink has had another run. It returns false if there is no
+ * task, or a callback has stopped the search. */
+bool search_await(struct search *search) OCTO_MUST_USE;
+
 /* search_add copies a task, and never waits. It ends the process if memory is exhausted. */
 void search_add(struct search *search, const void *task, struct search_order order);
 

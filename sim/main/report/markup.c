@@ -1,4 +1,4 @@
-#include "sim/farm/report/markup.h"
+#include "sim/main/report/markup.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -29,7 +29,7 @@ static const char *entity(char letter)
     }
 }
 
-void farm_markup_short(FILE *out, const char *text, size_t letters)
+void markup_short(FILE *out, const char *text, size_t letters)
 {
     for (size_t size; *text != '\0'; text += size == 0 ? 1 : size) {
         if (letters-- == 0) {
@@ -48,19 +48,19 @@ void farm_markup_short(FILE *out, const char *text, size_t letters)
     }
 }
 
-void farm_markup(FILE *out, const char *text)
+void markup_write(FILE *out, const char *text)
 {
-    farm_markup_short(out, text, SIZE_MAX);
+    markup_short(out, text, SIZE_MAX);
 }
 
-void farm_markup_attribute(FILE *out, const char *name, const char *text)
+void markup_attribute(FILE *out, const char *name, const char *text)
 {
     fprintf(out, " %s=\"", name);
-    farm_markup(out, text);
+    markup_write(out, text);
     fputc('"', out);
 }
 
-void farm_markup_seconds(FILE *out, uint64_t ns)
+void markup_seconds(FILE *out, uint64_t ns)
 {
     const uint64_t ms = ns / 1000000;
     fprintf(out, "%" PRIu64 ".%03" PRIu64, ms / 1000, ms % 1000);

@@ -1,0 +1,423 @@
+/* Applies the results of tasks to the list and to its folder. */
+#include "sim/findings/session.h"
+
+#include "sim/base/host_memory.h"
+#include "sim/base/texts.h"
+#include "sim/min/job.h"
+#include "sim/run/failed_tests.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* ---- Files ----------------------------------------------------------------------------------- */
+
+static const char *line_after(const char *line)
+{
+    return line + strcspn(line, "\n") + (strchr(line, '\n') != NULL);
+}
+
+static void text_put(struct findings *findings, const struct defect *defect, const char *name)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *const out = open_memstream(&text, &size);
+
+    host_memory_require(out != NULL);
+    if (defect != NULL)
+        report_markdown(findings, defect, out);
+    else
+        page_write(findings, out);
+    host_memory_require(fclose(out) == 0);
+    folder_put(&findings->folder, defect, name, text);
+    free(text);
+}
+
+/* The story is the comment at the end of a plan. */
+static void story_take(struct defect *defect, const char *plan)
+{
+    size_t size = 0, used = 0;
+
+    free(defect->story);
+    FILE *const out = open_memstream(&defect->story, &size);
+    host_memory_require(out != NULL);
+    for (const char *line = min_plan_story(plan); *line != '\0'; line = line_after(line)) {
+        if (begins_with(line, "# ") && !begins_with(line, "# What happens:"))
+            fprintf(out, "%.*s\n", (int)strcspn(line + 2, "\n"), line + 2);
+    }
+    host_memory_require(fclose(out) == 0);
+    defect->settings[0] = '\0';
+    for (const char *line = plan; *line != '\0'; line = line_after(line)) {
+        const int length = (int)strcspn(line, "\n");
+        if ((begins_with(line, "nodes ") || begins_with(line, "vary ") ||
+             begins_with(line, "file-system ")) &&
+            used + (size_t)length + 2 < sizeof defect->settings)
+            used += (size_t)snprintf(defect->settings + used, sizeof defect->settings - used,
+                                     "%s%.*s", used > 0 ? "; " : "", length, line);
+    }
+}
+
+/* Gives a defect the plan and the diagram that a task has made. */
+static void files_take(struct findings *findings, struct defect *defect, const struct task *task,
+                       const struct task_report *report)
+{
+    char path[PATH_MAX];
+    char *const plan =
+        folder_read(folder_work_path(&findings->folder, task->worker, DEFECT_PLAN, path));
+    char *const diagram =
+        folder_read(folder_work_path(&findings->folder, task->worker, DEFECT_DIAGRAM, path));
+
+    if (plan != NULL && diagram != NULL) {
+        folder_put(&findings->folder, defect, DEFECT_PLAN, plan);
+        folder_put(&findings->folder, defect, DEFECT_DIAGRAM, diagram);
+        story_take(defect, plan);
+        memcpy(defect->signature, task->signature, sizeof defect->signature);
+        defect->seed = task->seed;
+        defect->has_plan = defect->has_story = true;
+        defect->failed = report->failed;
+        defect->tries = report->tries;
+        defect->note[0] = '\0';
+    }
+    free(plan);
+    free(diagram);
+}
+
+static size_t lines_count(const char *plan)
+{
+    size_t count = 0;
+
+    for (const char *line = plan; *line != '\0'; line = line_after(line))
+        count += *line != '#' && *line != '\n' && !begins_with(line, "input ") &&
+                 !begins_with(line, "host-files ");
+    return count;
+}
+
+/* A plan with a rate can show a fix, so only another such plan replaces it. */
+void entries_progress_take(struct findings *findings, const struct task *task)
+{
+    struct defect *const defect = list_find(&findings->list, task->defect);
+    char path[PATH_MAX];
+
+    if ((task->kind != TASK_EXAMINE && task->kind != TASK_SHRINK) || defect->tries > 0)
+        return;
+    char *const plan =
+        folder_read(folder_work_path(&findings->folder, task->worker, DEFECT_PLAN, path));
+    char *const old = folder_read(folder_path(&findings->folder, defect, DEFECT_PLAN, path));
+    if (plan != NULL && (old == NULL || lines_count(plan) < lines_count(old))) {
+        folder_put(&findings->folder, defect, DEFECT_PLAN, plan);
+        memcpy(defect->signature, task->signature, sizeof defect->signature);
+        defect->has_plan = true;
+        defect->has_story = false;
+    }
+    free(plan);
+    free(old);
+}
+
+/* ---- Seeds ----------------------------------------------------------------------------------- */
+
+static void doubt_add(struct findings *findings, const struct run_result *run, bool repeats)
+{
+    struct doubt *doubt = findings->doubts;
+    const char *const why = run_why(run);
+
+    /* Reasons that differ only from their first number on are one. */
+    while (doubt < findings->doubts + findings->doubt_count &&
+           strncmp(doubt->why, why, octo_max_u64(strcspn(why, "0123456789"), 24)) != 0)
+        doubt++;
+    if (doubt == findings->doubts + DOUBTS_MAX)
+        return;
+    findings->doubt_count += doubt->runs == 0;
+    if (doubt->runs++ > 0 && (doubt->repeats || !repeats))
+        return;
+    (void)snprintf(doubt->why, sizeof doubt->why, "%s", why);
+    doubt->seed = run->options.seed;
+    doubt->repeats = repeats;
+}
+
+static void failure_take(struct findings *findings, const struct run_result *run,
+                         struct failure *failure)
+{
+    const struct sim_known_run limits = {findings->program->arguments.scenario.name,
+                                         run->sim.faults};
+
+    cause_take(&failure->run, run, failure->signature);
+    if (!sim_known_lists(&findings->known, failure->signature, &limits))
+        list_take(&findings->list, failure);
+}
+
+void entries_seed_take(struct findings *findings, const struct run_result *run,
+                       const struct cause *had, struct steering steering)
+{
+    const struct test_results *const tests = &run->failure.tests;
+    const bool is_plain = steering.classes == 0 && steering.rules == 0;
+    struct failure own = {.seed = run->options.seed, .steering = steering, .run = *had};
+    struct defect_list *const list = &findings->list;
+
+    const uint64_t last = findings->sums.last;
+    sim_sums_add(&findings->sums, run);
+    findings->sums.last = octo_max_u64(last, run->options.seed);
+    list->runs++;
+    for (enum fault_class which = 0; which < FAULT_CLASS_COUNT && is_plain; which++)
+        list->runs_with[which] += run->faults.of[which] > 0;
+    if (run_status(run) == SIM_EXIT_UNDECIDED) {
+        list->undecided++;
+        doubt_add(findings, run, is_plain);
+    }
+    if (run_status(run) != SIM_EXIT_BROKEN)
+        return;
+    octo_sim_signature(&run->sim.verdict, own.signature);
+    (void)snprintf(own.why, sizeof own.why, "%s", run_why(run));
+    findings->sums.known += run->known || run->known_formerly;
+    if (run->known || run->known_formerly)
+        return;
+    failure_take(findings, run, &own);
+    for (uint32_t i = 0; i < tests->failed_count; i++) {
+        struct failure other = own;
+        failed_test_signature(&tests->failed[i], other.signature);
+        failed_test_why(&tests->failed[i], other.why);
+        if (strcmp(other.signature, own.signature) != 0)
+            failure_take(findings, run, &other);
+    }
+}
+
+/* ---- Other tasks ----------------------------------------------------------------------------- */
+
+static void entry_remove(struct findings *findings, struct defect *entry, const struct defect *twin)
+{
+    const struct sim_arguments *const arguments = &findings->program->arguments;
+
+    if (twin != NULL && !arguments->quiet && !arguments->json) {
+        sim_progress_clear(&findings->progress);
+        fprintf(findings->program->out, "%3" PRIu64 "  is a duplicate of ", entry->number);
+        if (twin->is_foreign)
+            fprintf(findings->program->out, "the known %s\n", twin->rule.name);
+        else
+            fprintf(findings->program->out, "%" PRIu64 "\n", twin->number);
+    }
+    folder_defect_remove(&findings->folder, entry);
+    list_remove(&findings->list, entry);
+}
+
+/* Any kind of its classes may have been the one that a limit of --known names. */
+static bool is_listed(const struct findings *findings, const struct defect *defect)
+{
+    uint64_t faults[OCTO_FAULT_COUNT + 1] = {0};
+
+    for (enum fault_kind kind = 0; kind < FAULT_KIND_NONE; kind++)
+        faults[fault_rows[kind].counter] |=
+            fault_set_has(defect->cause.classes, fault_rows[kind].in_class);
+    return sim_known_lists(
+        &findings->known, defect->signature,
+        &(struct sim_known_run){findings->program->arguments.scenario.name, faults});
+}
+
+static void cause_set(struct findings *findings, struct defect *defect, const struct task *task,
+                      const struct task_report *report)
+{
+    files_take(findings, defect, task, report);
+    defect->cause = report->cause;
+    defect->is_news = true;
+    defect->stage = task->kind != TASK_EXAMINE && report->finished && report->tries > 0
+                        ? DEFECT_MINIMIZED
+                        : DEFECT_EXAMINED;
+    defect->is_spent = task->kind != TASK_EXAMINE && defect->stage != DEFECT_MINIMIZED;
+    defect->status = DEFECT_OPEN;
+    /* Failures that wait have been found under the first rule. */
+    if (defect->rule.rule == 0 && 2 * report->failed >= report->tries)
+        defect->rule = report->rule;
+}
+
+static bool rate_is_higher(const struct task_report *report, const struct defect *than)
+{
+    return report->failed > 0 &&
+           (than->tries == 0 || report->failed * than->tries > than->failed * report->tries);
+}
+
+/* Fewer faults are worth more than a higher rate, unless the plan then hardly fails. */
+static bool is_better(const struct task_report *report, const struct defect *than)
+{
+    const uint32_t needs = cause_need_count(&report->cause), old = cause_need_count(&than->cause);
+
+    if (needs == old)
+        return rate_is_higher(report, than);
+    return needs < old ? 2 * report->failed >= report->tries
+                       : 2 * than->failed < than->tries && rate_is_higher(report, than);
+}
+
+/* An entry has got the cause in the report. It joins an earlier one with that cause, unless the
+ * user's work would then be lost, or describe another plan. */
+static void cause_place(struct findings *findings, struct defect *entry, const struct task *task,
+                        const struct task_report *report)
+{
+    struct defect *const twin = list_twin(&findings->list, entry, &report->cause);
+    const bool renews = twin != NULL && !twin->is_foreign &&
+                        (twin->status != DEFECT_OPEN || is_better(report, twin));
+    const bool can_renew =
+        renews && !twin->is_busy && !folder_is_edited(&findings->folder, twin, DEFECT_PLAN);
+
+    if (twin == NULL || folder_is_edited(&findings->folder, entry, NULL) ||
+        (twin->status != DEFECT_OPEN && !can_renew)) {
+        cause_set(findings, entry, task, report);
+        return;
+    }
+    if (twin->status == DEFECT_OPEN)
+        list_absorb(twin, &report->cause, entry->runs);
+    else
+        twin->runs += entry->runs;
+    if (can_renew)
+        cause_set(findings, twin, task, report);
+    entry_remove(findings, entry, twin);
+}
+
+static struct failure *failure_of(const struct defect_list *list, const struct task *task)
+{
+    struct failure *failure = list->waiting;
+
+    while (failure->seed != task->seed || strcmp(failure->signature, task->signature) != 0) {
+        failure++;
+        octo_assert(failure < list->waiting + list->waiting_count);
+    }
+    return failure;
+}
+
+/* A failure of an earlier command may be gone, because the programs have changed. */
+static void refusal_take(struct findings *findings, struct defect *entry, const struct task *task,
+                         const struct task_report *report)
+{
+    struct failure *const failure = failure_of(&findings->list, task);
+
+    if (report->ending == TASK_FAILED || !failure->is_old) {
+        failure->is_refused = task->kind == TASK_EXAMINE;
+        entry->is_unrecorded |= task->kind == TASK_RECORD;
+        entry->is_news |= entry->note[0] == '\0';
+        (void)snprintf(entry->note, sizeof entry->note, "it cannot be minimized: %.900s",
+                       report->why);
+    } else if (entry->runs == 1 && entry->has_plan && !failure->from_plan &&
+               findings->program->arguments.test.words == NULL) {
+        failure->from_plan = true;
+        memcpy(failure->signature, entry->signature, sizeof failure->signature);
+    } else {
+        list_unwait(&findings->list, failure);
+        if (entry->runs > 1)
+            return;
+        entry->status = DEFECT_UNDECIDED;
+        entry->is_news = true;
+        (void)snprintf(entry->note, sizeof entry->note,
+                       "it no longer fails, but it was not minimized, so that shows no fix");
+    }
+}
+
+/* Another run of a defect may also turn out to have another cause. */
+static void retry_take(struct findings *findings, struct defect *defect, const struct task *task,
+                       const struct task_report *report)
+{
+    if (!cause_explains(&defect->cause, &report->cause, true) &&
+        !cause_explains(&report->cause, &defect->cause, true)) {
+        struct defect *const entry = list_open(&findings->list, report->cause.symptom);
+        entry->runs = 1;
+        defect->runs--;
+        cause_place(findings, entry, task, report);
+    } else if (rate_is_higher(report, defect)) {
+        cause_place(findings, defect, task, report);
+    }
+}
+
+static void verification_take(struct defect *defect, const struct task_report *report)
+{
+    defect->rule = report->rule;
+    if (!report->verified)
+        return;
+    defect->status = report->status;
+    defect->is_news = true;
+    memcpy(defect->note, report->why, sizeof defect->note);
+}
+
+/* The plan of a line `avoid` may be that of an entry. */
+static void known_take(struct findings *findings, const struct task *task,
+                       const struct task_report *report)
+{
+    struct defect *defect = list_twin(&findings->list, NULL, &report->cause);
+
+    if (defect == NULL) {
+        defect = list_add(&findings->list, list_last_free(&findings->list));
+        defect->cause = report->cause;
+        defect->stage = DEFECT_MINIMIZED;
+        defect->rule = report->rule;
+        defect->is_foreign = true;
+        (void)snprintf(defect->rule.name, sizeof defect->rule.name, "%.31s", last_name(task->plan));
+    }
+    defect->is_avoided = true;
+}
+
+void entries_report_take(struct findings *findings, const struct task *task,
+                         const struct task_report *report)
+{
+    struct defect *const defect = list_find(&findings->list, task->defect);
+
+    if (task->kind == TASK_KNOWN) {
+        if (report->ending == TASK_DONE)
+            known_take(findings, task, report);
+        else
+            sim_complain(findings->program, "note: %s excuses nothing: %s", task->plan,
+                         report->why);
+        return;
+    }
+    defect->is_busy = false;
+    if (report->ending == TASK_OUT_OF_TIME) {
+        entries_progress_take(findings, task);
+    } else if (report->ending != TASK_DONE && defect->stage == DEFECT_WAITING) {
+        refusal_take(findings, defect, task, report);
+    } else if (report->ending != TASK_DONE) {
+        defect->is_spent = true;
+        if (task->kind != TASK_RETRY)
+            (void)snprintf(defect->note, sizeof defect->note, "it cannot be %s: %.900s",
+                           task->kind == TASK_VERIFY ? "verified" : "minimized", report->why);
+    } else if (task->kind == TASK_VERIFY) {
+        verification_take(defect, report);
+    } else if (task->kind == TASK_RECORD) {
+        files_take(findings, defect, task, report);
+    } else if (task->kind == TASK_RETRY) {
+        retry_take(findings, defect, task, report);
+    } else if (task->kind == TASK_EXAMINE) {
+        list_unwait(&findings->list, failure_of(&findings->list, task));
+        defect->runs = 1;
+        cause_place(findings, defect, task, report);
+    } else if (report->tries > 0 || defect->tries == 0) {
+        cause_place(findings, defect, task, report);
+    } else {
+        defect->is_spent = true;
+    }
+    list_settle(&findings->list);
+}
+
+/* ---- Publishing ------------------------------------------------------------------------------ */
+
+/* The state comes first, so that it knows every folder. */
+void entries_publish(struct findings *findings, bool all)
+{
+    const struct sim_arguments *const arguments = &findings->program->arguments;
+    struct defect_list *const list = &findings->list;
+    bool any = all;
+
+    for (size_t i = list->count; i-- > 0;) {
+        struct defect *const defect = list->defects[i];
+        defect->is_known = defect->is_avoided || is_listed(findings, defect);
+        any |= defect->is_news;
+        if (defect->stage == DEFECT_WAITING && defect->runs == 0 && !defect->is_busy)
+            entry_remove(findings, defect, NULL);
+    }
+    if (!any)
+        return;
+    folder_state_put(&findings->folder, list);
+    for (size_t i = 0; i < list->count; i++) {
+        struct defect *const defect = list->defects[i];
+        if (!defect->is_foreign && (all || defect->is_news))
+            text_put(findings, defect, DEFECT_REPORT);
+        if (!defect->is_foreign && defect->is_news && !arguments->quiet && !arguments->json) {
+            sim_progress_clear(&findings->progress);
+            report_row(list, defect, findings->program->out);
+        }
+        defect->is_news = false;
+    }
+    text_put(findings, NULL, FOLDER_PAGE);
+    (void)fflush(findings->program->out);
+}

@@ -1,0 +1,22 @@
+/* --findings: a search of programs that tells its failures apart, minimizes each, and keeps a
+ * folder for each defect (docs/programs/defects.md). Private to sim/main/.
+ *
+ * - cause.h says what a defect is, and list.h makes all decisions about the list.
+ * - findings.c divides the time among the tasks of task.h.
+ * - entries.c applies what those have found, and folder.h stores it.
+ * - report.c and page.c put the list into words. */
+#ifndef OCTO_SIM_FINDINGS_FINDINGS_H
+#define OCTO_SIM_FINDINGS_FINDINGS_H
+
+#include "common/json/json.h"
+#include "sim/main/arguments.h"
+#include "sim/run/judge.h"
+
+/* sim_findings is the whole command, and returns the exit status. After SIGINT, SIGTERM or SIGHUP
+ * it saves and prints the list, and the process then dies of that signal. */
+enum sim_exit sim_findings(struct sim_program *program);
+
+/* findings_json adds the member `defects` to the summary of that search. */
+void findings_json(struct octo_json *object, const struct findings *findings);
+
+#endif

@@ -1,0 +1,289 @@
+#include "sim/findings/folder.h"
+
+#include "common/text/text.h"
+#include "sim/base/save.h"
+#include "sim/base/texts.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define STATE "state.txt"
+#define LOCK  ".lock"
+#define WORK  ".work"
+
+#define UNFINISHED                                                                                \
+    "@(" STATE "|" FOLDER_PAGE "|" DEFECT_PLAN "|" DEFECT_REPORT "|" DEFECT_DIAGRAM ").+([0-9])." \
+    "new"
+
+#define FILE_BYTES_MAX (1u << 30)
+#define PATH_BYTES_MAX (PATH_MAX - 256u)
+#define STAMP_BYTES    96u
+
+static const char *const defect_files[] = {DEFECT_PLAN, DEFECT_REPORT, DEFECT_DIAGRAM};
+#define DEFECT_FILES (sizeof defect_files / sizeof defect_files[0])
+
+const char *folder_path(const struct findings_folder *folder, const struct defect *defect,
+                        const char *name, char path[PATH_MAX])
+{
+    const size_t size = strlen(folder->path);
+
+    (void)snprintf(path, PATH_MAX, "%s%s%s%s%s", folder->path,
+                   size > 0 && folder->path[size - 1] == '/' ? "" : "/",
+                   defect != NULL ? defect->folder : "", defect != NULL ? "/" : "", name);
+    return path;
+}
+
+const char *folder_work_path(const struct findings_folder *folder, uint32_t worker,
+                             const char *name, char path[PATH_MAX])
+{
+    (void)snprintf(path, PATH_MAX, "%s/" WORK "/%u-%s", folder->path, worker, name);
+    return path;
+}
+
+char *folder_read(const char *path)
+{
+    const int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    struct stat status;
+
+    if (file < 0)
+        return NULL;
+    const bool fits =
+        fstat(file, &status) == 0 && S_ISREG(status.st_mode) && status.st_size < FILE_BYTES_MAX;
+    char *text = fits ? calloc(1, (size_t)status.st_size + 1) : NULL;
+    if (text != NULL && read(file, text, (size_t)status.st_size) != status.st_size) {
+        free(text);
+        text = NULL;
+    }
+    (void)close(file);
+    errno = EINVAL;
+    return text;
+}
+
+/* ---- Stamps ---------------------------------------------------------------------------------- */
+
+/* Version control may change the ends of lines, so the digest leaves out carriage returns. */
+static void stamp_make(const char *name, const char *text, size_t size, char stamp[STAMP_BYTES])
+{
+    const bool is_plan = strcmp(name, DEFECT_PLAN) == 0;
+    uint64_t digest = 0;
+
+    for (size_t i = 0; i < size; i++)
+        digest = text[i] == '\r' ? digest : octo_mix(digest + (uint8_t)text[i] + 1);
+    (void)snprintf(stamp, STAMP_BYTES,
+                   "%s Octo replaces this file unless you edit it: %016" PRIx64 "%s",
+                   is_plan ? "#" : "<!--", digest, is_plan ? "" : " -->");
+}
+
+static bool is_stamped(const char *name, char *text)
+{
+    size_t size = strlen(text);
+    char stamp[STAMP_BYTES];
+
+    while (size > 0 && (text[size - 1] == '\n' || text[size - 1] == '\r'))
+        text[--size] = '\0';
+    const char *const end = strrchr(text, '\n');
+    if (end == NULL)
+        return false;
+    stamp_make(name, text, (size_t)(end + 1 - text), stamp);
+    return strcmp(end + 1, stamp) == 0;
+}
+
+static bool file_is_edited(const char *path)
+{
+    struct stat status;
+
+    if (lstat(path, &status) != 0)
+        return false;
+    char *const text = S_ISREG(status.st_mode) ? folder_read(path) : NULL;
+    const bool edited = text == NULL || !is_stamped(last_name(path), text);
+    free(text);
+    return edited;
+}
+
+bool folder_is_edited(const struct findings_folder *folder, const struct defect *defect,
+                      const char *name)
+{
+    char path[PATH_MAX];
+    bool edited = name != NULL && file_is_edited(folder_path(folder, defect, name, path));
+
+    for (size_t i = 0; name == NULL && !edited && i < DEFECT_FILES; i++)
+        edited = file_is_edited(folder_path(folder, defect, defect_files[i], path));
+    return edited;
+}
+
+/* ---- Writing --------------------------------------------------------------------------------- */
+
+static void save_finish(struct findings_folder *folder, struct save *save, const char *path)
+{
+    if (save_end(save, true))
+        return;
+    if (!folder->has_failed)
+        octo_complain_as(folder->teller, "cannot write '%s': %s", path, strerror(errno));
+    folder->has_failed = true;
+}
+
+void folder_put(struct findings_folder *folder, const struct defect *defect, const char *name,
+                const char *text)
+{
+    char path[PATH_MAX], stamp[STAMP_BYTES];
+    struct save save;
+
+    if (folder_is_edited(folder, defect, name))
+        return;
+    (void)mkdir(folder_path(folder, defect, "", path), 0777);
+    stamp_make(name, text, strlen(text), stamp);
+    if (save_begin(&save, folder_path(folder, defect, name, path)))
+        fprintf(save.file, "%s%s\n", text, stamp);
+    save_finish(folder, &save, path);
+}
+
+void folder_state_put(struct findings_folder *folder, const struct defect_list *list)
+{
+    char path[PATH_MAX];
+    struct save save;
+
+    if (save_begin(&save, folder_path(folder, NULL, STATE, path)))
+        state_write(list, save.file);
+    save_finish(folder, &save, path);
+}
+
+/* ---- Removing -------------------------------------------------------------------------------- */
+
+/* Removes the files that match a pattern, and returns whether others than the lock are left. */
+static bool files_remove(const char *path, const char *pattern)
+{
+    const int handle = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    DIR *const names = handle >= 0 ? fdopendir(handle) : NULL;
+    bool has_others = names == NULL;
+
+    for (const struct dirent *entry; names != NULL && (entry = readdir(names)) != NULL;) {
+        if (fnmatch("@(.|..|" LOCK ")", entry->d_name, FNM_EXTMATCH) != 0)
+            has_others |= fnmatch(pattern, entry->d_name, FNM_EXTMATCH) != 0 ||
+                          unlinkat(handle, entry->d_name, 0) != 0;
+    }
+    if (names != NULL)
+        (void)closedir(names);
+    return has_others;
+}
+
+void folder_defect_remove(const struct findings_folder *folder, const struct defect *defect)
+{
+    char path[PATH_MAX];
+
+    for (size_t i = 0; i < DEFECT_FILES; i++) {
+        if (!file_is_edited(folder_path(folder, defect, defect_files[i], path)))
+            (void)unlink(path);
+    }
+    (void)rmdir(folder_path(folder, defect, "", path));
+}
+
+/* ---- Opening and closing --------------------------------------------------------------------- */
+
+static bool refuse(struct findings_folder *folder, const char *why, const char *detail)
+{
+    octo_complain_as(folder->teller, "cannot keep findings in '%.300s': %s%s", folder->path, why,
+                     detail);
+    if (folder->lock >= 0)
+        (void)close(folder->lock);
+    return false;
+}
+
+static bool is_empty(const struct findings_folder *folder)
+{
+    char path[PATH_MAX];
+
+    return !files_remove(folder_path(folder, NULL, ".", path), STATE ".+([0-9]).new");
+}
+
+/* A lock of fcntl ends with its process, even if workers have inherited the file. */
+static bool lock_take(struct findings_folder *folder)
+{
+    char path[PATH_MAX];
+
+    folder->lock = open(folder_path(folder, NULL, LOCK, path),
+                        O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666);
+    if (folder->lock >= 0 && fcntl(folder->lock, F_SETLK, &(struct flock){.l_type = F_WRLCK}) == 0)
+        return true;
+    const bool taken = folder->lock >= 0 && (errno == EAGAIN || errno == EACCES);
+    return refuse(folder, taken ? "it is in use by another command" : strerror(errno), "");
+}
+
+static bool state_load(struct findings_folder *folder, const char *scenario,
+                       struct defect_list *list)
+{
+    char path[PATH_MAX], error[STATE_ERROR_BYTES];
+    char *const text = folder_read(folder_path(folder, NULL, STATE, path));
+
+    if (text == NULL && errno != ENOENT)
+        return refuse(folder, "cannot read its " STATE ": ", strerror(errno));
+    if (text == NULL)
+        (void)snprintf(list->scenario, sizeof list->scenario, "%s", scenario);
+    const bool read = text == NULL || state_read(list, text, error);
+    free(text);
+    if (!read)
+        return refuse(folder, "in its " STATE ", ", error);
+    return strcmp(list->scenario, scenario) == 0 ||
+           refuse(folder, "it has those of another test: ", list->scenario);
+}
+
+static bool has_state(const struct findings_folder *folder)
+{
+    char path[PATH_MAX];
+    char *const text = folder_read(folder_path(folder, NULL, STATE, path));
+    const bool has = text != NULL && strstr(text, STATE_HEAD) != NULL;
+
+    free(text);
+    return has;
+}
+
+/* The user dismisses a defect by deleting its folder. */
+static void leftovers_remove(const struct findings_folder *folder, struct defect_list *list)
+{
+    char path[PATH_MAX];
+
+    (void)files_remove(folder_path(folder, NULL, ".", path), UNFINISHED);
+    (void)files_remove(folder_path(folder, NULL, WORK, path), "*");
+    for (size_t i = list->count; i-- > 0;) {
+        if (list->defects[i]->has_plan &&
+            access(folder_path(folder, list->defects[i], "", path), F_OK) != 0)
+            list_remove(list, list->defects[i]);
+        else
+            (void)files_remove(folder_path(folder, list->defects[i], "", path), UNFINISHED);
+    }
+}
+
+bool folder_open(struct findings_folder *folder, const char *scenario, struct defect_list *list)
+{
+    char path[PATH_MAX];
+
+    folder->lock = -1;
+    if (strlen(folder->path) > PATH_BYTES_MAX)
+        return refuse(folder, strerror(ENAMETOOLONG), "");
+    if ((mkdir(folder->path, 0777) != 0 && errno != EEXIST) ||
+        access(folder_path(folder, NULL, ".", path), R_OK | W_OK) != 0)
+        return refuse(folder, strerror(errno), "");
+    if (!has_state(folder) && !is_empty(folder))
+        return refuse(folder, "it has other files; name a new or empty folder", "");
+    if (!lock_take(folder) || !state_load(folder, scenario, list))
+        return false;
+    leftovers_remove(folder, list);
+    folder_state_put(folder, list);
+    if (mkdir(folder_path(folder, NULL, WORK, path), 0777) != 0 && errno != EEXIST)
+        return refuse(folder, strerror(errno), "");
+    return true;
+}
+
+void folder_close(struct findings_folder *folder)
+{
+    char path[PATH_MAX];
+
+    (void)files_remove(folder_path(folder, NULL, WORK, path), "*");
+    (void)rmdir(path);
+    (void)close(folder->lock);
+}

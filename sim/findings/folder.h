@@ -1,0 +1,60 @@
+/* The files of --findings. Private to sim/findings/.
+ *
+ *     state.txt                            the list, from which the next command continues
+ *     index.html
+ *     N-NAME/failure.plan, report.md, run.html
+ *     .lock, .work/                        .work has the files of the tasks in progress
+ *
+ * Each file for the user ends with a *stamp*, which is a digest of the rest. A file without a valid
+ * one has been edited, and is neither replaced nor removed. */
+#ifndef OCTO_SIM_FINDINGS_FOLDER_H
+#define OCTO_SIM_FINDINGS_FOLDER_H
+
+#include "sim/findings/list.h"
+
+#include <limits.h>
+
+#define FOLDER_PAGE    "index.html"
+#define DEFECT_PLAN    "failure.plan"
+#define DEFECT_REPORT  "report.md"
+#define DEFECT_DIAGRAM "run.html"
+
+struct findings_folder {
+    const char *path;
+    const char *teller; /* the program's name, for messages */
+    int lock;
+    bool has_failed; /* A file could not be written, which has been reported. */
+};
+
+/* folder_open needs `path` and `teller`. It creates or locks the folder, and fills an empty list.
+ * It complains and returns false if the folder is in use, damaged, or not for this `scenario`.
+ * Call folder_close only after it has succeeded. */
+bool folder_open(struct findings_folder *folder, const char *scenario,
+                 struct defect_list *list) OCTO_MUST_USE;
+void folder_close(struct findings_folder *folder);
+
+/* folder_path writes the path of a defect's file, or of the folder's own if `defect` is NULL.
+ * folder_work_path does so for the file of a worker. Both return `path`. */
+const char *folder_path(const struct findings_folder *folder, const struct defect *defect,
+                        const char *name, char path[PATH_MAX]);
+const char *folder_work_path(const struct findings_folder *folder, uint32_t worker,
+                             const char *name, char path[PATH_MAX]);
+
+/* folder_read returns the contents of a file, which the caller frees, or NULL with errno set. */
+char *folder_read(const char *path);
+
+/* folder_is_edited asks about one file or, if `name` is NULL, about all of a defect. */
+bool folder_is_edited(const struct findings_folder *folder, const struct defect *defect,
+                      const char *name);
+
+/* folder_put saves a file with its stamp, unless the user has edited it. folder_state_put saves the
+ * list. Both set `has_failed` after an error. */
+void folder_put(struct findings_folder *folder, const struct defect *defect, const char *name,
+                const char *text);
+void folder_state_put(struct findings_folder *folder, const struct defect_list *list);
+
+/* folder_defect_remove removes Octo's own files of a defect, and its folder if that is then empty.
+ */
+void folder_defect_remove(const struct findings_folder *folder, const struct defect *defect);
+
+#endif

@@ -1,0 +1,285 @@
+/* The list of --findings as text and as JSON, and the bug report of a defect. */
+#include "sim/findings/session.h"
+
+#include "sim/base/texts.h"
+#include "sim/main/report/report.h"
+
+#include <octo_version.h>
+#include <ctype.h>
+#include <inttypes.h>
+
+#define TO_ADD "**TO ADD:** "
+
+static const char *plural(uint64_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
+static const char *status_text(const struct defect *defect)
+{
+    return defect->status == DEFECT_FIXED       ? "fixed"
+           : defect->status == DEFECT_UNDECIDED ? "undecided"
+           : defect->is_known                   ? "known"
+                                                : "open";
+}
+
+void defect_words(const struct defect_list *list, const struct defect *defect,
+                  struct defect_words *words)
+{
+    *words = (struct defect_words){.title = ""};
+    (void)cause_title(&defect->cause, words->title);
+    if (defect->stage != DEFECT_WAITING)
+        (void)cause_text(&defect->cause, words->faults);
+    (void)list_left_out(list, defect, words->left_out);
+    if (defect->status != DEFECT_OPEN || defect->is_known)
+        (void)snprintf(words->state, sizeof words->state, "%s", status_text(defect));
+    else if (defect->tries > 0)
+        (void)snprintf(words->state, sizeof words->state, "fails %" PRIu64 " of %" PRIu64,
+                       defect->failed, defect->tries);
+    else
+        (void)snprintf(words->state, sizeof words->state, "%s",
+                       defect->stage == DEFECT_WAITING ? "not minimized yet" : "partly minimized");
+}
+
+/* ---- The list -------------------------------------------------------------------------------- */
+
+void report_headline(const struct defect_list *list, FILE *out)
+{
+    static const char *const others[] = {"known", "undecided", "fixed"};
+    uint64_t open = 0, waiting = 0, counts[3] = {0};
+
+    for (size_t i = 0; i < list->count; i++) {
+        const struct defect *const defect = list->defects[i];
+        const bool is_open = strcmp(status_text(defect), "open") == 0;
+        *(defect->stage == DEFECT_WAITING ? &waiting : &open) += is_open;
+        for (size_t k = 0; k < 3; k++)
+            counts[k] += !defect->is_foreign && strcmp(status_text(defect), others[k]) == 0;
+    }
+    const char *const kind = counts[0] + counts[1] + counts[2] > 0 ? "open defect" : "defect";
+    if (open > 0)
+        fprintf(out, "%" PRIu64 " %s%s%s", open, kind, plural(open), waiting > 0 ? " and " : "");
+    if (waiting > 0)
+        fprintf(out, "%" PRIu64 " unminimized failure%s", waiting, plural(waiting));
+    if (open + waiting == 0)
+        fprintf(out, "no %s", kind);
+    fprintf(out, " in %" PRIu64 " run%s", list->runs, plural(list->runs));
+    if (list->undecided > 0)
+        fprintf(out, ", %" PRIu64 " of them without a verdict", list->undecided);
+    for (size_t k = 0; k < 3; k++) {
+        if (counts[k] > 0)
+            fprintf(out, "; %" PRIu64 " %s", counts[k], others[k]);
+    }
+}
+
+void report_row(const struct defect_list *list, const struct defect *defect, FILE *out)
+{
+    struct defect_words words;
+
+    defect_words(list, defect, &words);
+    fprintf(out, "%3" PRIu64 "  %-64s  %-17s  %4" PRIu64 " run%s\n", defect->number, words.title,
+            words.state, defect->runs, plural(defect->runs));
+    if (words.faults[0] != '\0')
+        fprintf(out, "       needs %s\n", words.faults);
+    if (words.left_out[0] != '\0')
+        fprintf(out, "       %s\n", words.left_out);
+    if (defect->note[0] != '\0')
+        fprintf(out, "       %s\n", defect->note);
+}
+
+void report_search(const struct findings *findings, FILE *out)
+{
+    struct sim_program program = *findings->program;
+    struct sim_sums sums = findings->sums;
+
+    if (sums.runs == 0)
+        return;
+    program.out = out;
+    program.colour = false;
+    sums.complete = true;
+    sums.wall_ns = sim_clock_ns() - program.began_ns;
+    sim_report_sums(&program, &sums);
+    fprintf(out, "  workers   %.0f s searching, %.0f s minimizing\n",
+            (double)findings->searched_ns / 1e9, (double)findings->minimized_ns / 1e9);
+    for (uint32_t i = 0; i < findings->doubt_count; i++) {
+        const struct doubt *const doubt = &findings->doubts[i];
+        fprintf(out, "  undecided %" PRIu64 " run%s", doubt->runs, plural(doubt->runs));
+        if (doubt->repeats)
+            fprintf(out, ", as with --seed %" PRIu64, doubt->seed);
+        fprintf(out, ": %s\n", doubt->why);
+    }
+    for (size_t i = 0; i < findings->list.count; i++) {
+        const struct defect *const defect = findings->list.defects[i];
+        if (defect->is_foreign)
+            fprintf(out, "  known     %" PRIu64 " run%s with the defect of %s\n", defect->runs,
+                    plural(defect->runs), defect->rule.name);
+    }
+}
+
+void report_list(const struct findings *findings, FILE *out)
+{
+    const struct defect_list *const list = &findings->list;
+    const struct sim_arguments *const arguments = &findings->program->arguments;
+    char path[PATH_MAX];
+    bool is_bad =
+        findings->sums.undecided > 0 || (arguments->fail_on_warning && findings->sums.warned);
+
+    if (!arguments->quiet && list->count > 0)
+        fputc('\n', out);
+    if (!arguments->quiet || is_bad)
+        report_search(findings, out);
+    for (size_t i = 0; i < list->count; i++)
+        is_bad |= list->defects[i]->status != DEFECT_FIXED && !list->defects[i]->is_known;
+    if (arguments->quiet && !is_bad)
+        return;
+    fputs(arguments->quiet ? "" : "\n", out);
+    report_headline(list, out);
+    fprintf(out, " (%s%s)\n", folder_path(&findings->folder, NULL, FOLDER_PAGE, path),
+            folder_is_edited(&findings->folder, NULL, FOLDER_PAGE)
+                ? " was edited, so it is not up to date"
+                : "");
+    for (size_t i = 0; i < list->count; i++) {
+        if (!list->defects[i]->is_foreign)
+            report_row(list, list->defects[i], out);
+    }
+}
+
+static const char *or_null(const char *text)
+{
+    return text[0] != '\0' ? text : NULL;
+}
+
+void findings_json(struct octo_json *object, const struct findings *findings)
+{
+    struct octo_json list = octo_json_open_list(object, "defects");
+    char path[PATH_MAX], classes[FAULT_SET_BYTES];
+    struct defect_words words;
+
+    for (size_t i = 0; i < findings->list.count; i++) {
+        const struct defect *const defect = findings->list.defects[i];
+        if (defect->is_foreign)
+            continue;
+        struct octo_json item = octo_json_open(&list, NULL);
+        defect_words(&findings->list, defect, &words);
+        octo_json_number(&item, "number", defect->number);
+        octo_json_text(&item, "title", words.title);
+        octo_json_text(&item, "status", status_text(defect));
+        octo_json_text(&item, "stage", defect_stages[defect->stage]);
+        octo_json_text(&item, "signature", defect->signature);
+        octo_json_text(&item, "needs", or_null(words.faults));
+        struct octo_json faults = octo_json_open_list(&item, "faults");
+        (void)fault_set_text(defect->cause.classes, classes);
+        for (char *rest = classes; rest != NULL && *rest != '\0';)
+            octo_json_text(&faults, NULL, strsep(&rest, ","));
+        octo_json_close(&faults);
+        octo_json_text(&item, "left_out", or_null(words.left_out));
+        octo_json_number(&item, "runs", defect->runs);
+        octo_json_number(&item, "failed", defect->failed);
+        octo_json_number(&item, "tries", defect->tries);
+        octo_json_text(&item, "note", or_null(defect->note));
+        octo_json_text(&item, "plan",
+                       defect->has_plan ? folder_path(&findings->folder, defect, DEFECT_PLAN, path)
+                                        : NULL);
+        octo_json_close(&item);
+    }
+    octo_json_close(&list);
+    octo_json_number(object, "searched_ns", findings->searched_ns);
+    octo_json_number(object, "minimized_ns", findings->minimized_ns);
+}
+
+/* ---- The bug report -------------------------------------------------------------------------- */
+
+enum story_part story_part_of(const char *line)
+{
+    const char *const text = line + strspn(line, " ");
+
+    if (begins_with(line, "  Look at: "))
+        return STORY_CAUSE;
+    if (begins_with(line, "  Failure: ") || begins_with(line, "  Lost: ") ||
+        begins_with(line, "  Unusual: "))
+        return STORY_OBSERVED;
+    return text == line                   ? STORY_SETTINGS
+           : begins_with(line, "  Fault") ? STORY_FAULTS
+                                          : STORY_STEPS;
+}
+
+/* The programs' own text must not act as markup. */
+static void plain_write(const char *text, FILE *out)
+{
+    for (; *text != '\0'; text++)
+        fprintf(out, strchr("\\`*_[]<>&#|~!@", *text) != NULL ? "\\%c" : "%c", *text);
+}
+
+/* An indented block can hold any text. Returns whether it has a line. */
+static bool block_write(const struct defect *defect, uint32_t parts, FILE *out)
+{
+    bool any = false;
+
+    for (const char *line = defect->story; line != NULL && *line != '\0';
+         line = strchr(line, '\n') + 1) {
+        if ((story_part_of(line) & parts) == 0)
+            continue;
+        fprintf(out, "%s%.*s\n", begins_with(line, "  ") ? "  " : "    ", (int)strcspn(line, "\n"),
+                line);
+        any = true;
+    }
+    fputs(any ? "\n" : "", out);
+    return any;
+}
+
+static void evidence_write(const struct defect *defect, FILE *out)
+{
+    fprintf(out,
+            "## Evidence\n\nSeen only in Octo " OCTO_VERSION
+            ", a deterministic simulator that runs "
+            "the unmodified programs on a model of Linux, in %" PRIu64 " run%s.\n",
+            defect->runs, plural(defect->runs));
+    if (defect->tries > 0)
+        fprintf(out, "The steps above failed under %" PRIu64 " of %" PRIu64 " other schedules.\n",
+                defect->failed, defect->tries);
+    if (defect->note[0] != '\0') {
+        fprintf(out, "Its status is %s (", status_text(defect));
+        plain_write(defect->note, out);
+        fputs(").\n", out);
+    }
+    if (defect->has_plan)
+        fputs("`octo-sim " DEFECT_PLAN "` repeats the failure, and `" DEFECT_DIAGRAM
+              "` has a diagram and all logs.\n",
+              out);
+    if (defect->has_plan && !defect->has_story)
+        fputs("The plan is shorter than the run that this report and the diagram describe.\n", out);
+    fputs("\n" TO_ADD "how you have reproduced it on real Linux, if you have.\n\n", out);
+}
+
+void report_markdown(const struct findings *findings, const struct defect *defect, FILE *out)
+{
+    struct defect_words words;
+
+    defect_words(&findings->list, defect, &words);
+    if (begins_with(words.title, "a ") || begins_with(words.title, "an ") ||
+        begins_with(words.title, "the ") || begins_with(words.title, "no "))
+        words.title[0] = (char)toupper(words.title[0]);
+    fputs("# ", out);
+    plain_write(words.title, out);
+    fputs(words.faults[0] != '\0' ? "\n\nIt needs " : "\n\n", out);
+    plain_write(words.faults, out);
+    fputs(words.faults[0] != '\0' ? ".\n" : "", out);
+    if (defect->stage != DEFECT_MINIMIZED)
+        fputs("The run is not fully minimized yet, so some of its faults may play no part.\n", out);
+    fputs("\n## Version\n\n" TO_ADD "the release, and every setting that is not a default.\n\n",
+          out);
+    if (defect->settings[0] != '\0')
+        fprintf(out, "    %s\n", defect->settings);
+    if (!block_write(defect, STORY_SETTINGS, out) && defect->settings[0] != '\0')
+        fputc('\n', out);
+    fputs("## Expected\n\n" TO_ADD "the promise, quoted from the manual.\n\n## Observed\n\n", out);
+    (void)block_write(defect, STORY_OBSERVED, out);
+    fputs("## Steps\n\nThe computers n1, n2 ... are nodes, and c1, c2 ... are clients.\n\n", out);
+    (void)block_write(defect, STORY_FAULTS, out);
+    (void)block_write(defect, STORY_STEPS, out);
+    fputs("## Cause\n\n", out);
+    fputs(block_write(defect, STORY_CAUSE, out)
+              ? TO_ADD "why that code, or a caller, is wrong; say if that is a guess.\n\n"
+              : TO_ADD "the function, and why it is wrong; say if that is a guess.\n\n",
+          out);
+    evidence_write(defect, out);
+}

@@ -1,0 +1,78 @@
+/* The state of one command with --findings, and what its files offer each other. Private to
+ * sim/findings/. */
+#ifndef OCTO_SIM_FINDINGS_SESSION_H
+#define OCTO_SIM_FINDINGS_SESSION_H
+
+#include "sim/findings/findings.h"
+#include "sim/findings/task.h"
+#include "sim/main/report/progress.h"
+#include "sim/main/run/seed_range.h"
+#include "sim/run/known/known.h"
+
+#define DOUBTS_MAX 8u
+
+struct findings {
+    struct sim_program *program;
+    struct findings_folder folder;
+    struct defect_list list;
+    struct sim_known known; /* Its lines `avoid` match nothing, because they are in the list. */
+    struct sim_sums sums;   /* of this command */
+    struct sim_progress progress;
+    /* The undecided runs of this command, by their reasons. */
+    struct doubt {
+        char why[OCTO_WHY_BYTES];
+        uint64_t runs, seed;
+        bool repeats; /* That seed left nothing out, so --seed repeats its run. */
+    } doubts[DOUBTS_MAX];
+    uint32_t doubt_count;
+    uint64_t searched_ns, minimized_ns; /* the time of the workers' tasks that have ended */
+};
+
+/* ---- entries.c ------------------------------------------------------------------------------- */
+
+/* entries_seed_take counts a run, and lists its failures. `had` has its places. */
+void entries_seed_take(struct findings *findings, const struct run_result *run,
+                       const struct cause *had, struct steering steering);
+
+/* entries_report_take applies the report of any other task. */
+void entries_report_take(struct findings *findings, const struct task *task,
+                         const struct task_report *report);
+
+/* entries_progress_take keeps the plan that a task has saved so far, if that is the shortest. */
+void entries_progress_take(struct findings *findings, const struct task *task);
+
+/* entries_publish saves and shows what has changed. With `all`, it saves even if nothing has. */
+void entries_publish(struct findings *findings, bool all);
+
+/* ---- report.c and page.c --------------------------------------------------------------------- */
+
+/* The words about a defect that all reports share. Each is "" if there is nothing to say. */
+struct defect_words {
+    char title[CAUSE_TEXT_BYTES], faults[CAUSE_TEXT_BYTES], left_out[CAUSE_TEXT_BYTES];
+    char state[64]; /* "fails 8 of 10", "fixed", "not minimized yet" ... */
+};
+void defect_words(const struct defect_list *list, const struct defect *defect,
+                  struct defect_words *words);
+
+/* These are the parts of a story, as bits. story_part_of returns that of a line. */
+enum story_part {
+    STORY_SETTINGS = 1, /* what the plan says of varied settings and stalls */
+    STORY_OBSERVED = 2,
+    STORY_FAULTS = 4,
+    STORY_CAUSE = 8,
+    STORY_STEPS = 16,
+};
+enum story_part story_part_of(const char *line);
+
+/* report_headline writes "3 defects in 412 runs". report_row prints the lines of one defect, and
+ * report_list all of them. report_search sums up the runs of this command. */
+void report_headline(const struct defect_list *list, FILE *out);
+void report_row(const struct defect_list *list, const struct defect *defect, FILE *out);
+void report_list(const struct findings *findings, FILE *out);
+void report_search(const struct findings *findings, FILE *out);
+
+/* report_markdown writes the bug report of a defect, and page_write index.html. */
+void report_markdown(const struct findings *findings, const struct defect *defect, FILE *out);
+void page_write(const struct findings *findings, FILE *out);
+
+#endif

@@ -1,0 +1,242 @@
+/* The text of a list of defects, as the file state.txt has it (docs/formats.md).
+ *
+ * After the head, each line has a key, a space and a value. The keys `defect` and `waiting` begin a
+ * record, and the lines before the first one describe the list. */
+#include "sim/findings/list.h"
+
+#include "common/command/command.h"
+#include "oracle/verdict/verdict.h"
+#include "sim/base/texts.h"
+
+#include <fnmatch.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define STATE_VERSION "1"
+#define DEFECTS_MAX   10000u
+
+enum field_type { FIELD_NUMBER = 1, FIELD_WORD, FIELD_TEXT, FIELD_CLASSES };
+
+struct field {
+    const char *key;
+    enum field_type type;
+    size_t offset, size;
+    const char *const *words; /* of a FIELD_WORD, up to NULL */
+};
+
+const char *const defect_stages[] = {"waiting", "examined", "minimized", NULL};
+static const char *const statuses[] = {"open", "fixed", "undecided", NULL};
+
+#define AT(record, member) offsetof(struct record, member), sizeof((struct record *)NULL)->member
+
+static const struct field list_fields[] = {
+    {"scenario", FIELD_TEXT, AT(defect_list, scenario), NULL},
+    {"next-seed", FIELD_NUMBER, AT(defect_list, next_seed), NULL},
+    {"runs", FIELD_NUMBER, AT(defect_list, runs), NULL},
+    {"undecided", FIELD_NUMBER, AT(defect_list, undecided), NULL},
+    {.key = NULL},
+};
+
+static const struct field defect_fields[] = {
+    {"folder", FIELD_TEXT, AT(defect, folder), NULL},
+    {"stage", FIELD_WORD, AT(defect, stage), defect_stages},
+    {"status", FIELD_WORD, AT(defect, status), statuses},
+    {"signature", FIELD_TEXT, AT(defect, signature), NULL},
+    {"symptom", FIELD_TEXT, AT(defect, cause.symptom), NULL},
+    {"faults", FIELD_CLASSES, AT(defect, cause.classes), NULL},
+    {"places", FIELD_TEXT, AT(defect, cause.places), NULL},
+    {"seed", FIELD_NUMBER, AT(defect, seed), NULL},
+    {"runs", FIELD_NUMBER, AT(defect, runs), NULL},
+    {"failed", FIELD_NUMBER, AT(defect, failed), NULL},
+    {"tries", FIELD_NUMBER, AT(defect, tries), NULL},
+    {"strays", FIELD_NUMBER, AT(defect, strays), NULL},
+    {"retries", FIELD_NUMBER, AT(defect, retries), NULL},
+    {"has-plan", FIELD_NUMBER, AT(defect, has_plan), NULL},
+    {"has-story", FIELD_NUMBER, AT(defect, has_story), NULL},
+    {"note", FIELD_TEXT, AT(defect, note), NULL},
+    {"settings", FIELD_TEXT, AT(defect, settings), NULL},
+    {.key = NULL},
+};
+
+static const struct field failure_fields[] = {
+    {"left-out", FIELD_CLASSES, AT(failure, steering.classes), NULL},
+    {"rules", FIELD_NUMBER, AT(failure, steering.rules), NULL},
+    {"signature", FIELD_TEXT, AT(failure, signature), NULL},
+    {"why", FIELD_TEXT, AT(failure, why), NULL},
+    {"symptom", FIELD_TEXT, AT(failure, run.symptom), NULL},
+    {"faults", FIELD_CLASSES, AT(failure, run.classes), NULL},
+    {"fault-count", FIELD_NUMBER, AT(failure, run.fault_count), NULL},
+    {"places", FIELD_TEXT, AT(failure, run.places), NULL},
+    {.key = NULL},
+};
+
+/* ---- Writing --------------------------------------------------------------------------------- */
+
+static void value_write(const struct field *field, const void *value, FILE *out)
+{
+    const uint64_t *const number = value;
+    char text[FAULT_SET_BYTES];
+
+    switch (field->type) {
+    case FIELD_NUMBER:
+        fprintf(out, " %" PRIu64, *number);
+        break;
+    case FIELD_WORD:
+        fprintf(out, " %s", field->words[*number]);
+        break;
+    case FIELD_TEXT:
+        fputs(*(const char *)value != '\0' ? " " : "", out);
+        for (const char *at = value; *at != '\0'; at++)
+            fputc(*at == '\n' || *at == '\r' ? ' ' : *at, out);
+        break;
+    case FIELD_CLASSES:
+        fprintf(out, "%s%s", *number != 0 ? " " : "", fault_set_text(*number, text));
+        break;
+    }
+}
+
+static void record_write(const struct field *fields, const void *record, FILE *out)
+{
+    for (const struct field *field = fields; field->key != NULL; field++) {
+        fputs(field->key, out);
+        value_write(field, (const char *)record + field->offset, out);
+        fputc('\n', out);
+    }
+}
+
+void state_write(const struct defect_list *list, FILE *out)
+{
+    fputs(STATE_HEAD STATE_VERSION "\n", out);
+    record_write(list_fields, list, out);
+    for (size_t i = 0; i < list->count; i++) {
+        const struct defect *const defect = list->defects[i];
+        if (defect->is_foreign)
+            continue;
+        fprintf(out, "\ndefect %" PRIu64 "\n", defect->number);
+        record_write(defect_fields, defect, out);
+        for (const char *line = defect->story; line != NULL && *line != '\0';
+             line = strchr(line, '\n') + 1)
+            fprintf(out, "| %.*s\n", (int)strcspn(line, "\n"), line);
+    }
+    for (size_t i = 0; i < list->waiting_count; i++) {
+        fprintf(out, "\nwaiting %" PRIu64 "\n", list->waiting[i].seed);
+        record_write(failure_fields, &list->waiting[i], out);
+    }
+    fputs("\nend\n", out);
+}
+
+/* ---- Reading --------------------------------------------------------------------------------- */
+
+static bool word_read(const char *const *words, const char *text, uint64_t *index)
+{
+    for (*index = 0; words[*index] != NULL && strcmp(words[*index], text) != 0;)
+        ++*index;
+    return words[*index] != NULL;
+}
+
+static bool value_read(const struct field *field, char *text, void *value)
+{
+    switch (field->type) {
+    case FIELD_NUMBER:
+        return command_number(text, 0, UINT64_MAX, value);
+    case FIELD_WORD:
+        return word_read(field->words, text, value);
+    case FIELD_TEXT:
+        return (size_t)snprintf(value, field->size, "%s", text) < field->size;
+    case FIELD_CLASSES:
+        return fault_set_parse(text, value);
+    }
+    return false;
+}
+
+struct reader {
+    struct defect_list *list;
+    const struct field *fields; /* of the present record; NULL after the end */
+    void *record;
+    FILE *story; /* of a defect */
+    size_t story_size;
+};
+
+static void record_begin(struct reader *reader, const struct field *fields, void *record)
+{
+    if (reader->story != NULL)
+        (void)fclose(reader->story);
+    *reader = (struct reader){.list = reader->list, .fields = fields, .record = record};
+    if (fields != defect_fields)
+        return;
+    reader->story = open_memstream(&((struct defect *)record)->story, &reader->story_size);
+    octo_assert(reader->story != NULL);
+}
+
+static bool line_read(struct reader *reader, const char *key, char *value)
+{
+    struct defect_list *const list = reader->list;
+    const struct field *field = reader->fields;
+    uint64_t number;
+
+    if (field == NULL)
+        return false;
+    if (strcmp(key, "|") == 0 && reader->story != NULL) {
+        fprintf(reader->story, "%s\n", value);
+    } else if (strcmp(key, "defect") == 0) {
+        if (!command_number(value, 1, DEFECTS_MAX, &number) || list_find(list, number) != NULL)
+            return false;
+        record_begin(reader, defect_fields, list_add(list, number));
+    } else if (strcmp(key, "waiting") == 0 && command_number(value, 0, UINT64_MAX, &number)) {
+        list_wait(list, &(struct failure){.seed = number, .is_old = true});
+        record_begin(reader, failure_fields, &list->waiting[list->waiting_count - 1]);
+    } else if (strcmp(key, "end") == 0) {
+        record_begin(reader, NULL, NULL);
+    } else {
+        while (field->key != NULL && strcmp(field->key, key) != 0)
+            field++;
+        return field->key != NULL &&
+               value_read(field, value, (char *)reader->record + field->offset);
+    }
+    return true;
+}
+
+/* Octo writes and removes files in the folder of a defect, so its name must not lead elsewhere. */
+static bool folders_check(const struct defect_list *list, char error[STATE_ERROR_BYTES])
+{
+    for (size_t i = 0; i < list->count; i++) {
+        char pattern[64];
+        (void)snprintf(pattern, sizeof pattern, "%" PRIu64 "?(-*([a-z0-9-]))",
+                       list->defects[i]->number);
+        (void)snprintf(error, STATE_ERROR_BYTES, "the folder of defect %" PRIu64 " has a bad name",
+                       list->defects[i]->number);
+        if (fnmatch(pattern, list->defects[i]->folder, FNM_EXTMATCH) != 0)
+            return false;
+    }
+    return true;
+}
+
+bool state_read(struct defect_list *list, char *text, char error[STATE_ERROR_BYTES])
+{
+    struct reader reader = {.list = list, .fields = list_fields, .record = list};
+    const char *flaw = NULL;
+    size_t number = 0;
+
+    text += begins_with(text, "\xef\xbb\xbf") ? 3 : 0;
+    while (text != NULL && flaw == NULL) {
+        char *const line = strsep(&text, "\n");
+        line[strcspn(line, "\r")] = '\0';
+        verdict_text_clean(line);
+        char *const blank = strchr(line, ' '), *const end = line + strlen(line);
+        if (++number == 1) {
+            flaw = strcmp(line, STATE_HEAD STATE_VERSION) != 0
+                       ? "is not the head of a list that this release can read"
+                       : NULL;
+            continue;
+        }
+        if (blank != NULL)
+            *blank = '\0';
+        if (line != end && !line_read(&reader, line, blank != NULL ? blank + 1 : end))
+            flaw = "is damaged";
+    }
+    if (flaw == NULL && reader.fields != NULL)
+        flaw = "ends the file too early";
+    record_begin(&reader, NULL, NULL);
+    (void)snprintf(error, STATE_ERROR_BYTES, "line %zu %s", number, flaw != NULL ? flaw : "");
+    return flaw == NULL && folders_check(list, error);
+}

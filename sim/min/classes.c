@@ -1,0 +1,118 @@
+/* Finds the classes of fault that a failure of programs needs, in about 15 runs. It removes whole
+ * classes instead of single faults, and leaves the operations and the times as they are. */
+#include "sim/min/follow.h"
+
+#include "sim/plan/fault_classes.h"
+#include "sim/plan/file_words.h"
+
+#define CLASSES_RUNS 10u /* These are efforts. */
+#define CUTS_RUNS    3u
+#define LOSSES_RUNS  3u
+
+#define LAST_RESTART_KILL 1u /* in `how=` */
+
+static fault_set class_of(const struct octo_plan *plan, uint32_t index)
+{
+    return fault_set_of(plan_line_class(plan, &plan->lines[index]));
+}
+
+static fault_set classes_of(const struct octo_plan *plan)
+{
+    fault_set classes = 0;
+
+    for (uint32_t i = 0; i < plan->count; i++)
+        classes |= class_of(plan, i);
+    return classes;
+}
+
+/* The removal of a fault also takes lines before it, so the loop begins anew after each. */
+static bool classes_remove(struct min_search *search, fault_set classes)
+{
+    struct octo_plan plan = min_plan_copy(&search->best);
+    const bool any = (classes_of(&plan) & classes) != 0;
+    uint32_t kept = 0;
+
+    for (uint32_t i = plan.count; i-- > 0;) {
+        if ((class_of(&plan, i) & classes) != 0 && min_is_fault(&plan.lines[i])) {
+            min_fault_remove(&plan, i);
+            i = plan.count;
+        }
+    }
+    for (uint32_t i = 0; i < plan.count; i++) {
+        if ((class_of(&plan, i) & classes) == 0 || plan_is_outcome(&plan.lines[i]))
+            plan.lines[kept++] = plan.lines[i];
+    }
+    plan.count = kept;
+    return min_try(search, &plan, any ? MIN_ORDERS : 0, "deleting");
+}
+
+/* ---- Restarts -------------------------------------------------------------------------------- */
+
+static void line_kill(struct octo_plan_line *line)
+{
+    if (line->key.purpose == OCTO_DECIDE_CRASH_AT_IO)
+        min_crash_time(line);
+    if (line->key.purpose == OCTO_DECIDE_CRASH && line->timed) {
+        line->fault = OCTO_FAULT_KILL;
+        plan_line_unset(line, VALUE_LOSES);
+    } else if (line->key.purpose == OCTO_DECIDE_IO_FAULT) {
+        plan_line_set(line, VALUE_HOW, IO_KILL);
+    } else if (line->key.purpose == OCTO_DECIDE_ENGINE) {
+        plan_line_set(line, VALUE_HOW, LAST_RESTART_KILL);
+    }
+}
+
+void min_restarts_kill(struct min_search *search)
+{
+    static const enum fault_class ways[][2] = {
+        {FAULT_CLASS_POWER_LOSS, FAULT_CLASS_LAST_POWER_LOSS},
+        {FAULT_CLASS_SIGTERM, FAULT_CLASS_LAST_SIGTERM}};
+    const struct octo_sim_options *const options = &search->best.options;
+
+    for (size_t way = 0; way < 2 && options->tuning.kinds[OCTO_FAULT_KILL] != OCTO_SIM_KIND_OFF;
+         way++) {
+        const fault_set classes = fault_set_of(ways[way][0]) | fault_set_of(ways[way][1]);
+        struct octo_plan plan = min_plan_copy(&search->best);
+        const bool any = (classes_of(&plan) & classes) != 0;
+        if (way == 0)
+            (void)min_lines_drop(&plan, plan_is_outcome);
+        for (uint32_t i = 0; i < plan.count; i++) {
+            if ((class_of(&plan, i) & classes) != 0)
+                line_kill(&plan.lines[i]);
+        }
+        (void)min_try(search, &plan, any ? MIN_ORDERS : 0, "deleting");
+    }
+}
+
+/* ---- The order of the steps ------------------------------------------------------------------ */
+
+/* A class may be needed only because it shifts the others, so what is left gets a second pass. */
+static void classes_cut(struct min_search *search)
+{
+    for (fault_set before = 0; before != classes_of(&search->best);) {
+        before = classes_of(&search->best);
+        for (enum fault_class which = FAULT_CLASS_COUNT; --which > FAULT_CLASS_NONE;)
+            (void)classes_remove(search, fault_set_of(which));
+    }
+}
+
+void min_classes(struct min_search *search, fault_set suspects)
+{
+    search->tries = 1;
+    min_start_anchor(&search->best, search->events);
+    min_aftermath_cut(search);
+    min_tail_cut(search);
+    min_victim_guess(search);
+    min_loosen(search);
+    min_lines_float(search);
+    min_effort_bound(search, CLASSES_RUNS);
+    (void)classes_remove(search, suspects != 0 ? ~suspects : 0);
+    classes_cut(search);
+    min_effort_bound(search, CUTS_RUNS);
+    min_cuts(search, false);
+    search->effort_ends = 0;
+    min_restarts_kill(search);
+    min_effort_bound(search, LOSSES_RUNS);
+    min_programs_losses(search);
+    search->effort_ends = 0;
+}

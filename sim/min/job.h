@@ -1,0 +1,42 @@
+/* The minimizer of programs as a function, for commands that choose what to minimize. Private to
+ * sim/. */
+#ifndef OCTO_SIM_MIN_JOB_H
+#define OCTO_SIM_MIN_JOB_H
+
+#include "sim/min/cause.h"
+
+enum min_depth {
+    MIN_WHOLE = 0,
+    MIN_CLASSES, /* It finds the classes of fault that the failure needs, and measures no rate. */
+    MIN_NOTHING, /* It records the run, and tells its story. */
+};
+
+/* The caller owns all that this points to. */
+struct min_job {
+    enum min_depth depth;
+    const char *plan;                       /* the path of the failing run; or NULL, and then */
+    const struct octo_sim_options *options; /* these have its seed, */
+    const struct omission *omission;        /* this is what it leaves out, or NULL, */
+    const char *scenario;                   /* and this is the name that its plan gets */
+    const char *expect; /* the signature of the failure among those of a seed; NULL: any */
+    fault_set suspects; /* Unless this is 0, it first tries the faults of only these classes. */
+    uint64_t for_ns;    /* 0: only the usual limit of work applies */
+    bool no_checkpoints;
+    const char *output, *html; /* `html` may be NULL. */
+    const char *home;          /* The diagram gives this path for the plan; NULL: `output`. */
+    struct cause *cause;       /* gets that of the resulting plan */
+};
+
+struct min_outcome {
+    enum sim_exit status; /* OK: the files are written; BROKEN: the run does not have the failure */
+    bool finished;        /* Neither the time nor a signal has ended the search. */
+};
+
+/* min_job_run has globals, takes signals and may end the process, so call it once, in a child. It
+ * saves each better plan as `output`, and complains on standard error. */
+struct min_outcome min_job_run(const struct min_job *job, const struct octo_machine *machine);
+
+/* min_plan_story returns the comment lines that end the text of a plan, which tell its story. */
+const char *min_plan_story(const char *text);
+
+#endif

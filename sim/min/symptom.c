@@ -1,0 +1,133 @@
+/* The symptom of a signature, and its title (cause.h). */
+#include "sim/min/cause.h"
+
+#include "sim/base/texts.h"
+#include "sim/results/signatures.h"
+
+#include <strings.h>
+
+#define CLAUSES_MAX 32u
+#define ERRNO_MOST  133
+#define TITLE_BYTES 100u
+
+/* ---- Symptoms -------------------------------------------------------------------------------- */
+
+/* A clause such as "EOF" or "no space left on device" ends the errors of many defects. */
+static bool is_generic(const char *clause)
+{
+    const char *const blank = strchr(clause, ' ');
+    bool generic = blank == NULL || strchr(blank + 1, ' ') == NULL;
+
+    for (int number = 1; number <= ERRNO_MOST; number++)
+        generic |= strcasestr(clause, strerror(number)) != NULL;
+    return generic;
+}
+
+static bool is_advice(const char *clause)
+{
+    static const char *const starts[] = {"please ", "make ", "use ", "try ", "run ", "see "};
+    bool advice = false;
+
+    for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++)
+        advice |= strncasecmp(clause, starts[i], strlen(starts[i])) == 0;
+    return advice;
+}
+
+/* Returns the innermost error of a message, which it changes. The function of a Go panic stays only
+ * where the error does not tell panics apart. */
+static const char *inner_error(char *message)
+{
+    char *const brace = strrchr(message, '{'), *const last = strrchr(message, ' ');
+    const bool described = brace != NULL && brace > message && strchr(brace, '}') != NULL;
+    char *clauses[CLAUSES_MAX] = {message};
+    uint32_t count = 1;
+
+    if (described) {
+        brace[-1] = ':';
+        brace[0] = ' ';
+        *strchr(brace, '}') = '\0';
+    }
+    char *const function = !described && last != NULL && last - message > 3 &&
+                                   begins_with(last - 3, " in ") && strchr(last, '.') != NULL
+                               ? last - 3
+                               : NULL;
+    if (function != NULL)
+        *function = '\0';
+    for (char *at = message; count < CLAUSES_MAX && (at = strstr(at, ": ")) != NULL; at += 2) {
+        *at = '\0';
+        clauses[count++] = at + 2;
+    }
+    while (count > 1 && is_advice(clauses[count - 1]))
+        count--;
+    const bool generic = is_generic(clauses[count - 1]) ||
+                         (count > 1 && strcmp(clauses[count - 2], "runtime error") == 0);
+    if (generic && function != NULL)
+        *function = ' ';
+    if (generic && count > 1)
+        clauses[--count][-2] = ':';
+    return clauses[count - 1];
+}
+
+void cause_symptom(const char *signature, char symptom[OCTO_SIGNATURE_BYTES])
+{
+    static const char exits[] = " exits with status #";
+    char plain[SIM_PLAIN_BYTES];
+
+    sim_signature_plain(signature, plain);
+    char *const status = test_of_signature(plain) == NULL ? strstr(plain, exits) : NULL;
+    char *const rest = status != NULL ? status + strlen(exits) : NULL;
+    const size_t joint = rest == NULL                   ? 0
+                         : begins_with(rest, " after ") ? strlen(" after ")
+                         : begins_with(rest, ": ")      ? strlen(": ")
+                                                        : 0;
+    if (joint == 0)
+        (void)snprintf(symptom, OCTO_SIGNATURE_BYTES, "%.*s", (int)OCTO_SIGNATURE_BYTES - 1, plain);
+    else
+        (void)snprintf(symptom, OCTO_SIGNATURE_BYTES, "%.*s exits: %s", (int)(status - plain),
+                       plain, inner_error(rest + joint));
+}
+
+/* ---- Titles ---------------------------------------------------------------------------------- */
+
+static void replace(char text[CAUSE_TEXT_BYTES], const char *old, const char *new)
+{
+    char *const at = strstr(text, old);
+    char rest[CAUSE_TEXT_BYTES];
+
+    if (at == NULL)
+        return;
+    (void)snprintf(rest, sizeof rest, "%s", at + strlen(old));
+    (void)snprintf(at, CAUSE_TEXT_BYTES - (size_t)(at - text), "%s%.400s", new, rest);
+}
+
+const char *cause_title(const struct cause *cause, char text[CAUSE_TEXT_BYTES])
+{
+    static const char *const words[][2] = {
+        {"consistency: lost", "an acknowledged write is lost"},
+        {"consistency: resurrected", "deleted data returns"},
+        {"consistency: stale-read", "a read is stale"},
+        {"consistency: stale", "a key has an old value"},
+        {"consistency: duplicated", "an element is delivered twice"},
+        {"consistency: failed-but-present", "a write that failed has taken effect"},
+        {"consistency: ", "the history has the anomaly "},
+        {"crash: the command 'node' on #", "a node"},
+        {": its adapter on # exits", ""},
+        {" on # ", " "},
+        {" with status # without", " without"},
+        {" after healing", " after the faults"},
+    };
+    const char *const test = test_of_signature(cause->symptom);
+    const size_t property = strcspn(cause->symptom, ": ");
+
+    (void)snprintf(text, CAUSE_TEXT_BYTES, "%s%s", test != NULL ? test : cause->symptom,
+                   test != NULL ? " fails" : "");
+    for (size_t i = 0; test == NULL && i < sizeof words / sizeof words[0]; i++)
+        replace(text, words[i][0], words[i][1]);
+    if (test == NULL && strncmp(text, cause->symptom, property + 2) == 0 &&
+        begins_with(text + property, ": "))
+        memmove(text, text + property + 2, strlen(text + property + 2) + 1);
+    const char *const blank = strlen(text) > TITLE_BYTES ? memrchr(text, ' ', TITLE_BYTES) : NULL;
+    if (blank != NULL)
+        (void)snprintf(text + (blank - text), CAUSE_TEXT_BYTES - TITLE_BYTES, " ...");
+    return text;
+}

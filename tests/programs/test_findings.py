@@ -1,0 +1,209 @@
+"""--findings (docs/programs/defects.md), against mistakes.c. With --seeds and one job, its list does not depend on time."""
+import json
+import re
+import shutil
+import signal
+import unittest
+
+from scenario import BUILD, TOOLS, Case
+from harness import wait_for
+
+LOST = "an acknowledged write is lost"
+# Each mistake has a pattern for its title, and one for the faults that its entry has to name.
+MISTAKES = {
+    "expires": (LOST, "step of a clock"),
+    "drops": (LOST, "SIGTERM"),
+    "ignores": (LOST, "failed write of journal|full disk"),
+    "forgets": (LOST, "partition"),
+    "unsynced": (LOST, "lost write of journal"),
+    "flag": ("file is empty", r"failed write of flag\.new|full disk"),
+    "resets": ("a client has gone away", "reset"),
+    "watchdog": ("the watchdog has expired", "pause"),
+}
+
+
+class Findings(Case):
+    def system(self, *mistakes, nodes=1):
+        for program in "workloads", "mistakes":
+            shutil.copy(BUILD / "tests" / program, self.folder)
+        self.mistakes(*mistakes)
+        self.scenario(nodes, "edition: 2\n", "swarm", **{
+            "node": f"read list <$OCTO_FILES/list; exec $OCTO_FILES/mistakes {nodes} $list",
+            "invoke": "exec $OCTO_FILES/workloads invoke", "workload": "set", "functions": "add, read", "load": "20/s",
+            "time": "4s", "recovery": "5s", "survives": "clock-step", "last-restart": "on", "long-outage": "off"})
+
+    def mistakes(self, *names):
+        (self.folder / "list").write_text(" ".join(names) + "\n")
+
+    def find(self, seeds, *words, status=1, folder="found", **how):
+        """Returns the list, and keeps the whole summary."""
+        done = self.tool("octo-sim", "test.yaml", "--findings", folder, "--seeds", seeds, "--jobs", 1, "--json", *words,
+                         status=status, **how)
+        self.summary = json.loads(done.stdout)
+        return self.summary["defects"]
+
+    def entries(self, defects, mistake):
+        title, needs = MISTAKES[mistake]
+        return [one for one in defects if re.search(title, one["title"]) and re.search(needs, one["needs"] or "")]
+
+    def refusal(self, *words):
+        return self.tool("octo-sim", *words, status=2).stderr
+
+
+class Mistakes(Findings):
+    def five(self, nodes, kept, fixed, seeds):
+        self.system(*kept, *fixed, nodes=nodes)
+        defects = self.find(f"1..{seeds}")
+        self.assertLessEqual(len(defects), 7, defects)
+        for mistake in kept + fixed:
+            self.assertTrue(self.entries(defects, mistake), f"{mistake}: {defects}")
+        self.assertEqual({one["stage"] for one in defects}, {"minimized"})
+        self.assertLess(self.summary["broken"], seeds / 3)
+        self.mistakes(*kept)
+        defects = self.find(f"{seeds + 1}..{seeds + 4}")
+        for mistake in kept + fixed:
+            self.assertEqual({one["status"] for one in self.entries(defects, mistake)},
+                             {"fixed" if mistake in fixed else "open"}, f"{mistake}: {defects}")
+
+    def test_a_server_with_five(self):
+        self.five(1, ["expires", "flag", "resets"], ["drops", "ignores"], 160)
+
+    def test_a_cluster_with_five(self):
+        self.five(3, ["forgets", "drops", "flag"], ["unsynced", "watchdog"], 96)
+
+    def test_correct_systems_have_no_entry(self):
+        for nodes in 1, 3:
+            self.system(nodes=nodes)
+            self.assertEqual(self.find("1..32", "--jobs", 2, status=0, folder=f"found-{nodes}"), [])
+            self.assertEqual((self.summary["runs"], self.summary["ok"]), (32, 32))
+
+    def test_an_avoid_line_excuses_only_its_own_defect(self):
+        self.system("drops")
+        (drops,) = self.find("1..32")
+        (self.folder / "known.txt").write_text(f"avoid {drops['plan']}\n")
+        self.assertEqual([one["status"] for one in self.find("33..48", "--known", "known.txt", status=0)], ["known"])
+        self.mistakes("drops", "unsynced")
+        defects = self.find("1..48", "--known", "known.txt", folder="other")
+        self.assertEqual(defects, self.entries(defects, "unsynced"))
+        (self.folder / "known.txt").write_text("consistency: lost\n")
+        self.assertEqual(self.find("1..32", "--known", "known.txt", folder="third", status=0), [])
+        self.assertGreater(self.summary["known"], 0)
+
+
+class Folders(Findings):
+    def defect(self):
+        self.system("unsynced")
+        (defect,) = self.find("1..8")
+        return (self.folder / defect["plan"]).parent
+
+    def test_a_defect_has_its_files_and_can_be_moved_and_fixed(self):
+        home = self.defect()
+        self.assertEqual(sorted(path.name for path in home.iterdir()), ["failure.plan", "report.md", "run.html"])
+        report = (home / "report.md").read_text()
+        self.assertEqual(re.findall("(?m)^## (.*)", report), ["Version", "Expected", "Observed", "Steps", "Cause", "Evidence"])
+        self.assertRegex(report, r"(?s)^# An acknowledged write is lost\n.*TO ADD.*loses power.*other schedules")
+        page = (self.folder / "found/index.html").read_text()
+        self.assertNotRegex(page, "<script|https?:")
+        for link in re.findall('href="([^#"]+)"', page):
+            self.assertTrue((self.folder / "found" / link).is_file(), link)
+        moved = self.folder / "moved"
+        moved.mkdir()
+        for name in "found", "test.yaml", "list", "mistakes", "workloads":
+            (self.folder / name).rename(moved / name)
+        self.folder = moved
+        self.tool("octo-sim", f"found/{home.name}/failure.plan", "--strict", status=1)
+        scenario = self.folder / "test.yaml"
+        scenario.write_text(scenario.read_text().replace(" $list", ""))
+        self.assertEqual([one["status"] for one in self.find("9..10", status=0)], ["fixed"])
+        scenario.write_text(scenario.read_text().replace("mistakes 1", "mistakes 1 $list"))
+        self.assertEqual([one["status"] for one in self.find("11..12")], ["open"])
+
+    def test_edited_files_stay_and_a_deleted_defect_is_forgotten(self):
+        home = self.defect()
+        edited = {path: path.read_text() + "# mine\n" for path in [*home.iterdir(), self.folder / "found/index.html"]}
+        for path, text in edited.items():
+            path.write_text(text)
+        self.mistakes()
+        self.assertEqual([one["status"] for one in self.find("9..10", status=0)], ["fixed"])
+        self.assertEqual({path: path.read_text() for path in edited}, edited)
+        shutil.rmtree(home)
+        self.assertEqual(self.find("11..12", status=0), [])
+
+    def test_wrapped_errors_share_an_entry_and_markup_stays_text(self):
+        self.scenario(check="true", node="n=$(($(od -An -N1 -tu1 /dev/urandom) % 2)); sleep 0.2; [ $n = 0 ] && a='cannot start' || "
+                           "a='failed to open the store'; echo \"error: $a: the flag is empty; <script>*x*\"; exit 1")
+        plain = self.tool("octo-sim", "test.yaml", "--seeds", "1..48", "--keep-going", "--json", status=1).stdout
+        self.assertEqual(len(json.loads(plain.splitlines()[-1])["failures"]), 2)
+        (defect,) = self.find("1..48")
+        self.assertEqual((defect["title"], defect["runs"]), ("a node exits: the flag is empty", 48))
+        page = (self.folder / "found/index.html").read_text()
+        self.assertIn("&lt;script&gt;", page)
+        self.assertNotIn("<script", page)
+        report = (self.folder / defect["plan"]).with_name("report.md").read_text()
+        self.assertEqual([line for line in report.splitlines() if "<script>" in line and line[:4] != "    "], [])
+
+    def test_it_continues_after_a_signal(self):
+        self.system("unsynced")
+        words = ["test.yaml", "--findings", "found", "--for", "1h"]
+        state, last = self.folder / "found/state.txt", 0
+        for number in signal.SIGKILL, signal.SIGINT:
+            search = self.spawn(TOOLS / "octo-sim", *words, "--jobs", 2, "--json")
+            runs = lambda: int(re.search(r"(?m)^runs (\d+)", state.read_text())[1]) if state.exists() else 0  # noqa: E731
+            before = runs()
+            wait_for(lambda: runs() > before and list(self.folder.glob("found/*/failure.plan")), "a plan")
+            self.assertIn("in use", self.refusal(*words))
+            search.send_signal(number)
+            output = search.communicate()[0]
+            self.assertEqual(search.returncode, -number)
+            if number == signal.SIGINT:
+                summary = json.loads(output)
+                self.assertEqual((summary["interrupted"], summary["first"]), (True, last))
+            last = int(re.search(r"next-seed (\d+)", state.read_text())[1])
+            self.tool("octo-sim", next(self.folder.glob("found/[0-9]*/failure.plan")), status=1)
+        self.assertEqual([one["stage"] for one in self.entries(self.find(f"{last}..{last}"), "unsynced")], ["minimized"])
+
+    def test_a_failure_is_listed_when_no_time_is_left_to_minimize_it(self):
+        # Each run computes for far more than a twentieth of the time, so none is examined.
+        self.scenario(check="true", node="i=0; while [ $i -lt 200000 ]; do i=$((i + 1)); done; echo 'error: it is all over'; exit 1")
+        output = self.tool("octo-sim", "test.yaml", "--findings", "found", "--for", "1s", status=1).stdout
+        self.assertRegex(output, r"1 unminimized failure in \d+ runs? .*\n +1  a node exits: it is all over +not minimized yet")
+        self.tool("octo-sim", next(self.folder.glob("found/1-*/failure.plan")), status=1)
+        self.scenario(check="true")
+        self.assertEqual([(one["number"], one["status"]) for one in self.find("99..99", status=0)], [(1, "undecided")])
+
+    def test_undecided_runs_are_summed_up(self):
+        self.scenario(node="exec sleep 1000", workload="set", invoke="while read line; do echo '{\"type\":\"ok\",\"value\":\"x\"}'; done")
+        output = self.tool("octo-sim", "test.yaml", "--findings", "found", "--seeds", "1..3", status=4).stdout
+        self.assertRegex(output, r"undecided 3 runs, as with --seed \d: (?s:.*)no defect in 3 runs, 3 of them without a verdict")
+
+    def test_a_command_gets_an_entry_for_its_race(self):
+        shutil.copy(BUILD / "tests/thread-races", self.folder)
+        words = ["--findings", "found", "--seeds", "1..12", "--jobs", 1, "--json", "--", "./thread-races", "split-update"]
+        cache = {"OCTO_CACHE": str(self.folder / "cache")}
+        (defect,) = json.loads(self.tool("octo-sim", *words, status=1, env=cache).stdout)["defects"]
+        self.assertEqual(defect["stage"], "minimized")
+        self.tool("octo-sim", defect["plan"], status=1, env=cache)
+
+    def test_refusals(self):
+        self.system()
+        words = ["test.yaml", "--seeds", "1..1", "--findings"]
+        self.assertIn("--for", self.refusal("test.yaml", "--findings", "found"))
+        self.assertIn("programs", self.refusal("--findings", "found", "--for", "1s"))
+        self.assertIn("--sweep", self.refusal(*words, "found", "--sweep", "other"))
+        self.assertIn("other files", self.refusal(*words, "."))
+        self.assertIn("Not a directory", self.refusal(*words, "list"))
+        self.find("1..1", status=0)
+        state = self.folder / "found/state.txt"
+        good = state.read_text()
+        for text, message in [(good.replace("scenario test", "scenario else"), "another test"), (good[:-5], "too early"),
+                              (good.replace("findings 1", "findings 2"), "release"),
+                              (good.replace("\nend", "defect 1\nfolder ../x\nend"), "bad name")]:
+            state.write_text(text)
+            self.assertIn(message, self.refusal(*words, "found"))
+            self.assertEqual(state.read_text(), text)
+        state.write_bytes(b"\xef\xbb\xbf" + good.replace("\n", "\r\n").encode())
+        self.find("2..2", status=0)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,174 @@
+/* What tells defects apart, and the decisions of the list of --findings. */
+#include <criterion/criterion.h>
+
+#include "sim/findings/list.h"
+
+#define COUNT(rows) (sizeof(rows) / sizeof(rows)[0])
+#define LOST        "consistency: lost"
+#define EXITS       "crash: the command 'node' on # exits with status # after "
+
+static bool share_symptom(const char *a, const char *b)
+{
+    char one[OCTO_SIGNATURE_BYTES], other[OCTO_SIGNATURE_BYTES];
+
+    cause_symptom(a, one);
+    cause_symptom(b, other);
+    return strcmp(one, other) == 0;
+}
+
+Test(causes, wrapped_errors_share_a_symptom)
+{
+    static const struct {
+        const char *a, *b;
+        bool share;
+    } rows[] = {
+        {EXITS "cannot start: flag file is empty", EXITS "open: bad store: flag file is empty",
+         true},
+        {EXITS "panic: flag file is empty in a.B", EXITS "load: flag file is empty", true},
+        {EXITS "cannot start {flag file is empty}", EXITS "flag file is empty", true},
+        {EXITS "cannot start: flag file is empty", EXITS "cannot start: the log has a gap", false},
+        {EXITS "open the index: EOF", EXITS "open the log: EOF", false},
+        {EXITS "a: no such file or directory", EXITS "b: no such file or directory", false},
+        {EXITS "bad log: make a backup first", EXITS "bad index: make a backup first", false},
+        {EXITS "panic: runtime error: index out of range in a.B",
+         EXITS "panic: runtime error: index out of range in a.C", false},
+        {"crash: x on # dies of SIGSEGV at <f+0x10>", "crash: x on # dies of SIGSEGV at <f+0x24>",
+         true},
+        {"test: a exits with status #: x y z", "test: a exits with status #: b: x y z", false},
+    };
+
+    for (size_t i = 0; i < COUNT(rows); i++)
+        cr_assert_eq(share_symptom(rows[i].a, rows[i].b), rows[i].share, "row %zu", i);
+}
+
+Test(causes, titles_are_plain)
+{
+    static const char *const rows[][2] = {
+        {LOST, "an acknowledged write is lost"},
+        {EXITS "cannot start: flag file is empty", "a node exits: flag file is empty"},
+        {"liveness: no write succeeds after healing", "no write succeeds after the faults"},
+        {"test: TestForget", "TestForget fails"},
+    };
+
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct cause cause = {.classes = 0};
+        char title[CAUSE_TEXT_BYTES];
+        cause_symptom(rows[i][0], cause.symptom);
+        cr_assert_str_eq(cause_title(&cause, title), rows[i][1]);
+    }
+}
+
+Test(causes, a_run_is_explained_only_with_all_needs)
+{
+    static const struct {
+        struct cause cause, run;
+        bool explains;
+    } rows[] = {
+        {{LOST, .classes = FAULT_SET(KILL)}, {LOST, .classes = FAULT_SET(LAST_POWER_LOSS) | FAULT_SET(PAUSE)}, true},
+        {{LOST, .classes = FAULT_SET(KILL)}, {"other", .classes = FAULT_SET(KILL)}, false},
+        {{LOST, .classes = FAULT_SET(KILL)}, {LOST, .classes = FAULT_SET(SIGTERM)}, false},
+        {{LOST, .classes = FAULT_SET(SIGTERM)}, {LOST, .classes = FAULT_SET(KILL)}, false},
+        {{LOST, .classes = FAULT_SET(SIGTERM)}, {LOST, .classes = FAULT_SET(LAST_SIGTERM)}, true},
+        {{LOST, .classes = FAULT_SET(KILL) | FAULT_SET(CLOCK_STEP)}, {LOST, .classes = FAULT_SET(KILL)}, false},
+        {{LOST, .classes = FAULT_SET(KILL) | FAULT_SET(CLOCK_STEP)},
+         {LOST, .classes = FAULT_SET(SIGTERM) | FAULT_SET(CLOCK_STEP)},
+         true},
+        {{LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost write of log,"},
+         {LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost write of log.*,lost rename of log,"},
+         false},
+        {{LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost write of log,"},
+         {LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost rename of a,lost write of log,"},
+         true},
+        {{LOST, .classes = FAULT_SET(FAILED_WRITE), .places = "failed write of log,"},
+         {LOST, .classes = FAULT_SET(FULL_DISK)},
+         true},
+    };
+
+    for (size_t i = 0; i < COUNT(rows); i++)
+        cr_assert_eq(cause_explains(&rows[i].cause, &rows[i].run, false), rows[i].explains,
+                     "row %zu", i);
+}
+
+Test(causes, only_crashes_with_a_message_are_one_despite_other_faults)
+{
+    struct cause few = {LOST, .classes = FAULT_SET(RESET)};
+    struct cause more = {LOST, .classes = FAULT_SET(PARTITION) | FAULT_SET(KILL)};
+    struct cause other = {LOST, .classes = FAULT_SET(CLOCK_STEP)};
+
+    cr_assert_not(cause_is_same(&few, &more));
+    cause_symptom(EXITS "a client has gone away", few.symptom);
+    memcpy(more.symptom, few.symptom, sizeof few.symptom);
+    memcpy(other.symptom, few.symptom, sizeof few.symptom);
+    cr_assert(cause_is_same(&few, &more) && cause_is_same(&more, &few));
+    cr_assert_not(cause_is_same(&few, &other));
+}
+
+static struct defect *defect_add(struct defect_list *list, fault_set classes)
+{
+    struct defect *const defect = list_open(list, LOST);
+
+    defect->stage = DEFECT_MINIMIZED;
+    defect->cause.classes = classes;
+    defect->runs = 100;
+    return defect;
+}
+
+Test(causes, failures_wait_until_a_defect_explains_them)
+{
+    struct defect_list list = {.count = 0};
+    const struct failure harsh = {1, .run = {LOST, .classes = FAULT_SET(POWER_LOSS) | FAULT_SET(PAUSE), 2}};
+    const struct failure mild = {2, .run = {LOST, .classes = FAULT_SET(PAUSE), 9}};
+
+    list_take(&list, &harsh);
+    list_take(&list, &mild);
+    cr_assert_eq(list.count, 1);
+    cr_assert_eq(list_next(&list)->runs, 2);
+    cr_assert_eq(list_mildest(&list, list.defects[0], false)->seed, 2);
+    cr_assert_eq(list_shared(&list, list.defects[0]), FAULT_SET(PAUSE));
+    struct defect *const defect = defect_add(&list, FAULT_SET(KILL));
+    list_settle(&list);
+    cr_assert_eq(defect->runs, 101);
+    cr_assert_eq(list.waiting_count, 1);
+    defect->status = DEFECT_FIXED;
+    list_take(&list, &harsh);
+    cr_assert_eq(list.waiting_count, 2);
+    list_free(&list);
+}
+
+Test(causes, most_seeds_leave_out_the_rarest_need_and_some_nothing)
+{
+    struct defect_list list = {.count = 0};
+    uint32_t without_steps = 0, without_kills = 0, plain = 0;
+
+    (void)defect_add(&list, FAULT_SET(KILL) | FAULT_SET(CLOCK_STEP) | FAULT_SET(PAUSE));
+    (void)defect_add(&list, FAULT_SET(KILL));
+    list.runs_with[FAULT_CLASS_PAUSE] = 9;
+    list.runs_with[FAULT_CLASS_CLOCK_STEP] = 5;
+    for (uint64_t seed = 1; seed <= 1000; seed++) {
+        const fault_set classes = list_steer(&list, seed).classes;
+        cr_assert_eq(classes & FAULT_SET(PAUSE), 0);
+        without_steps += (classes & FAULT_SET(CLOCK_STEP)) != 0;
+        without_kills += (classes & FAULT_SET(KILL)) != 0;
+        plain += classes == 0;
+    }
+    cr_assert(without_steps > 750 && without_kills > 600 && without_kills < 800 && plain > 50);
+    list_free(&list);
+}
+
+Test(causes, a_low_rate_wants_another_run_twice)
+{
+    struct defect_list list = {.count = 0};
+    struct defect *const defect = defect_add(&list, FAULT_SET(KILL));
+
+    defect->failed = 4;
+    defect->tries = 20;
+    cr_assert_null(list_next(&list));
+    list_take(&list, &(struct failure){
+                         1, .run = {LOST, .classes = FAULT_SET(KILL) | FAULT_SET(RESET) | FAULT_SET(PAUSE)}});
+    list_take(&list, &(struct failure){2, .run = {LOST, .classes = FAULT_SET(KILL) | FAULT_SET(RESET)}});
+    cr_assert_eq(list_next(&list), defect);
+    cr_assert_eq(defect->shared, FAULT_SET(KILL) | FAULT_SET(RESET));
+    defect->retries = 2;
+    cr_assert_null(list_next(&list));
+    list_free(&list);
+}
