@@ -425,7 +425,7 @@ programs_tests = {
   'inputs': {},
   'logging': {},
   'loops': {'cases': ['Short', 'Spins', 'Limits']},
-  'may-lose': {'cases': ['Ages', 'Workloads', 'Reports']},
+  'may-lose': {'cases': ['Ages', 'Survivors', 'Workloads', 'Reports']},
   'may-lose-redis': {'script': 'may_lose', 'cases': ['Redis'], 'suites': ['slow']},
   'model': {'suites': ['unsanitized']},
   'network': {'cases': ['Simulated']},

@@ -30,7 +30,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'kinds/crash_test.c', 'kinds/existing_test.c', 'kinds/own_clients.c', 'kinds/services.c',
     'kinds/store/calls.c', 'kinds/store/rereads.c', 'kinds/store/store.c', 'kinds/store/warnings.c',
     'kinds/workload/comparison.c', 'kinds/workload/driver.c', 'kinds/workload/due.c', 'kinds/workload/load.c',
-    'kinds/workload/recovery.c', 'kinds/workload/recovery_test.c', 'kinds/workload/removes.c',
+    'kinds/workload/recovery.c', 'kinds/workload/survivals.c', 'kinds/workload/recovery_test.c', 'kinds/workload/removes.c',
     'kinds/workload/workload.c',
     'linux/callers.c', 'linux/calls.c', 'linux/clues.c', 'linux/copies.c', 'linux/debug.c', 'linux/identity.c', 'linux/inspect.c',
     'linux/meter.c', 'linux/model.c', 'linux/processor.c', 'linux/refusals.c',

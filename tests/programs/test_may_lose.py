@@ -1,6 +1,6 @@
 """The key `may-lose`, and the age of a lost write in reports (docs/programs/checks.md).
 
-usage: test_may_lose.py BUILD [Ages | Workloads | Reports | Redis]
+usage: test_may_lose.py BUILD [Ages | Survivors | Workloads | Reports | Redis]
 
 The server is that of workloads.c. With the flaw `truncates`, each restart loses the latest change.
 """
@@ -101,6 +101,54 @@ class Ages(Served):
                                 expect="ok" if passes else "consistency: (lost|stale-read)")
 
 
+class Survivors(Served):
+    """With the flaw `replaces`, a write survives one restart, but not a second."""
+    WRITES = {"set": ("add 1", "read"), "log": ("send 1", "poll 0")}
+
+    def lines(self, workload="set"):
+        """The first read finds its connection closed."""
+        write, read = self.WRITES[workload]
+        return op("100ms", write), crash("500ms"), op("600ms", read), op("1s", read)
+
+    def test_a_write_that_has_survived_is_no_longer_excused(self):
+        for workload in self.WRITES:
+            with self.subTest(workload):
+                self.served("1s", workload, "replaces")
+                self.replay(*self.lines(workload), crash("1100ms", "terminate"), expect=LOST)
+                self.assertIn("'may-lose' does not apply", self.report())
+                self.replay(*self.lines(workload), crash("2100ms"), expect=LOST)
+                self.assertRegex(self.report(), r"was (1999|2000) ms old when n1 was killed at 2100 ms\n")
+
+    def test_its_age_begins_again(self):
+        self.served("1s", flaws="replaces")
+        self.assertEqual(self.replay(*self.lines(), crash("1900ms"))["excused_cases"], {EXCUSE: 2})
+
+    def test_the_final_reads_show_it_before_the_last_restart(self):
+        for workload in self.WRITES:
+            with self.subTest(workload):
+                self.served("1s", workload, "replaces", **{"last-restart": "on"})
+                self.replay(*self.lines(workload)[:2], "engine what=last-restart how=terminate",
+                            expect=f"{LOST}|consistency: two-values-at-one-offset")
+
+    def test_a_write_without_an_outcome_may_be_taken_by_each_crash(self):
+        self.served("0s", flaws="replaces doubts")
+        lines = op("100ms", "add 6"), *self.lines()[1:]
+        self.replay(*lines, crash("3s"))
+        self.replay(*lines, crash("3s", "terminate"), expect=LOST)
+
+    def test_every_node_has_to_show_it(self):
+        self.served("1s", flaws="replaces", nodes=2)
+        lines = op("100ms", "add 1"), crash("500ms"), *(f"{line} node=n1" for line in self.lines()[2:])
+        self.replay(*lines, crash("3s", "terminate"))
+        self.replay(*lines, op("2s", "read") + " node=n2", crash("3s", "terminate"), expect=LOST)
+
+    def test_a_replica_that_was_late_with_it_is_not_blamed(self):
+        for workload in self.WRITES:
+            with self.subTest(workload):
+                self.served("1s", workload, "converges", nodes=2)
+                self.replay(*self.lines(workload)[:2])
+
+
 class Workloads(Served):
     def test_each_kind_of_change_may_be_undone(self):
         for workload, lines, anomaly in (
@@ -163,4 +211,4 @@ class Redis(Served):
 
 
 if __name__ == "__main__":
-    unittest.main(defaultTest=["Ages", "Workloads", "Reports"])
+    unittest.main(defaultTest=["Ages", "Survivors", "Workloads", "Reports"])

@@ -8,6 +8,7 @@
  *
  *     forgets     there is no journal
  *     buffers     the journal is written every 300 ms, and at SIGTERM
+ *     replaces    each start begins a new journal, without what it has restored
  *     caches      other nodes repeat their last answer to a read, for half a second
  *     lags        other nodes leave the latest element out of a set, for 10 s after an add
  *     standby     other nodes answer only `fail`
@@ -495,7 +496,7 @@ static void journal_open(void)
             append(key, value);
         head = has("queue") && key == 1 ? value : head;
     }
-    journal = fopen("journal", "a");
+    journal = fopen("journal", has("replaces") ? "w" : "a");
 }
 
 static volatile sig_atomic_t stops;

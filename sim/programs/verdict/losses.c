@@ -1,9 +1,12 @@
 #include "sim/base/arrays.h"
+#include "sim/base/texts.h"
 #include "sim/files/volume.h"
 #include "sim/programs/verdict/verdict.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
+#define MARK       ":may-lose"
 #define HINDRANCES (HARM_PAUSE | HARM_DISK_SLOW | HARM_DISK_FULL | HARM_DISK_ERROR | HARM_MEMORY)
 
 static struct losses *losses_of(const struct octo_world *world)
@@ -58,27 +61,59 @@ static const struct node_crash *crash_after(const struct losses *losses, size_t 
     return at < losses->crash_count ? &losses->crashes[at] : NULL;
 }
 
-/* Marks an event if it ends a change that the first crash after its invocation may take. */
-static void event_judge(struct octo_world *world, uint32_t number)
+static void marked_add(struct octo_world *world, uint32_t number)
+{
+    const struct printed_history *const history = &run_of(world)->judgement->history;
+    const char *const line = history->text + history->events[history->events[number].operation].at;
+    const char *const function = strchr(strchr(line, ':') + 1, ':');
+    struct losses *const losses = losses_of(world);
+
+    if (begins_with(function, ":dequeue "))
+        return;
+    losses->marked = array_grown(losses->marked, losses->marked_count, sizeof *losses->marked);
+    losses->marked[losses->marked_count++] =
+        (struct marked_write){.event = number,
+                              .value = strtoll(strchr(function, ' '), NULL, 10),
+                              .removes = begins_with(function, ":remove ")};
+}
+
+/* Marks an event if it ends a change that the crash may take. */
+static void event_judge(struct octo_world *world, uint32_t number, const struct node_crash *crash)
 {
     struct programs_run *const run = run_of(world);
     struct history_event *const event = &run->judgement->history.events[number];
-    const struct node_crash *crash = crash_after(losses_of(world), event->operation);
     const octo_time_ns limit = run->programs->may_lose_ns;
 
-    if (event->change == CHANGE_NONE || crash == NULL)
+    if (event->change == CHANGE_NONE || event->may_be_lost || crash == NULL)
         return;
-    if (event->change == CHANGE_ACKNOWLEDGED && (limit == 0 || age_at(event, crash) > limit))
+    if (event->change == CHANGE_ACKNOWLEDGED &&
+        (limit == 0 || octo_max_u64(event->clock, event->survived_clock) + limit < crash->clock))
         return;
     event->may_be_lost = true;
-    operations_mark(world, number, ":may-lose");
+    operations_mark(world, number, MARK);
+    marked_add(world, number);
     observations_add(&run->reached, OBSERVED_EXCUSE, "writes that 'may-lose' lets a crash take", 1);
 }
 
 void losses_answered(struct octo_world *world)
 {
+    const struct printed_history *const history = &run_of(world)->judgement->history;
+    const uint32_t last = (uint32_t)history->event_count - 1;
+
     if (is_allowed(world))
-        event_judge(world, (uint32_t)run_of(world)->judgement->history.event_count - 1);
+        event_judge(world, last, crash_after(losses_of(world), history->events[last].operation));
+}
+
+void losses_unmark(struct octo_world *world, size_t index)
+{
+    struct losses *const losses = losses_of(world);
+    const uint32_t number = losses->marked[index].event;
+    struct history_event *const event = &run_of(world)->judgement->history.events[number];
+
+    event->may_be_lost = false;
+    event->survived_clock = losses_clock(world);
+    operations_unmark(world, number, " " MARK);
+    losses->marked[index] = losses->marked[--losses->marked_count];
 }
 
 void losses_fault(struct octo_world *world, enum octo_fault kind, uint32_t actor)
@@ -91,18 +126,16 @@ void losses_fault(struct octo_world *world, enum octo_fault kind, uint32_t actor
         !(loses_power || kind == OCTO_FAULT_KILL ||
           (kind == OCTO_FAULT_DISK_WIPE && world->hosts[actor].up)))
         return;
-    const size_t judged =
-        losses->crash_count > 0 ? losses->crashes[losses->crash_count - 1].event_count : 0;
     losses->crashes = array_grown(losses->crashes, losses->crash_count, sizeof *losses->crashes);
     losses->crashes[losses->crash_count++] = (struct node_crash){.time = world->now,
                                                                  .clock = losses_clock(world),
                                                                  .event_count = event_count,
                                                                  .node = actor,
                                                                  .loses_power = loses_power};
-    for (size_t i = judged; i < event_count && is_allowed(world); i++) {
-        if (!run_of(world)->judgement->history.events[i].may_be_lost)
-            event_judge(world, (uint32_t)i);
-    }
+    for (size_t i = 0; i < losses->marked_count; i++)
+        losses->marked[i].witnesses = 0;
+    for (uint32_t i = 0; i < event_count && is_allowed(world); i++)
+        event_judge(world, i, &losses->crashes[losses->crash_count - 1]);
 }
 
 /* ---- Reports --------------------------------------------------------------------------------- */

@@ -1,6 +1,7 @@
 /* With `may-lose`, a kill or a power loss of any node may take the latest writes, and those that
  * were never acknowledged (docs/programs/checks.md). This marks them in the history, so that the
- * checkers need no times. Private to sim/programs/. */
+ * checkers need no times. A write that has survived the crash loses its mark again, or a mistake in
+ * the recovery could lose it unnoticed. Private to sim/programs/. */
 #ifndef OCTO_SIM_PROGRAMS_VERDICT_LOSSES_H
 #define OCTO_SIM_PROGRAMS_VERDICT_LOSSES_H
 
@@ -17,6 +18,15 @@ struct losses {
         bool loses_power;
     } * crashes;
     size_t crash_count;
+    /* These are the marked changes, except dequeues. */
+    struct marked_write {
+        uint32_t event; /* of its completion */
+        int64_t value;
+        bool removes;
+        bool is_undone;     /* A read has shown that, so the mark stays. */
+        uint32_t witnesses; /* These nodes have shown its effect since the last crash. */
+    } * marked;
+    size_t marked_count;
 };
 
 /* losses_clock returns the time by which writes age. It stands still while any node is paused, or
@@ -26,6 +36,9 @@ octo_time_ns losses_clock(struct octo_world *world);
  * a completion, which is the last event of the history. */
 void losses_fault(struct octo_world *world, enum octo_fault kind, uint32_t actor);
 void losses_answered(struct octo_world *world);
+/* losses_unmark follows the survival of marked[index], and moves the last one to its place. The
+ * write's age begins again, because its node may have had no time to sync it. */
+void losses_unmark(struct octo_world *world, size_t index);
 
 /* losses_explain adds to the evidence how old a lost write was at the first crash between two
  * offsets of the history's text: where it was last known to be stored, and where it was missed. */

@@ -430,6 +430,18 @@ void operations_mark(struct octo_world *world, uint32_t event, const char *mark)
     history->has_final |= strcmp(mark, ":final") == 0;
 }
 
+void operations_unmark(struct octo_world *world, uint32_t event, const char *words)
+{
+    struct printed_history *const history = &run_of(world)->judgement->history;
+    char *const at = strstr(history->text + history->events[event].at, words);
+    const size_t size = strlen(words);
+
+    history->size -= size;
+    memmove(at, at + size, history->size + 1 - (size_t)(at - history->text));
+    for (size_t i = (size_t)event + 1; i < history->event_count; i++)
+        history->events[i].at -= (uint32_t)size;
+}
+
 /* In a history without a final operation, the last read counts as one. A workload's last read is no
  * such thing, so it gets one that was never answered. */
 void operations_seal(struct octo_world *world)
@@ -551,6 +563,7 @@ void operations_end(struct octo_world *world)
     free(history->events);
     free(history->processes);
     free(run_of(world)->judgement->losses.crashes);
+    free(run_of(world)->judgement->losses.marked);
     run_of(world)->judgement->losses = (struct losses){.crashes = NULL};
     *history = (struct printed_history){.size = 0};
 }

@@ -18,10 +18,10 @@
 /* A line that a client has printed about an operation. */
 struct history_event {
     octo_time_ns time;
-    octo_time_ns clock; /* of losses_clock */
-    uint64_t event;     /* of the world */
-    uint32_t at;        /* in the text of the history */
-    uint32_t operation; /* the number of its invocation among the events */
+    octo_time_ns clock, survived_clock; /* of losses_clock: then, and at losses_unmark or 0 */
+    uint64_t event;                     /* of the world */
+    uint32_t at;                        /* in the text of the history */
+    uint32_t operation;                 /* the number of its invocation among the events */
     uint32_t computer;
     octo_node_id node; /* that a generated operation was sent to; otherwise 0 */
     bool undelivered;  /* It waits for that mark (deliveries.h). */
@@ -224,8 +224,10 @@ bool operations_take_limited(struct octo_world *world, uint32_t computer, octo_n
 /* operations_holder_ended notes that the command of a computer has been killed or, if Octo drives
  * it, has exited. Its processes may have released their locks at any time. */
 void operations_holder_ended(struct octo_world *world, uint32_t computer);
-/* operations_mark adds a word such as ":final" behind the value of an event. */
+/* operations_mark adds a word such as ":final" behind the value of an event. operations_unmark
+ * removes `words`, which are such a mark of that event with its leading space. */
 void operations_mark(struct octo_world *world, uint32_t event, const char *mark);
+void operations_unmark(struct octo_world *world, uint32_t event, const char *words);
 /* operations_gap_set says what the final reads have left out of the history. */
 void operations_gap_set(struct octo_world *world, enum history_gap gap);
 /* operations_seal is called before the history is read. */

@@ -157,6 +157,26 @@ void final_reads_release(struct final_reads *reads, int64_t value, bool removes)
     }
 }
 
+void final_reads_demand(struct final_reads *reads, int64_t value, bool removes, bool acknowledged)
+{
+    struct final_element *const element = element_find(reads, 0, value);
+
+    octo_assert(element != NULL);
+    element->removed |= removes && acknowledged;
+    if (removes)
+        return;
+    element->may_be_lost = false;
+    reads->log_end = element->end > reads->log_end ? element->end : reads->log_end;
+}
+
+bool final_reads_precedes(const struct final_reads *reads, int64_t value,
+                          const struct generated_op *poll)
+{
+    const struct final_element *const element = element_find(reads, 0, value);
+
+    return element != NULL && element->end != 0 && element->end <= poll->parts[0].value;
+}
+
 static void element_acknowledge(struct final_reads *reads, int64_t key, int64_t value)
 {
     struct final_element *const element = element_find(reads, key, value);

@@ -47,8 +47,14 @@ void final_reads_invoked(struct final_reads *reads, const struct generated_op *o
 void final_reads_note(struct final_reads *reads, const struct generated_op *op,
                       const struct answer *answer);
 
-/* final_reads_release ends the wait for a write of a value, or for its removal: it may be lost. */
+/* final_reads_release ends the wait for a write of a value, or for its removal: it may be lost.
+ * final_reads_demand takes that back, after a read has shown the change. */
 void final_reads_release(struct final_reads *reads, int64_t value, bool removes);
+void final_reads_demand(struct final_reads *reads, int64_t value, bool removes, bool acknowledged);
+/* final_reads_precedes says whether a value has been seen in a log, and only before a poll's start.
+ */
+bool final_reads_precedes(const struct final_reads *reads, int64_t value,
+                          const struct generated_op *poll);
 
 /* final_reads_may_remove says whether the element of a remove is acknowledged, is not known to be
  * removed, and was in the latest read on the operation's node. */

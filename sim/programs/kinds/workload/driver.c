@@ -203,8 +203,8 @@ static void client_pause(struct octo_world *world, struct driver_client *client)
     client->ready = world->now + adapter_backoff(&client->setbacks, most);
 }
 
-/* Adds the completion to the history, which has to know whether it is a node's last word. */
-static void final_end(struct octo_world *world, uint32_t number, const struct driver_slot *own,
+/* Adds the completion to the history, and returns whether it is a node's last word. */
+static bool final_end(struct octo_world *world, uint32_t number, const struct driver_slot *own,
                       struct answer *answer)
 {
     char *value = NULL;
@@ -213,7 +213,8 @@ static void final_end(struct octo_world *world, uint32_t number, const struct dr
 
     octo_assert(out != NULL);
     answer_edn(&own->op, answer, out);
-    fputs(recovery_take(world, &own->op, own->began, answer) ? " :final" : "", out);
+    const bool binds = recovery_take(world, &own->op, own->began, answer);
+    fputs(binds ? " :final" : "", out);
     const bool written = fclose(out) == 0;
     octo_assert(written);
     adapter_history_add(world, number, &own->op, answer, value);
@@ -222,6 +223,7 @@ static void final_end(struct octo_world *world, uint32_t number, const struct dr
         trial_answered(world, FIRST_CLIENT + number, &own->op, answer);
     free(value);
     recovery_taken(world);
+    return binds;
 }
 
 static void lock_follow(struct driver_client *client, uint32_t slot, const struct answer *answer)
@@ -259,6 +261,7 @@ static void operation_end(struct octo_world *world, uint32_t number, uint32_t sl
     const struct driver_slot *const own = &client->slots[slot];
     const struct generated_op *const op = &own->op;
     const bool exits = client->exit[0] != '\0' && !client->abandons;
+    bool is_final = false;
 
     remove_answered(world, op, own->began, answer);
     const bool ok = answer->type == ANSWER_OK;
@@ -269,7 +272,7 @@ static void operation_end(struct octo_world *world, uint32_t number, uint32_t sl
         run_of(world)->start_stops = linux_stops(run_of(world)->model, FIRST_CLIENT + number);
     client->wake = OCTO_NEVER;
     if (own->purpose == PURPOSE_FINAL) {
-        final_end(world, number, own, answer);
+        is_final = final_end(world, number, own, answer);
     } else {
         adapter_history_add(world, number, op, answer, NULL);
         if (own->purpose == PURPOSE_WORK)
@@ -293,6 +296,8 @@ static void operation_end(struct octo_world *world, uint32_t number, uint32_t sl
     if (!lost &&
         (answer->type != ANSWER_INFO || !run_of(world)->clues->awaits_reply[FIRST_CLIENT + number]))
         driver->recovery.replied |= 1u << heard;
+    if (ok)
+        survivals_take(world, op, answer, heard, is_final);
     if (ok && op->function == FUNCTION_LOCAL)
         comparison_hear(&driver->recovery.comparison, op->node, heard);
     lock_follow(client, slot, answer);

@@ -1,10 +1,8 @@
 #include "sim/programs/kinds/workload/driver.h"
-#include "sim/base/texts.h"
 #include "sim/scenario/quirks.h"
 #include "sim/workload/clients.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 #define PAUSE_MAX_NS    (8 * OCTO_SECOND)
 #define BACKLOG_NS      (600 * OCTO_SECOND) /* Reads that gain extend a stage by this much at most. */
@@ -235,23 +233,6 @@ bool recovery_take(struct octo_world *world, const struct generated_op *op, octo
 
 /* ---- Stages ---------------------------------------------------------------------------------- */
 
-/* The final reads would wait out `recovery` for each write that a crash has rightly taken. */
-static void losses_release(struct octo_world *world)
-{
-    const struct printed_history *const history = &run_of(world)->judgement->history;
-
-    for (size_t i = 0; i < history->event_count; i++) {
-        if (!history->events[i].may_be_lost)
-            continue;
-        const char *const line = history->text + history->events[history->events[i].operation].at;
-        const char *const function = strchr(strchr(line, ':') + 1, ':');
-        if (!begins_with(function, ":dequeue "))
-            final_reads_release(&recovery_of(world)->reads,
-                                strtoll(strchr(function, ' '), NULL, 10),
-                                begins_with(function, ":remove "));
-    }
-}
-
 static void stage_begin(struct octo_world *world, enum recovery_stage stage)
 {
     static const char *const texts[] = {[STAGE_READ] = "the final reads begin",
@@ -263,7 +244,7 @@ static void stage_begin(struct octo_world *world, enum recovery_stage stage)
     text_request(world, 0, stage == STAGE_READ ? "final" : "recover", "%s", texts[stage]);
     if (stage == STAGE_READ) {
         verdict_final_note(world);
-        losses_release(world);
+        survivals_release(world);
     }
     recovery->stage = stage;
     recovery->since = world->now;

@@ -85,4 +85,11 @@ bool recovery_take(struct octo_world *world, const struct generated_op *op, octo
                    struct answer *answer);
 void recovery_taken(struct octo_world *world);
 
+/* survivals.c. survivals_release keeps the final reads from waiting for writes that may be lost.
+ * survivals_take follows an `ok`, which is the last event of the history. `source` is the node
+ * that the client has heard from, or 0. */
+void survivals_release(struct octo_world *world);
+void survivals_take(struct octo_world *world, const struct generated_op *op,
+                    const struct answer *answer, octo_node_id source, bool is_final);
+
 #endif
