@@ -74,4 +74,8 @@ void crash_format_inject(struct octo_world *world, uint64_t token);
 void crash_inject(struct octo_world *world, const struct octo_plan_line *line);
 void crash_majority_count(struct octo_world *world);
 
+/* The usual fix for an ignored disk error is to exit. A stop that meets this obstacle has nothing
+ * left to do, so its plan is still followed. */
+#define OBSTACLE_EXITED "the node had exited after a disk error"
+
 #endif

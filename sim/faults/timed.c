@@ -294,6 +294,8 @@ static bool timed_inject(struct octo_world *world, const struct plan_entry *entr
         const char *const obstacle = world->engine->injector->line(world, line);
         if (obstacle == NULL)
             return true;
+        if (strcmp(obstacle, OBSTACLE_EXITED) == 0)
+            return false;
         plan_stale(world, entry, "the fault had no effect: %s", obstacle);
     } else if (operator_decides((enum octo_decision)line->key.purpose) ||
                line->fault == OCTO_FAULT_TERMINATE) {

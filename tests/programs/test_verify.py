@@ -376,8 +376,8 @@ class Refusals(Plans):
         source = (self.BENCH / f"subjects/{self.subject}.c").read_text()
         self.assertIn(old, source)
         (self.folder / "subject.c").write_text(source.replace(old, new))
-        done = execute("cc", "-D_GNU_SOURCE", f"-I{HERE.parent.parent}", "-o", "subject", "subject.c", self.BENCH / "common.c",
-                       cwd=self.folder)
+        done = execute("cc", "-D_GNU_SOURCE", "-include", "signal.h", f"-I{HERE.parent.parent}", "-o", "subject", "subject.c",
+                       self.BENCH / "common.c", cwd=self.folder)
         self.assertEqual(done.returncode, 0, done.stderr)
 
     def prepare(self, lines, *bug, **keys):
@@ -396,6 +396,17 @@ class Refusals(Plans):
         self.verify(4, "cannot tell: a cited operation was not acknowledged .*refused even alone and without faults")
         self.compile("if (VERSION == REFUSE_ALL)", "if (true)")
         self.assertNotIn("fixed", self.tool("octo-sim", "--verify", "a.plan", "--no-search").stdout)
+
+    def test_a_server_may_exit_before_it_is_stopped(self):
+        fill = "steps:\n  - at 50ms fill disk of n1 for 200ms\n"
+        for stop, more in (("step of=2", "  - at 200ms restart n1\n"),
+                           ("crash by=n1 time=200ms fault=kill down=10ms", "schedule:\n  from: 1ms\n")):
+            with self.subTest(stop):
+                self.prepare(f'step of=1\nop by=c1 time=100ms command="add 6"\n{stop}\n', more=fill + more)
+                self.compile(self.CHECK, "if (!saved) _exit(1); if (false)")
+                self.verify(0, "fixed: .* 1 cited write is no longer acknowledged")
+                self.compile(self.CHECK, "if (!saved) signal(SIGALRM, _exit), ualarm(10000, 0); if (false)")
+                self.verify(1, "still fails")
 
     def test_a_write_may_be_refused_because_of_another(self):
         seven = "if (message->value == 7 && set.count == 1)\n return %s;\n" + self.CHECK

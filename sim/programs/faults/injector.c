@@ -106,6 +106,9 @@ static const char *stop_obstacle(const struct octo_world *world, const struct fa
         return "the node is a spare";
     const bool covered =
         world->now + fault->length_ns <= node->down_until && !is_old_step(world, fault);
+    if (covered && node->excuse == EXIT_DISK_ERROR &&
+        node->exited_at >= run_of(world)->computers[fault->node].started)
+        return OBSTACLE_EXITED;
     return covered ||
                    (fault->origin == FROM_STEP && steps_affect(world, fault->node, OCTO_SIM_STOP))
                ? "the node was already down"

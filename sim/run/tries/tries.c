@@ -3,6 +3,7 @@
 
 #include "sim/base/texts.h"
 #include "sim/decisions/table.h"
+#include "sim/faults/schedule.h"
 #include "sim/run/failed_tests.h"
 #include "sim/run/isolation/supervisor.h"
 #include "sim/run/tries/named_losses.h"
@@ -127,9 +128,13 @@ static bool faults_came(const struct trial *trial, const struct octo_plan *plan,
         return miss(
             why, "the plan loses \"%s %s\", but the node made no such change before the power loss",
             absent->word, absent->files);
-    const struct observation *const step =
+    const struct observation *const steps =
         observations_of(&trial->result->observations, OBSERVED_MISSED_STEP, &count);
-    return count == 0 || miss(why, "a step had no effect: %s", step->name);
+    for (uint32_t i = 0; i < count; i++) {
+        if (strstr(steps[i].name, OBSTACLE_EXITED) == NULL)
+            return miss(why, "a step had no effect: %s", steps[i].name);
+    }
+    return true;
 }
 
 static const char *lack_text(uint32_t lacks)
