@@ -3,6 +3,7 @@
 #include "sim/run/search/cpus.h"
 #include "sim/farm/database/inputs.h"
 #include "sim/main/run_flags.h"
+#include "sim/scenario/programs.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -429,6 +430,8 @@ static bool finish(struct farm_arguments *arguments)
         if (arguments->given[i] != NULL)
             arguments->given[i] = farm_anywhere(arguments->given[i], "/.");
     }
+    for (uint32_t i = 0; i < arguments->scenario_count && !arguments->quiet; i++)
+        contradictions_warn(&arguments->scenarios[i].options, farm_called);
     if (arguments->scenario_count == 0 && !scenario_add_all(arguments))
         return false;
     if (arguments->command == FARM_RUN && arguments->known_path != NULL) {

@@ -440,9 +440,8 @@ static bool take_scenario(struct sim_program *program, int argc, char **argv, ui
     if (!take_all(program, argc, argv, given))
         return false;
     const struct programs *const programs = programs_of(&arguments->options);
-    for (const char *line = programs != NULL && !arguments->quiet ? programs->contradictions : NULL;
-         line != NULL && *line != '\0'; line = strchr(line, '\n') + 1)
-        sim_complain(program, "warning: %.*s", (int)strcspn(line, "\n"), line);
+    if (!arguments->quiet)
+        contradictions_warn(&arguments->options, program->name);
     if (programs != NULL && programs->ignored != NULL && !arguments->quiet)
         sim_complain(program, "note: these parts of the compose file have no effect: %s",
                      programs->ignored);

@@ -1,5 +1,6 @@
 /* This finds the keys of a scenario of programs that contradict each other. Released scenarios may
  * have them, so they get a warning, which says which key wins. */
+#include "common/text/text.h"
 #include "sim/scenario/keys.h"
 
 #include <stdarg.h>
@@ -72,4 +73,13 @@ void contradictions_find(const struct entries *entries, const struct octo_sim_op
     if (programs->may_lose_ns >= options->tuning.engine_values[PROGRAMS_TIME])
         contradiction_add(programs,
                           "'may-lose' is not below 'time', so a crash may take all writes");
+}
+
+void contradictions_warn(const struct octo_sim_options *options, const char *command)
+{
+    const struct programs *const programs = programs_of(options);
+
+    for (const char *line = programs != NULL ? programs->contradictions : NULL;
+         line != NULL && *line != '\0'; line = strchr(line, '\n') + 1)
+        octo_complain_as(command, "warning: %.*s", (int)strcspn(line, "\n"), line);
 }

@@ -273,6 +273,8 @@ static inline bool programs_check_data(const struct programs *programs)
  * programs_draft is the same for its readers, until programs_seal. programs_derive gives the
  * options a copy of their section, which the caller may change before their first run. */
 const struct programs *programs_of(const struct octo_sim_options *options);
+/* contradictions_warn prints a scenario's `contradictions`, if any, as warnings of that command. */
+void contradictions_warn(const struct octo_sim_options *options, const char *command);
 struct programs *programs_draft(const struct octo_sim_options *options);
 void programs_seal(const struct octo_sim_options *options);
 struct programs *programs_derive(struct octo_sim_options *options);

@@ -23,6 +23,11 @@ class Warnings(Case):
                 self.scenario(check="true", more=more, **keys)
                 self.assertRegex("\n".join(self.warnings()), f"^{words}.*$")
 
+    def test_a_farm_warns_too(self):
+        self.scenario(check="true", more="faults: {crash-at-io: on}", **{"power-losses": "off"})
+        done = self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", "1..1", "--jobs", 1)
+        self.assertEqual(done.stderr.count("warning: 'crash-at-io' occurs in spite of 'power-losses: off'"), 1, done.stderr)
+
     def test_defaults_and_keys_that_agree_get_none(self):
         for keys, more in (({}, "edition: 2\nfaults: {power-loss: off, link-slow: off, disk-full: off}"),
                            ({}, "edition: 1\nfaults: {crash-at-io: on, disk-full: on}"),
