@@ -11,7 +11,10 @@ static void lines_read(struct test_reader *reader, const uint8_t *data, size_t s
             to++;
         char *const line = strndup((const char *)data + from, to - from);
         octo_assert(line != NULL);
-        (void)test_reader_line(reader, line);
+        if (to < size)
+            (void)test_reader_line(reader, line);
+        else
+            test_reader_unfinished(reader, line);
         free(line);
     }
 }

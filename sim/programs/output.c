@@ -1,4 +1,5 @@
 /* This reads the lines that programs print, and keeps their output and files for the user. */
+#include "sim/programs/logs/clean_line.h"
 #include "sim/programs/phases/phases.h"
 #include "sim/scenario/quirks.h"
 
@@ -6,7 +7,6 @@
 #include <limits.h>
 
 #define OUTPUT_MIB_MAX 256u /* in a run */
-#define ESCAPE         '\033'
 
 /* ---- Keeping --------------------------------------------------------------------------------- */
 
@@ -55,24 +55,6 @@ void output_keep(struct octo_world *world)
 }
 
 /* ---- Reading --------------------------------------------------------------------------------- */
-
-/* Programs colour what they print to a terminal. This removes that, and other control characters,
- * and returns the new size. */
-static size_t line_clean(char *text, size_t size)
-{
-    size_t kept = 0;
-
-    for (size_t i = 0; i < size; i++) {
-        if (text[i] == ESCAPE && text[i + 1] == '[')
-            i += 2 + strspn(text + i + 2, "0123456789;?");
-        else
-            text[kept++] = (char)((unsigned char)text[i] < ' ' || text[i] == 0x7f ? ' ' : text[i]);
-    }
-    while (kept > 0 && text[kept - 1] == ' ')
-        kept--;
-    text[kept] = '\0';
-    return kept;
-}
 
 static void leader_follow(struct octo_world *world, uint32_t computer, const char *text)
 {

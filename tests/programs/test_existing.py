@@ -598,6 +598,25 @@ class Existing(Case):
         self.suite("--- FAIL: TestA (0.00s)")
         self.assertRegex(self.sim("--verify", "../bug.plan", status=1).stdout, "fails differently.*\n  failure +test: TestA")
 
+    def test_a_test_that_hung_may_not_be_skipped(self):
+        """Each runner has the start of its output, and then the rest for a fix and for a skip."""
+        for begins, passes, skips in (
+                ("test_a (m.C.test_a) ... ok\ntest_b (m.C.test_b) ... ", "ok", "skipped 'hangs'"),
+                ("test a ... ok\ntest b ... ", "ok", "ignored"),
+                ("test a has been running for over 60 seconds\ntest b has been running for over 60 seconds\ntest a ... ok\n",
+                 "test b ... ok", "test b ... ignored"),
+                ("t.py::test_a PASSED\nt.py::test_b ", "PASSED", "SKIPPED"),
+                ("    Start 1: a\n    Start 2: b\n    Start 3: c\n1/3 Test #1: a ....   Passed    0.00 sec\n"
+                 "2/3 Test #3: c ....***Skipped   0.00 sec\n",
+                 "3/3 Test #2: b ....   Passed    0.00 sec", "3/3 Test #2: b ....***Skipped   0.00 sec")):
+            with self.subTest(begins):
+                (self.folder / "suite").write_text(f"printf %s '{begins}'; . ./rest")
+                (self.folder / "rest").write_text("sleep 1000")
+                self.sim("--seed", 2, "-q", "--limit", "1s", "-o", "../bug.plan", "--", "sh", "suite", name="octo-min", status=0)
+                for rest, answer in (passes, "fixed"), (skips, "cannot_tell"):
+                    (self.folder / "rest").write_text(f'echo "{rest}"')
+                    self.assertEqual(self.answer(), answer)
+
     def test_quiet_flags_are_left_out(self):
         (self.folder / "deps").mkdir()
         for name, given, passed in (("deps/a-1f", "b --quiet", "b"), ("deps/a-1f", "--format terse terse", "terse"),

@@ -1,6 +1,7 @@
 /* The command `test`, which runs the user's own tests (docs/programs/existing-tests.md). */
 #include "sim/faults/schedule.h"
 #include "sim/programs/clients/clients.h"
+#include "sim/programs/logs/clean_line.h"
 #include "sim/programs/logs/test_runner.h"
 
 #include <inttypes.h>
@@ -166,12 +167,20 @@ static void test_item(struct octo_world *world, const struct octo_item *item)
         schedule_end(world);
 }
 
+static void unfinished_take(void *reader, char *text)
+{
+    (void)line_clean(text, strlen(text));
+    test_reader_unfinished(reader, text);
+}
+
 static void test_look(struct octo_world *world)
 {
     char line[OCTO_WHY_BYTES], deadlock[OCTO_WHY_BYTES];
 
     if (run_of(world)->phase == PHASE_DONE || world->now < programs_value(world, PROGRAMS_TIME))
         return;
+    linux_unfinished_lines(run_of(world)->model, TEST_NODE, unfinished_take,
+                           &run_of(world)->judgement->tests);
     test_reader_hang(&run_of(world)->judgement->tests);
     world_break(world, OCTO_PROPERTY_LIVENESS,
                 "the test does not end; it has run for %" PRIu64

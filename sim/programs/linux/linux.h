@@ -325,6 +325,10 @@ uint64_t linux_memory_hash(const struct linux_model *model);
 bool linux_deadlock(struct linux_model *model, uint32_t computer, char *text, size_t size);
 uint64_t linux_stacks(struct linux_model *model, const bool computers[LINUX_COMPUTERS], char *text,
                       size_t size);
+/* linux_unfinished_lines passes on the start of each line that a process of a computer has begun to
+ * print, as a string that `take` may change. The lines stay unfinished. */
+void linux_unfinished_lines(const struct linux_model *model, uint32_t computer,
+                            void (*take)(void *context, char *text), void *context);
 /* linux_dump describes the processes, threads and descriptors of a computer. */
 void linux_dump(const struct linux_model *model, uint32_t computer, const struct octo_watch *watch);
 /* linux_save copies the working directory of a computer to a new directory of the host, and of a

@@ -1,6 +1,6 @@
 /* The lines of the launchers: Node's spec reporter, Jest, Vitest, CTest, Maven and Gradle. These
- * report a test only after it has run, often in another process. So their lines never say which
- * test is running, and they have no effect on the schedule.
+ * report a test only after it has run, often in another process. So their lines never say whose
+ * output follows, and they have no effect on the schedule.
  *
  * Node and Jest print a tree, with two spaces for each level. A name is its path there:
  *
@@ -317,7 +317,9 @@ void test_launcher_line(struct test_reader *reader, const char *line)
     const struct row *const row = test_launcher_find(line, name, message);
 
     ctest_owner_find(reader, line);
-    if (row == NULL) {
+    if (row != NULL && (row->format == CTEST || row->event == IS_PENDING) && name[0] != '\0')
+        test_pending_set(reader, name, row->event == IS_PENDING);
+    if (row == NULL || row->event == IS_PENDING) {
         ctest_output_follow(reader, line);
         text_follow(reader, line);
         return;

@@ -397,6 +397,8 @@ bool test_reader_line(struct test_reader *reader, const char *whole)
         return false;
     if (row->event < SAYS || row->event > NOISE || row->event == THREAD_PANICS)
         test_draft_end(reader);
+    if (row->format == LIBTEST && row->event < SAYS)
+        test_pending_set(reader, name, false);
     if (row->event < SAYS)
         return test_follow(reader, row, strspn(line, " "), name, message);
     if (row->event == THREAD_PANICS)
@@ -406,4 +408,13 @@ bool test_reader_line(struct test_reader *reader, const char *whole)
     else
         suite_follow(reader, row, line);
     return false;
+}
+
+/* With -v, pytest prints the name alone. */
+void test_reader_unfinished(struct test_reader *reader, const char *line)
+{
+    if (strstr(line, ".py::") != NULL && strchr(line, ' ') == NULL)
+        test_pending_set(reader, line, true);
+    else
+        (void)test_reader_line(reader, line);
 }

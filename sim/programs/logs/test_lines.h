@@ -13,6 +13,7 @@
 #include "sim/results/tests.h"
 
 #define TESTS_TRACKED_MAX (TESTS_FAILED_MAX + 16u)
+#define TESTS_PENDING_MAX 16u
 #define TEST_FORMATS      14u
 #define TEST_TITLES_MAX   16u
 #define TEST_TAG_BYTES    2048u /* The rest of a tag of XML is ignored. */
@@ -31,6 +32,8 @@ struct test_reader {
         uint64_t order;        /* of its failure, or else of its latest mention */
     } tests[TESTS_TRACKED_MAX];
     uint64_t order;
+    /* The digests of tests that are known to be under way, but get no output or blame; or 0. */
+    uint64_t pending[TESTS_PENDING_MAX];
     uint32_t current; /* 1 more than the index of the test that messages belong to, or 0 */
 
     char draft[TEST_MESSAGE_BYTES]; /* a message that further lines may continue */
@@ -95,7 +98,9 @@ bool test_reader_objects(const struct test_reader *reader);
  * count as passed. */
 void test_reader_pass(struct test_reader *reader);
 
-/* test_reader_hang follows the end of the command's time, and sets results.hung. */
+/* These follow the end of the command's time. test_reader_unfinished reads a line that has not
+ * ended, where many runners name the running test. test_reader_hang then sets results.hung. */
+void test_reader_unfinished(struct test_reader *reader, const char *line);
 void test_reader_hang(struct test_reader *reader);
 
 /* test_reader_blame follows a failure of the command, and lists the failed tests. One that was

@@ -173,7 +173,10 @@ static const struct row launcher_rows[] = {
     {JEST, COUNTS, "Tests: ~*% total"},
     {JEST, FAILS_FOR_NONE, "No tests found, exiting with code %"},
 
+    {LIBTEST, IS_PENDING, "test {@} has been running for over % seconds"},
+
     {CTEST, OPENS, "Test project *"},
+    {CTEST, IS_PENDING, " ~Start ~%: {*}"},
     {CTEST, PASSES, "*Test ~#%: {*} ..@ ~Passed ~%.% sec"},
     {CTEST, SKIPS, "*Test ~#%: {*} ..@Skipped ~%.% sec"},
     {CTEST, SKIPS, "*Test ~#%: {*} ..@Not Run (Disabled) ~%.% sec"},

@@ -55,6 +55,7 @@ enum event {
     FAILS_FOR_NONE,
     CLOSES,
     SUITE_BEGINS,
+    IS_PENDING,
     FILE_PASSES,
     FILE_FAILS,
     LISTS_FAILURES,

@@ -122,6 +122,20 @@ void test_passes(struct test_reader *reader, const char *name)
     results->names_passes = reader->some_ran = true;
 }
 
+void test_pending_set(struct test_reader *reader, const char *given, bool is_pending)
+{
+    char name[TEST_NAME_BYTES];
+    uint64_t *place = NULL;
+
+    test_name_make(CTEST, given, "", name);
+    for (uint64_t *at = reader->pending; at < reader->pending + TESTS_PENDING_MAX; at++) {
+        *at = *at != test_name_digest(name) ? *at : 0;
+        place = place == NULL && *at == 0 ? at : place;
+    }
+    if (is_pending && place != NULL)
+        *place = test_name_digest(name);
+}
+
 void test_discredit(struct test_reader *reader, const struct tracked_test *test)
 {
     reader->sought_failed |= test_name_digest(test->test.name) == reader->results.sought;
@@ -256,6 +270,8 @@ void test_reader_hang(struct test_reader *reader)
     const struct tracked_test *const culprit = culprit_find(reader);
 
     reader->results.hung = culprit != NULL ? test_name_digest(culprit->test.name) : 0;
+    for (uint32_t i = 0; i < TESTS_PENDING_MAX && reader->results.hung == 0; i++)
+        reader->results.hung = reader->pending[i];
 }
 
 /* Go prints logs like errors, so a parent that has said anything may have failed by itself too. */

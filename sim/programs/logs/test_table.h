@@ -32,6 +32,9 @@ struct tracked_test *test_fails(struct test_reader *reader, enum format format, 
 void test_passes(struct test_reader *reader, const char *name);
 bool test_is_ancestor(const struct tracked_test *test, const char *name);
 
+/* test_pending_set notes that a test is under way, if there is space, or that it has ended. */
+void test_pending_set(struct test_reader *reader, const char *given, bool is_pending);
+
 /* test_discredit keeps a test that has failed from counting as passed in this run. */
 void test_discredit(struct test_reader *reader, const struct tracked_test *test);
 

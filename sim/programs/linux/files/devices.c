@@ -4,6 +4,7 @@
 
 #include <asm/ioctls.h>
 #include <asm/termbits.h>
+#include <stdio.h>
 
 static int64_t nothing_read(struct file *file, struct transfer *transfer)
 {
@@ -69,6 +70,22 @@ void terminal_flush(struct process *process)
             continue;
         model->settings.observer->unfinished(model->world, process->owner);
         line_end(process, errors);
+    }
+}
+
+void linux_unfinished_lines(const struct linux_model *model, uint32_t computer,
+                            void (*take)(void *context, char *text), void *context)
+{
+    char text[PAGE_BYTES];
+
+    for (const struct process *process = model->computers[computer]->processes; process != NULL;
+         process = process->next) {
+        for (const struct byte_string *line = process->lines; line < process->lines + 2; line++) {
+            if (line->size == 0)
+                continue;
+            (void)snprintf(text, sizeof text, "%.*s", (int)line->size, line->bytes);
+            take(context, text);
+        }
     }
 }
 
