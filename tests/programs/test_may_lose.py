@@ -72,6 +72,14 @@ class Ages(Served):
         self.replay(*ADDS, crash("1100ms", "terminate"), expect=LOST)
         self.assertIn("'may-lose' does not apply", self.report())
 
+    def test_the_kill_that_follows_sigterm_is_a_crash(self):
+        """A server may be unable to stop while its disk is full."""
+        for steps, expect in (["at 1050ms fill disk of n1 for 12s"], "ok"), ([], LOST):
+            self.served("1s", node="trap '' TERM; exec $OCTO_FILES/workloads serve set truncates", steps=steps, time="14s")
+            run = self.replay(*ADDS, *["step of=1"] * len(steps), crash("1100ms", "terminate"), op("13s", "read"), expect=expect)
+            self.assertEqual(run["killed_shutdowns"], {"n1": 1})
+        self.assertRegex(self.report(), r"was 10\d{3} ms old when n1 was killed")
+
     def test_an_earlier_crash_excuses_nothing(self):
         self.served("1s")
         self.replay(ADDS[0], op("700ms", "read"), ADDS[1], crash("500ms"), crash("1100ms", "terminate"), expect=LOST)

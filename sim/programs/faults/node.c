@@ -317,6 +317,7 @@ void nodes_look(struct octo_world *world)
         if (node->state != NODE_STOPPING || world->now < node->stop_by)
             continue;
         observations_add(&run->reached, OBSERVED_KILLED_SHUTDOWN, linux_name(run->model, id), 1);
+        losses_fault(world, OCTO_FAULT_KILL, id);
         node_stopped(world, id, node->down_ns,
                      service_of(world, id)->stated
                          ? "it is killed, because it has not stopped after its signal"

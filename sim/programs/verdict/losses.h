@@ -32,8 +32,9 @@ struct losses {
 /* losses_clock returns the time by which writes age. It stands still while any node is paused, or
  * its disk is slow or failing. Call it periodically: it may also stand for one period before. */
 octo_time_ns losses_clock(struct octo_world *world);
-/* losses_fault follows each fault of the world, whose actor may be no node. losses_answered follows
- * a completion, which is the last event of the history. */
+/* losses_fault follows each fault of the world, whose actor may be no node, and the kill of a node
+ * that has not stopped after SIGTERM. losses_answered follows a completion, which is the last event
+ * of the history. */
 void losses_fault(struct octo_world *world, enum octo_fault kind, uint32_t actor);
 void losses_answered(struct octo_world *world);
 /* losses_unmark follows the survival of marked[index], and moves the last one to its place. The
