@@ -18,9 +18,11 @@
 
 /* A task begins only while minimizing has had less than this percentage of the time of searching.
  * The difference leaves time to examine a new failure while a plan is being shrunk. */
-#define EXAMINE_PERCENT 120u
+#define EXAMINE_PERCENT 110u
 #define SHRINK_PERCENT  90u
 
+#define ADVANCE_RUNS \
+    10u /* A task counts for so many in advance, so it has failures to choose from. */
 #define EXAMINE_RUNS   20u /* With less time left, a failure is only recorded. */
 #define SHRINK_RUNS    30u /* With less, no plan is shrunk. */
 #define FINISH_PERCENT 20u /* of the time that is left, for the minimizer's last runs */
@@ -79,7 +81,8 @@ static uint64_t allowance_ns(const struct loop *loop, const struct defect *defec
     const struct findings *const findings = &loop->findings;
     const uint64_t for_ns = findings->program->arguments.for_ns;
     const uint64_t run_ns = findings->searched_ns / octo_max_u64(findings->sums.runs, 1);
-    const uint64_t searched = spent_ns(loop, true), minimized = spent_ns(loop, false);
+    const uint64_t searched = spent_ns(loop, true);
+    const uint64_t minimized = spent_ns(loop, false) + ADVANCE_RUNS * run_ns;
     const bool examines = defect->stage == DEFECT_WAITING,
                shares = for_ns != 0 && seeds_remain(loop);
     uint64_t left_ns = sim_time_left_ns(findings->program);

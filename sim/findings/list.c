@@ -293,9 +293,10 @@ void list_absorb(struct defect *twin, const struct cause *cause, uint64_t runs)
         memcpy(twin->cause.places, cause->places, sizeof cause->places);
 }
 
-/* A higher rank goes first. A new symptom is worth most. A cause that includes another one may have
- * kept a fault by chance, so shrinking its plan can show that it is a duplicate. */
-static uint32_t rank_of(const struct defect_list *list, const struct defect *defect)
+/* A higher rank goes first. A frequent failure hides the most, and a new symptom tells the most. A
+ * cause that includes another one may have kept a fault by chance, so shrinking its plan can show
+ * that it is a duplicate. */
+static uint64_t rank_of(const struct defect_list *list, const struct defect *defect)
 {
     bool includes = false;
 
@@ -307,7 +308,9 @@ static uint32_t rank_of(const struct defect_list *list, const struct defect *def
                     cause_explains(&other->cause, &defect->cause, true);
     }
     if (defect->stage == DEFECT_WAITING)
-        return list_mildest(list, defect, false) == NULL ? 0 : list_has_kin(list, defect) ? 4 : 5;
+        return list_mildest(list, defect, false) == NULL
+                   ? 0
+                   : 3 + defect->runs * (list_has_kin(list, defect) ? 1 : 2);
     if (defect->stage == DEFECT_EXAMINED)
         return includes ? 3 : 2;
     return 2 * defect->failed < defect->tries && defect->has_spare &&
@@ -317,10 +320,10 @@ static uint32_t rank_of(const struct defect_list *list, const struct defect *def
 struct defect *list_next(const struct defect_list *list)
 {
     struct defect *best = NULL;
-    uint32_t highest = 0;
+    uint64_t highest = 0;
 
     for (size_t i = 0; i < list->count; i++) {
-        const uint32_t rank = rank_of(list, list->defects[i]);
+        const uint64_t rank = rank_of(list, list->defects[i]);
         if (rank > highest) {
             highest = rank;
             best = list->defects[i];

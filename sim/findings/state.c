@@ -44,6 +44,7 @@ static const struct field defect_fields[] = {
     {"signature", FIELD_TEXT, AT(defect, signature), NULL},
     {"symptom", FIELD_TEXT, AT(defect, cause.symptom), NULL},
     {"faults", FIELD_CLASSES, AT(defect, cause.classes), NULL},
+    {"fault-count", FIELD_NUMBER, AT(defect, cause.fault_count), NULL},
     {"places", FIELD_TEXT, AT(defect, cause.places), NULL},
     {"seed", FIELD_NUMBER, AT(defect, seed), NULL},
     {"runs", FIELD_NUMBER, AT(defect, runs), NULL},

@@ -11,9 +11,6 @@
     (FAULT_SET(POWER_LOSS) | FAULT_SET(LAST_POWER_LOSS) | FAULT_SET(FINAL_POWER_LOSS))
 #define CONNECTIONS (FAULT_SET(RESET) | FAULT_SET(LINK_RESET) | FAULT_SET(CONNECTION))
 #define NETWORK     (CONNECTIONS | FAULT_SET(PARTITION) | FAULT_SET(MESSAGE) | FAULT_SET(CLIENT))
-/* These mostly change the timing, so a plan often keeps one by chance. */
-#define TIMING \
-    (FAULT_SET(MESSAGE) | FAULT_SET(CLOCK_SKEW) | FAULT_SET(SLOW_DISK) | FAULT_SET(THREAD))
 
 #define LOST   "lost "
 #define FAILED "failed "
@@ -97,7 +94,7 @@ void cause_take(struct cause *cause, const struct run_result *result, const char
         const fault_set bit =
             has_stalls && which == FAULT_CLASS_PAUSE ? FAULT_SET(THREAD) : fault_set_of(which);
         cause->classes |= result->faults.of[which] > 0 ? bit : 0;
-        cause->fault_count += (bit & TIMING) == 0 ? result->faults.of[which] : 0;
+        cause->fault_count += (bit & FAULT_SET_TIMING) == 0 ? result->faults.of[which] : 0;
     }
 }
 
@@ -119,8 +116,8 @@ void cause_reduce(struct cause *cause, bool needs_losses)
     *kept = '\0';
     if (!has_lost && (cause->classes & POWER_LOSSES) != 0)
         cause->classes = (cause->classes & ~POWER_LOSSES) | FAULT_SET(KILL);
-    if ((cause->classes & ~TIMING) != 0)
-        cause->classes &= ~TIMING;
+    if ((cause->classes & ~FAULT_SET_TIMING) != 0)
+        cause->classes &= ~FAULT_SET_TIMING;
 }
 
 /* ---- Comparisons ----------------------------------------------------------------------------- */
@@ -191,14 +188,6 @@ bool cause_explains(const struct cause *cause, const struct cause *run, bool wid
     return places_occur(cause, run, fault_set_has(run->classes, FAULT_CLASS_FULL_DISK));
 }
 
-bool cause_is_same(const struct cause *a, const struct cause *b)
-{
-    if (is_specific(a) && (cause_explains(a, b, true) || cause_explains(b, a, true)))
-        return true;
-    return strcmp(a->symptom, b->symptom) == 0 && needs_of(a, false) == needs_of(b, false) &&
-           (places_occur(a, b, false) || places_occur(b, a, false));
-}
-
 uint32_t cause_need_count(const struct cause *cause)
 {
     fault_set seen = 0;
@@ -212,13 +201,29 @@ uint32_t cause_need_count(const struct cause *cause)
     return count;
 }
 
-static enum fault_harshness harshness_of(const struct cause *run)
+static bool is_rough(const struct cause *cause)
+{
+    return cause->fault_count > cause_need_count(cause) + 1;
+}
+
+bool cause_is_same(const struct cause *a, const struct cause *b)
+{
+    if (((is_specific(b) || is_rough(b)) && cause_explains(a, b, true)) ||
+        ((is_specific(a) || is_rough(a)) && cause_explains(b, a, true)))
+        return true;
+    return strcmp(a->symptom, b->symptom) == 0 &&
+           (needs_of(a, false) == needs_of(b, false) ||
+            (a->places[0] != '\0' && b->places[0] != '\0')) &&
+           (places_occur(a, b, false) || places_occur(b, a, false));
+}
+
+static enum fault_harshness harshness_of(fault_set classes)
 {
     enum fault_harshness most = HARSH_NONE;
 
     for (enum fault_kind kind = 0; kind < FAULT_KIND_NONE; kind++) {
-        const fault_set need = need_of(fault_rows[kind].in_class, false) & ~TIMING;
-        if ((run->classes & need) != 0 && fault_rows[kind].harshness > most)
+        const fault_set need = need_of(fault_rows[kind].in_class, false) & ~FAULT_SET_TIMING;
+        if ((classes & need) != 0 && fault_rows[kind].harshness > most)
             most = fault_rows[kind].harshness;
     }
     return most;
@@ -226,8 +231,9 @@ static enum fault_harshness harshness_of(const struct cause *run)
 
 bool cause_is_milder(const struct cause *a, const struct cause *b)
 {
-    return harshness_of(a) != harshness_of(b) ? harshness_of(a) < harshness_of(b)
-                                              : a->fault_count < b->fault_count;
+    return harshness_of(a->classes) != harshness_of(b->classes)
+               ? harshness_of(a->classes) < harshness_of(b->classes)
+               : a->fault_count < b->fault_count;
 }
 
 fault_set cause_preventer(const struct cause *cause, bool wide,
@@ -243,6 +249,8 @@ fault_set cause_preventer(const struct cause *cause, bool wide,
         uint64_t runs = 0;
         for (enum fault_class other = FAULT_CLASS_NONE + 1; other < FAULT_CLASS_COUNT; other++)
             runs += (demand & fault_set_of(other)) != 0 ? runs_with[other] : 0;
+        if (is_rough(cause) && harshness_of(fault_set_of(which)) < harshness_of(cause->classes))
+            continue;
         if (demand == 0 || (broad == *is_broad ? runs >= fewest : broad))
             continue;
         best = demand;

@@ -13,6 +13,10 @@
 #define CAUSE_PLACES_BYTES 512u
 #define CAUSE_TEXT_BYTES   768u
 
+/* These mostly change the timing, so a plan often keeps one by chance. */
+#define FAULT_SET_TIMING \
+    (FAULT_SET(MESSAGE) | FAULT_SET(CLOCK_SKEW) | FAULT_SET(SLOW_DISK) | FAULT_SET(THREAD))
+
 /* This has no pointers, so processes can exchange it. */
 struct cause {
     char symptom[OCTO_SIGNATURE_BYTES];
@@ -41,8 +45,11 @@ void cause_symptom(const char *signature, char symptom[OCTO_SIGNATURE_BYTES]);
  * own message any fault of the network stands for any other. */
 bool cause_explains(const struct cause *cause, const struct cause *run, bool wide);
 
-/* cause_is_same says whether two causes are one defect. They need the same faults at the same
- * places; or they are a crash with its own message, and one explains the other. */
+/* cause_is_same says whether two causes are one defect. They have one symptom, and one of these:
+ * - They need the same faults, at the same places.
+ * - They have lost or failed the same file operation.
+ * - One explains the other, and that is a crash with its own message, or has a *rough* plan: one
+ *   that has kept many more faults than it has needs. */
 bool cause_is_same(const struct cause *a, const struct cause *b);
 uint32_t cause_need_count(const struct cause *cause);
 
@@ -50,9 +57,9 @@ uint32_t cause_need_count(const struct cause *cause);
 bool cause_is_milder(const struct cause *a, const struct cause *b);
 
 /* cause_preventer returns the classes that a seed has to leave out to lack one need of a cause, or
- * 0 if there is none. It chooses the need that was met in the fewest runs; `runs_with` has a count
- * for each class. It takes restarts or partitions only if nothing else is needed, and then sets
- * *is_broad. */
+ * 0 if there is none. It chooses the need that was met in the fewest runs, or of a rough plan the
+ * harshest; `runs_with` has a count for each class. It takes restarts or partitions only if nothing
+ * else is needed, and then sets *is_broad. */
 fault_set cause_preventer(const struct cause *cause, bool wide,
                           const uint64_t runs_with[FAULT_CLASS_COUNT], bool *is_broad);
 const char *cause_preventer_words(fault_set classes, char text[FAULT_SET_BYTES]);

@@ -5,9 +5,11 @@
 #include "sim/plan/fault_classes.h"
 #include "sim/plan/file_words.h"
 
-#define CLASSES_RUNS 10u /* These are efforts. */
-#define CUTS_RUNS    3u
-#define LOSSES_RUNS  3u
+/* These are efforts. */
+#define END_RUNS     5u
+#define ANCHORS_RUNS 2u
+#define CLASSES_RUNS 6u
+#define LOSSES_RUNS  2u
 
 #define LAST_RESTART_KILL 1u /* in `how=` */
 
@@ -96,19 +98,20 @@ static void classes_cut(struct min_search *search)
     }
 }
 
+/* Changes near the end come first, because they keep the past and make each later run cheaper. */
 void min_classes(struct min_search *search, fault_set suspects)
 {
     search->tries = 1;
     min_start_anchor(&search->best, search->events);
-    min_aftermath_cut(search);
-    min_tail_cut(search);
-    min_victim_guess(search);
+    min_effort_bound(search, END_RUNS);
+    min_end_cut(search);
+    min_effort_bound(search, ANCHORS_RUNS);
     min_loosen(search);
-    min_lines_float(search);
     min_effort_bound(search, CLASSES_RUNS);
-    (void)classes_remove(search, suspects != 0 ? ~suspects : 0);
+    min_lines_float(search);
+    if (!classes_remove(search, suspects != 0 ? ~suspects | FAULT_SET_TIMING : 0))
+        (void)classes_remove(search, FAULT_SET_TIMING);
     classes_cut(search);
-    min_effort_bound(search, CUTS_RUNS);
     min_cuts(search, false);
     search->effort_ends = 0;
     min_restarts_kill(search);

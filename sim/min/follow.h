@@ -175,10 +175,10 @@ void min_victim_guess(struct min_search *search);
 
 /* ---- classes.c ------------------------------------------------------------------------------- */
 
-/* min_classes takes the place of min_programs for MIN_CLASSES. It begins with min_aftermath_cut
- * (programs.c), which ends the run soon after the last cited operation. */
+/* min_classes takes the place of min_programs for MIN_CLASSES. Both begin with min_end_cut
+ * (programs.c), which removes the end of the run. */
 void min_classes(struct min_search *search, fault_set suspects);
-void min_aftermath_cut(struct min_search *search);
+void min_end_cut(struct min_search *search);
 
 /* min_restarts_kill turns all power losses, and then all SIGTERMs, into kills if the failure stays.
  */

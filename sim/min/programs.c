@@ -179,7 +179,7 @@ static void time_shorten(struct min_search *search, uint32_t part)
 
 /* Nothing after the last cited operation can have caused its answer. It has mostly ended soon, and
  * otherwise by its timeout. */
-void min_aftermath_cut(struct min_search *search)
+static void aftermath_cut(struct min_search *search)
 {
     const octo_time_ns margins[] = {
         MARGIN_NS, MARGIN_NS + search->best.options.tuning.engine_values[PROGRAMS_TIMEOUT]};
@@ -318,6 +318,18 @@ static void small_changes(struct min_search *search)
                   "deleting");
 }
 
+void min_end_cut(struct min_search *search)
+{
+    aftermath_cut(search);
+    if (min_depth_of(search) == MIN_CLASSES) /* A long outage would use up its few runs. */
+        time_shorten(search, 2);
+    min_tail_cut(search);
+    min_victim_guess(search);
+    permanent_sooner(search);
+    if (!is_short(search))
+        time_shorten(search, 3);
+}
+
 void min_programs(struct min_search *search)
 {
     const struct octo_plan *const best = &search->best;
@@ -330,12 +342,7 @@ void min_programs(struct min_search *search)
         search->effort_ends = 0;
         return;
     }
-    min_aftermath_cut(search);
-    min_tail_cut(search);
-    min_victim_guess(search);
-    permanent_sooner(search);
-    if (!is_short(search))
-        time_shorten(search, 3);
+    min_end_cut(search);
     min_loosen(search);
     min_preemptions_drop(search);
     if (plan_operations(best) > 0)

@@ -126,6 +126,8 @@ const char *cause_title(const struct cause *cause, char text[CAUSE_TEXT_BYTES])
     if (test == NULL && strncmp(text, cause->symptom, property + 2) == 0 &&
         begins_with(text + property, ": "))
         memmove(text, text + property + 2, strlen(text + property + 2) + 1);
+    for (char *at = text; test == NULL && (at = strchr(at, '#')) != NULL;)
+        *at = 'N';
     const char *const blank = strlen(text) > TITLE_BYTES ? memrchr(text, ' ', TITLE_BYTES) : NULL;
     if (blank != NULL)
         (void)snprintf(text + (blank - text), CAUSE_TEXT_BYTES - TITLE_BYTES, " ...");
