@@ -23,6 +23,14 @@ The database records the build, the scenarios and the seeds. If a farm was stopp
 any reason, the same command with the same *--db* runs the missing seeds. The farm refuses
 a database that was written by another build or with other flags.
 
+It also refuses one if a file that the programs read has changed. If a program lists a
+folder, as a shell does for a pattern and Python for its script, a name that comes or goes
+there is such a change too. Octo's own outputs, the file of *--known*, editors' backups and
+the system's folders are exempt. So are names of logs and databases, such as _nohup.out_,
+unless they are in a folder below the scenario's or the programs open such files. A
+database does not record the programs' files if it is from release 0.4.0 or earlier, or
+would need more than 250,000 digests. It still works for reports and as a baseline.
+
 *report* prints the summary of a database. Its flags must precede the name of the
 database. The summary contains:
 
@@ -89,7 +97,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 *--budget* _SECONDS_
 	A run is a _hang_ if its CPU time and the time that it spends asleep add up to more
 	than this. Waiting for a CPU does not count. 1 to 86400. Default: 60, and 3600 for
-	programs.
+	programs. To get a signature for an endless loop in linked code, keep it above twice
+	the limit of a callback.
 
 *--memory* _MIB_
 	A run that needs more memory than this has the verdict _memory_, whatever its other
@@ -128,13 +137,26 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	status. Each line is a signature, a shell pattern, or a comment that begins with #.
 	An entry may end with the limits *; scenario* _NAMES_ and *; faults* _KINDS_, and reports
 	offer it so. They name the entries that matched no failure, and warn of known failures
-	that are far more frequent than in the baseline. Lines *avoid* _PLAN_ are as in *octo-sim*(1). All
-	shards need the same ones. Only seeds that avoid nothing count for frequencies and as repeated runs.
+	that are far more frequent than in the baseline.
+
+	Lines *avoid* _PLAN_ are as in *octo-sim*(1). They change what a seed does, so give the
+	same file to *octo-min*(1) and to every shard, and resume with *--mended* after an edit.
+	Only seeds that avoid nothing count for frequencies and as repeated runs. If nine tenths
+	of ten or more runs that avoid fail anyway, the search has tested little, and exits with status 1.
+
+	Such a line applies to scenarios with the plan's _name_, and excuses only runs with the
+	plan's sort of fault, such as a crash; its limits override that. A file may have 32 of
+	them. A plan with over 16 faults, or none to leave out, is refused. Steps, sweeps and
+	faults that _require_ demands are never left out.
 
 *--plans* _FOLDER_
 	Minimize each failure group that is not known, and write its plan into this folder,
 	unless a plan there already fails with that signature. *octo-sim --replay* _FOLDER_
 	runs all of them; for programs, use *octo-sim --verify* _FOLDER_.
+
+	The first 20 groups of programs get a plan for each defect, up to three. The farm
+	minimizes the mildest run, repeats up to 32 runs, and minimizes up to five that no
+	plan explains. This time is not a part of *--for*.
 
 *--ndjson* _FILE_, *--junit* _FILE_, *--html* _FILE_, *--markdown* _FILE_, *--pairs* _FILE_
 	Also write the report in this format. Each format needs its own file. The name -
@@ -194,7 +216,7 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	_complete_, _progress_ (a sentence) and _digest_. Its field _skipped_ counts the
 	scenarios without a run, and _scenario_runs_ maps each scenario to its number of runs.
 	Its field _groups_ maps each signature to _runs_, _replay_, _status_ (with a baseline),
-	_known_entry_, _plan_ and _picture_ (with *--pictures*), and _regression_test_ (with *--plans*).
+	_known_entry_, _plan_ and _picture_ (with *--pictures*), _regression_test_ and the list _regression_tests_ (with *--plans*).
 	_known_ counts the runs that *--known* lists, and _unused_known_ maps line numbers to the
 	entries that matched none. _seeds_covered_ counts the distinct seeds of the farm and its
 	baselines, and _seeds_new_ those of the farm alone. _never_hit_ and _never_succeeded_ are
@@ -222,7 +244,7 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 
 *--html*
 	A self-contained page without scripts. It shows the failure groups with their replay
-	commands, the scenarios, heat maps of faults and coverage probes, and the slowest
+	commands and the stories of their plans, the scenarios, heat maps of faults and coverage probes, and the slowest
 	runs. It also plots failures by property, the time to each group's first failure, and
 	runs per second.
 

@@ -413,6 +413,7 @@ programs_tests = {
   'entries': {'cases': ['Redis'], 'suites': ['slow']},
   'evidence': {'suites': ['slow']},
   'faults': {},
+  'farm-plans': {},
   'findings': {'cases': ['Folders']},
   'findings-mistakes': {'script': 'findings', 'cases': ['Mistakes'], 'suites': ['slow']},
   'first': {'cases': ['Init', 'Trials']},

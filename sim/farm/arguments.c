@@ -195,7 +195,7 @@ static const struct command_flag flags[] = {
 
     COMMAND_HEADING("Output"),
     {"plans", 0, "FOLDER",
-     "write a minimized plan of each failure that is not known, unless the folder has one",
+     "write a minimized plan of each defect that is not known, unless the folder has one",
      COMMAND_TEXT, INTO(plans), .wants = FILE_NAME},
     {"markdown", 0, "FILE", "write a summary for a CI job, with the failures' stories",
      COMMAND_TEXT, INTO(outputs[FARM_MARKDOWN]), .wants = OUTPUT},

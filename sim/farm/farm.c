@@ -57,6 +57,16 @@ static bool next(void *context, struct farm_task *task)
 /* ---- Progress ---------------------------------------------------------------------------------
  */
 
+static struct sim_progress progress_begin(const struct farm_arguments *arguments)
+{
+    bool parsed = false; /* Standard output is for a program. */
+
+    for (int form = 0; form < FARM_FORM_COUNT; form++)
+        parsed |= arguments->outputs[form] != NULL &&
+                  command_output_is_standard(arguments->outputs[form]);
+    return sim_progress_begin(arguments->quiet, parsed);
+}
+
 static void show_bar(const struct farm *farm, double rate)
 {
     const uint64_t done = farm->done + farm->schedule.kept;
@@ -109,15 +119,11 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     const struct sigaction action = {.sa_handler = interrupt};
     const struct farm_owner owner = {&farm, next, take, goes_on};
     farm = (struct farm){.arguments = arguments, .machine = machine, .begin_ns = sim_clock_ns()};
-    bool parsed = false; /* Standard output is for a program. */
     programs_output_add(arguments->db);
     programs_output_add(arguments->plans);
-    for (int form = 0; form < FARM_FORM_COUNT; form++) {
+    for (int form = 0; form < FARM_FORM_COUNT; form++)
         programs_output_add(arguments->outputs[form]);
-        parsed |= arguments->outputs[form] != NULL &&
-                  command_output_is_standard(arguments->outputs[form]);
-    }
-    farm.progress = sim_progress_begin(arguments->quiet, parsed);
+    farm.progress = progress_begin(arguments);
     if (!farm_baseline_check(arguments, machine->name) || !farm_code_watch(arguments) ||
         !farm_forms_check(arguments) || !farm_plans_check(arguments) ||
         !farm_store_create(&farm.store, arguments, machine))
@@ -145,7 +151,7 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     if (!farm.store.outdated) {
         farm_signatures_confirm(&farm.store, arguments,
                                 began.tv_sec * 1000 + began.tv_nsec / 1000000, &interrupted);
-        farm_pictures_make(&farm.store, arguments, &interrupted);
+        farm_pictures_make(&farm.store, arguments, &farm.progress, &interrupted);
         farm_fixes_verify(&farm.store, arguments, &interrupted);
     }
     enum sim_exit status = farm_report(&farm.store, arguments, &interrupted);
@@ -171,7 +177,8 @@ static enum sim_exit report(const struct farm_arguments *arguments)
         return SIM_EXIT_USAGE;
     }
     farm_store_know(&store, arguments);
-    farm_pictures_make(&store, arguments, &interrupted);
+    struct sim_progress shown = progress_begin(arguments);
+    farm_pictures_make(&store, arguments, &shown, &interrupted);
     farm_fixes_verify(&store, arguments, &interrupted);
     const enum sim_exit status = farm_report(&store, arguments, &interrupted);
     return farm_store_close(&store) ? status : SIM_EXIT_HARNESS;

@@ -193,6 +193,10 @@ class Runs(FolderCase):
         with sqlite3.connect(self.home / "farm.db") as database:
             database.execute("UPDATE run SET replay = replay || ' --trace stolen'")
         execute(FARM, "report", "--html", "farm.html", "--pictures", "farm.db", cwd=self.home)
+        self.assertEqual(Page((self.home / links[0]).read_text()).head["verdict"], page.head["verdict"])
+        with sqlite3.connect(self.home / "farm.db") as database:
+            database.execute("UPDATE run SET replay = 'octo-sim --seed 3 --trace stolen'")
+        execute(FARM, "report", "--html", "farm.html", "--pictures", "farm.db", cwd=self.home)
         self.assertNotIn("<a href=\"farm", (self.home / "farm.html").read_text())
         self.assertFalse((self.home / "stolen").exists())
         done = execute(FARM, "report", "--pictures", "farm.db", cwd=self.home)

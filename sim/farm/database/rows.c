@@ -31,9 +31,9 @@ void farm_rows_close(struct farm_rows *rows)
 }
 
 /* The columns of struct farm_notes, for a row `r` of the table run. */
-#define NOTES_COLUMNS                                                                             \
-    ", " FARM_IN_BASELINE " AS earlier, p.plan, p.page, p.reason, p.kept, p.text, " FARM_IS_KNOWN \
-    " AS known"
+#define NOTES_COLUMNS                                                                          \
+    ", " FARM_IN_BASELINE " AS earlier, p.plan, p.page, p.reason, " FARM_IS_KNOWN " AS known," \
+    " p.kept, p.text, p.kept2, p.text2, p.kept3, p.text3"
 #define NOTES_JOIN " LEFT JOIN temp.picture p USING(signature) "
 
 static struct farm_notes notes_at(const struct farm_rows *rows, int column)
@@ -41,9 +41,10 @@ static struct farm_notes notes_at(const struct farm_rows *rows, int column)
     struct farm_notes notes = {.plan = text(rows->statement, column + 1),
                                .picture = text(rows->statement, column + 2),
                                .no_plan = text(rows->statement, column + 3),
-                               .kept = text(rows->statement, column + 4),
-                               .text = text(rows->statement, column + 5),
-                               .known = number_at(rows->statement, column + 6) != 0};
+                               .known = number_at(rows->statement, column + 4) != 0};
+    for (int i = 0; i < (int)FARM_PLANS_MAX; i++)
+        notes.plans[i] = (struct farm_plan){text(rows->statement, column + 5 + 2 * i),
+                                            text(rows->statement, column + 6 + 2 * i)};
     const bool earlier = number_at(rows->statement, column) != 0;
     if (rows->store->known_of != NULL)
         notes.status = notes.known ? "known" : earlier ? "open" : "new";

@@ -20,6 +20,8 @@
     N(lies_told)        \
     N(lies_ended)
 
+#define FARM_PLANS_MAX 3u /* of one group of programs; the table `picture` has their columns */
+
 /* What this invocation adds to a failure group. Each string may be NULL. */
 struct farm_notes {
     bool known; /* --known lists it */
@@ -27,9 +29,11 @@ struct farm_notes {
      * --known, "open" is called "known", and there is no status without a baseline. */
     const char *status;
     const char *plan, *picture; /* the paths of the files that --pictures made */
-    const char *kept;           /* the path of its plan in the folder of --plans */
-    const char *text;           /* of its minimized plan */
     const char *no_plan;        /* why a plan is missing */
+    struct farm_plan {
+        const char *kept; /* its path in the folder of --plans */
+        const char *text;
+    } plans[FARM_PLANS_MAX]; /* one for each defect; those that are not used are last */
 };
 
 /* One run. Its strings are valid until the next row is read. Those that may be NULL are marked. */

@@ -51,7 +51,7 @@ static const char schema[] =
 /* Tables that last for one invocation and are not part of the file. */
 static const char temporary_schema[] = FARM_BASELINE_TEMPORARY_SCHEMA
     "CREATE TEMP TABLE picture(signature TEXT PRIMARY KEY, plan TEXT, page TEXT, reason TEXT,"
-    " kept TEXT, text TEXT);"
+    " kept TEXT, text TEXT, kept2 TEXT, text2 TEXT, kept3 TEXT, text3 TEXT);"
     "CREATE TEMP TABLE verified(signature TEXT, status TEXT, answer TEXT);";
 
 /* Whether the file is still where the farm opened it. */

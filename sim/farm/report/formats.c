@@ -28,7 +28,7 @@ static void write_form(FILE *out, enum farm_form form, const struct farm_summary
         farm_junit_write(out, summary, store);
         return;
     case FARM_HTML:
-        farm_html_write(out, summary, store);
+        farm_html_write(out, summary, store, arguments);
         return;
     case FARM_PAIRS:
         farm_pairs_write(out, summary, store);

@@ -16,7 +16,8 @@ bool farm_forms_write(const struct farm_arguments *arguments, const struct farm_
 /* Each writes one format to `out`. Database errors are recorded in store->failed. */
 void farm_ndjson_write(FILE *out, const struct farm_summary *summary, struct farm_store *store);
 void farm_junit_write(FILE *out, const struct farm_summary *summary, struct farm_store *store);
-void farm_html_write(FILE *out, const struct farm_summary *summary, struct farm_store *store);
+void farm_html_write(FILE *out, const struct farm_summary *summary, struct farm_store *store,
+                     const struct farm_arguments *arguments);
 void farm_markdown_write(FILE *out, const struct farm_summary *summary, struct farm_store *store,
                          const struct farm_arguments *arguments);
 void farm_pairs_write(FILE *out, const struct farm_summary *summary, struct farm_store *store);

@@ -238,9 +238,10 @@ static void put_facts(const struct farm_page *page)
     fputs("</dl>\n", page->out);
 }
 
-void farm_html_write(FILE *out, const struct farm_summary *summary, struct farm_store *store)
+void farm_html_write(FILE *out, const struct farm_summary *summary, struct farm_store *store,
+                     const struct farm_arguments *arguments)
 {
-    const struct farm_page page = {out, summary, store};
+    const struct farm_page page = {out, summary, store, arguments};
     const bool failed = farm_tally_failed(&summary->total) != 0;
     put_head(&page);
     fputs("<header>\n<h1>octo-farm</h1>\n", out);

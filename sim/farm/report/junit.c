@@ -98,8 +98,8 @@ static char *describe(struct farm_store *store, const struct farm_run *run, cons
         sqlite3_str_appendf(text, "status: %s\n", run->notes.status);
     if (run->notes.plan != NULL)
         sqlite3_str_appendf(text, "minimized plan of its group: %s\n", run->notes.plan);
-    if (run->notes.kept != NULL)
-        sqlite3_str_appendf(text, "regression test of its group: %s\n", run->notes.kept);
+    for (uint32_t i = 0; i < FARM_PLANS_MAX && run->notes.plans[i].kept != NULL; i++)
+        sqlite3_str_appendf(text, "regression test of its group: %s\n", run->notes.plans[i].kept);
     if (run->notes.picture != NULL)
         sqlite3_str_appendf(text, "picture of its group: %s\n", run->notes.picture);
     if (values != NULL)

@@ -9,7 +9,6 @@
 #include "sim/farm/database/known.h"
 #include "sim/farm/database/coverage_gaps.h"
 #include "sim/farm/run/plans.h"
-#include "sim/min/job.h"
 #include "sim/farm/report/report.h"
 #include "sim/farm/database/rows.h"
 #include "sim/farm/database/variation.h"
@@ -80,43 +79,37 @@ static void put_block(FILE *out, const char *text)
 
 /* ---- Failures -------------------------------------------------------------------------------- */
 
-static void put_story(FILE *out, const char *plan)
+static void put_story(FILE *out, const struct farm_plan *plan)
 {
-    char *const story = strdup(min_plan_story(plan));
-    size_t used = 0;
+    char *const story = farm_plan_story(plan->text);
 
-    for (const char *at = story; at != NULL && *at != '\0';) {
-        at += *at == '#';
-        at += *at == ' ';
-        for (bool ended = false; *at != '\0' && !ended; at++) {
-            ended = *at == '\n';
-            story[used++] = *at;
-        }
-    }
-    if (used > 0) {
-        story[used] = '\0';
+    if (story != NULL)
         put_block(out, story);
-    }
-    free(story);
+    sqlite3_free(story);
 }
 
-static void put_plan(FILE *out, const struct farm_notes *notes,
-                     const struct farm_arguments *arguments)
+static void put_test(FILE *out, const char *path, const struct farm_arguments *arguments)
 {
-    const struct sim_program program = {.path = arguments->simulator,
-                                        .arguments = {.replay = notes->kept}};
     char replay[SIM_REPLAY_BYTES];
 
-    if (notes->kept != NULL) {
-        sim_replay_text(&program, &program.arguments.options, replay);
-        put_span(out, "Its regression test is ", notes->kept,
-                 ". Commit it, and replay it with:\n\n");
-        put_block(out, replay);
-    }
-    if (notes->text != NULL && strlen(notes->text) < BLOCK_BYTES) {
+    put_span(out, "Its regression test is ", path, ". Commit it, and replay it with:\n\n");
+    put_block(out, farm_plan_replay(arguments, path, replay));
+}
+
+static void put_plans(FILE *out, const struct farm_plan plans[FARM_PLANS_MAX],
+                      const struct farm_arguments *arguments)
+{
+    if (plans->kept != NULL)
+        put_test(out, plans->kept, arguments);
+    if (plans->text != NULL && strlen(plans->text) < BLOCK_BYTES) {
         fputs("<details><summary>The plan</summary>\n\n", out);
-        put_block(out, notes->text);
+        put_block(out, plans->text);
         fputs("</details>\n\n", out);
+    }
+    for (uint32_t i = 1; i < FARM_PLANS_MAX && plans[i].kept != NULL; i++) {
+        fputs("Other faults cause a failure with the same signature:\n\n", out);
+        put_story(out, &plans[i]);
+        put_test(out, plans[i].kept, arguments);
     }
 }
 
@@ -141,13 +134,12 @@ static void put_failure(FILE *out, struct farm_store *store, const struct farm_g
     put_span(out, " of ", group->scenario, ":\n\n");
     put_block(out, group->why);
     put_variation(out, store, group->signature, "By the values of `vary`:\n\n");
-    if (group->notes.text != NULL)
-        put_story(out, group->notes.text);
+    put_story(out, group->notes.plans);
     if (group->notes.no_plan != NULL)
         put_span(out, "It has no plan: ", group->notes.no_plan, "\n\n");
     fputs("Replay the seed with:\n\n", out);
     put_block(out, group->replay);
-    put_plan(out, &group->notes, arguments);
+    put_plans(out, group->notes.plans, arguments);
     char *const entry = farm_known_offer(store, group->signature);
     if (entry != NULL)
         put_span(out, "Its entry for `--known` is ", entry, ".\n\n");

@@ -140,7 +140,11 @@ static void put_groups(struct octo_json *object, struct farm_store *store)
         octo_json_text(&member, "replay", group.replay);
         octo_json_text(&member, "plan", group.notes.plan);
         octo_json_text(&member, "picture", group.notes.picture);
-        octo_json_text(&member, "regression_test", group.notes.kept);
+        octo_json_text(&member, "regression_test", group.notes.plans[0].kept);
+        struct octo_json tests = octo_json_open_list(&member, "regression_tests");
+        for (uint32_t i = 0; i < FARM_PLANS_MAX && group.notes.plans[i].kept != NULL; i++)
+            octo_json_text(&tests, NULL, group.notes.plans[i].kept);
+        octo_json_close(&tests);
         char *const entry = farm_known_offer(store, group.signature);
         octo_json_text(&member, "known_entry", entry);
         free(entry);

@@ -11,6 +11,7 @@ struct farm_page {
     FILE *out;
     const struct farm_summary *summary;
     struct farm_store *store;
+    const struct farm_arguments *arguments;
 };
 
 extern const char *const farm_page_style[]; /* CSS, in parts, NULL after the last */

@@ -74,6 +74,7 @@ const char *const farm_page_style[] = {
     ".replay{display:inline-block;background:var(--code);border:1px solid var(--line);"
     "border-radius:6px;padding:.15rem .6rem;user-select:all;-webkit-user-select:all;cursor:copy;"
     "white-space:pre-wrap;overflow-wrap:anywhere}\n"
+    ".story{display:block;white-space:pre-wrap;max-height:32rem;overflow:auto}\n"
     "td .replay{font-size:.78rem}\n"
     ".names{color:var(--soft);overflow-wrap:anywhere}\n"
     ".key{display:flex;flex-wrap:wrap;gap:.25rem 1.25rem;align-items:center;color:var(--soft);"

@@ -10,6 +10,7 @@
 #include "sim/main/report/markup.h"
 #include "sim/main/report/observations.h"
 #include "sim/farm/run/minimize.h"
+#include "sim/farm/run/plans.h"
 
 #define BAR_WIDTH   120u
 #define GROUPS_OPEN 5u
@@ -219,13 +220,31 @@ void farm_page_checks(const struct farm_page *page)
 /* ---- Groups of failures -----------------------------------------------------------------------
  */
 
-/* Shows the command that writes the run as a page. */
-static void put_picture_line(FILE *out, const struct farm_group *group)
+/* Shows the command that writes a run as a page. */
+static void put_picture_line(FILE *out, const char *replay, const char *name, uint64_t number)
 {
     char line[SIM_REPLAY_BYTES + 64];
-    (void)snprintf(line, sizeof line, "%s --html seed-%" PRIu64 ".html", group->replay,
-                   group->seed);
+    (void)snprintf(line, sizeof line, "%s --html %s-%" PRIu64 ".html", replay, name, number);
     farm_page_replay(out, line);
+}
+
+static void put_plan(const struct farm_page *page, const struct farm_plan *plan, uint64_t number)
+{
+    char *const story = farm_plan_story(plan->text), replay[SIM_REPLAY_BYTES];
+
+    if (plan->kept != NULL) {
+        fputs("</dd>\n<dt>regression test</dt><dd>", page->out);
+        markup_write(page->out, plan->kept);
+        fputs("</dd>\n<dt>look at the plan</dt><dd>", page->out);
+        put_picture_line(page->out, farm_plan_replay(page->arguments, plan->kept, replay), "plan",
+                         number);
+    }
+    if (story != NULL) {
+        fputs("</dd>\n<dt>story</dt><dd><code class=\"story\">", page->out);
+        markup_write(page->out, story);
+        fputs("</code>", page->out);
+    }
+    sqlite3_free(story);
 }
 
 /* Links to a file in the directory of the page. */
@@ -280,10 +299,8 @@ static void put_group(const struct farm_page *page, const struct farm_group *gro
         fputs("</dd>\n<dt>not minimized</dt><dd>", out);
         markup_write(out, group->notes.no_plan);
     }
-    if (group->notes.kept != NULL) {
-        fputs("</dd>\n<dt>regression test</dt><dd>", out);
-        markup_write(out, group->notes.kept);
-    }
+    for (uint32_t i = 0; i < FARM_PLANS_MAX; i++)
+        put_plan(page, &group->notes.plans[i], i + 1);
     char *const entry = farm_known_offer(page->store, group->signature);
     if (entry != NULL) {
         fputs("</dd>\n<dt>entry for --known</dt><dd>", out);
@@ -294,7 +311,7 @@ static void put_group(const struct farm_page *page, const struct farm_group *gro
     if (group->notes.picture != NULL)
         put_link(out, group->notes.picture);
     else
-        put_picture_line(out, group);
+        put_picture_line(out, group->replay, "seed", group->seed);
     fputs("</dd>\n</dl></details>\n", out);
 }
 

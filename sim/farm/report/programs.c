@@ -116,8 +116,9 @@ void farm_programs_next(FILE *out, struct farm_store *store)
 
     farm_groups_open(&rows, store);
     while (farm_groups_next(&rows, &group)) {
-        if (said || group.notes.known || group.notes.text != NULL || group.notes.kept != NULL ||
-            strcmp(group.verdict, "broken") != 0 || group.property == NULL ||
+        if (said || group.notes.known || group.notes.plans[0].text != NULL ||
+            group.notes.plans[0].kept != NULL || strcmp(group.verdict, "broken") != 0 ||
+            group.property == NULL ||
             strcmp(group.property, octo_property_text(OCTO_PROPERTY_NON_VACUOUS)) == 0)
             continue;
         if (never_starts(store, &group))

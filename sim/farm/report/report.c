@@ -127,8 +127,8 @@ static void print_failures(FILE *out, struct farm_store *store,
             farm_programs_kinds(out, store, programs, &group);
         if (group.notes.plan != NULL)
             fprintf(out, "    minimized plan: %s\n", group.notes.plan);
-        if (group.notes.kept != NULL)
-            fprintf(out, "    regression test: %s\n", group.notes.kept);
+        for (uint32_t i = 0; i < FARM_PLANS_MAX && group.notes.plans[i].kept != NULL; i++)
+            fprintf(out, "    regression test: %s\n", group.notes.plans[i].kept);
         if (group.notes.no_plan != NULL)
             fprintf(out, "    not minimized: %s\n", group.notes.no_plan);
         if (group.notes.picture != NULL)

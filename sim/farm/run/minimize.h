@@ -4,6 +4,7 @@
 #define OCTO_SIM_FARM_RUN_MINIMIZE_H
 
 #include "sim/farm/database/store.h"
+#include "sim/main/report/progress.h"
 
 #include <signal.h>
 
@@ -14,6 +15,6 @@
  * the reason instead. Once *stop is set, no more files are made. This may take minutes, so call it
  * outside of a transaction. Database errors stick in store->failed. */
 void farm_pictures_make(struct farm_store *store, const struct farm_arguments *arguments,
-                        const volatile sig_atomic_t *stop);
+                        struct sim_progress *progress, const volatile sig_atomic_t *stop);
 
 #endif

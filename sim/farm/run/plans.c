@@ -2,6 +2,7 @@
 
 #include "sim/base/save.h"
 #include "sim/main/run/plan_folder.h"
+#include "sim/min/job.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -42,6 +43,30 @@ char *farm_plan_read(const char *path)
         sqlite3_str_reset(text);
     (void)fclose(file);
     return sqlite3_str_finish(text);
+}
+
+char *farm_plan_story(const char *text)
+{
+    sqlite3_str *const story = sqlite3_str_new(NULL);
+
+    for (const char *at = min_plan_story(text != NULL ? text : ""); *at != '\0';) {
+        at += *at == '#';
+        at += *at == ' ';
+        const size_t size = strcspn(at, "\n");
+        sqlite3_str_appendf(story, "%.*s\n", (int)size, at);
+        at += size + (at[size] == '\n');
+    }
+    return sqlite3_str_finish(story);
+}
+
+const char *farm_plan_replay(const struct farm_arguments *arguments, const char *path,
+                             char replay[SIM_REPLAY_BYTES])
+{
+    const struct sim_program program = {.path = arguments->simulator,
+                                        .arguments = {.replay = path}};
+
+    sim_replay_text(&program, &program.arguments.options, replay);
+    return replay;
 }
 
 /* "machine: # seats are sold twice" becomes "machine-seats-are-sold-twice-". */

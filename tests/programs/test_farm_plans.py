@@ -1,0 +1,93 @@
+#!/usr/bin/env python3
+"""octo-farm --plans for programs (docs/farm.md): one plan for each defect, its progress, and the reports that name them."""
+import html
+import json
+import re
+import shlex
+import signal
+import subprocess
+import unittest
+
+from scenario import TOOLS, Case
+
+# The node promises each file before it syncs it, in a random order, and the check has one message for all of them.
+NODE = """[ -e began ] && exec sleep 1000
+for name in began {0}; do : >$name; done; sync
+for name in $(shuf -e {0}); do echo x >>$name; echo $name; sleep 0.01; sync; done
+exec sleep 1000"""
+CHECK = "while read name; do [ -s $name ] || { echo '<b>lost'; exit 1; }; done"
+FAULTS = "edition: 2\nfaults:\n  crash-at-io: on\n  power-loss: on\n"
+FARM = ["--scenario", "test.yaml", "--jobs", "1", "--plans", "plans"]
+
+
+class Plans(Case):
+    def system(self, *files):
+        self.scenario(node=NODE.format(" ".join(files)), more=FAULTS, time="100ms", **{"check-node": CHECK})
+
+    def farm(self, *words, status=1, **how):
+        return self.tool("octo-farm", *FARM, "--seeds", "1..96", "--db", "db", *words, status=status, **how)
+
+    def plans(self):
+        """Maps the path of each plan to the file that it loses."""
+        return {f"plans/{plan.name}": re.search(r"(?:loses|tears|zero|garbage).* (alpha|beta|gamma|delta)\b", plan.read_text())[1]
+                for plan in self.folder.glob("plans/*.plan")}
+
+    def test_each_defect_has_one_plan_in_every_report(self):
+        self.system("alpha", "beta")
+        done = self.farm("--html", "html", "--markdown", "md", "--junit", "xml", "--ndjson", "json")
+        plans = self.plans()
+        self.assertEqual(sorted(plans.values()), ["alpha", "beta"])
+        named = re.findall(r"regression test: (.*)", done.stdout)
+        self.assertCountEqual(named, plans)
+        group, = json.loads((self.folder / "json").read_text().splitlines()[-1])["groups"].values()
+        self.assertEqual((group["regression_test"], group["regression_tests"]), (named[0], named))
+        page, summary, junit = ((self.folder / name).read_text() for name in ("html", "md", "xml"))
+        self.assertNotIn("<b>lost", page)
+        for path in plans:
+            fault = re.search(r"Fault at.*", (self.folder / path).read_text())[0]
+            for report in html.unescape(page), summary:
+                self.assertIn(path, report)
+                self.assertIn(fault, report)
+            self.assertIn(f"regression test of its group: {path}", junit)
+        command = shlex.split(html.unescape(re.search(r"look at the plan</dt><dd><code[^>]*>(.*?)</code>", page)[1]))
+        self.tool(*command, status=1)
+        self.assertIn("</html>", (self.folder / "plan-1.html").read_text())
+        self.assertRegex(done.stderr, r"(?s)minimizing failure group 1 of 1: always: .*minimizing seed .*wrote plans/"
+                                      r".*minimizing seed .*wrote plans/")
+
+        # The folder's plans explain all runs. One that is missing comes back, also from the database alone.
+        again = self.farm()
+        self.assertEqual(self.plans(), plans)
+        self.assertNotIn("minimizing", again.stderr)
+        self.assertCountEqual(re.findall(r"regression test: (.*)", again.stdout), plans)
+        (self.folder / named[1]).unlink()
+        quiet = self.tool("octo-farm", "report", "--quiet", "--plans", "plans", "db", status=1)
+        self.assertEqual((sorted(self.plans().values()), quiet.stderr), (["alpha", "beta"], ""))
+
+    def test_a_signature_has_at_most_three(self):
+        self.system("alpha", "beta", "gamma", "delta")
+        self.farm()
+        plans = self.plans()
+        self.assertEqual((len(plans), len(set(plans.values()))), (3, 3))
+        self.farm()
+        self.assertEqual(self.plans(), plans)
+
+    def test_a_known_signature_has_none(self):
+        self.system("alpha", "beta")
+        (self.folder / "known").write_text("always: *\n")
+        self.assertNotIn("minimizing", self.farm("--known", "known", status=0).stderr)
+        self.assertEqual(self.plans(), {})
+
+    def test_an_interrupt_leaves_no_unfinished_plan(self):
+        """Each run takes so long that the signal comes first."""
+        self.scenario(node="dd if=/dev/zero of=/dev/null bs=1 count=20000; echo octo: violated x y", check="true")
+        with subprocess.Popen([TOOLS / "octo-farm", *FARM, "--seeds", "1..1"], cwd=self.folder, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE) as farm:
+            next(line for line in farm.stderr if "minimizing seed" in line)
+            farm.send_signal(signal.SIGINT)
+            self.assertIn("not minimized: the farm was interrupted", farm.stdout.read())
+        self.assertEqual((farm.returncode, self.plans()), (1, {}))
+
+
+if __name__ == "__main__":
+    unittest.main()
