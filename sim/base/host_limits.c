@@ -42,49 +42,66 @@ uint64_t sim_host_setting(const char *name)
     return number_read("/proc/sys", name, "");
 }
 
-/* ---- Memory cgroups -------------------------------------------------------------------------- */
+/* ---- Cgroups --------------------------------------------------------------------------------- */
+
+static bool is_listed(const char *controller, char *list)
+{
+    while (list != NULL) {
+        if (strcmp(strsep(&list, ","), controller) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Each line is ID:CONTROLLERS:PATH. The line of version 2 names no controllers. */
+void sim_cgroups_visit(const char *groups, const char *root, const char *controller,
+                       void (*visit)(const char *folder, void *context), void *context)
+{
+    FILE *const file = fopen(groups, "re");
+    char line[PATH_MAX], folder[PATH_MAX];
+
+    if (file == NULL)
+        return;
+    while (fgets(line, sizeof line, file) != NULL) {
+        char *group = line;
+        line[strcspn(line, "\n")] = '\0';
+        (void)strsep(&group, ":");
+        char *const list = strsep(&group, ":");
+        if (group == NULL || (list[0] != '\0' && !is_listed(controller, list)))
+            continue;
+        for (char *end = strchr(group, '\0'); end != NULL; end = strrchr(group, '/')) {
+            *end = '\0';
+            (void)snprintf(folder, sizeof folder, "%s/%s%s", root,
+                           list[0] != '\0' ? controller : "", group);
+            visit(folder, context);
+        }
+    }
+    (void)fclose(file);
+}
 
 struct cgroup {
     uint64_t kills; /* for lack of memory, whether the group or the host had none */
     uint64_t limit_bytes;
 };
 
-/* Returns true for version 1. */
-static bool cgroup_find(char folder[PATH_MAX])
+/* A folder has the files of either version 2 or version 1. */
+static void memory_add(const char *folder, void *context)
 {
-    FILE *const file = fopen("/proc/self/cgroup", "re");
-    char line[PATH_MAX / 2];
-    const char *old = NULL;
+    struct cgroup *const group = context;
+    const uint64_t limit =
+        number_read(folder, "memory.max", "") + number_read(folder, "memory.limit_in_bytes", "");
 
-    folder[0] = '\0';
-    if (file == NULL)
-        return false;
-    while (old == NULL && fgets(line, sizeof line, file) != NULL) {
-        line[strcspn(line, "\n")] = '\0';
-        if ((old = strstr(line, ":memory:")) != NULL)
-            (void)snprintf(folder, PATH_MAX, "/sys/fs/cgroup/memory%s", old + strlen(":memory:"));
-        else if (strncmp(line, "0::", 3) == 0)
-            (void)snprintf(folder, PATH_MAX, "/sys/fs/cgroup%s", line + 3);
-    }
-    (void)fclose(file);
-    return old != NULL;
+    group->kills += number_read(folder, "memory.events", "oom_kill ") +
+                    number_read(folder, "memory.oom_control", "oom_kill ");
+    if (limit != 0 && limit < group->limit_bytes)
+        group->limit_bytes = limit;
 }
 
-/* The limit may be that of an ancestor, and a container may see its own group as the root. */
 static struct cgroup cgroup_read(void)
 {
     struct cgroup group = {.limit_bytes = NO_LIMIT};
-    char folder[PATH_MAX];
-    const bool old = cgroup_find(folder);
 
-    for (char *slash; (slash = strrchr(folder, '/')) != NULL; *slash = '\0') {
-        const uint64_t limit =
-            number_read(folder, old ? "memory.limit_in_bytes" : "memory.max", "");
-        group.kills +=
-            number_read(folder, old ? "memory.oom_control" : "memory.events", "oom_kill ");
-        if (limit != 0 && limit < group.limit_bytes)
-            group.limit_bytes = limit;
-    }
+    sim_cgroups_visit("/proc/self/cgroup", "/sys/fs/cgroup", "memory", memory_add, &group);
     return group;
 }
 

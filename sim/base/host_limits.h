@@ -8,6 +8,13 @@
 /* sim_host_setting returns the number in a file below /proc/sys, or 0. */
 uint64_t sim_host_setting(const char *name);
 
+/* sim_cgroups_visit calls `visit` with the folder of a process's cgroup for one controller, and
+ * with those of its ancestors. `groups` is a file like /proc/self/cgroup, and `root` is where the
+ * cgroup file systems (version 1 or 2) are mounted. In a container, the lower folders may not
+ * exist. */
+void sim_cgroups_visit(const char *groups, const char *root, const char *controller,
+                       void (*visit)(const char *folder, void *context), void *context);
+
 /* sim_limit_of_signal returns the limit for which the host has killed a child with this signal, or
  * NULL. sim_limits_watch must precede the child's start. */
 void sim_limits_watch(void);

@@ -1,6 +1,7 @@
 #include "sim/run/search/cpus.h"
 
 #include "sim/base/clock.h"
+#include "sim/base/host_limits.h"
 #include "sim/sim.h"
 
 #include <limits.h>
@@ -30,8 +31,9 @@ static void read_text(const char *folder, const char *name, char text[LINE_BYTES
 
 /* Version 2 has "QUOTA PERIOD" in one file, version 1 has a file for each. Without a limit, the
  * quota is "max" or -1. */
-static uint32_t quota_of(const char *folder)
+static void quota_add(const char *folder, void *context)
 {
+    uint32_t *const least = context;
     char text[LINE_BYTES], *rest;
     read_text(folder, "cpu.max", text);
     const bool version_1 = text[0] == '\0';
@@ -41,58 +43,16 @@ static uint32_t quota_of(const char *folder)
     if (version_1)
         read_text(folder, "cpu.cfs_period_us", text);
     const long long period = strtoll(version_1 ? text : rest, NULL, 10);
-    if (quota <= 0 || period <= 0)
-        return UINT32_MAX;
-    return (uint32_t)octo_min_u64((uint64_t)((quota - 1) / period + 1), UINT32_MAX);
+    if (quota > 0 && period > 0)
+        *least = (uint32_t)octo_min_u64((uint64_t)((quota - 1) / period + 1), *least);
 }
 
-/* In a container, the lower directories of `group` may not exist, and the mount point is the
- * container's own cgroup. The walk upwards finds that too. `group` is overwritten. */
-static uint32_t quota_upwards(const char *root, const char *controller, char *group)
-{
-    char folder[PATH_MAX];
-    uint64_t least = UINT32_MAX;
-    for (;;) {
-        (void)snprintf(folder, sizeof folder, "%s%s%s", root, controller, group);
-        least = octo_min_u64(least, quota_of(folder));
-        char *const slash = strrchr(group, '/');
-        if (slash == NULL)
-            return (uint32_t)least;
-        *slash = '\0';
-    }
-}
-
-static bool lists_cpu(char *controllers)
-{
-    while (controllers != NULL) {
-        if (strcmp(strsep(&controllers, ","), "cpu") == 0)
-            return true;
-    }
-    return false;
-}
-
-/* Each line is ID:CONTROLLERS:PATH. The line of version 2 names no controllers. */
 uint32_t cpus_quota(const char *groups, const char *root)
 {
-    char line[PATH_MAX];
-    uint64_t least = UINT32_MAX;
-    FILE *file = fopen(groups, "re");
-    if (file == NULL)
-        return UINT32_MAX;
-    while (fgets(line, sizeof line, file) != NULL) {
-        char *group = line;
-        line[strcspn(line, "\n")] = '\0';
-        (void)strsep(&group, ":");
-        char *const controllers = strsep(&group, ":");
-        if (group == NULL)
-            continue;
-        if (controllers[0] == '\0')
-            least = octo_min_u64(least, quota_upwards(root, "", group));
-        else if (lists_cpu(controllers))
-            least = octo_min_u64(least, quota_upwards(root, "/cpu", group));
-    }
-    (void)fclose(file);
-    return (uint32_t)least;
+    uint32_t least = UINT32_MAX;
+
+    sim_cgroups_visit(groups, root, "cpu", quota_add, &least);
+    return least;
 }
 
 uint32_t cpus_usable(void)
