@@ -9,7 +9,6 @@ sim_sources = elf_sources + files(
   'base/names.c',
   'base/node_sets.c',
   'base/panic.c',
-  'base/save.c',
   'coverage/print.c',
   'coverage/summary.c',
   'coverage/table.c',

@@ -286,14 +286,13 @@ static bool write_page(const char *path, const struct options *options,
     errno = ENOMEM;
     bool wrote = view != NULL && (finding != NULL ? explain_finding_picture(view, history, finding)
                                                   : explain_picture(view, history, judgement));
-    FILE *const out = !wrote                  ? NULL
-                      : options->page != NULL ? options->page
-                                              : fopen(options->html, "w");
-    wrote = out != NULL && view_page(view, &about, out);
-    if (out != NULL)
-        wrote = fclose(out) == 0 && wrote;
+    if (wrote && options->page != NULL)
+        wrote = view_page(view, &about, options->page) && fflush(options->page) == 0;
+    else if (wrote)
+        wrote = view_save(view, &about, view_page, options->html);
     if (!wrote)
-        command_complain(&command, "cannot write '%s': %s", options->html, strerror(errno));
+        command_complain(&command, "cannot write '%s': %s", options->html,
+                         strerror(errno != 0 ? errno : ENOMEM));
     view_destroy(view);
     return wrote;
 }

@@ -85,18 +85,14 @@ static bool write_story(struct view *view, const struct view_about *about, FILE 
 
 /* Writes one output to a file, or to standard output if the path is "-". */
 static int write_to(const char *path, struct view *view, const struct view_about *about,
-                    bool (*write)(struct view *, const struct view_about *, FILE *))
+                    view_writer write)
 {
     const bool standard = command_output_is_standard(path);
     if (standard && write != write_story && isatty(STDOUT_FILENO) == 1) {
         command_complain(&command, "this output is not for a terminal: name a file");
         return EXIT_INPUT;
     }
-    errno = 0;
-    FILE *const out = standard ? stdout : fopen(path, "w");
-    bool wrote = out != NULL && write(view, about, out);
-    if (out != NULL && !standard)
-        wrote = fclose(out) == 0 && wrote;
+    const bool wrote = view_save(view, about, write, standard ? NULL : path);
     if (!wrote)
         command_complain(&command, "cannot write '%s': %s", path,
                          errno == 0 ? "no memory" : strerror(errno));

@@ -3,33 +3,44 @@
 #include "common/output/output.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+/* The owner of a descriptor would keep the old file, which may have no name either. */
+#define DESCRIPTORS "@(/dev/stderr|/dev/fd/+([0-9])|/proc/*/fd/+([0-9]))"
 
 bool save_is_whole(const char *path)
 {
     struct stat status;
 
     return path != NULL && !command_output_is_standard(path) &&
-           (stat(path, &status) == 0 ? S_ISREG(status.st_mode) : lstat(path, &status) != 0);
+           fnmatch(DESCRIPTORS, path, FNM_EXTMATCH) != 0 &&
+           (stat(path, &status) == 0 ? S_ISREG(status.st_mode)
+                                     : errno == ENOENT && lstat(path, &status) != 0);
 }
 
+/* A process in another container may have the same ID, so the name must be new. */
 static FILE *beside_open(struct save *save)
 {
     struct stat status;
     const bool exists = stat(save->path, &status) == 0;
+    unsigned number = (unsigned)getpid();
+    FILE *file;
 
+    (void)snprintf(save->place, sizeof save->place, "%s", save->path);
     if (exists && (access(save->path, W_OK) != 0 || realpath(save->path, save->place) == NULL))
         return NULL;
-    errno = ENAMETOOLONG;
-    if (!exists && snprintf(save->place, PATH_MAX, "%s", save->path) >= PATH_MAX)
-        return NULL;
-    (void)snprintf(save->beside, sizeof save->beside, "%s.%d.new", save->place, (int)getpid());
-    FILE *const file = fopen(save->beside, "w+e");
+    do
+        (void)snprintf(save->beside, sizeof save->beside, "%s.%u.new", save->place, number++);
+    while ((file = fopen(save->beside, "w+xe")) == NULL && errno == EEXIST);
     if (file != NULL && exists)
         (void)fchmod(fileno(file), status.st_mode & 07777);
-    return file == NULL && exists && errno != ENOSPC && errno != EDQUOT ? tmpfile() : file;
+    if (file != NULL || errno == ENOSPC || errno == EDQUOT || (!exists && errno != ENAMETOOLONG))
+        return file;
+    save->beside[0] = '\0';
+    return tmpfile();
 }
 
 bool save_begin(struct save *save, const char *path)
@@ -39,6 +50,20 @@ bool save_begin(struct save *save, const char *path)
                  : path != NULL ? command_output_open(path)
                                 : stdout;
     return save->file != NULL;
+}
+
+bool save_prepare(struct save *save, const char *path)
+{
+    const bool begun = save_begin(save, path);
+
+    if (save->is_whole)
+        save_drop(save);
+    return begun;
+}
+
+bool save_resume(struct save *save)
+{
+    return save->file != NULL || save_begin(save, save->path);
 }
 
 static bool overwrite(const char *path, FILE *from)
@@ -62,11 +87,13 @@ bool save_end(struct save *save, bool complete)
     if (!save->is_whole)
         return (save->path == NULL || fclose(file) == 0) && complete;
     /* Closing any descriptor makes a network file system report its delayed errors. */
-    complete = complete && close(dup(fileno(file))) == 0 &&
-               (rename(save->beside, save->place) == 0 || overwrite(save->place, file));
+    complete = complete && close(dup(fileno(file))) == 0;
+    const bool renamed = complete && rename(save->beside, save->place) == 0;
+    complete = renamed || (complete && overwrite(save->place, file));
     const int why = errno;
     (void)fclose(file);
-    (void)unlink(save->beside);
+    if (!renamed)
+        (void)unlink(save->beside);
     errno = why;
     return complete;
 }

@@ -4,9 +4,10 @@
  * old contents or the new ones, also if the writer is killed or the disk is full. Nothing is
  * synced. A file that is replaced keeps its mode, and a symbolic link to it stays a link.
  *
- * There are two exceptions. Standard output ("-"), a pipe, a device and a link to a missing file
- * are written directly. A writable file whose name cannot be replaced, such as a mount point or a
- * file in a read-only folder, is overwritten when the new contents are complete. */
+ * There are two exceptions. Standard output ("-"), a descriptor (/dev/fd/3), a pipe, a device and a
+ * link to a missing file are written directly. A writable file whose name cannot be replaced, such
+ * as a mount point or a file in a read-only folder, is overwritten when the new contents are
+ * complete. */
 #ifndef OCTO_SIM_BASE_SAVE_H
 #define OCTO_SIM_BASE_SAVE_H
 
@@ -29,6 +30,11 @@ bool save_is_whole(const char *path);
  * function returns false and sets errno. If programs run before the save ends, hide the new file
  * from them with programs_output_add(save->beside). */
 bool save_begin(struct save *save, const char *path);
+
+/* These split save_begin around long work, and have its errors. save_prepare finds a bad path at
+ * once, but leaves no new file that an interruption would strand. save_resume opens save->file. */
+bool save_prepare(struct save *save, const char *path) OCTO_MUST_USE;
+bool save_resume(struct save *save) OCTO_MUST_USE;
 
 /* save_end closes the file, and puts it in place if `complete` is true and every write succeeded.
  * Otherwise it discards the new file, and returns false with errno set by what failed. It also

@@ -1,6 +1,7 @@
 #include "sim/plan/portable.h"
 
 #include "sim/base/cache.h"
+#include "sim/base/save.h"
 #include "sim/base/host_memory.h"
 #include "sim/base/project.h"
 #include "sim/plan/parse.h"
@@ -51,13 +52,8 @@ static void origin_note(const struct plan_folders *folders)
     char path[PATH_MAX];
 
     origin_read(folders->cache, digest, path);
-    if (path[0] != '\0' || !origin_path(folders->cache, digest, path) || !cache_folders_make(path))
-        return;
-    FILE *const file = fopen(path, "we");
-    if (file == NULL)
-        return;
-    fputs(folders->project, file);
-    (void)fclose(file);
+    if (path[0] == '\0' && origin_path(folders->cache, digest, path) && cache_folders_make(path))
+        (void)!save_text(path, folders->project);
 }
 
 /* Writes the cache of a command's folder or, for any other, that of this process, or "". */

@@ -13,7 +13,7 @@ view_sources = files('base64.c', 'clients.c', 'faults.c', 'history.c', 'line.c',
   'output.c', 'routine.c', 'story_clues.c', 'story_words_programs.c', 'story_files.c', 'story_programs.c', 'story_roots.c',
   'story_stacks.c', 'story_steps.c', 'story_verdict.c',
   'story_old_verdict.c', 'story_rounds.c', 'story_words.c', 'story_words_raft.c',
-  'story_words_server.c', 'story_words_storage.c', 'tables.c') + log_line_sources + files('../base/fault_kinds.c') + [view_page]
+  'story_words_server.c', 'story_words_storage.c', 'tables.c') + log_line_sources + files('../base/fault_kinds.c', '../base/save.c') + [view_page]
 view_lib = static_library('octo-view-model', view_sources, include_directories: root,
   dependencies: lz4, c_args: strict + ['-D_GNU_SOURCE'])
 view = declare_dependency(link_with: view_lib, include_directories: root, dependencies: [lz4, common])

@@ -7,8 +7,10 @@
 
 #include "common/json/json.h"
 #include "sim/base/fault_kinds.h"
+#include "sim/base/save.h"
 #include "sim/view/story.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -378,4 +380,15 @@ bool view_page(struct view *view, const struct view_about *about, FILE *out)
     base64_end(&base64);
     (void)fwrite(view_page_tail, 1, view_page_tail_bytes, out);
     return fflush(out) == 0 && ferror(out) == 0;
+}
+
+bool view_save(struct view *view, const struct view_about *about, view_writer write,
+               const char *path)
+{
+    struct save save;
+
+    if (!save_begin(&save, path))
+        return false;
+    errno = 0;
+    return save_end(&save, write(view, about, save.file));
 }

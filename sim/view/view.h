@@ -62,6 +62,12 @@ bool view_page(struct view *view, const struct view_about *about, FILE *out)
 bool view_perfetto(struct view *view, FILE *out) __attribute__((warn_unused_result));
 bool view_shiviz(struct view *view, FILE *out) __attribute__((warn_unused_result));
 
+/* view_save saves what `write` writes, as sim/base/save.h describes. After an error, it returns
+ * false and sets errno, which is 0 if `write` has given no reason. */
+typedef bool (*view_writer)(struct view *view, const struct view_about *about, FILE *out);
+bool view_save(struct view *view, const struct view_about *about, view_writer write,
+               const char *path) __attribute__((warn_unused_result));
+
 /* This is the set of the kinds of line that programs print in a run without faults. A zeroed one is
  * empty. view_routine_add takes the node and the text of each `log` event of that run.
  *

@@ -488,6 +488,21 @@ class Plans(FolderCase):
         execute(PROGRAM, "--seed", 11, *SMALL, "--record", longest, status=0)
         self.assertEqual(longest.read_bytes(), self.plan.read_bytes())
 
+    def test_a_recording_goes_to_a_descriptor_or_to_a_new_file_with_the_longest_name(self):
+        longest = self.home / ("x" * 255)
+        execute(PROGRAM, "--seed", 11, *SMALL, "--record", longest, status=0)
+        for create in tempfile.TemporaryFile, tempfile.NamedTemporaryFile:
+            with create(dir=self.home) as file:
+                execute(PROGRAM, "--seed", 11, *SMALL, "--record", f"/dev/fd/{file.fileno()}", status=0,
+                        pass_fds=[file.fileno()])
+                self.assertEqual(file.read(), longest.read_bytes())
+
+    def test_a_recording_spares_the_unfinished_file_of_a_process_with_the_same_id(self):
+        execute("sh", "-c", 'echo another >"$0.$$.new"; exec "$@"', self.plan, PROGRAM, "--seed", 11, *SMALL,
+                "--record", self.plan, status=0)
+        self.assertTrue(self.plan.read_text().startswith("octo-plan"))
+        self.assertEqual([path.read_text() for path in self.home.glob("*.new")], ["another\n"])
+
     def test_a_line_that_is_taken_out_changes_the_run(self):
         _, run = run_json("--seed", 11, *SMALL, "--faults", "all", "--record", self.plan)
         lines = self.plan.read_text().splitlines()

@@ -7,10 +7,12 @@ import json
 import re
 import resource
 import shutil
+import signal
+import subprocess
 import time
 import unittest
 
-from scenario import Case
+from scenario import TOOLS, Case
 
 BUSY = "i=0; while [ $i -lt 20000 ]; do i=$((i + 1)); done"
 
@@ -137,6 +139,37 @@ class Jobs(SearchCase):
                       time="100ms")
         next(seed for seed in self.seeds_until("a failure") if self.run_seed("--record", "a.plan", seed=seed)["verdict"] != "ok")
         self.assertRegex(self.alike("a.plan", "--near", 24)[0], r"(?s)^[1-9]\d* of 24 tries .*  first  .*  other  ")
+
+
+class Files(SearchCase):
+    def test_a_page_replaces_a_file_completely_or_not_at_all(self):
+        def files_limit():
+            signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
+            resource.setrlimit(resource.RLIMIT_FSIZE, (200, 200))
+
+        run = "--seed", 1, "--nodes", 1, "--ops", 20
+        self.tool("octo-sim", *run, "--trace", "trace", status=0)
+        (self.folder / "history").write_text("{:process 0 :type :invoke :f :write :value 1}\n"
+                                             "{:process 0 :type :ok :f :write :value 1}\n")
+        page = self.folder / "page.html"
+        for status, *words in ([2, "octo-sim", *run, "--html"], [2, "octo-view", "trace", "-o"],
+                               [3, "octo-check", "history", "--html"]):
+            with self.subTest(words):
+                page.write_text("an earlier page")
+                self.assertIn("File too large", self.tool(*words, page, status=status, preexec_fn=files_limit).stderr)
+                self.assertEqual((page.read_text(), list(self.folder.glob("*.new"))), ("an earlier page", []))
+                self.tool(*words, page, status=0)
+                self.assertIn("</html>", page.read_text())
+
+    def test_a_run_that_is_killed_leaves_no_bundle_or_page(self):
+        """The trace is larger than the pipe, so the run cannot end."""
+        self.scenario(check="yes a line of the trace | head -n 20000", time="100ms")
+        words = TOOLS / "octo-sim", "test.yaml", "--seed", "1", "--pack", "a.bundle", "--html", "a.html", "--trace", "-"
+        with subprocess.Popen(words, cwd=self.folder, stdout=subprocess.PIPE) as process:
+            began = process.stdout.read(1)
+            process.kill()
+        self.assertTrue(began)
+        self.assertEqual(list(self.folder.glob("a.*")), [])
 
 
 if __name__ == "__main__":

@@ -21,7 +21,7 @@ bool sim_pack_begin(const char *name, const struct octo_sim_options *options, co
     }
     if (strcmp(path, "-") == 0)
         return cannot_write(name, path, "--pack needs the name of a file");
-    if (!plan_watch(true) || !save_begin(output, path))
+    if (!plan_watch(true) || !save_prepare(output, path))
         return cannot_write(name, path, strerror(errno));
     programs_output_add(output->beside);
     return true;
@@ -31,8 +31,10 @@ bool sim_pack_end(const char *name, const struct octo_plan *plan, uint64_t hash,
                   struct save *output, FILE *listing)
 {
     char error[BUNDLE_ERROR_BYTES];
-    const bool packed = plan_pack(plan, hash, output->file, listing, error);
 
+    if (!save_resume(output))
+        return cannot_write(name, output->path, strerror(errno));
+    const bool packed = plan_pack(plan, hash, output->file, listing, error);
     return save_end(output, packed) ||
            cannot_write(name, output->path, packed ? strerror(errno) : error);
 }

@@ -28,14 +28,6 @@
 
 /* ---- Trials ---------------------------------------------------------------------------------- */
 
-static bool plan_save(const struct sim_program *program, struct octo_plan *plan, const char *path)
-{
-    if (octo_plan_named(plan, program->arguments.scenario_name) && sim_plan_save(plan, path))
-        return true;
-    sim_complain(program, "cannot write '%s': %s", path, strerror(errno));
-    return false;
-}
-
 static void failure_report(struct sweep *sweep, struct run_result *outcome,
                            struct octo_plan *recording)
 {
@@ -45,7 +37,9 @@ static void failure_report(struct sweep *sweep, struct run_result *outcome,
     sim_progress_clear(&sweep->progress);
     (void)snprintf(path, sizeof path, "%s/run-%" PRIu64 ".plan", replayer.arguments.sweep,
                    sweep->runs);
-    if (!plan_save(&replayer, recording, path)) {
+    if (!octo_plan_named(recording, replayer.arguments.scenario_name) ||
+        !sim_plan_save(recording, path)) {
+        sim_complain(&replayer, "cannot write '%s': %s", path, strerror(errno));
         sweep->error = SIM_EXIT_USAGE;
         return;
     }

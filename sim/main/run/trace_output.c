@@ -12,21 +12,11 @@
 
 #define TRACE_BUFFER_BYTES (1u << 20)
 
-static void complain(const struct sim_program *program, const char *flag, const char *path)
+static bool complain(const struct sim_program *program, const char *flag, const char *path)
 {
     sim_complain(program, "cannot write '%s': %s; %s needs a file that can be written, or -", path,
                  strerror(errno), flag);
-}
-
-static bool open_file(const struct sim_program *program, const char *flag, const char *path,
-                      FILE **file)
-{
-    if (path == NULL)
-        return true;
-    *file = command_output_is_standard(path) ? stdout : fopen(path, "w");
-    if (*file == NULL)
-        complain(program, flag, path);
-    return *file != NULL;
+    return false;
 }
 
 bool sim_watching_open(const struct sim_program *program, struct sim_watching *watching)
@@ -35,19 +25,19 @@ bool sim_watching_open(const struct sim_program *program, struct sim_watching *w
     const struct sim_arguments *const arguments = &program->arguments;
 
     *watching = (struct sim_watching){.trace = NULL};
-    if (!open_file(program, "--trace", arguments->trace, &watching->trace) ||
-        !open_file(program, "--html", arguments->html, &watching->page))
-        return false;
-    if (watching->trace != NULL) {
+    if (arguments->trace != NULL) {
+        watching->trace =
+            command_output_is_standard(arguments->trace) ? stdout : fopen(arguments->trace, "w");
+        if (watching->trace == NULL ||
+            (watching->lines = sim_shared_map(sizeof *watching->lines)) == NULL)
+            return complain(program, "--trace", arguments->trace);
         (void)setvbuf(watching->trace, buffer, _IOFBF, sizeof buffer);
-        watching->lines = sim_shared_map(sizeof *watching->lines);
-        if (watching->lines == NULL) {
-            complain(program, "--trace", arguments->trace);
-            return false;
-        }
     }
-    if (watching->page != NULL)
-        watching->view = view_create();
+    if (arguments->html == NULL)
+        return true;
+    if (!save_prepare(&watching->page, arguments->html))
+        return complain(program, "--html", arguments->html);
+    watching->view = view_create();
     return true;
 }
 
@@ -93,8 +83,8 @@ const struct octo_watch *sim_watching_begin(struct sim_watching *watching,
         watching->skip = sim_crash_flushed() ? lines->buffered : lines->flushed;
         lines->buffered = lines->flushed = watching->skip;
     }
-    return watching->trace != NULL || watching->page != NULL || needs_text ? &watching->watch
-                                                                           : NULL;
+    return watching->trace != NULL || watching->page.path != NULL || needs_text ? &watching->watch
+                                                                                : NULL;
 }
 
 /* Such a line passes on to the story what the minimizer has found out. */
@@ -129,19 +119,17 @@ static void last_lines(const struct sim_program *program, struct sim_watching *w
     octo_sim_last_lines(&outcome->sim, command, &watch);
 }
 
-static bool close_file(const struct sim_program *program, const char *flag, const char *path,
-                       FILE *file)
+static bool close_trace(const struct sim_program *program, FILE *file)
 {
     errno = 0;
-    const bool wrote = fflush(file) == 0 && ferror(file) == 0;
-    if (!wrote)
-        complain(program, flag, path);
+    const bool wrote = (fflush(file) == 0 && ferror(file) == 0) ||
+                       complain(program, "--trace", program->arguments.trace);
     if (file != stdout)
         (void)fclose(file);
     return wrote;
 }
 
-static bool write_page(const struct sim_program *program, const struct sim_watching *watching,
+static bool write_page(const struct sim_program *program, struct sim_watching *watching,
                        const struct run_result *outcome)
 {
     const struct sim_arguments *const arguments = &program->arguments;
@@ -152,10 +140,14 @@ static bool write_page(const struct sim_program *program, const struct sim_watch
                    (unsigned long long)outcome->options.seed, outcome->options.node_count,
                    outcome->options.host == OCTO_SIM_HOST_SERVER ? "servers" : "nodes");
     const struct view_about about = {.title = title, .whole = arguments->replay != NULL};
-    if (watching->view != NULL && view_page(watching->view, &about, watching->page))
-        return true;
-    if (ferror(watching->page) != 0)
-        return true; /* close_file reports the error */
+    struct save *const page = &watching->page;
+    (void)fflush(stdout); /* The page may follow other output there. */
+    if (!save_resume(page))
+        return complain(program, "--html", page->path);
+    if ((watching->view != NULL && view_page(watching->view, &about, page->file)) ||
+        ferror(page->file) != 0)
+        return save_end(page, true) || complain(program, "--html", page->path);
+    save_drop(page);
     sim_complain(program, "cannot write the page: the run is too long, or memory ran out");
     return false;
 }
@@ -163,19 +155,13 @@ static bool write_page(const struct sim_program *program, const struct sim_watch
 bool sim_watching_close(const struct sim_program *program, struct sim_watching *watching,
                         const struct run_result *outcome)
 {
-    const struct sim_arguments *const arguments = &program->arguments;
-    bool good = true;
-
-    if (watching->trace == NULL && watching->page == NULL)
+    if (watching->trace == NULL && watching->page.path == NULL)
         return true;
     watching->skip = 0;
     last_lines(program, watching, outcome);
-    if (watching->trace != NULL)
-        good = close_file(program, "--trace", arguments->trace, watching->trace);
-    if (watching->page != NULL) {
+    bool good = watching->trace == NULL || close_trace(program, watching->trace);
+    if (watching->page.path != NULL)
         good = write_page(program, watching, outcome) && good;
-        good = close_file(program, "--html", arguments->html, watching->page) && good;
-    }
     view_destroy(watching->view);
     sim_shared_unmap(watching->lines, sizeof *watching->lines);
     return good;

@@ -2,6 +2,7 @@
 #ifndef OCTO_SIM_MAIN_RUN_TRACE_OUTPUT_H
 #define OCTO_SIM_MAIN_RUN_TRACE_OUTPUT_H
 
+#include "sim/base/save.h"
 #include "sim/main/run/outcome.h"
 
 struct view;
@@ -13,7 +14,8 @@ struct sim_trace_lines {
 };
 
 struct sim_watching {
-    FILE *trace, *page; /* NULL: not wanted */
+    FILE *trace;      /* NULL: not wanted */
+    struct save page; /* It is wanted if it has a path. */
     struct view *view;
     struct octo_watch watch;
     const struct octo_plan *plan; /* NULL: a seed runs */

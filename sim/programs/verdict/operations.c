@@ -1,8 +1,8 @@
 /* The history of a run: the operations that programs print, or that Octo has them perform.
  *
  * The order of the lines is the order of the history, because one thread runs at a time. */
-#include "common/output/output.h"
 #include "sim/base/arrays.h"
+#include "sim/base/save.h"
 #include "sim/faults/claim.h"
 #include "sim/history/edn.h"
 #include "sim/programs/verdict/verdict.h"
@@ -553,11 +553,11 @@ void operations_end(struct octo_world *world)
 {
     struct printed_history *const history = &run_of(world)->judgement->history;
     const char *const path = world->hooks.diagnostics.history;
-    FILE *const file = path != NULL ? command_output_open(path) : NULL;
+    struct save save;
 
-    if (file != NULL)
-        history_edn_write(world, file);
-    if (path != NULL && (file == NULL || fclose(file) != 0))
+    if (path != NULL && save_begin(&save, path))
+        history_edn_write(world, save.file);
+    if (path != NULL && !save_end(&save, true))
         inspection_fail(world, path, errno);
     free(history->text);
     free(history->events);

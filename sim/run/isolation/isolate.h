@@ -25,7 +25,7 @@ bool sim_isolation_read(struct sim_isolation *isolation, const struct octo_machi
 /* sim_isolate_call calls body. No C++ exception unwinds out of it. */
 void sim_isolate_call(void (*body)(void *context), void *context);
 
-/* The worker pool of the minimizer and of the farm. Each worker exchanges messages with its parent
+/* The workers of the minimizer and of searches. Each worker exchanges messages with its parent
  * over a socket, dies with its parent, and ignores Ctrl-C, which the parent handles. */
 #define SIM_WORKERS_MAX 1024u
 struct sim_workers {
