@@ -2,6 +2,7 @@
 
 #include "sim/farm/database/signatures.h"
 
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -106,16 +107,18 @@ static const char *word_read(const char *at, sqlite3_str *out)
 
 char *farm_replay_value(const char *replay, const char *flag)
 {
-    const size_t size = strlen(flag);
+    const char *found = NULL;
 
-    for (const char *at = replay; *(at = word_read(at, NULL)) != '\0';) {
-        if (strncmp(++at, flag, size) != 0 || at[size] != ' ')
-            continue;
-        sqlite3_str *const value = sqlite3_str_new(NULL);
-        (void)word_read(at + size + 1, value);
-        return sqlite3_str_finish(value);
+    for (const char *at = word_read(replay, NULL); *at != '\0'; at = word_read(at + 1, NULL)) {
+        if (fnmatch(" --@(scenario|known|seed|nodes|ops|host) *", at, FNM_EXTMATCH) != 0)
+            return NULL;
+        const bool wanted = strncmp(at + 1, flag, strlen(flag)) == 0;
+        at = strchr(at + 1, ' ');
+        found = wanted ? at + 1 : found;
     }
-    return NULL;
+    sqlite3_str *const value = sqlite3_str_new(NULL);
+    (void)word_read(found != NULL ? found : "", value);
+    return sqlite3_str_finish(value);
 }
 
 /* The replay command also has the sizes that the seed drew. `usual` is the scenario's size, which

@@ -106,7 +106,7 @@ bool farm_groups_next(struct farm_rows *rows, struct farm_group *group);
 
 /* A database has some settings of a run only in its replay command. farm_replay_host returns the
  * host. farm_replay_value returns the value of a flag such as "--scenario", without its quotes, or
- * NULL if there is none; sqlite3_free it. */
+ * NULL if there is none or the command has a flag that no farm writes; sqlite3_free it. */
 enum octo_sim_host farm_replay_host(const char *replay);
 char *farm_replay_value(const char *replay, const char *flag);
 
