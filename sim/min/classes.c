@@ -59,31 +59,41 @@ static void line_kill(struct octo_plan_line *line)
         plan_line_unset(line, VALUE_LOSES);
     } else if (line->key.purpose == OCTO_DECIDE_IO_FAULT) {
         plan_line_set(line, VALUE_HOW, IO_KILL);
+        plan_line_unset(line, VALUE_OPERATIONS);
     } else if (line->key.purpose == OCTO_DECIDE_ENGINE) {
         plan_line_set(line, VALUE_HOW, LAST_RESTART_KILL);
     }
 }
 
+static void classes_kill(struct min_search *search, fault_set classes)
+{
+    struct octo_plan plan = min_plan_copy(&search->best);
+    const bool any = (classes_of(&plan) & classes) != 0;
+
+    if (fault_set_has(classes, FAULT_CLASS_POWER_LOSS))
+        (void)min_lines_drop(&plan, plan_is_outcome);
+    for (uint32_t i = 0; i < plan.count; i++) {
+        if ((class_of(&plan, i) & classes) != 0)
+            line_kill(&plan.lines[i]);
+    }
+    (void)min_try(search, &plan, any ? MIN_ORDERS : 0, "deleting");
+}
+
+/* Beside other faults, a disk error may only be what makes its node exit and start again. */
 void min_restarts_kill(struct min_search *search)
 {
-    static const enum fault_class ways[][2] = {
-        {FAULT_CLASS_POWER_LOSS, FAULT_CLASS_LAST_POWER_LOSS},
-        {FAULT_CLASS_SIGTERM, FAULT_CLASS_LAST_SIGTERM}};
-    const struct octo_sim_options *const options = &search->best.options;
+    const fault_set errors = FAULT_SET(FAILED_WRITE) | FAULT_SET(FAILED_SYNC) |
+                             FAULT_SET(DISK_ERROR) | FAULT_SET(FULL_DISK);
+    const fault_set stops =
+        fault_set_whole(FAULT_SET(KILL) | FAULT_SET(SIGTERM) | FAULT_SET(POWER_LOSS));
 
-    for (size_t way = 0; way < 2 && options->tuning.kinds[OCTO_FAULT_KILL] != OCTO_SIM_KIND_OFF;
-         way++) {
-        const fault_set classes = fault_set_of(ways[way][0]) | fault_set_of(ways[way][1]);
-        struct octo_plan plan = min_plan_copy(&search->best);
-        const bool any = (classes_of(&plan) & classes) != 0;
-        if (way == 0)
-            (void)min_lines_drop(&plan, plan_is_outcome);
-        for (uint32_t i = 0; i < plan.count; i++) {
-            if ((class_of(&plan, i) & classes) != 0)
-                line_kill(&plan.lines[i]);
-        }
-        (void)min_try(search, &plan, any ? MIN_ORDERS : 0, "deleting");
-    }
+    if (search->best.options.tuning.kinds[OCTO_FAULT_KILL] == OCTO_SIM_KIND_OFF)
+        return;
+    classes_kill(search, fault_set_whole(FAULT_SET(POWER_LOSS)));
+    classes_kill(search, fault_set_whole(FAULT_SET(SIGTERM)));
+    const fault_set others = classes_of(&search->best) & ~errors & ~FAULT_SET_TIMING;
+    if (others != 0 && (others & stops) == 0)
+        classes_kill(search, errors);
 }
 
 /* ---- The order of the steps ------------------------------------------------------------------ */

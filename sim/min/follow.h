@@ -180,7 +180,7 @@ void min_victim_guess(struct min_search *search);
 void min_classes(struct min_search *search, fault_set suspects);
 void min_end_cut(struct min_search *search);
 
-/* min_restarts_kill turns all power losses, and then all SIGTERMs, into kills if the failure stays.
+/* min_restarts_kill turns power losses, SIGTERMs and disk errors into kills if the failure stays.
  */
 void min_restarts_kill(struct min_search *search);
 
