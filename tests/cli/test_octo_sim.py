@@ -166,7 +166,7 @@ class Usage(unittest.TestCase):
             self.assertRegex(done.stdout, rf"(?s)Exit status.*\b{word} ")
         self.assertEqual(help_flags(), {
             "--env", "--history", "--keep", "--sweep", "--calls", "--memory-hash", "--cost", "--coverage", "--coverage-only",
-            "--no-checkpoints", "--counters", "--jobs", "--schema", "--init",
+            "--no-checkpoints", "--counters", "--jobs", "--schema", "--init", "--findings",
             "--seed", "--seeds", "--for", "--keep-going", "--known", "--fail-on-warning", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
             "--io-errors", "--crash-cycles", "--machine-memory", "--file-system", "--unbounded", "--trace", "--try", "--html", "--record", "--replay", "--strict",
             "--pack", "--near", "--verify", "--tries", "--no-search", "--stall", "--limit", "--date", "--print-scenario", "--exec", "--stacks", "--gdb",
