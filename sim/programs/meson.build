@@ -72,6 +72,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'tracer/patches.c', 'tracer/processor.c', 'tracer/rewind.c', 'tracer/run.c', 'tracer/sites.c', 'tracer/spin.c',
     'tracer/stacks.c', 'tracer/startup.c', 'tracer/storage.c', 'tracer/traps.c', 'tracer/trial.c', 'tracer/vdso.c',
     'tracer/vsyscall.c', 'tracer/watches.c',
+    'verdict/ages.c',
     'verdict/assertions.c', 'verdict/causes.c', 'verdict/census.c', 'verdict/clues.c', 'verdict/deliveries.c',
     'verdict/exit_report.c', 'verdict/harms.c', 'verdict/history_check.c', 'verdict/holders.c', 'verdict/operations.c',
     'verdict/losses.c', 'verdict/participation.c', 'verdict/stacks.c',

@@ -197,6 +197,49 @@ class Reports(Served):
                 self.assertRegex(self.report(), r"(?m)^  age +the write was 4\d\d ms old when n1 was killed at 15\d\d ms$")
                 self.assertEqual(HINT in self.report(), workload in ("set", "log", "queue"))
 
+    def test_the_transfers_of_a_bank_have_an_age_if_they_explain_all_balances(self):
+        wrong, transfers = "consistency: wrong-balance", (op("100ms", "transfer 2 3 1"), op("1s", "transfer 0 1 5"))
+        self.served(None, "bank")
+        self.replay(*transfers, crash("1500ms"), op("2s", "read"), op("3s", "transfer 0 1 5"), expect=wrong)
+        self.assertRegex(self.report(), r"without the transfer of 5 from account 0 to 1\n"
+                                        r"  age +the write was 4\d\d ms old when n1 was killed at 1500 ms\n")
+        self.assertNotIn("may-lose", self.report())
+        self.replay(*transfers, crash("1500ms", "terminate"), expect=wrong)
+        self.assertNotIn("  age ", self.report())
+        self.served(None, "bank", "forgets")
+        self.replay(*transfers, crash("1500ms"), expect=wrong)
+        self.assertRegex(self.report(), r"transfer of 1 from account 2 to 3 and the next 1\n  age +the write was 13\d\d ms old")
+
+    def test_a_transfer_that_either_of_two_crashes_may_have_taken_has_no_age(self):
+        self.served(None, "bank", node="if test -s journal && ! test -e once; then : >once; : >journal; fi; "
+                                       "exec $OCTO_FILES/workloads serve bank")
+        self.replay(op("1s", "transfer 0 1 5"), crash("1500ms"), op("2s", "read"), op("3s", "transfer 0 1 5"), crash("4s"),
+                    expect="consistency: wrong-balance")
+        self.assertNotIn("  age ", self.report())
+
+    def stored(self, node, **keys):
+        shutil.copy(BUILD / "tests/store", self.folder)
+        self.scenario(node=node, workload="store", functions="put, get, delete, scan", time="5s",
+                      more="schedule: {from: 10ms, to: 5s}\nfaults: {kill: on}\n", **keys)
+
+    def test_the_changes_of_a_store_have_an_age(self):
+        self.stored("MISTAKE=logs-no-deletes exec $OCTO_FILES/store", **{"power-losses": "off"})
+        lines = op("100ms", "put 2 1 4"), op("1s", "delete 2")
+        self.replay(*lines, crash("1500ms"), op("2s", "get 2"), expect="consistency: resurrected")
+        self.assertRegex(self.report(), r"(?m)^  age +the write was 4\d\d ms old when n1 was killed at 1500 ms$")
+        self.assertNotIn("may-lose", self.report())
+        self.replay(*lines, op("1500ms", "reopen"), expect="consistency: resurrected")
+        self.assertNotIn("  age ", self.report())
+        for power, crashed in ("off", "was killed"), ("on", "lost power"):  # This crash precedes the last reads.
+            self.stored("MISTAKE=logs-no-deletes exec $OCTO_FILES/store", **{"power-losses": power})
+            self.replay(*lines, expect="consistency: resurrected")
+            self.assertRegex(self.report(), rf"  age +the write was \d+ ms old when n1 {crashed} at")
+
+    def test_a_store_is_blamed_for_the_crash_after_the_last_read_of_the_write(self):
+        self.stored("test -e twice && rm log; test -e once && : >twice; : >once; exec $OCTO_FILES/store")
+        self.replay(op("100ms", "put 2 1 4"), crash("500ms"), crash("1500ms"), op("2s", "get 2"), expect=LOST)
+        self.assertRegex(self.report(), r"was 13\d\d ms old when n1 was killed at 1500 ms\n")
+
     def test_a_write_that_was_only_read(self):
         self.served(None, flaws="truncates doubts")
         self.replay(ADDS[0], op("1s", "add 6"), op("1100ms", "read"), crash("3s"), expect=LOST)

@@ -1,6 +1,7 @@
 /* A checker reports one final read that lacks a write. This looks at the final reads of the other
  * nodes, and so tells a replica that only lags from a write that every node has lost. */
 #include "sim/base/arrays.h"
+#include "sim/programs/verdict/ages.h"
 #include "sim/programs/verdict/verdict.h"
 
 #include <inttypes.h>
@@ -218,7 +219,13 @@ void holders_explain(struct octo_world *world, const struct history *history,
                      const struct octo_ops_finding *finding)
 {
     nodes_explain(world, history, finding);
-    if (finding->citation_count >= 2)
+    if (finding->citation_count < 2)
+        return;
+    if (history->model == HISTORY_MODEL_STORE)
+        ages_explain_store(world, history, finding);
+    else if (strcmp(finding->anomaly, "wrong-balance") == 0)
+        ages_explain_bank(world, history, finding->citations[finding->citation_count - 1].op);
+    else
         age_explain(world, history, finding);
 }
 

@@ -8,6 +8,7 @@
 #include "sim/programs/kinds/store/calls.h"
 #include "sim/programs/kinds/store/rereads.h"
 #include "sim/programs/kinds/store/warnings.h"
+#include "sim/programs/verdict/losses.h"
 #include "sim/scenario/quirks.h"
 #include "sim/workload/clients.h"
 #include "sim/workload/generated/store_load.h"
@@ -319,6 +320,13 @@ static void work_begin(struct octo_world *world)
         op_lines_ended(&side->lines, world, 0, op.slot);
 }
 
+/* This is no fault of the plan, but it may take writes like one. */
+static void store_kill(struct octo_world *world, const char *how)
+{
+    losses_fault(world, OCTO_FAULT_KILL, NODE);
+    node_stopped(world, NODE, 0, how);
+}
+
 /* The second crash shows whether the store keeps what it has written after the first. */
 static void final_begin(struct octo_world *world)
 {
@@ -339,7 +347,7 @@ static void final_begin(struct octo_world *world)
          programs_enable(&world->options, OCTO_FAULT_CRASH_AT_IO)))
         node_unplug(world, NODE);
     else if (programs_enable(&world->options, OCTO_FAULT_KILL))
-        node_stopped(world, NODE, 0, "it is killed, for the last reads");
+        store_kill(world, "it is killed, for the last reads");
     else
         store_close(world);
 }
@@ -529,7 +537,7 @@ static void hang_note(struct octo_world *world)
         recovery_time(world) / (uint64_t)OCTO_MS,
         store->garbled ? ", but a line that is not JSON" : "",
         deadlock_clause(world, NODE, deadlock), last_line_clause(world, NODE, line));
-    node_stopped(world, NODE, 0, "it is killed, because it hangs");
+    store_kill(world, "it is killed, because it hangs");
 }
 
 static void store_look(struct octo_world *world)
