@@ -165,6 +165,8 @@ static void use_write(struct writer *writer, const struct programs *programs, co
         return;
     }
     (void)snprintf(key, sizeof key, "%s/%s", use->directory, use->name);
+    if (project != NULL && folder_contains(key, project))
+        return;
     state_spell(programs, key, use->opened && strstr(key, "/.") == NULL, state);
     if (state[0] != '\0') {
         item_begin(writer, use, state[0]);
@@ -176,30 +178,49 @@ static void use_write(struct writer *writer, const struct programs *programs, co
     }
 }
 
-/* An `input` line says enough about its file, and so does any use below a directory about that. */
-static bool is_implied(const char *lines, const char *line)
+static int line_compare(const void *left, const void *right)
 {
-    char text[KEY_BYTES];
+    return strcmp(*(char *const *)left, *(char *const *)right);
+}
 
-    (void)snprintf(text, sizeof text, "\n%s\n", line + 1);
-    if (strstr(lines, text) != NULL || begins_with(lines, text + 1))
-        return true;
-    (void)snprintf(text, sizeof text, "%c%s/", INPUT_LOOKED_UP, line + 1);
-    return line[0] == INPUT_LOOKED_UP && strstr(lines, text) != NULL;
+/* Returns the first of the sorted lines that is not less than a text, or "". */
+static const char *line_seek(char *const *lines, size_t count, const char *text)
+{
+    size_t at = 0;
+
+    BINARY_SEARCH(at, count, strcmp(lines[at], text) >= 0);
+    return at < count ? lines[at] : "";
+}
+
+/* An `input` line says enough about its file, and so does any use below a directory about that. */
+static bool is_implied(char *const *lines, size_t count, const char *line)
+{
+    char below[KEY_BYTES];
+
+    (void)snprintf(below, sizeof below, "%s/", line);
+    return (line[1] != '\0' && strcmp(line_seek(lines, count, line + 1), line + 1) == 0) ||
+           (line[0] == INPUT_LOOKED_UP && begins_with(line_seek(lines, count, below), below));
 }
 
 void plan_host_files_write(const struct programs *programs, FILE *file)
 {
-    const char *const lines = programs->bundle == NULL ? programs->cache->inputs : NULL;
+    if (programs->bundle != NULL || programs->cache->inputs == NULL)
+        return;
+    char *const text = text_copy(programs->cache->inputs), **lines = NULL;
     struct writer writer = {.file = file};
     struct use *uses = NULL;
-    size_t count = 0;
-    char line[PATH_MAX];
+    size_t line_count = 0, count = 0;
 
-    for (const char *at = lines; at != NULL && *at != '\0'; at = strchr(at, '\n') + 1) {
-        if ((size_t)snprintf(line, sizeof line, "%.*s", (int)strcspn(at, "\n"), at) >=
-                sizeof line ||
-            line[0] == '/' || line[0] == '\0' || is_implied(lines, line))
+    for (char *rest = text; rest != NULL && *rest != '\0';) {
+        lines = array_grown(lines, line_count, sizeof *lines);
+        lines[line_count++] = strsep(&rest, "\n");
+    }
+    if (line_count > 0)
+        qsort(lines, line_count, sizeof *lines, line_compare);
+    for (size_t i = 0; i < line_count; i++) {
+        const char *const line = lines[i];
+        if (strlen(line) >= PATH_MAX || line[0] == '/' || line[0] == '\0' ||
+            is_implied(lines, line_count, line))
             continue;
         char *const key = text_copy(line + 1);
         char *const slash = line[0] == INPUT_LISTED ? NULL : strrchr(key, '/');
@@ -219,6 +240,8 @@ void plan_host_files_write(const struct programs *programs, FILE *file)
     for (size_t i = 0; i < count; i++)
         free(uses[i].directory);
     free(uses);
+    free(lines);
+    free(text);
 }
 
 /* ---- Comparing ------------------------------------------------------------------------------- */

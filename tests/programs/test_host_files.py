@@ -97,6 +97,13 @@ class Strays(Case):
         self.scenario(check="locale -a | grep -x de_AT", time="100ms")
         self.on(two, "test.yaml", "--seed", 1)
 
+    def test_the_bundle_of_a_released_plan_has_no_folders_of_archived_locales(self):
+        host = self.host("one", {"/usr/lib/locale": {"locale-archive": self.archive("de_DE")}})
+        self.scenario(check="locale -a | grep -x de_DE && test $(ls /usr/lib/locale) = locale-archive", time="100ms")
+        (self.folder / "plan").write_text("octo-plan 2\nscenario test.yaml\nrules 5\n")
+        self.on(host, "--replay", "plan", "--pack", "bundle")
+        self.assertEqual(self.hashes([{}], "--replay", "bundle", "--strict"), self.hashes([host], "--replay", "plan"))
+
     def test_a_damaged_archive_harms_only_its_locales(self):
         whole, dice = self.archive("de_DE"), random.Random(1)
         slots, count = struct.unpack_from("<I4xI", whole, 8)
@@ -167,6 +174,17 @@ class Replays(Case):
         self.assertRegex("\n".join(self.notes()), r"__pycache__/package\.\S+ is missing")
         (self.outside / "package.py").write_text("x = 22\n")
         self.assertIn("package.py has changed", self.notes())
+
+    def test_a_committed_plan_does_not_name_the_folders_above_its_project(self):
+        project, cache = self.home / "alice/code/project", {"XDG_CACHE_HOME": str(self.home / "cache")}
+        (project / ".git").mkdir(parents=True)
+        self.tool("octo-sim", "--seeds", "1..1", "--", "/bin/sh", "-c", 'test -e "$PWD/flag"', cwd=project, env=cache, status=1)
+        plan, = self.home.glob("cache/octo/tests/*/*.plan")
+        self.assertNotRegex(plan.read_text(), "host-files .*alice")
+        shutil.copy(plan, project / "saved.plan")
+        copy = project.rename(self.home / "copy")
+        shutil.rmtree(self.home / "alice")
+        self.assertNotIn("is missing", self.tool("octo-sim", "saved.plan", cwd=copy, env=cache, status=1).stderr)
 
     def test_many_changes_are_counted(self):
         for number in range(300):

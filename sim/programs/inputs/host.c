@@ -1,5 +1,6 @@
 /* The inputs that the host has. The model follows symbolic links itself, within the tree that a
  * program sees, so the host is asked only about the last name of a path of directories. */
+#include "sim/programs/inputs/locales.h"
 #include "sim/programs/inputs/sources.h"
 #include "sim/programs/tracer/storage.h"
 

@@ -106,7 +106,6 @@ static struct source source_of(const struct programs *programs, const char *key)
 
 int inputs_examine(const struct programs *programs, const char *key, struct input_facts *facts)
 {
-    facts->archived = false;
     const int result = source_of(programs, key).examine(programs, key, facts);
     char *const hashed =
         result != 0 && test_kind_of(programs)->runs_in_place ? absent_key(key) : NULL;

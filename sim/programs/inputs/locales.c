@@ -3,8 +3,10 @@
  * glibc maps the whole archive before it looks for any locale, so each run would depend on which
  * others the host has. Programs therefore see no archive (strays.c). glibc then looks for the files
  * /usr/lib/locale/NAME/LC_*, and each of those is a range of the archive. */
-#include "sim/programs/inputs/sources.h"
+#include "sim/programs/inputs/locales.h"
+
 #include "sim/base/texts.h"
+#include "sim/programs/inputs/sources.h"
 #include "sim/programs/tracer/storage.h"
 
 #include <errno.h>
@@ -124,6 +126,17 @@ bool locales_examine(const struct programs *programs, const char *key, struct in
                                   .size = S_ISREG(type) ? range.bytes : 0,
                                   .archived = true};
     return type != 0;
+}
+
+bool locales_withhold(const struct programs *programs, const char *key)
+{
+    struct input_facts facts = {.archived = false};
+
+    if (programs->bundle != NULL || !is_in_locales(programs, key) ||
+        host_examine(programs, key, &facts) != 0 || !facts.archived)
+        return false;
+    pack_examined(key, NULL);
+    return true;
 }
 
 int locales_open(const struct programs *programs, const char *key)

@@ -21,15 +21,6 @@ const char *host_split(const struct programs *programs, const char *key, const c
 /* path_is_of_system says whether such a part lies in /usr, /bin, /sbin or /lib*. */
 bool path_is_of_system(const char *path);
 
-/* ---- locales.c: host.c asks these about what the host's folders lack ---- */
-
-/* locales_examine returns whether the archive has the key. locales_list names what it has in a
- * directory, and returns whether that is a locale of its own. */
-bool locales_examine(const struct programs *programs, const char *key, struct input_facts *facts);
-bool locales_list(const struct programs *programs, const char *key, input_visitor *visit,
-                  void *context);
-int locales_open(const struct programs *programs, const char *key);
-
 /* ---- containers.c ---- */
 
 /* These return the image, or the source of the bind mount, that a key is in, and set *rest to the

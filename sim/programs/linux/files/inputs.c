@@ -4,6 +4,7 @@
  * packages come and go. A run that repeats another for loops.c must not see that. So the first
  * answer about a name or a directory stands. Contents are not kept, but their change is detected.
  */
+#include "sim/programs/inputs/locales.h"
 #include "sim/programs/linux/containers/container.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/results/input_log.h"
@@ -96,11 +97,13 @@ static int facts_ask(const struct linux_model *model, const char *key, struct in
 
     if (is_stray(model, key, facts))
         return facts->mode != 0 ? 0 : -ENOENT;
+    if (is_old && locales_withhold(model->settings.inputs, key))
+        return -ENOENT;
     const int error = inputs_examine(model->settings.inputs, key, facts);
     if (error == 0 && !is_old && input_is_generated(key) &&
         inputs_are_of_host(model->settings.inputs, key))
         facts->modified_ns = 0;
-    return error == 0 && is_old && facts->archived ? -ENOENT : error;
+    return error;
 }
 
 bool input_examine(struct linux_model *model, const char *key, struct input_facts *facts)
