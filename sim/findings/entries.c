@@ -9,6 +9,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#define NOT_VERIFIED "the time has ended before it was verified"
+
 /* ---- Files ----------------------------------------------------------------------------------- */
 
 static const char *line_after(const char *line)
@@ -76,6 +78,8 @@ static void files_take(struct findings *findings, struct defect *defect, const s
         defect->failed = report->failed;
         defect->tries = report->tries;
         defect->note[0] = '\0';
+        free(defect->told_plan);
+        defect->told_plan = NULL;
     }
     free(plan);
     free(diagram);
@@ -101,10 +105,14 @@ void entries_progress_take(struct findings *findings, const struct task *task)
         return;
     char *const plan =
         folder_read(folder_work_path(&findings->folder, task->worker, DEFECT_PLAN, path));
-    char *const old = folder_read(folder_path(&findings->folder, defect, DEFECT_PLAN, path));
+    char *old = folder_read(folder_path(&findings->folder, defect, DEFECT_PLAN, path));
     if (plan != NULL && (old == NULL || lines_count(plan) < lines_count(old))) {
         folder_put(&findings->folder, defect, DEFECT_PLAN, plan);
         memcpy(defect->signature, task->signature, sizeof defect->signature);
+        if (defect->has_story && defect->told_plan == NULL) {
+            defect->told_plan = old;
+            old = NULL;
+        }
         defect->has_plan = true;
         defect->has_story = false;
     }
@@ -193,21 +201,41 @@ static void entry_remove(struct findings *findings, struct defect *entry, const 
         else
             fprintf(findings->program->out, "%" PRIu64 "\n", twin->number);
     }
-    folder_defect_remove(&findings->folder, entry);
+    /* The state forgets the entry first, or a kill would make it look dismissed. */
+    const struct defect gone = *entry;
     list_remove(&findings->list, entry);
+    folder_state_put(&findings->folder, &findings->list);
+    if (!findings->folder.has_failed)
+        folder_defect_remove(&findings->folder, &gone);
 }
 
 /* Any kind of its classes may have been the one that a limit of --known names. */
-static bool is_listed(const struct findings *findings, const struct defect *defect)
+static bool is_listed(const struct findings *findings, const char *signature, fault_set classes)
 {
     uint64_t faults[OCTO_FAULT_COUNT + 1] = {0};
 
     for (enum fault_kind kind = 0; kind < FAULT_KIND_NONE; kind++)
-        faults[fault_rows[kind].counter] |=
-            fault_set_has(defect->cause.classes, fault_rows[kind].in_class);
+        faults[fault_rows[kind].counter] |= fault_set_has(classes, fault_rows[kind].in_class);
     return sim_known_lists(
-        &findings->known, defect->signature,
+        &findings->known, signature,
         &(struct sim_known_run){findings->program->arguments.scenario.name, faults});
+}
+
+/* Only the runs of earlier commands have not been looked up yet. */
+static bool is_known(const struct findings *findings, const struct defect *defect)
+{
+    const struct defect_list *const list = &findings->list;
+    bool listed = true;
+
+    if (defect->stage != DEFECT_WAITING)
+        return defect->is_avoided || (!defect->is_unlisted && is_listed(findings, defect->signature,
+                                                                        defect->cause.classes));
+    for (size_t i = 0; i < list->waiting_count && listed; i++) {
+        const struct failure *const failure = &list->waiting[i];
+        listed = strcmp(failure->run.symptom, defect->cause.symptom) != 0 ||
+                 (failure->is_old && is_listed(findings, failure->signature, failure->run.classes));
+    }
+    return listed && defect->status == DEFECT_OPEN;
 }
 
 static void cause_set(struct findings *findings, struct defect *defect, const struct task *task,
@@ -259,6 +287,7 @@ static void cause_place(struct findings *findings, struct defect *entry, const s
         cause_set(findings, entry, task, report);
         return;
     }
+    twin->is_unlisted |= entry->is_unlisted;
     if (twin->status == DEFECT_OPEN)
         list_absorb(twin, &report->cause, entry->runs);
     else
@@ -268,42 +297,112 @@ static void cause_place(struct findings *findings, struct defect *entry, const s
     entry_remove(findings, entry, twin);
 }
 
-static struct failure *failure_of(const struct defect_list *list, const struct task *task)
+/* Returns the failure of an entry's task, which has ended. A seed may wait more than once. */
+static struct failure *failure_release(const struct defect_list *list, const struct defect *entry)
 {
     struct failure *failure = list->waiting;
 
-    while (failure->seed != task->seed || strcmp(failure->signature, task->signature) != 0) {
+    while (!failure->is_taken || strcmp(failure->run.symptom, entry->cause.symptom) != 0) {
         failure++;
         octo_assert(failure < list->waiting + list->waiting_count);
     }
+    failure->is_taken = false;
     return failure;
+}
+
+/* The seed of an old failure has another one with today's programs. */
+static void failure_replace(struct findings *findings, const struct failure *failure,
+                            const char *other)
+{
+    struct failure new = {
+        .seed = failure->seed,
+        .steering = failure->steering,
+        .run = {.classes = failure->run.classes, .fault_count = failure->run.fault_count}};
+
+    memcpy(new.signature, other, sizeof new.signature);
+    (void)snprintf(new.why, sizeof new.why, "%s", other);
+    cause_symptom(other, new.run.symptom);
+    if (!is_listed(findings, other, new.run.classes))
+        list_take(&findings->list, &new);
 }
 
 /* A failure of an earlier command may be gone, because the programs have changed. */
 static void refusal_take(struct findings *findings, struct defect *entry, const struct task *task,
                          const struct task_report *report)
 {
-    struct failure *const failure = failure_of(&findings->list, task);
+    struct failure *const failure = failure_release(&findings->list, entry);
+    const struct failure old = *failure;
 
-    if (report->ending == TASK_FAILED || !failure->is_old) {
+    if (report->ending == TASK_PASSES && task->plan[0] != '\0' && !failure->from_plan) {
+        entry->has_plan = false; /* Only that has passed, so the seed is tried next. */
+    } else if (report->ending == TASK_FAILED || !failure->is_old) {
         failure->is_refused = task->kind == TASK_EXAMINE;
         entry->is_unrecorded |= task->kind == TASK_RECORD;
         entry->is_news |= entry->note[0] == '\0';
         (void)snprintf(entry->note, sizeof entry->note, "it cannot be minimized: %.900s",
                        report->why);
     } else if (entry->runs == 1 && entry->has_plan && !failure->from_plan &&
-               findings->program->arguments.test.words == NULL) {
+               report->other[0] == '\0' && findings->program->arguments.test.words == NULL) {
         failure->from_plan = true;
         memcpy(failure->signature, entry->signature, sizeof failure->signature);
     } else {
         list_unwait(&findings->list, failure);
-        if (entry->runs > 1)
-            return;
-        entry->status = DEFECT_UNDECIDED;
-        entry->is_news = true;
-        (void)snprintf(entry->note, sizeof entry->note,
-                       "it no longer fails, but it was not minimized, so that shows no fix");
+        if (entry->runs == 1) {
+            entry->status = DEFECT_UNDECIDED;
+            entry->is_news = true;
+            (void)snprintf(
+                entry->note, sizeof entry->note, "%s%s",
+                report->other[0] != '\0'
+                    ? "it fails differently: "
+                    : "it no longer fails, but it was not minimized, so that shows no fix",
+                report->other);
+        }
+        if (report->other[0] != '\0' && old.from_plan)
+            findings->has_other_failure |= !is_listed(findings, report->other, old.run.classes);
+        else if (report->other[0] != '\0')
+            failure_replace(findings, &old, report->other);
     }
+}
+
+static void other_cause_take(struct findings *findings, const struct defect *defect,
+                             const struct task *task, const struct task_report *report)
+{
+    struct defect *const entry = list_open(&findings->list, report->cause.symptom);
+
+    entry->runs = 1;
+    entry->is_unlisted = defect->is_unlisted;
+    cause_place(findings, entry, task, report);
+}
+
+/* Says whether both causes have places, but no file in common. */
+static bool files_differ(const struct cause *a, const struct cause *b)
+{
+    bool differ = a->places[0] != '\0' && b->places[0] != '\0';
+
+    for (const char *at = a->places; differ && (at = strstr(at, " of ")) != NULL; at++)
+        differ = memmem(b->places, strlen(b->places), at, strcspn(at, ",")) == NULL;
+    return differ;
+}
+
+/* The minimizer keeps only the signature, so it may slip to another defect. The first one then
+ * keeps the plan that has shown it, and is shrunk once more, with its places kept. */
+static void shrinking_take(struct findings *findings, struct defect *defect,
+                           const struct task *task, const struct task_report *report)
+{
+    char *const stamp =
+        defect->told_plan != NULL ? strstr(defect->told_plan, "\n# " STAMP_WORDS) : NULL;
+
+    if ((!defect->has_story && stamp == NULL) || !files_differ(&defect->cause, &report->cause)) {
+        cause_place(findings, defect, task, report);
+        return;
+    }
+    if (stamp != NULL) {
+        stamp[1] = '\0';
+        folder_put(&findings->folder, defect, DEFECT_PLAN, defect->told_plan);
+    }
+    defect->is_spent = defect->has_slipped;
+    defect->has_story = defect->has_slipped = true;
+    other_cause_take(findings, defect, task, report);
 }
 
 /* Another run of a defect may also turn out to have another cause. */
@@ -312,21 +411,32 @@ static void retry_take(struct findings *findings, struct defect *defect, const s
 {
     if (!cause_explains(&defect->cause, &report->cause, true) &&
         !cause_explains(&report->cause, &defect->cause, true)) {
-        struct defect *const entry = list_open(&findings->list, report->cause.symptom);
-        entry->runs = 1;
         defect->runs--;
-        cause_place(findings, entry, task, report);
+        other_cause_take(findings, defect, task, report);
     } else if (rate_is_higher(report, defect)) {
         cause_place(findings, defect, task, report);
     }
 }
 
-static void verification_take(struct defect *defect, const struct task_report *report)
+static void verification_take(struct findings *findings, struct defect *defect,
+                              const struct task_report *report)
 {
+    char symptom[OCTO_SIGNATURE_BYTES] = "";
+
     defect->rule = report->rule;
+    if (strcmp(defect->note, NOT_VERIFIED) == 0)
+        defect->note[0] = '\0';
     if (!report->verified)
         return;
-    defect->status = report->status;
+    if (report->other[0] != '\0') {
+        cause_symptom(report->other, symptom);
+        findings->has_other_failure |= strcmp(symptom, defect->cause.symptom) != 0 &&
+                                       !is_listed(findings, report->other, defect->cause.classes);
+    }
+    /* Another text may wrap the same error now. */
+    defect->status = symptom[0] != '\0' && strcmp(symptom, defect->cause.symptom) == 0
+                         ? DEFECT_OPEN
+                         : report->status;
     defect->is_news = true;
     memcpy(defect->note, report->why, sizeof defect->note);
 }
@@ -362,27 +472,35 @@ void entries_report_take(struct findings *findings, const struct task *task,
         return;
     }
     defect->is_busy = false;
-    if (report->ending == TASK_OUT_OF_TIME) {
+    if (report->ending == TASK_OUT_OF_TIME && task->kind == TASK_VERIFY) {
+        (void)snprintf(defect->note, sizeof defect->note, NOT_VERIFIED);
+    } else if (report->ending == TASK_OUT_OF_TIME) {
+        if (defect->stage == DEFECT_WAITING)
+            (void)failure_release(&findings->list, defect);
         entries_progress_take(findings, task);
     } else if (report->ending != TASK_DONE && defect->stage == DEFECT_WAITING) {
         refusal_take(findings, defect, task, report);
     } else if (report->ending != TASK_DONE) {
         defect->is_spent = true;
+        defect->status = defect->status == DEFECT_FIXED ? DEFECT_UNDECIDED : defect->status;
         if (task->kind != TASK_RETRY)
             (void)snprintf(defect->note, sizeof defect->note, "it cannot be %s: %.900s",
                            task->kind == TASK_VERIFY ? "verified" : "minimized", report->why);
     } else if (task->kind == TASK_VERIFY) {
-        verification_take(defect, report);
+        verification_take(findings, defect, report);
     } else if (task->kind == TASK_RECORD) {
+        (void)failure_release(&findings->list, defect);
         files_take(findings, defect, task, report);
     } else if (task->kind == TASK_RETRY) {
         retry_take(findings, defect, task, report);
     } else if (task->kind == TASK_EXAMINE) {
-        list_unwait(&findings->list, failure_of(&findings->list, task));
+        struct failure *const failure = failure_release(&findings->list, defect);
+        defect->is_unlisted = !failure->is_old;
+        list_unwait(&findings->list, failure);
         defect->runs = 1;
         cause_place(findings, defect, task, report);
     } else if (report->tries > 0 || defect->tries == 0) {
-        cause_place(findings, defect, task, report);
+        shrinking_take(findings, defect, task, report);
     } else {
         defect->is_spent = true;
     }
@@ -400,7 +518,7 @@ void entries_publish(struct findings *findings, bool all)
 
     for (size_t i = list->count; i-- > 0;) {
         struct defect *const defect = list->defects[i];
-        defect->is_known = defect->is_avoided || is_listed(findings, defect);
+        defect->is_known = is_known(findings, defect);
         any |= defect->is_news;
         if (defect->stage == DEFECT_WAITING && defect->runs == 0 && !defect->is_busy)
             entry_remove(findings, defect, NULL);

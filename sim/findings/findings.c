@@ -45,8 +45,8 @@ struct loop {
     struct search *search;
     struct seat *seats;
     uint32_t jobs;
-    uint64_t ends_ns;    /* 0: there is no limit */
-    uint64_t seeds_left; /* that no worker has taken */
+    uint64_t ends_ns;               /* 0: there is no limit */
+    uint64_t next_seed, seeds_left; /* that no worker has taken */
     uint64_t published_ns;
     bool cannot_start;      /* The test of `-- COMMAND` does not run. */
     struct run_result last; /* is that run */
@@ -98,13 +98,19 @@ static uint64_t allowance_ns(const struct loop *loop, const struct defect *defec
 
 /* ---- Tasks ----------------------------------------------------------------------------------- */
 
-static void run_name(const struct loop *loop, struct task *task, const struct failure *failure)
+static void plan_name(const struct loop *loop, struct task *task, const struct defect *defect)
 {
+    (void)folder_path(&loop->findings.folder, defect, DEFECT_PLAN, task->plan);
+}
+
+static void run_name(const struct loop *loop, struct task *task, struct failure *failure)
+{
+    failure->is_taken = true;
     task->seed = failure->seed;
     memcpy(task->signature, failure->signature, sizeof task->signature);
     list_omission(&loop->findings.list, failure->steering, &task->omission);
     if (failure->from_plan)
-        memcpy(task->plan, task->home, sizeof task->plan);
+        plan_name(loop, task, list_find(&loop->findings.list, task->defect));
 }
 
 static void task_begin(const struct loop *loop, struct task *task, enum task_kind kind,
@@ -114,11 +120,10 @@ static void task_begin(const struct loop *loop, struct task *task, enum task_kin
 
     *task = (struct task){kind, task->worker, defect->number, .seed = defect->seed,
                           .ends_ns = loop->ends_ns};
-    (void)folder_path(&loop->findings.folder, defect, DEFECT_PLAN, task->home);
     (void)unlink(folder_work_path(&loop->findings.folder, task->worker, DEFECT_PLAN, path));
     memcpy(task->signature, defect->signature, sizeof task->signature);
     if (kind == TASK_SHRINK || kind == TASK_VERIFY)
-        memcpy(task->plan, task->home, sizeof task->plan);
+        plan_name(loop, task, defect);
     defect->is_busy = true;
 }
 
@@ -141,6 +146,8 @@ static bool minimizing_choose(struct loop *loop, struct task *task)
     }
     task_begin(loop, task, defect->stage == DEFECT_EXAMINED ? TASK_SHRINK : TASK_RETRY, defect);
     task->for_ns = loop->ends_ns != 0 ? left_ns / 100 * (100 - FINISH_PERCENT) : 0;
+    if (defect->has_slipped)
+        memcpy(task->places, defect->cause.places, sizeof task->places);
     if (task->kind == TASK_RETRY) {
         run_name(loop, task, &defect->spare);
         task->suspects = defect->shared;
@@ -157,18 +164,18 @@ static bool recording_choose(struct loop *loop, struct task *task, bool is_last_
 
     for (size_t i = 0; i < list->count; i++) {
         struct defect *const entry = list->defects[i];
-        const struct failure *const failure = entry->stage == DEFECT_WAITING && !entry->has_story &&
-                                                      !entry->is_busy && !entry->is_unrecorded &&
-                                                      (is_last_chance || !list_has_kin(list, entry))
-                                                  ? list_mildest(list, entry, true)
-                                                  : NULL;
+        struct failure *const failure = entry->stage == DEFECT_WAITING && !entry->has_story &&
+                                                !entry->is_busy && !entry->is_unrecorded &&
+                                                (is_last_chance || !list_has_kin(list, entry))
+                                            ? list_mildest(list, entry, true)
+                                            : NULL;
         if (failure == NULL)
             continue;
         task_begin(loop, task, TASK_RECORD, entry);
         run_name(loop, task, failure);
         task->ends_ns = 0;
         if (entry->has_plan && strcmp(entry->signature, failure->signature) == 0)
-            memcpy(task->plan, task->home, sizeof task->plan);
+            plan_name(loop, task, entry);
         return true;
     }
     return false;
@@ -182,12 +189,12 @@ static bool seed_choose(struct loop *loop, struct seat *seat)
     if (!seeds_remain(loop))
         return false;
     if (seat->seeds_left == 0)
-        seat->next_seed = list->next_seed;
+        seat->next_seed = loop->next_seed;
     for (; loop->seeds_left > 0 &&
            (seat->seeds_left == 0 ||
-            (list->next_seed == seat->next_seed + seat->seeds_left &&
-             programs_start_group(list->next_seed) == programs_start_group(seat->next_seed)));
-         loop->seeds_left--, list->next_seed++)
+            (loop->next_seed == seat->next_seed + seat->seeds_left &&
+             programs_start_group(loop->next_seed) == programs_start_group(seat->next_seed)));
+         loop->seeds_left--, loop->next_seed++)
         seat->seeds_left++;
     for (uint32_t i = 0; owner->seeds_left == 0; i++)
         owner = &loop->seats[i];
@@ -196,6 +203,20 @@ static bool seed_choose(struct loop *loop, struct seat *seat)
     seat->steering = list_steer(list, seat->task.seed);
     list_omission(list, seat->steering, &seat->task.omission);
     return true;
+}
+
+/* The next command begins with the lowest seed that has not ended, so that it skips none. */
+static void seeds_note(struct loop *loop)
+{
+    uint64_t lowest = loop->next_seed;
+
+    for (const struct seat *seat = loop->seats; seat < loop->seats + loop->jobs; seat++) {
+        if (seat->task.kind == TASK_SEED)
+            lowest = octo_min_u64(lowest, seat->task.seed);
+        if (seat->seeds_left > 0)
+            lowest = octo_min_u64(lowest, seat->next_seed);
+    }
+    loop->findings.list.next_seed = octo_max_u64(loop->findings.list.next_seed, lowest);
 }
 
 static bool task_choose(struct loop *loop, struct seat *seat)
@@ -257,6 +278,7 @@ static enum search_answer take(void *context, const struct search_run *run)
         entries_report_take(findings, task, &result->report);
     }
     seat->task.kind = 0;
+    seeds_note(loop);
     entries_publish(findings, false);
     return run->ending == SEARCH_NOT_MADE ? SEARCH_STOP : SEARCH_GO_ON;
 }
@@ -397,7 +419,7 @@ static enum sim_exit conclude(struct loop *loop)
         sim_json_sums(program, sums, NULL);
     else
         report_list(findings, program->out);
-    search.found[FOUND_FAILURE] = false;
+    search.found[FOUND_FAILURE] = findings->has_other_failure;
     search.found[FOUND_UNDECIDED] |= sums->runs == 0;
     for (size_t i = 0; i < findings->list.count; i++) {
         const struct defect *const defect = findings->list.defects[i];
@@ -430,9 +452,12 @@ static enum sim_exit loop_run(struct loop *loop, const struct sim_known *known)
                                              .largest = &arguments->options,
                                              .no_checkpoints = arguments->no_checkpoints};
 
-    if (list->next_seed > arguments->first && list->next_seed <= arguments->last)
+    if (arguments->first < list->first_seed || arguments->first > list->next_seed ||
+        list->runs == 0)
+        list->first_seed = list->next_seed = arguments->first;
+    else if (list->next_seed <= arguments->last)
         arguments->first = list->next_seed;
-    list->next_seed = arguments->first;
+    loop->next_seed = arguments->first;
     loop->seeds_left = octo_min_u64(arguments->last - arguments->first, UINT64_MAX - 1) + 1;
     loop->ends_ns = arguments->for_ns != 0 ? program->began_ns + arguments->for_ns : 0;
     for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++) {

@@ -75,8 +75,7 @@ static void stamp_make(const char *name, const char *text, size_t size, char sta
 
     for (size_t i = 0; i < size; i++)
         digest = text[i] == '\r' ? digest : octo_mix(digest + (uint8_t)text[i] + 1);
-    (void)snprintf(stamp, STAMP_BYTES,
-                   "%s Octo replaces this file unless you edit it: %016" PRIx64 "%s",
+    (void)snprintf(stamp, STAMP_BYTES, "%s " STAMP_WORDS ": %016" PRIx64 "%s",
                    is_plan ? "#" : "<!--", digest, is_plan ? "" : " -->");
 }
 
@@ -128,26 +127,33 @@ static void save_finish(struct findings_folder *folder, struct save *save, const
     folder->has_failed = true;
 }
 
+/* A file that is current stays as it is, because an editor may have it open. */
 void folder_put(struct findings_folder *folder, const struct defect *defect, const char *name,
                 const char *text)
 {
     char path[PATH_MAX], stamp[STAMP_BYTES];
     struct save save;
 
-    if (folder_is_edited(folder, defect, name))
+    stamp_make(name, text, strlen(text), stamp);
+    char *const old = folder_read(folder_path(folder, defect, name, path));
+    const bool is_current = old != NULL && strstr(old, stamp) != NULL;
+    free(old);
+    if (is_current || folder_is_edited(folder, defect, name))
         return;
     (void)mkdir(folder_path(folder, defect, "", path), 0777);
-    stamp_make(name, text, strlen(text), stamp);
     if (save_begin(&save, folder_path(folder, defect, name, path)))
         fprintf(save.file, "%s%s\n", text, stamp);
     save_finish(folder, &save, path);
 }
 
+/* A defect whose folder could not be written would look dismissed to the next command. */
 void folder_state_put(struct findings_folder *folder, const struct defect_list *list)
 {
     char path[PATH_MAX];
     struct save save;
 
+    if (folder->has_failed)
+        return;
     if (save_begin(&save, folder_path(folder, NULL, STATE, path)))
         state_write(list, save.file);
     save_finish(folder, &save, path);
@@ -250,9 +256,9 @@ static void leftovers_remove(const struct findings_folder *folder, struct defect
     (void)files_remove(folder_path(folder, NULL, ".", path), UNFINISHED);
     (void)files_remove(folder_path(folder, NULL, WORK, path), "*");
     for (size_t i = list->count; i-- > 0;) {
-        if (list->defects[i]->has_plan &&
+        if ((list->defects[i]->has_plan || list->defects[i]->status != DEFECT_OPEN) &&
             access(folder_path(folder, list->defects[i], "", path), F_OK) != 0)
-            list_remove(list, list->defects[i]);
+            list_dismiss(list, list->defects[i]);
         else
             (void)files_remove(folder_path(folder, list->defects[i], "", path), UNFINISHED);
     }

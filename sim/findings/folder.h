@@ -18,6 +18,7 @@
 #define DEFECT_PLAN    "failure.plan"
 #define DEFECT_REPORT  "report.md"
 #define DEFECT_DIAGRAM "run.html"
+#define STAMP_WORDS    "Octo replaces this file unless you edit it"
 
 struct findings_folder {
     const char *path;
@@ -48,7 +49,7 @@ bool folder_is_edited(const struct findings_folder *folder, const struct defect 
                       const char *name);
 
 /* folder_put saves a file with its stamp, unless the user has edited it. folder_state_put saves the
- * list. Both set `has_failed` after an error. */
+ * list. Both set `has_failed` after an error, and the list is then not saved any more. */
 void folder_put(struct findings_folder *folder, const struct defect *defect, const char *name,
                 const char *text);
 void folder_state_put(struct findings_folder *folder, const struct defect_list *list);

@@ -49,6 +49,7 @@ void list_remove(struct defect_list *list, struct defect *defect)
     }
     list->count = kept;
     free(defect->story);
+    free(defect->told_plan);
     free(defect);
 }
 
@@ -72,6 +73,15 @@ void list_unwait(struct defect_list *list, struct failure *failure)
     const size_t later = (size_t)(list->waiting + --list->waiting_count - failure);
 
     memmove(failure, failure + 1, later * sizeof *failure);
+}
+
+void list_dismiss(struct defect_list *list, struct defect *defect)
+{
+    for (size_t i = list->waiting_count; i-- > 0 && defect->stage == DEFECT_WAITING;) {
+        if (strcmp(list->waiting[i].run.symptom, defect->cause.symptom) == 0)
+            list_unwait(list, &list->waiting[i]);
+    }
+    list_remove(list, defect);
 }
 
 uint64_t list_last_free(const struct defect_list *list)
@@ -158,6 +168,7 @@ static struct defect *explainer_of(const struct defect_list *list, const struct 
 static void run_count(struct defect *defect, const struct failure *failure)
 {
     defect->runs++;
+    defect->is_unlisted |= !failure->is_old;
     defect->shared =
         (defect->shared != 0 ? defect->shared : ~defect->shared) & failure->run.classes;
     if (!failure->is_old &&
@@ -190,7 +201,8 @@ static void entry_count(struct defect_list *list, const struct failure *failure)
     }
     if (entry->status != DEFECT_OPEN) {
         entry->status = DEFECT_OPEN;
-        entry->runs = 0;
+        entry->runs = entry->has_plan = entry->has_story = 0;
+        entry->is_news = true;
         entry->note[0] = '\0';
     }
     entry->runs++;
@@ -276,13 +288,15 @@ bool list_has_kin(const struct defect_list *list, const struct defect *entry)
 struct defect *list_twin(const struct defect_list *list, const struct defect *defect,
                          const struct cause *cause)
 {
-    for (size_t i = 0; i < list->count; i++) {
+    struct defect *twin = NULL;
+
+    for (size_t i = 0; i < list->count && (twin == NULL || twin->status != DEFECT_OPEN); i++) {
         struct defect *const other = list->defects[i];
         if (other != defect && other->stage != DEFECT_WAITING &&
             cause_is_same(&other->cause, cause))
-            return other;
+            twin = other;
     }
-    return NULL;
+    return twin;
 }
 
 void list_absorb(struct defect *twin, const struct cause *cause, uint64_t runs)

@@ -32,6 +32,7 @@ struct failure {
     bool is_old;     /* An earlier command has found it, perhaps with other programs. */
     bool from_plan;  /* Its seed no longer fails, so the plan of its entry stands for it. */
     bool is_refused; /* The minimizer could not take it. */
+    bool is_taken;   /* It is the subject of its entry's task. */
 };
 
 enum defect_stage { DEFECT_WAITING, DEFECT_EXAMINED, DEFECT_MINIMIZED };
@@ -55,23 +56,26 @@ struct defect {
     /* The rest is not stored. */
     bool is_known;         /* --known lists it, */
     bool is_avoided;       /* perhaps by a line `avoid`. */
+    bool is_unlisted;      /* It has a run of this command, which --known did not list. */
     bool is_foreign;       /* It is only such a line, and has no folder. */
     bool is_busy;          /* A worker has a task for it. */
     bool is_spent;         /* This command does not minimize it any further. */
+    bool has_slipped;      /* Shrinking its plan has led to another cause. */
     bool is_unrecorded;    /* Recording it has failed. */
     bool is_news;          /* It has changed since it was last shown. */
     struct avoidance rule; /* if that is narrower than leaving out a class; otherwise zeroed */
     struct failure spare;  /* the mildest run that it has explained, if `has_spare` */
     bool has_spare;
     fault_set shared; /* by all those runs */
+    char *told_plan;  /* that of the story, once a shorter one has replaced it; the list owns it */
 };
 
 /* A zeroed one is empty. A pointer to a defect is valid until that is removed. */
 struct defect_list {
     char scenario[OCTO_SIGNATURE_BYTES]; /* tells this test from others */
-    uint64_t next_seed;
-    uint64_t runs, undecided; /* of all commands */
-    struct defect **defects;  /* by number */
+    uint64_t first_seed, next_seed;      /* These have been searched. */
+    uint64_t runs, undecided;            /* of all commands */
+    struct defect **defects;             /* by number */
     size_t count;
     struct failure *waiting;
     size_t waiting_count;
@@ -92,6 +96,9 @@ struct defect *list_find(const struct defect_list *list, uint64_t number); /* or
 void list_remove(struct defect_list *list, struct defect *defect);
 void list_free(struct defect_list *list);
 
+/* list_dismiss removes a defect, and the failures that wait with it. */
+void list_dismiss(struct defect_list *list, struct defect *defect);
+
 /* list_wait appends a failure to those that wait, and list_unwait removes one. */
 void list_wait(struct defect_list *list, const struct failure *failure);
 void list_unwait(struct defect_list *list, struct failure *failure);
@@ -108,8 +115,8 @@ struct failure *list_mildest(const struct defect_list *list, const struct defect
 fault_set list_shared(const struct defect_list *list, const struct defect *entry);
 bool list_has_kin(const struct defect_list *list, const struct defect *entry);
 
-/* list_twin returns another defect than `defect` with this cause, or NULL. list_absorb adds to that
- * the runs of a duplicate, which had the cause. */
+/* list_twin returns another defect with this cause, an open one if possible, or NULL. list_absorb
+ * adds to that the runs of a duplicate, which had the cause. */
 struct defect *list_twin(const struct defect_list *list, const struct defect *defect,
                          const struct cause *cause);
 void list_absorb(struct defect *twin, const struct cause *cause, uint64_t runs);

@@ -25,6 +25,7 @@ struct findings {
         bool repeats; /* That seed left nothing out, so --seed repeats its run. */
     } doubts[DOUBTS_MAX];
     uint32_t doubt_count;
+    bool has_other_failure; /* A plan has failed in a new way, which --known does not list. */
     uint64_t searched_ns, minimized_ns; /* the time of the workers' tasks that have ended */
 };
 

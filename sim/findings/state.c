@@ -31,6 +31,7 @@ static const char *const statuses[] = {"open", "fixed", "undecided", NULL};
 
 static const struct field list_fields[] = {
     {"scenario", FIELD_TEXT, AT(defect_list, scenario), NULL},
+    {"first-seed", FIELD_NUMBER, AT(defect_list, first_seed), NULL},
     {"next-seed", FIELD_NUMBER, AT(defect_list, next_seed), NULL},
     {"runs", FIELD_NUMBER, AT(defect_list, runs), NULL},
     {"undecided", FIELD_NUMBER, AT(defect_list, undecided), NULL},
@@ -212,6 +213,25 @@ static bool folders_check(const struct defect_list *list, char error[STATE_ERROR
     return true;
 }
 
+/* A merge of two states may have left two entries for the same failures. */
+static bool entries_check(const struct defect_list *list, char error[STATE_ERROR_BYTES])
+{
+    for (size_t i = 0; i < list->count; i++) {
+        const struct defect *const entry = list->defects[i];
+        for (size_t k = 0; k < i && entry->stage == DEFECT_WAITING; k++) {
+            const struct defect *const other = list->defects[k];
+            if (other->stage != DEFECT_WAITING ||
+                strcmp(other->cause.symptom, entry->cause.symptom) != 0)
+                continue;
+            (void)snprintf(error, STATE_ERROR_BYTES,
+                           "the defects %" PRIu64 " and %" PRIu64 " wait with one symptom",
+                           other->number, entry->number);
+            return false;
+        }
+    }
+    return true;
+}
+
 bool state_read(struct defect_list *list, char *text, char error[STATE_ERROR_BYTES])
 {
     struct reader reader = {.list = list, .fields = list_fields, .record = list};
@@ -239,5 +259,5 @@ bool state_read(struct defect_list *list, char *text, char error[STATE_ERROR_BYT
         flaw = "ends the file too early";
     record_begin(&reader, NULL, NULL);
     (void)snprintf(error, STATE_ERROR_BYTES, "line %zu %s", number, flaw != NULL ? flaw : "");
-    return flaw == NULL && folders_check(list, error);
+    return flaw == NULL && folders_check(list, error) && entries_check(list, error);
 }

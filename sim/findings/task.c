@@ -87,11 +87,13 @@ static void minimize(const struct errand *errand, struct task_report *report)
         .scenario = arguments->scenario_name,
         .expect = task->signature,
         .suspects = task->suspects,
+        .places = task->places[0] != '\0' ? task->places : NULL,
         .for_ns = task->for_ns,
         .no_checkpoints = arguments->no_checkpoints,
         .output = folder_work_path(errand->folder, task->worker, DEFECT_PLAN, output),
         .html = folder_work_path(errand->folder, task->worker, DEFECT_DIAGRAM, html),
-        .home = task->home,
+        .home = DEFECT_PLAN,
+        .other = report->other,
         .cause = &report->cause};
 
     octo_plan_free(&plan);
@@ -141,6 +143,8 @@ static void fix_verify(const struct errand *errand, const char *path, struct tas
     static struct verification result;
 
     sim_plan_verify(&request, &result);
+    if (result.answer == VERIFY_FAILS_DIFFERENTLY)
+        memcpy(report->other, result.signature, sizeof report->other);
     report->status = result.answer == VERIFY_FIXED         ? DEFECT_FIXED
                      : result.answer == VERIFY_STILL_FAILS ? DEFECT_OPEN
                                                            : DEFECT_UNDECIDED;

@@ -28,9 +28,9 @@ struct task {
     uint64_t seed;
     struct omission omission;
     char signature[OCTO_SIGNATURE_BYTES]; /* that it has to fail with */
-    char home[PATH_MAX];                  /* where the resulting plan will be */
     fault_set suspects;
-    uint64_t for_ns;  /* for the minimizer; 0: no limit */
+    char places[CAUSE_PLACES_BYTES]; /* that the minimizer has to keep, or "" */
+    uint64_t for_ns;                 /* for the minimizer; 0: no limit */
     uint64_t ends_ns; /* The task is killed at this time of sim_clock_ns, unless that is 0. */
     bool verifies;    /* even if nothing has changed */
     uint32_t jobs;    /* for that */
@@ -43,11 +43,12 @@ struct task_report {
         TASK_PASSES, /* The run does not have the failure. */
         TASK_OUT_OF_TIME,
     } ending;
-    char why[DEFECT_NOTE_BYTES]; /* also the grounds of `status` */
-    struct cause cause;          /* of the plan, or what the run of a seed had */
-    bool finished;               /* The minimizer had enough time. */
-    uint32_t failed, tries;      /* the plan's rate, or 0 */
-    struct avoidance rule;       /* as in struct defect */
+    char why[DEFECT_NOTE_BYTES];      /* also the grounds of `status` */
+    char other[OCTO_SIGNATURE_BYTES]; /* the failure that a run had instead of the task's, or "" */
+    struct cause cause;               /* of the plan, or what the run of a seed had */
+    bool finished;                    /* The minimizer had enough time. */
+    uint32_t failed, tries;           /* the plan's rate, or 0 */
+    struct avoidance rule;            /* as in struct defect */
     bool verified;
     enum defect_status status; /* if it was */
 };

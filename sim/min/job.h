@@ -20,12 +20,15 @@ struct min_job {
     const char *scenario;                   /* and this is the name that its plan gets */
     const char *expect; /* the signature of the failure among those of a seed; NULL: any */
     fault_set suspects; /* Unless this is 0, it first tries the faults of only these classes. */
-    uint64_t for_ns;    /* 0: only the usual limit of work applies */
+    /* Unless this is NULL, each better plan has these places of a cause. That costs a run each. */
+    const char *places;
+    uint64_t for_ns; /* 0: only the usual limit of work applies */
     bool no_checkpoints;
     bool all_cores;            /* The tries that measure its rate use all cores, not one. */
     const char *output, *html; /* `html` may be NULL. */
     const char *home;          /* The diagram gives this path for the plan; NULL: `output`. */
-    struct cause *cause;       /* gets that of the resulting plan */
+    char *other; /* NULL, or OCTO_SIGNATURE_BYTES for a failure that comes instead of `expect` */
+    struct cause *cause; /* gets that of the resulting plan */
 };
 
 struct min_outcome {

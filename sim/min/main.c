@@ -179,6 +179,8 @@ static int take_run(const struct arguments *arguments, struct min_search *search
     }
     if (search->job != NULL && search->job->expect != NULL &&
         !sim_signatures_equal(before->signature, search->job->expect)) {
+        if (search->job->other != NULL)
+            memcpy(search->job->other, before->signature, sizeof before->signature);
         min_complain("this run fails in another way: %s", before->signature);
         return EXIT_HELD;
     }

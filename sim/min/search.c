@@ -149,6 +149,19 @@ bool min_effort_is_spent(struct min_search *search)
     return spent;
 }
 
+static bool keeps_places(const struct min_search *search, const struct octo_plan *plan)
+{
+    struct cause kept = {.classes = 0}, had;
+    const struct run_survey survey = cause_survey(&had);
+    struct octo_sim_result result;
+
+    if (search->job == NULL || search->job->places == NULL)
+        return true;
+    (void)snprintf(kept.places, sizeof kept.places, "%s", search->job->places);
+    return min_run(plan, search->machine, UINT64_MAX, &survey, &result) &&
+           cause_explains(&kept, &had, false);
+}
+
 uint32_t min_take_first(struct min_search *search, min_candidate candidate, void *context,
                         struct min_cost bound)
 {
@@ -168,6 +181,10 @@ uint32_t min_take_first(struct min_search *search, min_candidate candidate, void
 
     if (number == UINT32_MAX)
         return number;
+    if (!keeps_places(search, &plan)) {
+        octo_plan_free(&plan);
+        return UINT32_MAX;
+    }
     min_adopt(search, &plan, &replay);
     if (strcmp(search->signature, replay.signature) != 0) { /* see min_pool_admit */
         memcpy(search->signature, replay.signature, sizeof search->signature);

@@ -184,6 +184,89 @@ class Folders(Findings):
         self.assertEqual(defect["stage"], "minimized")
         self.tool("octo-sim", defect["plan"], status=1, env=cache)
 
+    def exits(self, message):
+        self.scenario(check="true", node=f"sleep 0.2; echo 'error: {message}'; exit 1")
+
+    def find_unminimized(self, seeds):
+        """The minimizer cannot save a plan, because a folder has that name."""
+        work = self.folder / "found/.work"
+        (work / "0-failure.plan").mkdir(parents=True)
+        if not (self.folder / "found/state.txt").exists():
+            (self.folder / "found/state.txt").write_text("octo-findings 1\nscenario test\nend\n")
+        defects = self.find(seeds)
+        shutil.rmtree(work)
+        return defects
+
+    def test_a_seed_that_waits_twice_is_refused_twice(self):
+        self.exits("the disk is gone")
+        for runs in 1, 2:
+            (defect,) = self.find_unminimized("1..1")
+            self.assertEqual((defect["stage"], defect["runs"]), ("waiting", runs))
+            self.assertIn("cannot be minimized", defect["note"])
+
+    def test_an_unminimized_failure_that_has_changed_is_not_dropped(self):
+        self.exits("the disk is gone")
+        self.find_unminimized("1..1")
+        self.exits("the log is gone")
+        old, new = self.find("2..2")
+        self.assertRegex(old["note"], "it fails differently: .*the log is gone")
+        self.assertEqual((old["status"], new["status"], new["runs"]), ("undecided", "open", 2))
+        shutil.rmtree(next(self.folder.glob("found/1-*")))
+        self.assertEqual([one["number"] for one in self.find("3..3")], [2])
+
+    def test_deleting_an_unminimized_failure_dismisses_it(self):
+        self.exits("the disk is gone")
+        self.find_unminimized("1..1")
+        state = self.folder / "found/state.txt"
+        state.write_text(state.read_text().replace("has-plan 0", "has-plan 1"))
+        shutil.rmtree(next(self.folder.glob("found/1-*")))
+        self.exits("the log is gone")
+        self.assertEqual([(one["title"], one["runs"]) for one in self.find("2..2")], [("a node exits: the log is gone", 1)])
+
+    def test_a_limit_of_a_known_line_excuses_no_other_run(self):
+        self.scenario(more="steps:\n  - at 100ms restart n1\n", check="true",
+                      node="[ -e mark ] && echo 'error: the mark is there' && exit 1; : >mark; exec sleep 1000")
+        (self.folder / "known.txt").write_text("*the mark is there; faults none\n")
+        (defect,) = self.find("1..1", "--known", "known.txt")
+        self.assertEqual((defect["status"], defect["stage"]), ("open", "minimized"))
+        (self.folder / "known.txt").write_text("*the mark is there\n")
+        self.assertEqual([one["status"] for one in self.find("2..2", "--known", "known.txt", status=0)], ["known"])
+
+    def test_a_plan_that_fails_differently_is_no_pass(self):
+        def fails(message, only=""):
+            (self.folder / "node").write_text(f"sleep 0.2; {only} echo 'error: {message}' && exit 1; exec sleep 1000\n")
+        self.scenario(check="true", node="exec sh $OCTO_FILES/node")
+        fails("cannot start: the disk is gone")
+        self.find("1..1")
+        (self.folder / "known.txt").write_text("*the log is gone\n")
+        fails("cannot open: the disk is gone")
+        self.assertEqual([one["status"] for one in self.find("2..2")], ["open"])
+        # Only the plan has one node, so the seeds pass.
+        self.scenario(2, check="true", node="exec sh $OCTO_FILES/node")
+        fails("the log is gone", '[ $OCTO_NODES = 1 ] &&')
+        (defect,) = self.find("3..3")
+        self.assertEqual((defect["status"], self.summary["broken"]), ("undecided", 0))
+        self.find("4..4", "--known", "known.txt", status=0)
+
+    def test_a_crash_test_keeps_two_causes_of_one_signature(self):
+        # A plan that loses one of the files may shrink to one that loses the other.
+        self.scenario(more="edition: 2\nfaults:\n  crash-at-io: on\n  power-loss: on\n", time="100ms", node="""
+            [ -e began ] && exec sleep 1000
+            : >began; : >alpha; : >beta; sync
+            for name in alpha beta alpha beta; do echo x >>$name; echo $name $(wc -c <$name); sleep 0.01; sync; done
+            exec sleep 1000""", **{"check-node": "while read name size; do [ $(wc -c <$name) -ge $size ] || exit 1; done"})
+        defects = self.find("1..96")
+        for name in "alpha", "beta":
+            (defect,) = [one for one in defects if name in one["needs"]]
+            self.assertEqual(defect["stage"], "minimized")
+            self.assertRegex((self.folder / defect["plan"]).read_text(), f"Lost: .* {name}")
+
+    def test_no_seed_of_a_range_is_skipped(self):
+        self.scenario(check="true")
+        for seeds, first in ("5..6", 5), ("1..8", 1), ("1..2", 1), ("1..10", 9):
+            self.find(seeds, status=0)
+            self.assertEqual(self.summary["first"], first, seeds)
+
     def test_refusals(self):
         self.system()
         words = ["test.yaml", "--seeds", "1..1", "--findings"]
@@ -197,7 +280,8 @@ class Folders(Findings):
         good = state.read_text()
         for text, message in [(good.replace("scenario test", "scenario else"), "another test"), (good[:-5], "too early"),
                               (good.replace("findings 1", "findings 2"), "release"),
-                              (good.replace("\nend", "defect 1\nfolder ../x\nend"), "bad name")]:
+                              (good.replace("\nend", "defect 1\nfolder ../x\nend"), "bad name"),
+                              (good.replace("\nend", "defect 1\nfolder 1\ndefect 2\nfolder 2\nend"), "one symptom")]:
             state.write_text(text)
             self.assertIn(message, self.refusal(*words, "found"))
             self.assertEqual(state.read_text(), text)
