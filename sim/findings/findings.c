@@ -23,10 +23,11 @@
 
 #define ADVANCE_RUNS \
     10u /* A task counts for so many in advance, so it has failures to choose from. */
-#define EXAMINE_RUNS   20u /* With less time left, a failure is only recorded. */
-#define SHRINK_RUNS    30u /* With less, no plan is shrunk. */
-#define FINISH_PERCENT 20u /* of the time that is left, for the minimizer's last runs */
-#define PUBLISH_NS     (2 * OCTO_SECOND)
+#define EXAMINE_RUNS      20u /* With less time left, a failure is only recorded. */
+#define EXAMINE_RUNS_MOST 80u /* One very long run must not take all the time. */
+#define SHRINK_RUNS       30u /* With less, no plan is shrunk. */
+#define FINISH_PERCENT    20u /* of the time that is left, for the minimizer's last runs */
+#define PUBLISH_NS        (2 * OCTO_SECOND)
 
 static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
 static volatile sig_atomic_t interruption;
@@ -65,6 +66,11 @@ static uint64_t spent_ns(const struct loop *loop, bool on_seeds)
     return spent;
 }
 
+static uint64_t mean_run_ns(const struct findings *findings)
+{
+    return findings->searched_ns / octo_max_u64(findings->sums.runs, 1);
+}
+
 static bool seeds_remain(const struct loop *loop)
 {
     bool remain = loop->seeds_left > 0;
@@ -80,7 +86,7 @@ static uint64_t allowance_ns(const struct loop *loop, const struct defect *defec
 {
     const struct findings *const findings = &loop->findings;
     const uint64_t for_ns = findings->program->arguments.for_ns;
-    const uint64_t run_ns = findings->searched_ns / octo_max_u64(findings->sums.runs, 1);
+    const uint64_t run_ns = mean_run_ns(findings);
     const uint64_t searched = spent_ns(loop, true);
     const uint64_t minimized = spent_ns(loop, false) + ADVANCE_RUNS * run_ns;
     const bool examines = defect->stage == DEFECT_WAITING,
@@ -142,6 +148,7 @@ static bool minimizing_choose(struct loop *loop, struct task *task)
         task_begin(loop, task, TASK_EXAMINE, defect);
         run_name(loop, task, list_mildest(list, defect, false));
         task->suspects = list_shared(list, defect);
+        task->for_ns = loop->ends_ns != 0 ? EXAMINE_RUNS_MOST * mean_run_ns(&loop->findings) : 0;
         return true;
     }
     task_begin(loop, task, defect->stage == DEFECT_EXAMINED ? TASK_SHRINK : TASK_RETRY, defect);

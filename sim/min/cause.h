@@ -37,7 +37,8 @@ void cause_take(struct cause *cause, const struct run_result *result, const char
 void cause_reduce(struct cause *cause, bool needs_losses);
 
 /* cause_symptom removes from a signature what varies within one defect: the texts that wrap an
- * inner error, the exit status, and the offsets of a crash site. */
+ * inner error, the exit status, the offsets of a crash site, and the stage at which a recovery
+ * stalls. */
 void cause_symptom(const char *signature, char symptom[OCTO_SIGNATURE_BYTES]);
 
 /* cause_explains says whether a run has the symptom, the faults and the places of a cause. With

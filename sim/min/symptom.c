@@ -6,6 +6,7 @@
 
 #include <strings.h>
 
+#define LIVENESS    "liveness: "
 #define CLAUSES_MAX 32u
 #define ERRNO_MOST  133
 #define TITLE_BYTES 100u
@@ -68,6 +69,22 @@ static const char *inner_error(char *message)
     return clauses[count - 1];
 }
 
+/* These checks are stages of one recovery, and chance decides which of them a stall meets. */
+static bool is_recovery(const char *signature)
+{
+    static const char *const stages[] = {
+        "no operation succeeds after healing", "no write succeeds after healing",
+        "no node completes the final reads",
+        "fewer nodes serve after healing than before the faults",
+        "the command 'ready' does not pass again after the faults"};
+    bool is = false;
+
+    for (size_t i = 0; i < sizeof stages / sizeof stages[0]; i++)
+        is |= begins_with(signature, LIVENESS) &&
+              begins_with(signature + strlen(LIVENESS), stages[i]);
+    return is;
+}
+
 void cause_symptom(const char *signature, char symptom[OCTO_SIGNATURE_BYTES])
 {
     static const char exits[] = " exits with status #";
@@ -80,7 +97,11 @@ void cause_symptom(const char *signature, char symptom[OCTO_SIGNATURE_BYTES])
                          : begins_with(rest, " after ") ? strlen(" after ")
                          : begins_with(rest, ": ")      ? strlen(": ")
                                                         : 0;
-    if (joint == 0)
+    const char *const description = strstr(plain, " {");
+    if (is_recovery(plain))
+        (void)snprintf(symptom, OCTO_SIGNATURE_BYTES, LIVENESS "the system does not recover%.140s",
+                       description != NULL ? description : "");
+    else if (joint == 0)
         (void)snprintf(symptom, OCTO_SIGNATURE_BYTES, "%.*s", (int)OCTO_SIGNATURE_BYTES - 1, plain);
     else
         (void)snprintf(symptom, OCTO_SIGNATURE_BYTES, "%.*s exits: %s", (int)(status - plain),

@@ -34,6 +34,12 @@ Test(causes, wrapped_errors_share_a_symptom)
          EXITS "panic: runtime error: index out of range in a.C", false},
         {"crash: x on # dies of SIGSEGV at <f+0x10>", "crash: x on # dies of SIGSEGV at <f+0x24>",
          true},
+        {"liveness: no write succeeds after healing", "liveness: no node completes the final reads",
+         true},
+        {"liveness: no write succeeds after healing {a}",
+         "liveness: no write succeeds after healing {b}", false},
+        {"liveness: no write succeeds after healing", "liveness: the cluster does not serve",
+         false},
         {"test: a exits with status #: x y z", "test: a exits with status #: b: x y z", false},
     };
 
@@ -46,7 +52,7 @@ Test(causes, titles_are_plain)
     static const char *const rows[][2] = {
         {LOST, "an acknowledged write is lost"},
         {EXITS "cannot start: flag file is empty", "a node exits: flag file is empty"},
-        {"liveness: no write succeeds after healing", "no write succeeds after the faults"},
+        {"liveness: no write succeeds after healing", "the system does not recover"},
         {"test: TestForget", "TestForget fails"},
     };
 
@@ -64,17 +70,22 @@ Test(causes, a_run_is_explained_only_with_all_needs)
         struct cause cause, run;
         bool explains;
     } rows[] = {
-        {{LOST, .classes = FAULT_SET(KILL)}, {LOST, .classes = FAULT_SET(LAST_POWER_LOSS) | FAULT_SET(PAUSE)}, true},
+        {{LOST, .classes = FAULT_SET(KILL)},
+         {LOST, .classes = FAULT_SET(LAST_POWER_LOSS) | FAULT_SET(PAUSE)},
+         true},
         {{LOST, .classes = FAULT_SET(KILL)}, {"other", .classes = FAULT_SET(KILL)}, false},
         {{LOST, .classes = FAULT_SET(KILL)}, {LOST, .classes = FAULT_SET(SIGTERM)}, false},
         {{LOST, .classes = FAULT_SET(SIGTERM)}, {LOST, .classes = FAULT_SET(KILL)}, false},
         {{LOST, .classes = FAULT_SET(SIGTERM)}, {LOST, .classes = FAULT_SET(LAST_SIGTERM)}, true},
-        {{LOST, .classes = FAULT_SET(KILL) | FAULT_SET(CLOCK_STEP)}, {LOST, .classes = FAULT_SET(KILL)}, false},
+        {{LOST, .classes = FAULT_SET(KILL) | FAULT_SET(CLOCK_STEP)},
+         {LOST, .classes = FAULT_SET(KILL)},
+         false},
         {{LOST, .classes = FAULT_SET(KILL) | FAULT_SET(CLOCK_STEP)},
          {LOST, .classes = FAULT_SET(SIGTERM) | FAULT_SET(CLOCK_STEP)},
          true},
         {{LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost write of log,"},
-         {LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost write of log.*,lost rename of log,"},
+         {LOST, .classes = FAULT_SET(POWER_LOSS),
+          .places = "lost write of log.*,lost rename of log,"},
          false},
         {{LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost write of log,"},
          {LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost rename of a,lost write of log,"},
@@ -116,7 +127,8 @@ static struct defect *defect_add(struct defect_list *list, fault_set classes)
 Test(causes, failures_wait_until_a_defect_explains_them)
 {
     struct defect_list list = {.count = 0};
-    const struct failure harsh = {1, .run = {LOST, .classes = FAULT_SET(POWER_LOSS) | FAULT_SET(PAUSE), 2}};
+    const struct failure harsh = {
+        1, .run = {LOST, .classes = FAULT_SET(POWER_LOSS) | FAULT_SET(PAUSE), 2}};
     const struct failure mild = {2, .run = {LOST, .classes = FAULT_SET(PAUSE), 9}};
 
     list_take(&list, &harsh);
@@ -163,9 +175,11 @@ Test(causes, a_low_rate_wants_another_run_twice)
     defect->failed = 4;
     defect->tries = 20;
     cr_assert_null(list_next(&list));
-    list_take(&list, &(struct failure){
-                         1, .run = {LOST, .classes = FAULT_SET(KILL) | FAULT_SET(RESET) | FAULT_SET(PAUSE)}});
-    list_take(&list, &(struct failure){2, .run = {LOST, .classes = FAULT_SET(KILL) | FAULT_SET(RESET)}});
+    list_take(&list,
+              &(struct failure){1, .run = {LOST, .classes = FAULT_SET(KILL) | FAULT_SET(RESET) |
+                                                            FAULT_SET(PAUSE)}});
+    list_take(&list,
+              &(struct failure){2, .run = {LOST, .classes = FAULT_SET(KILL) | FAULT_SET(RESET)}});
     cr_assert_eq(list_next(&list), defect);
     cr_assert_eq(defect->shared, FAULT_SET(KILL) | FAULT_SET(RESET));
     defect->retries = 2;
