@@ -332,6 +332,7 @@ static void refusal_take(struct findings *findings, struct defect *entry, const 
 {
     struct failure *const failure = failure_release(&findings->list, entry);
     const struct failure old = *failure;
+    const bool is_last = entry->runs - entry->unkept == 1;
 
     if (report->ending == TASK_PASSES && task->plan[0] != '\0' && !failure->from_plan) {
         entry->has_plan = false; /* Only that has passed, so the seed is tried next. */
@@ -341,13 +342,13 @@ static void refusal_take(struct findings *findings, struct defect *entry, const 
         entry->is_news |= entry->note[0] == '\0';
         (void)snprintf(entry->note, sizeof entry->note, "it cannot be minimized: %.900s",
                        report->why);
-    } else if (entry->runs == 1 && entry->has_plan && !failure->from_plan &&
-               report->other[0] == '\0' && findings->program->arguments.test.words == NULL) {
+    } else if (is_last && entry->has_plan && !failure->from_plan && report->other[0] == '\0' &&
+               findings->program->arguments.test.words == NULL) {
         failure->from_plan = true;
         memcpy(failure->signature, entry->signature, sizeof failure->signature);
     } else {
         list_unwait(&findings->list, failure);
-        if (entry->runs == 1) {
+        if (is_last) {
             entry->status = DEFECT_UNDECIDED;
             entry->is_news = true;
             (void)snprintf(
@@ -498,6 +499,7 @@ void entries_report_take(struct findings *findings, const struct task *task,
         defect->is_unlisted = !failure->is_old;
         list_unwait(&findings->list, failure);
         defect->runs = 1;
+        defect->unkept = 0;
         cause_place(findings, defect, task, report);
     } else if (report->tries > 0 || defect->tries == 0) {
         shrinking_take(findings, defect, task, report);
@@ -520,7 +522,7 @@ void entries_publish(struct findings *findings, bool all)
         struct defect *const defect = list->defects[i];
         defect->is_known = is_known(findings, defect);
         any |= defect->is_news;
-        if (defect->stage == DEFECT_WAITING && defect->runs == 0 && !defect->is_busy)
+        if (defect->stage == DEFECT_WAITING && defect->runs == defect->unkept && !defect->is_busy)
             entry_remove(findings, defect, NULL);
     }
     if (!any)

@@ -243,7 +243,8 @@ static bool work(void *context, const struct search_worker *worker, const void *
 {
     const struct findings *const findings = &((struct loop *)context)->findings;
 
-    return task_perform(findings->program, &findings->folder, worker, task, result);
+    return task_perform(findings->program, &findings->folder, &findings->list, worker, task,
+                        result);
 }
 
 /* The death of a worker is a failure of the simulator. */
@@ -502,7 +503,7 @@ enum sim_exit sim_findings(struct sim_program *program)
     static struct sim_known known;
     static struct loop loop;
     struct findings *const findings = &loop.findings;
-    char name[OCTO_SIGNATURE_BYTES], error[SIM_KNOWN_ERROR_BYTES];
+    char name[OCTO_SIGNATURE_BYTES] = "", error[SIM_KNOWN_ERROR_BYTES];
     enum sim_exit status = SIM_EXIT_USAGE;
 
     if (arguments->known != NULL && !sim_known_read(&known, arguments->known, error)) {

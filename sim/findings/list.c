@@ -10,8 +10,10 @@
 #define FREQUENT_RUNS 3u
 #define WIDE_STRAYS   2u /* After so many, a cause is taken as `wide`. */
 #define REFUSALS_MOST 3u /* An entry gives up after the minimizer has refused so many runs. */
-#define RETRIES_MOST  2u
-#define SLUG_BYTES    40u
+#define KEPT_MOST \
+    8u /* It then keeps no more failures than this, or the state would grow for ever. */
+#define RETRIES_MOST 2u
+#define SLUG_BYTES   40u
 
 /* ---- Entries --------------------------------------------------------------------------------- */
 
@@ -201,7 +203,7 @@ static void entry_count(struct defect_list *list, const struct failure *failure)
     }
     if (entry->status != DEFECT_OPEN) {
         entry->status = DEFECT_OPEN;
-        entry->runs = entry->has_plan = entry->has_story = 0;
+        entry->runs = entry->unkept = entry->has_plan = entry->has_story = 0;
         entry->is_news = true;
         entry->note[0] = '\0';
     }
@@ -211,13 +213,18 @@ static void entry_count(struct defect_list *list, const struct failure *failure)
 void list_take(struct defect_list *list, const struct failure *failure)
 {
     struct defect *const defect = explainer_of(list, failure);
+    struct defect *const entry = entry_find(list, failure->run.symptom);
 
-    if (defect != NULL &&
-        (!wants_sample(list, defect) || entry_find(list, failure->run.symptom) != NULL)) {
+    if (defect != NULL && (!wants_sample(list, defect) || entry != NULL)) {
         run_count(defect, failure);
         return;
     }
-    list_wait(list, failure);
+    if (entry != NULL && entry->status == DEFECT_OPEN && !entry->is_known &&
+        (entry->is_spent || list_mildest(list, entry, false) == NULL) &&
+        entry->runs - entry->unkept >= KEPT_MOST)
+        entry->unkept++;
+    else
+        list_wait(list, failure);
     entry_count(list, failure);
 }
 
@@ -228,7 +235,7 @@ void list_settle(struct defect_list *list)
 
     for (size_t i = 0; i < list->count; i++) {
         if (list->defects[i]->stage == DEFECT_WAITING && list->defects[i]->status == DEFECT_OPEN)
-            list->defects[i]->runs = 0;
+            list->defects[i]->runs = list->defects[i]->unkept;
     }
     for (size_t i = 0; i < list->waiting_count; i++) {
         const struct failure failure = list->waiting[i];

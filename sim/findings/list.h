@@ -46,6 +46,7 @@ struct defect {
     struct cause cause;     /* While it waits, this has only the symptom. */
     char signature[OCTO_SIGNATURE_BYTES];
     uint64_t seed, runs;
+    uint64_t unkept; /* of those runs: they were only counted, because the minimizer has given up */
     uint64_t failed, tries; /* the rate of its plan; 0 tries: none */
     uint64_t strays;  /* It has failed to explain or prevent so many runs that were its own. */
     uint64_t retries; /* Other runs have been minimized so often, for a better rate. */

@@ -49,6 +49,7 @@ static const struct field defect_fields[] = {
     {"places", FIELD_TEXT, AT(defect, cause.places), NULL},
     {"seed", FIELD_NUMBER, AT(defect, seed), NULL},
     {"runs", FIELD_NUMBER, AT(defect, runs), NULL},
+    {"unkept", FIELD_NUMBER, AT(defect, unkept), NULL},
     {"failed", FIELD_NUMBER, AT(defect, failed), NULL},
     {"tries", FIELD_NUMBER, AT(defect, tries), NULL},
     {"strays", FIELD_NUMBER, AT(defect, strays), NULL},

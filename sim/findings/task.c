@@ -1,24 +1,30 @@
 #include "sim/findings/task.h"
 
 #include "sim/base/save.h"
+#include "sim/base/texts.h"
 #include "sim/main/run/verify.h"
 #include "sim/min/job.h"
 #include "sim/plan/folder.h"
 #include "sim/plan/portable.h"
+#include "sim/results/signatures.h"
+#include "sim/run/known/known.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
-#define MESSAGES "messages"
+#define TELLER "octo-min: "
 
 struct errand {
     const struct sim_program *program;
     const struct findings_folder *folder;
+    const struct defect_list *list; /* as it was when the worker started */
     const struct task *task;
+    int messages; /* gets the child's standard error; it is in memory, because the disk may be full
+                   */
 };
 
 /* ---- Plans ----------------------------------------------------------------------------------- */
@@ -51,6 +57,7 @@ static const char *plan_renew(const struct errand *errand, struct octo_plan *pla
                               char path[PATH_MAX], struct task_report *report)
 {
     struct octo_plan renewed = {.count = 0};
+    char error[OCTO_PLAN_ERROR_BYTES];
     bool is_current, saved = false;
     struct save save;
 
@@ -60,7 +67,11 @@ static const char *plan_renew(const struct errand *errand, struct octo_plan *pla
     if (scenario == NULL)
         return errand->task->plan;
     (void)folder_work_path(errand->folder, errand->task->worker, "renewed.plan", path);
-    if (plan_reread(&renewed, plan, scenario, PLAN_WHOLE, report->why)) {
+    if (!plan_reread(&renewed, plan, scenario, PLAN_WHOLE, error)) {
+        (void)snprintf(report->why, sizeof report->why,
+                       "its plan does not fit today's scenario: %s",
+                       error + strspn(error, "0123456789: "));
+    } else {
         saved = save_begin(&save, path) &&
                 save_end(&save, octo_plan_write(&renewed, save.file, sim_build_text()));
         (void)snprintf(report->why, sizeof report->why, "%s", saved ? "" : strerror(errno));
@@ -128,13 +139,35 @@ static void known_read(const struct errand *errand, struct task_report *report)
 
 /* ---- Fixes ----------------------------------------------------------------------------------- */
 
+/* Each other test that fails has its own entry or known line, and says nothing about this one. */
+static const struct sim_known *other_tests(const struct errand *errand)
+{
+    static struct sim_known known;
+
+    if (test_of_signature(errand->task->signature) == NULL)
+        return NULL;
+    if (errand->program->known != NULL)
+        known = *errand->program->known;
+    for (size_t i = 0; i < errand->list->count; i++) {
+        const char *const signature = errand->list->defects[i]->signature;
+        const size_t size = strlen(signature) + 1;
+        if (test_of_signature(signature) == NULL || size > sizeof known.text - known.size)
+            continue;
+        memcpy(known.text + known.size, signature, size);
+        known.size += (uint32_t)size;
+    }
+    return &known;
+}
+
 /* New seeds may have another cause with the plan's signature, so the search judges those. */
 static void fix_verify(const struct errand *errand, const char *path, struct task_report *report)
 {
     const struct sim_program *const program = errand->program;
     const struct test_command *const test = &program->arguments.test;
     const struct verify_request request = {
-        .batch = {{.machine = program->machine, .environment = &program->arguments.environment},
+        .batch = {{.machine = program->machine,
+                   .environment = &program->arguments.environment,
+                   .known = other_tests(errand)},
                   .jobs = errand->task->jobs,
                   .no_checkpoints = program->arguments.no_checkpoints},
         .path = path,
@@ -143,6 +176,9 @@ static void fix_verify(const struct errand *errand, const char *path, struct tas
     static struct verification result;
 
     sim_plan_verify(&request, &result);
+    if (result.answer == VERIFY_KNOWN &&
+        sim_signature_covers(errand->task->signature, result.signature))
+        result.answer = VERIFY_STILL_FAILS;
     if (result.answer == VERIFY_FAILS_DIFFERENTLY)
         memcpy(report->other, result.signature, sizeof report->other);
     report->status = result.answer == VERIFY_FIXED         ? DEFECT_FIXED
@@ -154,13 +190,14 @@ static void fix_verify(const struct errand *errand, const char *path, struct tas
                    result.answer == VERIFY_FAILS_DIFFERENTLY ? result.signature : "");
 }
 
-/* A command may name another binary each time, as Go's runner does. */
+/* A command may name another binary each time, as Go's runner does. A fix may be a value of --env.
+ */
 static bool programs_differ(const struct sim_arguments *arguments, const struct octo_plan *plan)
 {
     const char *const own = scenario_entry_of(&plan->options)->text;
     const char *const given = scenario_entry_of(&arguments->options)->text;
 
-    return programs_of(&plan->options)->changes != NULL ||
+    return programs_of(&plan->options)->changes != NULL || arguments->environment.count > 0 ||
            (arguments->test.words != NULL &&
             (own == NULL || given == NULL || strcmp(own, given) != 0));
 }
@@ -198,13 +235,9 @@ static void death_schedule(uint64_t ends_ns)
 static void child_work(const void *context, void *data)
 {
     const struct errand *const errand = context;
-    char path[PATH_MAX];
-    const int messages =
-        open(folder_work_path(errand->folder, errand->task->worker, MESSAGES, path),
-             O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
 
-    if (messages >= 0 && dup2(messages, STDERR_FILENO) >= 0)
-        (void)close(messages);
+    if (errand->messages >= 0 && dup2(errand->messages, STDERR_FILENO) >= 0)
+        (void)close(errand->messages);
     death_schedule(errand->task->ends_ns);
     (errand->task->kind == TASK_VERIFY  ? verify
      : errand->task->kind == TASK_KNOWN ? known_read
@@ -213,23 +246,21 @@ static void child_work(const void *context, void *data)
 
 static void failure_explain(const struct errand *errand, int status, struct task_report *report)
 {
-    char path[PATH_MAX];
-    char *const messages =
-        folder_read(folder_work_path(errand->folder, errand->task->worker, MESSAGES, path));
-    const char *const text = messages != NULL && messages[0] != '\0' ? messages
-                             : status < 0                            ? "no process could be started"
-                             : WIFSIGNALED(status)                   ? strsignal(WTERMSIG(status))
-                                                                     : "the simulator has failed";
+    char messages[DEFECT_NOTE_BYTES] = "";
+    const bool has_said = pread(errand->messages, messages, sizeof messages - 1, 0) > 0;
+    const char *const text = has_said
+                                 ? messages + (begins_with(messages, TELLER) ? strlen(TELLER) : 0)
+                             : status < 0          ? "no process could be started"
+                             : WIFSIGNALED(status) ? strsignal(WTERMSIG(status))
+                                                   : "the simulator has failed";
 
     (void)snprintf(report->why, sizeof report->why, "%.*s", (int)strcspn(text, "\n"), text);
-    free(messages);
 }
 
 bool task_perform(const struct sim_program *program, const struct findings_folder *folder,
-                  const struct search_worker *worker, const struct task *task,
-                  struct task_result *result)
+                  const struct defect_list *list, const struct search_worker *worker,
+                  const struct task *task, struct task_result *result)
 {
-    const struct errand errand = {program, folder, task};
     struct task_report *const report = &result->report;
 
     *report = (struct task_report){.ending = TASK_FAILED};
@@ -243,10 +274,14 @@ bool task_perform(const struct sim_program *program, const struct findings_folde
         request.survey = &survey;
         return search_make_seed(worker, request, &result->run);
     }
+    const struct errand errand = {program, folder, list, task,
+                                  memfd_create("messages", MFD_CLOEXEC)};
     const int status = run_in_child(child_work, &errand, report, sizeof *report);
     if (report->ending != TASK_DONE && task->ends_ns != 0 && sim_clock_ns() >= task->ends_ns)
         report->ending = TASK_OUT_OF_TIME;
     else if (report->ending != TASK_DONE && report->why[0] == '\0')
         failure_explain(&errand, status, report);
+    if (errand.messages >= 0)
+        (void)close(errand.messages);
     return true;
 }

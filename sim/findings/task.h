@@ -60,7 +60,7 @@ struct task_result {
 
 /* task_perform is `work` of a search. All but a seed run in a child. */
 bool task_perform(const struct sim_program *program, const struct findings_folder *folder,
-                  const struct search_worker *worker, const struct task *task,
-                  struct task_result *result);
+                  const struct defect_list *list, const struct search_worker *worker,
+                  const struct task *task, struct task_result *result);
 
 #endif

@@ -261,6 +261,32 @@ class Folders(Findings):
             self.assertEqual(defect["stage"], "minimized")
             self.assertRegex((self.folder / defect["plan"]).read_text(), f"Lost: .* {name}")
 
+    def test_failures_that_cannot_be_minimized_do_not_fill_the_state(self):
+        self.exits("the disk is gone")
+        (defect,) = self.find_unminimized("1..20")
+        self.assertEqual(defect["runs"], 20)
+        self.assertRegex(defect["note"], "^it cannot be minimized: cannot write")
+        self.assertLess((self.folder / "found/state.txt").read_text().count("\nwaiting "), 10)
+        self.scenario(check="true")
+        self.assertEqual([one["status"] for one in self.find("21..21", status=0)], ["undecided"])
+
+    def test_a_value_of_env_is_a_fix(self):
+        self.scenario(check="test $MODE = good")
+        self.find("1..1", "--env", "MODE=bad")
+        self.assertEqual([one["status"] for one in self.find("2..2", "--env", "MODE=good", status=0)], ["fixed"])
+
+    def test_one_test_is_fixed_while_another_still_fails(self):
+        def statuses(seeds, *failing):
+            (self.folder / "run").write_text("#!/bin/sh\n" + "".join(
+                f"echo '=== RUN   {name}'; echo '--- {'FAIL' if name in failing else 'PASS'}: {name} (0.00s)'\n"
+                for name in ("TestA", "TestB")) + "echo FAIL; exit 1\n")
+            (self.folder / "run").chmod(0o755)
+            done = self.tool("octo-sim", "--findings", "found", "--seeds", seeds, "--jobs", 1, "--json", "--", "./run", status=1,
+                             env={"OCTO_CACHE": str(self.folder / "cache")})
+            return {one["title"]: one["status"] for one in json.loads(done.stdout)["defects"]}
+        self.assertEqual(statuses("1..1", "TestA", "TestB"), {"TestA fails": "open", "TestB fails": "open"})
+        self.assertEqual(statuses("2..2", "TestB"), {"TestA fails": "fixed", "TestB fails": "open"})
+
     def test_no_seed_of_a_range_is_skipped(self):
         self.scenario(check="true")
         for seeds, first in ("5..6", 5), ("1..8", 1), ("1..2", 1), ("1..10", 9):
