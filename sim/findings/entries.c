@@ -422,22 +422,14 @@ static void retry_take(struct findings *findings, struct defect *defect, const s
 static void verification_take(struct findings *findings, struct defect *defect,
                               const struct task_report *report)
 {
-    char symptom[OCTO_SIGNATURE_BYTES] = "";
-
     defect->rule = report->rule;
     if (strcmp(defect->note, NOT_VERIFIED) == 0)
         defect->note[0] = '\0';
     if (!report->verified)
         return;
-    if (report->other[0] != '\0') {
-        cause_symptom(report->other, symptom);
-        findings->has_other_failure |= strcmp(symptom, defect->cause.symptom) != 0 &&
-                                       !is_listed(findings, report->other, defect->cause.classes);
-    }
-    /* Another text may wrap the same error now. */
-    defect->status = symptom[0] != '\0' && strcmp(symptom, defect->cause.symptom) == 0
-                         ? DEFECT_OPEN
-                         : report->status;
+    findings->has_other_failure |=
+        report->other[0] != '\0' && !is_listed(findings, report->other, defect->cause.classes);
+    defect->status = report->status;
     defect->is_news = true;
     memcpy(defect->note, report->why, sizeof defect->note);
 }

@@ -6,7 +6,6 @@
 #include "sim/min/job.h"
 #include "sim/plan/folder.h"
 #include "sim/plan/portable.h"
-#include "sim/results/signatures.h"
 #include "sim/run/known/known.h"
 
 #include <errno.h>
@@ -159,11 +158,39 @@ static const struct sim_known *other_tests(const struct errand *errand)
     return &known;
 }
 
+/* Another text may wrap the defect's error now. On the other hand, a try may meet another defect
+ * with its signature, and then lacks its file operations. */
+static bool is_own(const struct errand *errand, const struct verification *verification,
+                   const char *saved)
+{
+    const struct defect *const defect = list_find(errand->list, errand->task->defect);
+    struct cause wanted = defect->cause, had;
+    const struct run_survey survey = cause_survey(&had);
+    struct octo_plan plan = {.count = 0};
+    char error[OCTO_PLAN_ERROR_BYTES];
+    static struct run_result result;
+
+    wanted.classes = 0;
+    if (wanted.places[0] != '\0' && verification->saved &&
+        plan_load_with(&plan, saved, &errand->program->arguments.environment, error) &&
+        run_make(&(struct run_request){errand->program->machine, &plan, .survey = &survey},
+                 &result)) {
+        cause_take(&had, &result, verification->signature);
+    } else {
+        wanted.places[0] = '\0';
+        cause_symptom(verification->signature, had.symptom);
+    }
+    octo_plan_free(&plan);
+    return cause_explains(&wanted, &had, false) ||
+           (wanted.places[0] == '\0' && verification->answer == VERIFY_STILL_FAILS);
+}
+
 /* New seeds may have another cause with the plan's signature, so the search judges those. */
 static void fix_verify(const struct errand *errand, const char *path, struct task_report *report)
 {
     const struct sim_program *const program = errand->program;
     const struct test_command *const test = &program->arguments.test;
+    char saves[PATH_MAX];
     const struct verify_request request = {
         .batch = {{.machine = program->machine,
                    .environment = &program->arguments.environment,
@@ -172,13 +199,17 @@ static void fix_verify(const struct errand *errand, const char *path, struct tas
                   .no_checkpoints = program->arguments.no_checkpoints},
         .path = path,
         .command = test->words != NULL ? test : NULL,
+        .saves = folder_work_path(errand->folder, errand->task->worker, "failing.plan", saves),
         .no_search = true};
     static struct verification result;
 
     sim_plan_verify(&request, &result);
-    if (result.answer == VERIFY_KNOWN &&
-        sim_signature_covers(errand->task->signature, result.signature))
+    const bool fails = result.answer == VERIFY_KNOWN || result.answer == VERIFY_FAILS_DIFFERENTLY ||
+                       result.answer == VERIFY_STILL_FAILS;
+    if (fails && is_own(errand, &result, request.saves))
         result.answer = VERIFY_STILL_FAILS;
+    else if (result.answer == VERIFY_STILL_FAILS)
+        result.answer = VERIFY_FAILS_DIFFERENTLY;
     if (result.answer == VERIFY_FAILS_DIFFERENTLY)
         memcpy(report->other, result.signature, sizeof report->other);
     report->status = result.answer == VERIFY_FIXED         ? DEFECT_FIXED

@@ -260,6 +260,11 @@ class Folders(Findings):
             (defect,) = [one for one in defects if name in one["needs"]]
             self.assertEqual(defect["stage"], "minimized")
             self.assertRegex((self.folder / defect["plan"]).read_text(), f"Lost: .* {name}")
+        # The tries of the first plan may now meet the second defect, which does not keep the first one open.
+        scenario = self.folder / "test.yaml"
+        scenario.write_text(scenario.read_text().replace("echo x >>$name;", "echo x >>$name; [ $name = beta ] || sync;"))
+        defects = self.find("97..97")
+        self.assertEqual({"beta" in one["needs"]: one["status"] == "open" for one in defects}, {False: False, True: True})
 
     def test_failures_that_cannot_be_minimized_do_not_fill_the_state(self):
         self.exits("the disk is gone")
