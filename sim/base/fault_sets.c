@@ -15,25 +15,14 @@ fault_set fault_counts_set(const struct fault_counts *counts)
     return set;
 }
 
-static fault_set stops_convert(fault_set set, bool to_plain)
-{
-    for (enum fault_kind kind = FAULT_KINDS_COUNTED; kind < FAULT_KIND_NONE; kind++) {
-        const fault_set own = (fault_set)1 << fault_rows[kind].in_class;
-        const fault_set plain = (fault_set)1 << fault_row_of(fault_rows[kind].counter)->in_class;
-        if (fault_rows[kind].family == FAULT_FAMILY_CRASH && (set & (to_plain ? own : plain)) != 0)
-            set = to_plain ? (set & ~own) | plain : set | own;
-    }
-    return set;
-}
-
-fault_set fault_set_plain(fault_set set)
-{
-    return stops_convert(set, true);
-}
-
 fault_set fault_set_whole(fault_set set)
 {
-    return stops_convert(set, false);
+    for (enum fault_kind kind = FAULT_KINDS_COUNTED; kind < FAULT_KIND_NONE; kind++) {
+        if (fault_rows[kind].family == FAULT_FAMILY_CRASH &&
+            fault_set_has(set, fault_row_of(fault_rows[kind].counter)->in_class))
+            set |= fault_set_of(fault_rows[kind].in_class);
+    }
+    return set;
 }
 
 const char *fault_set_words(fault_set set, char text[FAULT_SET_BYTES])

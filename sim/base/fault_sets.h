@@ -32,10 +32,8 @@ struct fault_counts {
 /* fault_counts_set returns the classes that have a count. */
 fault_set fault_counts_set(const struct fault_counts *counts);
 
-/* The last restart and the final check have classes of their own. fault_set_plain replaces each by
- * the way in which it stops a node, so LAST_SIGTERM becomes SIGTERM. fault_set_whole does the
- * opposite, and adds: to leave out every SIGTERM, leave out fault_set_whole(FAULT_SET(SIGTERM)). */
-fault_set fault_set_plain(fault_set set);
+/* The last restart and the final check have classes of their own. fault_set_whole adds those that
+ * stop a node in a way that the set has, so SIGTERM gains LAST_SIGTERM. */
 fault_set fault_set_whole(fault_set set);
 
 /* These write and return `text`. The words are "a kill, and a step of a clock", or "no fault". The

@@ -268,8 +268,6 @@ Test(fault_sets, words_texts_and_the_classes_of_the_end)
     cr_assert(fault_set_parse(fault_set_text(all, text), &set) && set == all);
     cr_assert(!fault_set_parse("kill,kil", &set) && !fault_set_parse("kill,,pause", &set));
     cr_assert(set == all && fault_set_parse("", &set) && set == 0);
-    cr_assert_eq(fault_set_plain(FAULT_SET(LAST_SIGTERM) | FAULT_SET(FINAL_POWER_LOSS) | two),
-                 FAULT_SET(SIGTERM) | FAULT_SET(POWER_LOSS) | two);
     cr_assert_eq(fault_set_whole(FAULT_SET(POWER_LOSS) | FAULT_SET(RESET)),
                  FAULT_SET(POWER_LOSS) | FAULT_SET(LAST_POWER_LOSS) | FAULT_SET(FINAL_POWER_LOSS) |
                      FAULT_SET(RESET));
