@@ -1,6 +1,6 @@
 # Pages name each other as in the checkout: docs/, examples/, scenarios/.
 foreach folder, files_of_it : {'docs': '*.md', 'docs/programs': '*.md', 'docs/linked': '*.md', 'docs/kernel': '*.md',
-                               'examples': '*.c'}
+                               'docs/internals': '*.md', 'examples': '*.c'}
   install_data(run_command('sh', '-c', 'ls "$1"/' + files_of_it, 'sh', meson.project_source_root() / folder,
     check: true).stdout().strip().split('\n'), install_dir: manual / folder, install_tag: 'doc')
 endforeach

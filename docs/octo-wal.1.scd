@@ -172,4 +172,4 @@ Show the last five log records:
 
 # SEE ALSO
 
-*octod*(1), *octoctl*(1), *octo-sim*(1). @manual@/docs/formats.md specifies the on-disk formats.
+*octod*(1), *octoctl*(1), *octo-sim*(1). @manual@/docs/internals/formats.md specifies the on-disk formats.

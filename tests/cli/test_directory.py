@@ -3,7 +3,7 @@
 
 usage: test_directory.py octod octoctl octo-wal [unittest arguments]
 
-The later formats are written here, by the rules of docs/formats.md.
+The later formats are written here, by the rules of docs/internals/formats.md.
 """
 import ctypes
 import shutil

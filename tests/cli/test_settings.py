@@ -43,7 +43,7 @@ class Settings(FolderCase):
 
     def test_a_promise_outlives_its_settings(self):
         def promise(node):
-            """Returns that of the newest generation in the vote file (docs/formats.md), in seconds."""
+            """Returns that of the newest generation in the vote file (docs/internals/formats.md), in seconds."""
             vote = (cluster.place(node) / "vote").read_bytes()
             return max(struct.unpack_from("<16xQ24xQ", vote, 4096 * slot) for slot in range(4))[1] / 1e9
 

@@ -1,1 +1,1 @@
-"""The parts of tools/octo-bugs that build changed programs and hunt generated mutants (docs/measurements.md)."""
+"""The parts of tools/octo-bugs that build changed programs and hunt generated mutants (docs/internals/mutants.md)."""

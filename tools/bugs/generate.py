@@ -1,4 +1,4 @@
-"""Makes small changes by rule in kernel/ and server/, and hunts each with the default seeds (docs/measurements.md).
+"""Makes small changes by rule in kernel/ and server/, and hunts each with the default seeds (docs/internals/mutants.md).
 
 A survivor is "provoked" if a run has another trace hash than the clean build's: a check is missing, and the report
 shows the first event that differs. If it is "never provoked" or "never reached", a workload is missing. Only runs

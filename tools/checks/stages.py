@@ -47,7 +47,7 @@ CATCHERS = ("tests/bugs/", "tools/bugs/", "oracle/", "sim/octo/server/checks/", 
             "sim/faults/exempt.*", "sim/faults/cases.*", "tests/drills/")
 # The programs that pages of the manual run, and the pages that run no unmodified programs.
 MANUAL_NEEDS = re.compile(r"tools/octo[\w-]*|examples/[\w-]+")
-LINKED_PAGES = "docs/kernel/", "docs/linked/", "docs/self-test.md", "docs/farm.md"
+LINKED_PAGES = "docs/kernel/", "docs/linked/", "docs/internals/", "docs/farm.md"
 HUNTS = 40  # parts of the long hunt, at each of which a run can be resumed
 TIMED_JOBS = CORES + 1  # tests of real processes mostly wait
 
