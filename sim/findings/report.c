@@ -26,10 +26,14 @@ static const char *status_text(const struct defect *defect)
 void defect_words(const struct defect_list *list, const struct defect *defect,
                   struct defect_words *words)
 {
+    char faults[CAUSE_TEXT_BYTES];
+    const bool is_bound = defect->stage == DEFECT_EXAMINED && cause_need_count(&defect->cause) > 1;
+
     *words = (struct defect_words){.title = ""};
     (void)cause_title(&defect->cause, words->title);
     if (defect->stage != DEFECT_WAITING)
-        (void)cause_text(&defect->cause, words->faults);
+        (void)snprintf(words->faults, sizeof words->faults, "%s%.750s", is_bound ? "at most " : "",
+                       cause_text(&defect->cause, faults));
     (void)list_left_out(list, defect, words->left_out);
     if (defect->status != DEFECT_OPEN || defect->is_known)
         (void)snprintf(words->state, sizeof words->state, "%s", status_text(defect));

@@ -12,6 +12,8 @@
 #define CONNECTIONS (FAULT_SET(RESET) | FAULT_SET(LINK_RESET) | FAULT_SET(CONNECTION))
 #define NETWORK     (CONNECTIONS | FAULT_SET(PARTITION) | FAULT_SET(MESSAGE) | FAULT_SET(CLIENT))
 
+#define PLACES_SHOWN 3u
+
 #define LOST   "lost "
 #define FAILED "failed "
 
@@ -275,13 +277,11 @@ const char *cause_text(const struct cause *cause, char text[CAUSE_TEXT_BYTES])
 {
     struct plan_text out = {text, CAUSE_TEXT_BYTES, 0};
     char classes[FAULT_SET_BYTES];
-    const char *separator = " (";
+    const char *place = cause->places;
 
     plan_put(&out, "%s", fault_set_words(cause->classes, classes));
-    for (const char *place = cause->places; *place != '\0'; place += place_size(place)) {
-        plan_put(&out, "%s%.*s", separator, (int)strcspn(place, ","), place);
-        separator = ", ";
-    }
-    plan_put(&out, "%s", cause->places[0] != '\0' ? ")" : "");
+    for (uint32_t i = 0; i < PLACES_SHOWN && *place != '\0'; i++, place += place_size(place))
+        plan_put(&out, "%s%.*s", i == 0 ? " (" : ", ", (int)strcspn(place, ","), place);
+    plan_put(&out, "%s", *place != '\0' ? ", and more)" : cause->places[0] != '\0' ? ")" : "");
     return text;
 }

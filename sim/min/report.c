@@ -205,7 +205,8 @@ static void needs_write(const struct min_search *search, const char *before, FIL
     if (user_engine() != NULL && min_run(&search->best, search->machine, UINT64_MAX, NULL, &result))
         fprintf(out, "\n%sFaults that it needs: %s\n", before,
                 user_causes_text(result.engine_causes, causes));
-    min_variables_write(search, before, out);
+    if (min_depth_of(search) == MIN_WHOLE)
+        min_variables_write(search, before, out);
     min_stalls_write(search, before, out);
 }
 
