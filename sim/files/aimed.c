@@ -101,9 +101,10 @@ static enum io_fault fault_decide(struct fs_volume *volume, const struct fs_site
         return IO_FAULTS;
     }
     world->had.of[fault_row_of(io_fault_kind(fault))->in_class]++;
-    SURVEY_TELL(world, fails, site, fault);
+    SURVEY_TELL(world, injects, fault);
     if (fault >= IO_KILL)
         return fault;
+    SURVEY_TELL(world, failed, site->detail, site->path);
     const bool repeats = world->plan == NULL || !plan_calm(world) || plan_branched(world);
     volume->lasting = fault;
     volume->lasting_count =

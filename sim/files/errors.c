@@ -2,6 +2,7 @@
  * Octo's own nodes. FILE_FAULT decisions add what a real file system makes of it. */
 #include "sim/files/volume.h"
 #include "sim/world/disk.h"
+#include "sim/world/survey.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -44,7 +45,10 @@ static uint64_t ask(const struct call *call, enum octo_disk_chance_kind kind)
     if (fault != 0)
         return forced[fault - 1].kind == kind ? forced[fault - 1].answer : 0;
     question.kind = kind;
-    return call->volume->host->disk_host.ask(call->volume->host, &question);
+    const uint64_t answer = call->volume->host->disk_host.ask(call->volume->host, &question);
+    if (answer != 0 && kind != OCTO_CHANCE_NO_SPACE && kind != OCTO_CHANCE_SHORT_READ)
+        SURVEY_TELL(call->volume->world, failed, FS_DETAIL + call->request->op, call->path);
+    return answer;
 }
 
 /* `seed` is NULL if the decision has no value. */

@@ -67,19 +67,20 @@ static void loss_take(void *context, octo_time_ns now, octo_node_id node, const 
     place_add(context, LOST, damaged ? "write" : word, path);
 }
 
-static void failure_take(void *context, const struct fs_site *site, uint32_t fault)
+static void failure_take(void *context, uint32_t detail, const char *path)
 {
-    const char *const operation = simfs_detail_text(site->detail);
+    const char *const operation = simfs_detail_text(detail);
 
-    if (fault < IO_KILL)
-        place_add(context, FAILED, operation != NULL ? operation : "use", site->path);
+    place_add(context, FAILED, operation != NULL ? operation : "use", path);
 }
 
 struct run_survey cause_survey(struct cause *cause)
 {
     *cause = (struct cause){.classes = 0};
-    return (struct run_survey){
-        .context = cause, .context_bytes = sizeof *cause, .lost = loss_take, .fails = failure_take};
+    return (struct run_survey){.context = cause,
+                               .context_bytes = sizeof *cause,
+                               .lost = loss_take,
+                               .failed = failure_take};
 }
 
 /* ---- Runs and plans -------------------------------------------------------------------------- */

@@ -65,11 +65,10 @@ static void site_take(void *context, octo_time_ns now, const struct octo_key *ke
     events->sites[events->site_count++] = (struct min_site){*key, now, events->count, false};
 }
 
-static void failure_take(void *context, const struct fs_site *site, uint32_t fault)
+static void failure_take(void *context, uint32_t fault)
 {
     struct min_events *const events = context;
 
-    (void)site;
     (void)fault;
     if (events->site_count < EVENTS_MAX && events->count < EVENTS_MAX)
         events->sites[events->site_count - 1].failed = true;
@@ -98,7 +97,7 @@ bool min_events_record(struct min_search *search, const struct octo_plan *from,
                                       .cited = citation_take,
                                       .lost = loss_take,
                                       .may_fail = site_take,
-                                      .fails = failure_take};
+                                      .injects = failure_take};
 
     min_events_free(search->events);
     search->events->cited.keys = search->cited.keys;

@@ -5,7 +5,6 @@
 #include "sim/scenario/trigger.h"
 
 struct code_place;
-struct fs_site;
 struct fs_volume;
 struct octo_key;
 struct run_result;
@@ -35,7 +34,9 @@ struct run_survey {
     /* It makes an IO_FAULT decision, with the bits of the possible enum io_fault. */
     void (*may_fail)(void *context, octo_time_ns now, const struct octo_key *key, uint32_t faults);
     /* The latest of those decisions injects this enum io_fault. */
-    void (*fails)(void *context, const struct fs_site *site, uint32_t fault);
+    void (*injects)(void *context, uint32_t fault);
+    /* An error hits this operation, by such a decision or by a rate. A full disk is not told. */
+    void (*failed)(void *context, uint32_t detail, const char *path);
     /* A preemption by number begins here, and then the thread stops here. The `followed` one, if
      * any, delays nothing: `place` gets only the program's own functions that its thread reaches
      * next. */
