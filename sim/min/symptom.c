@@ -13,11 +13,12 @@
 
 /* ---- Symptoms -------------------------------------------------------------------------------- */
 
-/* A clause such as "EOF" or "no space left on device" ends the errors of many defects. */
+/* A clause such as "EOF", "no space left on device" or "line # column #" ends the errors of many
+ * defects. */
 static bool is_generic(const char *clause)
 {
     const char *const blank = strchr(clause, ' ');
-    bool generic = blank == NULL || strchr(blank + 1, ' ') == NULL;
+    bool generic = blank == NULL || strchr(blank + 1, ' ') == NULL || begins_with(clause, "line #");
 
     for (int number = 1; number <= ERRNO_MOST; number++)
         generic |= strcasestr(clause, strerror(number)) != NULL;

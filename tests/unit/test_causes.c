@@ -28,6 +28,7 @@ Test(causes, wrapped_errors_share_a_symptom)
         {EXITS "cannot start {flag file is empty}", EXITS "flag file is empty", true},
         {EXITS "cannot start: flag file is empty", EXITS "cannot start: the log has a gap", false},
         {EXITS "open the index: EOF", EXITS "open the log: EOF", false},
+        {EXITS "Expecting value: line # column #", EXITS "Extra data: line # column #", false},
         {EXITS "a: no such file or directory", EXITS "b: no such file or directory", false},
         {EXITS "bad log: make a backup first", EXITS "bad index: make a backup first", false},
         {EXITS "panic: runtime error: index out of range in a.B",
