@@ -133,9 +133,9 @@ static void next_print(const struct sim_program *program, const struct first_tes
     fputs("wrote", program->out);
     for (uint32_t i = 0; i < test->count; i++)
         fprintf(program->out, "%s %s", i > 0 ? "," : "", test->files[i].name);
-    fputs(test->commands.size > 0 ? "\nSave the images, and try the test:\n"
-                                  : "\nThe test runs as it is. Try it, and then change the lines "
-                                    "marked EDIT:\n",
+    fputs(test->commands.size > 0 ? "\nSave the images, try the test, and search for defects:\n"
+                                  : "\nThe test runs as it is. Change the lines marked EDIT, try "
+                                    "it, and search for defects:\n",
           program->out);
     for (const char *line = test->commands.bytes; *line != '\0';) {
         const size_t size = strcspn(line, "\n");
@@ -143,6 +143,7 @@ static void next_print(const struct sim_program *program, const struct first_tes
         line += size + (line[size] != '\0');
     }
     fprintf(program->out, "  %s " SCENARIO " --try\n", program->path);
+    fprintf(program->out, "  %s " SCENARIO " --findings findings --for 10m\n", program->path);
     fprintf(program->out, "Every step from here to a bug report is in %s\n",
             manual_path("docs/programs/guide.md"));
 }

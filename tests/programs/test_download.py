@@ -52,7 +52,7 @@ class Debian12(test_travel.Rooted):
         home = f"/home/{self.work.name}"
         done = execute("unshare", "--mount", "--net", "sh", "-c", ENTER, self.root, f"{home}/without", "privileges", "sh",
                        "-ec", f"cd; {command}", status=status, timeout=None,
-                       env={"PATH": f"{home}/moved/bin:/usr/sbin:/usr/bin", "HOME": home, "FARM_TIME": "10s",
+                       env={"PATH": f"{home}/moved/bin:/usr/sbin:/usr/bin", "HOME": home,
                             "OCTO_ARCHIVE": f"file://{home}/{ARCHIVE.name}",
                             "OCTO_SHA256": hashlib.sha256(ARCHIVE.read_bytes()).hexdigest()})
         return done.stdout + done.stderr
@@ -82,14 +82,12 @@ class Debian12(test_travel.Rooted):
         github, gitlab = (re.findall(r"\./ci \w+", (EXAMPLES.parent / "ci" / name).read_text())
                           for name in (".github/workflows/octo.yaml", ".gitlab-ci.yml"))
         self.assertEqual(github, gitlab)
-        job = "; ".join(["cd project", *github])
+        job = "; ".join(["cd project", *github]) + " --seeds 1..4"
         self.inside(f"tar -xzf {ARCHIVE.name}; cp -r octo-*/share/doc/octo/examples/ci project")
-        self.inside(f"sed -i s/always/everysec/ project/redis.conf; {job}", status=1)
-        self.assertIn("<failure", (self.work / "project/report/junit.xml").read_text())
-        self.assertIn("still fails", self.inside(job, status=1))
+        self.assertIn("write is lost", self.inside(f"sed -i s/always/everysec/ project/redis.conf; {job}", status=1))
+        self.assertIn("write is lost", (self.work / "project/findings/index.html").read_text())
+        self.assertIn("write is lost", self.inside(job, status=1))
         self.assertIn("fixed", self.inside(f"sed -i s/everysec/always/ project/redis.conf; {job}"))
-        self.assertNotIn("<failure", (self.work / "project/report/junit.xml").read_text())
-        self.assertTrue((self.work / "project/report/index.html").exists())
 
 
 class Debian13(Debian12):

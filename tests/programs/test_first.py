@@ -34,7 +34,8 @@ class FirstCase(Case):
 class Init(FirstCase):
     def test_it_writes_the_examples_and_the_next_command(self):
         for kind in KINDS:
-            self.assertRegex(self.init(kind), r"(?m)^  \S*octo-sim octo.yaml --try\n.* \S*docs/programs/guide.md$")
+            self.assertRegex(self.init(kind), r"(?m)^  \S*octo-sim octo.yaml --try\n  \S*octo-sim octo.yaml --findings .*\n"
+                                              r".* \S*docs/programs/guide.md$")
             for example in (EXAMPLES / "first" / kind).glob("*.*"):
                 self.assertTrue((self.folder / example.name).read_text().endswith(example.read_text()), example)
                 self.assertIn("EDIT", example.read_text())
@@ -92,7 +93,7 @@ class Trials(FirstCase):
                           'c1 gets    {"f":"add","value":1,"node":"n1"}\nc1 answers {"type": "ok"}\n', '"value": [1]}',
                           '{"f":"remove","value":1,', '"value": [4]}',
                           "n1 has stopped in good order\nn1 starts again\nn1 listens", '"value": [4]}',
-                          "\ntry: ok", " octo.yaml --seeds 1..100\n")
+                          "\ntry: ok", " octo.yaml --findings findings --for 10m\n")
 
     def test_a_cluster(self):
         self.init("cluster")

@@ -153,7 +153,7 @@ static void next_print(const struct sim_program *program)
         fputs(" --env", program->out);
         word_print(program->out, arguments->environment.settings[i]);
     }
-    fputs(" --seeds 1..100\n", program->out);
+    fputs(" --findings findings --for 10m\n", program->out);
 }
 
 /* A seed would not repeat this run, so the report has no line `replay`. */
