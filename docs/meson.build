@@ -4,6 +4,7 @@ foreach folder, files_of_it : {'docs': '*.md', 'docs/programs': '*.md', 'docs/li
   install_data(run_command('sh', '-c', 'ls "$1"/' + files_of_it, 'sh', meson.project_source_root() / folder,
     check: true).stdout().strip().split('\n'), install_dir: manual / folder, install_tag: 'doc')
 endforeach
+install_subdir('images', install_dir: manual / 'docs', install_tag: 'doc')
 install_data('../examples/queue_worker.py', install_dir: manual / 'examples', install_tag: 'doc')
 install_data('../examples/names.cpp', '../examples/stock.py', install_dir: manual / 'examples', install_tag: 'doc')
 install_subdir('../examples/engines', install_dir: manual / 'examples', install_tag: 'doc')
@@ -11,7 +12,7 @@ install_subdir('../examples/programs', install_dir: manual / 'examples', install
   exclude_directories: ['__pycache__', 'etcd-cluster/installed', 'kafka/installed', 'mongodb/installed', 'nats/installed',
     'valkey/installed'])
 install_subdir('../examples/ci', install_dir: manual / 'examples', install_tag: 'doc',
-  exclude_directories: ['octo', 'report'])
+  exclude_directories: ['octo', 'findings'])
 install_subdir('../examples/watch', install_dir: manual / 'examples', install_tag: 'doc')
 install_subdir('../examples/ovsdb', install_dir: manual / 'examples', install_tag: 'doc')
 install_subdir('../examples/project', install_dir: manual / 'examples', install_tag: 'doc',

@@ -27,8 +27,7 @@ If a scenario for programs has the section _vary_, it also says with which other
 values the plan still fails (@manual@/docs/programs/nothing-found.md).
 
 For a generated workload of programs, the search begins with the operations that
-the verdict cites, and also removes parts of transactions
-(@manual@/docs/programs/fixing.md). For linked code, it has these steps:
+the verdict cites, and also removes parts of transactions. For linked code, it has these steps:
 
 . If the state machine fails, it sends the commands of the run one after another
   to a single node without faults. If the failure remains, it continues with
@@ -53,7 +52,7 @@ cached. The report counts operations separately from the other lines.
 The result lists its commands, so it remains a regression test when the workload
 changes. Replay it with *octo-sim*(1) and its strict flag to detect when it no
 longer does what was recorded. For programs, verify it instead
-(@manual@/docs/programs/fixing.md). @manual@/docs/plans.md describes the format.
+(@manual@/docs/failures.md). @manual@/docs/plans.md describes the format.
 
 # FLAGS
 
@@ -71,7 +70,7 @@ Flags cannot be abbreviated. A value follows as the next word or after *=*.
 
 *--pack* _FILE_
 	Programs: also write the minimized plan as a bundle, with the files that it
-	needs (@manual@/docs/programs/fixing.md).
+	needs (@manual@/docs/failures.md).
 
 *--html* _FILE_
 	Write the run of the minimized plan as an HTML page (see *octo-view*(1)).

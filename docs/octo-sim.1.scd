@@ -207,7 +207,7 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 *--pack* _FILE_
 	Programs: write a _bundle_, which holds the plan and every file that the run
 	has read. The files from outside the system's folders are listed
-	(@manual@/docs/programs/fixing.md).
+	(@manual@/docs/failures.md).
 
 *--replay* _PLAN_
 	Run a plan or a bundle instead of a seed. A bundle runs the programs in it, so

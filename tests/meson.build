@@ -423,6 +423,7 @@ programs_tests = {
   'host-strays': {'script': 'host_files', 'cases': ['Strays']},
   'hosts': {'suites': ['slow']},
   'images': {},
+  'manual': {'suites': ['slow']},
   'inputs': {},
   'logging': {},
   'loops': {'cases': ['Short', 'Spins', 'Limits']},

@@ -7,9 +7,10 @@ usage: test_docs.py BUILD [--update]            all of that
        test_docs.py --links PAGE...             the links of these pages, and the length of the manual
 
 In a code block of language `console`, a line that starts with "$ " is a command and the lines after it are its output.
-"..." stands for any text, or, as a whole line, for any lines. "seed N" stands for the seed that the last search has
-reported as broken, so no page depends on what a certain seed of programs draws. Each page runs in a folder of its own,
-which has the examples and build/tools. A comment in the line before a block changes what happens to it:
+"..." stands for any text, or, as a whole line, for any lines. The real time of a run may differ. "seed N" stands for
+the seed that the last search has reported as broken, so no page depends on what a certain seed of programs draws. Each
+page runs in a folder of its own, which has the examples and build/tools. A comment in the line before a block changes
+what happens to it:
 
     <!-- file: NAME -->        the block is saved under that name
     <!-- kernel bug: NAME -->  from here on the programs have this planted bug, or "none"
@@ -34,9 +35,10 @@ from harness import ROOT, WORK_SECONDS
 BLOCK = re.compile(r"^(?:<!-- ([a-z ]+): (\S+) -->\n)?```(\w*)\n(.*?)^```$", re.M | re.S)
 COMMAND = re.compile(r"^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)", re.M)
 NUMBER = re.compile(r" *\b[0-9a-f]{12,}\b| *\d+")
+REAL_TIME = re.compile(r"(?<= of virtual time in )[\d.]+")
 EXAMPLES = ("bank", "bank2", "counter", "lease", "node", "requests", "ship")
 SIMULATORS = ("octo-sim", "octo-min", "octo-farm")
-MANUAL_WORDS_MAX = 90_000  # in docs/, as `wc -w` counts them
+MANUAL_WORDS_MAX = 88_000  # in docs/, as `wc -w` counts them
 
 
 def octo_bugs():
@@ -60,7 +62,11 @@ def link_tools(build, folder, bug):
         (folder / "build/tools" / name).symlink_to(path)
 
 
-def matching(shown, printed, shape=str):
+def without_real_time(line):
+    return REAL_TIME.sub("#", line)
+
+
+def matching(shown, printed, shape=without_real_time):
     """For each shown line the printed line that it stands for, or None if the two texts do not match."""
     printed = [line.rstrip() for line in printed]
     patterns = [None if line.strip() == "..." else

@@ -5,6 +5,7 @@ usage: test_pages.py OCTO-SIM BUILD MESON [unittest's arguments]
 """
 # Reads: docs/meson.build tools/sdk/meson.build *.h
 # Lists: docs/ examples/ scenarios/
+import collections
 import json
 import pathlib
 import re
@@ -79,9 +80,12 @@ def fixed_keys():
 
 class Scenarios(FolderCase):
     def setUp(self):
-        text = (ROOT / "docs/scenarios.md").read_text().replace("## Top-level keys", "## ``")
-        self.sections = {name: part for part in text.split("\n## ")
-                         for name in re.findall(r"`([a-z-]*)`", part.splitlines()[0])}
+        """A section has a second heading if some of its keys are not for programs."""
+        text = re.sub("(?mi)^### .*top-level keys", "### ``", (ROOT / "docs/scenarios.md").read_text())
+        self.sections = collections.defaultdict(str)
+        for part in re.split("\n###? ", text):
+            for name in re.findall(r"`([a-z-]*)`", part.splitlines()[0]):
+                self.sections[name] += part
 
     def test_every_section_has_a_heading(self):
         self.assertEqual(set(self.sections), set(fixed_keys()))
@@ -103,7 +107,7 @@ class Scenarios(FolderCase):
         self.assertEqual(kinds - set(re.findall(r"`(.*?)`", self.sections["faults"])), set())
 
     def test_its_example_runs(self):
-        text = (ROOT / "docs" / "scenarios.md").read_text().split("```yaml\n")[1].split("```")[0]
+        text = (ROOT / "docs" / "scenarios.md").read_text().split("failover.yaml -->\n```yaml\n")[1].split("```")[0]
         (self.home / "failover.yaml").write_text(text)
         execute(SIM, "--scenario", self.home / "failover.yaml", "--seeds", "1..5", "-q", status=0)
 
