@@ -85,7 +85,8 @@ static void slots_make(struct host_file *file, uint32_t flags)
     }
 }
 
-/* Term and vote of the newest valid slot, read as docs/formats.md says; false if there is none. */
+/* Term and vote of the newest valid slot, read as docs/internals/formats.md says; false if there is
+ * none. */
 static bool newest(const struct wal_host *host, octo_term *term, octo_node_id *vote)
 {
     const struct host_file *file = host_file((struct wal_host *)(uintptr_t)host, OCTO_FILE_VOTE, 0);

@@ -1,6 +1,6 @@
-/* This header defines the constants of the disk formats. docs/formats.md gives the byte layouts and
- * the exact conditions for validity. The oracles' decoder was written from that page and shares
- * only the magic numbers below with the kernel. All integers are little-endian. */
+/* This header defines the constants of the disk formats. docs/internals/formats.md gives the byte
+ * layouts and the exact conditions for validity. The oracles' decoder was written from that page
+ * and shares only the magic numbers below with the kernel. All integers are little-endian. */
 #ifndef OCTO_KERNEL_FORMAT_H
 #define OCTO_KERNEL_FORMAT_H
 

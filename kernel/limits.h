@@ -68,8 +68,8 @@ enum octo_err octo_limits_room(const struct octo_limits *limits,
                                const struct octo_config *config) OCTO_MUST_USE;
 
 /* This is the encoding of limits in the identity file, in a snapshot and in a LIMITS entry
- * (docs/formats.md, "Limits"). Decoding returns MALFORMED for values that no configuration
- * allows. */
+ * (docs/internals/formats.md, "Limits"). Decoding returns MALFORMED for values that no
+ * configuration allows. */
 #define OCTO_LIMITS_BYTES 24u
 void octo_limits_encode(uint8_t at[OCTO_LIMITS_BYTES], const struct octo_limits *limits);
 enum octo_err octo_limits_decode(const uint8_t at[OCTO_LIMITS_BYTES],

@@ -156,7 +156,7 @@ void octo_members_finish(const struct octo_members *members, struct octo_members
 
 /* ---- Encoding ------------------------------------------------------------------------------ */
 
-/* MEMBERS entries and snapshots use this encoding (docs/formats.md, "Members"). */
+/* MEMBERS entries and snapshots use this encoding (docs/internals/formats.md, "Members"). */
 #define OCTO_MEMBERS_HEADER_BYTES 16u
 #define OCTO_MEMBER_HEADER_BYTES  12u
 #define OCTO_MEMBERS_BYTES_MAX   \

@@ -87,16 +87,16 @@ void octo_node_look(const struct octo_node *node, struct octo_node_view *view);
 /* The table lists the kinds of log entry. A NOOP starts a leader's term, and a COMMAND carries a
  * client's command. The kinds from TIMED on also carry their log time. A leader writes them if its
  * host has a wall clock. */
-#define OCTO_ENTRIES(E)                                                                       \
-    E(NOOP, 1, "no-op")                                                                       \
-    E(COMMAND, 2, "command")                                                                  \
-    E(TIMED, 3, "timed")      /* a command that opens its session implicitly, like COMMAND */ \
-    E(CALL, 4, "call")        /* a command in an explicitly opened session */                 \
-    E(OPEN, 5, "open")        /* opens the session with the ID OCTO_CLIENT_OPENED + index */  \
-    E(CLOSE, 6, "close")      /* closes a session */                                          \
-    E(LIMITS, 7, "limits")    /* sets the replicated limits (docs/formats.md, "Limits") */    \
-    E(TICK, 8, "tick")        /* only advances log time, because a timer is due */            \
-    E(MEMBERS, 9, "members")  /* sets the membership (kernel/members.h) */                    \
+#define OCTO_ENTRIES(E)                                                                           \
+    E(NOOP, 1, "no-op")                                                                           \
+    E(COMMAND, 2, "command")                                                                      \
+    E(TIMED, 3, "timed")   /* a command that opens its session implicitly, like COMMAND */        \
+    E(CALL, 4, "call")     /* a command in an explicitly opened session */                        \
+    E(OPEN, 5, "open")     /* opens the session with the ID OCTO_CLIENT_OPENED + index */         \
+    E(CLOSE, 6, "close")   /* closes a session */                                                 \
+    E(LIMITS, 7, "limits") /* sets the replicated limits (docs/internals/formats.md, "Limits") */ \
+    E(TICK, 8, "tick")     /* only advances log time, because a timer is due */                   \
+    E(MEMBERS, 9, "members")  /* sets the membership (kernel/members.h) */                        \
     E(VERSION, 10, "version") /* sets the state machine's version in force */
 
 enum octo_entry_kind {

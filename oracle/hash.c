@@ -1,4 +1,4 @@
-/* The oracles' own calls of XXH3, and the chain hash of docs/formats.md. */
+/* The oracles' own calls of XXH3, and the chain hash of docs/internals/formats.md. */
 #include "oracle/oracle_state.h"
 
 #define XXH_INLINE_ALL

@@ -8,8 +8,8 @@
  * - the requests of clients and the replies to them.
  *
  * They never access the kernel's internal structures. They decode the disk with an independent
- * reader that was written from docs/formats.md. Unless stated otherwise, an octo_oracles_* function
- * that returns bool returns false once a property has been violated.
+ * reader that was written from docs/internals/formats.md. Unless stated otherwise, an
+ * octo_oracles_* function that returns bool returns false once a property has been violated.
  */
 #ifndef OCTO_ORACLE_ORACLE_H
 #define OCTO_ORACLE_ORACLE_H

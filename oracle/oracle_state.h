@@ -3,7 +3,7 @@
  *     oracles.c         the functions of oracle.h, and the order of the checks
  *     names.c           the properties' names and descriptions
  *     memory.c          tables in the arena
- *     hash.c            XXH3 and the chain hash of docs/formats.md
+ *     hash.c            XXH3 and the chain hash of docs/internals/formats.md
  *     chains.c          a cache of the chain hashes of the newest entries
  *     raft/             Raft's safety properties, leases and steady-lead
  *     image/            the durable files, a node's promises, and the losses that it is allowed

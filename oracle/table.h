@@ -53,8 +53,8 @@ void oracle_memory_full(struct octo_oracles *oracles);
 
 uint64_t oracle_hash(const void *bytes, size_t size, uint64_t seed);
 
-/* oracle_chain computes the chain hash of docs/formats.md, which covers an entry and its whole
- * prefix. */
+/* oracle_chain computes the chain hash of docs/internals/formats.md, which covers an entry and its
+ * whole prefix. */
 uint64_t oracle_chain(uint64_t previous, const struct octo_entry *entry);
 
 /* oracle_chain_kept is oracle_chain with a cache, because the same entry appears in every node's

@@ -513,7 +513,7 @@ void octo_world_result(const struct octo_world *world, struct octo_sim_result *r
 #define OCTO_SIGNATURE_BYTES 192u
 void octo_sim_signature(const struct octo_verdict *verdict, char signature[OCTO_SIGNATURE_BYTES]);
 
-/* A watcher receives every transition as one line of text with fixed columns (docs/formats.md). The
+/* A watcher receives every transition as one line of text with fixed columns (docs/traces.md). The
  * text is valid only during the call. A watcher is outside the world and does not affect the
  * run. */
 struct octo_watch {

@@ -4,7 +4,8 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-/* docs/formats.md, "Chain": term, kind, client, client sequence, and a log time if there is one. */
+/* docs/internals/formats.md, "Chain": term, kind, client, client sequence, and a log time if there
+ * is one. */
 #define CHAIN_HEADER_BYTES (32u + OCTO_LOG_TIME_BYTES)
 #define CHAIN_ONCE_BYTES   512u /* hashed in one call up to this size: streaming starts slowly */
 

@@ -1,4 +1,4 @@
-/* Entries by their kind: docs/formats.md, "Entries". Private to kernel/. */
+/* Entries by their kind: docs/internals/formats.md, "Entries". Private to kernel/. */
 #ifndef OCTO_KERNEL_BASE_ENTRY_H
 #define OCTO_KERNEL_BASE_ENTRY_H
 
@@ -8,7 +8,7 @@
 #include "kernel/node.h"
 
 /* octo_entry_ok returns whether the fields other than index, term and chain are valid for the
- * entry's kind (docs/formats.md). */
+ * entry's kind (docs/internals/formats.md). */
 static inline bool octo_entry_ok(const struct octo_entry *entry)
 {
     const bool client = entry->client != 0;

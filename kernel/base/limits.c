@@ -1,4 +1,4 @@
-/* Replicated limits: docs/formats.md, "Limits". */
+/* Replicated limits: docs/internals/formats.md, "Limits". */
 #include "kernel/limits.h"
 
 #include "kernel/memory.h"

@@ -1,4 +1,4 @@
-/* Members of a cluster: docs/formats.md, "Members". */
+/* Members of a cluster: docs/internals/formats.md, "Members". */
 #include "kernel/members.h"
 
 #define SLOTS ((2u << OCTO_NODES_MAX) - 2) /* all slots, as a bit set */
@@ -11,7 +11,7 @@ enum {
     AT_ID_LAST = 8,
     AT_MEMBERS = 16,
 };
-_Static_assert(AT_MEMBERS == OCTO_MEMBERS_HEADER_BYTES, "the header of docs/formats.md");
+_Static_assert(AT_MEMBERS == OCTO_MEMBERS_HEADER_BYTES, "the header of docs/internals/formats.md");
 
 void octo_members_first(struct octo_members *members, uint32_t node_count)
 {

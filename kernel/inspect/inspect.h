@@ -1,5 +1,5 @@
-/* An inspection searches a node's files for data that a later release wrote (docs/formats.md,
- * "Versions"). It only reads.
+/* An inspection searches a node's files for data that a later release wrote
+ * (docs/internals/formats.md, "Versions"). It only reads.
  *
  * A kernel halts on such data, but by then its boot may have rewritten the vote and renamed the
  * snapshot. A host that inspects the directory first leaves it unchanged, and can name the format.

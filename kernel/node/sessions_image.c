@@ -1,4 +1,4 @@
-/* The session table as bytes of a snapshot: docs/formats.md, "Session table". */
+/* The session table as bytes of a snapshot: docs/internals/formats.md, "Session table". */
 #include "kernel/node/sessions_state.h"
 
 #define HEADER_BYTES  SESSION_IMAGE_HEADER_BYTES

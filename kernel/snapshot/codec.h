@@ -1,5 +1,5 @@
-/* The bytes of a snapshot file: its header and its blocks. docs/formats.md, "snapshot", has the
- * tables. Private to kernel/.
+/* The bytes of a snapshot file: its header and its blocks. docs/internals/formats.md, "snapshot",
+ * has the tables. Private to kernel/.
  *
  * Encoding asserts; decoding trusts nothing (K5).
  */

@@ -1,4 +1,4 @@
-/* The identity file, which names the directory's owner: docs/formats.md, "identity". */
+/* The identity file, which names the directory's owner: docs/internals/formats.md, "identity". */
 #include "kernel/wal/wal_state.h"
 
 enum {

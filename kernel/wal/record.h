@@ -1,4 +1,4 @@
-/* Encodes and decodes one log record. The byte table is in docs/formats.md.
+/* Encodes and decodes one log record. The byte table is in docs/internals/formats.md.
  *
  * Private to kernel/wal/. `seed` is always octo_format_seed of the record's location, so the same
  * bytes do not verify at another offset, in another segment, or in the files of another node or

@@ -1,5 +1,5 @@
-/* Recovery builds the log in memory from the records of both log copies (docs/formats.md, "What the
- * records mean"; docs/kernel/log.md has the argument).
+/* Recovery builds the log in memory from the records of both log copies (docs/internals/formats.md,
+ * "What the records mean"; docs/internals/log.md has the argument).
  *
  * The log begins after the current snapshot. Records arrive in disk order, each from whichever copy
  * has it intact. A record's chain decides whether it belongs to the log. The chain hashes the whole

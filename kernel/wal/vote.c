@@ -1,4 +1,4 @@
-/* Term and vote: two generations x two copies, docs/formats.md, "vote".
+/* Term and vote: two generations x two copies, docs/internals/formats.md, "vote".
  *
  * A generation is saved when it is durable in both copies of its pair. After any crash, recovery
  * must find the newest saved value or a newer one that was in memory, and never a pair with both

@@ -23,8 +23,8 @@
  * XOR bytes 0 to 7 read as one integer, so it also covers the type and the version.
  *
  * An entry has 32 + n bytes: term u64, client u64, sequence u64, size u32 (n), kind u8, three zero
- * bytes, and n bytes of payload. docs/formats.md, "Entries", describes the payload and the
- * constraints for each kind.
+ * bytes, and n bytes of payload. docs/internals/formats.md, "Entries", describes the payload and
+ * the constraints for each kind.
  *
  * The decoder also checks constraints between fields. The last or previous index of a request is 0
  * if and only if its term is 0. The terms of the entries never decrease, are at least prev_term,

@@ -2,7 +2,7 @@
 #include "oracle/oracle_state.h"
 
 #define SECTOR_BYTES 512u
-#define HEADER_BYTES 96u /* The snapshot follows this header (docs/formats.md, "Backup"). */
+#define HEADER_BYTES 96u /* The snapshot follows it (docs/internals/formats.md, "Backup"). */
 
 /* ---- Prefixes -------------------------------------------------------------------------------- */
 

@@ -11,7 +11,7 @@ struct octo_past {
     octo_index index; /* This is 0 in a new cluster. */
     octo_term term;
     uint64_t chain;
-    uint64_t result_bytes; /* This is `stream` of the session table (docs/formats.md). */
+    uint64_t result_bytes; /* This is `stream` of the session table (docs/internals/formats.md). */
 };
 
 /* octo_oracles_begin_after gives new oracles a past. It returns false if the arena is full. */

@@ -1,5 +1,5 @@
-/* Decodes the durable content of a node's disk, as docs/formats.md specifies it. Private to
- * oracle/. In the names, a "log copy" is a log copy, and a "cut" is a truncation record.
+/* Decodes the durable content of a node's disk, as docs/internals/formats.md specifies it. Private
+ * to oracle/. In the names, a "log copy" is a log copy, and a "cut" is a truncation record.
  *
  *     image.c     tracks changes, and answers queries
  *     log copy.c     builds a log from records

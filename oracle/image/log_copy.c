@@ -1,4 +1,4 @@
-/* Builds a log from the records of a log copy (docs/formats.md, "What the records mean").
+/* Builds a log from the records of a log copy (docs/internals/formats.md, "What the records mean").
  *
  * The log is a function of the records, in the order of their places, and of the current snapshot.
  * Only valid records change the state, so the state after the last valid one (`resume`) holds for

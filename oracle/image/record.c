@@ -1,5 +1,5 @@
-/* Reads one record of the durable image, as docs/formats.md specifies it. It shares no code with
- * the kernel.
+/* Reads one record of the durable image, as docs/internals/formats.md specifies it. It shares no
+ * code with the kernel.
  *
  * A record is read many times: in both log copies, and whenever one of them is decoded from
  * scratch. Its validity and its chain depend only on its node, its place and its bytes. The newest

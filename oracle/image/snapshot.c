@@ -1,6 +1,6 @@
-/* Reads the current durable snapshot, as docs/formats.md specifies it. Each content is decoded only
- * once. A file is identified by its number and its header's checksum until it changes. Nodes mostly
- * have identical files, whose blocks are then verified but not decompressed again. */
+/* Reads the current durable snapshot, as docs/internals/formats.md specifies it. Each content is
+ * decoded only once. A file is identified by its number and its header's checksum until it changes.
+ * Nodes mostly have identical files, whose blocks are then verified but not decompressed again. */
 #include "oracle/oracle_state.h"
 
 #include <lz4.h>

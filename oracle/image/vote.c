@@ -1,4 +1,4 @@
-/* The durable term and vote, read as docs/formats.md says. */
+/* The durable term and vote, read as docs/internals/formats.md says. */
 #include "oracle/oracle_state.h"
 
 #define SECTOR_BYTES 512u /* of octo_images */

@@ -1,8 +1,8 @@
 /* config-safety: the membership changes in such a way that any two majorities overlap.
  *
- * Memberships are decoded here from the entries in the nodes' logs, following docs/formats.md.
- * Every check that counts nodes uses the membership of the log in question: its newest MEMBERS
- * entry, committed or not. */
+ * Memberships are decoded here from the entries in the nodes' logs, following
+ * docs/internals/formats.md. Every check that counts nodes uses the membership of the log in
+ * question: its newest MEMBERS entry, committed or not. */
 #include "oracle/oracle_state.h"
 
 #define MEMBERS_MIN 16u

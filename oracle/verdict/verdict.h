@@ -137,7 +137,7 @@ static inline bool verdict_is_about(const struct verdict_subject *subject, const
     return (subject->topics >> (topic[1] - 'A') & 1) != 0;
 }
 
-/* verdict_subject_text writes fields such as "nodes=n1+n2 entries=7 about=disk" (docs/formats.md).
+/* verdict_subject_text writes fields such as "nodes=n1+n2 entries=7 about=disk" (docs/traces.md).
  */
 void verdict_subject_text(const struct verdict_subject *subject, char text[OCTO_WHY_BYTES]);
 

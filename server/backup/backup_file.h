@@ -1,4 +1,4 @@
-/* The file of a backup: a header and a snapshot (docs/formats.md, "Backup"). Private to
+/* The file of a backup: a header and a snapshot (docs/internals/formats.md, "Backup"). Private to
  * server/backup/. All functions describe their errors. */
 #ifndef OCTO_SERVER_BACKUP_BACKUP_FILE_H
 #define OCTO_SERVER_BACKUP_BACKUP_FILE_H

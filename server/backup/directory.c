@@ -1,4 +1,5 @@
-/* What a directory says about its node, its cluster and its state machine (docs/formats.md). */
+/* What a directory says about its node, its cluster and its state machine
+ * (docs/internals/formats.md). */
 #include "server/backup/files.h"
 
 #include <stdio.h>

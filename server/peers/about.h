@@ -1,5 +1,5 @@
 /* The metadata of a member: its key, its addresses, and the addresses from which it has moved
- * (docs/formats.md, "Members"). Pure; private to server/. */
+ * (docs/internals/formats.md, "Members"). Pure; private to server/. */
 #ifndef OCTO_SERVER_PEERS_ABOUT_H
 #define OCTO_SERVER_PEERS_ABOUT_H
 

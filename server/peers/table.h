@@ -6,7 +6,7 @@
  * 1. This node's settings, because a host may need its own address to reach another.
  * 2. Introductions, in which other nodes list their voters. Without them, a node that was down
  *    while its next leader joined would refuse the only node that can send it the log.
- * 3. The log, in each member's `about` field (docs/formats.md, "Members").
+ * 3. The log, in each member's `about` field (docs/internals/formats.md, "Members").
  *
  * An entry that adds a learner may be truncated, and its ID given to another host. A voter's
  * details are committed, because only one change is made at a time, and only a move changes them.

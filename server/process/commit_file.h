@@ -1,5 +1,5 @@
-/* The file `commit` (docs/formats.md) carries a struct octo_commit_record from one incarnation to
- * the next. Private to server/. */
+/* The file `commit` (docs/internals/formats.md) carries a struct octo_commit_record from one
+ * incarnation to the next. Private to server/. */
 #ifndef OCTO_SERVER_PROCESS_COMMIT_FILE_H
 #define OCTO_SERVER_PROCESS_COMMIT_FILE_H
 

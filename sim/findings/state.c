@@ -1,4 +1,4 @@
-/* The text of a list of defects, as the file state.txt has it (docs/formats.md).
+/* The text of a list of defects, as the file state.txt has it (docs/internals/formats.md).
  *
  * After the head, each line has a key, a space and a value. The keys `defect` and `waiting` begin a
  * record, and the lines before the first one describe the list. */

@@ -1,4 +1,4 @@
-/* The steps that make a plan of programs follow them (docs/programs/fixing.md).
+/* The steps that make a plan of programs follow them (docs/failures.md).
  *
  * - events.c runs the best plan, and keeps its events.
  * - anchors.c chooses the events that faults wait for, and patterns.c describes them.

@@ -1,5 +1,5 @@
 /* A node survives most wrong disk operations, so the rules for them are checked directly
- * (docs/kernel/log.md):
+ * (docs/internals/log.md):
  *
  * - Each failure is traced with its error, operation and file, and nothing else is traced as one.
  * - A failed write or sync of the log or the vote is repeated after a pause, and to fresh space.

@@ -1,8 +1,8 @@
 /* An old cluster begins with counters that are about to pass 2^31 or 2^32.
  *
  * Its founders have the directories that years of work would leave if the state were empty again: a
- * snapshot, a log that continues from it, and a vote. They are written here as docs/formats.md
- * specifies them, without the kernel's code. */
+ * snapshot, a log that continues from it, and a vote. They are written here as
+ * docs/internals/formats.md specifies them, without the kernel's code. */
 #include "sim/octo/replicas.h"
 
 #define SECTOR_BYTES_MAX   4096u

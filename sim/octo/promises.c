@@ -1,5 +1,5 @@
 /* A node makes some promises to its next incarnation, and breaking one shows only after a rare
- * sequence of faults. They are therefore checked at each step (docs/kernel/log.md):
+ * sequence of faults. They are therefore checked at each step (docs/internals/log.md):
  *
  * - Entries leave the last segment to markers, boots, no-ops and commands that free space.
  * - Commands leave one in sixteen slots of the log in memory to no-ops.
@@ -19,7 +19,7 @@
  */
 #define OPERATIONS_PER_SECTOR 4u
 
-/* These are offsets in a record (docs/formats.md). */
+/* These are offsets in a record (docs/internals/formats.md). */
 enum {
     AT_TYPE = 5,
     AT_KIND = 6,

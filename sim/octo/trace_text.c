@@ -1,4 +1,4 @@
-/* This writes the events, effects and state of kernels as trace text (docs/formats.md). */
+/* This writes the events, effects and state of kernels as trace text (docs/traces.md). */
 #include "sim/machine/guard.h"
 #include "sim/octo/replicas.h"
 #include "sim/world/network.h"

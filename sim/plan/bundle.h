@@ -1,4 +1,4 @@
-/* Plans and bundles (docs/programs/fixing.md). A bundle holds a plan, and a plan can name a bundle
+/* Plans and bundles (docs/failures.md). A bundle holds a plan, and a plan can name a bundle
  * that has its files. Private to sim/. */
 #ifndef OCTO_SIM_PLAN_BUNDLE_H
 #define OCTO_SIM_PLAN_BUNDLE_H

@@ -1,6 +1,6 @@
 /* A *try* runs a plan of programs under another schedule, with its times shifted a little. The
  * *rate* of a plan says how many tries showed its failure, and what all of those had in common
- * (docs/programs/fixing.md). Private to sim/. */
+ * (docs/failures.md). Private to sim/. */
 #ifndef OCTO_SIM_PLAN_TRIES_H
 #define OCTO_SIM_PLAN_TRIES_H
 

@@ -1,4 +1,4 @@
-/* What the rest of the simulator knows of bundles (docs/programs/fixing.md), which the engine for
+/* What the rest of the simulator knows of bundles (docs/failures.md), which the engine for
  * programs makes and reads. Private to sim/. */
 #ifndef OCTO_SIM_SCENARIO_BUNDLES_H
 #define OCTO_SIM_SCENARIO_BUNDLES_H

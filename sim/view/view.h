@@ -1,4 +1,4 @@
-/* A view of a run. It reads the trace (docs/formats.md), reconstructs the messages and their
+/* A view of a run. It reads the trace (docs/traces.md), reconstructs the messages and their
  * outcomes, and writes the result as one HTML page or in the formats of other viewers.
  *
  * Call view_create, then view_line for each line, then view_page, and finally view_destroy.

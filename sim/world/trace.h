@@ -1,5 +1,5 @@
 /* The trace hash covers everything that happens in a run, and the trace text shows it line by line
- * (docs/formats.md). This is private to sim/. */
+ * (docs/traces.md). This is private to sim/. */
 #ifndef OCTO_SIM_WORLD_TRACE_H
 #define OCTO_SIM_WORLD_TRACE_H
 
@@ -37,7 +37,7 @@ struct trace_event {
     octo_time_ns at;
     octo_node_id node;
     uint32_t incarnation; /* of the node */
-    const char *kind;     /* a word of docs/formats.md, or "apply" for a command in the log */
+    const char *kind;     /* a word of docs/traces.md, or "apply" for a command in the log */
     const char *text;     /* the words after the kind, for people */
 
     /* Of "file" and "disk": such as "write", and its file as in the key of a decision. */

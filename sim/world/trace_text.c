@@ -1,4 +1,4 @@
-/* The trace as text: one line for each event, effect and fault, in fixed columns (docs/formats.md),
+/* The trace as text: one line for each event, effect and fault, in fixed columns (docs/traces.md),
  * and the state of one node. */
 #include "sim/plan/vocabulary.h"
 #include "sim/world/network.h"

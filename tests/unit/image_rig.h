@@ -1,4 +1,4 @@
-/* Durable images made by hand, byte by byte from docs/formats.md. Test code. */
+/* Durable images made by hand, byte by byte from docs/internals/formats.md. Test code. */
 #ifndef OCTO_TESTS_IMAGE_RIG_H
 #define OCTO_TESTS_IMAGE_RIG_H
 

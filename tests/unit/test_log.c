@@ -24,7 +24,7 @@ static void *log_make(struct octo_log *log, uint32_t entries, uint32_t bytes)
     return block;
 }
 
-/* The chain, written down from docs/formats.md. */
+/* The chain, written down from docs/internals/formats.md. */
 static uint64_t chain_of(uint64_t previous, const struct octo_entry *entry)
 {
     uint8_t bytes[40 + BYTES];

@@ -62,7 +62,7 @@ Test(record, round_trip)
     }
 }
 
-/* The format of docs/formats.md, byte by byte: changing it is a new version. */
+/* The format of docs/internals/formats.md, byte by byte: changing it is a new version. */
 Test(record, bytes_are_as_documented)
 {
     const struct octo_record record = {

@@ -68,7 +68,7 @@ static inline const uint8_t *model_command(uint64_t seed, uint32_t size)
     return bytes;
 }
 
-/* The chain, from docs/formats.md. */
+/* The chain, from docs/internals/formats.md. */
 static inline uint64_t model_chain(uint64_t previous, const struct octo_entry *entry)
 {
     static uint8_t bytes[40 + MODEL_COMMAND_MAX];

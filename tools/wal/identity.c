@@ -1,5 +1,5 @@
-/* Finds the directory's owner: docs/formats.md, "identity". If that file is unreadable, the owner
- * comes from the command line, or else from the IDs with which other files verify. */
+/* Finds the directory's owner: docs/internals/formats.md, "identity". If that file is unreadable,
+ * the owner comes from the command line, or else from the IDs with which other files verify. */
 #include "tools/wal/tool.h"
 
 #define IDENTITY_SECTOR_MIN 512u

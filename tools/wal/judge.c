@@ -168,7 +168,7 @@ static bool marked_is_there(const struct survey *survey)
     return survey->tail <= log->last; /* later entries replaced them */
 }
 
-/* Predicts the log and the high-water mark that a boot would recover: docs/kernel/log.md. */
+/* Predicts the log and the high-water mark that a boot would recover: docs/internals/log.md. */
 static void boot_foresee(struct survey *survey)
 {
     const struct log *log = &survey->log;

@@ -1,9 +1,10 @@
-/* From records to the log: docs/formats.md, "What the records mean", sentence by sentence. */
+/* From records to the log: docs/internals/formats.md, "What the records mean", sentence by
+ * sentence. */
 #include "tools/wal/tool.h"
 
 #define CHAIN_HEADER_BYTES 32u
 
-/* docs/formats.md, "Chain". */
+/* docs/internals/formats.md, "Chain". */
 static uint64_t entry_chain(const struct record *record)
 {
     const uint64_t bytes = (uint64_t)CHAIN_HEADER_BYTES + record->size;

@@ -1,4 +1,4 @@
-/* What the last process left in the files `applying` and `commit` (docs/formats.md). */
+/* What the last process left in the files `applying` and `commit` (docs/internals/formats.md). */
 #include "tools/wal/tool.h"
 
 #include <fcntl.h>

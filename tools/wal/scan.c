@@ -1,10 +1,10 @@
-/* Scans the log copies: docs/formats.md, "Log copies". Both files of a segment are examined
- * together, and a record counts if either has it. */
+/* Scans the log copies: docs/internals/formats.md, "Log copies". Both files of a segment are
+ * examined together, and a record counts if either has it. */
 #include "tools/wal/tool.h"
 
 #define ZEROS_MAX (1u << 24) /* most bytes of a record that may lie past the file's end */
 
-/* docs/formats.md, "Entries". */
+/* docs/internals/formats.md, "Entries". */
 static bool payload_ok(uint8_t kind, uint32_t size)
 {
     switch ((enum octo_entry_kind)kind) {

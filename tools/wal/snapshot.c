@@ -1,4 +1,4 @@
-/* Snapshot files: docs/formats.md, "snapshot". The blocks' content is not interpreted. */
+/* Snapshot files: docs/internals/formats.md, "snapshot". The blocks' content is not interpreted. */
 #include "tools/wal/tool.h"
 
 #include <lz4.h>

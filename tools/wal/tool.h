@@ -1,8 +1,8 @@
 /* octo-wal: reads a node's directory for people. Private to tools/wal/.
  *
- * A third reader of docs/formats.md, beside the kernel's and the oracle's, and written from that
- * page: of the kernel it uses magics, seeds, the hash and the inspection of formats. Nothing is
- * ever written to the directory.
+ * A third reader of docs/internals/formats.md, beside the kernel's and the oracle's, and written
+ * from that page: of the kernel it uses magics, seeds, the hash and the inspection of formats.
+ * Nothing is ever written to the directory.
  *
  *     arguments.c   the command line
  *     directory.c   names, files, the lock

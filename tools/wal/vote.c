@@ -1,4 +1,4 @@
-/* Term and vote: docs/formats.md, "vote". */
+/* Term and vote: docs/internals/formats.md, "vote". */
 #include "tools/wal/tool.h"
 
 #define IN_USE      2u /* the first generation that is written when a node is ready */

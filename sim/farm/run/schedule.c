@@ -14,7 +14,7 @@
 #define RARE_GAIN 4u
 
 /* Most built-in scenarios aim at one mechanism. These draw from all faults and features, and find
- * most bugs sooner; the short ones soonest (docs/measurements.md). */
+ * most bugs sooner; the short ones soonest (docs/internals/mutants.md). */
 static const struct {
     const char *name;
     uint32_t weight;

@@ -1,5 +1,5 @@
 /* --verify says whether the failure of a plan is gone from today's programs
- * (docs/programs/fixing.md). Private to sim/main/ and sim/farm/. */
+ * (docs/failures.md). Private to sim/main/ and sim/farm/. */
 #ifndef OCTO_SIM_MAIN_RUN_VERIFY_H
 #define OCTO_SIM_MAIN_RUN_VERIFY_H
 

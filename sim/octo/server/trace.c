@@ -1,4 +1,4 @@
-/* The events and effects of servers in the trace hash and in the trace text (docs/formats.md). The
+/* The events and effects of servers in the trace hash and in the trace text (docs/traces.md). The
  * kernel's own lines show disk operations, so they are not repeated. Log lines are not hashed. */
 #include "sim/octo/server/state.h"
 

@@ -1,5 +1,5 @@
-/* The format of bundles (docs/formats.md). The paths in a bundle are only keys of its table: the
- * contents are unpacked into anonymous files in memory. Private to sim/programs/. */
+/* The format of bundles (docs/internals/formats.md). The paths in a bundle are only keys of its
+ * table: the contents are unpacked into anonymous files in memory. Private to sim/programs/. */
 #ifndef OCTO_SIM_PROGRAMS_INPUTS_BUNDLE_H
 #define OCTO_SIM_PROGRAMS_INPUTS_BUNDLE_H
 

@@ -1,4 +1,4 @@
-/* Flaws of the small files: docs/formats.md, "identity", "vote" and "commit". */
+/* Flaws of the small files: docs/internals/formats.md, "identity", "vote" and "commit". */
 #include "tests/drills/forged/state.h"
 
 #define VOTE_CASES 24u

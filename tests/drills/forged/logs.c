@@ -1,4 +1,4 @@
-/* Flaws of the log: docs/formats.md, "Record" and "What the records mean". */
+/* Flaws of the log: docs/internals/formats.md, "Record" and "What the records mean". */
 #include "tests/drills/forged/state.h"
 
 #define REPEATS      6u

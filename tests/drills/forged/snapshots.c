@@ -1,4 +1,4 @@
-/* Flaws of snapshots and backups: docs/formats.md, "snapshot" and "Backup". */
+/* Flaws of snapshots and backups: docs/internals/formats.md, "snapshot" and "Backup". */
 #include "tests/drills/forged/state.h"
 
 #define RAW_BYTES_MAX       4096u

@@ -1,5 +1,5 @@
 /* Kernels boot from small directories that the drill has written itself, with flaws whose
- * outcome docs/formats.md states. The drill tries each flaw once.
+ * outcome docs/internals/formats.md states. The drill tries each flaw once.
  *
  *     host.c       the directory in memory, and the kernel and the inspection that read it
  *     write.c      writes the formats, without the kernel's code

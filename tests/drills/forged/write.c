@@ -1,4 +1,4 @@
-/* This writes the files of a node as docs/formats.md specifies them. */
+/* This writes the files of a node as docs/internals/formats.md specifies them. */
 #include "tests/drills/forged/state.h"
 
 #define BATCH_BYTES_MAX (3u * GRAIN)

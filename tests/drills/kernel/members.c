@@ -1,5 +1,5 @@
 /* This applies random changes, valid or not, to a membership, and compares the results with
- * kernel/members.h and docs/formats.md. */
+ * kernel/members.h and docs/internals/formats.md. */
 #include "tests/drills/drills.h"
 
 #define CHANGES 60u

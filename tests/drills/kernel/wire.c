@@ -1,5 +1,6 @@
-/* This writes messages as kernel/wire/messages.h and docs/formats.md describe them, with values at
- * their limits and at most one defect. The decoder must accept each, or name the defect. */
+/* This writes messages as kernel/wire/messages.h and docs/internals/formats.md describe them, with
+ * values at their limits and at most one defect. The decoder must accept each, or name the
+ * defect. */
 #include "tests/drills/drills.h"
 
 #include <stdlib.h>

@@ -22,7 +22,7 @@
 
 #define BACKUPS_DIRECTORY  "/backups"
 #define BACKUPS_FILE       BACKUPS_DIRECTORY "/latest"
-#define HEADER_BYTES       96u /* These are from docs/formats.md, "Backup". */
+#define HEADER_BYTES       96u /* These are from docs/internals/formats.md, "Backup". */
 #define HEADER_AT_TIME     40u
 #define HEADER_AT_TAKEN    48u
 #define HEADER_AT_NAME     56u

@@ -1,5 +1,5 @@
-/* This writes what a later release might have written. It follows docs/formats.md, and shares no
- * code with the kernel's readers. */
+/* This writes what a later release might have written. It follows docs/internals/formats.md, and
+ * shares no code with the kernel's readers. */
 #include "sim/octo/server/state.h"
 #include "vfs/peek/peek.h"
 

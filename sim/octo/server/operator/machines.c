@@ -112,7 +112,7 @@ struct newcomer newcomer_of(struct octo_world *world, octo_node_id machine)
 }
 
 /* A member's metadata is its key, its peer address, and optionally a space and its client address
- * (docs/formats.md, "Members"). After a move, a zero byte and further fields follow. */
+ * (docs/internals/formats.md, "Members"). After a move, a zero byte and further fields follow. */
 static bool about_has_key(const struct octo_member *member, const struct octo_shim_node *node)
 {
     return member->about_size >= OCTO_SHIM_KEY_BYTES &&

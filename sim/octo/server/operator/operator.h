@@ -1,4 +1,4 @@
-/* The simulated operator of a world of whole servers (docs/self-test.md).
+/* The simulated operator of a world of whole servers (docs/internals/self-test.md).
  *
  * The operator follows the procedures of docs/kernel/running.md through the servers' ADMIN ports
  * and the machines' settings. It checks the properties "administration" and "backup".
