@@ -3,6 +3,7 @@
 
 usage: test_verify.py BUILD [CLASS]
 """
+# Reads: bench/wrong-fixes/
 import json
 import lzma
 import random
