@@ -5,7 +5,7 @@
  * earlier request with that key and goes to the kernel again, which deduplicates commands. The
  * kernel does not deduplicate an OPEN or a CLOSE, and each OPEN creates a session. A retry of those
  * therefore waits for the one that the kernel already has. A new session that no client waits for
- * any more is closed. */
+ * any more, or that its client cannot be told of, is closed. */
 #include "server/gateway/state.h"
 
 #define SWEEP_NS          (100 * OCTO_MS)
@@ -73,27 +73,27 @@ static void forget(struct octo_gateway *gateway, uint32_t number)
 
 /* ---- Answers --------------------------------------------------------------------------------- */
 
-/* Sends an answer to a client. The result may already be in gateway->frame, after the header. */
-static void tell(struct octo_gateway *gateway, octo_time_ns now, octo_node_id to,
+/* Sends an answer to a client. The result may already be in gateway->frame, after the header.
+ * Returns false if the answer cannot be sent. It is then dropped, and the client retries. */
+static bool tell(struct octo_gateway *gateway, octo_time_ns now, octo_node_id to,
                  const struct answer *answer)
 {
     uint8_t *body = gateway->frame + ANSWER_HEADER_BYTES;
 
     if (to == gateway->options.node_id) {
         gateway_clients_answer(gateway, now, answer);
-        return;
+        return true;
     }
     octo_assert(answer->size <= gateway->frame_bytes - ANSWER_HEADER_BYTES);
     if (answer->size > 0 && answer->result != body)
         memcpy(body, answer->result, answer->size);
     answer_encode(answer, gateway->frame);
-    /* An answer that cannot be sent is dropped, and the client retries. */
-    (void)gateway->host.send(gateway->host.context, to, gateway->frame,
-                             ANSWER_HEADER_BYTES + answer->size);
+    return gateway->host.send(gateway->host.context, to, gateway->frame,
+                              ANSWER_HEADER_BYTES + answer->size);
 }
 
 /* Answers a request. It is removed first, because its client may send a new one at once. */
-static void settle(struct octo_gateway *gateway, octo_time_ns now, uint32_t number,
+static bool settle(struct octo_gateway *gateway, octo_time_ns now, uint32_t number,
                    struct answer answer)
 {
     const octo_node_id from = gateway->inbound[number].from;
@@ -101,7 +101,7 @@ static void settle(struct octo_gateway *gateway, octo_time_ns now, uint32_t numb
     answer.id = gateway->inbound[number].request_frame.id;
     answer.attempt = gateway->inbound[number].request_frame.attempt;
     forget(gateway, number);
-    tell(gateway, now, from, &answer);
+    return tell(gateway, now, from, &answer);
 }
 
 static void refuse(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
@@ -347,7 +347,7 @@ bool octo_gateway_event(struct octo_gateway *gateway, struct octo_event *event)
     return true;
 }
 
-/* Returns false if no request waits for this reply. */
+/* Returns false if no request waits for this reply, or if it cannot be sent. */
 static bool reply(struct octo_gateway *gateway, octo_time_ns now, struct key key,
                   const struct answer *answer)
 {
@@ -355,8 +355,7 @@ static bool reply(struct octo_gateway *gateway, octo_time_ns now, struct key key
 
     if (number == 0 || lists_in(&gateway->inbound_lists, number) != INBOUND_KERNEL)
         return false;
-    settle(gateway, now, number, *answer);
-    return true;
+    return settle(gateway, now, number, *answer);
 }
 
 static void session_reply(struct octo_gateway *gateway, octo_time_ns now,

@@ -662,6 +662,41 @@ static uint64_t command_next(struct octo_gateway *gateway)
     return octo_gateway_event(gateway, &event) ? event.request.client : 0;
 }
 
+static bool send_if_connected(void *connected, octo_node_id to, const uint8_t *bytes, uint32_t size)
+{
+    (void)to;
+    (void)bytes;
+    (void)size;
+    return *(const bool *)connected;
+}
+
+/* Its client will ask again, and get another session each time. */
+Test(gateway, a_session_whose_answer_cannot_be_sent_is_closed)
+{
+    const struct octo_gateway_options options = {.node_id = 1, .clients_max = 1, .inbound_max = 1};
+    const struct request_frame open = {.kind = REQUEST_OPEN, .patience_ms = 1000, .session = 7};
+    bool connected;
+    struct octo_gateway *gateway = octo_gateway_create(
+        &options, &(struct octo_gateway_host){
+                      .context = &connected, .heap = TEST_HEAP, .send = send_if_connected});
+    uint8_t frame[REQUEST_FRAME_HEADER_BYTES];
+    struct octo_event event;
+
+    request_frame_encode(&open, frame);
+    for (uint64_t i = 0; i < 2; i++) {
+        connected = i == 0;
+        octo_gateway_received(gateway, 0, 2, frame, sizeof frame);
+        cr_assert(octo_gateway_event(gateway, &event));
+        cr_assert_eq(event.session.token, 7);
+        octo_gateway_effect(gateway, 0,
+                            &(struct octo_effect){.kind = OCTO_EFFECT_SESSION,
+                                                  .session = {.token = 7, .client = FIRST + i}});
+        cr_assert_eq(octo_gateway_event(gateway, &event), !connected);
+    }
+    cr_assert_eq(event.session.close, FIRST + 1);
+    octo_gateway_free(gateway);
+}
+
 Test(gateway, an_overloaded_leader_drains_its_log_and_drops_abandoned_commands)
 {
     const struct octo_gateway_options options = {.node_id = 1,
