@@ -88,29 +88,39 @@ static bool has_clients(const struct octo_world *world, octo_node_id id, char *w
     return exceeds(id, "connections of clients", others, 0, why, size);
 }
 
+static bool serves_clients(struct octo_world *world, octo_node_id id, char *why, size_t size)
+{
+    return has_clients(world, id, why, size) ||
+           tables_busy(world, machine_of(world, id), why, size);
+}
+
 static bool server_busy(struct octo_world *world, octo_node_id id, char *why, size_t size)
 {
     const struct machine *const machine = machine_of(world, id);
 
-    return has_clients(world, id, why, size) ||
+    return serves_clients(world, id, why, size) ||
            exceeds(id, "sessions", sessions_count(world, id), replicas_of(world)->strict.sessions,
                    why, size) ||
            exceeds(id, "bytes of its heap", machine->heap.blocks.bytes,
-                   servers_of(world)->idle_bytes[machine->capacity], why, size) ||
-           tables_busy(world, machine, why, size);
+                   servers_of(world)->idle_bytes[machine->capacity], why, size);
 }
 
 /* Sessions expire only when another one is opened, so those of crashed nodes may still be there.
- * The library keeps a session for the next call, so each member may add one. */
+ * The library keeps a session for each concurrent call, so each member may add one for the requests
+ * of the strict phase. A call that its client has given up is still in flight, and may yet open a
+ * session. The sessions are therefore counted when no server has a request, and all have applied
+ * the same entries. */
 bool strict_clients_left(struct octo_world *world, char *why, size_t size)
 {
     if (replicas_of(world)->server == NULL)
         return true;
     server_clients_leave(world);
     for (uint32_t set = strict_members(world); set != 0; set &= set - 1) {
-        if (has_clients(world, (octo_node_id)__builtin_ctz(set), why, size))
+        if (serves_clients(world, (octo_node_id)__builtin_ctz(set), why, size))
             return false;
     }
+    if (replicas_leader(world) == 0 || !world->engine->at_rest(world, why, size))
+        return false;
     replicas_of(world)->strict.sessions =
         sessions_count(world, strict_pick(world, strict_members(world))) +
         (cluster_speaks_redis(world) ? 0 : host_count(strict_members(world)));

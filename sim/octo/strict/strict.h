@@ -32,7 +32,8 @@ octo_time_ns strict_round_trip_ns(const struct octo_world *world);
 /* These send requests to every member, and kill the leader (service.c). */
 strict_step strict_service, strict_failover;
 /* This waits until the members are within their idle bounds (idle.c). strict_clients_left precedes
- * the first request: it ends the connections of clients, and returns true when the servers know. */
+ * the first request: it ends the connections of clients, and returns true when the servers have
+ * finished all earlier requests. */
 strict_step strict_idle;
 bool strict_clients_left(struct octo_world *world, char *why, size_t size);
 
