@@ -4,8 +4,8 @@
  * scratch in three cases:
  * - Bytes before `resume` change: by a repair in place, a crash, or the remains of a failed batch.
  * - A segment is removed while the log still depends on it.
- * - The current snapshot changes. If the log holds the new snapshot's last entry, only its base
- *   moves.
+ * - The current snapshot changes. If the log is regular and holds the new snapshot's last entry,
+ *   only its base moves.
  *
  * Usually the same data has become durable in both copies. The main copy is then decoded, and the
  * other is compared with it and takes the same records. */
@@ -96,13 +96,21 @@ void oracle_image_changed(struct oracle_node *node, struct octo_file file, uint6
 
 /* ---- Decoding -------------------------------------------------------------------------------- */
 
+/* Returns true if each new record has continued the log. Only then does the end of the log not
+ * depend on where decoding begins. Otherwise, a skipped entry may connect to a later snapshot, or
+ * truncate the log to it, and a marker that the snapshot covers no longer contradicts anything. */
+static bool copy_regular(const struct oracle_copy *log_copy)
+{
+    return !log_copy->skipped && !log_copy->unfounded && !log_copy->contradiction;
+}
+
 /* Returns true if a copy's log stays the same without its segments up to `gone`. */
 static bool log_outlives(const struct oracle_copy *log_copy, uint32_t gone)
 {
     const uint64_t kept = octo_segment_place(gone + 1, 0);
     const struct oracle_log *log = &log_copy->log;
 
-    if (log_copy->resume < kept || log_copy->unfounded || log_copy->contradiction)
+    if (log_copy->resume < kept || !copy_regular(log_copy))
         return false;
     if (log_copy->marker.found && log_copy->marker.place < kept)
         return false;
@@ -183,7 +191,7 @@ static bool copy_rebase(struct oracle_copy *log_copy, const struct oracle_point 
 {
     struct oracle_log *log = &log_copy->log;
 
-    if (log_copy->unfounded || !oracle_log_has(log, base->index, base->chain))
+    if (!copy_regular(log_copy) || !oracle_log_has(log, base->index, base->chain))
         return false;
     log->base = *base;
     log_copy->marked = octo_max_u64(log_copy->marked, base->index);

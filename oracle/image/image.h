@@ -109,6 +109,7 @@ struct oracle_copy {
     struct oracle_marker marker;
     bool contradiction; /* a marker disagreed with the records that it covers */
     bool unfounded;     /* the log continues from a missing snapshot */
+    bool skipped;       /* a new entry did not continue the log before it */
     uint64_t places;    /* hash of the places of all valid records, accepted or not */
     octo_index marked;  /* entries up to here are covered by the marker, or by the snapshot */
     uint64_t resume;    /* end of the last valid record; decoding continues here */

@@ -60,8 +60,10 @@ static void entry_found(struct scan *scan, const struct oracle_record *record, u
         log_copy->accepted = record->sequence;
         return;
     }
-    if (!entry_connects(scan, record))
+    if (!entry_connects(scan, record)) {
+        log_copy->skipped = true;
         return;
+    }
     if (!oracle_table_reserve(scan->oracles, &log->slots, index))
         return;
     log->last = index;
