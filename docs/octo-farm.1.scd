@@ -281,7 +281,7 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 *3*
 	The farm itself failed, an output could not be written, or the farm was interrupted
 	before any run had failed. With *--require-complete*, runs are missing. It is also the
-	status if a tested program changed while the farm ran, or if a run of programs ended
+	status if a tested program changed while the farm ran, or if a run ended
 	with an internal error of the simulator and no other run failed.
 
 *4*

@@ -130,7 +130,7 @@ Ctrl-C stops the search and writes the best plan so far.
 *3*
 	The minimizer itself failed, or the plan does not fail in a fresh process of
 	your own program. The likely cause of that is state outside the heap. It is also the
-	status if a run of programs ends with an internal error of the simulator. If that run
+	status if a run ends with an internal error of the simulator. If that run
 	was only a candidate, the plan is still written.
 
 # EXAMPLES

@@ -522,9 +522,10 @@ _differs_at_, _differs_first_ and _differs_second_ describe the first difference
 	The command line, plan or scenario is invalid, or a file could not be written.
 
 *3*
-	The simulator itself failed, or two runs of the same seed differed. If an assertion of
-	the simulator fails in a run of programs, that run is undecided with an _internal error_
-	as its reason, and a search goes on. The status is then 3, unless another run has failed.
+	The simulator itself failed, or two runs of the same seed differed. If the oracles disagree
+	with each other, or an assertion of the simulator fails in a run of programs, that run is
+	undecided with an _internal error_ as its reason, and a search goes on. The status is then
+	3, unless another run has failed.
 
 *4*
 	The verdict is undecided, or *--verify* cannot tell.

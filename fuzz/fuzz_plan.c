@@ -4,6 +4,7 @@
  * beside such a plan. */
 #define _POSIX_C_SOURCE 200809L /* fmemopen */
 
+#include "oracle/verdict/verdict.h"
 #include "fuzz/replay.h"
 #include "sim/run/known/known.h"
 #include "sim/sim.h"
@@ -59,6 +60,7 @@ static uint64_t run_hash(const struct octo_plan *plan)
     octo_world_run(world, RUN_EVENTS);
     octo_world_result(world, &result);
     octo_assert(result.verdict.property != OCTO_PROPERTY_ASSERT);
+    octo_assert(!verdict_is_internal_error(&result.verdict));
     return result.hash;
 }
 

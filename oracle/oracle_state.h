@@ -413,6 +413,11 @@ void oracle_break(struct octo_oracles *oracles, enum octo_property property, con
 void oracle_undecided(struct octo_oracles *oracles, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* oracle_disagreement records that two checks of the same thing have different results. That is an
+ * internal error, unless a later check finds a violation. The format has no tags. */
+void oracle_disagreement(struct octo_oracles *oracles, const char *format, ...)
+    __attribute__((cold, format(printf, 2, 3)));
+
 /* oracle_thorough returns true if node `id` is read in full at the end of the run. Under a
  * sanitizer, as in CI, all nodes are. Otherwise only one is, which varies with the seed, because
  * the same data has already been read step by step. */

@@ -86,6 +86,19 @@ void oracle_undecided(struct octo_oracles *oracles, const char *format, ...)
     verdict_undecided(verdict, report);
 }
 
+void oracle_disagreement(struct octo_oracles *oracles, const char *format, ...)
+{
+    char report[VERDICT_REPORT_BYTES],
+        why[VERDICT_REPORT_BYTES + sizeof VERDICT_INTERNAL_ERROR + 2];
+    va_list arguments;
+
+    va_start(arguments, format);
+    report_write(report, format, arguments);
+    va_end(arguments);
+    (void)snprintf(why, sizeof why, VERDICT_INTERNAL_ERROR ": %s", report);
+    verdict_undecided(&oracles->verdict, why);
+}
+
 void octo_oracles_undecided(struct octo_oracles *oracles, const char *why)
 {
     oracle_undecided(oracles, "%s", why);

@@ -70,6 +70,7 @@ unit_tests = {
   'history_removals': [hook, oracle],
   'identity': [hook, vfs],
   'image': [hook, oracle],
+  'image_compare': [hook, oracle],
   'image_segments': [hook, oracle],
   'key': [hook, shim],
   'kv': [hook, kernel],
@@ -242,6 +243,10 @@ test('golden', python, args: [files('golden/golden.py'), episodes, meson.current
 # A machine that lives by log time, under the simulator.
 lease = executable('octo-lease', 'lease.c', dependencies: sim, c_args: strict, kwargs: plain)
 test('log-time', lease, args: ['--seeds', '1..60', '--ops', '300', '-q'], suite: 'cli', kwargs: usual)
+
+wrong_oracles = executable('octo-wrong-oracles', 'cli/wrong_oracles.c', dependencies: farm, kwargs: plain, c_args: strict)
+test('wrong-oracles', python, args: [runner, files('cli/test_wrong_oracles.py'), wrong_oracles], suite: ['cli', 'linked'],
+  kwargs: usual)
 
 # Machines of users, each wrong in one way.
 own_machine = executable('octo-own-machine', 'cli/own_machine.c', dependencies: farm, kwargs: plain,

@@ -172,11 +172,13 @@ static void history_broken(struct octo_oracles *oracles, uint32_t number,
 {
     const struct oracle_operation *operation = oracle_operation_at(oracles, number);
 
-    if (witness) { /* either the search or the replay is wrong */
-        oracle_break(oracles, OCTO_PROPERTY_ASSERT,
-                     "the oracles find no order that explains operation " SAY_OPERATION
-                     ", although the commit order does",
-                     number);
+    /* The search or the replay is wrong. But the replay runs the state machine itself, so the
+     * checks go on: if that differs from its model, the violation is the verdict. */
+    if (witness) {
+        oracle_disagreement(oracles,
+                            "the oracles find no order that explains operation %u, although the "
+                            "commit order does",
+                            number);
         return;
     }
     oracle_break(oracles, OCTO_PROPERTY_LINEARIZABLE,

@@ -21,12 +21,12 @@ static void copy_compare(struct octo_oracles *oracles, struct oracle_node *node,
     oracle_copy_whole(&reading);
     if (oracles->stopped || oracle_copies_agree(log_copy, whole))
         return;
-    oracle_break(oracles, OCTO_PROPERTY_ASSERT,
-                 ABOUT_READ "the oracles read " SAY_NODE "'s %s topic to index " SAY_ENTRY
-                            " (marked %" PRIu64 ") step by step, to " SAY_ENTRY " (" SAY_ENTRY
-                            ") as a whole",
-                 node->id, number == 0 ? "main" : "recovery", log_copy->log.last, log_copy->marked,
-                 whole->log.last, whole->marked);
+    oracle_disagreement(oracles,
+                        "the oracles read n%u's %s log copy to index %" PRIu64 " (marked %" PRIu64
+                        ") step by step, to %" PRIu64 " (%" PRIu64 ") as a whole",
+                        node->id, number == 0 ? "main" : "recovery", log_copy->log.last,
+                        log_copy->marked, whole->log.last, whole->marked);
+    oracles->stopped = true;
 }
 
 static bool segments_equal(octo_node_id node, uint32_t number, const struct octo_images *images)
@@ -79,10 +79,11 @@ static void snapshot_compare(struct octo_oracles *oracles, const struct oracle_n
     if (oracles->stopped || (whole.number == before->number && whole.at.index == before->at.index &&
                              whole.machine_hash == before->machine_hash))
         return;
-    oracle_break(oracles, OCTO_PROPERTY_ASSERT,
-                 ABOUT_SNAPSHOT "the oracles knew snapshot %u (index " SAY_ENTRY ") of " SAY_NODE
-                                " and find snapshot %u (index " SAY_ENTRY ")",
-                 before->number, before->at.index, node->id, whole.number, whole.at.index);
+    oracle_disagreement(oracles,
+                        "the oracles knew snapshot %u (index %" PRIu64
+                        ") of n%u and find snapshot %u (index %" PRIu64 ")",
+                        before->number, before->at.index, node->id, whole.number, whole.at.index);
+    oracles->stopped = true;
 }
 
 void oracle_image_compare(struct octo_oracles *oracles, struct oracle_node *node,
@@ -97,11 +98,13 @@ void oracle_image_compare(struct octo_oracles *oracles, struct oracle_node *node
         copy_compare(oracles, node, 0, images);
     if (oracles->stopped)
         return;
-    if (!copies_equal(oracles, node, images))
+    if (!copies_equal(oracles, node, images)) {
         copy_compare(oracles, node, 1, images);
-    else if (!oracle_copies_agree(&log_copies[0], &log_copies[1]))
-        oracle_break(oracles, OCTO_PROPERTY_ASSERT,
-                     ABOUT_READ "the oracles read " SAY_NODE
-                                "'s topics differently, although their bytes are equal",
-                     node->id);
+    } else if (!oracle_copies_agree(&log_copies[0], &log_copies[1])) {
+        oracle_disagreement(
+            oracles,
+            "the oracles read n%u's log copies differently, although their bytes are equal",
+            node->id);
+        oracles->stopped = true;
+    }
 }

@@ -369,8 +369,8 @@ struct oracle_ballot oracle_vote_read(const struct octo_oracles *oracles, octo_n
 
 /* ---- compare.c ------------------------------------------------------------------------------- */
 
-/* oracle_image_compare decodes the whole image from scratch, and reports a violation of ASSERT if
- * the result differs from the incremental one. */
+/* oracle_image_compare decodes the whole image from scratch. If the result differs from the
+ * incremental one, that is an internal error, and the oracles stop. */
 void oracle_image_compare(struct octo_oracles *oracles, struct oracle_node *node,
                           const struct octo_images *images);
 

@@ -318,6 +318,13 @@ void verdict_undecided(struct octo_verdict *verdict, const char *why)
                    verdict->property == OCTO_PROPERTY_NONE ? OCTO_WHY_BYTES : STORED_AT, "%s", why);
 }
 
+bool verdict_is_internal_error(const struct octo_verdict *verdict)
+{
+    return verdict->property == OCTO_PROPERTY_NONE && verdict->undecided &&
+           strncmp(verdict->undecided_why, VERDICT_INTERNAL_ERROR,
+                   strlen(VERDICT_INTERNAL_ERROR)) == 0;
+}
+
 struct verdict_finding verdict_finding(const struct octo_verdict *verdict)
 {
     struct verdict_finding plain = {.signature = ""};

@@ -123,6 +123,12 @@ void verdict_describe(struct octo_verdict *verdict, const char *description);
 /* verdict_undecided records that a check could not finish. */
 void verdict_undecided(struct octo_verdict *verdict, const char *why);
 
+/* If the simulator itself has failed, the run says nothing about the code under test. It is then
+ * undecided, and its reason begins with these words. Farms' databases store them.
+ * verdict_is_internal_error is false if a property was violated too, because that comes first. */
+#define VERDICT_INTERNAL_ERROR "internal error of the simulator"
+bool verdict_is_internal_error(const struct octo_verdict *verdict);
+
 /* verdict_finding returns the data of a verdict. If that was not made by verdict_set, it has no
  * subject, and its sentence counts as plain text. */
 struct verdict_finding verdict_finding(const struct octo_verdict *verdict);

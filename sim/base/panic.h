@@ -2,13 +2,14 @@
 #ifndef OCTO_SIM_BASE_PANIC_H
 #define OCTO_SIM_BASE_PANIC_H
 
+#include "oracle/verdict/verdict.h"
+
 #include <setjmp.h>
 #include <stdbool.h>
 
 /* No code of a user runs in the process that simulates programs, so an assertion there is a defect
- * of the simulator. The run is undecided, and its reason begins with these words. Farms' databases
- * store them. */
-#define PANIC_INTERNAL_ERROR "internal error of the simulator"
+ * of the simulator. The run is undecided, and its reason begins with these words. */
+#define PANIC_INTERNAL_ERROR VERDICT_INTERNAL_ERROR
 /* An assertion that fails outside a step ends its process with this status. */
 #define PANIC_EXIT_STATUS    3
 

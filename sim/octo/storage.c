@@ -1,4 +1,5 @@
 /* This connects the disks of Octo's nodes to the oracles and to the fault budget. */
+#include "oracle/verdict/verdict.h"
 #include "sim/octo/storage.h"
 
 /* A vote is written only a few times in an incarnation, each time by a rule of its own (V1). */
@@ -121,7 +122,8 @@ static void disk_released(struct octo_world *world, octo_node_id id, bool power_
     octo_assert(replicas->nodes[id].node == NULL);
     replicas->nodes[id].booted = false;
     if (!octo_oracles_crash(replicas->oracles, id, world->events, power_loss, lies,
-                            &replicas->images))
+                            &replicas->images) ||
+        verdict_is_internal_error(octo_oracles_verdict(replicas->oracles)))
         world->over = true;
 }
 

@@ -1,7 +1,6 @@
 #include "sim/run/judge.h"
 
 #include "oracle/verdict/verdict.h"
-#include "sim/base/panic.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -50,8 +49,7 @@ enum sim_exit judge_run(const struct octo_verdict *verdict, bool stale)
 
 bool judge_is_internal_error(const struct octo_verdict *verdict)
 {
-    return verdict->property == OCTO_PROPERTY_NONE && verdict->undecided &&
-           strncmp(verdict->undecided_why, PANIC_INTERNAL_ERROR, strlen(PANIC_INTERNAL_ERROR)) == 0;
+    return verdict_is_internal_error(verdict);
 }
 
 void judge_note(struct judge_search *search, enum sim_exit status)

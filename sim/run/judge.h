@@ -19,8 +19,8 @@ enum sim_exit {
  * did not. That counts only if nothing else is wrong. */
 enum sim_exit judge_run(const struct octo_verdict *verdict, bool stale);
 
-/* judge_is_internal_error says whether a run of programs is undecided because an assertion of the
- * simulator has failed. Each command notes that as FOUND_INTERNAL_ERROR. */
+/* judge_is_internal_error says whether a run is undecided because the oracles disagree, or an
+ * assertion has failed in a run of programs. Each command notes that as FOUND_INTERNAL_ERROR. */
 bool judge_is_internal_error(const struct octo_verdict *verdict);
 
 /* The commands differ in which findings count, and in which comes first. */

@@ -84,13 +84,13 @@ static inline void segment_gone(uint32_t number, uint32_t to)
 static inline void refresh(void)
 {
     oracle_image_refresh(oracles, node, &images);
-    cr_assert_not(oracles->stopped, "%s", oracles->verdict.why);
+    cr_assert_not(oracles->stopped, "%s", oracles->verdict.undecided_why);
 }
 
 static inline void compare(void)
 {
     oracle_image_compare(oracles, node, &images);
-    cr_assert_not(oracles->stopped, "%s", oracles->verdict.why);
+    cr_assert_not(oracles->stopped, "%s", oracles->verdict.undecided_why);
 }
 
 /* Makes the oracles believe that this much of a log is committed. */
@@ -200,6 +200,22 @@ static inline void snapshot_durable(const struct script *script, octo_index inde
         rig_snapshot_put(rig_file_at(disks, 2, OCTO_FILE_SNAPSHOT, number)->bytes, &snapshot);
 
     file_durable(OCTO_FILE_SNAPSHOT, number, 0, (size + RIG_SECTOR - 1) / RIG_SECTOR);
+}
+
+static inline void entries_durable(struct script *script, octo_index from, octo_index to,
+                                   octo_term term)
+{
+    for (octo_index i = from; i <= to; i++) {
+        const struct rig_record record = script_entry(script, i, term, 20);
+        batch_durable(&record, 1);
+    }
+    const struct rig_record marker = script_marker(script);
+    batch_durable(&marker, 1);
+}
+
+static inline const struct oracle_copy *log_copy(uint32_t number)
+{
+    return &node->image.log_copies[number];
 }
 
 #endif

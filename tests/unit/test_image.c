@@ -290,7 +290,7 @@ Test(image, a_batch_written_again)
     refresh();
     cr_assert(oracle_image_holds(oracles, node, 3, script.chains[3]));
     oracle_image_compare(oracles, node, &images);
-    cr_assert_not(oracles->stopped, "%s", oracles->verdict.why);
+    cr_assert_not(oracles->stopped, "%s", oracles->verdict.undecided_why);
     close_image();
 }
 
@@ -392,7 +392,7 @@ Test(image, step_by_step_as_a_whole)
                 refresh();
                 oracle_image_compare(oracles, node, &images);
                 cr_assert_not(oracles->stopped, "seed %llu: %s", (unsigned long long)seed,
-                              oracles->verdict.why);
+                              oracles->verdict.undecided_why);
             }
         }
         last += node->image.log_copies[0].log.last;

@@ -3,21 +3,6 @@
 #include "draw.h"
 #include "image_script.h"
 
-static void entries_durable(struct script *script, octo_index from, octo_index to, octo_term term)
-{
-    for (octo_index i = from; i <= to; i++) {
-        const struct rig_record record = script_entry(script, i, term, 20);
-        batch_durable(&record, 1);
-    }
-    const struct rig_record marker = script_marker(script);
-    batch_durable(&marker, 1);
-}
-
-static const struct oracle_copy *log_copy(uint32_t number)
-{
-    return &node->image.log_copies[number];
-}
-
 static bool holds(const struct script *script, octo_index index)
 {
     return oracle_image_holds(oracles, node, index, script->chains[index]);

@@ -77,8 +77,8 @@ enum sim_exit sim_judge(const struct sim_program *program, const struct judge_se
         sim_complain(program, SIM_WARNINGS_FAIL);
     } else if (search->found[FOUND_INTERNAL_ERROR]) {
         (void)fflush(program->out);
-        sim_complain(program, "a run has ended with an internal error, which is a defect of Octo "
-                              "and says nothing about the programs");
+        sim_complain(program, "a run has ended with an internal error, which is a defect of the "
+                              "simulator and says nothing about the code under test");
     }
     return ruling.status;
 }

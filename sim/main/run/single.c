@@ -99,7 +99,9 @@ static void plan_report(const struct sim_program *program, const struct octo_pla
     if (!fine && !outcome->stopped)
         sim_complain(program, "the plan expects '%s'; this run: '%s'",
                      plan->expect[0] == '\0' ? "ok" : plan->expect,
-                     signature[0] == '\0' ? "ok" : signature);
+                     signature[0] != '\0'             ? signature
+                     : outcome->sim.verdict.undecided ? "undecided"
+                                                      : "ok");
 }
 
 /* ---- The run ----------------------------------------------------------------------------------
