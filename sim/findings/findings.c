@@ -310,7 +310,7 @@ static void plans_follow(struct loop *loop)
 static void progress_show(struct loop *loop)
 {
     struct findings *const findings = &loop->findings;
-    char text[sizeof findings->progress.latest] = "";
+    char text[SIM_PROGRESS_BYTES] = "";
     struct plan_text out = {text, sizeof text, 0};
 
     plan_put(&out, "%" PRIu64 " runs, %" PRIu64 " broken", findings->sums.runs,

@@ -192,6 +192,12 @@ class Limits(Case):
         _, progress = self.search(f"{SPINS} crawling", {"OCTO_SECOND_PERCENT": "1"}, "--jobs", 2)
         self.assertIn("spins has computed for", progress)
 
+    def test_a_worker_shows_the_latest_counts(self):
+        self.scenario(check=f"{SPINS} crawling", time="100ms", recovery="1s")
+        done = self.tool("octo-sim", "test.yaml", "--findings", "found", "--seeds", "1..3", "--jobs", 1, status=4,
+                         env={"OCTO_PROGRESS": "10ms", "OCTO_SECOND_PERCENT": "1"})
+        self.assertRegex(done.stderr, "[12] runs, 0 broken[^;\n]*; spins has computed for")
+
     def test_a_busy_wait_that_needs_the_limit_passes_in_every_seed(self):
         runs, _ = self.search(f"{LOOPS} irregular", IMPATIENT, status=0)
         self.assertEqual(self.run_seed(seed=3, env=IMPATIENT)["hash"], runs[2]["hash"])

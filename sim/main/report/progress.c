@@ -1,6 +1,7 @@
 #include "sim/main/report/progress.h"
 
 #include "common/command/command.h"
+#include "sim/base/host_memory.h"
 #include "sim/results/patience.h"
 #include "sim/run/world_memory.h"
 
@@ -67,24 +68,26 @@ static void line_write(struct sim_progress *progress, const char *text)
 bool sim_progress_show(struct sim_progress *progress, const char *format, ...)
 {
     const bool due = is_due(progress);
+    char own[SIM_PROGRESS_BYTES];
+    char *const text = progress->latest != NULL ? progress->latest : own;
     va_list values;
 
-    if (!due && !progress->follows)
+    if (!due && progress->latest == NULL)
         return false;
     va_start(values, format);
-    (void)vsnprintf(progress->latest, sizeof progress->latest, format, values);
+    (void)vsnprintf(text, SIM_PROGRESS_BYTES, format, values);
     va_end(values);
     if (!due)
         return false;
     (void)fflush(stdout); /* In a common log, half of a line may be waiting. */
-    line_write(progress, progress->latest);
+    line_write(progress, text);
     return true;
 }
 
 static void run_show(void *context, const char *text, bool urgent)
 {
     struct sim_progress *const progress = context;
-    char line[2 * sizeof progress->latest];
+    char line[2 * SIM_PROGRESS_BYTES];
 
     if (!is_due(progress) && !(urgent && progress->on))
         return;
@@ -96,18 +99,20 @@ static void run_show(void *context, const char *text, bool urgent)
 void sim_progress_follow(struct sim_progress *progress)
 {
     progress->descriptor = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
-    progress->follows = true;
+    progress->latest = sim_shared_map(SIM_PROGRESS_BYTES);
+    host_memory_require(progress->latest != NULL);
     patience_begin(run_show, progress);
 }
 
 void sim_progress_unfollow(struct sim_progress *progress)
 {
-    if (!progress->follows)
+    if (progress->latest == NULL)
         return;
     patience_end();
     (void)close(progress->descriptor);
     progress->descriptor = STDERR_FILENO;
-    progress->follows = false;
+    sim_shared_unmap(progress->latest, SIM_PROGRESS_BYTES);
+    progress->latest = NULL;
 }
 
 void sim_progress_clear(struct sim_progress *progress)

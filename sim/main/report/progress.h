@@ -7,12 +7,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define SIM_PROGRESS_BYTES 128u
+
 struct sim_progress {
     int descriptor; /* standard error, or a copy of it that the caller owns */
     bool on, terminal;
     uint64_t begin_ns, every_ns, due_ns;
-    char latest[128]; /* the latest text of sim_progress_show, after sim_progress_follow */
-    bool follows;
+    char *latest; /* the latest text, which workers share; NULL without sim_progress_follow */
 };
 
 /* If standard output is `parsed`, nothing is shown in a file or pipe that also gets that. */
