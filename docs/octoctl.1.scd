@@ -32,7 +32,7 @@ octoctl - set up, inspect and administer the nodes of an Octo cluster
 
 *octoctl restore* *--config* _FILE_ _BACKUP_ [*--founders* _ID_,_ID_...] [*--reset-time*] [_FLAG_]...
 
-*octoctl recover* _PLACE_... *-o* _FILE_
+*octoctl recover* _PLACE_... *-o* _FILE_ [*--accept-loss*]
 
 *octoctl wal* *dump*|*verify*|*explain* _DIR_ [_FLAG_]...
 
@@ -190,6 +190,10 @@ directory, _DIR_.
 	For *backup* of a stopped node whose process died while it applied an entry:
 	save the state before that entry. This works for any state machine. The node
 	must have been started once since, so that it has taken a snapshot.
+
+*--accept-loss*
+	For *recover*: save what is left, although a directory has lost acknowledged
+	entries that no _PLACE_ has.
 
 *--json*
 	For *status*: print each node's full status as a JSON object, one per line.

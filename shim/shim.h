@@ -166,7 +166,7 @@ enum octo_err octo_shim_upgrade(const char *directory, uint32_t *version, char *
  * - RANGE: the file name is too long, or names a terminal or one of a node's own files.
  * - IO, NO_SPACE: the system reported an error, or the reader of a pipe has gone.
  * - NOT_READY: the cluster has no leader, or the node cannot take a snapshot.
- * - DAMAGED: the node has lost entries that other nodes have. */
+ * - DAMAGED: the node has lost acknowledged entries. See octo_shim_recover_from. */
 enum octo_err octo_shim_backup(const char *directory, const char *file,
                                struct octo_shim_backup *told, char *why,
                                size_t why_bytes) OCTO_MUST_USE;
@@ -201,6 +201,10 @@ enum octo_err octo_shim_backup_with(const struct octo_machine *machine, const ch
 enum octo_err octo_shim_recover_with(const struct octo_machine *machine, const char *const *places,
                                      uint32_t count, const char *file,
                                      struct octo_shim_backup *told, uint32_t *best, char *why,
+                                     size_t why_bytes) OCTO_MUST_USE;
+/* This is octo_shim_recover_with for directories that may have lost acknowledged entries. */
+enum octo_err octo_shim_recover_from(const struct octo_machine *machine,
+                                     struct octo_survivors *survivors, const char *file, char *why,
                                      size_t why_bytes) OCTO_MUST_USE;
 
 /* octo_shim_restore creates the directory of a new node from a backup, in the way that

@@ -551,6 +551,8 @@ if shim_sources.length() > 0
     suite: ['cli', 'timed'], kwargs: usual)
   test('backup', python, args: [runner, files('cli/test_backup.py'), octod, octoctl, octo_wal],
     suite: ['cli', 'timed', 'slow'], priority: 1, kwargs: usual)
+  test('recover', python, args: [runner, files('cli/test_recover.py'), octod, octoctl],
+    suite: ['cli', 'timed', 'slow'], kwargs: usual)
   test('metrics', python, args: [runner, files('cli/test_metrics.py'), octod, octoctl], suite: ['cli', 'timed'],
     kwargs: usual)
   if tls.found()

@@ -4,10 +4,16 @@
  * entries that are not in its snapshot, and only a leader knows how far it is committed. So a copy
  * of the node is started, and receives a forged append from a leader of the next term, which says
  * that the whole log is committed. No other node ever hears of that term.
+ *
+ * If the copy has lost acknowledged entries, a backup fails. A salvage starts a second copy, which
+ * also has the snapshot before the current one, and commits what is left of its log.
  */
 #include "server/backup/backup_file.h"
 #include "server/backup/runner.h"
+#include "server/backup/salvage.h"
 #include "server/process/options.h"
+
+#include <stdio.h>
 
 #define COPY_MARK     "copy"              /* The directory is a scratch copy, and may be removed. */
 #define TIMEOUT_NS    (600 * OCTO_SECOND) /* A log of a million entries is applied in seconds. */
@@ -22,6 +28,8 @@ struct stopped {
     struct octo_owner owner;
     uint32_t log_doublings; /* The node may have had a larger log than the limits suggest. */
     bool log_full;          /* The last attempt showed that. */
+    struct octo_loss loss;  /* The first copy has shown this. */
+    bool salvages;          /* This is the second copy. */
 
     /* These results are as of the last entry in the log. */
     octo_index index;
@@ -30,7 +38,8 @@ struct stopped {
 
 /* ---- The copy of the node -------------------------------------------------------------------- */
 
-/* This returns 0 if the node is the only voter, and therefore elects itself. */
+/* This returns 0 if the node is the only voter and elects itself, which it does not after a loss.
+ */
 static octo_node_id forged_leader(const struct octo_runner *runner)
 {
     const uint32_t own = octo_slot(runner->config.node_id);
@@ -41,9 +50,9 @@ static octo_node_id forged_leader(const struct octo_runner *runner)
         if (slot != own && (octo_members_voting(&members) & octo_members_bit(slot)) != 0)
             return members.items[slot - 1].id;
     }
-    if (octo_members_find(&members, runner->config.node_id) != 0)
+    if (octo_members_find(&members, runner->config.node_id) != 0 && runner->view.floor_index == 0)
         return 0;
-    /* A node that joined, and whose log ends before it was added, follows any leader. */
+    /* A node follows any leader, because its log may end before that one was added. */
     return own % OCTO_NODES_MAX + 1;
 }
 
@@ -89,6 +98,17 @@ static void urge(struct octo_runner *runner)
         octo_runner_step(runner, &snapshot);
 }
 
+static enum octo_err loss_refuse(struct stopped *stopped, const struct octo_node_view *view)
+{
+    stopped->loss = (struct octo_loss){
+        .node = stopped->owner.node, .term = view->floor_term, .index = view->floor_index};
+    return octo_storage_fail(stopped->storage, OCTO_ERR_DAMAGED,
+                             "%s: the node has lost acknowledged entries. If the cluster has an "
+                             "intact node, back that up. Otherwise octoctl recover says what is "
+                             "lost, and saves what is left",
+                             stopped->directory);
+}
+
 /* This steps the node until its snapshot covers its whole log. */
 static enum octo_err snapshot_log(struct stopped *stopped, struct octo_runner *runner)
 {
@@ -107,11 +127,8 @@ static enum octo_err snapshot_log(struct stopped *stopped, struct octo_runner *r
                                      stopped->directory);
         if (view->role == OCTO_ROLE_STARTING) {
             octo_runner_advance(runner, end);
-        } else if (view->floor_index != 0) {
-            return octo_storage_fail(storage, OCTO_ERR_DAMAGED,
-                                     "%s: the node has lost acknowledged entries, which others may "
-                                     "have: back up another node of the cluster",
-                                     stopped->directory);
+        } else if (view->floor_index != 0 && !stopped->salvages) {
+            return loss_refuse(stopped, view);
         } else if (view->applied == view->last && view->snapshot == view->last) {
             stopped->index = view->last;
             return OCTO_ERR_OK;
@@ -183,7 +200,7 @@ static enum octo_err copy_run(struct stopped *stopped)
     enum octo_err err = attempt(stopped, &limits);
     for (uint32_t i = 1; i < ATTEMPTS && (lacks_capacity(err) || stopped->log_full); i++)
         err = attempt(stopped, &limits);
-    if (err == OCTO_ERR_OK && stopped->index == 0)
+    if (err == OCTO_ERR_OK && stopped->index == 0 && !stopped->salvages)
         return octo_storage_fail(storage, OCTO_ERR_NOT_FOUND,
                                  "%s: the node was never part of a cluster that ran: there is "
                                  "nothing to back up",
@@ -288,9 +305,58 @@ static enum octo_err copy_make(const struct stopped *stopped)
     return octo_node_files_copy(storage, stopped->directory, stopped->copy);
 }
 
+/* A node reuses its previous snapshot as the spare file, whose content a boot ignores. Under
+ * another number, the boot verifies it like any snapshot, and takes it if no intact one is newer.
+ */
+static enum octo_err spare_revive(const struct stopped *stopped)
+{
+    const struct octo_storage *storage = stopped->storage;
+    char name[sizeof OCTO_NAME_SPARE];
+    struct octo_path spare;
+    struct octo_path path;
+    uint32_t number = 0;
+
+    if (!octo_path_exists(storage, octo_path_in(&spare, stopped->copy, OCTO_NAME_SPARE)))
+        return OCTO_ERR_OK;
+    do
+        (void)snprintf(name, sizeof name, OCTO_NAME_SNAPSHOT "%010u", ++number);
+    while (octo_path_exists(storage, octo_path_in(&path, stopped->copy, name)));
+    return octo_storage_check(storage, stopped->copy,
+                              storage->calls->rename(storage->context, spare.text, path.text));
+}
+
+/* The boot of the first copy has discarded entries that may connect to the previous snapshot. */
+static enum octo_err copy_salvage(struct stopped *stopped)
+{
+    stopped->salvages = true;
+    copy_remove(stopped->storage, stopped->copy);
+    enum octo_err err = copy_make(stopped);
+    if (err == OCTO_ERR_OK)
+        err = spare_revive(stopped);
+    return err == OCTO_ERR_OK ? copy_run(stopped) : err;
+}
+
+/* A log that ends before the cluster's first limits holds no command. Its snapshot has the format
+ * of the first release, which no backup can hold. */
+static enum octo_err copy_save(const struct stopped *stopped, const char *file,
+                               struct octo_shim_backup *told)
+{
+    octo_assert(stopped->index != 0 || stopped->salvages); /* With 0, any snapshot would do. */
+    if (stopped->index != 0) {
+        const enum octo_err err =
+            octo_backup_file_write(stopped->storage, stopped->copy, stopped->index, file, told);
+        if (err != OCTO_ERR_VERSION || !stopped->salvages)
+            return err;
+    }
+    *told =
+        (struct octo_shim_backup){.cluster = stopped->owner.cluster, .node = stopped->owner.node};
+    return OCTO_ERR_OK;
+}
+
 /* The copy is beside the backup, where the operator has provided space. */
 static enum octo_err stopped_take(const struct octo_storage *storage, const char *directory,
-                                  const char *file, struct octo_shim_backup *told)
+                                  const char *file, struct octo_shim_backup *told,
+                                  struct octo_loss *loss)
 {
     struct octo_path copy;
     struct stopped stopped = {
@@ -312,10 +378,13 @@ static enum octo_err stopped_take(const struct octo_storage *storage, const char
         err = copy_make(&stopped);
     if (err == OCTO_ERR_OK)
         err = copy_run(&stopped);
+    if (loss != NULL && stopped.loss.index != 0) {
+        *loss = stopped.loss;
+        err = copy_salvage(&stopped);
+    }
     storage->calls->unlock(storage->context);
-    octo_assert(err != OCTO_ERR_OK || stopped.index != 0); /* With 0, any snapshot would do. */
     if (err == OCTO_ERR_OK)
-        err = octo_backup_file_write(storage, copy.text, stopped.index, file, told);
+        err = copy_save(&stopped, file, told);
     memcpy(told->voters, stopped.voters, sizeof told->voters);
     copy_remove(storage, copy.text);
     return err;
@@ -323,6 +392,13 @@ static enum octo_err stopped_take(const struct octo_storage *storage, const char
 
 enum octo_err octo_backup_take(const struct octo_storage *storage, const char *directory,
                                const char *file, struct octo_shim_backup *told)
+{
+    return octo_backup_salvage(storage, directory, file, told, NULL);
+}
+
+enum octo_err octo_backup_salvage(const struct octo_storage *storage, const char *directory,
+                                  const char *file, struct octo_shim_backup *told,
+                                  struct octo_loss *loss)
 {
     octo_index index = 0;
     enum octo_err err = octo_backup_name_check(storage, file);
@@ -333,7 +409,7 @@ enum octo_err octo_backup_take(const struct octo_storage *storage, const char *d
     if (err == OCTO_ERR_OK)
         return octo_backup_file_write(storage, directory, index, file, told);
     if (err == OCTO_ERR_NOT_FOUND)
-        return stopped_take(storage, directory, file, told);
+        return stopped_take(storage, directory, file, told, loss);
     return octo_storage_fail(storage, err, "%s%s", storage->calls->error(storage->context),
                              err == OCTO_ERR_NOT_READY
                                  ? ". Once it is stopped, the node gives all that its log holds"

@@ -103,9 +103,8 @@ enum octo_err octo_backup_before_crash(const struct octo_storage *storage, const
                                        struct octo_shim_backup *told) OCTO_MUST_USE;
 
 /* octo_backup_recover writes a backup of the place with the most recent log to `file`. */
-enum octo_err octo_backup_recover(const struct octo_storage *storage, const char *const *places,
-                                  uint32_t count, const char *file, struct octo_shim_backup *told,
-                                  uint32_t *best) OCTO_MUST_USE;
+enum octo_err octo_backup_recover(const struct octo_storage *storage,
+                                  struct octo_survivors *survivors, const char *file) OCTO_MUST_USE;
 
 struct octo_restore_request {
     const struct octo_shim_options *options;

@@ -8,8 +8,6 @@
 #define NEWER        "the backup was made by a newer version: use its octoctl"
 #define ATTEMPTS     10u /* A running node may recycle a snapshot while it is being copied. */
 
-#define SNAPSHOT_PREFIX   "snapshot-"
-#define SNAPSHOT_SPARE    SNAPSHOT_PREFIX "0000000000"
 #define SNAPSHOT_AT_INDEX 24u
 
 enum {
@@ -201,8 +199,8 @@ struct writing {
     const struct octo_storage *storage;
     const char *directory;
     octo_index least;
-    const char *part;                   /* The backup has this name until it is complete. */
-    char newest[sizeof SNAPSHOT_SPARE]; /* Names have a fixed width, so they sort by number. */
+    const char *part;                    /* The backup has this name until it is complete. */
+    char newest[sizeof OCTO_NAME_SPARE]; /* Names have a fixed width, so they sort by number. */
 };
 
 static void visit_snapshot(void *visitor, const char *name)
@@ -214,7 +212,7 @@ static void visit_snapshot(void *visitor, const char *name)
     struct octo_path path;
 
     if (strlen(name) != sizeof writing->newest - 1 ||
-        strncmp(name, SNAPSHOT_PREFIX, strlen(SNAPSHOT_PREFIX)) != 0 ||
+        strncmp(name, OCTO_NAME_SNAPSHOT, strlen(OCTO_NAME_SNAPSHOT)) != 0 ||
         strcmp(name, writing->newest) <= 0)
         return;
     (void)octo_path_in(&path, writing->directory, name);
@@ -230,10 +228,10 @@ static enum octo_err snapshot_copy(struct writing *writing)
     const struct octo_storage *storage = writing->storage;
     struct octo_path path;
 
-    memcpy(writing->newest, SNAPSHOT_SPARE, sizeof writing->newest);
+    memcpy(writing->newest, OCTO_NAME_SPARE, sizeof writing->newest);
     enum octo_err err =
         storage->calls->list(storage->context, writing->directory, visit_snapshot, writing);
-    if (err == OCTO_ERR_OK && strcmp(writing->newest, SNAPSHOT_SPARE) == 0)
+    if (err == OCTO_ERR_OK && strcmp(writing->newest, OCTO_NAME_SPARE) == 0)
         return octo_storage_fail(storage, OCTO_ERR_NOT_FOUND,
                                  "%s: the node's snapshot is not there", writing->directory);
     if (err == OCTO_ERR_OK)

@@ -9,6 +9,8 @@
 #define OCTO_NAME_LOCK      "lock"
 #define OCTO_NAME_MACHINE   "machine"   /* It names the state machine, unless that is octod's. */
 #define OCTO_NAME_RESTORING "restoring" /* It exists while a restore is incomplete. */
+#define OCTO_NAME_SNAPSHOT  "snapshot-" /* A number of ten digits follows. */
+#define OCTO_NAME_SPARE     OCTO_NAME_SNAPSHOT "0000000000"
 
 /* The capacity exceeds the system's limit, so a path that was cut short names no other file. */
 struct octo_path {

@@ -35,6 +35,30 @@ struct octo_shim_backup {
     octo_node_id founding_learners[OCTO_NODES_MAX];
 };
 
+#define OCTO_LOSS_UNKNOWN (UINT64_MAX / 8) /* A commit marker stores this value too. */
+
+/* A node has lost entries that it may have acknowledged, up to this one. With OCTO_LOSS_UNKNOWN as
+ * the index, they may be any entries up to the end of the term. All members are 0 for no loss. */
+struct octo_loss {
+    octo_node_id node;
+    octo_term term;
+    octo_index index;
+};
+
+/* These are the arguments and the results of octo_shim_recover_from. */
+struct octo_survivors {
+    const char *const *places;     /* Each is the directory of a stopped node, or a backup. */
+    struct octo_shim_backup *told; /* told[i] describes places[i]. Index 0 means nothing is left. */
+    uint32_t count;                /* Both arrays have this many elements. */
+    bool accepts_loss;             /* The backup is written although `loss` is set. */
+
+    uint32_t best; /* This is the index of the place that was chosen. */
+    /* This is set if a directory has lost entries that no place has, and something is left. `why`
+     * then describes the loss, also after a success. Unless it is accepted, the error is DAMAGED.
+     */
+    struct octo_loss loss;
+};
+
 OCTO_C_END
 
 #endif

@@ -47,7 +47,8 @@ static const struct {
     {OCTO_TRACE_READY, OCTO_SHIM_INFO, ""},
     {OCTO_TRACE_ROLE, OCTO_SHIM_INFO, ""},
     {OCTO_TRACE_RECOVERING, OCTO_SHIM_WARNING,
-     " why=\"acknowledged entries are damaged in both copies: the node fetches them from others\""},
+     " why=\"acknowledged entries are missing or damaged in both copies\" do=\"Wait if other nodes "
+     "have them. If there is no such node, stop this one and run octoctl recover.\""},
     {OCTO_TRACE_RECOVERED, OCTO_SHIM_INFO, ""},
     {OCTO_TRACE_DISK_ERROR, OCTO_SHIM_WARNING, " do=\"See the system's log (dmesg).\""},
     {OCTO_TRACE_NO_SPACE, OCTO_SHIM_WARNING, FREE_SPACE},

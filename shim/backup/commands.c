@@ -61,6 +61,17 @@ enum octo_err octo_shim_recover_with(const struct octo_machine *machine, const c
                                      struct octo_shim_backup *told, uint32_t *best, char *why,
                                      size_t why_bytes)
 {
+    struct octo_survivors survivors = {.places = places, .told = told, .count = count};
+    const enum octo_err err = octo_shim_recover_from(machine, &survivors, file, why, why_bytes);
+
+    *best = survivors.best;
+    return err;
+}
+
+enum octo_err octo_shim_recover_from(const struct octo_machine *machine,
+                                     struct octo_survivors *survivors, const char *file, char *why,
+                                     size_t why_bytes)
+{
     struct octo_system_storage system;
     struct octo_storage storage = *octo_system_storage(&system, why, why_bytes);
     struct octo_output output;
@@ -69,8 +80,7 @@ enum octo_err octo_shim_recover_with(const struct octo_machine *machine, const c
     const enum octo_err err = octo_output_open(&output, file, why, why_bytes);
     if (err != OCTO_ERR_OK)
         return err;
-    return octo_output_close(&output,
-                             octo_backup_recover(&storage, places, count, output.file, told, best));
+    return octo_output_close(&output, octo_backup_recover(&storage, survivors, output.file));
 }
 
 enum octo_err octo_shim_restore_founders(const struct octo_shim_options *options, const char *file,
@@ -84,12 +94,9 @@ enum octo_err octo_shim_restore_with(const struct octo_shim_options *options, co
                                      const octo_node_id *founders, uint32_t count, uint32_t flags,
                                      struct octo_shim_backup *told, char *why, size_t why_bytes)
 {
-    const struct octo_restore_request request = {options,
-                                                 file,
-                                                 founders,
-                                                 count,
-                                                 (flags & OCTO_RESTORE_RESET_TIME) != 0,
-                                                 (flags & OCTO_RESTORE_LOWER_LIMITS) != 0};
+    const bool resets = (flags & OCTO_RESTORE_RESET_TIME) != 0;
+    const bool lowers = (flags & OCTO_RESTORE_LOWER_LIMITS) != 0;
+    const struct octo_restore_request request = {options, file, founders, count, resets, lowers};
     struct octo_system_storage system;
     const enum octo_err err = octo_shim_check(options, why, why_bytes);
 
@@ -133,20 +140,11 @@ bool octo_restore_ended(const char *directory, char *why, size_t why_bytes)
            OCTO_ERR_OK;
 }
 
-enum octo_err octo_claim_make(const char *directory, const struct octo_machine *machine, char *why,
-                              size_t why_bytes)
+enum octo_err octo_claim_check(const char *directory, const struct octo_machine *machine,
+                               bool claim, char *why, size_t why_bytes)
 {
     struct octo_system_storage system;
 
     return octo_directory_machine(octo_system_storage(&system, why, why_bytes), directory, machine,
-                                  true);
-}
-
-enum octo_err octo_claim_check(const char *directory, const struct octo_machine *machine, char *why,
-                               size_t why_bytes)
-{
-    struct octo_system_storage system;
-
-    return octo_directory_machine(octo_system_storage(&system, why, why_bytes), directory, machine,
-                                  false);
+                                  claim);
 }

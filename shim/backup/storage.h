@@ -25,9 +25,7 @@ bool octo_commit_file_of(const char *directory,
                          uint8_t bytes[OCTO_COMMIT_FILE_BYTES]) OCTO_MUST_USE;
 uint64_t octo_cluster_of(const char *directory, uint64_t cluster_id);
 bool octo_restore_ended(const char *directory, char *why, size_t why_bytes) OCTO_MUST_USE;
-enum octo_err octo_claim_make(const char *directory, const struct octo_machine *machine, char *why,
-                              size_t why_bytes) OCTO_MUST_USE;
-enum octo_err octo_claim_check(const char *directory, const struct octo_machine *machine, char *why,
-                               size_t why_bytes) OCTO_MUST_USE;
+enum octo_err octo_claim_check(const char *directory, const struct octo_machine *machine,
+                               bool claim, char *why, size_t why_bytes) OCTO_MUST_USE;
 
 #endif

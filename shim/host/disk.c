@@ -119,7 +119,7 @@ void octo_host_disk_open(struct octo_host *host, struct octo_server_event *opene
     enum octo_err err =
         octo_posixdisk_open(directory, &options, &host->disk, why, OCTO_SHIM_WHY_BYTES);
     if (err == OCTO_ERR_OK)
-        err = octo_claim_check(directory, octo_shim_machine(&host->options), why,
+        err = octo_claim_check(directory, octo_shim_machine(&host->options), false, why,
                                OCTO_SHIM_WHY_BYTES);
     if (err == OCTO_ERR_OK && (host->disk_poll = calloc(1, sizeof *host->disk_poll)) == NULL) {
         (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "no memory to open the data directory");

@@ -228,7 +228,7 @@ enum octo_err octo_journal_open(const char *directory, const struct octo_journal
     if (err == OCTO_ERR_OK)
         err = formats_check(directory, &made->config, why, why_bytes);
     if (err == OCTO_ERR_OK)
-        err = octo_claim_make(directory, &journal_machine, why, why_bytes);
+        err = octo_claim_check(directory, &journal_machine, true, why, why_bytes);
     if (err == OCTO_ERR_OK)
         err = memory_take(made);
     if (err == OCTO_ERR_OK)

@@ -135,11 +135,23 @@ static const char *server_detail(uint8_t purpose, uint8_t detail)
     static const char *const states[] = {"digests",     "state-corrupted", "apply-crash",
                                          "apply-fails", "apply-failed",    "save-fails",
                                          "save-failed"};
-    static const char *const actions[DETAILS_NAMED] = {
-        NULL,        "query",       "mistake",      "without-faults",    "init",
-        "backup",    "can-stop",    "stays-down",   [12] = "trusts-old", "trust-old",
-        "moves",     "moves-again", "old-computer", "wrong-address",     "restores-move",
-        "first-move"};
+    static const char *const actions[DETAILS_NAMED] = {NULL,
+                                                       "query",
+                                                       "mistake",
+                                                       "without-faults",
+                                                       "init",
+                                                       "backup",
+                                                       "can-stop",
+                                                       "stays-down",
+                                                       [12] = "trusts-old",
+                                                       "trust-old",
+                                                       "moves",
+                                                       "moves-again",
+                                                       "old-computer",
+                                                       "wrong-address",
+                                                       "restores-move",
+                                                       "first-move",
+                                                       [31] = "lost-files"};
     static const char *const client[DETAILS_NAMED] = {NULL,
                                                       "habits",
                                                       "greeting",

@@ -64,12 +64,13 @@ static struct date date_of(octo_time_ns time)
 struct backup {
     const char *output;
     bool before_crash;
+    bool accept_loss;
 };
 
+#define OUTPUT_HELP "the file, which is replaced atomically, or a pipe; - is standard output"
+
 static const struct command_flag backup_flags[] = {
-    {"output", 'o', "FILE",
-     "the file, which is replaced atomically, or a pipe; - is standard output", COMMAND_TEXT,
-     COMMAND_INTO(struct backup, output)},
+    {"output", 'o', "FILE", OUTPUT_HELP, COMMAND_TEXT, COMMAND_INTO(struct backup, output)},
     {"before-crash", 0, "", "for a stopped node, save the state before the entry that crashed it",
      COMMAND_SWITCH, COMMAND_INTO(struct backup, before_crash)}};
 
@@ -277,19 +278,50 @@ int octoctl_restore(int argc, char **argv)
 
 /* ---- recover --------------------------------------------------------------------------------- */
 
+static const struct command_flag recover_flags[] = {
+    {"output", 'o', "FILE", OUTPUT_HELP, COMMAND_TEXT, COMMAND_INTO(struct backup, output)},
+    {"accept-loss", 0, "", "save what is left if the survivors have lost acknowledged writes too",
+     COMMAND_SWITCH, COMMAND_INTO(struct backup, accept_loss)}};
+
+/* `loss` describes survivors->loss, if that is set. */
+static void recover_report(const struct octo_survivors *survivors, const char *output,
+                           const char *loss)
+{
+    FILE *const report = command_output_is_standard(output) ? stderr : stdout;
+    const struct octo_shim_backup *best = &survivors->told[survivors->best];
+
+    for (uint32_t i = 0; i < survivors->count; i++) {
+        const struct octo_shim_backup *told = &survivors->told[i];
+        fprintf(report, "%s: node %u, ", survivors->places[i], told->node);
+        if (told->index == 0)
+            fprintf(report, "nothing is left\n");
+        else
+            fprintf(report, "up to entry %" PRIu64 " (term %" PRIu64 ")%s\n", told->index,
+                    told->term, told == best ? ", taken" : "");
+    }
+    if (survivors->loss.index != 0)
+        fprintf(report, "%s: %s\n", output, loss);
+    fprintf(report,
+            "%s: what the cluster acknowledged after entry %" PRIu64 " of term %" PRIu64
+            ", if anything, is lost\n",
+            output, best->index, best->term);
+}
+
 int octoctl_recover(int argc, char **argv)
 {
     const struct command command = {
         .name = "octoctl recover",
-        .usage = "octoctl recover PLACE... -o FILE",
+        .usage = "octoctl recover PLACE... -o FILE [--accept-loss]",
         .about =
             "After the permanent loss of a majority, makes a backup of the surviving node with\n"
             "the most recent log. Each PLACE is the directory of a stopped node, or a backup of\n"
             "one. Writes that only the lost nodes had are lost, and writes that were in flight\n"
             "may take effect. 'octoctl restore' then creates a new cluster, which rejects nodes\n"
-            "of the old one.\n",
-        .flags = backup_flags,
-        .flag_count = 1,
+            "of the old one.\n"
+            "If the survivors have lost entries too, as when the only node's logs are gone, the\n"
+            "command says which, and needs --accept-loss.\n",
+        .flags = recover_flags,
+        .flag_count = 2,
         .words_max = DIRECTORIES_MAX,
     };
     const char *places[DIRECTORIES_MAX];
@@ -297,7 +329,6 @@ int octoctl_recover(int argc, char **argv)
     struct command_given given = {.words = places};
     struct backup backup = {.output = NULL};
     char why[OCTO_SHIM_WHY_BYTES];
-    uint32_t best = 0;
 
     const enum command_verdict verdict = command_parse(&command, argc, argv, &backup, &given);
     if (verdict != COMMAND_RUN)
@@ -308,18 +339,18 @@ int octoctl_recover(int argc, char **argv)
             "needs the directories or backups of the surviving nodes, and -o FILE; see --help");
         return EXIT_USAGE;
     }
-    FILE *const report = command_output_is_standard(backup.output) ? stderr : stdout;
-    if (octo_shim_recover(places, given.word_count, backup.output, told, &best, why, sizeof why) !=
-        OCTO_ERR_OK) {
-        command_complain(&command, "%s", why);
-        return EXIT_FAILED;
+    struct octo_survivors survivors = {.places = places,
+                                       .told = told,
+                                       .count = given.word_count,
+                                       .accepts_loss = backup.accept_loss};
+    if (octo_shim_recover_from(NULL, &survivors, backup.output, why, sizeof why) == OCTO_ERR_OK) {
+        recover_report(&survivors, backup.output, why);
+        return EXIT_DONE;
     }
-    for (uint32_t i = 0; i < given.word_count; i++)
-        fprintf(report, "%s: node %u, up to entry %" PRIu64 " (term %" PRIu64 ")%s\n", places[i],
-                told[i].node, told[i].index, told[i].term, i == best ? ", taken" : "");
-    fprintf(report,
-            "%s: what the cluster acknowledged after entry %" PRIu64 " of term %" PRIu64
-            ", if anything, is lost\n",
-            backup.output, told[best].index, told[best].term);
-    return EXIT_DONE;
+    if (survivors.loss.index != 0 && !backup.accept_loss && told[survivors.best].time != 0)
+        command_complain(&command, "%s. That keeps the state of %s", why,
+                         date_of(told[survivors.best].time).text);
+    else
+        command_complain(&command, "%s", why);
+    return EXIT_FAILED;
 }

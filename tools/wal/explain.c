@@ -85,10 +85,10 @@ static void tell_snapshot(const struct survey *survey, FILE *out)
     else if (survey->snapshot_count > 0)
         tell(survey, out, "snapshot",
              "There are %u snapshots, and none is valid. If the log does not begin with index 1, "
-             "put one back from a copy or let a peer send its own.",
+             "put one back from a copy, or let a peer send its own if there is one.",
              survey->snapshot_count);
     else
-        tell(survey, out, "snapshot", "There is no snapshot: the log begins with index 1.");
+        tell(survey, out, "snapshot", "There is no snapshot: the log must begin with index 1.");
 }
 
 /* Prints the number of entries of each kind, and the log time. */
@@ -224,14 +224,24 @@ static void tell_boot(const struct survey *survey, FILE *out)
                             : "");
 }
 
+/* The voters may have changed in the lost entries, so the directory cannot show that it is alone.
+ */
+static void tell_recovery(const struct survey *survey, FILE *out)
+{
+    if (survey->starts && survey->recovering)
+        tell(survey, out, "next",
+             "If no other node has those entries, as in a cluster of one node, it never serves "
+             "again. Then stop it, and run octoctl recover DIR -o FILE, which says what is left to "
+             "restore.");
+}
+
 static void tell_hints(const struct survey *survey, FILE *out)
 {
     if (survey->recovering)
         tell(survey, out, "hint",
              "Before starting it: if a copy of one of the damaged files exists, from either log "
-             "copy and as new as the damage, put it in its place and look again. A node that comes "
-             "up recovering needs peers that hold what it lost; start them first, and do not wipe "
-             "one of them meanwhile.");
+             "copy and as new as the damage, put it in its place and look again. If other nodes "
+             "hold what it lost, start them first, and do not wipe one of them meanwhile.");
     if (!survey->starts && survey->owner.source != SOURCE_NONE && !survey->owner.contradicted)
         tell(survey, out, "hint",
              "Put the file back from a copy taken since the node's last start. Never format or "
@@ -251,6 +261,7 @@ void explain_print(const struct survey *survey, FILE *out)
     }
     tell_damage(survey, out);
     tell_boot(survey, out);
+    tell_recovery(survey, out);
     if (!survey->arguments->quiet && survey->unknown.field == NULL)
         tell_hints(survey, out);
     if (survey->arguments->json)

@@ -291,7 +291,8 @@ static void judge_loss(struct survey *survey)
                         "nothing of it counts",
                         wide(log->base.index));
         finding->other_copy = "no";
-        finding->remedy = "put the snapshot back from a copy; else a peer sends its own";
+        finding->remedy =
+            "put the snapshot back from a copy; else a peer sends its own, if there is one";
     }
     if (survey->disconnected > 0)
         found(survey, SEVERITY_NOTE, "",

@@ -28,7 +28,8 @@ void backups_copy_end(struct octo_world *world, octo_node_id machine);
 /* backups_take makes a backup of a machine. `least` is the node's answer to "snapshot", or 0 if the
  * node is stopped. backups_recover makes one from a set of stopped machines. They return false if
  * the command has failed, which it may do only if it has read damage that the node's other log copy
- * does not make up for, or if the node has lost entries or never had any. */
+ * does not make up for, or if the node has lost entries or never had any. They may find the files
+ * of a stopped node damaged, and then save what is left. */
 bool backups_take(struct octo_world *world, octo_node_id machine, octo_index least, uint64_t bits);
 bool backups_recover(struct octo_world *world, uint32_t survivors, uint64_t bits);
 

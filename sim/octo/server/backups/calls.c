@@ -61,8 +61,14 @@ static enum octo_err read_at(struct backups *backups, const char *path, uint64_t
 {
     const struct place place = files_place(backups, path);
 
-    if (place.file.kind != OCTO_FILE_NONE)
-        return files_read(backups, &place, offset, bytes, size);
+    if (lost_files_hide(backups, &place))
+        return OCTO_ERR_NOT_FOUND;
+    if (place.file.kind != OCTO_FILE_NONE) {
+        const enum octo_err err = files_read(backups, &place, offset, bytes, size);
+        if (err == OCTO_ERR_OK)
+            lost_files_apply(backups, &place, offset, bytes, *size);
+        return err;
+    }
     const struct plain_file *file = files_find(backups, path);
     if (file == NULL)
         return OCTO_ERR_NOT_FOUND;
@@ -125,7 +131,8 @@ static enum octo_err on_list(void *context, const char *directory,
         for (uint32_t at = 0; at < count; at++) {
             place.file.number = numbers[backups->bits % 2 == 0 ? at : count - 1 - at];
             files_name(name, place.file);
-            visit(visitor, name);
+            if (!lost_files_hide(backups, &place))
+                visit(visitor, name);
         }
     }
     for (struct plain_file *file = backups->files; file < backups->files + PLAIN_FILES_MAX; file++)
@@ -215,10 +222,14 @@ static enum octo_err on_sync(void *context, const char *path)
 
 static enum octo_err on_rename(void *context, const char *from, const char *to)
 {
+    const struct place place = files_place(context, from);
     struct plain_file *source = files_find(context, from);
+    struct octo_disk_op op = {.kind = OCTO_DISK_RENAME, .target = files_place(context, to).file};
 
     if (call_fails(context, true))
         return OCTO_ERR_IO;
+    if (place.file.kind != OCTO_FILE_NONE)
+        return files_execute(context, &place, &op, NULL);
     if (source == NULL)
         return OCTO_ERR_NOT_FOUND;
     struct plain_file *target = files_create(context, to);
@@ -359,14 +370,15 @@ static void on_stepped(void *context, const struct octo_node *node)
     struct backups *backups = context;
     struct octo_node_view view;
 
+    octo_node_look(node, &view);
     if (files_place(backups, backups->open).machine == 0 && backups->trials != TRIALS_RUNNING) {
         octo_prefix_follow(replicas_of(backups->world)->oracles, &backups->logs[backups->locked],
                            node);
+        backups->recovering |= (uint32_t)(view.floor_index != 0) << backups->locked;
         return;
     }
     octo_node_members(node, &backups->members);
     octo_node_limits(node, &backups->limits);
-    octo_node_look(node, &view);
     if (view.applied == view.snapshot)
         backups->time = view.time;
 }

@@ -87,6 +87,7 @@ enum octo_err command_run(struct backups *backups, enum command_fault fault, uin
     backups->countdown = (uint32_t)octo_range(backups_bits(bits, CHOICE_CALL), calls);
     backups->faulted = false;
     memset(backups->damage_read, 0, sizeof backups->damage_read);
+    backups->recovering = 0;
     backups->now = OCTO_SECOND;
     backups->why[0] = '\0';
     const enum octo_err err = run_until_power_loss(backups, function, arguments);

@@ -25,7 +25,7 @@ static enum octo_err trial_command(const struct octo_storage *storage, void *arg
 {
     struct trial *trial = arguments;
     struct octo_shim_backup *told = &trial->restoring.told;
-    uint32_t best;
+    struct octo_survivors survivors = {&trial->place, told, .count = trial->place_count};
 
     trial->backups->countdown = trial->failing;
     if (trial->verb == RESTORE)
@@ -33,8 +33,7 @@ static enum octo_err trial_command(const struct octo_storage *storage, void *arg
     if (trial->verb == INIT)
         return octo_backup_init(storage, &trial->restoring.options);
     if (trial->verb == RECOVER)
-        return octo_backup_recover(storage, &trial->place, trial->place_count, TRIAL_FILE, told,
-                                   &best);
+        return octo_backup_recover(storage, &survivors, TRIAL_FILE);
     return (trial->verb == TAKE ? octo_backup_take : octo_backup_before_crash)(
         storage, trial->place, TRIAL_FILE, told);
 }

@@ -3,7 +3,9 @@
  *     files.c      the file system
  *     calls.c      the table of host functions
  *     commands.c   runs a command with faults; init
- *     take.c       backup and recover
+ *     take.c       backup
+ *     recover.c    recover
+ *     lost_files.c deletes or damages the files of a stopped node, as a command sees them
  *     copy.c       copies a whole directory, and puts it back
  *     restore.c    chooses the new cluster, restores it, and begins a new history
  *     mistakes.c   wrong arguments and failing calls, in a scratch directory
@@ -55,6 +57,15 @@ struct place {
 
 enum command_fault { COMMAND_SOUND = 0, COMMAND_ERROR, COMMAND_POWER_LOSS };
 
+/* The commands see this damage in a machine's directory. Its disk stays as it is. */
+struct lost_files {
+    bool logs_gone;      /* All segments are deleted. */
+    bool snapshots_gone; /* All snapshots are deleted, with the spare file. */
+    uint32_t snapshot;   /* The header of this snapshot is damaged, unless the number is 0. */
+    uint32_t segment;    /* One sector of this segment has zeros in both copies, unless it is 0. */
+    uint64_t segment_sector;
+};
+
 struct backups {
     struct octo_world *world;
     struct heap heap;
@@ -64,6 +75,7 @@ struct backups {
     bool copied;                       /* It is in use for backups_copy_take. */
     uint64_t cluster_id;               /* The configuration files say this. */
     uint32_t down_takes;               /* This counts the backups of backups_while_down. */
+    uint32_t damage_draws;             /* This counts the decisions of lost_files_draw. */
     uint64_t draws;                    /* This counts the random numbers of all commands. */
     struct octo_backup_claim latest;   /* This describes BACKUPS_FILE, unless its index is 0. */
     const struct octo_oracles *origin; /* These oracles have judged it. */
@@ -85,7 +97,9 @@ struct backups {
     uint32_t queue[DISK_QUEUE_MAX], queued, completed;
     /* The command has read corrupted sectors of these machines, from this set of kinds of file. */
     uint32_t damage_read[OCTO_SIM_NODES_MAX + 1];
+    struct lost_files lost_files[OCTO_SIM_NODES_MAX + 1];
     /* The kernel of a command has shown these. */
+    uint32_t recovering; /* These machines have lost acknowledged entries. */
     struct octo_history_prefix logs[OCTO_SIM_NODES_MAX + 1];
     struct octo_members members;
     struct octo_limits limits;
@@ -168,6 +182,56 @@ __attribute__((format(printf, 2, 3))) bool backups_break(struct backups *backups
 
 /* backups_adopt reads a machine's directory into its settings, as a starting process would. */
 bool backups_adopt(struct backups *backups, octo_node_id machine);
+
+/* ---- take.c ---------------------------------------------------------------------------------- */
+
+/* take_judged makes and judges a backup of a machine, and returns false if there is none. */
+bool take_judged(struct backups *backups, octo_node_id machine, const char *file, uint64_t bits,
+                 struct octo_backup_claim *claim);
+
+/* take_file_make runs a command that writes the backup `path`, and repeats it after a fault. An
+ * interrupted command must leave either the previous file or a whole new one. */
+enum octo_err take_file_make(struct backups *backups, const char *path, uint64_t bits,
+                             command_function *function, void *arguments);
+
+/* take_file_judge judges the file at `path`, which a command has made of a machine. */
+bool take_file_judge(struct backups *backups, const char *path, octo_node_id machine,
+                     const struct octo_shim_backup *told, struct octo_backup_claim *claim);
+
+/* take_file_hash returns 0 if there is no such file. */
+uint64_t take_file_hash(struct backups *backups, const char *path);
+
+/* take_disk_exempt counts a case, and returns true if the last command may have failed because of
+ * faults of the machine's disk. */
+bool take_disk_exempt(const struct backups *backups, octo_node_id machine, enum octo_err err);
+
+/* take_finds_nothing returns true if the last command has failed because the machine has nothing
+ * to back up. */
+bool take_finds_nothing(const struct backups *backups, octo_node_id machine, enum octo_err err);
+
+/* take_verdict_holds ends the run and returns false if an oracle has found a violation. */
+bool take_verdict_holds(struct backups *backups);
+
+/* ---- recover.c, lost_files.c ----------------------------------------------------------------- */
+
+/* recover_alone may damage the directory of a stopped machine, and then runs recover on it alone.
+ * It returns true if that has made `file`, which *claim then describes. */
+bool recover_alone(struct backups *backups, octo_node_id machine, const char *file, uint64_t bits,
+                   struct octo_backup_claim *claim);
+
+/* lost_files_draw decides whether commands see damage in the directory of a stopped machine, and
+ * which. The caller clears lost_files afterwards. */
+bool lost_files_draw(struct backups *backups, octo_node_id machine);
+
+/* lost_files_hide returns true if the file at a place is deleted. lost_files_apply changes the
+ * bytes that were read from it. */
+bool lost_files_hide(const struct backups *backups, const struct place *place);
+void lost_files_apply(const struct backups *backups, const struct place *place, uint64_t offset,
+                      uint8_t *bytes, uint32_t size);
+
+/* lost_files_snapshot_left returns the highest index of the intact snapshots that commands see in a
+ * machine's directory, or 0. */
+octo_index lost_files_snapshot_left(struct backups *backups, octo_node_id machine);
 
 /* ---- restore.c, stale.c ---------------------------------------------------------------------- */
 

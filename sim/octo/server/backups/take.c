@@ -1,4 +1,4 @@
-/* The commands backup and recover. */
+/* The command backup, and the checks of a file that it shares with recover. */
 #include "sim/faults/exempt.h"
 #include "sim/octo/server/backups/state.h"
 #include "sim/octo/server/operator/state.h"
@@ -6,12 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define DOWN_PPM       400000u /* The operator backs up this share of the nodes that are down, */
-#define DOWN_TAKES_MAX 8u      /* at most this often in a run. */
-
-enum { CHOICE_AS_FILE = 10, CHOICE_ORDER };
-
-static bool verdict_holds(struct backups *backups)
+bool take_verdict_holds(struct backups *backups)
 {
     struct octo_world *world = backups->world;
 
@@ -22,7 +17,7 @@ static bool verdict_holds(struct backups *backups)
 
 /* ---- Backup files ---------------------------------------------------------------------------- */
 
-static uint64_t file_hash(struct backups *backups, const char *path)
+uint64_t take_file_hash(struct backups *backups, const char *path)
 {
     const struct plain_file *file = files_find(backups, path);
 
@@ -54,18 +49,16 @@ static void unmarked_remove(struct backups *backups)
     }
 }
 
-/* This runs a command that writes the backup `path`, and repeats it after a fault. An interrupted
- * command leaves either the previous file or a whole new one. */
-static enum octo_err file_make(struct backups *backups, const char *path, uint64_t bits,
-                               command_function *function, void *arguments)
+enum octo_err take_file_make(struct backups *backups, const char *path, uint64_t bits,
+                             command_function *function, void *arguments)
 {
-    const uint64_t before = file_hash(backups, path);
+    const uint64_t before = take_file_hash(backups, path);
     struct octo_shim_backup told;
     enum octo_err err =
         command_run(backups, command_fault_of(backups->world, bits), bits, function, arguments);
     const struct plain_file *file = files_find(backups, path);
 
-    if (err != OCTO_ERR_OK && file_hash(backups, path) != before &&
+    if (err != OCTO_ERR_OK && take_file_hash(backups, path) != before &&
         (!backups->faulted || file == NULL || !file->bytes_synced ||
          octo_backup_verify(&backups->storage, path, file->bytes, file->size, &told) != 0))
         (void)backups_break(backups, "a command that fails destroys the previous backup");
@@ -81,9 +74,8 @@ static enum octo_err file_make(struct backups *backups, const char *path, uint64
     return err;
 }
 
-/* This judges the file at `path`, which a command has made of a machine. */
-static bool file_judge(struct backups *backups, const char *path, octo_node_id machine,
-                       const struct octo_shim_backup *told, struct octo_backup_claim *claim)
+bool take_file_judge(struct backups *backups, const char *path, octo_node_id machine,
+                     const struct octo_shim_backup *told, struct octo_backup_claim *claim)
 {
     struct octo_world *world = backups->world;
     const struct octo_replicas *replicas = replicas_of(world);
@@ -97,7 +89,7 @@ static bool file_judge(struct backups *backups, const char *path, octo_node_id m
         return backups_break(backups, "the backup of " SAY_NODE " names another node or cluster",
                              machine);
     octo_backup_judge(replicas->oracles, world->events, claim);
-    if (!verdict_holds(backups))
+    if (!take_verdict_holds(backups))
         return false;
     octo_prefix_members(replicas->oracles, &claim->prefix, claim->index, &members);
     if (members.index == 0 && octo_get_u32(file->bytes + HEADER_AT_FOUNDERS) !=
@@ -109,11 +101,10 @@ static bool file_judge(struct backups *backups, const char *path, octo_node_id m
 
 /* ---- Failures -------------------------------------------------------------------------------- */
 
-/* This counts a case, and returns true if a command may fail because of the machine's disk. It was
- * repeated after any fault of its own, so only two causes remain. It has read damage: in a file
- * that exists once, in both log copies, or in a sector that cannot be copied. Or the stopped node
- * has lost entries, and has not been intact since. */
-static bool disk_exempt(const struct backups *backups, octo_node_id machine, enum octo_err err)
+/* The command was repeated after any fault of its own, so only two causes remain. It has read
+ * damage: in a file that exists once, in both log copies, or in a sector that cannot be copied. Or
+ * the stopped node has lost entries, and has not been intact since. */
+bool take_disk_exempt(const struct backups *backups, octo_node_id machine, enum octo_err err)
 {
     struct octo_world *world = backups->world;
     const uint32_t logs = 1u << OCTO_FILE_MAIN | 1u << OCTO_FILE_RECOVERY;
@@ -133,8 +124,7 @@ static bool disk_exempt(const struct backups *backups, octo_node_id machine, enu
 
 /* A log without entries has nothing to back up. Neither has one that ends before the first limits,
  * whose snapshot has the format of the first release. */
-static bool nothing_to_back_up(const struct backups *backups, octo_node_id machine,
-                               enum octo_err err)
+bool take_finds_nothing(const struct backups *backups, octo_node_id machine, enum octo_err err)
 {
     const struct octo_world *world = backups->world;
     const struct octo_history_prefix *log = &backups->logs[machine];
@@ -161,7 +151,7 @@ static enum octo_err take_command(const struct octo_storage *storage, void *argu
     return octo_backup_take(storage, taking->directory, taking->file, &taking->told);
 }
 
-static bool take(struct backups *backups, octo_node_id machine, const char *file, uint64_t bits,
+bool take_judged(struct backups *backups, octo_node_id machine, const char *file, uint64_t bits,
                  struct octo_backup_claim *claim)
 {
     struct octo_world *world = backups->world;
@@ -171,11 +161,11 @@ static bool take(struct backups *backups, octo_node_id machine, const char *file
     files_prepare(backups, machine, taking.directory);
     backups->logs[machine] = (struct octo_history_prefix){
         .shared = backups->snapshot != 0 ? octo_oracles_committed(oracles) : 0};
-    const enum octo_err err = file_make(backups, file, bits, take_command, &taking);
+    const enum octo_err err = take_file_make(backups, file, bits, take_command, &taking);
     files_release(backups, machine);
-    const bool harmed = disk_exempt(backups, machine, err);
+    const bool harmed = take_disk_exempt(backups, machine, err);
     if (world->over ||
-        (err != OCTO_ERR_OK && (harmed || nothing_to_back_up(backups, machine, err))))
+        (err != OCTO_ERR_OK && (harmed || take_finds_nothing(backups, machine, err))))
         return false;
     if (err != OCTO_ERR_OK)
         return backups_break(backups, "the backup of " SAY_NODE " fails: %s", machine,
@@ -185,9 +175,9 @@ static bool take(struct backups *backups, octo_node_id machine, const char *file
                              "the backup of " SAY_NODE " ends at entry " SAY_ENTRY
                              ", before %" PRIu64 ", which was committed when it began",
                              machine, taking.told.index, backups->snapshot);
-    if (file_judge(backups, file, machine, &taking.told, claim) && backups->snapshot == 0)
+    if (take_file_judge(backups, file, machine, &taking.told, claim) && backups->snapshot == 0)
         octo_backup_covers(oracles, world->events, claim, machine);
-    return verdict_holds(backups);
+    return take_verdict_holds(backups);
 }
 
 /* A node that runs but does not answer must not be taken for a stopped one. */
@@ -215,7 +205,9 @@ bool backups_take(struct octo_world *world, octo_node_id machine, octo_index lea
         case_exempted(world, CHECK_BACKUP);
         return false;
     }
-    if (!take(backups, machine, BACKUPS_FILE, bits, &backups->latest))
+    if (least == 0 && recover_alone(backups, machine, BACKUPS_FILE, bits, &backups->latest))
+        return true;
+    if (world->over || !take_judged(backups, machine, BACKUPS_FILE, bits, &backups->latest))
         return false;
     if (feature_on(world, FEATURE_BAD_RESTORES) && backups->trials == TRIALS_AHEAD &&
         !replicas_of(world)->rollout.on)
@@ -228,174 +220,4 @@ bool backups_exist(const struct octo_world *world)
     const struct backups *backups = operator_of(world)->backups;
 
     return backups != NULL && backups->latest.index != 0;
-}
-
-/* ---- recover --------------------------------------------------------------------------------- */
-
-struct recovering {
-    const char *file;
-    uint32_t count;
-    uint32_t directories; /* These machines are given as directories, and the others as backups. */
-    octo_node_id machines[OCTO_SIM_NODES_MAX];
-    char paths[OCTO_SIM_NODES_MAX][PATH_BYTES];
-    const char *places[OCTO_SIM_NODES_MAX];
-    struct octo_shim_backup told[OCTO_SIM_NODES_MAX];
-    uint32_t best;
-};
-
-static enum octo_err recover_command(const struct octo_storage *storage, void *arguments)
-{
-    struct recovering *recovering = arguments;
-
-    return octo_backup_recover(storage, recovering->places, recovering->count, recovering->file,
-                               recovering->told, &recovering->best);
-}
-
-static const char *kept_path(char path[PATH_BYTES], octo_node_id machine)
-{
-    (void)snprintf(path, PATH_BYTES, BACKUPS_DIRECTORY "/of-%u", machine);
-    return path;
-}
-
-/* Some survivors are on other hosts, from which the operator fetches a backup. */
-static void place_add(struct backups *backups, struct recovering *recovering, octo_node_id machine,
-                      uint64_t bits)
-{
-    char *path = recovering->paths[recovering->count];
-    struct octo_backup_claim claim;
-
-    if (backups_bits(bits, CHOICE_AS_FILE) % 3 == 0) {
-        if (!take(backups, machine, kept_path(path, machine), bits, &claim))
-            return;
-    } else {
-        files_prepare(backups, machine, path);
-        backups->logs[machine] = (struct octo_history_prefix){.shared = 0};
-        recovering->directories |= 1u << machine;
-    }
-    recovering->machines[recovering->count] = machine;
-    recovering->places[recovering->count++] = path;
-}
-
-/* This returns true if the directories are a majority of the voters in the chosen survivor's log.
- */
-static bool majority_present(const struct backups *backups, const struct recovering *recovering)
-{
-    const struct octo_replicas *replicas = replicas_of(backups->world);
-    const octo_node_id best = recovering->machines[recovering->best];
-    struct octo_members members;
-    uint32_t present = 0;
-
-    octo_prefix_members(replicas->oracles, &backups->logs[best],
-                        recovering->told[recovering->best].index, &members);
-    for (octo_node_id machine = 1; machine <= backups->world->options.node_count; machine++)
-        if ((recovering->directories >> machine & 1) != 0)
-            present |= octo_members_find(&members, replicas->ids[machine]);
-    return members.outgoing == 0 && octo_members_majority(&members, present);
-}
-
-static bool recovery_failed(struct backups *backups, const struct recovering *recovering,
-                            enum octo_err err, bool harmed)
-{
-    if (harmed || (err == OCTO_ERR_RANGE && majority_present(backups, recovering)))
-        return false;
-    for (uint32_t i = 0; i < recovering->count; i++)
-        if (nothing_to_back_up(backups, recovering->machines[i], err))
-            return false;
-    return backups_break(backups, "recover fails: %s", backups->why);
-}
-
-bool backups_recover(struct octo_world *world, uint32_t survivors, uint64_t bits)
-{
-    struct backups *backups = backups_of(world);
-    struct recovering recovering = {.file = BACKUPS_FILE};
-    const uint32_t count = world->options.node_count;
-
-    backups->snapshot = backups->latest.index = 0;
-    backups->origin = replicas_of(world)->oracles;
-    for (uint32_t i = 0; i < count; i++) {
-        const octo_node_id machine =
-            1 + (uint32_t)(backups_bits(bits, CHOICE_ORDER) % 64 + i) % count;
-        if ((survivors & ~world->budget.out) >> machine & 1)
-            place_add(backups, &recovering, machine, octo_mix(bits + machine));
-    }
-    if (recovering.count == 0 || world->over)
-        return false;
-    const enum octo_err err = file_make(backups, BACKUPS_FILE, bits, recover_command, &recovering);
-    bool harmed = false;
-    for (uint32_t i = 0; i < recovering.count; i++) {
-        const octo_node_id machine = recovering.machines[i];
-        files_release(backups, machine);
-        if ((recovering.directories >> machine & 1) != 0)
-            harmed = disk_exempt(backups, machine, err) || harmed;
-    }
-    if (err != OCTO_ERR_OK || world->over)
-        return !world->over && recovery_failed(backups, &recovering, err, harmed);
-    const octo_node_id best = recovering.machines[recovering.best];
-    if (!file_judge(backups, BACKUPS_FILE, best, &recovering.told[recovering.best],
-                    &backups->latest))
-        return false;
-    for (uint32_t i = 0; i < recovering.count; i++)
-        octo_backup_covers(replicas_of(world)->oracles, world->events, &backups->latest,
-                           recovering.machines[i]);
-    /* A node that joined does not know the voters until its log has a change. */
-    if ((recovering.directories >> best & 1) != 0 && cluster_settings(world, best)->founders != 0 &&
-        majority_present(backups, &recovering))
-        return backups_break(backups, "recover accepts the directories of a majority");
-    return verdict_holds(backups);
-}
-
-/* ---- Nodes that are down anyway -------------------------------------------------------------- */
-
-/* Backups from different times may hold logs that have diverged, or belong to different clusters.
- */
-static void kept_compare(struct backups *backups, uint64_t bits)
-{
-    struct recovering recovering = {.file = BACKUPS_DIRECTORY "/best"};
-    const uint32_t count = backups->world->options.node_count;
-    bool mixed = false;
-
-    for (uint32_t i = 0; i < count; i++) {
-        char *path = recovering.paths[recovering.count];
-        if (files_find(backups, kept_path(path, 1 + (uint32_t)(bits % 64 + i) % count)) != NULL)
-            recovering.places[recovering.count++] = path;
-    }
-    const enum octo_err err =
-        file_make(backups, recovering.file, bits, recover_command, &recovering);
-    const struct octo_shim_backup *best = &recovering.told[recovering.best];
-    for (uint32_t i = 0; i < recovering.count; i++) {
-        const struct octo_shim_backup *other = &recovering.told[i];
-        mixed = mixed || (other->cluster != 0 && other->cluster != best->cluster);
-        if (err == OCTO_ERR_OK &&
-            (other->term != best->term ? other->term > best->term : other->index > best->index))
-            (void)backups_break(backups, "recover takes %s, although %s is more recent",
-                                recovering.places[recovering.best], recovering.places[i]);
-    }
-    if (err != (mixed ? OCTO_ERR_CLUSTER : OCTO_ERR_OK))
-        (void)backups_break(backups, "recover of backups from %s ends with: %s",
-                            mixed ? "two clusters" : "one cluster", octo_err_text(err));
-    else if (!mixed && file_hash(backups, recovering.file) !=
-                           file_hash(backups, recovering.places[recovering.best]))
-        (void)backups_break(backups, "recover writes another backup than the one that it names");
-}
-
-void backups_while_down(struct octo_world *world, octo_node_id machine)
-{
-    const struct octo_key key = {.purpose = OCTO_DECIDE_OPERATOR,
-                                 .detail = DECIDE_BACKUP,
-                                 .actor = (uint8_t)machine,
-                                 .incarnation = world->hosts[machine].incarnation};
-    struct octo_backup_claim claim;
-    char path[PATH_BYTES];
-    uint64_t bits;
-
-    if (!world->swarm.on[OCTO_FAULT_OPERATOR_BACKUP] || !replicas_recover(world) ||
-        !operator_on_duty(world) || (world->budget.out >> machine & 1) != 0 ||
-        backups_of(world)->down_takes == DOWN_TAKES_MAX || backups_of(world)->copied ||
-        !world_chance(world, &key, DOWN_PPM, false, &bits))
-        return;
-    struct backups *backups = backups_of(world);
-    backups->down_takes++;
-    backups->snapshot = 0;
-    if (take(backups, machine, kept_path(path, machine), bits, &claim))
-        kept_compare(backups, octo_mix(bits));
 }

@@ -53,6 +53,7 @@ enum operator_decision {
     DECIDE_WRONG_ADDRESS = 17, /* Most voters are then moved to addresses that nobody has. */
     DECIDE_RESTORES_MOVE = 18, /* The cluster is then restored with the same cluster-id. */
     DECIDE_FIRST_MOVE = 19,    /* No procedure has begun in this window, so a move does. */
+    DECIDE_LOST_FILES = 31,    /* A command finds the files of a stopped node damaged or gone. */
 };
 
 /* ---- Commands -------------------------------------------------------------------------------- */

@@ -1,0 +1,140 @@
+#!/usr/bin/env python3
+"""Tests octoctl recover on real nodes that have lost acknowledged entries.
+
+usage: test_recover.py octod octoctl [unittest arguments]
+"""
+import pathlib
+import shutil
+import unittest
+
+from harness import FolderCase, execute, take_paths
+from octo_cluster import Cluster
+
+OCTOD, OCTOCTL = take_paths(2)
+KEYS = ("a", "b", "c", "d")
+
+
+def value_of(key: str) -> bytes:
+    return f"the value of {key}".encode()
+
+
+def logs(directory: pathlib.Path) -> list[pathlib.Path]:
+    return [*directory.glob("main-*"), *directory.glob("recovery-*")]
+
+
+def logs_delete(directory: pathlib.Path) -> None:
+    for file in logs(directory):
+        file.unlink()
+
+
+def byte_flip(file: pathlib.Path, offset: int) -> None:
+    with file.open("r+b") as stream:
+        stream.seek(offset)
+        byte = stream.read(1)[0]
+        stream.seek(offset)
+        stream.write(bytes([byte ^ 1]))
+
+
+def entry_damage(directory: pathlib.Path, key: str) -> None:
+    """Damages the entry that sets the key, in both log copies."""
+    found = [(file, at) for file in logs(directory) if (at := file.read_bytes().find(value_of(key))) >= 0]
+    assert len(found) == 2, found
+    for file, at in found:
+        byte_flip(file, at)
+
+
+def files_of(directory: pathlib.Path) -> dict[str, tuple[int, int]]:
+    return {file.name: (file.stat().st_size, file.stat().st_mtime_ns) for file in directory.iterdir()}
+
+
+class Recover(FolderCase):
+    def stopped(self, snapshots_after: str, count: int = 1) -> Cluster:
+        """Sets all KEYS. Each node takes a snapshot after the keys in `snapshots_after`."""
+        cluster = self.enterContext(Cluster(OCTOD, OCTOCTL, self.home, count))
+        leader = cluster.serve()
+        for key in KEYS:
+            cluster.ask(leader, "SET", key, value_of(key))
+            if key in snapshots_after:
+                cluster.control("snapshot", *map(cluster.place, cluster.nodes()))
+        last = cluster.status(leader)["last"]
+        cluster.wait(lambda: all(cluster.status(node)["durable"] >= last for node in cluster.nodes()), "replication")
+        for node in cluster.nodes():
+            cluster.end(node)
+        return cluster
+
+    def refusal(self, *words: object) -> str:
+        done = execute(OCTOCTL, *words, "-o", self.home / "left", status=1)
+        self.assertEqual(list(self.home.glob("left*")), [])
+        self.assertRegex(done.stderr, r"\Aoctoctl \w+: [^\n]+\n\Z")
+        return done.stderr
+
+    def assert_recovers(self, cluster: Cluster, loss: str, keys: str) -> str:
+        """Recovers all nodes with consent, and restores the result on node 1. Returns the report."""
+        places = [cluster.place(node) for node in cluster.nodes()]
+        before = list(map(files_of, places))
+        self.assertRegex(self.refusal("recover", *places), rf"{loss}.* --accept-loss\. That keeps the state of \d{{4}}-")
+        report = cluster.control("recover", *places, "-o", self.home / "left", "--accept-loss")
+        self.assertRegex(report, loss)
+        self.assertEqual(list(map(files_of, places)), before)
+        self.assertEqual(list(self.home.glob("left.*")), [])
+        shutil.rmtree(cluster.place(1))
+        cluster.control("restore", "--config", cluster.config(1), self.home / "left", "--founders", 1)
+        cluster.start(1)
+        cluster.insist(1, "SET", "new", 1)
+        self.assertEqual({key: cluster.ask(1, "GET", key) for key in KEYS},
+                         {key: value_of(key) if key in keys else None for key in KEYS})
+        return report
+
+    def test_the_only_node_has_no_logs(self) -> None:
+        cluster = self.stopped(snapshots_after="b")
+        logs_delete(cluster.place(1))
+        cluster.start(1)
+        cluster.wait(lambda: "octoctl recover" in cluster.log(1), "the advice in the log")
+        cluster.end(1)
+        self.assertIn("octoctl recover", execute(OCTOCTL, "wal", "explain", cluster.place(1), status=1).stdout)
+        self.assertIn("octoctl recover", self.refusal("backup", cluster.place(1)))
+        self.assert_recovers(cluster, "node 1 has lost an unknown number of entries", keys="ab")
+
+    def test_entries_before_the_damage_are_kept(self) -> None:
+        cluster = self.stopped(snapshots_after="a")
+        entry_damage(cluster.place(1), "c")
+        self.assert_recovers(cluster, r"node 1 has lost entries up to \d+ \(term 1\)", keys="ab")
+
+    def test_the_previous_snapshot_replaces_a_damaged_one(self) -> None:
+        cluster = self.stopped(snapshots_after="ac")
+        byte_flip(max(cluster.place(1).glob("snapshot-*")), 100)
+        logs_delete(cluster.place(1))
+        self.assert_recovers(cluster, "an unknown number", keys="a")
+
+    def test_without_a_snapshot(self) -> None:
+        cluster = self.stopped(snapshots_after="")
+        self.assertIn("start them", self.refusal("recover", cluster.place(1), "--accept-loss"))
+        empty = self.home / "empty"
+        shutil.copytree(cluster.place(1), empty, ignore=shutil.ignore_patterns("main-*", "recovery-*", "control"))
+        for flags in ((), ("--accept-loss",)):
+            self.assertRegex(self.refusal("recover", empty, *flags), "nothing is left.*Restore an earlier backup")
+        entry_damage(cluster.place(1), "c")
+        self.assert_recovers(cluster, "entries up to", keys="ab")
+
+    def test_all_survivors_lack_entries(self) -> None:
+        cluster = self.stopped(snapshots_after="", count=3)
+        places = [cluster.place(node) for node in cluster.nodes()]
+        logs_delete(places[0])
+        self.assertIn("start them", self.refusal("recover", *places, "--accept-loss"))
+        entry_damage(places[1], "c")
+        entry_damage(places[2], "b")
+        report = self.assert_recovers(cluster, "node 1 has lost an unknown number", keys="ab")
+        self.assertRegex(report, r"node 1, nothing is left\n.*node 2, up to entry .*, taken\n.*node 3, up to entry")
+
+    def test_a_backup_has_the_lost_entries(self) -> None:
+        cluster = self.stopped(snapshots_after="")
+        whole = self.home / "whole"
+        cluster.control("backup", cluster.place(1), "-o", whole)
+        entry_damage(cluster.place(1), "c")
+        report = cluster.control("recover", cluster.place(1), whole, "-o", self.home / "left")
+        self.assertNotIn("has lost", report)
+        self.assertEqual((self.home / "left").read_bytes(), whole.read_bytes())
+
+
+if __name__ == "__main__":
+    unittest.main()
