@@ -3,6 +3,7 @@ server_sources = files(
   'admin/can_stop.c',
   'admin/commands.c',
   'admin/forward.c',
+  'admin/links.c',
   'admin/members.c',
   'admin/metrics.c',
   'admin/quic_metrics.c',

@@ -81,14 +81,14 @@ enum octo_err octo_shim_add(const char *directory, const struct octo_shim_node *
 
 /* octo_shim_change asks the leader, which must be running in `directory`, to make node `id` a voter
  * (OCTO_MEMBERS_PROMOTE), to make it a learner (DEMOTE), or to remove it permanently (REMOVE). It
- * waits until the change is committed.
+ * waits until the change is committed. `why` is then empty, or warns of unchecked links.
  *
  * After these errors, nothing has changed:
  * - NOT_LEADER: the node is not the leader.
  * - NOT_READY, CHANGING, FULL, NO_SPACE: retry later.
  * - BEHIND: the learner has not caught up, or does not respond.
- * - NO_MAJORITY, NO_CANDIDATE: the resulting voters would lack a responsive majority, or a node
- *   that may lead. `why` names the nodes.
+ * - NO_MAJORITY, NO_CANDIDATE: the resulting voters would lack a responsive, connected majority, or
+ *   a node that may lead. `why` names the nodes.
  * - NOT_FOUND: no node is running there, or `id` is not a member to which the change applies.
  * - LAST_VOTER: no voter would remain.
  * - OLD_RELEASE: a member may run a release that cannot read the change.

@@ -218,6 +218,7 @@ sim_sources = elf_sources + files(
   'octo/server/host/varied.c',
   'octo/server/operator/answers.c',
   'octo/server/operator/exits.c',
+  'octo/server/operator/links.c',
   'octo/server/operator/machines.c',
   'octo/server/operator/metrics.c',
   'octo/server/operator/mistakes.c',

@@ -1,6 +1,7 @@
 /* The command `can-stop`. The node asks the other voters whether they are ready, and agrees once
- * those that are form a quorum. Only answers to this poll count, because a node that has only just
- * failed still looks sound to the leader.
+ * those that are contain a quorum whose nodes reach each other (links.h). Only answers to this poll
+ * count, because a node that has only just failed still looks sound to the leader. A leader makes
+ * the same poll before it demotes or removes itself.
  *
  * The question is a forwarded command, which an earlier release refuses or ignores. The answer is:
  *
@@ -9,15 +10,17 @@
  *      2  may lead   u8
  *      3  held       u64  the last index that is committed and durable on the node
  *     11  members    u64  the index of its membership
+ *     19  reports    u8   1: the node reports its links; earlier releases end before this byte
  */
 #include "server/base/text.h"
 #include "server/process/state.h"
 
 #define ROUNDS       4u /* Together, the rounds take one election timeout. */
-#define ANSWER_BYTES 19u
+#define ANSWER_BYTES 20u
+#define AT_REPORTS   19u
 #define REASON_BYTES 80u /* This is enough for a node's ID and condition. */
 
-static const char question[] = "condition";
+static const char question[] = ADMIN_QUESTION;
 static const char unknown[] = "{\"error\":\"requests are";
 
 bool admin_can_stop_asked(struct octo_server *server, octo_node_id from, uint64_t token,
@@ -29,11 +32,12 @@ bool admin_can_stop_asked(struct octo_server *server, octo_node_id from, uint64_
     if (size != sizeof question - 1 || memcmp(line, question, size) != 0)
         return false;
     uint8_t answer[ANSWER_BYTES] = {0, (uint8_t)admin_condition_of(server),
-                                    !server->options.never_leads};
+                                    !server->options.never_leads, [AT_REPORTS] = 1};
     server_kernel_members(server, &members);
     octo_put_u64(answer + 3, octo_min_u64(view->commit, view->durable));
     octo_put_u64(answer + 11, members.index);
     (void)admin_frame_send(server, from, SERVER_FRAME_ANSWER, token, answer, sizeof answer);
+    admin_links_asked(server, from, token);
     return true;
 }
 
@@ -90,39 +94,108 @@ static void unverified_put(struct octo_buffer *out, const struct octo_members *m
         octo_put(out, "]");
 }
 
-/* This returns true if the command has been answered, which it always is in the `last` call. */
+void admin_unchecked_put(struct admin_connection *connection)
+{
+    const char *separator = "";
+
+    octo_put(&connection->answer, ",\"unchecked\":[");
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++) {
+        if (connection->poll.unchecked[i] == 0)
+            continue;
+        octo_put(&connection->answer, "%s%u", separator, connection->poll.unchecked[i]);
+        separator = ",";
+    }
+    octo_put(&connection->answer, "]");
+}
+
+static void links_refuse(struct octo_server *server, struct admin_connection *connection,
+                         const struct octo_members *members, uint32_t counted)
+{
+    char why[OCTO_SHIM_WHY_BYTES] = "";
+    struct octo_buffer out = {.bytes = (uint8_t *)why, .capacity = sizeof why};
+
+    octo_put(&out, "without node %u, no majority is connected: ", server->options.node_id);
+    admin_links_put(&out, &connection->poll.links, members, counted, sizeof ADMIN_FORCE_HINT);
+    if (connection->poll.leaves)
+        octo_put(&out, ADMIN_FORCE_HINT);
+    admin_refuse(server, connection, OCTO_ERR_NO_MAJORITY, server->kernel.view.leader, why);
+}
+
+static void agree(struct octo_server *server, struct admin_connection *connection,
+                  const struct octo_members *members, uint32_t counted)
+{
+    struct admin_poll *poll = &connection->poll;
+    const uint32_t trusted = counted & slots_in(poll, ADMIN_NODE_OLD);
+
+    for (uint32_t set = counted & ~poll->links.reporting; set != 0; set &= set - 1)
+        poll->unchecked[__builtin_ctz(set) - 1] = members->items[__builtin_ctz(set) - 1].id;
+    if (poll->leaves) {
+        admin_change_begin(server, connection);
+        return;
+    }
+    octo_put(&connection->answer, "{\"ready\":%u,\"trusted\":%u",
+             octo_members_count(counted & ~trusted), octo_members_count(trusted));
+    unverified_put(&connection->answer, members,
+                   others_of(server, members) & server_quic_unverified(&server->peers.quic));
+    admin_unchecked_put(connection);
+    octo_put(&connection->answer, "}");
+    admin_answer_send(server, connection);
+}
+
+/* Judges the answers so far, and returns as `decide` does. A leader that leaves has time to bring
+ * the others up to date, and they then need a majority only among themselves. */
+static bool answers_judge(struct octo_server *server, struct admin_connection *connection,
+                          struct octo_members *members, bool last)
+{
+    const struct admin_poll *poll = &connection->poll;
+    const uint32_t others = others_of(server, members);
+    const uint32_t trusted = poll->trusts_old ? slots_in(poll, ADMIN_NODE_OLD) : 0;
+    const uint32_t lagging =
+        slots_in(poll, ADMIN_NODE_BEHIND) | slots_in(poll, ADMIN_NODE_OTHER_MEMBERS);
+    const uint32_t counted =
+        (slots_in(poll, ADMIN_NODE_READY) | trusted | (poll->leaves ? lagging : 0)) & others;
+    const uint32_t candidates = counted & (poll->leading | trusted);
+
+    if (poll->leaves)
+        members->voters = others;
+    const bool quorum = octo_members_majority(members, counted);
+    if (admin_links_quorum(&poll->links, members, counted, candidates))
+        agree(server, connection, members, counted);
+    else if (!last)
+        return false;
+    else if (quorum && candidates != 0)
+        links_refuse(server, connection, members, counted);
+    else if (poll->leaves)
+        admin_change_refuse(server, connection,
+                            quorum ? OCTO_ERR_NO_CANDIDATE : OCTO_ERR_NO_MAJORITY, 0,
+                            quorum ? others : others & ~counted);
+    else
+        refuse(server, connection, members, counted);
+    return true;
+}
+
+/* This returns true if the poll has ended, which it always has in the `last` call. */
 static bool decide(struct octo_server *server, struct admin_connection *connection, bool last)
 {
     const struct admin_poll *poll = &connection->poll;
-    const uint32_t trusted = poll->trusts_old ? slots_in(poll, ADMIN_NODE_OLD) : 0;
     struct octo_members members;
 
     octo_assert(connection->state == ADMIN_AWAITS_POLL);
     server_kernel_members(server, &members);
-    const uint32_t others = others_of(server, &members);
-    const uint32_t counted = (slots_in(poll, ADMIN_NODE_READY) | trusted) & others;
     if (server->lifecycle.stopping) {
         admin_refuse(server, connection, OCTO_ERR_NOT_READY, 0, "the node is already stopping");
+    } else if (poll->leaves && server->kernel.view.role != OCTO_ROLE_LEADER) {
+        admin_change_begin(server, connection); /* That gives the usual refusal. */
     } else if (!server_kernel_runs(server) || members.voters == 0) {
         admin_refuse(server, connection, OCTO_ERR_NOT_READY, 0,
                      "the node has halted, is starting or has not joined yet, so it cannot tell");
     } else if (members.index != poll->members_index) {
         admin_refuse(server, connection, OCTO_ERR_CHANGING, 0, "the members are changing");
-    } else if (!octo_members_majority(&members, others)) {
+    } else if (!octo_members_majority(&members, others_of(server, &members))) {
         admin_refuse(server, connection, OCTO_ERR_LAST_VOTER, 0,
                      "the other voters are too few to form a majority");
-    } else if (octo_members_majority(&members, counted) &&
-               (counted & (poll->leading | trusted)) != 0) {
-        octo_put(&connection->answer, "{\"ready\":%u,\"trusted\":%u",
-                 octo_members_count(counted & ~trusted), octo_members_count(counted & trusted));
-        unverified_put(&connection->answer, &members,
-                       others & server_quic_unverified(&server->peers.quic));
-        octo_put(&connection->answer, "}");
-        admin_answer_send(server, connection);
-    } else if (last) {
-        refuse(server, connection, &members, counted);
     } else {
-        return false;
+        return answers_judge(server, connection, &members, last);
     }
     return true;
 }
@@ -132,7 +205,7 @@ void admin_can_stop_round(struct octo_server *server, struct admin_connection *c
     struct admin_poll *poll = &connection->poll;
     struct octo_members members;
 
-    octo_assert(!connection->remote);
+    octo_assert(!connection->remote || poll->leaves);
     octo_assert(connection->token != 0);
     server_kernel_members(server, &members);
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
@@ -147,8 +220,10 @@ void admin_can_stop_round(struct octo_server *server, struct admin_connection *c
         /* Release 0.1.1 ignores the question, but so does a node that hangs. */
         if (*condition == ADMIN_NODE_SILENT && server_peers_old_alive(server, id, poll->began))
             *condition = ADMIN_NODE_OLD;
+        const uint64_t token = admin_links_question_token(&poll->links, connection->token, slot,
+                                                          others_of(server, &members));
         if (poll->rounds < ROUNDS && *condition != ADMIN_NODE_DOWN)
-            (void)admin_frame_send(server, id, SERVER_FRAME_COMMAND, connection->token, question,
+            (void)admin_frame_send(server, id, SERVER_FRAME_COMMAND, token, question,
                                    sizeof question - 1);
     }
     if (decide(server, connection, poll->rounds == ROUNDS))
@@ -172,30 +247,48 @@ void admin_can_stop_answered(struct octo_server *server, struct admin_connection
 {
     struct admin_poll *poll = &connection->poll;
     const uint32_t slot = octo_slot(from);
+    struct octo_members members;
 
-    if (size >= ANSWER_BYTES && answer[0] == 0) {
+    server_kernel_members(server, &members);
+    admin_links_note(&poll->links, &members, from, answer, size);
+    if (size >= AT_REPORTS && answer[0] == 0) {
         poll->conditions[slot - 1] = (uint8_t)condition_decode(poll, answer);
         poll->leading |= answer[2] != 0 ? octo_members_bit(slot) : 0;
+        if (size > AT_REPORTS && answer[AT_REPORTS] != 0)
+            poll->links.reporting |= octo_members_bit(slot);
     } else if (size >= sizeof unknown && memcmp(answer, unknown, sizeof unknown - 1) == 0) {
         poll->conditions[slot - 1] = ADMIN_NODE_OLD;
     }
     (void)decide(server, connection, false);
 }
 
+static void poll_begin(struct octo_server *server, struct admin_connection *connection,
+                       struct admin_poll poll)
+{
+    struct octo_members members;
+
+    server_kernel_members(server, &members);
+    poll.commit = server->kernel.view.commit;
+    poll.members_index = members.index;
+    poll.began = server->now;
+    connection->state = ADMIN_AWAITS_POLL;
+    connection->token = admin_links_token(server);
+    connection->poll = poll;
+    admin_can_stop_round(server, connection);
+}
+
 bool admin_can_stop_begin(struct octo_server *server, struct admin_connection *connection)
 {
     const bool trusts_old = strcmp(connection->line, "can-stop trust-old") == 0;
-    struct octo_members members;
 
     if (!trusts_old && strcmp(connection->line, "can-stop") != 0)
         return false;
-    server_kernel_members(server, &members);
-    connection->state = ADMIN_AWAITS_POLL;
-    connection->token = ++server->admin.last_token;
-    connection->poll = (struct admin_poll){.commit = server->kernel.view.commit,
-                                           .members_index = members.index,
-                                           .began = server->now,
-                                           .trusts_old = trusts_old};
-    admin_can_stop_round(server, connection);
+    poll_begin(server, connection, (struct admin_poll){.trusts_old = trusts_old});
     return true;
+}
+
+/* The kernel's probe judges the nodes that cannot tell their condition. */
+void admin_can_leave_begin(struct octo_server *server, struct admin_connection *connection)
+{
+    poll_begin(server, connection, (struct admin_poll){.trusts_old = true, .leaves = true});
 }

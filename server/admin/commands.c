@@ -121,14 +121,17 @@ static void kernel_answer(struct octo_server *server, struct admin_connection *c
         if (lead)
             admin_refuse(server, connection, status, leader, octo_err_text(status));
         else
-            admin_change_refuse(server, connection, effect);
+            admin_change_refuse(server, connection, status, leader, effect->members.nodes);
         return;
     }
     octo_node_members(server->kernel.node, &members);
     if (lead)
-        octo_put(&connection->answer, "{\"leader\":%u}", leader);
+        octo_put(&connection->answer, "{\"leader\":%u", leader);
     else
-        octo_put(&connection->answer, "{\"last\":%llu}", (unsigned long long)members.id_last);
+        octo_put(&connection->answer, "{\"last\":%llu", (unsigned long long)members.id_last);
+    if (!lead && octo_admin_change_polls(&connection->change))
+        admin_unchecked_put(connection);
+    octo_put(&connection->answer, "}");
     admin_answer_send(server, connection);
 }
 

@@ -8,6 +8,8 @@
 #include "server/peers/connections.h"
 #include "server/server.h"
 
+#define ADMIN_FORCE_HINT " (--force overrides this check)"
+
 #define ADMIN_CONNECTIONS_MAX    8u
 #define ADMIN_SHORT_ANSWER_BYTES (OCTO_SHIM_WHY_BYTES + 128u) /* Only a status is longer. */
 
@@ -20,7 +22,7 @@ enum admin_state {
     ADMIN_AWAITS_MEMBERS,
     ADMIN_AWAITS_FORWARD, /* The leader has the command. */
     ADMIN_AWAITS_UPGRADE,
-    ADMIN_AWAITS_POLL, /* The other voters are asked whether they are ready. */
+    ADMIN_AWAITS_POLL, /* The other voters are asked whether they can do without this one. */
     ADMIN_WRITING,
 };
 
@@ -93,9 +95,10 @@ void admin_change_begin(struct octo_server *server, struct admin_connection *con
 /* admin_dial_execute executes the command `dial`, and returns false if the line is another one. */
 bool admin_dial_execute(struct octo_server *server,
                         struct admin_connection *connection) OCTO_MUST_USE;
-/* admin_change_refuse answers with the kernel's refusal, and names the nodes that are its cause. */
+/* admin_change_refuse answers with one of the kernel's refusals, and names the set of members that
+ * are its cause. `leader` is a hint, or 0. */
 void admin_change_refuse(struct octo_server *server, struct admin_connection *connection,
-                         const struct octo_effect *effect);
+                         enum octo_err status, octo_node_id leader, uint32_t nodes);
 
 /* members.c. admin_put_nodes appends "node 2" or "nodes 2, 3" for a set of members. */
 void admin_put_nodes(const struct octo_server *server, struct octo_buffer *out, uint32_t nodes);

@@ -44,9 +44,12 @@ bool admin_forward(struct octo_server *server, struct admin_connection *connecti
 static void answer_take(struct octo_server *server, octo_node_id from, uint64_t token,
                         const uint8_t *text, uint32_t size)
 {
+    if (admin_links_answered(server, from, token))
+        return;
     for (uint32_t i = 0; i < ADMIN_CONNECTIONS_MAX; i++) {
         struct admin_connection *connection = &server->admin.connections[i];
-        if (connection->state == ADMIN_AWAITS_POLL && connection->token == token) {
+        if (connection->state == ADMIN_AWAITS_POLL &&
+            connection->token == admin_links_poll_of(token)) {
             admin_can_stop_answered(server, connection, from, text, size);
             return;
         }

@@ -180,6 +180,19 @@ static bool move_admit(struct octo_server *server, struct admin_connection *conn
     return false;
 }
 
+/* A leader that stays a voter needs only its own links, which the kernel probes. A single voter
+ * needs none. The kernel refuses a change during a joint one. */
+static bool needs_poll(const struct octo_server *server, const struct admin_connection *connection,
+                       const struct octo_members *members)
+{
+    const octo_node_id self = server->options.node_id;
+
+    return connection->state != ADMIN_AWAITS_POLL && octo_admin_change_polls(&connection->change) &&
+           connection->change.node.id == self && server->kernel.view.role == OCTO_ROLE_LEADER &&
+           (octo_members_find(members, self) & members->voters) != 0 &&
+           octo_members_count(members->voters) > 2 && members->outgoing == 0;
+}
+
 void admin_change_begin(struct octo_server *server, struct admin_connection *connection)
 {
     const struct octo_admin_change *wanted = &connection->change;
@@ -196,6 +209,10 @@ void admin_change_begin(struct octo_server *server, struct admin_connection *con
     /* The previous change may be from this iteration of the event loop. */
     server_membership_follow_log(server);
     octo_node_members(server->kernel.node, &members);
+    if (needs_poll(server, connection, &members)) {
+        admin_can_leave_begin(server, connection);
+        return;
+    }
     /* A kernel that does not lead refuses the change by itself. */
     if (adds && server->kernel.view.role == OCTO_ROLE_LEADER &&
         !newcomer_admit(server, connection, &members, &member))
@@ -265,30 +282,27 @@ void admin_put_nodes(const struct octo_server *server, struct octo_buffer *out, 
 }
 
 void admin_change_refuse(struct octo_server *server, struct admin_connection *connection,
-                         const struct octo_effect *effect)
+                         enum octo_err status, octo_node_id leader, uint32_t nodes)
 {
-    const enum octo_err status = effect->members.status;
     char why[OCTO_SHIM_WHY_BYTES] = "";
     struct octo_buffer out = {.bytes = (uint8_t *)why, .capacity = sizeof why - 1};
 
-    octo_assert(effect->kind == OCTO_EFFECT_MEMBERS);
     octo_assert(status != OCTO_ERR_OK);
     octo_put(&out, "%s", octo_err_text(status));
-    if (effect->members.nodes != 0 && connection->change.kind == OCTO_MEMBERS_MOVE) {
+    if (nodes != 0 && connection->change.kind == OCTO_MEMBERS_MOVE) {
         out.size = 0;
         octo_put(&out, "every member must be able to follow a move, but ");
-        admin_put_nodes(server, &out, effect->members.nodes);
-        octo_put(&out, status == OCTO_ERR_OLD_RELEASE
-                           ? " must be upgraded first"
-                           : " did not respond (--force overrides this check)");
-    } else if (effect->members.nodes != 0) {
+        admin_put_nodes(server, &out, nodes);
+        octo_put(&out, status == OCTO_ERR_OLD_RELEASE ? " must be upgraded first"
+                                                      : " did not respond" ADMIN_FORCE_HINT);
+    } else if (nodes != 0) {
         octo_put(&out, ": ");
-        admin_put_nodes(server, &out, effect->members.nodes);
-        octo_put(&out, " %s (--force overrides this check)",
+        admin_put_nodes(server, &out, nodes);
+        octo_put(&out, " %s" ADMIN_FORCE_HINT,
                  status == OCTO_ERR_BEHIND        ? "lagged behind or did not respond"
                  : status == OCTO_ERR_NO_MAJORITY ? "did not respond, or had a bad disk"
                  : status == OCTO_ERR_OLD_RELEASE ? "cannot read the cluster's log"
                                                   : "may not lead, or did not respond");
     }
-    admin_refuse(server, connection, status, effect->members.leader, why);
+    admin_refuse(server, connection, status, leader, why);
 }

@@ -7,7 +7,7 @@
 #ifndef OCTO_SERVER_ADMIN_READINESS_H
 #define OCTO_SERVER_ADMIN_READINESS_H
 
-#include "server/server.h"
+#include "server/admin/links.h"
 
 /* The table lists the conditions of a node as (name, description). Nodes send these numbers to each
  * other, so new ones go before COUNT. SILENT and the last three apply only to peers. */
@@ -48,7 +48,7 @@ struct admin_readiness {
     octo_time_ns no_space_at; /* time of the last such operation */
 };
 
-/* The state of the command `can-stop`. */
+/* The state of the command `can-stop`, or of a change that takes the leader from the voters. */
 struct admin_poll {
     octo_index commit;        /* The other nodes must hold the log up to this index. */
     octo_index members_index; /* They must have the membership of this index. */
@@ -56,7 +56,11 @@ struct admin_poll {
     uint32_t rounds;
     uint32_t leading; /* These slots have said that they may lead. */
     bool trusts_old;  /* A connected node of an earlier release counts as ready. */
+    bool leaves;      /* The poll is for a change. */
     uint8_t conditions[OCTO_NODES_MAX]; /* enum admin_condition, by slot - 1 */
+    struct admin_links links;
+    /* The poll has agreed, and relies on these nodes of earlier releases. The others are 0. */
+    octo_node_id unchecked[OCTO_NODES_MAX];
 };
 
 struct admin_connection;
@@ -70,10 +74,15 @@ const char *admin_condition_text(enum admin_condition condition);
 /* can_stop.c. admin_can_stop_begin returns false if the connection's line is another command. */
 bool admin_can_stop_begin(struct octo_server *server,
                           struct admin_connection *connection) OCTO_MUST_USE;
+/* admin_can_leave_begin polls the other voters before the leader demotes or removes itself. It then
+ * refuses the connection's change, or calls admin_change_begin again. */
+void admin_can_leave_begin(struct octo_server *server, struct admin_connection *connection);
+/* admin_unchecked_put appends the field "unchecked", whose absence marks an earlier release. */
+void admin_unchecked_put(struct admin_connection *connection);
 /* admin_can_stop_round is called at the connection's deadline. */
 void admin_can_stop_round(struct octo_server *server, struct admin_connection *connection);
 /* admin_can_stop_asked answers a peer's command, and returns false if that is not a poll.
- * admin_can_stop_answered takes such an answer. */
+ * admin_can_stop_answered takes such an answer, or a report of a link. */
 bool admin_can_stop_asked(struct octo_server *server, octo_node_id from, uint64_t token,
                           const uint8_t *line, uint32_t size) OCTO_MUST_USE;
 void admin_can_stop_answered(struct octo_server *server, struct admin_connection *connection,

@@ -64,6 +64,43 @@ void octo_admin_change_write(const struct octo_admin_change *change,
                    change->force && !adds && !change->local ? " force" : "");
 }
 
+bool octo_admin_change_polls(const struct octo_admin_change *change)
+{
+    return (change->kind == OCTO_MEMBERS_DEMOTE || change->kind == OCTO_MEMBERS_REMOVE) &&
+           !change->force;
+}
+
+/* Returns what follows a prefix, or NULL if the text begins otherwise. */
+static const char *after(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
+}
+
+bool octo_admin_change_done(const struct octo_admin_change *change, const char *answer,
+                            octo_node_id *last, char *warning, size_t size)
+{
+    const char *at = after(answer, "{\"last\":");
+
+    if (at == NULL)
+        return false;
+    for (*last = 0; *at >= '0' && *at <= '9'; at++)
+        *last = *last * 10 + (octo_node_id)(*at - '0');
+    const char *nodes = after(at, ",\"unchecked\":[");
+    const char *end = nodes != NULL ? strchr(nodes, ']') : NULL;
+    if (!octo_admin_change_polls(change) || (end != NULL && end == nodes))
+        (void)snprintf(warning, size, "%s", "");
+    else if (end == NULL)
+        (void)snprintf(warning, size,
+                       "the leader runs an earlier release, so the links between the remaining "
+                       "voters were not checked");
+    else
+        (void)snprintf(warning, size,
+                       "the links of these nodes were not checked, because they run an earlier "
+                       "release: %.*s",
+                       (int)(end - nodes), nodes);
+    return true;
+}
+
 void octo_admin_change_reword(enum octo_err code, octo_node_id leader, char *text, size_t size)
 {
     if (code == OCTO_ERR_NOT_LEADER && leader != 0)

@@ -23,6 +23,15 @@ const char *octo_admin_change_check(const struct octo_admin_change *change, enum
 void octo_admin_change_write(const struct octo_admin_change *change,
                              char line[OCTO_ADMIN_REQUEST_BYTES]);
 
+/* octo_admin_change_polls returns true if a leader checks the links between the other voters before
+ * it makes this change to itself. */
+bool octo_admin_change_polls(const struct octo_admin_change *change);
+
+/* octo_admin_change_done returns true if an answer reports success. It then sets *last to the
+ * highest ID so far, and writes a warning or an empty text. */
+bool octo_admin_change_done(const struct octo_admin_change *change, const char *answer,
+                            octo_node_id *last, char *warning, size_t size) OCTO_MUST_USE;
+
 /* octo_admin_change_reword replaces the text of a refusal if its code says more to an operator. */
 void octo_admin_change_reword(enum octo_err code, octo_node_id leader, char *text, size_t size);
 

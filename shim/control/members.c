@@ -12,7 +12,7 @@ static enum octo_err ask(const struct octo_complaint *complaint,
     char request[OCTO_ADMIN_REQUEST_BYTES];
     char text[2 * OCTO_SHIM_WHY_BYTES];
     struct octo_buffer answer = {.bytes = (uint8_t *)text, .capacity = sizeof text};
-    char refusal[512];
+    char said[512];
     octo_node_id leader;
     int code;
     enum octo_err err;
@@ -28,14 +28,14 @@ static enum octo_err ask(const struct octo_complaint *complaint,
     octo_admin_change_write(change, request);
     err = octo_admin_ask(complaint->about, request, change->local ? 0 : flags, CHANGE_MS, &answer,
                          complaint->why, complaint->why_bytes);
-    if (err != OCTO_ERR_OK || sscanf(text, "{\"last\":%u}", last) == 1)
+    if (err != OCTO_ERR_OK ||
+        octo_admin_change_done(change, text, last, complaint->why, complaint->why_bytes))
         return err;
-    if (sscanf(text, "{\"leader\":%u,\"code\":%d,\"error\":\"%511[^\"]", &leader, &code, refusal) !=
-        3)
+    if (sscanf(text, "{\"leader\":%u,\"code\":%d,\"error\":\"%511[^\"]", &leader, &code, said) != 3)
         return octo_complain(complaint, OCTO_ERR_OLD_RELEASE,
                              "the node does not know that request: upgrade it");
-    octo_admin_change_reword((enum octo_err)code, leader, refusal, sizeof refusal);
-    return octo_complain(complaint, (enum octo_err)code, refusal);
+    octo_admin_change_reword((enum octo_err)code, leader, said, sizeof said);
+    return octo_complain(complaint, (enum octo_err)code, said);
 }
 
 enum octo_err octo_shim_add_with(const char *directory, const struct octo_shim_node *node,

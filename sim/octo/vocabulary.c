@@ -151,6 +151,7 @@ static const char *server_detail(uint8_t purpose, uint8_t detail)
                                                        "wrong-address",
                                                        "restores-move",
                                                        "first-move",
+                                                       [30] = "bridge",
                                                        [31] = "lost-files"};
     static const char *const client[DETAILS_NAMED] = {NULL,
                                                       "habits",

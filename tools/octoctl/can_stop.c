@@ -133,6 +133,20 @@ static void unverified_warn(const json_t *nodes)
             (long long)json_integer_value(json_array_get(nodes, i)));
 }
 
+/* A node of an earlier release answers without this list. */
+static void unchecked_warn(const json_t *nodes)
+{
+    if (nodes == NULL)
+        fputs("octoctl can-stop: warning: the node runs an earlier release, so the links between "
+              "the other voters were not checked\n",
+              stderr);
+    for (size_t i = 0; i < json_array_size(nodes); i++)
+        fprintf(stderr,
+                "octoctl can-stop: warning: node %lld runs an earlier release, so its links to the "
+                "other voters were not checked\n",
+                (long long)json_integer_value(json_array_get(nodes, i)));
+}
+
 static void judge(const char *directory, bool trust_old, struct verdict *verdict)
 {
     json_t *answer = ask(directory, trust_old ? "can-stop trust-old" : "can-stop", verdict);
@@ -151,6 +165,8 @@ static void judge(const char *directory, bool trust_old, struct verdict *verdict
     else if (answer != NULL)
         verdict_set(verdict, false, directory, "the node's answer is invalid");
     unverified_warn(json_object_get(answer, "unverified"));
+    if (verdict->kind == CAN_STOP)
+        unchecked_warn(json_object_get(answer, "unchecked"));
     json_decref(answer);
 }
 
@@ -169,10 +185,9 @@ int octoctl_can_stop(int argc, char **argv)
         .usage = "octoctl can-stop DIR [--wait TIME] [--trust-old]",
         .about =
             "Says whether the cluster would keep its majority without the node on this directory.\n"
-            "The node asks the other voters, which must be ready and hold all that it knows to be\n"
-            "committed. If they do not, the exit status is 1, and the message says why. Nothing "
-            "is\n"
-            "stopped or reserved, so ask about one node at a time.\n",
+            "The node asks the other voters, which must be ready, reach each other, and hold all\n"
+            "that it knows to be committed. If they do not, the exit status is 1, and the message\n"
+            "says why. Nothing is stopped or reserved, so ask about one node at a time.\n",
         .flags = flags,
         .flag_count = 2,
         .words_max = 1,

@@ -119,6 +119,8 @@ static int change(const struct command *command, const char *directory,
         command_complain(command, "%s", why);
         return EXIT_FAILED;
     }
+    if (why[0] != '\0')
+        command_complain(command, "warning: %s", why);
     printf("%s: done\n", directory);
     return EXIT_DONE;
 }
@@ -157,7 +159,7 @@ int octoctl_members(int argc, char **argv)
             "  remove   removes a member permanently; its ID is never reused\n"
             "  move     changes a member's addresses; the other members need no restart\n"
             "The command returns when the change is done. A change is refused if the resulting\n"
-            "voters would lack a responsive majority, or a node that may lead.\n",
+            "voters would lack a responsive, connected majority, or a node that may lead.\n",
         .flags = flags,
         .flag_count = sizeof flags / sizeof *flags,
         .words_max = 5,

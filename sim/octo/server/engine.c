@@ -129,5 +129,6 @@ const struct world_engine octo_engine_server = {
     .clients_continue = clients_resume,
     .clients_waiting = clients_waiting,
     .at_rest = engine_at_rest,
+    .link_changed = operator_link_changed,
     .unmet = operator_unmet,
 };

@@ -195,8 +195,11 @@ static bool refusal_founded(struct octo_world *world, const struct request *requ
         members.items[octo_slot(command->id) - 1].id = 0;
         return newcomer_conflict(world, &command->newcomer, &members) != 0;
     }
-    if (command->verb != VERB_ADD)
-        return false;
+    if (command->verb != VERB_ADD) /* A leader polls the other voters before it leaves them. */
+        return links_polled(world, command) && view.role == OCTO_ROLE_LEADER &&
+               (request->answer.code == OCTO_ERR_NO_MAJORITY ||
+                request->answer.code == OCTO_ERR_NO_CANDIDATE ||
+                request->answer.code == OCTO_ERR_CHANGING);
     if (view.role == OCTO_ROLE_STARTING)
         return request->answer.code == OCTO_ERR_NOT_READY;
     if (view.role != OCTO_ROLE_LEADER)
@@ -386,7 +389,8 @@ static octo_time_ns time_allowed(struct octo_world *world, const struct request 
         return 0;
     if (command->forward && request->executor != command->machine)
         return timeout_ms * OCTO_MS + FORWARD_TIMEOUTS * election_ns;
-    const bool waits = command->verb == VERB_TRANSFER || command->verb == VERB_CAN_STOP;
+    const bool waits =
+        command->verb == VERB_TRANSFER || (links_polled(world, command) && request->executor == 0);
     return waits && !request->decided ? TRANSFER_TIMEOUTS * election_ns : 0;
 }
 

@@ -409,6 +409,7 @@ bool operator_create(struct octo_world *world)
     timer_init(&state->work_timer, on_work, state, TIMER_WORK);
     cluster_observe(world, &requests_observer);
     trust_create(world);
+    links_create(world);
     if (state->active)
         window_schedule(world, 1);
     if (feature_on(world, FEATURE_STRICT)) /* That phase sends commands. */

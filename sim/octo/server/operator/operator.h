@@ -26,6 +26,9 @@ void operator_healing_began(struct octo_world *world);
 /* operator_process_begins is called before a process starts with the machine's settings. */
 void operator_process_begins(struct octo_world *world, octo_node_id machine);
 
+/* operator_link_changed is the `link_changed` of struct world_engine. */
+void operator_link_changed(struct octo_world *world, octo_node_id from, octo_node_id to, bool cut);
+
 /* operator_unmet is the `unmet` of struct world_engine. */
 const char *operator_unmet(const struct octo_world *world);
 

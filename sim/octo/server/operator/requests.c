@@ -161,6 +161,7 @@ bool request_send(struct octo_world *world, const struct command *command)
     memcpy(made.line, prefix, strlen(prefix));
     line_write(world, command, made.line + strlen(prefix), sizeof made.line - strlen(prefix));
     made.may_close = strlen(made.line) >= LINE_BYTES_ACCEPTED;
+    made.links_standing = links_polled(world, command) ? links_standing(world) : 0;
     struct request *request =
         results_ambiguous(world, command) ? NULL : octo_arena_alloc(&world->arena, sizeof *request);
     if (request == NULL)
@@ -213,6 +214,7 @@ static void answer_written(struct octo_world *world, struct request *request, co
     text[size - 1] = '\0';
     text_request(world, request->command.machine, "operator", "is answered: %.160s", text);
     answer_judge(world, request, text);
+    links_judge(world, request, text);
 }
 
 /* A node still executes "stop" if the operator has hung up. */

@@ -15,6 +15,7 @@
  *     status.c       judges the answers to "status"
  *     readiness.c    judges the claims that a node is ready, or can be stopped
  *     trust.c        asks `can-stop --trust-old` while a member is silent
+ *     links.c        asks a node that alone connects the voters to go, and judges such answers
  *     moves.c        gives members other addresses, and corrects wrong ones
  *     rollout.c      rolls out a new release of the state machine, and judges its version
  *     peers.c        judges the servers' peer tables
@@ -53,6 +54,7 @@ enum operator_decision {
     DECIDE_WRONG_ADDRESS = 17, /* Most voters are then moved to addresses that nobody has. */
     DECIDE_RESTORES_MOVE = 18, /* The cluster is then restored with the same cluster-id. */
     DECIDE_FIRST_MOVE = 19,    /* No procedure has begun in this window, so a move does. */
+    DECIDE_BRIDGE = 30,        /* A voter that alone connects the others is asked to go. */
     DECIDE_LOST_FILES = 31,    /* A command finds the files of a stopped node damaged or gone. */
 };
 
@@ -145,6 +147,7 @@ struct request {
      * leader, a sound disk and those entries. */
     octo_index commit;
     uint32_t fit;
+    uint64_t links_standing; /* If links_polled, this is links_standing at the time of sending. */
 
     uint32_t answer_bytes, received_bytes; /* These count what was written and what has arrived. */
     struct answer answer;
@@ -264,7 +267,14 @@ struct stray {
     bool halted;
 };
 
+struct link_watch {
+    struct timer timer; /* It has no function unless the operator reacts to partitions. */
+    /* A directed link between two machines was last cut at this time. */
+    octo_time_ns cut_at[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
+};
+
 struct operator_state {
+    struct link_watch links;
     struct stray stray;
     struct timer window_timer, work_timer, trust_timer;
     struct procedure procedure;
@@ -542,6 +552,15 @@ void can_stop_judge(struct octo_world *world, struct request *request);
 
 void trust_create(struct octo_world *world);
 void trust_judge(struct octo_world *world, const struct request *request, const char *text);
+
+/* ---- links.c --------------------------------------------------------------------------------- */
+
+void links_create(struct octo_world *world);
+/* links_polled returns true if a server may poll the voters for this command. links_standing is 0
+ * unless they are all connected, and changes with whatever else than a fault may part them. */
+bool links_polled(const struct octo_world *world, const struct command *command);
+uint64_t links_standing(const struct octo_world *world);
+void links_judge(struct octo_world *world, const struct request *request, const char *text);
 
 /* ---- stops.c --------------------------------------------------------------------------------- */
 
