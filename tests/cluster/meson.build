@@ -13,6 +13,7 @@ foreach name, args : {
   'cluster-clones': [files('test_clones.py'), meson.project_build_root(), 'Clones'],
   'cluster-moves': [files('test_moves.py'), meson.project_build_root(), 'TcpMoves'],
   'cluster-ready': [files('test_ready.py'), meson.project_build_root()],
+  'cluster-links': [files('test_links.py'), meson.project_build_root()],
   'cluster-restarts': [files('test_restarts.py'), meson.project_build_root()],
   'cluster-transfer': [files('test_transfer.py'), meson.project_build_root()],
   'cluster-large-state': [files('test_large_state.py'), meson.project_build_root()],

@@ -128,7 +128,7 @@ Test(server, can_stop_says_what_is_missing)
         bool may_lead;
         const char *answer;
     } rows[] = {
-        {ADMIN_NODE_READY, true, "{\"ready\":2,\"trusted\":0}"},
+        {ADMIN_NODE_READY, true, "{\"ready\":2,\"trusted\":0,\"unchecked\":[1,2]}"},
         {ADMIN_NODE_READY, false, "\"without this node, no ready node may lead\""},
         {ADMIN_NODE_HALTED, true, "\"without this node, no majority is ready: node 2 has halted\""},
     };
@@ -145,6 +145,47 @@ Test(server, can_stop_says_what_is_missing)
         }
         cr_assert_not_null(strstr(text, rows[i].answer), "row %zu: %s", i, text);
     }
+}
+
+/* Every graph of five nodes, beside a search of all subsets. Only node 4 may lead. */
+Test(server, a_linked_quorum_is_found_if_there_is_one)
+{
+    static const struct octo_members shapes[] = {
+        {.voters = 0x3e}, {.voters = 0x3c}, {.voters = 0x0e, .outgoing = 0x38}};
+
+    for (uint32_t graph = 0; graph < 1u << 10; graph++) {
+        struct admin_links links = {.reporting = 0x3e};
+        for (uint32_t a = 1, edge = 0; a <= 5; a++) {
+            for (uint32_t b = a + 1; b <= 5; b++, edge++) {
+                links.reached[a - 1] |= (graph >> edge & 1) << b;
+                links.reached[b - 1] |= (graph >> edge & 1) << a;
+            }
+        }
+        for (size_t i = 0; i < ROWS(shapes); i++) {
+            bool exists = false;
+            for (uint32_t set = 2; set <= 0x3e; set += 2) {
+                bool linked = (set & BIT(4)) != 0 && octo_members_majority(&shapes[i], set);
+                for (uint32_t a = 1; a <= 5; a++)
+                    linked &= (set & BIT(a)) == 0 || (set & ~links.reached[a - 1]) == BIT(a);
+                exists |= linked;
+            }
+            if (admin_links_quorum(&links, &shapes[i], 0x3e, BIT(4)) != exists)
+                cr_assert_fail("graph %u, shape %zu", graph, i);
+        }
+    }
+}
+
+Test(server, a_long_list_of_missing_links_is_cut)
+{
+    const struct admin_links links = {.reporting = 0xfffe};
+    struct octo_members members = {.voters = 0xfffe};
+    struct octo_buffer out = {.bytes = (uint8_t *)text, .capacity = OCTO_SHIM_WHY_BYTES};
+
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++)
+        members.items[i].id = OCTO_NODE_ID_MAX - i;
+    admin_links_put(&out, &links, &members, members.voters, sizeof ADMIN_FORCE_HINT);
+    octo_put(&out, ADMIN_FORCE_HINT);
+    cr_assert_not_null(strstr(text, "each other; ... (--force"), "%s", text);
 }
 
 Test(server, only_a_running_node_forwards_and_only_to_a_current_leader)

@@ -2,7 +2,8 @@
  * other. Such answers are compared with the network's cuts.
  *
  * A procedure seldom sends these commands at the right moment. So when a partition leaves the
- * voters connected only through one of them, the operator asks that one. */
+ * voters connected only through one of them, the operator asks whether that one can stop, or makes
+ * it the leader and demotes or removes it. */
 #include "sim/octo/server/operator/moves.h"
 #include "sim/octo/server/operator/operator.h"
 #include "sim/world/network.h"
@@ -87,8 +88,8 @@ static uint32_t machines_bridging(const struct octo_world *world)
     return bridges;
 }
 
-/* The step is repeated until the partition has ended. Most runs keep three voters. */
-static void leave_begin(struct octo_world *world, octo_node_id leader, uint64_t bits)
+/* The change is repeated until the partition has ended. Most runs keep three voters. */
+static void leave_begin(struct octo_world *world, octo_node_id machine, uint64_t bits)
 {
     struct procedure *procedure = &operator_of(world)->procedure;
     const bool removes = host_count(machines_voters(world)) >= SPARE_VOTERS_IN &&
@@ -97,9 +98,10 @@ static void leave_begin(struct octo_world *world, octo_node_id leader, uint64_t 
     *procedure = (struct procedure){.kind = OCTO_FAULT_OPERATOR_SHRINK,
                                     .window = world->now / world->swarm.window_ns,
                                     .bits = bits,
-                                    .steps = {{removes ? STEP_REMOVE : STEP_DEMOTE, leader},
-                                              {removes ? STEP_STOP : STEP_PROMOTE, leader}},
-                                    .step_count = 2};
+                                    .steps = {{STEP_TRANSFER, machine},
+                                              {removes ? STEP_REMOVE : STEP_DEMOTE, machine},
+                                              {removes ? STEP_STOP : STEP_PROMOTE, machine}},
+                                    .step_count = 3};
     procedure_start(world, procedure);
 }
 
@@ -109,7 +111,6 @@ static void on_timer(struct octo_world *world, void *context)
         .purpose = OCTO_DECIDE_OPERATOR,
         .detail = DECIDE_BRIDGE,
         .identity = {world->now / replicas_of(world)->config.election_timeout_ns}};
-    const octo_node_id leader = replicas_leader(world);
     uint64_t bits;
 
     (void)context;
@@ -119,10 +120,10 @@ static void on_timer(struct octo_world *world, void *context)
     if (bridges == 0 || !world_chance(world, &key, ASK_PPM, false, &bits))
         return;
     const octo_node_id asked = machines_pick(bridges, operator_bits(bits, CHOICE_MACHINE));
-    if ((bridges >> leader & 1) != 0 && world->swarm.on[OCTO_FAULT_OPERATOR_SHRINK] &&
+    if (world->swarm.on[OCTO_FAULT_OPERATOR_SHRINK] &&
         !procedure_runs(&operator_of(world)->procedure) &&
         operator_bits(bits, CHOICE_LEAVES) % 4 != 0)
-        leave_begin(world, leader, bits);
+        leave_begin(world, asked, bits);
     else if (operator_of(world)->processes[asked].requests == NULL)
         (void)request_send(
             world, &(struct command){.verb = VERB_CAN_STOP, .machine = asked, .trusts_old = true});
