@@ -67,8 +67,9 @@ directory, _DIR_.
 *can-stop*
 	Say whether the cluster would keep its majority without this node. The node
 	asks the other voters. Those that are ready and hold all that it knows to be
-	committed must form a quorum, and one of them must be allowed to lead.
-	Otherwise the exit status is 1, and the message says what each voter lacks.
+	committed must contain a quorum whose nodes all reach each other, and of which
+	one may lead. Links that an earlier release cannot report cause a warning.
+	Otherwise the exit status is 1, and the message says what is missing.
 	Nothing is stopped or reserved, so ask about one node at a time.
 
 *stop*
@@ -105,8 +106,9 @@ directory, _DIR_.
 	move. *add* and *move* refuse a wildcard address.
 
 	The leader refuses a change if the resulting voters would lack a responsive
-	majority or a node that may lead, and names the nodes concerned. *--force*
-	overrides this check and that of *promote*. The cluster then stops serving
+	majority or a node that may lead, and names the nodes concerned. Before it
+	demotes or removes itself, it checks their links as *can-stop* does. *--force*
+	overrides these checks and that of *promote*. The cluster then stops serving
 	until enough of the voters respond.
 
 *campaign*

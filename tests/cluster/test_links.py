@@ -18,7 +18,9 @@ class LinkCase(FolderCase):
     def begin(self, programs=PROGRAMS, count=3):
         self.ways = self.enterContext(Ways())
         self.cluster = self.enterContext(programs.cluster(self.home, count, way=self.ways.between))
-        self.cluster.serve()
+        self.cluster.start()
+        for node in self.cluster.nodes():
+            self.cluster.insist(node, "SET", "k", "v")
         return self.cluster
 
     def firewall(self, *pairs, closed=True):
