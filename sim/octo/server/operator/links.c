@@ -175,44 +175,43 @@ static void refusal_judge(struct octo_world *world, const struct request *reques
         request_fail(world, request, "reports a broken link, although nothing has failed");
 }
 
-/* Returns true if the change has taken its leader from the voters, and sets *members to its result.
- */
-static bool leader_left(const struct octo_world *world, const struct request *request,
-                        struct octo_members *members)
+static void approval_judge(struct octo_world *world, const struct request *request,
+                           const struct octo_members *members, uint32_t machines)
+{
+    if (!quorum_linked(world, members, machines, request->sent))
+        request_fail(world, request,
+                     "agrees, although no quorum of the other voters can reach each other");
+}
+
+void links_change_judge(struct octo_world *world, const struct request *request)
 {
     const octo_node_id id = request->command.id;
+    struct octo_members members;
 
-    if (request->shadowed || !request->decided || id != replicas_of(world)->ids[request->executor])
-        return false;
-    octo_oracles_membership(operator_oracles(world), request->index - 1, members);
-    const bool voted = (octo_members_find(members, id) & members->outgoing) != 0;
-    octo_oracles_membership(operator_oracles(world), request->index, members);
-    return voted;
+    if (!links_polled(world, &request->command) || id != replicas_of(world)->ids[request->executor])
+        return;
+    octo_node_members(machine_kernel(world, request->executor), &members);
+    if ((octo_members_find(&members, id) & members.outgoing & ~members.voters) == 0)
+        return;
+    members.outgoing = 0;
+    approval_judge(world, request, &members, EVERY_NODE);
 }
 
 void links_judge(struct octo_world *world, const struct request *request, const char *text)
 {
     const struct command *command = &request->command;
-    uint32_t machines = EVERY_NODE;
     struct octo_members members;
 
     if (world->over || !links_polled(world, command))
         return;
-    if (!request->answer.ok) {
-        if (strstr(text, "cannot reach each other") != NULL)
-            refusal_judge(world, request);
-        return;
-    }
-    if (command->verb == VERB_CAN_STOP) {
+    if (strstr(text, "cannot reach each other") != NULL)
+        refusal_judge(world, request);
+    if (request->answer.ok && command->verb == VERB_CAN_STOP) {
+        const uint32_t fit = command->trusts_old ? EVERY_NODE : request->fit;
         octo_node_members(machine_kernel(world, command->machine), &members);
-        machines = (command->trusts_old ? machines : request->fit) & ~(1u << command->machine);
-    } else if (!leader_left(world, request, &members)) {
-        return;
+        approval_judge(world, request, &members, fit & ~(1u << command->machine));
     }
-    if (!quorum_linked(world, &members, machines, request->sent))
+    if (request->answer.ok && !world->over && strstr(text, "\"unchecked\":[]") == NULL)
         request_fail(world, request,
-                     "agrees, although no quorum of the other voters can reach each other");
-    else if (strstr(text, "\"unchecked\":[]") == NULL)
-        request_fail(world, request,
-                     "has not checked links, although no release is an earlier one");
+                     "leaves links unchecked, although no node is of an earlier release");
 }

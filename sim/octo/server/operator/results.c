@@ -147,8 +147,11 @@ static void request_follow(struct octo_world *world, struct request *request, oc
 
     if (request->socket == NULL || request->answer_bytes != 0)
         return;
+    const bool appended = request->appended;
     if (executes && !request->decided)
         result_note(request, effects, leads);
+    if (request->appended && !appended)
+        links_change_judge(world, request);
     if ((request->decided || request->deposed) && request->owed == OCTO_NEVER)
         request->owed = world->now;
     if (command->patience != 0 &&

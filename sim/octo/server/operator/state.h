@@ -560,6 +560,8 @@ void links_create(struct octo_world *world);
  * unless they are all connected, and changes with whatever else than a fault may part them. */
 bool links_polled(const struct octo_world *world, const struct command *command);
 uint64_t links_standing(const struct octo_world *world);
+/* links_change_judge is called when a leader has appended a change, links_judge for any answer. */
+void links_change_judge(struct octo_world *world, const struct request *request);
 void links_judge(struct octo_world *world, const struct request *request, const char *text);
 
 /* ---- stops.c --------------------------------------------------------------------------------- */
