@@ -1,17 +1,22 @@
 /* A node may stop, and a leader may leave the voters, only if a quorum of the others can reach each
- * other. Such answers are compared with the network's cuts.
+ * other. Approvals are compared with the network's cuts. A refusal must end with the faults,
+ * because the procedure repeats its command, and `can-stop` may report no broken link in an idle
+ * cluster.
  *
  * A procedure seldom sends these commands at the right moment. So when a partition leaves the
  * voters connected only through one of them, the operator asks whether that one can stop, or makes
  * it the leader and demotes or removes it. */
 #include "sim/octo/server/operator/moves.h"
 #include "sim/octo/server/operator/operator.h"
+#include "sim/workload/clients.h"
 #include "sim/world/network.h"
 
 #define ASK_PPM         700000u /* The operator acts on this share of such partitions, */
 #define DELAY_SHARE     8u      /* after this part of an election timeout. */
 #define TIMER_LINKS     0x6f700020u
 #define SPARE_VOTERS_IN 4u /* A cluster with so many voters can lose one and keep three. */
+/* A report takes four hops, and a node may have half of the usual election timeout. */
+#define AMPLE_HOPS      16u
 
 enum { CHOICE_MACHINE = 400, CHOICE_LEAVES, CHOICE_REMOVES };
 
@@ -161,16 +166,21 @@ static bool voters_connected(const struct octo_world *world)
     return true;
 }
 
-uint64_t links_standing(const struct octo_world *world)
+/* Load or a slow link may hold up a report. So may another command of the operator, but not while
+ * its procedure waits. */
+bool links_sound(const struct octo_world *world, const struct command *command)
 {
-    return voters_connected(world)
-               ? 1 + operator_of(world)->disruptions + operator_members(world)->index
-               : 0;
+    const struct octo_swarm *swarm = &world->swarm;
+
+    return command->verb == VERB_CAN_STOP && command->of_step && clients_done(world) &&
+           swarm->bandwidth_bytes == 0 && replicas_of(world)->apply_ns == 0 &&
+           AMPLE_HOPS * (swarm->latency_base_ns + swarm->latency_jitter_ns) < swarm->election_ns &&
+           voters_connected(world);
 }
 
 static void refusal_judge(struct octo_world *world, const struct request *request)
 {
-    if (request->links_standing != 0 && request->links_standing == links_standing(world) &&
+    if (request->links_sound && links_sound(world, &request->command) &&
         !operator_exempt(world, request->command.machine, request->sent))
         request_fail(world, request, "reports a broken link, although nothing has failed");
 }

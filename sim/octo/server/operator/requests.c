@@ -161,7 +161,7 @@ bool request_send(struct octo_world *world, const struct command *command)
     memcpy(made.line, prefix, strlen(prefix));
     line_write(world, command, made.line + strlen(prefix), sizeof made.line - strlen(prefix));
     made.may_close = strlen(made.line) >= LINE_BYTES_ACCEPTED;
-    made.links_standing = links_polled(world, command) ? links_standing(world) : 0;
+    made.links_sound = links_sound(world, command);
     struct request *request =
         results_ambiguous(world, command) ? NULL : octo_arena_alloc(&world->arena, sizeof *request);
     if (request == NULL)

@@ -147,7 +147,7 @@ struct request {
      * leader, a sound disk and those entries. */
     octo_index commit;
     uint32_t fit;
-    uint64_t links_standing; /* If links_polled, this is links_standing at the time of sending. */
+    bool links_sound; /* This is links_sound at the time of sending. */
 
     uint32_t answer_bytes, received_bytes; /* These count what was written and what has arrived. */
     struct answer answer;
@@ -556,10 +556,10 @@ void trust_judge(struct octo_world *world, const struct request *request, const 
 /* ---- links.c --------------------------------------------------------------------------------- */
 
 void links_create(struct octo_world *world);
-/* links_polled returns true if a server may poll the voters for this command. links_standing is 0
- * unless they are all connected, and changes with whatever else than a fault may part them. */
+/* links_polled returns true if a server may poll the voters for this command. links_sound returns
+ * true if only a fault could make that poll miss a link. */
 bool links_polled(const struct octo_world *world, const struct command *command);
-uint64_t links_standing(const struct octo_world *world);
+bool links_sound(const struct octo_world *world, const struct command *command);
 /* links_change_judge is called when a leader has appended a change, links_judge for any answer. */
 void links_change_judge(struct octo_world *world, const struct request *request);
 void links_judge(struct octo_world *world, const struct request *request, const char *text);
