@@ -273,7 +273,7 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	were excused than the scenario allows, or a requirement of the scenario was not met.
 	Or a check judged no case in 300 runs or more that rely on it, or the median of 100
 	failovers or more is above its limit. Or the check _exercised_ left at least ten runs,
-	and a quarter of those that it counts, not judged.
+	and a quarter of those that it counts, not judged, in all or in one scenario.
 
 *2*
 	Invalid usage or input, or a file could not be opened.

@@ -119,7 +119,8 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 
 	Without *--seed* or *--seeds*, the seeds 1 to 50 are run; the scenario or
 	*OCTO_SCENARIO_SEEDS* can set another count. A run in which the faults or events
-	that the scenario requires did not occur violates the property _non-vacuous_.
+	that a scenario file requires did not occur violates the property _non-vacuous_.
+	With a built-in scenario, ten such runs fail the search if they are a quarter of all.
 
 *--list-scenarios*
 	List the built-in scenarios with a one-line summary of each. With *--json*,

@@ -1,5 +1,8 @@
 /* The checks that a fault can exempt or a run can omit, and their counts. A *case* is one occasion
- * on which a check applies. Private to sim/. */
+ * on which a check applies. Private to sim/.
+ *
+ * A check of timeouts, refusals or progress may fail a run during faults only if a planted bug
+ * needs that. tests/bugs/README.md lists those bugs. */
 #ifndef OCTO_SIM_FAULTS_CASES_H
 #define OCTO_SIM_FAULTS_CASES_H
 
@@ -10,7 +13,7 @@
     /* Every engine */                                                                            \
     C(RECOVERY, "recovery")         /* A node is back in service when the run ends. */            \
     C(AVAILABILITY, "availability") /* A request is answered within the engine's bound. */        \
-    C(EXERCISED, "exercised")       /* A run without a scenario has its faults and answers. */    \
+    C(EXERCISED, "exercised")       /* A run reaches what only a search has to reach. */          \
     /* Octo's kernels */                                                                          \
     C(HALT, "halt")                   /* A kernel does not halt. */                               \
     C(REPAIR, "repair")               /* A node finds nothing to repair. */                       \
@@ -40,6 +43,9 @@
     C(EXIT, "exit")                   /* No process exits permanently. */                         \
     C(BACKUP, "backup")               /* A backup or a recovery succeeds. */                      \
     C(DIVERGENCE, "divergence")       /* A node whose state differs is stopped in time. */        \
+    /* These two only give a rate. During faults, a success is judged and a failure exempted. */  \
+    C(NO_TIMEOUT_IN_FAULTS, "no-timeout-in-faults")                                               \
+    C(ADMIN_RESULT_IN_FAULTS, "admin-result-in-faults")                                           \
     /* The steps of the strict phase, which no fault exempts */                                   \
     C(STRICT_MEMBERS, "strict-members")                                                           \
     C(STRICT_SERVICE, "strict-service")                                                           \
@@ -64,6 +70,8 @@ struct case_counts {
         not_judged[COUNTED_CHECK_COUNT];
     /* The set of checks that the run's options and features require. */
     uint64_t relied_on;
+    /* If the check `exercised` has not judged the run, this static text may name what it missed. */
+    const char *missed;
     /* Writes resumed this long after the strict phase had killed the leader, in thousandths of the
      * election timeout. It is 0 if that step was not judged. */
     uint64_t failover_permille;

@@ -243,14 +243,16 @@ static bool check_coverage(struct octo_world *world)
     /* A server's client does not repeat a read that has failed. The cause of that is judged. */
     if (replicas_of(world)->server != NULL && clients->begun != 0)
         reads = reads * clients->acked / clients->begun;
-    if (world->elections == 0)
+    if (world->elections == 0 && vacuous_miss_fails(world, "election-won"))
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no leader was ever elected");
     else if (!leaders_steady(world))
         return false;
     else if (clients->acked == 0 && !vacuous_short(world) &&
-             world->options.operations > replicas_of(world)->config.sessions_max)
+             world->options.operations > replicas_of(world)->config.sessions_max &&
+             vacuous_miss_fails(world, NULL))
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no operation was ever acknowledged");
-    else if (reads >= EXPECTED_READS && clients->reads_answered == 0)
+    else if (reads >= EXPECTED_READS && clients->reads_answered == 0 &&
+             vacuous_miss_fails(world, "read-served"))
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
                     "reads by read index are " SAY_REWORDED(
                         "enabled in this run", "on in this drawing") ", but none was answered");
@@ -275,7 +277,7 @@ static void cases(const struct octo_world *world, struct case_counts *counts)
     cases_add(counts, OCTO_PROPERTY_LOCK, judged[CHECK_LOCK]);
     cases_add(counts, OCTO_PROPERTY_STEADY_LEAD, judged[CHECK_STEADY_LEADER]);
     cases_add(counts, OCTO_PROPERTY_OUTCOME, judged[CHECK_OUTCOME_TIME]);
-    cases_add(counts, OCTO_PROPERTY_ADMINISTRATION, judged[CHECK_ADMIN_RESULT]);
+    cases_add(counts, OCTO_PROPERTY_ADMINISTRATION, judged[CHECK_ADMIN_TIME]);
     cases_add(counts, OCTO_PROPERTY_BACKUP, judged[CHECK_BACKUP] + judged[CHECK_STRICT_BACKUP]);
 }
 

@@ -1,6 +1,7 @@
 /* This checks that a run did what its swarm configuration, its scenario and its plan ask for. */
 #include "sim/world/vacuous.h"
 #include "sim/faults/exempt.h"
+#include "sim/scenario/table.h"
 #include "sim/world/guard.h"
 #include "sim/workload/clients.h"
 
@@ -188,6 +189,33 @@ bool vacuous_required_missing(const struct octo_world *world)
     return required_judge(world, false, &missing);
 }
 
+/* Users' scenarios, engines and programs are promised a verdict on each run. Only Octo's own
+ * engines have check_coverage. */
+static bool each_run_judged(const struct octo_world *world)
+{
+    return scenario_entry_of(&world->options) != NULL ||
+           world->engine->checks->check_coverage == NULL;
+}
+
+/* A run is one case of the check `exercised`, however often this is called. */
+static void exercised_count(struct octo_world *world, bool missed)
+{
+    struct case_counts *const cases = cases_of(world);
+
+    check_relied_on(world, CHECK_EXERCISED);
+    cases->not_judged[CHECK_EXERCISED] |= missed;
+    cases->judged[CHECK_EXERCISED] = cases->not_judged[CHECK_EXERCISED] == 0;
+}
+
+bool vacuous_miss_fails(struct octo_world *world, const char *what)
+{
+    if (each_run_judged(world))
+        return true;
+    exercised_count(world, true);
+    cases_of(world)->missed = what;
+    return false;
+}
+
 bool vacuous_judge_asked(struct octo_world *world)
 {
     const enum octo_fault impossible = tuned_impossible(world);
@@ -195,6 +223,8 @@ bool vacuous_judge_asked(struct octo_world *world)
     const char *unmet = world->engine->unmet != NULL ? world->engine->unmet(world) : NULL;
     struct shortfall missing;
 
+    if (!each_run_judged(world))
+        exercised_count(world, false);
     if (impossible != OCTO_FAULT_COUNT)
         world_break(
             world, OCTO_PROPERTY_NON_VACUOUS,
@@ -212,7 +242,7 @@ bool vacuous_judge_asked(struct octo_world *world)
                         "no target: there was no leader in time",
                         "nobody: no leader was there in time") ", or no such node",
                     (unsigned long long)(world->steps.missed / OCTO_MS));
-    else if (unmet != NULL)
+    else if (unmet != NULL && vacuous_miss_fails(world, NULL))
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "%s", unmet);
     else if (tuning_has(&world->options.tuning, OCTO_TUNE_LULL) && !world->fault_free.over)
         world_break(
@@ -220,11 +250,11 @@ bool vacuous_judge_asked(struct octo_world *world)
             "the scenario " SAY_REWORDED("needs", "wants") " a " SAY_REWORDED(
                 "fault-free interval, and there was none: liveness is not checked",
                 "lull, and there was none: liveness is not judged") ", or there is one operation");
-    else if (!schedule_cycles_over(world))
+    else if (!schedule_cycles_over(world) && vacuous_miss_fails(world, "crash-cycles"))
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
                     "the faults ended before every node had crashed %u times",
                     world->options.crash_cycles);
-    else if (required_judge(world, false, &missing))
+    else if (required_judge(world, false, &missing) && vacuous_miss_fails(world, missing.name))
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
                     "the scenario requires %s; it needs %llu, and there were %llu", missing.name,
                     (unsigned long long)missing.required, (unsigned long long)missing.count);
@@ -275,13 +305,12 @@ static bool did_something(struct octo_world *world)
         world->clients->acked == 0 && world->clients->failed == world->clients->begun;
     /* An engine without clients is sent no requests. */
     const bool unanswered = world->clients->acked == 0 && world->clients->packets_sent != 0;
-    if (only_drawn(&world->options) && !world->swarm.timed_clients &&
-        (!refused || vacuous_short(world))) {
-        check_relied_on(world, CHECK_EXERCISED);
-        if (refused || unanswered || missing != OCTO_FAULT_COUNT || permanent_vacuous(world))
-            case_not_judged(world, CHECK_EXERCISED);
-        else
-            case_judged(world, CHECK_EXERCISED);
+    if (!each_run_judged(world) || (only_drawn(&world->options) && !world->swarm.timed_clients &&
+                                    (!refused || vacuous_short(world)))) {
+        exercised_count(world, refused || unanswered || missing != OCTO_FAULT_COUNT ||
+                                   permanent_vacuous(world));
+        if (missing != OCTO_FAULT_COUNT)
+            cases_of(world)->missed = octo_fault_text(missing);
         return vacuous_judge_asked(world);
     }
     if (refused)

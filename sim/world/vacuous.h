@@ -18,8 +18,12 @@ static inline bool vacuous_fault_due(const struct octo_world *world, enum octo_f
 /* Whether any requirement of the scenario is still unmet. */
 bool vacuous_required_missing(const struct octo_world *world);
 
-/* Without a scenario, a run may miss a kind of fault by chance. If vacuous_short is true, it may
- * also have no answer. The check `exercised` counts such runs, and a search judges their share. */
+/* vacuous_miss_fails is for a run that has missed an event which it should reach. It returns true
+ * if that fails the run, as in a user's scenario. Otherwise the check `exercised` counts the run,
+ * and a search judges the share of those. `what` is a static name of the event, or NULL. */
+bool vacuous_miss_fails(struct octo_world *world, const char *what) OCTO_MUST_USE;
+
+/* A run for which this is true is short enough to have no answer by chance. */
 bool vacuous_short(const struct octo_world *world);
 
 /* vacuous_judge checks a run that has come to rest. vacuous_judge_asked checks only that the run

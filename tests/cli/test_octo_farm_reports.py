@@ -476,6 +476,15 @@ class Reports(FolderCase):
         for form in (text, page.text, root.find(".//failure").get("message")):
             self.assertIn("non-vacuous: 10 of 40 runs acknowledged no operation", form)
 
+    def test_other_scenarios_do_not_hide_one_that_exercised_too_little(self):
+        self.count_cases(*["1 0 0 0 1"] * 10, *["1 0 1 0 0"] * 40)
+        self.change("UPDATE meta SET value='exercised' WHERE key='checks'")
+        self.report(0)
+        self.change("UPDATE run SET scenario='partition-leader' WHERE seed > 10")
+        text, _, root, page = self.report(1)
+        for form in (text, page.text, root.find(".//failure").get("message")):
+            self.assertIn("non-vacuous: 10 of 10 runs", form)
+
     def test_slow_failovers_fail_the_farm(self):
         limit = self.report()[1][-1]["failover"]["limit_permille"]
         fast, slow = f"0 {limit}", f"0 {limit + 1}"

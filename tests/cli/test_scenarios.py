@@ -163,13 +163,16 @@ class BuiltIn(unittest.TestCase):
             operations = re.search(r"^operations: \[?([\d, ]+)", text, re.M)
             self.assertEqual(row["ops"], max(map(int, operations[1].split(","))) if operations else 1000)
 
-    def test_every_one_runs_and_names_itself(self):
+    def test_every_one_runs_reaches_its_events_and_names_itself(self):
         for row in map(json.loads, sim("--list-scenarios", "--json").stdout.splitlines()):
             with self.subTest(row["scenario"]):
-                run = run_json("--scenario", row["scenario"], "--seed", 1, "--ops",
-                               min(row["ops"], 1000))
-                self.assertEqual((run["verdict"], run["scenario"]), ("ok", row["scenario"]),
-                                 run["why"])
+                for seed in range(1, 6):
+                    run = run_json("--scenario", row["scenario"], "--seed", seed, "--ops", min(row["ops"], 1000))
+                    self.assertEqual((run["verdict"], run["scenario"]), ("ok", row["scenario"]), run["why"])
+                    if run["checks"]["exercised"]["judged"]:
+                        break
+                else:
+                    self.fail("no seed reaches what it requires")
                 several = {"changes": (3, 5, 7), "even-clusters": (2, 4, 6), "noops-fill-the-log": (1, 2, 3),
                            "shipments": (2, 3, 5), "short-servers": (3, 5), "short-swarm": (3, 5),
                            "any-size": (1, 2, 3, 4, 6, 7)}
@@ -411,6 +414,17 @@ class Files(FolderCase):
         run = self.run_file("mix: none\nfaults:\n  disk-swap: on\n", "--nodes", 3)
         self.assertEqual(run["property"], "non-vacuous")
         self.assertIn("disk-swap", run["why"])
+
+    def test_only_a_search_has_to_reach_what_a_built_in_scenario_requires(self):
+        words = ["--scenario", "stress-calm", "--ops", 5]  # too few operations for a snapshot
+        done = sim(*words, "--seed", 1)
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertRegex(done.stdout, "note +this run had too little of '(snapshot-saved|segment-recycled)'")
+        done = sim(*words, "--seeds", "1..10")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("non-vacuous: 10 of 10 runs", done.stdout)
+        run = run_json("--scenario", ROOT / "scenarios/stress-calm.yaml", "--ops", 5, "--seed", 1)
+        self.assertEqual(run["property"], "non-vacuous")
 
     def test_messages_outside_the_faults_are_no_chance_of_a_loss(self):
         run = self.run_file("mix: none\nfaults:\n  message-lost: 5%\nschedule:\n  from: 1ms\n  to: 2ms\n")

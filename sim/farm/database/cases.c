@@ -27,6 +27,23 @@ static int by_value(const void *a, const void *b)
     return (left > right) - (left < right);
 }
 
+/* Each scenario is a search of its own, or the others would hide one that reaches nothing. */
+static void add_exercised(struct farm_summary *summary, const char *scenario,
+                          const struct farm_run_cases *run)
+{
+    for (uint32_t i = 0; i < run->count && i < summary->cases.count; i++) {
+        if (strcmp(summary->checks.name[i], counted_check_text(CHECK_EXERCISED)) != 0)
+            continue;
+        for (uint32_t at = 0; at < summary->scenario_count; at++) {
+            struct farm_scenario *const own = &summary->scenarios[at];
+            if (strcmp(own->name, scenario) != 0)
+                continue;
+            own->exercised.judged += run->of[i].judged;
+            own->exercised.not_judged += run->of[i].not_judged;
+        }
+    }
+}
+
 /* `failovers` has space for one number of each run. */
 static void add_runs(struct farm_summary *summary, struct farm_store *store, uint64_t *failovers)
 {
@@ -40,6 +57,7 @@ static void add_runs(struct farm_summary *summary, struct farm_store *store, uin
         if (!farm_run_cases(&run, &counts))
             continue;
         add_run(cases, &counts, run.signature != NULL);
+        add_exercised(summary, run.scenario, &counts);
         if (counts.failover_permille != 0 && cases->failovers < summary->total.runs)
             failovers[cases->failovers++] = counts.failover_permille;
     }
@@ -76,6 +94,12 @@ void farm_cases_judge(struct farm_summary *summary, struct farm_store *store)
         check->off =
             (!check->judged && check->relying_runs >= FARM_RELYING_RUNS_MIN) || vacuous(check, why);
         cases->off = cases->off || check->off;
+    }
+    for (uint32_t i = 0; i < summary->scenario_count; i++) {
+        struct farm_scenario *const own = &summary->scenarios[i];
+        if (own->unmet[0] == '\0' &&
+            sim_cases_vacuous(own->exercised, own->unmet, sizeof own->unmet))
+            own->sums = summary->search.found[FOUND_UNMET] = true;
     }
     cases->slow = cases->failovers >= FARM_FAILOVERS_MIN &&
                   cases->failover_median_permille > FARM_FAILOVER_MEDIAN_MAX_PERMILLE;

@@ -38,6 +38,7 @@ struct farm_scenario {
     uint64_t planned; /* runs of all shards; 0 with --for */
     uint64_t excused_max_ppm, undecided_max_ppm;
     struct farm_tally tally;
+    struct sim_cases exercised;
     bool too_excused, too_undecided;       /* above the ceiling */
     bool sums;                             /* it has requirements on all runs together */
     bool sums_unjudged;                    /* there are too few runs to judge some of them */

@@ -34,7 +34,7 @@ bool sim_cases_vacuous(struct sim_cases exercised, char *why, size_t why_bytes)
         return false;
     (void)snprintf(why, why_bytes,
                    "non-vacuous: %" PRIu64 " of %" PRIu64
-                   " runs acknowledged no operation, or missed one of their kinds of fault",
+                   " runs acknowledged no operation, or missed a fault or a required event",
                    vacuous, runs);
     return true;
 }

@@ -332,7 +332,10 @@ void sim_report_run(const struct sim_program *program, const struct run_result *
         fprintf(program->out, "  stale     %s\n", outcome->replay.stale);
     sim_vary_print(program->out, &outcome->options);
     failure_lines(program, outcome);
-    if (outcome->cases.not_judged[CHECK_EXERCISED] != 0)
+    if (outcome->cases.missed != NULL && result->acked != 0)
+        fprintf(program->out, "  note      this run had too little of '%s'\n",
+                outcome->cases.missed);
+    else if (outcome->cases.not_judged[CHECK_EXERCISED] != 0)
         fprintf(program->out, "  note      this run %s\n",
                 result->acked == 0 && (user_engine() == NULL || user_engine()->request != NULL)
                     ? "acknowledged no operation, so it shows little"
