@@ -214,6 +214,11 @@ void case_not_judged(struct octo_world *world, enum counted_check check)
     cases_of(world)->not_judged[check]++;
 }
 
+void case_in_faults(struct octo_world *world, enum counted_check check, bool held)
+{
+    (held ? case_judged : case_exempted)(world, check);
+}
+
 void check_relied_on(struct octo_world *world, enum counted_check check)
 {
     cases_of(world)->relied_on |= 1ull << check;

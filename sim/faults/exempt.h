@@ -91,6 +91,9 @@ void case_judged(struct octo_world *world, enum counted_check check);
 void case_not_judged(struct octo_world *world, enum counted_check check);
 void check_relied_on(struct octo_world *world, enum counted_check check);
 
+/* case_in_faults counts a case of a check that only gives a rate during faults. */
+void case_in_faults(struct octo_world *world, enum counted_check check, bool held);
+
 /* property_judged adds to the cases of a property, whether they held or not. Reports list each
  * property for which it was called, even with 0 cases. */
 void property_judged(struct octo_world *world, enum octo_property property, uint64_t cases);

@@ -46,6 +46,15 @@ octo_time_ns replicas_settled_from(const struct octo_world *world, octo_time_ns 
     return at - octo_min_u64(span, at);
 }
 
+bool replicas_fault_active(const struct octo_world *world, octo_time_ns since)
+{
+    const uint32_t members = world->availability.health.quorums.members; /* 0 if none is known */
+
+    /* The first boot hinders a node too. */
+    return harmed(world, EVERY_NODE, HARM_ANY, 0) &&
+           harmed(world, members != 0 ? members : EVERY_NODE, HARM_ANY | HARM_HINDERED, since);
+}
+
 /* ---- Stepping down --------------------------------------------------------------------------- */
 
 /* A log that no snapshot trims in time fills up on any disk. Half of it leaves ample space for the
@@ -89,7 +98,7 @@ static bool fault_unsettled(const struct octo_world *world)
 
 /* A fault at any node can stop commits, or make a leader keep its log for a follower. So can a new
  * member. */
-bool log_may_be_full(const struct octo_world *world, octo_node_id id)
+static bool log_may_be_full(const struct octo_world *world, octo_node_id id)
 {
     return (log_small(world) || fault_unsettled(world) ||
             replicas_of(world)->change_asked_at >= replicas_settled_from(world, world->now)) &&

@@ -407,9 +407,8 @@ void replicas_running(const struct octo_world *world,
 octo_node_id replicas_leader(const struct octo_world *world);
 /* replica_stopwatch is the stopwatch of struct octo_effects, with the world as its context. */
 octo_time_ns replica_stopwatch(void *world);
-/* log_may_be_full returns true if a running node uses half of a limit of its log, and the sizes of
- * the run or a recent fault explain that (leaders.c). */
-bool log_may_be_full(const struct octo_world *world, octo_node_id id);
+/* replicas_fault_active returns true if a fault has affected a member at `since` or later. */
+bool replicas_fault_active(const struct octo_world *world, octo_time_ns since);
 /* replicas_settled_from returns how early a fault or a request may lie that has effects at `at`. */
 octo_time_ns replicas_settled_from(const struct octo_world *world, octo_time_ns at);
 /* replicas_at_rest returns true if every member is ready and has applied the leader's whole log. */

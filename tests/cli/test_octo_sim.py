@@ -368,6 +368,13 @@ class StrictPhase(FolderCase):
             self.assertGreater(run["checks"]["admin-result"]["judged"], 0, run["seed"])
             self.assertGreater(run["checks"]["no-timeout"]["judged"], 0, run["seed"])
 
+    def test_during_faults_those_checks_only_give_a_rate(self):
+        runs = self.runs("--host", "server")
+        self.assertEqual({run["checks"][check]["exempted"] for run in runs for check in ("no-timeout", "admin-result")}, {0})
+        for count in "judged", "exempted":
+            self.assertGreater(sum(run["checks"]["no-timeout-in-faults"][count] for run in runs), 0)
+        self.assertGreater(sum(run["checks"]["admin-result-in-faults"]["judged"] for run in runs), 0)
+
     def test_its_kill_and_its_operations_are_not_counted(self):
         runs = [run for run in self.runs("--host", "kernel") if "failover" in self.steps(run, "judged")]
         self.assertIn(0, [run["crashes"] for run in runs])

@@ -1,6 +1,6 @@
-/* The checks `no-timeout` and `admin-result` excuse a failure for many seconds after a fault, which
- * is most of a run. This step gives them cases that nothing excuses. It comes after the failover
- * and the divergence, so some servers have just restarted and all have seen the leader change.
+/* The check `no-timeout` is off for many seconds after a fault, and `admin-result` until this step.
+ * It gives them cases that nothing excuses. It comes after the failover and the divergence, so some
+ * servers have just restarted and all have seen the leader change.
  *
  * Each member in turn gets a write, a read, the command `snapshot`, and a command that it has to
  * forward to the leader. */

@@ -10,7 +10,6 @@
 #define LIMIT_SLACK_NS     (100 * OCTO_MS)
 #define ATTEMPT_TIMEOUTS   2u /* A server repeats a request after this many election timeouts. */
 #define ROUNDS_PER_REQUEST 8u /* Each of these is forwarded, and waits for the batch before it. */
-#define ROUNDS_PER_LONG    2u /* A long command is forwarded, and then replicated or confirmed. */
 /* For admission control (server/gateway/window.c), a latency is slow from this part of its horizon
  * on. The horizon is the request timeout, or at most so many election timeouts. */
 #define SLOW_SHARE         6u
@@ -84,12 +83,6 @@ static octo_time_ns horizon_ns(struct octo_world *world, octo_node_id machine)
     return octo_min_u64(timeout_ns(world, machine), HORIZON_TIMEOUTS * election_ns(world));
 }
 
-/* A cluster that cannot reach the target of admission control sheds load by design. */
-static bool target_reachable(struct octo_world *world, octo_node_id machine)
-{
-    return TARGET_SHARE * service_ns(world) < horizon_ns(world, machine);
-}
-
 /* Returns true if the settings let a healthy cluster serve all clients at once, in time. */
 static bool capacity_suffices(struct octo_world *world, octo_node_id machine)
 {
@@ -100,65 +93,46 @@ static bool capacity_suffices(struct octo_world *world, octo_node_id machine)
            service_ns(world) < octo_min_u64(timeout_ns(world, machine), config->session_idle_ns);
 }
 
-static bool sound_since(const struct octo_world *world, octo_node_id machine, octo_time_ns since)
-{
-    return machine != 0 && availability_since(world, machine) <= since;
-}
-
-/* Returns true if the node has not applied what was committed when the request was sent.
- * Otherwise it notes that the node had caught up by then. */
-static bool lags(struct octo_world *world, const struct sent *sent)
-{
-    octo_time_ns *const caught_up = &server_clients_of(world)->troubles[sent->machine].caught_up;
-    struct octo_node_view view;
-
-    if (!replica_look(world, sent->machine, &view) || view.applied < sent->committed)
-        return true;
-    *caught_up = octo_max_u64(*caught_up, sent->at);
-    return false;
-}
-
-/* The property `availability` lets a client try other nodes. This check is about one node: long
- * after its last fault, it neither sheds a request nor lets it time out. An election, a refusal by
- * a kernel or a node that lags is no excuse. Those only tell whose faults matter, and since when.
- * This function counts a case, and returns true if the case is judged. */
-static bool service_owed(struct octo_world *world, const struct sent *sent)
+/* Returns true if the request has a steady leader, and a load that the cluster can serve. A single
+ * long command or result may fill the admission window. A cluster that cannot reach the target of
+ * admission control sheds load by design. */
+static bool steady(struct octo_world *world, const struct sent *sent, enum octo_fate outcome)
 {
     const struct server_clients *clients = server_clients_of(world);
-    const struct octo_replicas *replicas = replicas_of(world);
-    const octo_time_ns since = replicas_settled_from(world, sent->at);
+    const octo_time_ns long_seen = clients->troubles[sent->machine].long_seen;
 
-    if (strict_undisturbed(world, sent->at)) {
-        case_judged(world, CHECK_NO_TIMEOUT);
-        return true;
+    return sent->at >= clients->unsteady + ATTEMPT_TIMEOUTS * election_ns(world) &&
+           (long_seen == 0 || sent->at > long_seen + cause_limit_ns(world, sent->machine)) &&
+           capacity_suffices(world, sent->machine) &&
+           (outcome != OCTO_FATE_BUSY ||
+            TARGET_SHARE * service_ns(world) < horizon_ns(world, sent->machine));
+}
+
+/* The property `availability` lets a client try other nodes. This check is about one node: while no
+ * fault is active, it neither sheds a request nor lets it time out. */
+static void service_judge(struct octo_world *world, const struct sent *sent, enum octo_fate outcome)
+{
+    const octo_time_ns since = replicas_settled_from(world, sent->at);
+    const bool strict = strict_undisturbed(world, sent->at);
+    struct octo_node_view view;
+    /* A node may take any time to catch up after a fault. */
+    const bool lags = !replica_look(world, sent->machine, &view) || view.applied < sent->committed;
+
+    if (!strict && replicas_fault_active(world, lags ? 0 : since)) {
+        case_in_faults(world, CHECK_NO_TIMEOUT_IN_FAULTS, outcome == OCTO_FATE_DONE);
+        return;
     }
-    if (since == 0 || !capacity_suffices(world, sent->machine)) {
+    if (!strict && (since == 0 || !steady(world, sent, outcome) ||
+                    availability_since(world, sent->machine) > since)) {
         case_not_judged(world, CHECK_NO_TIMEOUT);
-        return false;
+        return;
     }
-    const octo_time_ns caught_up = clients->troubles[sent->machine].caught_up;
-    const octo_node_id leader = replicas_leader(world);
-    const bool behind = lags(world, sent);
-    const bool unsteady = sent->at < clients->unsteady + ATTEMPT_TIMEOUTS * election_ns(world);
-    const bool elected = unsteady && replicas->elections.elected >= since;
-    /* A leader whose messages are late for good keeps its lead, and serves slowly. A fault at any
-     * node can cost a leader its majority. */
-    if (!sound_since(world, sent->machine, since) ||
-        permanent_fault_on(world, leader, OCTO_FAULT_NODE_LATE) ||
-        (unsteady && !sound_since(world, leader, since)) ||
-        (elected && harmed(world, EVERY_NODE, HARM_ANY, since)) ||
-        (behind && harmed(world, 1u << sent->machine, HARM_ANY | HARM_HINDERED, caught_up))) {
-        case_exempted(world, CHECK_NO_TIMEOUT);
-        return false;
-    }
-    if ((unsteady && octo_max_u64(clients->log_waited, replicas->change_asked_at) >= since) ||
-        (elected && !leaders_judged(world))) {
-        case_not_judged(world, CHECK_NO_TIMEOUT);
-        return false;
-    }
-    /* Sessions expire by the leader's clock. A leader that is paused again and again, each time
-     * briefly, also keeps its lead. */
-    return !exempt(world, CHECK_NO_TIMEOUT, 1u << leader, HARM_CLOCK | HARM_PAUSE, since);
+    case_judged(world, CHECK_NO_TIMEOUT);
+    if (outcome != OCTO_FATE_DONE)
+        world_break(world, OCTO_PROPERTY_AVAILABILITY,
+                    SAY_NODE " lets operation " SAY_OPERATION
+                             " time out (%s), although it is healthy and the leader is steady",
+                    sent->machine, sent->operation, octo_fate_word(outcome));
 }
 
 /* ---- Outcomes -------------------------------------------------------------------------------- */
@@ -193,36 +167,8 @@ static bool may_shed(struct octo_world *world, const struct sent *sent)
 
 void cause_size_note(struct octo_world *world, octo_node_id machine, uint32_t size)
 {
-    octo_time_ns *const seen = server_clients_of(world)->troubles[machine].long_seen;
-
-    if (size < cluster_sizes(world)->kernel.command_bytes_max / LONG_SHARE)
-        return;
-    memmove(seen + 1, seen, (LONG_SEEN_MAX - 1) * sizeof *seen);
-    seen[0] = world->now;
-}
-
-/* Each long command or result may have the admission window to itself. This returns true if those
- * around a request are too many for its timeout. */
-static bool long_ones_outlast(struct octo_world *world, const struct sent *sent)
-{
-    const octo_time_ns *const seen = server_clients_of(world)->troubles[sent->machine].long_seen;
-    const octo_time_ns timeout = timeout_ns(world, sent->machine);
-    uint32_t count = 0;
-
-    while (count < LONG_SEEN_MAX && seen[count] != 0 && seen[count] + timeout >= sent->at)
-        count++;
-    return count == LONG_SEEN_MAX ||
-           service_ns(world) + count * ROUNDS_PER_LONG * replicas_round_ns(world) >= timeout;
-}
-
-/* A few long commands or results fill the admission window even in a healthy cluster. If commands
- * are then answered slowly, the workload has overloaded the node. */
-static bool window_filled(struct octo_world *world, const struct sent *sent)
-{
-    const struct machine_troubles *troubles = &server_clients_of(world)->troubles[sent->machine];
-    const octo_time_ns both = octo_min_u64(troubles->long_seen[0], troubles->slow_answered);
-
-    return both != 0 && both + cause_limit_ns(world, sent->machine) >= sent->at;
+    if (size >= cluster_sizes(world)->kernel.command_bytes_max / LONG_SHARE)
+        server_clients_of(world)->troubles[machine].long_seen = world->now;
 }
 
 bool cause_takes_few(struct octo_world *world, octo_node_id machine)
@@ -239,7 +185,7 @@ void cause_note(struct octo_world *world, const struct sent *sent, enum octo_fat
         (void)exempt(world, CHECK_OUTCOME_TIME, 1u << sent->machine, HARM_PAUSE | HARM_CLOCK,
                      sent->at);
     if (outcome == OCTO_FATE_DONE)
-        (void)service_owed(world, sent);
+        service_judge(world, sent, outcome);
     if (!is_slow(world, sent->machine, sent->at))
         return;
     troubles->slow = world->now;
@@ -320,22 +266,15 @@ void cause_judge(struct octo_world *world, const struct sent *sent, enum octo_fa
     const bool early = outcome == OCTO_FATE_BUSY && !timed_out(world, sent);
     const bool crowded =
         early && !cluster_speaks_redis(world) && cause_takes_few(world, sent->machine);
-    const bool slow = early && may_shed(world, sent); /* A crowded node may shed load as well. */
-    const bool shed = slow && !crowded;
+    const bool shed = early && !crowded && may_shed(world, sent);
     if (shed && sent->client != NO_CLIENT)
         clients->clients[sent->client].shed = true;
     if (!shed && !crowded && !expired(world, sent, outcome)) {
         clients->unexplained.sent = *sent;
         clients->unexplained.outcome = outcome;
         timer_set(world, &clients->unexplained.timer, world->now);
-    } else if ((slow && (window_filled(world, sent) || !target_reachable(world, sent->machine))) ||
-               (!shed && long_ones_outlast(world, sent))) {
-        case_not_judged(world, CHECK_NO_TIMEOUT);
-    } else if (service_owed(world, sent)) {
-        world_break(world, OCTO_PROPERTY_AVAILABILITY,
-                    SAY_NODE " lets operation " SAY_OPERATION
-                             " time out (%s), although it is healthy and the leader is steady",
-                    sent->machine, sent->operation, octo_fate_word(outcome));
+    } else {
+        service_judge(world, sent, outcome);
     }
 }
 
@@ -368,14 +307,12 @@ static void expiry_note(struct octo_world *world)
         health_detach(world, id, world->now);
 }
 
-/* A kernel's refusal explains only the outcomes of the call or connection that made the request.
- * FULL explains a delay only if the log is long, and a snapshot that trims it is under way. */
-static void refusal_note(struct octo_world *world, octo_node_id machine, struct request_key key,
-                         enum octo_err status, bool may_use_reserve)
+/* A kernel's refusal explains only the outcomes of the call or connection that made the request. */
+static void refusal_note(struct octo_world *world, struct request_key key, enum octo_err status,
+                         bool may_use_reserve)
 {
     struct server_clients *clients = server_clients_of(world);
     const uint8_t refusals = refusals_of(status, may_use_reserve);
-    const octo_time_ns snapshot_used = clients->troubles[machine].snapshot_used;
 
     if (status == OCTO_ERR_SESSIONS_FULL)
         clients->refusals.sessions_full = world->now;
@@ -385,9 +322,6 @@ static void refusal_note(struct octo_world *world, octo_node_id machine, struct 
         clients->refusals.no_space = world->now;
     if (status == OCTO_ERR_FULL || status == OCTO_ERR_NOT_READY)
         clients->unsteady = world->now;
-    if (status == OCTO_ERR_FULL && snapshot_used > clients->log_waited &&
-        replicas_of(world)->nodes[machine].node != NULL && log_may_be_full(world, machine))
-        clients->log_waited = snapshot_used;
     if (refusals == 0)
         return;
     library_refused(world, key, refusals);
@@ -400,20 +334,17 @@ static void refusal_note(struct octo_world *world, octo_node_id machine, struct 
     }
 }
 
-static void effect_note(struct octo_world *world, octo_node_id machine,
-                        const struct octo_effect *effect, bool frees)
+static void effect_note(struct octo_world *world, const struct octo_effect *effect, bool frees)
 {
     struct server_clients *clients = server_clients_of(world);
 
     if (effect->kind == OCTO_EFFECT_REPLY) {
         const struct request_key key = {effect->reply.client, effect->reply.sequence};
-        refusal_note(world, machine, key, effect->reply.status, frees);
+        refusal_note(world, key, effect->reply.status, frees);
     } else if (effect->kind == OCTO_EFFECT_SESSION) {
         const uint64_t token = effect->session.token;
         const struct request_key key = {token != 0 ? token : effect->session.client, 0};
-        refusal_note(world, machine, key, effect->session.status, frees);
-    } else if (effect->kind == OCTO_EFFECT_DISK && effect->disk.file.kind == OCTO_FILE_SNAPSHOT) {
-        clients->troubles[machine].snapshot_used = world->now;
+        refusal_note(world, key, effect->session.status, frees);
     } else if (effect->kind == OCTO_EFFECT_TRACE && (effect->trace.kind == OCTO_TRACE_ROLE ||
                                                      effect->trace.kind == OCTO_TRACE_MEMBERS)) {
         clients->unsteady = world->now;
@@ -444,7 +375,7 @@ static void kernel_stepped(struct octo_world *world, octo_node_id machine,
     else if (troubles->readable_since == OCTO_NEVER)
         troubles->readable_since = world->now;
     for (uint32_t i = 0; i < effects->count; i++)
-        effect_note(world, machine, &effects->items[i], frees);
+        effect_note(world, &effects->items[i], frees);
     watcher_stepped(world, machine, effects);
     if (event->kind == OCTO_EVENT_REQUEST || event->kind == OCTO_EVENT_SESSION)
         outcome_proposed(world, machine, event);
@@ -495,7 +426,7 @@ void causes_create(struct octo_world *world)
     check_relied_on(world, CHECK_OUTCOME_TIME);
     if (world->options.node_count > 1)
         check_relied_on(world, CHECK_EARLY_TIMEOUT);
-    if (capacity_suffices(world, 1) && world->permanent.drawn)
+    if (capacity_suffices(world, 1) && feature_on(world, FEATURE_STRICT))
         check_relied_on(world, CHECK_NO_TIMEOUT);
     if (cluster_listens(world))
         check_relied_on(world, CHECK_CONNECTION);

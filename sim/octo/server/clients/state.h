@@ -113,19 +113,14 @@ struct server_client {
     struct library_call *call;
 };
 
-#define LONG_SEEN_MAX 32u
-
 /* These are the latest times at which something happened that can explain a refusal. */
 struct machine_troubles {
     octo_time_ns ended;
-    octo_time_ns snapshot_used;  /* The kernel read or wrote a snapshot. */
     octo_time_ns calls_exceeded; /* More calls were pending than the server takes. */
     uint32_t calls;
-    octo_time_ns slow; /* A command ended that had taken long enough to suggest overload. */
-    /* A command or a result was long enough to fill an admission window. The latest comes first. */
-    octo_time_ns long_seen[LONG_SEEN_MAX];
+    octo_time_ns slow;      /* A command ended that had taken long enough to suggest overload. */
+    octo_time_ns long_seen; /* A command or a result could fill an admission window. */
     octo_time_ns slow_answered;  /* A command that had been slow was answered. */
-    octo_time_ns caught_up;      /* The kernel has applied all that was committed by then. */
     octo_time_ns leader_since;   /* This is OCTO_NEVER while the library reports no leader. */
     octo_time_ns readable_since; /* This is OCTO_NEVER while the kernel cannot answer a query. */
     octo_index recalled;         /* The kernel's predecessor had recorded this as committed. */
@@ -160,9 +155,8 @@ struct server_clients {
     struct octo_redis_setup setup;
     struct machine_troubles troubles[OCTO_SIM_NODES_MAX + 1];
     struct kernel_refusals refusals;
-    octo_time_ns unsteady;   /* A role or the members changed, or a kernel was full or not ready. */
-    octo_time_ns log_waited; /* A log that is too small for the load waited for a snapshot. */
-    uint64_t freeing_token;  /* The latest session for a request that only frees space had this. */
+    octo_time_ns unsteady;  /* A role or the members changed, or a kernel was full or not ready. */
+    uint64_t freeing_token; /* The latest session for a request that only frees space had this. */
     /* A server answers its calls just before it exits. This outcome is judged after the step. */
     struct unexplained {
         struct timer timer;

@@ -64,21 +64,19 @@ static bool serves(const struct octo_world *world, octo_node_id machine)
            !stray_halting(world, machine);
 }
 
-/* Returns true if nothing explains a failure of the request, and counts the case. */
-static bool undisturbed(struct octo_world *world, const struct request *request)
+/* Counts a case of `admin-result`, and returns true if the request has failed in the strict phase.
+ * Before that, a fault, the load or another command may always be the cause. */
+static bool failed_undisturbed(struct octo_world *world, const struct request *request, bool failed)
 {
-    const octo_node_id machine = request->command.machine;
-    const bool judged = strict_undisturbed(world, request->sent) ||
-                        (request->disturbance != 0 && !request->may_close &&
-                         request->disturbance == operator_disturbance(world, machine));
-
-    if (judged)
+    if (strict_undisturbed(world, request->sent)) {
         case_judged(world, CHECK_ADMIN_RESULT);
-    else if (operator_harmed(world, machine, request->sent))
-        case_exempted(world, CHECK_ADMIN_RESULT);
+        return failed;
+    }
+    if (replicas_fault_active(world, replicas_settled_from(world, request->sent)))
+        case_in_faults(world, CHECK_ADMIN_RESULT_IN_FAULTS, !failed);
     else
         case_not_judged(world, CHECK_ADMIN_RESULT);
-    return judged;
+    return false;
 }
 
 /* Returns true if the answer passes on the result of the kernel. */
@@ -258,15 +256,15 @@ static void snapshot_judge(struct octo_world *world, const struct request *reque
 {
     const octo_node_id machine = request->command.machine;
     const struct answer *answer = &request->answer;
-    const bool must_succeed = undisturbed(world, request);
+    /* A snapshot begins with a read, for which the clients may leave no place. */
+    const bool crowded = answer->busy && server_clients_crowd_leader(world);
 
-    if (!answer->ok) {
-        /* A snapshot begins with a read, for which the clients may leave no place. */
-        const bool crowded = answer->busy && server_clients_crowd_leader(world);
-        if (!crowded && must_succeed)
-            request_fail(world, request, "reports an error, although nothing has failed");
-    } else if (answer->value >
-               octo_oracles_saved(operator_oracles(world), machine, &replicas_of(world)->images)) {
+    if (failed_undisturbed(world, request, !answer->ok && !crowded))
+        request_fail(world, request, "reports an error, although nothing has failed");
+    if (!answer->ok)
+        return;
+    if (answer->value >
+        octo_oracles_saved(operator_oracles(world), machine, &replicas_of(world)->images)) {
         request_fail(world, request,
                      ABOUT_SNAPSHOT "reports a snapshot at index " SAY_ENTRY
                                     ", which is not durable",
@@ -299,12 +297,9 @@ static bool forwarding_failed(struct octo_world *world, const struct request *re
 
     if (!request->command.forward)
         return false;
-    const bool must_reach = undisturbed(world, request);
-    if (request->answer.ok)
-        return false;
-    if (unknown && !request->decided && !request->deposed && must_reach)
+    if (failed_undisturbed(world, request, unknown && !request->decided && !request->deposed))
         request_fail(world, request, "gives up on the leader, although nothing has failed");
-    return unknown || request->executor == 0;
+    return !request->answer.ok && (unknown || request->executor == 0);
 }
 
 /* Checks the nesting, the strings and the commas of a JSON object. */

@@ -130,42 +130,6 @@ bool operator_exempt(struct octo_world *world, octo_node_id machine, octo_time_n
     return true;
 }
 
-/* A snapshot may find damage of any age. */
-bool operator_harmed(const struct octo_world *world, octo_node_id machine, octo_time_ns since)
-{
-    return harmed(world, machines_members(world), harms_disturbing(world),
-                  disturbed_from(world, since)) ||
-           harmed(world, 1u << machine, HARM_DAMAGE, 0);
-}
-
-/* Without a fault, a cluster changes its leader only after a start, or if it is asked or set to. */
-static bool election_due(const struct octo_world *world)
-{
-    const struct octo_replicas *const replicas = replicas_of(world);
-    const octo_time_ns started = harmed_until(world, EVERY_NODE, HARM_STOP);
-
-    return !leaders_judged(world) ||
-           octo_max_u64(started, replicas->change_asked_at) >= disturbed_from(world, world->now);
-}
-
-uint64_t operator_disturbance(const struct octo_world *world, octo_node_id machine)
-{
-    const struct operator_state *state = operator_of(world);
-    const octo_node_id leader = replicas_leader(world);
-    struct octo_node_view view;
-
-    if (operator_harmed(world, machine, world->now) || !timeouts_suffice(world) ||
-        procedure_runs(&state->procedure) || (machines_members(world) >> machine & 1) == 0)
-        return 0;
-    const bool due = election_due(world);
-    const bool follows = leader != 0 && replica_look(world, machine, &view) &&
-                         view.leader == replicas_of(world)->ids[leader];
-    if (due && !follows)
-        return 0;
-    return 1 + state->disruptions + (due ? world->elections : 0) +
-           harmed_until(world, machines_members(world), harms_disturbing(world));
-}
-
 /* ---- Windows --------------------------------------------------------------------------------- */
 
 /* A transfer needs two voters, so they stay until the scenario has the transfers it requires. */

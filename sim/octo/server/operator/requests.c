@@ -155,7 +155,6 @@ bool request_send(struct octo_world *world, const struct command *command)
                            .owed = waits_for_others(world, command) ? OCTO_NEVER : world->now,
                            .sent = world->now,
                            .disk_full_until = world->budget.full_until[machine],
-                           .disturbance = operator_disturbance(world, machine),
                            .answer.committed = octo_oracles_committed(operator_oracles(world))};
     const char *prefix = command->forward ? "forward " : "";
     memcpy(made.line, prefix, strlen(prefix));
@@ -270,7 +269,6 @@ static void on_process_ended(struct octo_world *world, octo_node_id machine,
         request_end(world, request, SOCKET_CLOSE);
     operator_of(world)->processes[machine] =
         (struct process_watch){.stopping_since = OCTO_NEVER, .stop_promised = OCTO_NEVER};
-    operator_of(world)->disruptions++;
     operator_wake(world, world->now);
 }
 

@@ -121,7 +121,6 @@ struct request {
     octo_time_ns sent;
     octo_time_ns disk_full_until; /* The disk was full at that time, and stays so until this one. */
     octo_time_ns owed;            /* From this time on, the answer depends on no other node. */
-    uint64_t disturbance;         /* This is operator_disturbance at the time of sending. */
     bool connected;
     bool may_close; /* The server has a reason to close the connection without an answer. */
 
@@ -288,7 +287,6 @@ struct operator_state {
     octo_index members_as_of;
     uint32_t may_vote;     /* The outcome of these machines' promotion is unknown. */
     uint32_t absent_count; /* This counts the absent members that were invented. */
-    uint64_t disruptions;  /* This counts what the operator did that may delay an answer. */
     /* A machine's peer address has this second spelling, which only settings use. */
     char aliases[OCTO_SIM_NODES_MAX + 1][OPERATOR_ALIAS_BYTES];
     uint32_t use_aliases; /* The settings of these machines have used an alias. */
@@ -349,14 +347,6 @@ void operator_wake(struct octo_world *world, octo_time_ns time);
 
 /* operator_on_duty returns true while the operator may begin something. */
 bool operator_on_duty(const struct octo_world *world);
-
-/* operator_harmed returns true if a fault may make a request to a machine fail that was sent at
- * `since`. */
-bool operator_harmed(const struct octo_world *world, octo_node_id machine, octo_time_ns since);
-
-/* operator_disturbance returns a number that changes whenever something happens that may make a
- * machine's request to the leader fail. It returns 0 if such a request may fail anyway. */
-uint64_t operator_disturbance(const struct octo_world *world, octo_node_id machine);
 
 /* operator_exempt returns true if a fault may have disturbed the members or a machine, at a time or
  * later. It counts a case of CHECK_ADMIN_TIME. */

@@ -552,7 +552,6 @@ void procedure_continue(struct octo_world *world)
         if (progress == PROGRESS_ABANDONED && world->strict)
             strict_failure(world, procedure);
         procedure->step = progress == PROGRESS_DONE ? procedure->step + 1 : procedure->step_count;
-        operator_of(world)->disruptions++;
         operator_of(world)->inspected = 0;
         step_begin(world, procedure);
         if (procedure_runs(procedure))

@@ -36,7 +36,6 @@ void stop_began(struct octo_world *world, octo_node_id machine)
     process->leads = replica_look(world, machine, &view) && view.role == OCTO_ROLE_LEADER;
     if ((machines_members(world) >> machine & 1) == 0 && cluster_stop_requests(world, machine) == 0)
         cluster_expect_stop(world, machine);
-    operator_of(world)->disruptions++;
     operator_wake(world, world->now + OPERATOR_POLL_NS);
 }
 
