@@ -8,6 +8,16 @@ _Static_assert(OCTO_SHIM_KEY_BYTES + OCTO_SHIM_ADDRESSES_MAX == OCTO_MEMBER_ABOU
 
 enum { AT_TERM = 1, AT_NUMBER = 5 }; /* These are offsets in the record of moves. */
 
+/* A record that has lost a hash has this one, which stands for every address. */
+#define HASH_ANY   UINT32_MAX
+#define HASHES_MAX (OCTO_SHIM_ADDRESSES_MAX / OCTO_MOVE_HASH_BYTES + 3)
+
+/* These are HASH_ANY and the hashes of all replaced addresses that are known, newest first. */
+struct hashes {
+    uint32_t items[HASHES_MAX];
+    uint32_t count;
+};
+
 static bool address_ok(const char *text)
 {
     struct octo_address address;
@@ -102,17 +112,40 @@ static bool has_hash(const struct octo_member *member, uint32_t hash)
     return false;
 }
 
-bool octo_about_replaces(const struct octo_member *member, const char *address)
+bool octo_about_overflowed(const struct octo_member *member)
 {
-    return address != NULL && has_hash(member, address_hash(address));
+    return has_hash(member, HASH_ANY);
 }
 
-static void hash_append(struct octo_member *member, uint32_t hash)
+bool octo_about_replaces(const struct octo_member *member, const char *address)
 {
-    if (has_hash(member, hash) || member->about_size + OCTO_MOVE_HASH_BYTES > OCTO_MEMBER_ABOUT_MAX)
-        return;
-    octo_put_u32(member->about + member->about_size, hash);
-    member->about_size += OCTO_MOVE_HASH_BYTES;
+    return address != NULL &&
+           (has_hash(member, address_hash(address)) || octo_about_overflowed(member));
+}
+
+static void hashes_add(struct hashes *hashes, uint32_t hash)
+{
+    for (uint32_t i = 0; i < hashes->count; i++) {
+        if (hashes->items[i] == hash)
+            return;
+    }
+    octo_assert(hashes->count < HASHES_MAX);
+    hashes->items[hashes->count++] = hash;
+}
+
+/* Release 0.7.0 does not know HASH_ANY. For its sake, a full record keeps the addresses that
+ * settings are most likely to list: the latest ones and the earliest ones. */
+static void hashes_append(struct octo_member *member, const struct hashes *hashes, bool overflowed)
+{
+    const uint32_t capacity = (OCTO_MEMBER_ABOUT_MAX - member->about_size) / OCTO_MOVE_HASH_BYTES;
+    const uint32_t first = overflowed || hashes->count - 1 > capacity ? 0 : 1;
+    const uint32_t kept = (uint32_t)octo_min_u64(hashes->count - first, capacity);
+
+    for (uint32_t i = 0; i < kept; i++) {
+        const uint32_t at = i <= kept / 2 ? first + i : hashes->count - kept + i;
+        octo_put_u32(member->about + member->about_size, hashes->items[at]);
+        member->about_size += OCTO_MOVE_HASH_BYTES;
+    }
 }
 
 bool octo_about_move(const struct octo_member *before, const struct octo_shim_node *node,
@@ -138,13 +171,16 @@ bool octo_about_move(const struct octo_member *before, const struct octo_shim_no
     octo_put_u32(record + AT_TERM, (uint32_t)term);
     octo_put_u16(record + AT_NUMBER, (uint16_t)(earlier % UINT16_MAX + 1)); /* 0 marks a restore. */
     after->about_size += OCTO_MOVE_HEAD_BYTES;
+
+    struct hashes hashes = {.items = {HASH_ANY}, .count = 1};
     if (strcmp(old.address, moved.address) != 0)
-        hash_append(after, address_hash(old.address));
+        hashes_add(&hashes, address_hash(old.address));
     if (old.client_address != NULL && strcmp(old.client_address, moved.client_address) != 0)
-        hash_append(after, address_hash(old.client_address));
+        hashes_add(&hashes, address_hash(old.client_address));
     for (uint32_t at = addresses_end(before) + OCTO_MOVE_HEAD_BYTES; at < before->about_size;
          at += OCTO_MOVE_HASH_BYTES)
-        hash_append(after, octo_get_u32(before->about + at));
+        hashes_add(&hashes, octo_get_u32(before->about + at));
+    hashes_append(after, &hashes, octo_about_overflowed(before));
     return true;
 }
 

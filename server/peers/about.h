@@ -22,9 +22,9 @@ bool octo_about_decode(const struct octo_member *member, struct octo_shim_node *
                        char text[OCTO_SHIM_ADDRESSES_MAX + 1]) OCTO_MUST_USE;
 
 /* octo_about_move writes the metadata of a member that the leader of `term` gives the addresses of
- * `node`. It keeps the key of `before`, and its client address unless `node` has one. If they do
- * not all fit, it forgets the earliest replaced addresses. It returns false if `before` or an
- * address is invalid, or if the addresses are longer than OCTO_MOVE_ADDRESSES_MAX. */
+ * `node`. It keeps the key of `before`, and its client address unless `node` has one. If the
+ * replaced addresses do not all fit, the record overflows, for good. It returns false if `before`
+ * or an address is invalid, or if the addresses are longer than OCTO_MOVE_ADDRESSES_MAX. */
 bool octo_about_move(const struct octo_member *before, const struct octo_shim_node *node,
                      octo_term term, struct octo_member *after) OCTO_MUST_USE;
 
@@ -32,8 +32,10 @@ bool octo_about_move(const struct octo_member *before, const struct octo_shim_no
  * functions require that of their arguments. */
 bool octo_about_moved(const struct octo_member *member);
 
-/* octo_about_replaces returns true if a move has replaced this address, spelled in this way. */
+/* octo_about_replaces returns true if a move may have replaced this address, spelled in this way.
+ * That holds for every address but NULL once octo_about_overflowed returns true. */
 bool octo_about_replaces(const struct octo_member *member, const char *address);
+bool octo_about_overflowed(const struct octo_member *member);
 
 /* octo_about_restore marks the move, if there is one, as that of an earlier cluster.
  * octo_about_restored returns true for such a move. */

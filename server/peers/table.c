@@ -70,6 +70,7 @@ static void addresses_find(struct octo_peer_table *peer_table, uint32_t slot)
     if (move == NULL || !octo_about_decode(move, &moves->moved, moves->text))
         return;
     moves->hash = octo_hash(move->about, move->about_size, 0) | 1;
+    moves->overflowed = octo_about_overflowed(move);
     peer_table->news |= moves->hash != before ? octo_members_bit(slot) : 0;
     if (node->id == peer_table->self)
         return;
@@ -80,7 +81,8 @@ static void addresses_find(struct octo_peer_table *peer_table, uint32_t slot)
         return;
     if (moves->listed != node->id || octo_about_replaces(move, node->address))
         node->address = moves->moved.address;
-    if (moves->listed != node->id || octo_about_replaces(move, node->client_address))
+    if (moves->listed != node->id ||
+        (moves->moved.client_address != NULL && octo_about_replaces(move, node->client_address)))
         node->client_address = moves->moved.client_address;
 }
 

@@ -37,6 +37,7 @@ struct octo_peer_moves {
     uint64_t hash;               /* This identifies the move that counts, or is 0 without one. */
     struct octo_shim_node moved; /* That move has these addresses, which point into `text`. */
     char text[OCTO_SHIM_ADDRESSES_MAX + 1];
+    bool overflowed; /* Its record is incomplete, so every listed address counts as replaced. */
 
     /* The operator has given this address to the node `given_to`, unless that is 0, while the move
      * `overruled` counted. */

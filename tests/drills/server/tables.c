@@ -150,11 +150,12 @@ static void about_drill(void)
     EXPECT(octo_about_encode(&node, &member) && strcmp(node.address, longest + 1) == 0);
     node.address = end - OCTO_MOVE_ADDRESSES_MAX - 1;
     EXPECT(!octo_about_move(&member, &node, 1, &moved));
-    for (uint32_t i = 0; i < 4; i++, member = moved) { /* The earliest addresses are forgotten. */
+    for (uint32_t i = 0; i < 4; i++, member = moved) { /* The third move overflows the record. */
         const char *const before = i == 0 ? longest + 1 : node.address;
         node.address = end - OCTO_MOVE_ADDRESSES_MAX + 3 - i;
         EXPECT(octo_about_move(&member, &node, 1, &moved) && octo_about_replaces(&moved, before));
-        EXPECT(octo_about_replaces(&moved, longest + 1) == (i < 2));
+        EXPECT(octo_about_replaces(&moved, longest + 1));
+        EXPECT(octo_about_replaces(&moved, "b:1") == (i >= 2));
     }
     for (uint32_t cut = 1; cut < OCTO_MOVE_HEAD_BYTES + 2 * OCTO_MOVE_HASH_BYTES; cut++) {
         moved.about_size = member.about_size - cut;
