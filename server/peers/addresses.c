@@ -18,15 +18,19 @@ static const char *quote(const char *text, char quoted[OCTO_LOG_QUOTE_BYTES])
 static void ignored_log(const struct octo_server *server, octo_node_id node, const char *setting,
                         const char *listed, const char *used)
 {
+    const char *why =
+        server->membership.table.moves[octo_slot(node) - 1].overflowed
+            ? "the node has moved too often for the log to name all replaced addresses"
+            : "a move has replaced the listed address";
     char texts[2][OCTO_LOG_QUOTE_BYTES];
 
     if (octo_peer_table_replaced(&server->membership.table, node, listed))
         server_log(
             server, OCTO_SHIM_WARNING, "address-ignored",
-            "node=%u listed=%s address=%s why=\"a move has replaced the listed address\" "
+            "node=%u listed=%s address=%s why=\"%s\" "
             "do=\"Correct it under '%s' in the settings. If it is right, run octoctl members "
             "DIR move, with --local if there is no leader.\"",
-            node, quote(listed, texts[0]), quote(used != NULL ? used : "", texts[1]), setting);
+            node, quote(listed, texts[0]), quote(used != NULL ? used : "", texts[1]), why, setting);
 }
 
 void server_addresses_warn(const struct octo_server *server, const struct octo_shim_node *listed)
@@ -61,6 +65,55 @@ static void move_log(const struct octo_server *server, uint32_t slot)
                               &(struct octo_shim_node){.id = node->id,
                                                        .address = moves->address,
                                                        .client_address = moves->client_address});
+}
+
+static void unrecorded_log(const struct octo_server *server, octo_node_id node, const char *setting,
+                           const char *listed, const char *logged)
+{
+    char texts[2][OCTO_LOG_QUOTE_BYTES];
+
+    if (listed != NULL && logged != NULL && strcmp(listed, logged) != 0)
+        server_log(
+            server, OCTO_SHIM_WARNING, "address-unrecorded",
+            "node=%u listed=%s logged=%s why=\"the log has another address than '%s' in the "
+            "settings, and members that do not list the node use that one\" do=\"If the "
+            "listed address is the node's new one, record it with octoctl members DIR move.\"",
+            node, quote(listed, texts[0]), quote(logged, texts[1]), setting);
+}
+
+/* move_log has already warned of a move to another peer address than the listed one. */
+static void member_compare(struct octo_server *server, const struct octo_member *member)
+{
+    const uint32_t at = octo_slot(member->id) - 1;
+    const struct octo_shim_node *used = &server->membership.table.nodes[at];
+    const struct octo_peer_moves *moves = &server->membership.table.moves[at];
+    const uint64_t hash = octo_hash(member->about, member->about_size, 0);
+    char text[OCTO_SHIM_ADDRESSES_MAX + 1];
+    struct octo_shim_node logged = moves->moved;
+
+    if (moves->listed != member->id || used->id != member->id ||
+        server->membership.compared[at] == hash)
+        return;
+    server->membership.compared[at] = hash;
+    if (moves->hash != 0 ? strcmp(used->address, logged.address) != 0
+                         : !octo_about_decode(member, &logged, text))
+        return;
+    if (moves->hash == 0)
+        unrecorded_log(server, member->id, "nodes", moves->address, logged.address);
+    unrecorded_log(server, member->id, "clients", used->client_address, logged.client_address);
+}
+
+/* A node that is behind may have yet to receive the move that records a listed address. */
+void server_addresses_compare(struct octo_server *server)
+{
+    struct octo_members members;
+
+    if (octo_server_unready(server) != NULL)
+        return;
+    server->membership.to_compare = false;
+    octo_node_members(server->kernel.node, &members);
+    for (uint32_t set = octo_members_all(&members); set != 0; set &= set - 1)
+        member_compare(server, &members.items[__builtin_ctz(set) - 1]);
 }
 
 /* ---- Connections ----------------------------------------------------------------------------- */

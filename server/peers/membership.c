@@ -130,6 +130,7 @@ void server_membership_follow_log(struct octo_server *server)
     octo_peer_table_log(&membership->table, &members);
     membership->log_changed = false;
     membership->changed_ever = membership->changed_ever || members.index != 0;
+    membership->to_compare = members.index != 0;
     membership->table_changed = true;
     membership->to_introduce = membership->table.present;
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
@@ -246,6 +247,8 @@ void server_membership_iteration(struct octo_server *server)
         server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_PEERS});
     }
     server_addresses_vet(server);
+    if (membership->to_compare)
+        server_addresses_compare(server);
     if (server->peers.endpoint != NULL && membership->to_introduce != 0)
         introduce(server);
     if (server->peers.endpoint != NULL)

@@ -29,6 +29,9 @@ struct server_membership {
     struct server_relay relay;
     /* By slot, this counts the dials for messages and the failed look-ups since the last answer. */
     uint32_t attempts[OCTO_NODES_MAX + 1];
+    /* By slot - 1, this is the hash of the metadata that was last compared with the settings. */
+    uint64_t compared[OCTO_NODES_MAX];
+    bool to_compare;       /* The log has changed since that comparison. */
     bool log_changed;      /* The kernel may have another configuration. */
     bool changed_ever;     /* The log has had a membership change, so a peer may be removed. */
     bool table_changed;    /* The table may have changed. */
@@ -73,6 +76,8 @@ void server_membership_give(struct octo_server *server, octo_node_id node, const
  * they make obsolete. server_addresses_warn logs the replaced addresses of a node in settings. */
 void server_addresses_follow(struct octo_server *server);
 void server_addresses_warn(const struct octo_server *server, const struct octo_shim_node *listed);
+/* server_addresses_compare logs the listed addresses that the log lacks, if the node is ready. */
+void server_addresses_compare(struct octo_server *server);
 /* server_addresses_vet notes the peers that are connected while this node is up to date. */
 void server_addresses_vet(struct octo_server *server);
 

@@ -206,6 +206,21 @@ class TcpMoves(Moves):
         cluster.start(4)
         self.sees(4, 3, self.address(3, 3))
 
+    def test_only_the_addresses_that_the_log_lacks_get_a_warning(self):
+        cluster = self.begin()
+        clients = f"127.0.0.1:{cluster.ports[3]}"
+        self.answers("node 3 is at ", 1, "move", 3, self.address(3), clients)
+        self.edit(2, self.address(2), self.address(2, 3))
+        self.move(1, 2, 3)
+        cluster.restart(2)
+        self.edit(1, clients, f"127.0.0.3:{cluster.ports[3]}")
+        cluster.restart(1)
+        self.logs(1, f'warning address-unrecorded node=3 listed="127.0.0.3:{cluster.ports[3]}" logged="{clients}" '
+                     f".*'clients'.* octoctl members DIR move")
+        for node in (1, 2, 3):
+            cluster.insist(node, "SET", "k", node)
+        self.assertEqual([cluster.log(node).count("address-unrecorded") for node in (1, 2, 3)], [1, 0, 0])
+
     def test_refusals_and_reloads(self):
         cluster = self.begin()
         self.assertEqual(self.answers("node 2 has that address", 1, "move", 3, self.address(2)).returncode, 1)
