@@ -124,15 +124,15 @@ static bool newcomer_admit(struct octo_server *server, struct admin_connection *
 }
 
 /* The log does not describe the initial members until the first change. A member whose address is
- * too long for the log stays known through the settings alone. An address from `dial` stays out, or
- * the move that follows it would not replace the one in the settings. */
+ * too long for the log stays known through the settings alone. An address from `dial` or from an
+ * introduced move stays out, or the move that follows would not replace the one in the settings. */
 static void known_fill(const struct octo_peer_table *table, const struct octo_members *members,
                        struct octo_member known[OCTO_NODES_MAX])
 {
     for (uint32_t i = 0; i < OCTO_NODES_MAX; i++) {
         struct octo_shim_node node = table->nodes[i];
-        if (table->moves[i].given_to != 0)
-            node.address = table->moves[i].address;
+        node.address = table->moves[i].address;
+        node.client_address = table->moves[i].client_address;
         known[i].about_size = 0;
         if (!octo_peer_table_has(table, members->items[i].id) ||
             octo_about_encode(&node, &known[i]))

@@ -271,8 +271,8 @@ Test(server, the_first_change_records_the_addresses_that_fit)
     server->setup.kernel_step = addresses_keep;
     server_membership_follow_log(server);
     for (size_t i = 0; i < ROWS(rows); i++) {
-        server->membership.table.nodes[0].address = rows[i][0];
-        server->membership.table.nodes[0].client_address = rows[i][1];
+        server->membership.table.moves[0].address = rows[i][0];
+        server->membership.table.moves[0].client_address = rows[i][1];
         admin_change_begin(server, &connection);
         cr_assert_str_eq(text, rows[i][2], "row %zu", i);
     }
