@@ -223,6 +223,7 @@ sim_sources = elf_sources + files(
   'octo/server/operator/metrics.c',
   'octo/server/operator/mistakes.c',
   'octo/server/operator/moves.c',
+  'octo/server/operator/reloads.c',
   'octo/server/operator/operator.c',
   'octo/server/operator/peers.c',
   'octo/server/operator/procedures.c',

@@ -269,11 +269,11 @@ static void draw_own_workloads(struct octo_world *world)
         (void)feature_drawn(world, FEATURE_DIALOGS, 3, &bits);
         return;
     }
-    if (feature_drawn(world, FEATURE_EARLY_TIMERS, 2, &bits))
+    if (feature_drawn(world, FEATURE_EARLY_TIMERS, 3, &bits))
         replicas->early_timer_every = bits % 8 == 0 ? 1 : 4;
-    if (feature_drawn(world, FEATURE_SHIPMENTS, 4, &bits))
+    if (feature_drawn(world, FEATURE_SHIPMENTS, 6, &bits))
         replicas->shipments = 8 + (uint32_t)octo_range(bits, 24);
-    if (feature_drawn(world, FEATURE_NODE_REQUESTS, 4, &bits))
+    if (feature_drawn(world, FEATURE_NODE_REQUESTS, 12, &bits))
         replicas->node_requests = 500 + (uint32_t)octo_range(bits, 1500);
 }
 

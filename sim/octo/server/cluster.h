@@ -97,6 +97,14 @@ void cluster_stop(struct octo_world *world, octo_node_id machine);
 void cluster_kill(struct octo_world *world, octo_node_id machine);
 bool cluster_enabled(const struct octo_world *world, octo_node_id machine);
 
+/* A reload has the password of the settings alone, or as one of two, as in a rotation. */
+enum passwords { PASSWORDS_ONE = 0, PASSWORDS_FIRST, PASSWORDS_SECOND, PASSWORDS_COUNT };
+
+/* cluster_reload sends SIGHUP after a delay, if the machine's present process still runs then. The
+ * process reads the `nodes` of the machine's settings at that time. */
+void cluster_reload(struct octo_world *world, octo_node_id machine, enum passwords passwords,
+                    octo_time_ns delay_ns);
+
 /* cluster_failed returns true if the process of an enabled machine has exited with status 1, and
  * only cluster_start would start it again. */
 bool cluster_failed(const struct octo_world *world, octo_node_id machine);

@@ -217,7 +217,8 @@ struct machine {
     bool failed;          /* Its process has exited for good. The host is `held` for that reason. */
     octo_time_ns down_ns; /* Whoever has stopped the process starts it again after this time. */
     octo_time_ns disk_since; /* The operator last emptied the directory at this time. */
-    struct timer ordered, terminated, opened, listened, called, displaced;
+    struct timer ordered, terminated, opened, listened, called, displaced, reloaded;
+    enum passwords passwords; /* The next reload has these. */
 };
 
 struct server_engine {

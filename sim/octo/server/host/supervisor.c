@@ -90,6 +90,35 @@ static void on_terminated(struct octo_world *world, void *context)
     terminate(machine);
 }
 
+static void on_reloaded(struct octo_world *world, void *context)
+{
+    static const char other[] = "rotated";
+    struct machine *const machine = context;
+    struct octo_shim_options options = machine->process.settings.options;
+    struct octo_server_event event = {.kind = OCTO_SERVER_RELOAD, .reload = &options};
+
+    if (machine_defers(machine, &machine->reloaded))
+        return;
+    options.nodes = machine->settings.nodes;
+    options.node_count = machine->settings.options.node_count;
+    if (options.password != NULL && machine->passwords != PASSWORDS_ONE) {
+        const bool first = machine->passwords == PASSWORDS_FIRST;
+        options.second_password = first ? other : options.password;
+        options.password = first ? options.password : other;
+    }
+    text_request(world, machine->id, "operator", "reloads the settings");
+    process_deliver(machine, &event);
+}
+
+void cluster_reload(struct octo_world *world, octo_node_id machine, enum passwords passwords,
+                    octo_time_ns delay_ns)
+{
+    if (cluster_server(world, machine) == NULL)
+        return;
+    machine_of(world, machine)->passwords = passwords;
+    timer_set(world, &machine_of(world, machine)->reloaded, world->now + delay_ns);
+}
+
 /* ---- The operator's orders ------------------------------------------------------------------- */
 
 static void on_ordered(struct octo_world *world, void *context)
@@ -162,6 +191,7 @@ void supervisor_create(struct machine *machine)
 {
     timer_init(&machine->ordered, on_ordered, machine, 0x400u + machine->id);
     timer_init(&machine->terminated, on_terminated, machine, 0x500u + machine->id);
+    timer_init(&machine->reloaded, on_reloaded, machine, 0xa00u + machine->id);
 }
 
 /* In the default mix, a node that may lose data sometimes comes back without its log files. */
@@ -201,6 +231,7 @@ void supervisor_stop(struct octo_world *world, octo_node_id id, bool power_loss)
     struct machine *const machine = machine_of(world, id);
 
     timer_set(world, &machine->terminated, OCTO_NEVER);
+    timer_set(world, &machine->reloaded, OCTO_NEVER);
     process_end(machine, power_loss);
 }
 

@@ -108,7 +108,7 @@ bool change_shown(struct octo_world *world, const struct command *command,
         return newcomer_find(world, &command->newcomer, members) != 0;
     if (command->verb == VERB_MOVE)
         return slot != 0 &&
-               member_has(world, &members->items[octo_slot(command->id) - 1], &command->newcomer);
+               member_is_at(world, &members->items[octo_slot(command->id) - 1], &command->newcomer);
     if (command->verb == VERB_PROMOTE)
         return (slot & members->voters) != 0;
     if (command->verb == VERB_DEMOTE)
@@ -118,7 +118,7 @@ bool change_shown(struct octo_world *world, const struct command *command,
 }
 
 /* After the first change, the log holds the addresses and keys of all members, and no two of them
- * are equal. */
+ * are equal. A member may have moved on before a forwarded command gets its answer. */
 static void metadata_judge(struct octo_world *world, const struct request *request,
                            const struct octo_members *members, octo_node_id added)
 {
@@ -127,7 +127,9 @@ static void metadata_judge(struct octo_world *world, const struct request *reque
     for (uint32_t i = 0; i < OCTO_NODES_MAX; i++) {
         const struct octo_member *member = &members->items[i];
         const octo_node_id machine = octo_oracles_node(operator_oracles(world), member->id);
-        if (machine != 0 && !member_is(world, member, machine))
+        const bool moved_on = (operator_of(world)->moved >> machine & 1) != 0 &&
+                              members->index < operator_members(world)->index;
+        if (machine != 0 && !(moved_on ? member_has_key : member_is)(world, member, machine))
             request_fail(world, request,
                          "commits a membership without the key and address of " SAY_NODE, machine);
     }

@@ -139,13 +139,19 @@ static bool about_has_client_address(const struct octo_member *member,
            memcmp(member->about + end + 1, node->client_address, member->about_size - end - 1) == 0;
 }
 
-bool member_has(struct octo_world *world, const struct octo_member *member,
-                const struct newcomer *newcomer)
+bool member_has_key(struct octo_world *world, const struct octo_member *member,
+                    octo_node_id machine)
 {
-    const struct octo_shim_node node =
-        cluster_node(world, 0, newcomer->address_of, newcomer->key_of);
+    const struct newcomer own = newcomer_of(world, machine);
 
-    return about_has_key(member, &node) && about_has_address(member, &node);
+    for (uint32_t keys = operator_of(world)->former_keys[machine] | 1u << own.key_of; keys != 0;
+         keys &= keys - 1) {
+        const struct octo_shim_node node =
+            cluster_node(world, 0, own.address_of, (uint8_t)__builtin_ctz(keys));
+        if (about_has_key(member, &node))
+            return true;
+    }
+    return false;
 }
 
 bool member_is_at(struct octo_world *world, const struct octo_member *member,
@@ -160,12 +166,11 @@ bool member_is_at(struct octo_world *world, const struct octo_member *member,
 bool member_is(struct octo_world *world, const struct octo_member *member, octo_node_id machine)
 {
     const struct newcomer own = newcomer_of(world, machine);
-    const struct octo_shim_node node = cluster_node(world, 0, own.address_of, own.key_of);
 
-    return member_has(world, member, &own) ||
-           (machine_astray(world, machine) && about_has_key(member, &node)) ||
-           (machine == machine_moving(world) &&
-            member_has(world, member, &operator_of(world)->procedure.newcomer));
+    return member_has_key(world, member, machine) &&
+           (member_is_at(world, member, &own) || machine_astray(world, machine) ||
+            (machine == machine_moving(world) &&
+             member_is_at(world, member, &operator_of(world)->procedure.newcomer)));
 }
 
 octo_node_id newcomer_find(struct octo_world *world, const struct newcomer *newcomer,
@@ -227,6 +232,7 @@ void machine_list(struct octo_world *world, octo_node_id machine, uint32_t other
 {
     struct machine_settings *settings = cluster_settings(world, machine);
 
+    others |= operator_of(world)->rotated & machines_members(world);
     settings->options.node_count = 0;
     for (octo_node_id other = 1; other <= world->options.node_count; other++) {
         if (other != machine && (others >> other & 1) == 0)
@@ -251,7 +257,8 @@ const char *machine_address(struct octo_world *world, octo_node_id machine, octo
     return cluster_node(world, 0, about.address_of, about.key_of).address;
 }
 
-/* Makes a machine list the others by name if the log has numeric addresses, and the reverse. */
+/* Makes a machine list the others by name if the log has numeric addresses, and the reverse. The
+ * manual allows no alias for a member that has moved too often. */
 static void aliases_use(struct octo_world *world, octo_node_id machine)
 {
     struct machine_settings *settings = cluster_settings(world, machine);
@@ -261,7 +268,7 @@ static void aliases_use(struct octo_world *world, octo_node_id machine)
     for (uint32_t i = 0; i < settings->options.node_count; i++) {
         struct octo_shim_node *node = &settings->nodes[i];
         const octo_node_id other = octo_oracles_node(operator_oracles(world), node->id);
-        if (other == machine)
+        if (other == machine || (state->wandered >> other & 1) != 0)
             continue;
         (void)snprintf(state->aliases[other], OPERATOR_ALIAS_BYTES, "%s%.10s",
                        node->address[0] == 'n' ? "10.0.0" : "node", strrchr(node->address, '.'));
@@ -313,6 +320,7 @@ void machine_join(struct octo_world *world, octo_node_id machine, octo_node_id i
     settings->founders = 0;
     settings->address_of = newcomer->address_of;
     settings->key_of = newcomer->key_of;
+    operator_of(world)->former_keys[machine] = 0;
     machine_list(world, machine,
                  operator_bits(bits, CHOICE_LISTS_ALL) % 4 == 0 ? members : 1u << contact);
     if (operator_bits(bits, CHOICE_ALIASES) % 4 == 0)

@@ -80,7 +80,8 @@ static struct command mistake_command(struct octo_world *world, enum mistake mis
         command.verb = VERB_ADD;
         command.newcomer = newcomer_absent(world);
     }
-    if (mistake == MISTAKE_DUPLICATE && form % 2 == 0) {
+    /* A leader that has yet to reload cannot know that a new key is a member's. */
+    if (mistake == MISTAKE_DUPLICATE && form % 2 == 0 && !operator_of(world)->reloads) {
         command.newcomer.key_of = newcomer_of(world, other).key_of;
     } else if (mistake == MISTAKE_DUPLICATE) {
         command.newcomer.address_of = newcomer_of(world, other).address_of;

@@ -4,11 +4,14 @@
 #include "sim/octo/server/clients/old_computer.h"
 #include "sim/octo/server/operator/operator.h"
 
+#include <stdlib.h>
+
 #define MOVE_PPM       600000u /* This is the share of the restarts. */
 #define FIRST_PPM      200000u /* This is the share of the idle windows. */
 #define ADDRESS_LAST   31u     /* Absent members have the higher ones. */
 #define MOVES_MAX      8u
-/* Only so many of a run's moves are continued, so that the log remembers all replaced addresses. */
+/* Only so many of a run's moves are continued, so that the unused addresses suffice. Until then,
+ * the log has space for all replaced addresses. */
 #define CONTINUED_MAX  2u
 #define WRONG_TIMEOUTS 4u /* The operator tries a wrong move for so many election timeouts. */
 
@@ -21,7 +24,20 @@ static void move_begin(struct octo_world *world, struct procedure *procedure, oc
     procedure->newcomer.key_of = newcomer_of(world, machine).key_of;
     procedure->moving = machine;
     operator_of(world)->moved |= 1u << machine;
-    operator_of(world)->moves++;
+    if (++operator_of(world)->moves > CONTINUED_MAX)
+        operator_of(world)->wandered |= operator_of(world)->moved;
+}
+
+/* Returns the address for the run's next move, or 0 if a machine has it. */
+static uint8_t address_unused(struct octo_world *world)
+{
+    const uint8_t address = (uint8_t)(ADDRESS_LAST - operator_of(world)->moves);
+
+    for (octo_node_id other = 1; other <= world->options.node_count; other++) {
+        if (newcomer_of(world, other).address_of == address)
+            return 0;
+    }
+    return address;
 }
 
 void move_first_decide(struct octo_world *world, uint64_t window)
@@ -48,15 +64,11 @@ bool move_decide(struct octo_world *world, struct procedure *procedure, octo_nod
     const struct operator_state *state = operator_of(world);
     const struct octo_key key = {
         .purpose = OCTO_DECIDE_OPERATOR, .detail = DECIDE_MOVES, .identity = {procedure->window}};
-    const uint8_t address = (uint8_t)(ADDRESS_LAST - state->moves);
+    const uint8_t address = address_unused(world);
     uint64_t bits;
 
-    for (octo_node_id other = 1; other <= world->options.node_count; other++) {
-        if (newcomer_of(world, other).address_of == address)
-            return false;
-    }
-    if (machine == 0 || !churn_usual(&world->options) || world->permanent.drawn ||
-        state->use_aliases != 0 || state->moves == MOVES_MAX ||
+    if (machine == 0 || address == 0 || !churn_usual(&world->options) || world->permanent.drawn ||
+        state->use_aliases != 0 || state->moves >= MOVES_MAX ||
         !machines_survive(world, 0, 0, 1u << machine) ||
         !world_chance(world, &key, MOVE_PPM, false, &bits))
         return false;
@@ -66,18 +78,20 @@ bool move_decide(struct octo_world *world, struct procedure *procedure, octo_nod
     return true;
 }
 
+/* A restore finds a member's machine by the key in the backup. */
 static bool may_restore(const struct octo_world *world)
 {
-    return replicas_recover(world) && !replicas_of(world)->rollout.on;
+    return replicas_recover(world) && !replicas_of(world)->rollout.on &&
+           operator_of(world)->rotated == 0;
 }
 
 bool move_continues(struct octo_world *world, const struct procedure *procedure,
                     enum operator_decision how)
 {
-    static const uint32_t ppm[] = {[DECIDE_MOVES_AGAIN] = 400000,
-                                   [DECIDE_OLD_COMPUTER] = 500000,
-                                   [DECIDE_WRONG_ADDRESS] = 400000,
-                                   [DECIDE_RESTORES_MOVE] = 250000};
+    static const uint32_t ppm[] = {[DECIDE_MOVES_AGAIN] = 400000,   [DECIDE_OLD_COMPUTER] = 500000,
+                                   [DECIDE_WRONG_ADDRESS] = 400000, [DECIDE_RESTORES_MOVE] = 250000,
+                                   [DECIDE_MOVES_OFTEN] = 250000,   [DECIDE_MOVES_ON] = 600000,
+                                   [DECIDE_UNRECORDED] = 300000};
     const struct octo_key key = {
         .purpose = OCTO_DECIDE_OPERATOR, .detail = (uint8_t)how, .identity = {procedure->window}};
     uint64_t bits;
@@ -145,6 +159,52 @@ static enum progress move_again(struct octo_world *world, struct procedure *proc
         return PROGRESS_ABANDONED;
     operator_of(world)->returned |= 1u << machine;
     move_begin(world, procedure, machine, procedure->vacated);
+    return PROGRESS_DONE;
+}
+
+/* Both addresses change, which fills the record of moves soonest. */
+static enum progress move_on(struct octo_world *world, struct procedure *procedure,
+                             octo_node_id machine)
+{
+    const uint8_t address = address_unused(world);
+
+    if (address == 0 || !machines_survive(world, 0, 0, 1u << machine))
+        return PROGRESS_ABANDONED;
+    procedure->newcomer.without_client_address = false;
+    move_begin(world, procedure, machine, address);
+    return PROGRESS_DONE;
+}
+
+/* All machines are stopped. The operator gives one another address, and forgets the command. */
+static enum progress readdress(struct octo_world *world, struct procedure *procedure,
+                               octo_node_id machine)
+{
+    const uint32_t members = machines_members(world);
+    const uint8_t address = address_unused(world);
+
+    if (address == 0)
+        return PROGRESS_ABANDONED;
+    text_request(world, machine, "operator", "changes the node's address in all settings");
+    move_begin(world, procedure, machine, address);
+    procedure->moving = 0;
+    operator_of(world)->astray |= 1u << machine;
+    settings_move(world, machine, address);
+    for (uint32_t set = members; set != 0; set &= set - 1)
+        machine_list(world, (octo_node_id)__builtin_ctz(set), members);
+    return PROGRESS_DONE;
+}
+
+/* The operator notices the mistake only through a warning. Each member owes one. */
+static enum progress warning_await(struct octo_world *world, octo_node_id machine)
+{
+    const uint32_t slot = octo_slot(replicas_of(world)->ids[machine]);
+
+    for (uint32_t set = machines_members(world); set != 0; set &= set - 1) {
+        const octo_node_id other = (octo_node_id)__builtin_ctz(set);
+        if ((operator_of(world)->processes[other].unrecorded >> slot & 1) == 0 &&
+            !host_excused(world, other))
+            return PROGRESS_WAITS;
+    }
     return PROGRESS_DONE;
 }
 
@@ -272,6 +332,12 @@ enum progress move_step_run(struct octo_world *world, struct procedure *procedur
         return move(world, procedure, step.machine);
     if (step.kind == STEP_MOVE_AGAIN)
         return move_again(world, procedure, step.machine);
+    if (step.kind == STEP_MOVE_ON)
+        return move_on(world, procedure, step.machine);
+    if (step.kind == STEP_READDRESS)
+        return readdress(world, procedure, step.machine);
+    if (step.kind == STEP_AWAIT_WARNING)
+        return warning_await(world, step.machine);
     if (step.kind == STEP_MOVE_WRONGLY)
         return move_wrongly(world, procedure, step.machine);
     if (step.kind == STEP_REACH)
@@ -307,6 +373,18 @@ void moves_restored(struct octo_world *world, const struct procedure *procedure)
 }
 
 /* ---- Judging --------------------------------------------------------------------------------- */
+
+/* A member that has moved before has the warning in the line about that move. */
+void unrecorded_note(struct octo_world *world, octo_node_id machine,
+                     const struct octo_server_effect *effect)
+{
+    if (effect->log.level != OCTO_SHIM_WARNING ||
+        (strcmp(effect->log.event, "address-unrecorded") != 0 &&
+         strcmp(effect->log.event, "node-moved") != 0))
+        return;
+    const octo_node_id id = (octo_node_id)strtoul(effect->log.fields + strlen("node="), NULL, 10);
+    operator_of(world)->processes[machine].unrecorded |= 1u << octo_slot(id);
+}
 
 void dial_judge(struct octo_world *world, const struct request *request)
 {
@@ -363,5 +441,5 @@ bool operator_restores_moves(const struct octo_world *world, bool *relists)
 
 uint32_t operator_moved(const struct octo_world *world)
 {
-    return operator_of(world) != NULL ? operator_of(world)->moved : 0;
+    return operator_of(world) != NULL ? operator_of(world)->moved | operator_of(world)->rotated : 0;
 }

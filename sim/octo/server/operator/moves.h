@@ -1,4 +1,5 @@
-/* The moves of members, and what their steps need of steps.c. Private to the operator. */
+/* The moves of members and the rotations of their keys, and what their steps need of steps.c.
+ * Private to the operator. */
 #ifndef OCTO_SIM_OCTO_SERVER_OPERATOR_MOVES_H
 #define OCTO_SIM_OCTO_SERVER_OPERATOR_MOVES_H
 
@@ -24,6 +25,22 @@ static inline bool step_succeeded(const struct procedure *procedure)
     return procedure->answered && procedure->answer.ok;
 }
 
+/* ---- procedures.c ---------------------------------------------------------------------------- */
+
+/* rotation_plan lists the steps that give one member another key, if the cluster allows that. */
+void rotation_plan(struct octo_world *world, struct procedure *procedure);
+
+/* ---- reloads.c ------------------------------------------------------------------------------- */
+
+/* reloads_create decides whether the run has reloads. If so, reloads_decide may make a member
+ * reload in a window, and may begin a rotation if no procedure runs. */
+void reloads_create(struct octo_world *world);
+void reloads_decide(struct octo_world *world, uint64_t window);
+
+/* These run STEP_REKEY and STEP_AWAIT_REJECTION. */
+enum progress rekey(struct octo_world *world, struct procedure *procedure, octo_node_id machine);
+enum progress rejection_await(struct octo_world *world, octo_node_id machine);
+
 /* ---- moves.c --------------------------------------------------------------------------------- */
 
 /* move_first_decide may begin a run's first move. The restarts alone would make moves too rare. */
@@ -42,6 +59,10 @@ enum progress move_step_run(struct octo_world *world, struct procedure *procedur
 /* moves_restored finds the members whose address in a restored log is wrong. */
 void moves_restored(struct octo_world *world, const struct procedure *procedure);
 
+/* unrecorded_note observes the effect LOG. */
+void unrecorded_note(struct octo_world *world, octo_node_id machine,
+                     const struct octo_server_effect *effect);
+
 /* dial_judge judges the answer to "dial". */
 void dial_judge(struct octo_world *world, const struct request *request);
 
@@ -51,7 +72,7 @@ void dial_judge(struct octo_world *world, const struct request *request);
 bool move_obsoletes(struct octo_world *world, octo_node_id machine, const char *address);
 bool move_misleads(struct octo_world *world, octo_node_id machine, octo_node_id other);
 
-/* machine_moving returns the machine that is moving, or 0. */
+/* machine_moving returns the machine that is changing its address or its key, or 0. */
 static inline octo_node_id machine_moving(const struct octo_world *world)
 {
     const struct procedure *procedure = &operator_of(world)->procedure;

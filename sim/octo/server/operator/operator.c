@@ -234,6 +234,7 @@ static void on_window(struct octo_world *world, void *context)
         if (!procedure_runs(&state->procedure) && rollout_due(world))
             procedure_begin(world, OCTO_FAULT_OPERATOR_RESTART, window,
                             replicas_of(world)->rollout.bits);
+        reloads_decide(world, window);
         if (!procedure_runs(&state->procedure))
             procedure_decide(world, window);
         if (!procedure_runs(&state->procedure))
@@ -374,6 +375,7 @@ bool operator_create(struct octo_world *world)
     cluster_observe(world, &requests_observer);
     trust_create(world);
     links_create(world);
+    reloads_create(world);
     if (state->active)
         window_schedule(world, 1);
     if (feature_on(world, FEATURE_STRICT)) /* That phase sends commands. */

@@ -47,7 +47,8 @@ bool operator_delays_stop(const struct octo_world *world, octo_node_id machine);
  * own settings or log. Other pairs can connect only after a third node has introduced them. */
 bool operator_acquainted(struct octo_world *world, octo_node_id a, octo_node_id b);
 
-/* operator_moved returns the machines that have begun to move to another address in this run. */
+/* operator_moved returns the machines that have begun to change their address or key in this run.
+ */
 uint32_t operator_moved(const struct octo_world *world);
 
 /* operator_restores_moves returns true if the present restore may keep cluster-id although members

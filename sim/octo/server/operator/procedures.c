@@ -3,6 +3,7 @@
 #include "sim/octo/server/operator/moves.h"
 
 #define CAREFUL_PPM 750000u
+#define OFTEN_MOVES 9u /* These follow the first move. */
 
 enum {
     CHOICE_MACHINE = 100,
@@ -24,6 +25,7 @@ enum {
     CHOICE_GROWS,
     CHOICE_PEER,
     CHOICE_SITE,
+    CHOICE_RESTARTS, /* This and the following ones are for the moves of one member. */
 };
 
 static void step(struct procedure *procedure, enum step_kind kind, octo_node_id machine)
@@ -280,12 +282,13 @@ static void old_computer_plan(struct octo_world *world, struct procedure *proced
 }
 
 /* The existing connections hide the mistake until the nodes restart. No leader is elected then. */
-static void wrong_addresses_plan(const struct octo_world *world, struct procedure *procedure)
+static void wrong_addresses_plan(struct octo_world *world, struct procedure *procedure)
 {
     uint32_t voters = machines_voters(world);
+    octo_node_id machine = 0;
 
     for (uint32_t left = host_count(voters) / 2 + 1; left > 0; left--) {
-        const octo_node_id machine = pick(procedure, CHOICE_EACH + left, voters);
+        machine = pick(procedure, CHOICE_EACH + left, voters);
         step(procedure, STEP_MOVE_WRONGLY, machine);
         voters &= ~(1u << machine);
     }
@@ -293,6 +296,38 @@ static void wrong_addresses_plan(const struct octo_world *world, struct procedur
     step(procedure, STEP_START_ALL, 0);
     step(procedure, STEP_CORRECT, 0);
     procedure->dials = true;
+    if (move_continues(world, procedure, DECIDE_MOVES_ON)) {
+        step(procedure, STEP_MOVE_ON, machine);
+        relocation_plan(procedure, machine);
+    }
+}
+
+/* The member restarts at only some of its addresses, which keeps such a history short. The
+ * settings of a peer get one from the middle, which the record drops. The others keep the first. */
+static void frequent_moves_plan(struct procedure *procedure, octo_node_id machine,
+                                octo_node_id peer)
+{
+    for (uint32_t left = OFTEN_MOVES; left > 0; left--) {
+        if (left == OFTEN_MOVES * 2 / 3)
+            step(procedure, STEP_RELIST, peer);
+        step(procedure, STEP_MOVE_ON, machine);
+        if (left == 1 || one_in(procedure, CHOICE_RESTARTS + left, 8))
+            relocation_plan(procedure, machine);
+        else
+            step(procedure, STEP_MOVE, machine);
+    }
+    step(procedure, STEP_STOP, peer);
+    step(procedure, STEP_START, peer);
+}
+
+/* The cluster works with the new address, but later members would miss it. */
+static void unrecorded_plan(struct procedure *procedure, octo_node_id machine)
+{
+    step(procedure, STEP_STOP_ALL, 0);
+    step(procedure, STEP_READDRESS, machine);
+    step(procedure, STEP_START_ALL, 0);
+    step(procedure, STEP_AWAIT_WARNING, machine);
+    step(procedure, STEP_CORRECT, 0);
 }
 
 /* The backup is older than the move; or the member is restored at its former address; or it stays,
@@ -339,7 +374,25 @@ static void move_plan(struct octo_world *world, struct procedure *procedure)
         const octo_node_id next = one_in(procedure, CHOICE_SITE, 2) ? machine : peer;
         step(procedure, STEP_MOVE_AGAIN, next);
         relocation_plan(procedure, next);
+    } else if (move_continues(world, procedure, DECIDE_MOVES_OFTEN)) {
+        frequent_moves_plan(procedure, machine, peer);
+    } else if (move_continues(world, procedure, DECIDE_UNRECORDED)) {
+        unrecorded_plan(procedure, peer);
     }
+}
+
+/* The others reject the member from their reload until its restart. */
+void rotation_plan(struct octo_world *world, struct procedure *procedure)
+{
+    const octo_node_id machine = pick_or_leader(world, procedure, machines_members(world));
+
+    if (!machines_survive(world, 0, 0, 1u << machine))
+        return;
+    step(procedure, STEP_REKEY, machine);
+    step(procedure, STEP_AWAIT_REJECTION, machine);
+    step(procedure, STEP_STOP, machine);
+    step(procedure, STEP_START, machine);
+    step(procedure, STEP_CATCH_UP, machine);
 }
 
 /* This is the rolling restart of an upgrade. Half of the time it is cut down to one machine. */

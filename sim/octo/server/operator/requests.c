@@ -1,7 +1,7 @@
 /* Carries a command to a server, and its answer back. The operator observes the server from
  * outside, and judges an answer at the moment when the server writes it. */
 #include "server/transport/transport.h"
-#include "sim/octo/server/operator/state.h"
+#include "sim/octo/server/operator/moves.h"
 
 #include <stdio.h>
 
@@ -241,6 +241,8 @@ static void on_emitted(struct octo_world *world, octo_node_id machine,
         stop_began(world, machine);
     if (effect->kind == OCTO_SERVER_PEERS)
         peers_judge(world, machine);
+    if (effect->kind == OCTO_SERVER_LOG)
+        unrecorded_note(world, machine, effect);
     if (effect->kind != OCTO_SERVER_WRITE ||
         octo_connection_port(effect->connection) != OCTO_PORT_ADMIN)
         return;

@@ -17,6 +17,7 @@
  *     trust.c        asks `can-stop --trust-old` while a member is silent
  *     links.c        asks a node that alone connects the voters to go, and judges such answers
  *     moves.c        gives members other addresses, and corrects wrong ones
+ *     reloads.c      reloads settings, and rotates the keys of members
  *     rollout.c      rolls out a new release of the state machine, and judges its version
  *     peers.c        judges the servers' peer tables
  *
@@ -54,6 +55,12 @@ enum operator_decision {
     DECIDE_WRONG_ADDRESS = 17, /* Most voters are then moved to addresses that nobody has. */
     DECIDE_RESTORES_MOVE = 18, /* The cluster is then restored with the same cluster-id. */
     DECIDE_FIRST_MOVE = 19,    /* No procedure has begun in this window, so a move does. */
+    DECIDE_MOVES_OFTEN = 20,   /* The member then moves more often than the log can record. */
+    DECIDE_MOVES_ON = 21,      /* A member whose address was corrected then moves again. */
+    DECIDE_UNRECORDED = 22,    /* Another member then gets an address through the settings alone. */
+    DECIDE_RELOADS = 23,       /* The operator of this run reloads settings, and rotates keys. */
+    DECIDE_RELOAD = 24,        /* A member reloads its settings in this window. */
+    DECIDE_ROTATES = 25,       /* A rotation begins in this window. */
     DECIDE_BRIDGE = 30,        /* A voter that alone connects the others is asked to go. */
     DECIDE_LOST_FILES = 31,    /* A command finds the files of a stopped node damaged or gone. */
 };
@@ -161,12 +168,17 @@ struct request {
     S(DEMOTE, "demote")                                                                            \
     S(MOVE, "move")             /* change its address in the log, and then in its own settings */  \
     S(MOVE_AGAIN, "move again") /* choose the vacated address for its next move */                 \
+    S(MOVE_ON, "move on")       /* choose an unused address for its next move */                   \
+    S(READDRESS, "change the address in all settings")                                             \
+    S(AWAIT_WARNING, "await the warning of the unrecorded address")                                \
     S(MOVE_WRONGLY, "move wrongly")                                                                \
     S(MOVE_BACK, "move back") /* take the stopped machine to the vacated address */                \
     S(REACH, "reach")         /* wait until a member is ready whose address in the log is wrong */ \
     S(CORRECT, "correct the addresses")                                                            \
     S(OLD_BOOTS, "boot the old computer")                                                          \
     S(OLD_ENDS, "await that the old computer is unused")                                           \
+    S(REKEY, "rotate the key") /* write a new key into all settings, and reload the others */      \
+    S(AWAIT_REJECTION, "await that the old key is rejected")                                       \
     S(REMOVE, "remove")                                                                            \
     S(REMOVE_UNSAFELY, "remove unsafely") /* try to remove a voter that the majority needs */      \
     S(FILL, "fill")                       /* add absent members until the cluster refuses one */   \
@@ -217,7 +229,7 @@ struct procedure {
     struct step steps[OPERATOR_STEPS_MAX];
     uint32_t step_count, step;
     struct newcomer newcomer; /* This is for STEP_ADD and STEP_MOVE. */
-    octo_node_id moving;      /* This machine has yet to start at its new address. */
+    octo_node_id moving;      /* This machine has yet to start with its new address or key. */
     uint8_t vacated;          /* The first machine that moves had this address. */
     enum { RESTORE_ANEW = 0, RESTORE_STALE, RESTORE_RELISTED } restore; /* See operator.h. */
     bool only_moves;         /* It has no steps unless a member moves. */
@@ -258,6 +270,7 @@ struct process_watch {
     octo_time_ns hand_over_clock; /* It may ask for the next hand-over at this time, or later. */
     octo_node_id suspect;         /* The peer table has been wrong about this node since a time. */
     octo_time_ns suspect_since;
+    uint32_t unrecorded; /* It has warned that the log lacks the listed address of these slots. */
 };
 
 /* This machine was initialized without --joins, unless it is 0. */
@@ -294,6 +307,12 @@ struct operator_state {
     uint32_t moves;       /* and this counts their moves. */
     uint32_t astray;      /* The log may have a wrong address for these machines. */
     uint32_t returned;    /* These have had an address for the second time. */
+    uint32_t wandered;    /* The log may have lost some replaced addresses of these. */
+    bool reloads;         /* See DECIDE_RELOADS. */
+    uint32_t rotated;     /* These machines have got another key, */
+    uint32_t rotations;   /* and this counts those keys. */
+    /* Bit n is set if the machine's node has had the key with that number, which a log may keep. */
+    uint32_t former_keys[OCTO_SIM_NODES_MAX + 1];
     bool stale_restored;  /* A restore has kept settings with a replaced address. */
     bool active;          /* Some of the operator's kinds are on. */
     bool faults_on;       /* Some other kinds are on. */
@@ -439,8 +458,9 @@ bool machine_overdue(const struct octo_world *world, octo_node_id machine, octo_
 /* machine_stop sends SIGTERM to a machine's process, and keeps the machine down. */
 void machine_stop(struct octo_world *world, octo_node_id machine);
 
-/* machine_list writes the machine itself and the machines `others` into the `nodes` of its
- * settings. machine_address returns the peer address that a machine has to use for another one. */
+/* machine_list writes the machine itself, the machines `others` and the members with a rotated key
+ * into the `nodes` of its settings. machine_address returns the peer address that a machine has to
+ * use for another one. */
 void machine_list(struct octo_world *world, octo_node_id machine, uint32_t others);
 const char *machine_address(struct octo_world *world, octo_node_id machine, octo_node_id other);
 
@@ -468,14 +488,14 @@ octo_node_id newcomer_conflict(struct octo_world *world, const struct newcomer *
 
 /* newcomer_of describes a machine, and member_is returns true if a member's metadata has that
  * machine's key and peer address, or the one to which it is moving, or any if it is astray.
- * member_has compares it with the key and the peer address of a newcomer, and member_is_at only
- * with that address. */
+ * member_has_key compares only the key, which may be a former one. member_is_at compares the
+ * metadata with the peer address of a newcomer. */
 struct newcomer newcomer_of(struct octo_world *world, octo_node_id machine);
 bool member_is(struct octo_world *world, const struct octo_member *member, octo_node_id machine);
 bool member_is_at(struct octo_world *world, const struct octo_member *member,
                   const struct newcomer *newcomer);
-bool member_has(struct octo_world *world, const struct octo_member *member,
-                const struct newcomer *newcomer);
+bool member_has_key(struct octo_world *world, const struct octo_member *member,
+                    octo_node_id machine);
 
 /* member_absent returns an absent member of the committed membership, or 0. */
 octo_node_id member_absent(const struct octo_world *world);

@@ -378,6 +378,9 @@ static enum progress step_run(struct octo_world *world, struct procedure *proced
         return change(world, procedure, VERB_REMOVE, machine);
     case STEP_MOVE:
     case STEP_MOVE_AGAIN:
+    case STEP_MOVE_ON:
+    case STEP_READDRESS:
+    case STEP_AWAIT_WARNING:
     case STEP_MOVE_WRONGLY:
     case STEP_MOVE_BACK:
     case STEP_REACH:
@@ -385,6 +388,10 @@ static enum progress step_run(struct octo_world *world, struct procedure *proced
     case STEP_OLD_BOOTS:
     case STEP_OLD_ENDS:
         return move_step_run(world, procedure, (struct step){kind, machine});
+    case STEP_REKEY:
+        return rekey(world, procedure, machine);
+    case STEP_AWAIT_REJECTION:
+        return rejection_await(world, machine);
     case STEP_REMOVE_UNSAFELY:
         return ask_once(
             world, procedure,
