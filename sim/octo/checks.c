@@ -1,5 +1,6 @@
 /* These are the checks that the world asks of Octo's engines. Most of them call the oracles. */
 #include "oracle/raft/raft.h"
+#include "oracle/verdict/verdict.h"
 #include "sim/octo/server/cluster.h"
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/strict/strict.h"
@@ -176,7 +177,9 @@ static bool check_end(struct octo_world *world, bool rests)
     probes(world, counts);
     return latency_judge(world, counts) &&
            octo_oracles_finish(replicas->oracles, world->events, nodes, &replicas->images) &&
-           repairs_explained(world) && rules_kept(world);
+           repairs_explained(world) && rules_kept(world) &&
+           /* Oracles that disagree have stopped. Checks that ask them would blame the nodes. */
+           !verdict_is_internal_error(verdict(world));
 }
 
 static void healing_began(struct octo_world *world)

@@ -47,6 +47,13 @@ class Disagreement(FolderCase):
             "".join(f'op by=c0 time={time}ms command="del key0"\n' for time in (1000, 1200, 1400)))
         self.assertIn(" 2.0 s of virtual time", self.disagrees("log", "--replay", "crash.plan"))
 
+    def test_a_run_ends_at_the_check_that_shows_it(self) -> None:
+        """After a fault-free interval, the operator's checks would ask oracles that have stopped."""
+        (self.home / "admin.yaml").write_text(
+            "name: admin\nhost: server\nnodes: 3\noperations: 60\nmix: none\n"
+            "faults:\n  operator-transfer: on\n  operator-snapshot: on\nschedule:\n  lull: 20%\n")
+        self.assertIn("3 undecided", self.disagrees("log", "--scenario", "admin.yaml", "--seeds", "1..3"))
+
 
 if __name__ == "__main__":
     unittest.main()
