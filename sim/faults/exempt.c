@@ -235,6 +235,8 @@ struct case_counts cases_so_far(const struct octo_world *world)
 
     if (world->engine->checks->cases != NULL)
         world->engine->checks->cases(world, &counts);
+    if (counts.judged[CHECK_EXERCISED] + counts.not_judged[CHECK_EXERCISED] != 0)
+        counts.relied_on |= 1ull << CHECK_EXERCISED;
     cases_add(&counts, OCTO_PROPERTY_AVAILABILITY, world->availability.counts.requests);
     cases_add(&counts, OCTO_PROPERTY_NON_VACUOUS, 0);
     for (enum octo_property i = 1; i < OCTO_PROPERTY_COUNT; i++) {

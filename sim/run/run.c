@@ -11,6 +11,7 @@
 #include "sim/run/stale.h"
 #include "sim/world/inspector.h"
 #include "sim/world/survey.h"
+#include "sim/world/vacuous.h"
 
 static void hooks_remove(struct run *run)
 {
@@ -41,11 +42,14 @@ bool run_open(struct run *run, const struct run_request *request)
     octo_plan_record(request->recording);
     run->world = world_create(block->base, block->size, engine_of(options), options, plan,
                               request->machine, &hooks);
-    if (run->world == NULL)
+    if (run->world == NULL) {
         run_close(run);
-    else if (run->request.watch != NULL)
+        return false;
+    }
+    vacuous_leave_to_search(run->world);
+    if (run->request.watch != NULL)
         octo_world_watch(run->world, run->request.watch);
-    return run->world != NULL;
+    return true;
 }
 
 static void known_look_up(const struct run_request *request, struct run_result *result)

@@ -191,10 +191,15 @@ bool vacuous_required_missing(const struct octo_world *world)
 
 /* Users' scenarios, engines and programs are promised a verdict on each run. Only Octo's own
  * engines have check_coverage. */
+void vacuous_leave_to_search(struct octo_world *world)
+{
+    if (scenario_entry_of(&world->options) == NULL && world->engine->checks->check_coverage != NULL)
+        check_relied_on(world, CHECK_EXERCISED);
+}
+
 static bool each_run_judged(const struct octo_world *world)
 {
-    return scenario_entry_of(&world->options) != NULL ||
-           world->engine->checks->check_coverage == NULL;
+    return (cases_of(world)->relied_on >> CHECK_EXERCISED & 1) == 0;
 }
 
 /* A run is one case of the check `exercised`, however often this is called. */
@@ -202,7 +207,6 @@ static void exercised_count(struct octo_world *world, bool missed)
 {
     struct case_counts *const cases = cases_of(world);
 
-    check_relied_on(world, CHECK_EXERCISED);
     cases->not_judged[CHECK_EXERCISED] |= missed;
     cases->judged[CHECK_EXERCISED] = cases->not_judged[CHECK_EXERCISED] == 0;
 }

@@ -18,6 +18,10 @@ static inline bool vacuous_fault_due(const struct octo_world *world, enum octo_f
 /* Whether any requirement of the scenario is still unmet. */
 bool vacuous_required_missing(const struct octo_world *world);
 
+/* vacuous_leave_to_search is for a creator of a world that reports its cases. The callers of
+ * octo_world_create cannot see those, so a missed event fails each of their runs. */
+void vacuous_leave_to_search(struct octo_world *world);
+
 /* vacuous_miss_fails is for a run that has missed an event which it should reach. It returns true
  * if that fails the run, as in a user's scenario. Otherwise the check `exercised` counts the run,
  * and a search judges the share of those. `what` is a static name of the event, or NULL. */

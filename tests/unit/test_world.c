@@ -50,6 +50,26 @@ Test(world, refuses_options_out_of_range_and_blocks_too_small)
     cr_assert_null(octo_world_create(block, size, &options, &octo_machine_kv));
 }
 
+/* Such a caller has only the verdict, and no search that would count the runs that miss. */
+Test(world, a_run_that_misses_a_required_event_is_vacuous)
+{
+    for (uint32_t required = 0; required <= 1; required++) {
+        struct octo_sim_options options = small(1, 3, OCTO_SIM_FAULTS_NONE);
+        struct octo_sim_result result;
+        size_t size;
+
+        options.host = OCTO_SIM_HOST_KERNEL;
+        options.tuning.required_marks[OCTO_MARK_TOPIC_REPAIRED] = required;
+        void *const block = block_map(&options, &size);
+        struct octo_world *const world = world_make(block, size, &options);
+        octo_world_run(world, UINT64_MAX);
+        octo_world_result(world, &result);
+        cr_assert_eq(result.verdict.property,
+                     required != 0 ? OCTO_PROPERTY_NON_VACUOUS : OCTO_PROPERTY_NONE);
+        octo_world_destroy(world);
+    }
+}
+
 static void check_function_of_options(enum octo_sim_host host)
 {
     static const uint32_t nodes[] = {1, 3, 5, 7};
