@@ -423,6 +423,10 @@ class Files(FolderCase):
         done = sim(*words, "--seeds", "1..10")
         self.assertEqual(done.returncode, 1)
         self.assertIn("non-vacuous: 10 of 10 runs", done.stdout)
+        self.assertRegex(done.stdout, r"first seed 1 \(of '(snapshot-saved|segment-recycled)'\)")
+        done = sim(*words, "--seeds", "3..4")
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertIn("2 of 2 runs exercised too little, first seed 3", done.stdout)
         run = run_json("--scenario", ROOT / "scenarios/stress-calm.yaml", "--ops", 5, "--seed", 1)
         self.assertEqual(run["property"], "non-vacuous")
 

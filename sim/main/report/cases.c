@@ -26,11 +26,17 @@ double sim_cases_percent(struct sim_cases cases)
     return cases.exempted == 0 ? 0 : 100 * exempted / (exempted + (double)cases.judged);
 }
 
+bool sim_cases_often_missed(struct sim_cases exercised)
+{
+    return exercised.not_judged != 0 &&
+           exercised.not_judged * VACUOUS_ONE_IN >= exercised.not_judged + exercised.judged;
+}
+
 bool sim_cases_vacuous(struct sim_cases exercised, char *why, size_t why_bytes)
 {
     const uint64_t vacuous = exercised.not_judged, runs = vacuous + exercised.judged;
 
-    if (vacuous < VACUOUS_RUNS_LEAST || vacuous * VACUOUS_ONE_IN < runs)
+    if (vacuous < VACUOUS_RUNS_LEAST || !sim_cases_often_missed(exercised))
         return false;
     (void)snprintf(why, why_bytes,
                    "non-vacuous: %" PRIu64 " of %" PRIu64

@@ -19,6 +19,8 @@ double sim_cases_percent(struct sim_cases cases);
 /* sim_cases_vacuous takes the cases of the check `exercised`. It returns true, and only then writes
  * `why`, if too many runs of a search have shown nothing (sim/world/vacuous.h). */
 bool sim_cases_vacuous(struct sim_cases exercised, char *why, size_t why_bytes);
+/* sim_cases_often_missed returns true if their share is that large, however few the runs are. */
+bool sim_cases_often_missed(struct sim_cases exercised);
 
 /* These print the lines of a table, `indent` columns from the left. */
 void sim_cases_heading(FILE *out, int indent);

@@ -567,6 +567,7 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
                 "  stopped at the first failure, before seed %llu; --keep-going continues\n", next);
     }
     sum_never(program, sums);
+    sim_summary_missed(program->out, sums);
     sim_observations_warn(program->out, &sums->observations, sums->runs);
     user_notices_print(sums->engine_checks, program->out);
     group_lines(program, &arguments->options);

@@ -1,6 +1,7 @@
 #include "sim/main/report/summary.h"
 
 #include "sim/engine/registry.h"
+#include "sim/main/report/cases.h"
 #include "sim/main/report/faults.h"
 #include "sim/main/report/list.h"
 #include "sim/main/report/programs.h"
@@ -61,6 +62,20 @@ void sim_summary_sums(const struct sim_program *program, const struct sim_sums *
     if (user_engine() == NULL || user_engine()->request != NULL)
         sim_summary_clients(program->out, sums->acked, sums->failed, sums->unknown,
                             sums->broken > 0);
+}
+
+void sim_summary_missed(FILE *out, const struct sim_sums *sums)
+{
+    const struct sim_cases exercised = sim_cases_of(&sums->cases, CHECK_EXERCISED);
+
+    if (!sim_cases_often_missed(exercised))
+        return;
+    fprintf(out,
+            "  note      %" PRIu64 " of %" PRIu64 " runs exercised too little, first seed %" PRIu64,
+            exercised.not_judged, sums->runs, sums->missed_seed);
+    if (sums->cases.missed != NULL)
+        fprintf(out, " (of '%s')", sums->cases.missed);
+    fputc('\n', out);
 }
 
 void sim_summary_checks(const struct sim_program *program, const struct run_result *outcome)

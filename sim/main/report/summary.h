@@ -30,4 +30,7 @@ bool sim_never_started(const struct run_result *outcome);
  * start has none, unless it has started with other seeds. */
 bool sim_is_minimizable(const struct run_result *outcome, bool others_start);
 
+/* sim_summary_missed explains a vacuous search, and warns of one that is too short to fail. */
+void sim_summary_missed(FILE *out, const struct sim_sums *sums);
+
 #endif

@@ -97,6 +97,10 @@ void sim_sums_add(struct sim_sums *sums, const struct run_result *outcome)
     if (status == SIM_EXIT_BROKEN)
         sim_vary_count(&sums->vary_broken, &outcome->options);
     add_all(sums->excuses, outcome->excuses, OCTO_EXCUSE_COUNT);
+    if (sums->cases.not_judged[CHECK_EXERCISED] == 0) {
+        sums->missed_seed = outcome->options.seed;
+        sums->cases.missed = outcome->cases.missed;
+    }
     add_all(sums->cases.judged, outcome->cases.judged, COUNTED_CHECK_COUNT);
     add_all(sums->cases.exempted, outcome->cases.exempted, COUNTED_CHECK_COUNT);
     add_all(sums->cases.not_judged, outcome->cases.not_judged, COUNTED_CHECK_COUNT);

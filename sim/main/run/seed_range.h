@@ -28,6 +28,7 @@ struct sim_sums {
     struct sim_vary_tally vary_runs, vary_broken;
     uint64_t excuses[OCTO_EXCUSE_COUNT];
     struct case_counts cases;
+    uint64_t missed_seed; /* the first run that the check `exercised` has not judged */
     struct sim_properties properties;
     bool warned;
     bool minimizable; /* A failure is not known. The first of the mildest sort has this seed. */
