@@ -207,11 +207,12 @@ static bool refusal_founded(struct octo_world *world, const struct request *requ
     if (request->answer.code == OCTO_ERR_FULL)
         return octo_members_count(octo_members_all(&members)) == OCTO_NODES_MAX ||
                request->may_close;
-    /* The leader may know the real address of a member that has another one in the log. */
+    /* The leader may know the real address of a member that has another one in the log, and always
+     * knows its own. */
     const octo_node_id holder = machine_at(world, command->newcomer.address_of);
     return request->answer.code == OCTO_ERR_IDENTITY &&
            (newcomer_conflict(world, &command->newcomer, &members) != 0 ||
-            machine_astray(world, holder));
+            machine_astray(world, holder) || holder == command->machine);
 }
 
 static void change_judge(struct octo_world *world, const struct request *request)

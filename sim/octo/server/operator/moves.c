@@ -171,6 +171,7 @@ static enum progress move_on(struct octo_world *world, struct procedure *procedu
     if (address == 0 || !machines_survive(world, 0, 0, 1u << machine))
         return PROGRESS_ABANDONED;
     procedure->newcomer.without_client_address = false;
+    procedure->direct = true;
     move_begin(world, procedure, machine, address);
     return PROGRESS_DONE;
 }

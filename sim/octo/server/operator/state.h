@@ -233,6 +233,7 @@ struct procedure {
     uint8_t vacated;          /* The first machine that moves had this address. */
     enum { RESTORE_ANEW = 0, RESTORE_STALE, RESTORE_RELISTED } restore; /* See operator.h. */
     bool only_moves;         /* It has no steps unless a member moves. */
+    bool direct;             /* The leader may have moved but not restarted, so no one forwards. */
     bool dials;              /* STEP_CORRECT may have no leader. */
     uint32_t corrected;      /* That step has moved these machines, */
     octo_node_id correcting; /* and its latest command was the move of this one. */

@@ -46,7 +46,8 @@ static octo_node_id via(const struct octo_world *world, const struct procedure *
         command->verb == VERB_PROMOTE || command->verb == VERB_DEMOTE || command->verb == VERB_MOVE;
     const uint32_t running = machines_members(world) & ~procedure->held & ~world->budget.impaired;
 
-    if (bits % 3 != 0 || command->unsafe || (reversible && operator_of(world)->faults_on))
+    if (bits % 3 != 0 || command->unsafe || procedure->direct ||
+        (reversible && operator_of(world)->faults_on))
         return 0;
     return machines_pick(running, bits);
 }
