@@ -244,8 +244,10 @@ void octo_backup_judge(struct octo_oracles *oracles, uint64_t event,
 
     if (oracles->stopped)
         return;
-    if (backup->index > oracles->committed.first &&
-        backup->index <= backup->prefix.shared + backup->prefix.count) {
+    if (backup->term > oracles->stood) {
+        defect = "ends in a term that the cluster has not reached";
+    } else if (backup->index > oracles->committed.first &&
+               backup->index <= backup->prefix.shared + backup->prefix.count) {
         struct octo_oracles *heir = heir_create(oracles, backup, &scratch);
         defect = heir != NULL ? file_defect(heir, backup) : NULL;
         if (heir == NULL || heir->verdict.undecided) {

@@ -3,7 +3,8 @@
  * A running node takes a snapshot on request. The log of a stopped node may hold acknowledged
  * entries that are not in its snapshot, and only a leader knows how far it is committed. So a copy
  * of the node is started, and receives a forged append from a leader of the next term, which says
- * that the whole log is committed. No other node ever hears of that term.
+ * that the whole log is committed. No other node ever hears of that term. The copy never leads:
+ * with entries of terms of its own, the backup would look more recent than the node's later writes.
  *
  * If the copy has lost acknowledged entries, a backup fails. A salvage starts a second copy, which
  * also has the snapshot before the current one, and commits what is left of its log.
@@ -38,8 +39,6 @@ struct stopped {
 
 /* ---- The copy of the node -------------------------------------------------------------------- */
 
-/* This returns 0 if the node is the only voter and elects itself, which it does not after a loss.
- */
 static octo_node_id forged_leader(const struct octo_runner *runner)
 {
     const uint32_t own = octo_slot(runner->config.node_id);
@@ -50,14 +49,13 @@ static octo_node_id forged_leader(const struct octo_runner *runner)
         if (slot != own && (octo_members_voting(&members) & octo_members_bit(slot)) != 0)
             return members.items[slot - 1].id;
     }
-    if (octo_members_find(&members, runner->config.node_id) != 0 && runner->view.floor_index == 0)
-        return 0;
     /* A node follows any leader, because its log may end before that one was added. */
     return own % OCTO_NODES_MAX + 1;
 }
 
-static void commit_log(struct octo_runner *runner, octo_node_id leader)
+static void commit_log(struct octo_runner *runner)
 {
+    const octo_node_id leader = forged_leader(runner);
     const struct octo_node_view *view = &runner->view;
     struct octo_entry last;
 
@@ -89,11 +87,10 @@ static void commit_log(struct octo_runner *runner, octo_node_id leader)
 static void urge(struct octo_runner *runner)
 {
     struct octo_event snapshot = {.kind = OCTO_EVENT_SNAPSHOT};
-    const octo_node_id leader = forged_leader(runner);
 
     octo_assert(runner->view.role != OCTO_ROLE_STARTING);
-    if (leader != 0 && runner->view.commit < runner->view.last)
-        commit_log(runner, leader);
+    if (runner->view.commit < runner->view.last)
+        commit_log(runner);
     if (runner->view.applied == runner->view.last)
         octo_runner_step(runner, &snapshot);
 }
@@ -132,6 +129,8 @@ static enum octo_err snapshot_log(struct stopped *stopped, struct octo_runner *r
         } else if (view->applied == view->last && view->snapshot == view->last) {
             stopped->index = view->last;
             return OCTO_ERR_OK;
+        } else if (view->role == OCTO_ROLE_CANDIDATE) {
+            commit_log(runner); /* The only voter would lead as soon as its vote is durable. */
         } else if (now >= urge_at) {
             urge_at = now + HEARTBEAT_NS;
             urge(runner);

@@ -2,7 +2,10 @@
  * then by index, has every committed entry that any survivor has.
  *
  * A survivor may itself have lost entries that it acknowledged. It takes part with what it has
- * left. If the chosen log does not reach its high-water mark, the operator must accept the loss. */
+ * left. If the chosen log does not reach its high-water mark, the operator must accept the loss.
+ *
+ * Up to release 0.7.0, the backup of a stopped single voter ends with a few entries in terms that
+ * the node itself had not reached. So the term of such a file proves nothing about that node. */
 #include "server/backup/backup_file.h"
 #include "server/backup/salvage.h"
 
@@ -16,14 +19,24 @@ struct recovery {
     /* Element slot - 1 is the highest ID in that slot whose directory has lost nothing, or 0. */
     octo_node_id intact[OCTO_NODES_MAX];
     bool best_intact;      /* The best place so far has lost nothing. */
+    bool best_single;      /* The best place so far is the backup of a single voter. */
     struct octo_path next; /* This is the backup of the place that is being examined. */
     struct octo_path kept; /* This is the backup of the best place so far. */
 };
 
 /* ---- The places ------------------------------------------------------------------------------ */
 
+static bool of_single_voter(const struct octo_backup_file *backup)
+{
+    const struct octo_members *members = &backup->facts.members;
+
+    return members->index == 0
+               ? backup->founder_count == 1
+               : octo_members_voting(members) == octo_members_find(members, backup->told.node);
+}
+
 static enum octo_err file_take(const struct recovery *recovery, const char *place,
-                               struct octo_shim_backup *told)
+                               struct octo_shim_backup *told, bool *single)
 {
     const struct octo_storage *storage = recovery->storage;
     const char *next = recovery->next.text;
@@ -33,6 +46,7 @@ static enum octo_err file_take(const struct recovery *recovery, const char *plac
     if (err != OCTO_ERR_OK)
         return err;
     *told = backup.told;
+    *single = of_single_voter(&backup);
     octo_backup_file_close(storage, &backup);
     err = storage->calls->resize(storage->context, next, 0);
     if (err == OCTO_ERR_OK)
@@ -66,6 +80,17 @@ static bool ahead(const struct octo_shim_backup *a, const struct octo_shim_backu
     return a->term > b->term || (a->term == b->term && a->index > b->index);
 }
 
+/* A single voter never truncates its log, so the index orders its states. */
+static bool replaces_best(const struct recovery *recovery, const struct octo_shim_backup *told,
+                          bool single)
+{
+    const struct octo_shim_backup *best = &recovery->survivors->told[recovery->survivors->best];
+
+    if (told->node != best->node || !(single || recovery->best_single))
+        return ahead(told, best);
+    return told->index > best->index || (told->index == best->index && told->term < best->term);
+}
+
 static enum octo_err place_examine(struct recovery *recovery, uint32_t i)
 {
     const struct octo_storage *storage = recovery->storage;
@@ -73,9 +98,10 @@ static enum octo_err place_examine(struct recovery *recovery, uint32_t i)
     const char *place = survivors->places[i];
     struct octo_shim_backup *told = survivors->told;
     struct octo_loss loss = {.index = 0};
+    bool single = false;
     const enum octo_err err = octo_path_is_directory(storage, place)
                                   ? directory_take(recovery, place, &told[i], &loss)
-                                  : file_take(recovery, place, &told[i]);
+                                  : file_take(recovery, place, &told[i], &single);
 
     if (err != OCTO_ERR_OK)
         return err;
@@ -83,10 +109,11 @@ static enum octo_err place_examine(struct recovery *recovery, uint32_t i)
         return octo_storage_fail(storage, OCTO_ERR_CLUSTER,
                                  "%s: this belongs to another cluster than the first", place);
     octo_assert(i == 0 || survivors->best < i);
-    if (told[i].index == 0 || (i > 0 && !ahead(&told[i], &told[survivors->best])))
+    if (told[i].index == 0 || (i > 0 && !replaces_best(recovery, &told[i], single)))
         return OCTO_ERR_OK;
     survivors->best = i;
     recovery->best_intact = loss.index == 0;
+    recovery->best_single = single;
     return octo_storage_check(
         storage, recovery->kept.text,
         storage->calls->rename(storage->context, recovery->next.text, recovery->kept.text));
@@ -141,7 +168,9 @@ static enum octo_err loss_refuse(const struct recovery *recovery,
                                  "nothing is left: there is no intact snapshot, and the beginning "
                                  "of the log is lost. Restore an earlier backup, unless the "
                                  "cluster has further nodes");
-    if (!beyond(loss, best->term, best->index))
+    const bool unproven =
+        recovery->best_single && best->node == loss->node && best->term > loss->term;
+    if (!unproven && !beyond(loss, best->term, best->index))
         return OCTO_ERR_OK;
     recovery->survivors->loss = *loss;
     if (loss->index != OCTO_LOSS_UNKNOWN)

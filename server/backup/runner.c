@@ -7,7 +7,7 @@
 /* ---- Memory and directory -------------------------------------------------------------------- */
 
 /* The options need not be those that the log was written with. The capacity for results stays as
- * they say, because a single voter would make it the cluster's limit. */
+ * they say. */
 static struct octo_server_sizes sizes_for_log(const struct octo_storage *storage,
                                               const struct octo_shim_options *options)
 {

@@ -135,6 +135,40 @@ class Recover(FolderCase):
         self.assertNotIn("has lost", report)
         self.assertEqual((self.home / "left").read_bytes(), whole.read_bytes())
 
+    def assert_outdates(self, cluster: Cluster, older: pathlib.Path) -> None:
+        """The only node takes further writes and loses its logs. Its snapshot must win over the backup."""
+        cluster.serve()
+        for number in range(10):
+            cluster.ask(1, "SET", "later", number)
+        cluster.control("snapshot", cluster.place(1))
+        cluster.end(1)
+        self.assertIn("start them", self.refusal("recover", older, cluster.place(1)))
+        logs_delete(cluster.place(1))
+        for places in ((cluster.place(1), older), (older, cluster.place(1))):
+            self.assertIn("--accept-loss", self.refusal("recover", *places))
+            report = cluster.control("recover", *places, "-o", self.home / "saved", "--accept-loss")
+            self.assertRegex(report, r"/n1: node 1, .*, taken\n")
+        for file in cluster.place(1).glob("snapshot-*"):
+            file.unlink()
+        self.assertIn("--accept-loss", self.refusal("recover", cluster.place(1), older))
+
+    def test_an_older_backup_hides_no_loss(self) -> None:
+        cluster = self.stopped(snapshots_after="")
+        self.assertIn("(term 1)", cluster.control("backup", cluster.place(1), "-o", self.home / "older"))
+        self.assert_outdates(cluster, self.home / "older")
+
+    def test_an_older_backup_with_a_later_term_hides_no_loss(self) -> None:
+        """Releases up to 0.7.0 let the copy of a single voter elect itself, often twice."""
+        cluster = self.stopped(snapshots_after="")
+        shutil.copytree(cluster.place(1), self.home / "original", ignore=shutil.ignore_patterns("control"))
+        for _ in range(2):
+            cluster.serve()
+            cluster.end(1)
+        self.assertIn("(term 3)", cluster.control("backup", cluster.place(1), "-o", self.home / "older"))
+        shutil.rmtree(cluster.place(1))
+        (self.home / "original").rename(cluster.place(1))
+        self.assert_outdates(cluster, self.home / "older")
+
 
 if __name__ == "__main__":
     unittest.main()
