@@ -227,26 +227,13 @@ static enum octo_err on_disk_submit(void *context, const struct octo_disk_op *op
     return err;
 }
 
-static void on_stepped(void *context, const struct octo_node *node)
-{
-    struct octo_system_storage *system = context;
-    struct octo_node_view view;
-
-    octo_node_look(node, &view);
-    system->awaits_election = view.role == OCTO_ROLE_FOLLOWER && view.leader == 0;
-}
-
-/* No peer or client hears of this kernel, so its election need not wait for a lease to end. A
- * leader's time is not skipped, because that would expire keys. */
 static bool on_disk_wait(void *context, octo_time_ns timeout_ns, struct octo_event *event)
 {
     struct octo_system_storage *system = context;
     const struct timespec pause = {(time_t)(timeout_ns / OCTO_SECOND),
                                    (long)(timeout_ns % OCTO_SECOND)};
 
-    if (system->disk_busy == 0 && system->awaits_election)
-        system->skipped_ns += timeout_ns;
-    else if (system->disk_busy == 0)
+    if (system->disk_busy == 0)
         (void)nanosleep(&pause, NULL);
     if (!octo_posixdisk_wait(system->disk, timeout_ns, event))
         return false;
@@ -270,7 +257,8 @@ static enum octo_err on_snapshot(void *context, const char *directory, octo_inde
 
 static octo_time_ns on_now(void *context)
 {
-    return octo_clock() + ((const struct octo_system_storage *)context)->skipped_ns;
+    (void)context;
+    return octo_clock();
 }
 
 static octo_time_ns on_wall(void *context)
@@ -324,7 +312,6 @@ const struct octo_storage *octo_system_storage(struct octo_system_storage *syste
         .now = on_now,
         .wall = on_wall,
         .random = on_random,
-        .stepped = on_stepped,
         .inspect = on_inspect,
     };
 

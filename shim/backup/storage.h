@@ -9,8 +9,6 @@ struct octo_system_storage {
     struct octo_storage storage;
     struct octo_posixdisk *disk;
     uint32_t disk_busy;
-    bool awaits_election;    /* The kernel has booted, and has no leader. */
-    octo_time_ns skipped_ns; /* Its monotonic clock is this far ahead of the system's. */
     int lock;
     char error[OCTO_SHIM_WHY_BYTES];
 };
