@@ -60,7 +60,8 @@ static void move_log(const struct octo_server *server, uint32_t slot)
             node->id, address, quote(moves->address, listed),
             moves->doubtful ? "was restored, and tries both addresses"
                             : "keeps to the listed address");
-    if (!server->membership.was_ready && moves->listed == node->id)
+    /* An overflow also ends the use of an address that no move has replaced, such as a proxy's. */
+    if ((!server->membership.was_ready || moves->overflowed) && moves->listed == node->id)
         server_addresses_warn(server,
                               &(struct octo_shim_node){.id = node->id,
                                                        .address = moves->address,

@@ -221,6 +221,31 @@ class TcpMoves(Moves):
             cluster.insist(node, "SET", "k", node)
         self.assertEqual([cluster.log(node).count("address-unrecorded") for node in (1, 2, 3)], [1, 0, 0])
 
+    def test_a_running_node_warns_when_an_overflow_ends_its_own_address_for_a_member(self):
+        cluster = self.begin()
+        alias = f"localhost:{cluster.node_ports[3]}"
+        self.edit(2, self.address(3), alias)
+        cluster.restart(2)
+        cluster.lead(1)
+        cluster.insist(2, "SET", "k", 1)
+        self.move(1, 3, 2)
+        self.logs(2, f'warning node-moved node=3 .* listed="{alias}"')
+        self.assertNotIn("address-ignored", cluster.log(2))
+        for host in range(3, 25):
+            self.move(1, 3, host)
+        self.logs(2, f'warning address-ignored node=3 listed="{alias}" .* moved too often')
+        self.sees(1, 3, self.address(3, 24))
+
+        self.move(1, 3, 25)  # The member stays at its first address, which only --local brings back.
+        cluster.end(2, signal.SIGTERM)
+        for node in (1, 3):
+            cluster.restart(node)
+        self.sees(1, 3, self.address(3, 25), connected=False)
+        self.answers("until it stops", 1, "move", 3, self.address(3), "--local")
+        self.move(1, 3, 1)
+        cluster.restart(1)
+        self.assertEqual(cluster.insist(1, "GET", "k"), b"1")
+
     def test_refusals_and_reloads(self):
         cluster = self.begin()
         self.assertEqual(self.answers("node 2 has that address", 1, "move", 3, self.address(2)).returncode, 1)
