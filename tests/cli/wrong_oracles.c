@@ -17,9 +17,10 @@ static bool is_wrong(const char *name)
 
 #define oracle_copies_agree(a, b) \
     (oracle_copies_agree(a, b) && ((a)->log.last < 3 || !is_wrong("log")))
-#define octo_linearizable(history, count, initial, scratch, steps, report)  \
-    (is_wrong("history") ? ((report)->operation = 0, OCTO_NOT_LINEARIZABLE) \
-                         : octo_linearizable(history, count, initial, scratch, steps, report))
+#define octo_linearizable(history, count, initial, scratch, steps, report)             \
+    (is_wrong("history")                                                               \
+         ? ((report)->operation = 0, (enum octo_linearizability)OCTO_NOT_LINEARIZABLE) \
+         : octo_linearizable(history, count, initial, scratch, steps, report))
 
 /* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "oracle/history/clients.c"
