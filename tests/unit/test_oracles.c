@@ -594,8 +594,11 @@ Test(oracles, changed_behind_the_oracles_back)
 {
     steady();
     rig_file(rig.disks, 2, OCTO_FILE_MAIN)->durable[2] = false;
-    cr_assert_not(rig_crash(2));
-    rig_broke(ASSERT);
+    cr_assert(rig_crash(2), "the node is not blamed");
+    const char *const why = octo_oracles_verdict(rig.oracles)->undecided_why;
+    cr_assert_not_null(strstr(why, "internal error of the simulator: the oracles read n2's"), "%s",
+                       why);
+    rig_close();
 }
 
 Test(oracles, forgotten_in_a_restart)
