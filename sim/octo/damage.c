@@ -8,6 +8,7 @@
 #include "oracle/raft/raft.h"
 #include "sim/faults/exempt.h"
 #include "sim/octo/replicas.h"
+#include "vfs/peek/peek.h"
 
 #define TRUNCATIONS_MAX 256u /* docs/kernel/guarantees.md, "Known limitations" */
 
@@ -34,6 +35,21 @@ static const uint8_t *sector_as_read(void *context, octo_node_id id, struct octo
     if (file.kind == OCTO_FILE_VOTE && rot_find(disk, file.kind, sector, &rot))
         return rot.bytes;
     return octo_simdisk_durable_sector(disk, file, sector);
+}
+
+/* A boot lists the current directory. The durable one may still name a file that an earlier boot
+ * has removed before it halted, such as a snapshot that it could not read. The snapshot that a boot
+ * loads has a durable name by the time it reads the log. */
+static uint32_t files_as_listed(void *context, octo_node_id id, uint8_t kind, uint32_t *numbers,
+                                uint32_t count)
+{
+    const struct octo_simdisk *const disk = ((const struct octo_world *)context)->hosts[id].disk;
+    uint32_t listed[SIMDISK_PEEK_FILES_MAX];
+    const uint32_t total = simdisk_peek_files(disk, kind, listed);
+
+    for (uint32_t i = 0; i < total && i < count; i++)
+        numbers[i] = listed[i];
+    return total;
 }
 
 /* After a kill, the page cache holds more than the image, so half of each limit is enough. */
@@ -67,6 +83,7 @@ bool damage_disputed(struct octo_world *world, octo_node_id id, enum octo_err re
         replicas->nodes[id].release != &octo_release_present)
         return false;
     images.sector = sector_as_read;
+    images.files = files_as_listed;
     const struct octo_disk_survey survey = octo_oracles_survey(replicas->oracles, id, &images);
     if (reason == OCTO_ERR_DAMAGED)
         return survey.truncations < TRUNCATIONS_MAX;
