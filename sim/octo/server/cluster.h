@@ -127,6 +127,9 @@ const struct octo_server_sizes *cluster_sizes(const struct octo_world *world);
 
 /* Each function may be NULL. */
 struct cluster_observer {
+    /* A kernel is about to make a step. */
+    void (*kernel_steps)(struct octo_world *world, octo_node_id machine,
+                         const struct octo_event *event);
     /* A kernel has made a step, and the oracles have judged it. The server has not yet seen the
      * effects. */
     void (*kernel_stepped)(struct octo_world *world, octo_node_id machine,

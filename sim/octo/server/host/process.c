@@ -244,6 +244,7 @@ static void kernel_step(void *context, struct octo_node *node, struct octo_event
 
     if (event->kind == OCTO_EVENT_BOOT)
         event->boot.format = !machine->host->formatted;
+    OBSERVERS_NOTIFY(machine->world, kernel_steps, machine->id, event);
     apply_failure_arm(machine, event, effects);
     if (machine->rollback.active)
         rollback_kernel_step(machine->world, machine->id, node, event, effects);

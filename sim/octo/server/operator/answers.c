@@ -176,13 +176,16 @@ static void change_done_judge(struct octo_world *world, const struct request *re
         removal_expect(world, command->id);
 }
 
-/* Returns true if the server has a reason to refuse a change without asking its kernel. */
+/* Returns true if the server has a reason to refuse a change that has no executor. */
 static bool refusal_founded(struct octo_world *world, const struct request *request)
 {
     const struct command *command = &request->command;
     struct octo_node_view view;
     struct octo_members members;
 
+    if (request->status != OCTO_ERR_OK && request->answer.code == request->status &&
+        request->answer.leader == request->leader) /* See adds_refuse. */
+        return true;
     /* A node that started alone opens its peer port only when it needs it, which may fail. */
     if (command->verb == VERB_ADD && request->answer.code == OCTO_ERR_RANGE &&
         !cluster_peer_port_open(world, command->machine))
@@ -200,10 +203,8 @@ static bool refusal_founded(struct octo_world *world, const struct request *requ
                (request->answer.code == OCTO_ERR_NO_MAJORITY ||
                 request->answer.code == OCTO_ERR_NO_CANDIDATE ||
                 request->answer.code == OCTO_ERR_CHANGING);
-    if (view.role == OCTO_ROLE_STARTING)
-        return request->answer.code == OCTO_ERR_NOT_READY;
     if (view.role != OCTO_ROLE_LEADER)
-        return request->answer.code == OCTO_ERR_NOT_LEADER && request->answer.leader == view.leader;
+        return false;
     if (request->answer.code == OCTO_ERR_FULL)
         return octo_members_count(octo_members_all(&members)) == OCTO_NODES_MAX ||
                request->may_close;

@@ -274,5 +274,5 @@ static void on_process_ended(struct octo_world *world, octo_node_id machine,
     operator_wake(world, world->now);
 }
 
-const struct cluster_observer requests_observer = {results_stepped, on_emitted,
+const struct cluster_observer requests_observer = {results_asked, results_stepped, on_emitted,
                                                    on_allocation_failed, on_process_ended};

@@ -84,15 +84,31 @@ static struct request *event_request(struct octo_world *world, octo_node_id mach
     return request;
 }
 
+/* A node that does not lead need not describe the newcomer, so any "add" could be meant. Each gets
+ * the refusal that is due as its status, and stays without an executor. */
+static void adds_refuse(struct octo_world *world, octo_node_id machine,
+                        const struct octo_node_view *view)
+{
+    for (struct request *request = operator_of(world)->processes[machine].requests; request != NULL;
+         request = request->next) {
+        if (request->command.verb != VERB_ADD || request->executor != 0)
+            continue;
+        request->status =
+            view->role == OCTO_ROLE_STARTING ? OCTO_ERR_NOT_READY : OCTO_ERR_NOT_LEADER;
+        request->leader = view->leader;
+    }
+}
+
 static void event_attribute(struct octo_world *world, octo_node_id machine,
                             const struct octo_event *event, const struct octo_node_view *view)
 {
     const bool changes = event->kind == OCTO_EVENT_MEMBERS;
 
-    /* A node that does not lead need not describe the newcomer, so any "add" could be meant. */
     if (changes && event->members.change->kind == OCTO_MEMBERS_ADD &&
-        view->role != OCTO_ROLE_LEADER)
+        view->role != OCTO_ROLE_LEADER) {
+        adds_refuse(world, machine, view);
         return;
+    }
     if (event_shadowed(world, event)) {
         requests_shadow(world, machine, event);
         return;
@@ -111,6 +127,21 @@ static void event_attribute(struct octo_world *world, octo_node_id machine,
     request->incarnation = world->hosts[machine].incarnation;
     if (changes && machine == request->command.machine)
         request->owed = OCTO_NEVER;
+}
+
+/* The state before the step counts: the same step may change the role, the leader and the term. */
+void results_asked(struct octo_world *world, octo_node_id machine, const struct octo_event *event)
+{
+    struct octo_node_view view;
+
+    if (event->kind != OCTO_EVENT_MEMBERS && event->kind != OCTO_EVENT_TRANSFER &&
+        event->kind != OCTO_EVENT_CAMPAIGN)
+        return;
+    if (event->kind == OCTO_EVENT_TRANSFER && event->lead.id == OCTO_SERVER_HAND_OVER &&
+        operator_of(world)->processes[machine].stopping_since != OCTO_NEVER)
+        return;
+    octo_node_look(machine_kernel(world, machine), &view);
+    event_attribute(world, machine, event, &view);
 }
 
 /* ---- Results --------------------------------------------------------------------------------- */
@@ -181,20 +212,17 @@ void results_stepped(struct octo_world *world, octo_node_id machine, const struc
     const struct operator_state *state = operator_of(world);
     const struct process_watch *process = &state->processes[machine];
     const bool stops = process->stopping_since != OCTO_NEVER;
-    const bool asks = event->kind == OCTO_EVENT_MEMBERS || event->kind == OCTO_EVENT_TRANSFER ||
-                      event->kind == OCTO_EVENT_CAMPAIGN;
     struct octo_node_view view;
 
     rollout_stepped(world, machine, effects);
     if (state->poll != NULL)
         can_stop_stepped(world, machine);
-    if (!asks && !stops && process->requests == NULL && state->forwarded == NULL)
+    if (!stops && process->requests == NULL && state->forwarded == NULL)
         return;
     octo_node_look(machine_kernel(world, machine), &view);
     const bool leads = view.role == OCTO_ROLE_LEADER;
-    const bool hands_over = stops && hand_over_follow(world, machine, event, effects, leads);
-    if (asks && !hands_over)
-        event_attribute(world, machine, event, &view);
+    if (stops)
+        hand_over_follow(world, machine, event, effects, leads);
     for (struct request *request = process->requests; request != NULL; request = request->next)
         request_follow(world, request, machine, effects, leads);
     forwarded_follow(world, machine, effects, leads);

@@ -511,9 +511,11 @@ bool request_send(struct octo_world *world, const struct command *command);
 void request_hang_up(struct octo_world *world, struct request *request);
 
 /* results_ambiguous returns true if a kernel's event for a command could also stem from an open
- * request. results_expect announces a new request. results_stepped observes a kernel's step. */
+ * request. results_expect announces a new request. results_asked observes a kernel before its step,
+ * and results_stepped after it. */
 bool results_ambiguous(const struct octo_world *world, const struct command *command);
 void results_expect(struct octo_world *world, struct request *request);
+void results_asked(struct octo_world *world, octo_node_id machine, const struct octo_event *event);
 void results_stepped(struct octo_world *world, octo_node_id machine, const struct octo_event *event,
                      const struct octo_effects *effects);
 
@@ -582,10 +584,9 @@ void links_judge(struct octo_world *world, const struct request *request, const 
 void stop_expect(struct octo_world *world, octo_node_id machine, octo_time_ns time);
 void removal_expect(struct octo_world *world, octo_node_id id);
 
-/* stop_began observes the effect STOPPING. hand_over_follow observes the later steps of the kernel,
- * and returns true for the event by which the server hands over. */
+/* stop_began observes the effect STOPPING. hand_over_follow observes the kernel's later steps. */
 void stop_began(struct octo_world *world, octo_node_id machine);
-bool hand_over_follow(struct octo_world *world, octo_node_id machine,
+void hand_over_follow(struct octo_world *world, octo_node_id machine,
                       const struct octo_event *event, const struct octo_effects *effects,
                       bool leads);
 

@@ -39,7 +39,7 @@ void stop_began(struct octo_world *world, octo_node_id machine)
     operator_wake(world, world->now + OPERATOR_POLL_NS);
 }
 
-bool hand_over_follow(struct octo_world *world, octo_node_id machine,
+void hand_over_follow(struct octo_world *world, octo_node_id machine,
                       const struct octo_event *event, const struct octo_effects *effects,
                       bool leads)
 {
@@ -60,7 +60,6 @@ bool hand_over_follow(struct octo_world *world, octo_node_id machine,
         process->hands_over = false;
         process->handed_over = effect->lead.status != OCTO_ERR_FULL;
     }
-    return asks;
 }
 
 static bool hand_over_pending(const struct process_watch *process)
