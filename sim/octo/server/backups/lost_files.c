@@ -136,6 +136,8 @@ octo_index lost_files_snapshot_left(struct backups *backups, octo_node_id machin
     for (uint32_t i = 0; i < count; i++) {
         char directory[PATH_BYTES], name[PATH_BYTES], path[2 * PATH_BYTES];
         struct octo_snapshot_facts facts;
+        if (numbers[i] == 0) /* The file in the making is a snapshot only once it has a number. */
+            continue;
         files_name(name, (struct octo_file){OCTO_FILE_SNAPSHOT, numbers[i]});
         (void)snprintf(path, sizeof path, "%s/%s", files_directory(directory, machine), name);
         files_resize(backups, copy, 0);
