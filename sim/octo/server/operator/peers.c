@@ -21,6 +21,21 @@ static bool described(const struct octo_world *world, octo_node_id machine,
     return member->about_size != 0;
 }
 
+/* The entry that has added the node's newest learner may have been truncated elsewhere, and its ID
+ * given to another host. */
+static bool id_reassigned(const struct octo_members *own, const struct octo_members *committed,
+                          uint32_t slot)
+{
+    struct octo_shim_node here, there;
+    char text[OCTO_SHIM_ADDRESSES_MAX + 1];
+
+    return own->items[slot - 1].id == own->id_last &&
+           (octo_members_voting(own) & octo_members_bit(slot)) == 0 &&
+           octo_about_decode(&own->items[slot - 1], &here, text) &&
+           octo_about_decode(&committed->items[slot - 1], &there, text) &&
+           memcmp(here.public_key, there.public_key, OCTO_SHIM_KEY_BYTES) != 0;
+}
+
 /* Returns a member that the table lacks, although the node's own log or settings describe it and
  * the cluster has committed that. A leader that has removed itself is needed until it has handed
  * over. */
@@ -33,7 +48,7 @@ static octo_node_id peer_missing(const struct octo_world *world, octo_node_id ma
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         const octo_node_id id = own->items[slot - 1].id;
         if (id != 0 && id == committed->items[slot - 1].id &&
-            octo_server_peer(server, slot) != id &&
+            octo_server_peer(server, slot) != id && !id_reassigned(own, committed, slot) &&
             described(world, machine, &own->items[slot - 1]) &&
             slot != octo_slot(replicas_of(world)->ids[machine]))
             return id;
