@@ -130,19 +130,21 @@ octo_index lost_files_snapshot_left(struct backups *backups, octo_node_id machin
     struct place place;
     const uint32_t count = listed(backups, machine, OCTO_FILE_SNAPSHOT, &place, numbers);
     struct plain_file *copy = files_create(backups, LOOKED_AT);
+    const struct octo_replicas *replicas = replicas_of(backups->world);
+    /* The spare file counts as the previous snapshot, but not as one that is yet to be named. */
+    const octo_index saved = octo_oracles_saved(replicas->oracles, machine, &replicas->images);
     octo_index highest = 0;
 
     octo_assert(work != NULL);
     for (uint32_t i = 0; i < count; i++) {
         char directory[PATH_BYTES], name[PATH_BYTES], path[2 * PATH_BYTES];
         struct octo_snapshot_facts facts;
-        if (numbers[i] == 0) /* The file in the making is a snapshot only once it has a number. */
-            continue;
         files_name(name, (struct octo_file){OCTO_FILE_SNAPSHOT, numbers[i]});
         (void)snprintf(path, sizeof path, "%s/%s", files_directory(directory, machine), name);
         files_resize(backups, copy, 0);
         if (files_calls.copy(backups, path, LOOKED_AT, 0) == OCTO_ERR_OK && copy->size > 0 &&
-            octo_snapshot_look(copy->bytes, copy->size, work, &facts) == OCTO_ERR_OK)
+            octo_snapshot_look(copy->bytes, copy->size, work, &facts) == OCTO_ERR_OK &&
+            (numbers[i] != 0 || facts.index <= saved))
             highest = octo_max_u64(highest, facts.index);
     }
     copy->exists = copy->existed = false;
