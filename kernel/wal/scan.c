@@ -73,7 +73,8 @@ static bool bytes_in(const struct wal_scan *scan, uint64_t from, uint64_t to)
 }
 
 /* Whether the bytes at scan->at are damage to only one copy: that copy lacks records in this
- * sector, and the other has only padding here. */
+ * sector, and no record begins here in the other. That copy need not have zeros: a torn write may
+ * have left garbage in its padding, which a repair has then copied. */
 static bool damage_in_one(const struct octo_wal *wal)
 {
     const struct wal_scan *scan = &wal->scan;
@@ -84,8 +85,8 @@ static bool damage_in_one(const struct octo_wal *wal)
         return false;
     const uint8_t *whole = scan->buffers[lacks == 1u << WAL_MAIN ? WAL_RECOVERY : WAL_MAIN];
     const uint64_t end = wal_grain_end(wal, scan->at) - scan->base;
-    for (uint64_t i = in; i < end; i++)
-        if (whole[i] != 0)
+    for (uint64_t i = in; i < end; i += 8)
+        if (octo_get_u32(whole + i) == OCTO_RECORD_MAGIC)
             return false;
     return true;
 }
