@@ -393,6 +393,19 @@ static octo_time_ns time_allowed(struct octo_world *world, const struct request 
     return waits && !request->decided ? TRANSFER_TIMEOUTS * election_ns : 0;
 }
 
+/* A snapshot has to hold all that was committed before the command. It may wait for those entries
+ * for as long as the node keeps applying them. */
+static void catch_up_note(struct octo_world *world, struct request *request)
+{
+    struct octo_node_view view;
+
+    if (request->command.verb != VERB_SNAPSHOT || request->applied >= request->answer.committed ||
+        !replica_look(world, request->command.machine, &view) || view.applied <= request->applied)
+        return;
+    request->applied = view.applied;
+    request->advanced = world->now;
+}
+
 static void request_deadline_judge(struct octo_world *world, const struct request *request)
 {
     const octo_node_id machine = request->command.machine;
@@ -420,8 +433,8 @@ static void request_deadline_judge(struct octo_world *world, const struct reques
         return;
     }
     const octo_time_ns bound = availability_bound(world);
-    if (world->now <= request->sent + bound || request->owed != OCTO_NEVER ||
-        !operator_judges(world, OCTO_PROPERTY_AVAILABILITY))
+    if (world->now <= octo_max_u64(request->sent, request->advanced) + bound ||
+        request->owed != OCTO_NEVER || !operator_judges(world, OCTO_PROPERTY_AVAILABILITY))
         return;
     const octo_time_ns available = availability_since(world, machine);
     if (available != OCTO_NEVER && world->now > available + bound)
@@ -435,10 +448,12 @@ bool deadlines_judge(struct octo_world *world)
     bool pending = false;
 
     for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
-        const struct request *request = operator_of(world)->processes[machine].requests;
+        struct request *request = operator_of(world)->processes[machine].requests;
         pending = stop_deadline_judge(world, machine) || request != NULL || pending;
-        for (; request != NULL; request = request->next)
+        for (; request != NULL; request = request->next) {
+            catch_up_note(world, request);
             request_deadline_judge(world, request);
+        }
     }
     return pending;
 }

@@ -128,6 +128,9 @@ struct request {
     octo_time_ns sent;
     octo_time_ns disk_full_until; /* The disk was full at that time, and stays so until this one. */
     octo_time_ns owed;            /* From this time on, the answer depends on no other node. */
+    /* For SNAPSHOT, the node was last seen to catch up at that time, and had applied this much. */
+    octo_time_ns advanced;
+    octo_index applied;
     bool connected;
     bool may_close; /* The server has a reason to close the connection without an answer. */
 
