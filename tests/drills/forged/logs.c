@@ -60,7 +60,8 @@ static void copy_damage(struct forgery *forgery, struct forged_file *file,
     memset(file->bytes + file->size, 0, FILE_BYTES - file->size);
 }
 
-/* Returns the sector of a segment in which a batch ends, after it has put garbage behind that. */
+/* Puts garbage behind a batch of a segment, and damages the batch in the other copy. Returns the
+ * sector if the garbage looks like the beginning of a record. */
 static uint32_t padding_damage(struct forgery *forgery, struct forged_file *file)
 {
     for (const struct forged_record *record = forgery->records;
@@ -68,15 +69,16 @@ static uint32_t padding_damage(struct forgery *forgery, struct forged_file *file
         const uint32_t end = record->offset + (uint32_t)octo_align_up(record->size, 8);
         if (record->segment == file->name.number && record[1].offset > end &&
             drill_draw(forgery->drill, 3) == 0) {
-            file->bytes[end] = 1;
+            const bool begins = forgery->drill->bits / 3 % 2 == 0;
+            octo_put_u32(file->bytes + end, begins ? OCTO_RECORD_MAGIC : 1);
             bit_flip(forgery, OCTO_FILE_MAIN + OCTO_FILE_RECOVERY - file->name.kind, record);
-            return end / forgery->config.sector_bytes;
+            return begins ? end / forgery->config.sector_bytes : UINT32_MAX;
         }
     }
     return UINT32_MAX;
 }
 
-/* A boot restores a sector from the other copy, unless that is damaged too or holds records that no
+/* A boot restores a sector from the other copy, unless that has a damaged record too or one that no
  * commit marker covers. It never writes to the intact copy. */
 static void repair_try(struct forgery *forgery)
 {
@@ -94,7 +96,6 @@ static void repair_try(struct forgery *forgery)
     struct forged_file *const other =
         forged_file(forgery, OCTO_FILE_MAIN + OCTO_FILE_RECOVERY - kind, segment);
     uint32_t left = 0, used = 0; /* These are sets of sectors. */
-    const struct forged_file intact = *other;
     const uint32_t doubly =
         drill_draw(forgery->drill, 3) == 0 ? padding_damage(forgery, other) : ~0u;
 
@@ -116,7 +117,7 @@ static void repair_try(struct forgery *forgery)
     EXPECT(forged_boot(forgery, false) == OCTO_ERR_OK);
     for (uint32_t i = 0; used >> i != 0; i++) {
         const uint8_t *expected =
-            (left >> i & 1) != 0 || i == doubly ? damaged.bytes : intact.bytes;
+            (left >> i & 1) != 0 || i == doubly ? damaged.bytes : spared.bytes;
         const uint8_t *repaired = forged_file(forgery, kind, segment)->bytes;
         EXPECT(memcmp(repaired + i * sector, expected + i * sector, sector) == 0);
         EXPECT(memcmp(other->bytes + i * sector, spared.bytes + i * sector, sector) == 0);
