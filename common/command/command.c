@@ -161,6 +161,8 @@ static void table_make(const struct command *command, struct table *table)
     struct option *option = table->options;
     size_t used = 0;
 
+    if (command->flag_count > COMMAND_FLAGS_MAX) /* A later flag would be taken for --help. */
+        abort();
     memset(table, 0, sizeof *table);
     table->letters[used++] = '+';
     table->letters[used++] = ':';
@@ -229,7 +231,6 @@ static enum command_verdict flag_take(const struct command *command,
     char quoted[QUOTED_BYTES];
     char wants[128];
 
-    given->flags |= 1ull << (flag - command->flags);
     given->groups |= flag->groups;
     if (value_set(flag, flag->kind == COMMAND_SWITCH ? "on" : value, values))
         return COMMAND_RUN;

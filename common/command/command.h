@@ -63,7 +63,7 @@ struct command_refusals {
     const char *bad_value;   /* This has three %s: the flag's name, what it wants, and the value. */
 };
 
-#define COMMAND_FLAGS_MAX 64u
+#define COMMAND_FLAGS_MAX 96u /* Headings count too. */
 
 struct command {
     const char *name;     /* the program's name in messages */
@@ -72,7 +72,7 @@ struct command {
     const char *examples; /* indented lines, in which %1$s is the name; NULL: none */
     const char *notes;    /* below the flags; ends in a newline. NULL: none */
     const struct command_flag *flags;
-    uint32_t flag_count; /* at most COMMAND_FLAGS_MAX */
+    uint32_t flag_count; /* at most COMMAND_FLAGS_MAX, or parsing aborts */
     uint32_t words_max;  /* most positional arguments */
     bool flags_first;    /* The first word ends the flags: see `rest` in struct command_given. */
     struct command_refusals refusals;
@@ -81,7 +81,6 @@ struct command {
 
 /* Which flags and positional arguments the command line had. */
 struct command_given {
-    uint64_t flags;     /* bit n: flags[n] */
     const char **words; /* positional arguments; the caller provides words_max */
     uint32_t word_count;
     uint32_t groups; /* union of the groups of all given flags */

@@ -58,7 +58,6 @@ Test(command, a_line_sets_what_it_names)
     cr_assert_str_eq(values.directory, "d");
     cr_assert_eq(given.word_count, 1);
     cr_assert_str_eq(words[0], "word");
-    cr_assert_eq(given.flags, 1u << 0 | 1u << 1 | 1u << 2 | 1u << 4);
 }
 
 static bool take_initial(void *member, const char *value)
