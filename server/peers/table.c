@@ -7,15 +7,23 @@ static bool same_key(const struct octo_shim_node *a, const struct octo_shim_node
     return memcmp(a->public_key, b->public_key, OCTO_SHIM_KEY_BYTES) == 0;
 }
 
+/* A move takes its address also from a node that knows the member under another, as the member
+ * itself does until its settings change. */
+static bool has_address(const struct octo_shim_node *node, const struct octo_peer_moves *moves,
+                        const char *address)
+{
+    return (moves->hash != 0 && strcmp(moves->moved.address, address) == 0) ||
+           (!moves->doubtful && strcmp(node->address, address) == 0);
+}
+
 octo_node_id octo_peer_table_duplicate(const struct octo_peer_table *peer_table, uint32_t among,
                                        const struct octo_shim_node *node)
 {
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         const struct octo_shim_node *other = &peer_table->nodes[slot - 1];
         const struct octo_peer_moves *moves = &peer_table->moves[slot - 1];
-        const char *address = moves->doubtful ? moves->moved.address : other->address;
         if ((among & peer_table->present & octo_members_bit(slot)) != 0 &&
-            (same_key(other, node) || strcmp(address, node->address) == 0))
+            (same_key(other, node) || has_address(other, moves, node->address)))
             return other->id;
     }
     return 0;
