@@ -245,11 +245,11 @@ static void evidence_write(const struct defect *defect, FILE *out)
         plain_write(defect->note, out);
         fputs(").\n", out);
     }
+    const bool has_diagram = defect->has_story || defect->stage != DEFECT_WAITING;
     if (defect->has_plan)
-        fputs("`octo-sim " DEFECT_PLAN "` repeats the failure, and `" DEFECT_DIAGRAM
-              "` has a diagram and all logs.\n",
-              out);
-    if (defect->has_plan && !defect->has_story)
+        fprintf(out, "`octo-sim " DEFECT_PLAN "` repeats the failure%s.\n",
+                has_diagram ? ", and `" DEFECT_DIAGRAM "` has a diagram and all logs" : "");
+    if (defect->has_plan && !defect->has_story && has_diagram)
         fputs("The plan is shorter than the run that this report and the diagram describe.\n", out);
     fputs("\n" TO_ADD "how you have reproduced it on real Linux, if you have.\n\n", out);
 }
