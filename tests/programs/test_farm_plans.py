@@ -2,6 +2,7 @@
 """octo-farm --plans for programs (docs/farm.md): one plan for each defect, its progress, and the reports that name them."""
 import html
 import json
+import os
 import re
 import shlex
 import signal
@@ -18,6 +19,7 @@ exec sleep 1000"""
 CHECK = "while read name; do [ -s $name ] || { echo '<b>lost'; exit 1; }; done"
 FAULTS = "edition: 2\nfaults:\n  crash-at-io: on\n  power-loss: on\n"
 FARM = ["--scenario", "test.yaml", "--jobs", "1", "--plans", "plans"]
+PROGRESS = {"OCTO_PROGRESS": "1h"}  # The farm names its steps, but prints nothing that depends on the clock.
 
 
 class Plans(Case):
@@ -25,7 +27,7 @@ class Plans(Case):
         self.scenario(node=NODE.format(" ".join(files)), more=FAULTS, time="100ms", **{"check-node": CHECK})
 
     def farm(self, *words, status=1, **how):
-        return self.tool("octo-farm", *FARM, "--seeds", "1..96", "--db", "db", *words, status=status, **how)
+        return self.tool("octo-farm", *FARM, "--seeds", "1..96", "--db", "db", *words, status=status, env=PROGRESS, **how)
 
     def plans(self):
         """Maps the path of each plan to the file that it loses."""
@@ -82,7 +84,7 @@ class Plans(Case):
         """Each run takes so long that the signal comes first."""
         self.scenario(node="dd if=/dev/zero of=/dev/null bs=1 count=20000; echo octo: violated x y", check="true")
         with subprocess.Popen([TOOLS / "octo-farm", *FARM, "--seeds", "1..1"], cwd=self.folder, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.PIPE) as farm:
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=os.environ | PROGRESS) as farm:
             next(line for line in farm.stderr if "minimizing seed" in line)
             farm.send_signal(signal.SIGINT)
             self.assertIn("not minimized: the farm was interrupted", farm.stdout.read())
