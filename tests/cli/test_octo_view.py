@@ -190,15 +190,12 @@ class Runs(FolderCase):
         page = Page((self.home / links[0]).read_text())
         self.assertEqual(page.head["verdict"]["property"], "non-vacuous")
         # A line of the database is no command.
-        with sqlite3.connect(self.home / "farm.db") as database:
-            database.execute("UPDATE run SET replay = replay || ' --trace stolen'")
-        execute(FARM, "report", "--html", "farm.html", "--pictures", "farm.db", cwd=self.home)
-        self.assertEqual(Page((self.home / links[0]).read_text()).head["verdict"], page.head["verdict"])
-        with sqlite3.connect(self.home / "farm.db") as database:
-            database.execute("UPDATE run SET replay = 'octo-sim --seed 3 --trace stolen'")
-        execute(FARM, "report", "--html", "farm.html", "--pictures", "farm.db", cwd=self.home)
-        self.assertNotIn("<a href=\"farm", (self.home / "farm.html").read_text())
-        self.assertFalse((self.home / "stolen").exists())
+        for replay in "replay || ' --trace stolen'", "'octo-sim --seed 3 --trace stolen'":
+            with sqlite3.connect(self.home / "farm.db") as database:
+                database.execute(f"UPDATE run SET replay = {replay}")
+            execute(FARM, "report", "--html", "farm.html", "--pictures", "farm.db", cwd=self.home)
+            self.assertNotIn("<a href=\"farm", (self.home / "farm.html").read_text())
+            self.assertFalse((self.home / "stolen").exists())
         done = execute(FARM, "report", "--pictures", "farm.db", cwd=self.home)
         self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1))
         self.assertIn("--html FILE", done.stderr)
