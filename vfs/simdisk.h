@@ -447,8 +447,9 @@ void simdisk_lie_durable(struct octo_simdisk *disk, uint32_t index, uint32_t num
 void simdisk_lie_land(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                       const struct simdisk_sector *sector);
 
-/* simdisk_lie_torn writes the first `bytes` of the cached content over a corrupted sector. */
-void simdisk_lie_torn(struct octo_simdisk *disk, uint32_t index, uint32_t number,
+/* simdisk_lie_torn writes the first `bytes` of the cached content over a corrupted sector. It
+ * returns true if the sector stays corrupted. */
+bool simdisk_lie_torn(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                       const struct simdisk_sector *sector, uint32_t bytes);
 
 /* simdisk_lies_show makes all lies visible after the page cache is lost. No sector may be dirty. */

@@ -84,10 +84,13 @@ static bool resolve_sector(struct octo_simdisk *disk, uint32_t index, uint32_t n
     } else if (answer <= TORN_MAX) {
         const uint32_t bytes = (uint32_t)(answer - 1) * 8;
         disk->stats.sectors_torn++;
-        simdisk_lie_torn(disk, index, number, sector, bytes);
+        (void)simdisk_lie_torn(disk, index, number, sector, bytes);
         tear(disk, sector, bytes);
     } else {
         disk->stats.sectors_garbage++;
+        /* Garbage repairs no corrupted sector, so the correct image counts the write as lost. */
+        if (simdisk_lie_torn(disk, index, number, sector, SIMDISK_SLOT_BYTES))
+            tear(disk, sector, 0);
     }
     simdisk_cache_settle(disk, index, number, sector);
     return true;

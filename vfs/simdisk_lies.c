@@ -238,20 +238,22 @@ void simdisk_lie_land(struct octo_simdisk *disk, uint32_t index, uint32_t number
         land(disk, index, number + astray, sector->cache);
 }
 
-void simdisk_lie_torn(struct octo_simdisk *disk, uint32_t index, uint32_t number,
+bool simdisk_lie_torn(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                       const struct simdisk_sector *sector, uint32_t bytes)
 {
     struct simdisk_lie *lie = simdisk_lie_find(disk, index, number, sector);
     if (lie == NULL || !lie->told || lie->astray != 0)
-        return;
+        return false;
     if (lie->slot == SIMDISK_SLOT_NONE) {
         if (!simdisk_pool_reserve(&disk->pool, 1))
-            return; /* the whole sector then arrives, which ends the lie */
+            return false; /* the whole sector then arrives, which ends the lie */
         lie->slot = simdisk_pool_take(&disk->pool);
         simdisk_slot_clear(simdisk_slot(&disk->pool, lie->slot));
     }
     memcpy(simdisk_slot(&disk->pool, lie->slot), simdisk_slot(&disk->pool, sector->cache), bytes);
     lie->astray = SIMDISK_NOWHERE; /* the lie already has the bytes that arrived */
+    lie->unreadable &= bytes < SIMDISK_SLOT_BYTES;
+    return true;
 }
 
 void simdisk_lies_show(struct octo_simdisk *disk)

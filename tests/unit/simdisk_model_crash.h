@@ -47,6 +47,8 @@ static void model_resolve_dirty(struct inode *inode, uint32_t i, uint64_t fate)
         land(inode, i, content, cell->astray);
         return;
     }
+    if (fate > 64 && memcmp(inode->platter + i * SECTOR, inode->durable + i * SECTOR, SECTOR) != 0)
+        copy_sector(content, inode->durable, i); /* garbage repairs nothing */
     make_durable(inode, i, content, 0);
     memcpy(inode->platter + i * SECTOR, platter, SECTOR);
 }

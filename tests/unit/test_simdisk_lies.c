@@ -165,6 +165,20 @@ Test(simdisk_lies, a_torn_write_over_a_lie_leaves_its_tail)
     rig_free(rig);
 }
 
+Test(simdisk_lies, garbage_over_a_lie_does_not_end_it)
+{
+    struct rig *rig = rig_with_content(1);
+    cr_assert_eq(octo_simdisk_damage(rig->disk, main_file, 0, 1, OCTO_DAMAGE_UNREADABLE, 9), 1);
+    rig_write(rig, 0, SECTOR, 'c');
+    rig->answers[OCTO_CHANCE_CRASH_SECTOR] = 65;
+    rig_power_loss(rig);
+    cr_assert_eq(rig_read(rig, 0, SECTOR), SECTOR, "a sector that was written is readable");
+    cr_assert_neq(memcmp(rig->event.disk.data, rig->event.disk.data + 1, SECTOR - 1), 0);
+    cr_assert_eq(rig_durable_byte(rig, 0), 'a', "an honest disk has lost the write");
+    cr_assert_eq(rig_lies(rig), 1);
+    rig_free(rig);
+}
+
 Test(simdisk_lies, a_power_loss_takes_an_unsynced_write_that_goes_astray_from_the_honest_disk_too)
 {
     struct rig *rig = rig_with_content(4);

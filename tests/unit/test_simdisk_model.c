@@ -12,7 +12,7 @@
 #if !defined(SEEDS)
 #define SEEDS 3000u
 #endif
-#define STEPS       160u
+#define STEPS       180u
 #define ARENA_BYTES (1u << 20)
 
 /* Over all seeds: a run that never saw a fault proves nothing about it. */
