@@ -1,6 +1,7 @@
 /* Chooses the events that the lines of a plan wait for. Each wait fires at its own event in the run
  * that it was taken from, so that run stays the same. */
 #include "sim/min/follow.h"
+#include "sim/plan/fault_classes.h"
 #include "sim/plan/file_words.h"
 #include "sim/scenario/programs.h"
 
@@ -93,6 +94,20 @@ static bool is_among(const struct trigger *triggers, uint32_t count, const struc
     return count > 0;
 }
 
+/* What a node does while its disk fails is its handling of the error, which a fix changes. */
+static bool meets_error(const struct octo_plan *plan, const struct min_event *one)
+{
+    for (const struct octo_plan_line *line = plan->lines; line < plan->lines + plan->count;
+         line++) {
+        const bool is_full = line->timed && plan_line_class(plan, line) == FAULT_CLASS_FULL_DISK;
+        if ((is_full || min_is_error(line)) && line->key.actor == one->event.node &&
+            line->at_ns < one->at &&
+            one->at <= (is_full ? min_line_end(line) : line->at_ns + NEAR_NS))
+            return true;
+    }
+    return false;
+}
+
 /* Returns the event that is least likely to be so near by chance, or NULL. The texts of logs change
  * between releases, so they count for less than files. */
 static const struct min_event *rarest_before(const struct anchors *anchors,
@@ -111,6 +126,8 @@ static const struct min_event *rarest_before(const struct anchors *anchors,
             break;
         if (one->event.kind == EVENT_LINE && one->event.node != fault->key.actor &&
             one->at + NEAR_NS < fault->at_ns)
+            continue;
+        if (one->at + ANSWER_NS < fault->at_ns && meets_error(anchors->plan, one))
             continue;
         if (!precedes(one, fault) || is_among(seen, count, one) ||
             !min_trigger_of(&one->event, &seen[count]))

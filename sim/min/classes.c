@@ -11,6 +11,7 @@
 #define CLASSES_RUNS 6u
 #define LOSSES_RUNS  2u
 
+#define DOWN_NS           (100 * OCTO_MS)
 #define LAST_RESTART_KILL 1u /* in `how=` */
 
 static fault_set class_of(const struct octo_plan *plan, uint32_t index)
@@ -79,6 +80,31 @@ static void classes_kill(struct min_search *search, fault_set classes)
     (void)min_try(search, &plan, any ? MIN_ORDERS : 0, "deleting");
 }
 
+/* The last of the disk errors becomes a kill, if no other is of its class. */
+static void last_error_kill(struct min_search *search, fault_set errors)
+{
+    struct octo_plan plan = min_plan_copy(&search->best);
+    fault_set earlier = 0;
+    uint32_t last = plan.count;
+
+    for (uint32_t i = 0; i < plan.count; i++) {
+        if ((class_of(&plan, i) & errors) == 0)
+            continue;
+        earlier |= last < i ? class_of(&plan, last) : 0;
+        last = i;
+    }
+    const bool is_alone = earlier != 0 && (class_of(&plan, last) & earlier) == 0;
+    if (is_alone) {
+        struct octo_plan_line kill =
+            plan_timed_line(OCTO_DECIDE_CRASH, OCTO_FAULT_KILL, plan.lines[last].key.actor);
+        kill.at_ns = plan.lines[last].at_ns;
+        plan_line_set(&kill, VALUE_DOWN, DOWN_NS);
+        min_lines_remove(&plan, last, last + 1);
+        min_line_insert(&plan, &kill);
+    }
+    (void)min_try(search, &plan, is_alone ? MIN_ORDERS : 0, "deleting");
+}
+
 /* Beside other faults, a disk error may only be what makes its node exit and start again. */
 void min_restarts_kill(struct min_search *search)
 {
@@ -94,6 +120,8 @@ void min_restarts_kill(struct min_search *search)
     const fault_set others = classes_of(&search->best) & ~errors & ~FAULT_SET_TIMING;
     if (others != 0 && (others & stops) == 0)
         classes_kill(search, errors);
+    if ((classes_of(&search->best) & stops) == 0)
+        last_error_kill(search, errors);
 }
 
 /* ---- The order of the steps ------------------------------------------------------------------ */
