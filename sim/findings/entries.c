@@ -247,7 +247,8 @@ static void cause_set(struct findings *findings, struct defect *defect, const st
     defect->stage = task->kind != TASK_EXAMINE && report->finished && report->tries > 0
                         ? DEFECT_MINIMIZED
                         : DEFECT_EXAMINED;
-    defect->is_spent = task->kind != TASK_EXAMINE && defect->stage != DEFECT_MINIMIZED;
+    defect->is_spent = task->kind != TASK_EXAMINE && defect->stage != DEFECT_MINIMIZED &&
+                       (report->finished || !task->is_turn);
     defect->status = DEFECT_OPEN;
     /* Failures that wait have been found under the first rule. */
     if (defect->rule.rule == 0 && 2 * report->failed >= report->tries)
@@ -378,11 +379,7 @@ static void other_cause_take(struct findings *findings, const struct defect *def
 /* Says whether both causes have places, but no file in common. */
 static bool files_differ(const struct cause *a, const struct cause *b)
 {
-    bool differ = a->places[0] != '\0' && b->places[0] != '\0';
-
-    for (const char *at = a->places; differ && (at = strstr(at, " of ")) != NULL; at++)
-        differ = memmem(b->places, strlen(b->places), at, strcspn(at, ",")) == NULL;
-    return differ;
+    return a->places[0] != '\0' && b->places[0] != '\0' && !cause_shares_file(a, b);
 }
 
 /* The minimizer keeps only the signature, so it may slip to another defect. The first one then
@@ -496,7 +493,7 @@ void entries_report_take(struct findings *findings, const struct task *task,
     } else if (report->tries > 0 || defect->tries == 0) {
         shrinking_take(findings, defect, task, report);
     } else {
-        defect->is_spent = true;
+        defect->is_spent = report->finished || !task->is_turn;
     }
     list_settle(&findings->list);
 }

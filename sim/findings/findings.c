@@ -23,9 +23,12 @@
 
 #define ADVANCE_RUNS \
     10u /* A task counts for so many in advance, so it has failures to choose from. */
-#define EXAMINE_RUNS      20u /* With less time left, a failure is only recorded. */
-#define EXAMINE_RUNS_MOST 80u /* One very long run must not take all the time. */
-#define SHRINK_RUNS       30u /* With less, no plan is shrunk. */
+#define EXAMINE_RUNS      20u                /* With less time left, a failure is only recorded. */
+#define EXAMINE_RUNS_MOST 80u                /* One very long run must not take all the time. */
+#define SHRINK_RUNS       30u                /* With less, no plan is shrunk. */
+#define TURN_RUNS         150u               /* A turn of shrinking gets at least so many, */
+#define TURN_NS           (60 * OCTO_SECOND) /* so much time, */
+#define TURN_PERCENT      25u                /* and so much of the time of searching. */
 #define FINISH_PERCENT    20u /* of the time that is left, for the minimizer's last runs */
 #define PUBLISH_NS        (2 * OCTO_SECOND)
 
@@ -133,6 +136,18 @@ static void task_begin(const struct loop *loop, struct task *task, enum task_kin
     defect->is_busy = true;
 }
 
+/* A long --for may be ended early, so one plan must not take all its share at once. */
+static void turn_limit(const struct loop *loop, struct task *task)
+{
+    const uint64_t turn_ns =
+        octo_max_u64(octo_max_u64(TURN_NS, TURN_RUNS * mean_run_ns(&loop->findings)),
+                     spent_ns(loop, true) / 100 * TURN_PERCENT);
+
+    task->is_turn = seeds_remain(loop) && task->for_ns > turn_ns;
+    if (task->is_turn)
+        task->for_ns = turn_ns;
+}
+
 static bool minimizing_choose(struct loop *loop, struct task *task)
 {
     struct defect_list *const list = &loop->findings.list;
@@ -160,20 +175,22 @@ static bool minimizing_choose(struct loop *loop, struct task *task)
         task->suspects = defect->shared;
         defect->has_spare = false;
         defect->retries++;
+    } else {
+        turn_limit(loop, task);
+        defect->turns++;
     }
     return true;
 }
 
 /* A failure that has to wait gets its plan at once, even if the time is over. */
-static bool recording_choose(struct loop *loop, struct task *task, bool is_last_chance)
+static bool recording_choose(struct loop *loop, struct task *task)
 {
     struct defect_list *const list = &loop->findings.list;
 
     for (size_t i = 0; i < list->count; i++) {
         struct defect *const entry = list->defects[i];
         struct failure *const failure = entry->stage == DEFECT_WAITING && !entry->has_story &&
-                                                !entry->is_busy && !entry->is_unrecorded &&
-                                                (is_last_chance || !list_has_kin(list, entry))
+                                                !entry->is_busy && !entry->is_unrecorded
                                             ? list_mildest(list, entry, true)
                                             : NULL;
         if (failure == NULL)
@@ -233,8 +250,7 @@ static bool task_choose(struct loop *loop, struct seat *seat)
         sim_time_left_ns(loop->findings.program) != 0 || spent_ns(loop, true) == 0;
 
     return (has_time && minimizing_choose(loop, &seat->task)) ||
-           recording_choose(loop, &seat->task, false) || (has_time && seed_choose(loop, seat)) ||
-           recording_choose(loop, &seat->task, true);
+           recording_choose(loop, &seat->task) || (has_time && seed_choose(loop, seat));
 }
 
 /* ---- The callbacks of the search ------------------------------------------------------------- */

@@ -280,7 +280,7 @@ fault_set list_shared(const struct defect_list *list, const struct defect *entry
     return shared;
 }
 
-bool list_has_kin(const struct defect_list *list, const struct defect *entry)
+static bool has_kin(const struct defect_list *list, const struct defect *entry)
 {
     bool has = false;
 
@@ -314,9 +314,9 @@ void list_absorb(struct defect *twin, const struct cause *cause, uint64_t runs)
         memcpy(twin->cause.places, cause->places, sizeof cause->places);
 }
 
-/* A higher rank goes first. A frequent failure hides the most, and a new symptom tells the most. A
- * cause that includes another one may have kept a fault by chance, so shrinking its plan can show
- * that it is a duplicate. */
+/* A higher rank goes first. A frequent failure hides the most, and a new symptom tells the most.
+ * Another run with a known crash message tells the least. A cause that includes another one may
+ * have kept a fault by chance, so shrinking its plan can show that it is a duplicate. */
 static uint64_t rank_of(const struct defect_list *list, const struct defect *defect)
 {
     bool includes = false;
@@ -328,10 +328,12 @@ static uint64_t rank_of(const struct defect_list *list, const struct defect *def
         includes |= other != defect && is_understood(other) &&
                     cause_explains(&other->cause, &defect->cause, true);
     }
-    if (defect->stage == DEFECT_WAITING)
-        return list_mildest(list, defect, false) == NULL
-                   ? 0
-                   : 3 + defect->runs * (list_has_kin(list, defect) ? 1 : 2);
+    if (defect->stage == DEFECT_WAITING) {
+        const uint64_t weight = !has_kin(list, defect)              ? 8
+                                : cause_is_specific(&defect->cause) ? 1
+                                                                    : 4;
+        return list_mildest(list, defect, false) == NULL ? 0 : 3 + defect->runs * weight;
+    }
     if (defect->stage == DEFECT_EXAMINED)
         return includes ? 3 : 2;
     return 2 * defect->failed < defect->tries && defect->has_spare &&
@@ -345,7 +347,8 @@ struct defect *list_next(const struct defect_list *list)
 
     for (size_t i = 0; i < list->count; i++) {
         const uint64_t rank = rank_of(list, list->defects[i]);
-        if (rank > highest) {
+        if (rank > highest ||
+            (best != NULL && rank == highest && list->defects[i]->turns < best->turns)) {
             highest = rank;
             best = list->defects[i];
         }
@@ -361,7 +364,8 @@ static bool follows_rule(const struct defect *defect)
     return defect->rule.rule != 0 && defect->strays == 0 && defect->number < DEFECT_RULES_MAX;
 }
 
-/* Each defect draws by itself, so that some seeds allow the faults of one but not of the others. */
+/* Each rule and each set of classes draws by itself, so that some seeds allow one but not the
+ * others. A draw for each defect would hardly ever allow what several need. */
 struct steering list_steer(const struct defect_list *list, uint64_t seed)
 {
     struct steering steering = {0, 0};
@@ -374,7 +378,8 @@ struct steering list_steer(const struct defect_list *list, uint64_t seed)
                                  : defect->runs < FREQUENT_RUNS ? 5
                                  : is_broad                     ? 6
                                                                 : 7;
-        if (!is_understood(defect) || octo_mix(octo_mix(seed) + defect->number) % 8 >= eighths)
+        const uint64_t key = follows_rule(defect) ? defect->number : octo_mix(classes);
+        if (!is_understood(defect) || octo_mix(octo_mix(seed) + key) % 8 >= eighths)
             continue;
         if (follows_rule(defect) && __builtin_popcountll(steering.rules) < (int)OMISSION_RULES_MAX)
             steering.rules |= UINT64_C(1) << defect->number;

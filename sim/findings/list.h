@@ -55,6 +55,7 @@ struct defect {
     char settings[DEFECT_NOTE_BYTES]; /* the headers of its plan that a bug report needs */
     char *story;                      /* The list owns it. Each line ends with a newline. */
     /* The rest is not stored. */
+    uint64_t turns;        /* This command has begun to shrink its plan so often. */
     bool is_known;         /* --known lists it, */
     bool is_avoided;       /* perhaps by a line `avoid`. */
     bool is_unlisted;      /* It has a run of this command, which --known did not list. */
@@ -111,10 +112,9 @@ void list_settle(struct defect_list *list);
 
 /* For an entry that waits, list_mildest returns the failure to examine, or NULL. With `any`, that
  * may be one that the minimizer has refused. list_shared returns the classes that all its failures
- * have, and list_has_kin whether an open defect has its symptom. */
+ * have. */
 struct failure *list_mildest(const struct defect_list *list, const struct defect *entry, bool any);
 fault_set list_shared(const struct defect_list *list, const struct defect *entry);
-bool list_has_kin(const struct defect_list *list, const struct defect *entry);
 
 /* list_twin returns another defect with this cause, an open one if possible, or NULL. list_absorb
  * adds to that the runs of a duplicate, which had the cause. */

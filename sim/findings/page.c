@@ -58,9 +58,18 @@ static void story_write(const struct defect *defect, uint32_t parts, const char 
     free(story);
 }
 
+/* Returns why two defects may share a cause, or NULL. */
+static const char *likeness_of(const struct cause *a, const struct cause *b)
+{
+    return cause_shares_file(a, b)                        ? "a fault at the same file"
+           : cause_loses_names(a) && cause_loses_names(b) ? "a lost change of a directory too"
+           : strcmp(a->symptom, b->symptom) == 0          ? "the same symptom"
+                                                          : NULL;
+}
+
 static void section_write(const struct defect_list *list, const struct defect *defect, FILE *out)
 {
-    const char *before = "<p class=soft>It has the same symptom as ";
+    const char *before = "<p class=soft>It may share a cause with ";
     struct defect_words words;
 
     defect_words(list, defect, &words);
@@ -72,14 +81,14 @@ static void section_write(const struct defect_list *list, const struct defect *d
     element_write(out, "<p class=soft>So that it hides no other defect, ", words.left_out, ".");
     for (size_t i = 0; i < list->count; i++) {
         const struct defect *const other = list->defects[i];
-        if (other == defect || other->is_foreign ||
-            strcmp(other->cause.symptom, defect->cause.symptom) != 0)
+        const char *const likeness = likeness_of(&defect->cause, &other->cause);
+        if (other == defect || other->is_foreign || likeness == NULL)
             continue;
-        fprintf(out, "%s<a href=\"#defect-%" PRIu64 "\">%" PRIu64 "</a>", before, other->number,
-                other->number);
+        fprintf(out, "%s<a href=\"#defect-%" PRIu64 "\">%" PRIu64 "</a> (%s)", before,
+                other->number, other->number, likeness);
         before = ", ";
     }
-    fputs(before[0] == ',' ? ", and may share a cause.\n" : "\n", out);
+    fputs(before[0] == ',' ? ".\n" : "\n", out);
     story_write(defect, ~(uint32_t)STORY_STEPS, "<pre class=lead>", "</pre>", out);
     story_write(defect, STORY_STEPS, "<details><summary>Steps</summary><pre>", "</pre></details>",
                 out);

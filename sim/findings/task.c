@@ -5,6 +5,7 @@
 #include "sim/main/run/verify.h"
 #include "sim/min/job.h"
 #include "sim/plan/folder.h"
+#include "sim/plan/parse.h"
 #include "sim/plan/portable.h"
 #include "sim/run/known/known.h"
 
@@ -30,6 +31,25 @@ struct errand {
 
 _Static_assert(DEFECT_NOTE_BYTES >= OCTO_PLAN_ERROR_BYTES, "`why` takes the error of a plan");
 
+/* A crash with its own message mostly follows any loss at its file, not only that of its plan. */
+static void loss_widen(struct avoidance *rule)
+{
+    char files[sizeof rule->files] = "";
+    struct plan_text out = {files, sizeof files, 0};
+    struct cause cause;
+
+    cause_symptom(rule->signature, cause.symptom);
+    if (!cause_is_specific(&cause))
+        return;
+    for (char *rest = rule->files; rest != NULL;) {
+        const char *item = strsep(&rest, ",");
+        item += strspn(item, " ");
+        if (*item != '\0')
+            plan_put(&out, "%sany%s", out.used > 0 ? ", " : "", item + strcspn(item, " "));
+    }
+    memcpy(rule->files, files, sizeof files);
+}
+
 /* A rule about classes, or about all crashes, is no narrower than what a seed leaves out anyway. */
 static bool plan_read(const struct errand *errand, const char *path, struct octo_plan *plan,
                       struct task_report *report)
@@ -45,7 +65,9 @@ static bool plan_read(const struct errand *errand, const char *path, struct octo
     report->tries = rate != NULL ? rate->tries : 0;
     const enum avoidance_rule rule =
         avoidance_derive(plan, &report->rule) == NULL ? report->rule.rule : AVOID_CLASSES;
-    if (rule != AVOID_LOSS && (rate == NULL || (rule != AVOID_WINDOW && rule != AVOID_OPERATION)))
+    if (rule == AVOID_LOSS)
+        loss_widen(&report->rule);
+    else if (rate == NULL || (rule != AVOID_WINDOW && rule != AVOID_OPERATION))
         report->rule = (struct avoidance){.rule = 0};
     return true;
 }

@@ -31,6 +31,7 @@ struct task {
     fault_set suspects;
     char places[CAUSE_PLACES_BYTES]; /* that the minimizer has to keep, or "" */
     uint64_t for_ns;                 /* for the minimizer; 0: no limit */
+    bool is_turn;                    /* That limit leaves time for another turn. */
     uint64_t ends_ns; /* The task is killed at this time of sim_clock_ns, unless that is 0. */
     bool verifies;    /* even if nothing has changed */
     uint32_t jobs;    /* for that */

@@ -17,6 +17,12 @@
 #define LOST   "lost "
 #define FAILED "failed "
 
+bool cause_is_specific(const struct cause *cause)
+{
+    return begins_with(cause->symptom, "crash: ") &&
+           (strstr(cause->symptom, " exits: ") != NULL || strstr(cause->symptom, " at <") != NULL);
+}
+
 /* ---- Places ---------------------------------------------------------------------------------- */
 
 static size_t place_size(const char *place)
@@ -33,14 +39,46 @@ static bool has_place(const char *places, const char *place)
     return *places != '\0';
 }
 
+/* A write is also gone if its file is. */
+static bool has_lost_file(const char *places, const char *place)
+{
+    char creation[CAUSE_PLACES_BYTES];
+
+    if (!begins_with(place, LOST "write of "))
+        return false;
+    place += strlen(LOST "write");
+    (void)snprintf(creation, sizeof creation, LOST "create%.*s", (int)place_size(place), place);
+    return has_place(places, creation);
+}
+
 /* A disk that is full for a time may have failed any operation. */
 static bool places_occur(const struct cause *cause, const struct cause *run, bool may_be_full)
 {
     for (const char *place = cause->places; *place != '\0'; place += place_size(place)) {
-        if (!has_place(run->places, place) && !(may_be_full && begins_with(place, FAILED)))
+        if (!has_place(run->places, place) && !(may_be_full && begins_with(place, FAILED)) &&
+            !(cause_is_specific(cause) && has_lost_file(run->places, place)))
             return false;
     }
     return true;
+}
+
+bool cause_shares_file(const struct cause *a, const struct cause *b)
+{
+    for (const char *at = a->places; (at = strstr(at, " of ")) != NULL; at++) {
+        if (memmem(b->places, strlen(b->places), at, place_size(at)) != NULL)
+            return true;
+    }
+    return false;
+}
+
+bool cause_loses_names(const struct cause *cause)
+{
+    for (const char *place = cause->places; *place != '\0'; place += place_size(place)) {
+        if (!begins_with(place, LOST "create ") && !begins_with(place, LOST "rename ") &&
+            !begins_with(place, LOST "unlink "))
+            return false;
+    }
+    return cause->places[0] != '\0';
 }
 
 static void place_add(struct cause *cause, const char *how, const char *operation, const char *path)
@@ -141,13 +179,6 @@ static const struct {
 };
 #define NEEDS (sizeof needs / sizeof needs[0])
 
-/* A crash with its own message or site mostly has one cause, which many faults can reach. */
-static bool is_specific(const struct cause *cause)
-{
-    return begins_with(cause->symptom, "crash: ") &&
-           (strstr(cause->symptom, " exits: ") != NULL || strstr(cause->symptom, " at <") != NULL);
-}
-
 /* Returns the classes that are one need with this one. With `coarse`, the network is one. */
 static fault_set need_of(enum fault_class which, bool coarse)
 {
@@ -184,7 +215,7 @@ bool cause_explains(const struct cause *cause, const struct cause *run, bool wid
     if (strcmp(cause->symptom, run->symptom) != 0)
         return false;
     for (enum fault_class which = 0; which < FAULT_CLASS_COUNT; which++) {
-        const fault_set demand = demand_of(cause, which, wide, wide && is_specific(cause));
+        const fault_set demand = demand_of(cause, which, wide, wide && cause_is_specific(cause));
         if (demand != 0 && (run->classes & demand) == 0)
             return false;
     }
@@ -211,8 +242,8 @@ static bool is_rough(const struct cause *cause)
 
 bool cause_is_same(const struct cause *a, const struct cause *b)
 {
-    if (((is_specific(b) || is_rough(b)) && cause_explains(a, b, true)) ||
-        ((is_specific(a) || is_rough(a)) && cause_explains(b, a, true)))
+    if (((cause_is_specific(b) || is_rough(b)) && cause_explains(a, b, true)) ||
+        ((cause_is_specific(a) || is_rough(a)) && cause_explains(b, a, true)))
         return true;
     return strcmp(a->symptom, b->symptom) == 0 &&
            (needs_of(a, false) == needs_of(b, false) ||

@@ -41,6 +41,10 @@ void cause_reduce(struct cause *cause, bool needs_losses);
  * stalls. */
 void cause_symptom(const char *signature, char symptom[OCTO_SIGNATURE_BYTES]);
 
+/* cause_is_specific says whether the symptom is a crash with its own message or site. That mostly
+ * has one cause, which many faults can reach. */
+bool cause_is_specific(const struct cause *cause);
+
 /* cause_explains says whether a run has the symptom, the faults and the places of a cause. With
  * `wide`, SIGTERM stands for a kill even if the cause needs nothing else, and for a crash with its
  * own message any fault of the network stands for any other. */
@@ -53,6 +57,11 @@ bool cause_explains(const struct cause *cause, const struct cause *run, bool wid
  *   that has kept many more faults than it has needs. */
 bool cause_is_same(const struct cause *a, const struct cause *b);
 uint32_t cause_need_count(const struct cause *cause);
+
+/* cause_shares_file says whether both have a place at one file, and cause_loses_names whether a
+ * cause has places, and all are lost changes of a directory. */
+bool cause_shares_file(const struct cause *a, const struct cause *b);
+bool cause_loses_names(const struct cause *cause);
 
 /* cause_is_milder orders runs by their harshest fault, and then by the number of their faults. */
 bool cause_is_milder(const struct cause *a, const struct cause *b);

@@ -51,14 +51,18 @@ class Findings(Case):
 
 
 class Mistakes(Findings):
-    def five(self, nodes, kept, fixed, seeds):
+    def five(self, nodes, kept, fixed, batch):
+        """Three batches of seeds cost less than three CPU minutes, with their minimizing."""
         self.system(*kept, *fixed, nodes=nodes)
-        defects = self.find(f"1..{seeds}")
+        for seeds in batch, 2 * batch, 3 * batch:
+            defects = self.find(f"{seeds - batch + 1}..{seeds}")
+            self.assertLess(self.summary["broken"], batch / 3)
+            if all(self.entries(defects, mistake) for mistake in kept + fixed):
+                break
         self.assertLessEqual(len(defects), 7, defects)
         for mistake in kept + fixed:
             self.assertTrue(self.entries(defects, mistake), f"{mistake}: {defects}")
         self.assertEqual({one["stage"] for one in defects}, {"minimized"})
-        self.assertLess(self.summary["broken"], seeds / 3)
         self.mistakes(*kept)
         defects = self.find(f"{seeds + 1}..{seeds + 4}")
         for mistake in kept + fixed:

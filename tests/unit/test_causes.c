@@ -115,6 +115,21 @@ Test(causes, only_crashes_with_a_message_are_one_despite_other_faults)
     cr_assert_not(cause_is_same(&few, &other));
 }
 
+Test(causes, a_lost_file_is_a_lost_write_only_for_a_crash_with_a_message)
+{
+    struct cause write = {LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost write of log,"};
+    struct cause file = {LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost create of log,"};
+
+    cr_assert_not(cause_is_same(&write, &file));
+    cause_symptom(EXITS "the log has no header", write.symptom);
+    memcpy(file.symptom, write.symptom, sizeof write.symptom);
+    cr_assert(cause_explains(&write, &file, false) && !cause_explains(&file, &write, false));
+    cr_assert(cause_shares_file(&write, &file));
+    cr_assert(cause_loses_names(&file) && !cause_loses_names(&write));
+    (void)snprintf(file.places, sizeof file.places, "lost create of log.*,");
+    cr_assert_not(cause_is_same(&write, &file) || cause_shares_file(&write, &file));
+}
+
 static struct defect *defect_add(struct defect_list *list, fault_set classes)
 {
     struct defect *const defect = list_open(list, LOST);
@@ -165,6 +180,32 @@ Test(causes, most_seeds_leave_out_the_rarest_need_and_some_nothing)
         plain += classes == 0;
     }
     cr_assert(without_steps > 750 && without_kills > 600 && without_kills < 800 && plain > 50);
+    list_free(&list);
+}
+
+Test(causes, a_need_of_many_defects_is_left_out_no_more_often)
+{
+    struct defect_list list = {.count = 0};
+    uint32_t with_steps = 0;
+
+    for (int i = 0; i < 4; i++)
+        (void)defect_add(&list, FAULT_SET(CLOCK_STEP));
+    for (uint64_t seed = 1; seed <= 1000; seed++)
+        with_steps += list_steer(&list, seed).classes == 0;
+    cr_assert(with_steps > 140 && with_steps < 220, "%u", with_steps);
+    list_free(&list);
+}
+
+Test(causes, plans_are_shrunk_in_turn)
+{
+    struct defect_list list = {.count = 0};
+    struct defect *const first = defect_add(&list, FAULT_SET(CLOCK_STEP));
+    struct defect *const second = defect_add(&list, FAULT_SET(PAUSE));
+
+    first->stage = second->stage = DEFECT_EXAMINED;
+    cr_assert_eq(list_next(&list), first);
+    first->turns++;
+    cr_assert_eq(list_next(&list), second);
     list_free(&list);
 }
 
