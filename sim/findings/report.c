@@ -201,9 +201,9 @@ enum story_part story_part_of(const char *line)
     if (begins_with(line, "  Failure: ") || begins_with(line, "  Lost: ") ||
         begins_with(line, "  Unusual: "))
         return STORY_OBSERVED;
-    return text == line                   ? STORY_SETTINGS
-           : begins_with(line, "  Fault") ? STORY_FAULTS
-                                          : STORY_STEPS;
+    return text == line                                                    ? STORY_SETTINGS
+           : begins_with(line, "  Fault") || begins_with(line, "  Also: ") ? STORY_FAULTS
+                                                                           : STORY_STEPS;
 }
 
 /* The programs' own text must not act as markup. */

@@ -65,6 +65,10 @@ class Mistakes(Findings):
         self.assertEqual({one["stage"] for one in defects}, {"minimized"})
         self.mistakes(*kept)
         defects = self.find(f"{seeds + 1}..{seeds + 4}")
+        # A plan may reach `flag` only through `ignores`. Then the search has to reopen it.
+        for first in range(seeds + 5, seeds + 3 * batch, batch):
+            if "ignores" in fixed and any(one["status"] != "open" for one in self.entries(defects, "flag")):
+                defects = self.find(f"{first}..{first + batch - 1}")
         for mistake in kept + fixed:
             self.assertEqual({one["status"] for one in self.entries(defects, mistake)},
                              {"fixed" if mistake in fixed else "open"}, f"{mistake}: {defects}")
