@@ -2,7 +2,9 @@
  * - the size of the header (u32)
  * - the header (JSON), padded to a multiple of 8 bytes
  * - the columns, whose offsets are in the header
- * - the compressed lines */
+ * - the compressed lines
+ *
+ * The logs follow once more as plain text, for readers without a browser. */
 #include "sim/view/page.h"
 
 #include "common/json/json.h"
@@ -347,6 +349,59 @@ static void header_write(FILE *out, const struct view *view, struct story *story
     octo_json_close(&header);
 }
 
+/* ---- Logs ------------------------------------------------------------------------------------ */
+
+/* Only "</" and "<!" can act as markup within a script. A control character or invalid UTF-8 would
+ * make grep take the page for a binary file. */
+static void log_text_write(struct text text, FILE *out)
+{
+    for (size_t at = 0, size; at<text.size; at += size> 0 ? size : 1) {
+        char character[5] = "";
+        memcpy(character, text.at + at, text.size - at < 4 ? text.size - at : 4);
+        size = (unsigned char)character[0] < ' ' || character[0] == 0x7f
+                   ? 0
+                   : octo_utf8_size(character);
+        (void)fwrite(size > 0 ? character : " ", 1, size > 0 ? size : 1, out);
+        if (character[0] == '<' && (character[1] == '/' || character[1] == '!'))
+            fputc('\\', out);
+    }
+}
+
+/* This ends the element of the run, and the page's tail ends the new one. */
+static bool logs_write(const struct view *view, FILE *out)
+{
+    const struct output_row *const outputs = view->outputs.rows;
+    const struct block_row *const blocks = view->packed.blocks.rows;
+    char *const block = malloc(BLOCK_BYTES);
+    uint32_t row = 0;
+
+    if (block == NULL)
+        return false;
+    fputs("</script>\n<script id=\"plain-logs\" type=\"text/plain\">\n", out);
+    for (uint32_t number = 0; number < view->packed.blocks.count && row < view->outputs.count;
+         number++) {
+        struct text rest = {block, packed_read(&view->packed, number, block)};
+        for (uint32_t line = blocks[number].line; rest.size > 0 && row < view->outputs.count;
+             line++) {
+            const char *const end = memchr(rest.at, '\n', rest.size);
+            const struct text text = {rest.at, (size_t)(end - rest.at)};
+            rest = (struct text){end + 1, rest.size - text.size - 1};
+            struct parts parts;
+            if (line != outputs[row].line)
+                continue;
+            row++;
+            (void)line_parse(text, &parts);
+            fprintf(out, "%.3f ms ", parts.time / 1000);
+            if (parts.node != 0) /* The line of a client or an action begins with its name. */
+                fprintf(out, "n%u ", parts.node);
+            log_text_write(parts.detail, out);
+            fputc('\n', out);
+        }
+    }
+    free(block);
+    return true;
+}
+
 /* ---- The page -------------------------------------------------------------------------------- */
 
 bool view_page(struct view *view, const struct view_about *about, FILE *out)
@@ -378,6 +433,8 @@ bool view_page(struct view *view, const struct view_about *about, FILE *out)
         column_write(view, &columns[i], &base64);
     base64_add(&base64, view->packed.bytes, view->packed.size);
     base64_end(&base64);
+    if (view->outputs.count > 0 && !logs_write(view, out))
+        return false;
     (void)fwrite(view_page_tail, 1, view_page_tail_bytes, out);
     return fflush(out) == 0 && ferror(out) == 0;
 }

@@ -374,7 +374,8 @@ void story_stacks_print(struct story *story, FILE *out);
  * VIEW_NONE unless that stack is likely to be the stuck one. */
 uint32_t story_stacks_place(struct story *story, char text[SENTENCE_BYTES]);
 /* story_stacks_error writes "log: " and the gravest last error of a stuck node, and returns its
- * line. It returns VIEW_NONE if there is none, or only one of a connection. */
+ * line. It returns VIEW_NONE if there is none, only one of a connection, or if nodes have different
+ * ones that are equally grave. */
 uint32_t story_stacks_error(struct story *story, char text[SENTENCE_BYTES]);
 
 /* story_verdict_read fills story->subject. It returns false if the run violated no property. */

@@ -1,10 +1,13 @@
-/* Finds the events that the faults in a story of programs have hit. */
+/* Finds the likely causes among the faults in a story of programs, and the events that faults have
+ * hit. */
 #include "sim/view/story_programs.h"
 
+#include <ctype.h>
 #include <string.h>
 
-#define HITS_MAX 3u  /* For so many faults, the story tells what they hit. */
-#define RARE_MAX 32u /* A line that is printed more often precedes any fault. */
+#define HITS_MAX   3u  /* For so many faults, the story tells what they hit. */
+#define LOSSES_MAX 3u  /* So many power losses are told because they have harmed a file. */
+#define RARE_MAX   32u /* A line that is printed more often precedes any fault. */
 
 /* Returns the last line of a part shortly before a fault, or VIEW_NONE. Node 0 is any node. */
 static uint32_t recent_find(const struct choice *choice, uint32_t fault, enum part part,
@@ -123,6 +126,78 @@ uint32_t failed_call_find(struct story *story, uint32_t fault)
             break;
     }
     return VIEW_NONE;
+}
+
+/* A name such as "log" may be an ordinary word of the message. */
+static bool names_file(const char *message, const char *path)
+{
+    const char *const slash = strrchr(path, '/'), *const name = slash != NULL ? slash + 1 : path;
+
+    for (const char *at = message; name[0] != '\0' && (at = strstr(at, name)) != NULL; at++) {
+        const int before = at > message ? (unsigned char)at[-1] : ' ',
+                  after = (unsigned char)at[strlen(name)];
+        if (!isalnum(before) && !isalnum(after) &&
+            (before == '/' || strpbrk(name, "._-0123456789") != NULL))
+            return true;
+    }
+    return false;
+}
+
+static bool harms_named_file(struct story *story, uint32_t line, const char *message)
+{
+    for (; line < story->end && story_is_file_outcome(story_read(story, line)); line++) {
+        char path[SENTENCE_BYTES] = "";
+        if (story_file_harmed(story, line, path) &&
+            (names_file(story->subject.why, path) || names_file(message, path)))
+            return true;
+    }
+    return false;
+}
+
+/* These are the last crash of the cited node, its loss of a file that the failure names, and the
+ * last losses of different files. */
+static void crashes_tell(struct choice *choice)
+{
+    struct story *const story = choice->story;
+    char message[SENTENCE_BYTES] = "", files[SENTENCE_BYTES] = "";
+
+    if (choice->panic != VIEW_NONE)
+        panic_write(choice, message);
+    for (uint32_t line = choice->focus + 1, own = 0, losses = 0; line-- > 0;) {
+        if (choice->parts[line] != PART_FAULT || story->steps[line].kind != STEP_CRASH)
+            continue;
+        const uint32_t outcomes = outcomes_find(story, line),
+                       worst = story_file_worst(story, outcomes);
+        const bool is_own = story_node(story, line) == choice->cited;
+        char file[SENTENCE_BYTES] = "";
+        const bool is_new = worst != VIEW_NONE && story_file_harmed(story, worst, file) &&
+                            !text_among((struct text){file, strlen(file)}, files) &&
+                            losses++ < LOSSES_MAX;
+        if (is_new)
+            story_add(files, "%s ", file);
+        if (is_own && choice->named_loss == VIEW_NONE && harms_named_file(story, outcomes, message))
+            choice->named_loss = outcomes;
+        if ((is_own && own++ == 0) || is_new || choice->named_loss == outcomes) {
+            choice_tell(choice, line);
+            choice_tell(choice, worst != VIEW_NONE ? outcomes : VIEW_NONE);
+        }
+    }
+}
+
+void suspects_tell(struct choice *choice)
+{
+    uint32_t nodes = choice->story->view->node_count == 1 ? 1u << 1 : 0;
+
+    for (const struct span *span = choice->spans; span < choice->spans + choice->span_count; span++)
+        nodes |= span->asked | 1u << span->node;
+    for (uint32_t line = 0; line <= choice->focus && choice->cited_error == VIEW_NONE; line++) {
+        if (choice->parts[line] == PART_FAULT && choice_cites(choice, line) &&
+            (nodes >> story_node(choice->story, line) & 1) != 0 &&
+            failed_call_find(choice->story, line) != VIEW_NONE)
+            choice->cited_error = line;
+    }
+    choice_tell(choice, choice->cited_error);
+    crashes_tell(choice);
 }
 
 /* Returns the next call on the file of a torn write, which shows how its node repairs that. */

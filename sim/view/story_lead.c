@@ -326,6 +326,24 @@ static uint32_t fault_find(const struct choice *choice, uint32_t end)
     return VIEW_NONE;
 }
 
+/* What connects faults with the failure. Each line may be VIEW_NONE. */
+struct blame {
+    uint32_t fault;  /* the decisive one */
+    uint32_t loss;   /* the outcomes of a power loss */
+    uint32_t failed; /* a call on a file that a fault has made fail */
+    bool is_whole;   /* No fault of the run is there by chance. */
+};
+
+/* Returns the first call that a told fault has made fail, or VIEW_NONE. */
+static uint32_t first_failed_find(const struct choice *choice)
+{
+    uint32_t call = VIEW_NONE;
+
+    for (uint32_t line = 0; line <= choice->focus && call == VIEW_NONE; line++)
+        call = choice->told[line] ? failed_call_find(choice->story, line) : VIEW_NONE;
+    return call;
+}
+
 /* Returns the fault that has lost data, or else the one that hits_tell has chosen, or the last.
  * What follows a stuck client's first error has not caused that. */
 static uint32_t decisive_find(const struct choice *choice, uint32_t loss)
@@ -338,6 +356,56 @@ static uint32_t decisive_find(const struct choice *choice, uint32_t loss)
     if (loss == VIEW_NONE && choice->hit != VIEW_NONE && !choice_is_check(choice, choice->fault))
         return choice->fault;
     return fault_find(choice, loss != VIEW_NONE ? loss : choice->focus);
+}
+
+/* Returns the only group up to `end` that does more than change the timing, or an empty one. */
+static struct group sole_group_find(const struct choice *choice, uint32_t end)
+{
+    struct choice before = *choice;
+    struct group groups[GROUPS_MAX], sole = {.count = 0};
+
+    before.focus = end;
+    for (uint32_t i = groups_find(&before, groups); i-- > 0;) {
+        if (is_timing_fault(groups[i].kind))
+            continue;
+        if (sole.count > 0)
+            return (struct group){.count = 0};
+        sole = groups[i];
+    }
+    return sole;
+}
+
+/* Any fault of a minimized run is needed. In another run, a fault counts only if it has no rival,
+ * if its loss is needed or named by the failure, or if it has failed a cited operation's call. */
+static struct blame blame_find(const struct choice *choice)
+{
+    struct story *const story = choice->story;
+    /* A node that exits has stumbled over its own files. */
+    const uint32_t own = loss_find(choice, choice->cited),
+                   last = own != VIEW_NONE ? own : loss_find(choice, 0), named = choice->named_loss,
+                   loss = named != VIEW_NONE ? named : last;
+    struct group groups[GROUPS_MAX];
+    const uint32_t count = groups_find(choice, groups);
+
+    if (story->view->is_minimized || count == 0 || (count == 1 && groups[0].count == 1))
+        return (struct blame){decisive_find(choice, loss), loss, first_failed_find(choice), true};
+    const struct group sole = sole_group_find(
+        choice, choice->first_error != VIEW_NONE ? choice->first_error : choice->focus);
+    struct blame blame = {sole.count == 1 ? sole.last : choice->cited_error, VIEW_NONE, VIEW_NONE,
+                          false};
+    if (blame.fault != VIEW_NONE)
+        blame.failed = failed_call_find(story, blame.fault);
+    else if (sole.count > 1 && strchr(sole.files, ' ') == NULL) /* All hit one file. */
+        blame.failed = first_failed_find(choice);
+    if (loss != VIEW_NONE && (story->view->needs_losses || loss == named ||
+                              (sole.count == 1 && outcomes_find(story, sole.last) == loss))) {
+        blame.loss = loss;
+        for (blame.fault = loss; blame.fault > 0 && choice->parts[blame.fault] != PART_FAULT;)
+            blame.fault--;
+    }
+    if (blame.fault != VIEW_NONE && !choice_is_fault(choice, blame.fault))
+        blame.fault = VIEW_NONE;
+    return blame;
 }
 
 /* Says whether the node of a line starts again before the line `end`. */
@@ -365,16 +433,6 @@ static void decisive_add(const struct choice *choice, uint32_t fault)
 }
 
 /* ---- Where to look --------------------------------------------------------------------------- */
-
-/* Returns the first call that a told fault has made fail, or VIEW_NONE. */
-static uint32_t first_failed_find(const struct choice *choice)
-{
-    uint32_t call = VIEW_NONE;
-
-    for (uint32_t line = 0; line <= choice->focus && call == VIEW_NONE; line++)
-        call = choice->told[line] ? failed_call_find(choice->story, line) : VIEW_NONE;
-    return call;
-}
 
 /* Returns the rename, deletion or truncation with which a program answers a failed call at once. */
 static uint32_t cleanup_find(const struct choice *choice, uint32_t call)
@@ -438,25 +496,33 @@ static void crash_place_add(const struct choice *choice)
                   "where it crashes, in %s", place);
 }
 
-static void places_add(const struct choice *choice, uint32_t fault, uint32_t loss)
+/* Nodes of a cluster write all the time, so a write counts only if the fault was aimed at its node.
+ */
+static bool hit_is_lead(const struct choice *choice, uint32_t fault)
+{
+    if (fault != choice->fault || choice->hit == VIEW_NONE)
+        return false;
+    if (choice->parts[choice->hit] != PART_FILE || choice->story->view->node_count == 1)
+        return choice->parts[choice->hit] >= PART_FILE;
+    const uint32_t trigger = trigger_find(choice, fault);
+    struct text rest =
+        trigger != VIEW_NONE ? story_read(choice->story, trigger).detail : (struct text){"", 0};
+    for (struct text word; (word = text_word(&rest)).size > 0;) {
+        if (text_node(word) == story_node(choice->story, choice->hit))
+            return true;
+    }
+    return false;
+}
+
+static void places_add(const struct choice *choice, const struct blame *blame)
 {
     struct story *const story = choice->story;
     const uint32_t first = story->lead_count, most = first + PLACES_MAX;
-    /* Nodes of a cluster write all the time, so some write precedes any crash. */
-    const bool has_hit =
-        fault == choice->fault && choice->hit != VIEW_NONE &&
-        (choice->parts[choice->hit] == PART_FILE_NAME ||
-         (choice->parts[choice->hit] == PART_FILE &&
-          (story->view->node_count == 1 || trigger_find(choice, fault) != VIEW_NONE)));
-    /* Unless the run is minimized, a loss on another node than the cited one may be chance. */
-    const bool is_related = loss != VIEW_NONE && (story->view->is_minimized || choice->cited == 0 ||
-                                                  choice->cited >= VIEW_NODES ||
-                                                  story_node(story, loss) == choice->cited);
-    const uint32_t failed = first_failed_find(choice),
-                   lost = is_related ? lost_call_find(choice, loss) : VIEW_NONE;
-    const uint32_t calls[] = {failed, cleanup_find(choice, failed),
-                              failed != VIEW_NONE ? lost : VIEW_NONE,
-                              has_hit && choice->hit != lost ? choice->hit : VIEW_NONE};
+    const uint32_t fault = blame->fault, loss = blame->loss, failed = blame->failed;
+    const uint32_t lost = loss != VIEW_NONE ? lost_call_find(choice, loss) : VIEW_NONE;
+    const uint32_t calls[] = {
+        failed, cleanup_find(choice, failed), failed != VIEW_NONE ? lost : VIEW_NONE,
+        hit_is_lead(choice, fault) && choice->hit != lost ? choice->hit : VIEW_NONE};
     const bool of_thread = fault != VIEW_NONE && (choice->parts[fault] == PART_STALL ||
                                                   choice->parts[fault] == PART_PREEMPTION);
     char place[SENTENCE_BYTES];
@@ -483,8 +549,11 @@ static void places_add(const struct choice *choice, uint32_t fault, uint32_t los
             story->lead[story->lead_count - 1].line != calls[i])
             call_place_add(choice, calls[i], "");
     }
-    if (choice->own_step != VIEW_NONE &&
-        story->lead_count < (choice->parts[choice->own_step] == PART_SOCKET ? most : first + 1))
+    /* A client is no suspect for the error that it gets from a failed disk. */
+    const bool of_client = choice->own_step != VIEW_NONE && failed == VIEW_NONE &&
+                           choice->parts[choice->own_step] == PART_SOCKET;
+    if (choice->own_step != VIEW_NONE && story->lead_count < (of_client ? most : first + 1) &&
+        (blame->is_whole || (of_client && choice_cites(choice, choice->own_step))))
         call_place_add(choice, choice->own_step, choice->own_remark);
     if (choice->cut != VIEW_NONE && story->lead_count < most)
         call_place_add(choice, choice->cut, " as it recovers");
@@ -494,16 +563,13 @@ static void places_add(const struct choice *choice, uint32_t fault, uint32_t los
 
 void lead_write(const struct choice *choice)
 {
-    /* A node that exits has stumbled over its own files. */
-    const uint32_t own = loss_find(choice, choice->cited);
-    const uint32_t loss = own != VIEW_NONE ? own : loss_find(choice, 0),
-                   fault = decisive_find(choice, loss);
+    const struct blame blame = blame_find(choice);
 
     failure_add(choice);
     lead_faults_add(choice);
-    decisive_add(choice, fault);
-    lead_quote(choice, loss, "Lost: ");
-    places_add(choice, fault, loss);
+    decisive_add(choice, blame.fault);
+    lead_quote(choice, blame.loss, "Lost: ");
+    places_add(choice, &blame);
     lead_quote(choice, choice->warnings[0], "Unusual: ");
     lead_quote(choice, choice->warnings[1], "Unusual: ");
 }

@@ -423,7 +423,9 @@ static void cited_steps_tell(struct choice *choice)
     if (crash != VIEW_NONE && choice->span_count > 0) /* This shows how far it has come. */
         call = file_call_find(choice, &(struct span){0, crash, .node = 1}, PART_FILE, true);
     choice_tell(choice, call);
-    if (choice->own_step != VIEW_NONE)
+    if (choice->own_step != VIEW_NONE ||
+        (crash != VIEW_NONE && call != VIEW_NONE &&
+         story_time(choice->story, crash) - story_time(choice->story, call) > HIT_US))
         return;
     choice->own_step = call;
     choice->own_remark =

@@ -9,13 +9,16 @@
 #define LINES          (VIEW_STORY_LINES - 3u - LEAD_MAX)
 #define ACTION_AUTHORS 100u
 #define EVENTS_MAX     12u
+#define FEW_FAULTS     8u
+#define EVENT_PARTS    (1u << PART_FAULT | 1u << PART_EVENT)
 #define SLOW_US        2000000.0 /* A slow disk counts as this much further from the failure. */
 #define SILENT_US      5000000.0 /* A node is silent if another sends so long after it, */
 #define ANSWER_US      1000000.0 /* and it does not follow within this time. */
 #define SMALL_SHIFT_NS 120000000000ll /* Seeds draw smaller offsets of clocks. */
 #define SMALL_MAX      4u
 #define OVERLAPS_MAX   4u
-#define CLUES_LEAST    4u /* So many lines are reserved for output. */
+#define CLUES_LEAST    4u /* So many lines are reserved for output, */
+#define HITS_LEAST     2u /* and so many for what the faults have hit. */
 
 /* A store's history has an "open" that succeeds as the process starts, before it has opened
  * anything. */
@@ -114,6 +117,16 @@ static void operation_tell(struct choice *choice, const struct parts *parts, uin
     span_add(choice, span);
 }
 
+bool choice_cites(const struct choice *choice, uint32_t line)
+{
+    for (const struct span *span = choice->spans; span < choice->spans + choice->span_count;
+         span++) {
+        if (span->first < line && line < span->last)
+            return true;
+    }
+    return false;
+}
+
 static bool overlaps_cited(const struct choice *choice, uint32_t request, uint32_t reply)
 {
     uint64_t client = 0, cited = 0;
@@ -180,6 +193,14 @@ static bool is_small_fault(struct parts parts)
     return (name.size > 8 && memcmp(name.at, "message-", 8) == 0) ||
            text_is(name, "clock-offset") || text_is(name, "clock-drift") ||
            text_is(name, "connection-reset");
+}
+
+bool is_timing_fault(enum fault_kind kind)
+{
+    const enum fault_class own = fault_rows[kind].in_class;
+
+    return own == FAULT_CLASS_MESSAGE || own == FAULT_CLASS_CLOCK_SKEW ||
+           own == FAULT_CLASS_SLOW_DISK || own == FAULT_CLASS_THREAD;
 }
 
 bool is_void_fault(struct parts parts)
@@ -361,6 +382,44 @@ static void nearest_tell(struct choice *choice, uint32_t parts, uint32_t most)
     }
 }
 
+/* The failure may need any class of its faults, so frequent ones must not displace the others. */
+static void classes_tell(struct choice *choice)
+{
+    uint32_t nearest[FAULT_CLASS_COUNT];
+    bool told[FAULT_CLASS_COUNT] = {false};
+
+    memset(nearest, 0xff, sizeof nearest);
+    for (uint32_t line = 0; line <= choice->focus; line++) {
+        if (!choice_is_fault(choice, line))
+            continue;
+        const enum fault_kind kind = line_fault_kind(story_read(choice->story, line));
+        const enum fault_class own = fault_rows[kind].in_class;
+        told[own] |= choice->told[line] || is_timing_fault(kind);
+        if (nearest[own] == VIEW_NONE ||
+            distance_of(choice, line) < distance_of(choice, nearest[own]))
+            nearest[own] = line;
+    }
+    for (enum fault_class own = 0; own < FAULT_CLASS_COUNT; own++)
+        choice_tell(choice, told[own] ? VIEW_NONE : nearest[own]);
+}
+
+/* If the failure may need all faults, they come before other events, such as the restarts of a node
+ * that cannot start. */
+static void events_tell(struct choice *choice)
+{
+    const bool are_few =
+        part_count(choice, PART_FAULT) <= FEW_FAULTS || choice->story->view->is_minimized;
+    const uint32_t before = choice->left;
+
+    suspects_tell(choice);
+    classes_tell(choice);
+    if (are_few)
+        nearest_tell(choice, 1u << PART_FAULT, EVENTS_MAX);
+    const uint32_t used = are_few ? before - choice->left : 0;
+    for (uint32_t i = used; i < EVENTS_MAX && choice->left > HITS_LEAST; i++)
+        nearest_tell(choice, EVENT_PARTS, 1);
+}
+
 /* ---- Silence --------------------------------------------------------------------------------- */
 
 static bool is_sent(struct story *story, uint32_t line)
@@ -463,7 +522,6 @@ static bool has_faults(const struct choice *choice)
 
 static bool lines_choose(struct choice *choice)
 {
-    const uint32_t events = 1u << PART_FAULT | 1u << PART_EVENT;
     static const enum part small[] = {PART_STALL, PART_PREEMPTION, PART_SMALL_FAULT};
     uint32_t noise = 0;
 
@@ -474,7 +532,7 @@ static bool lines_choose(struct choice *choice)
     later_faults_forget(choice);
     if (choice->calm != VIEW_NONE && !has_faults(choice))
         choice->parts[choice->calm] = PART_NONE;
-    nearest_tell(choice, events, EVENTS_MAX);
+    events_tell(choice);
     hits_tell(choice);
     silence_tell(choice);
     overlaps_tell(choice);
@@ -491,7 +549,7 @@ static bool lines_choose(struct choice *choice)
     choice->left += CLUES_LEAST;
     if (!clues_tell(choice))
         return false;
-    nearest_tell(choice, events, choice->left);
+    nearest_tell(choice, EVENT_PARTS, choice->left);
     nearest_tell(choice, noise, SMALL_MAX);
     return true;
 }
@@ -514,6 +572,8 @@ bool story_of_programs(struct story *story)
                             .silent_from = VIEW_NONE,
                             .fault = VIEW_NONE,
                             .hit = VIEW_NONE,
+                            .named_loss = VIEW_NONE,
+                            .cited_error = VIEW_NONE,
                             .warnings = {VIEW_NONE, VIEW_NONE},
                             .panic = VIEW_NONE,
                             .last_words = VIEW_NONE};

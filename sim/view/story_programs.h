@@ -1,7 +1,7 @@
 /* The story of a run of unmodified programs. Private to sim/view/.
  *
  *     story_programs.c        chooses operations and faults
- *     story_hits.c            chooses the events that the faults hit
+ *     story_hits.c            chooses the likely causes among the faults, and what they hit
  *     story_own_steps.c       chooses the programs' calls on files and connections
  *     story_clues.c           chooses among the lines that the programs print
  *     story_words_programs.c  writes the sentences
@@ -56,7 +56,9 @@ struct choice {
     uint32_t silent_from, silent_to;
     /* The lead tells these lines. Each may be VIEW_NONE. */
     uint32_t fault, hit, warnings[2], panic, last_words;
-    uint32_t test_fails; /* the line of output that says so, or VIEW_NONE */
+    uint32_t named_loss;  /* outcomes that harm a file which the failure names, or VIEW_NONE */
+    uint32_t cited_error; /* a fault that fails a call during a cited operation, or VIEW_NONE */
+    uint32_t test_fails;  /* the line of output that says so, or VIEW_NONE */
     uint32_t
         last_step; /* A client that is stuck makes no later call on a connection; or VIEW_NONE. */
     uint32_t own_step;      /* the most telling call on a file or connection, or VIEW_NONE */
@@ -78,6 +80,12 @@ bool choice_is_fault(const struct choice *choice, uint32_t line);
  * a fault's end or result, or is a line `fault` of a later release. */
 enum fault_kind line_fault_kind(struct parts parts);
 
+/* is_timing_fault says whether a kind mostly changes the timing, so that runs have it by chance. */
+bool is_timing_fault(enum fault_kind kind);
+
+/* choice_cites says whether a line falls into an operation that the verdict cites. */
+bool choice_cites(const struct choice *choice, uint32_t line);
+
 /* is_void_fault says whether the line of a fault only describes others, or changes nothing. */
 bool is_void_fault(struct parts parts);
 
@@ -86,6 +94,10 @@ bool is_clock_step(struct parts parts);
 
 /* author_of returns 1 to 15 for a line of a node, and more for one of a client or an action. */
 uint32_t author_of(struct parts parts);
+
+/* suspects_tell adds the faults that are likely causes however long ago they were, and sets
+ * `named_loss` and `cited_error`. */
+void suspects_tell(struct choice *choice);
 
 /* hits_tell adds what the told faults have hit. outcomes_find returns the line at which the
  * outcomes of a power loss begin, if it has any. The others may return VIEW_NONE: trigger_find

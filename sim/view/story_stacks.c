@@ -1,5 +1,7 @@
 /* The trace of stuck programs ends with their last errors and their stacks, and so does its story.
  */
+#include "sim/view/output.h"
+#include "sim/view/routine.h"
 #include "sim/view/story_programs.h"
 
 #include <string.h>
@@ -43,14 +45,48 @@ uint32_t story_stacks_place(struct story *story, char text[SENTENCE_BYTES])
     return line;
 }
 
+/* Says whether a node has taken back "State changed: fail", with a last "State changed: ok". */
+static bool is_revoked(struct story *story, uint32_t node, const char *message)
+{
+    const struct output_row *const outputs = story->view->outputs.rows;
+    const char *const space = strrchr(message, ' ');
+    char text[OUTPUT_BYTES];
+
+    for (uint32_t row = story->view->outputs.count; space != NULL && row-- > 0;) {
+        if (story_node(story, outputs[row].line) != node)
+            continue;
+        output_brief(story_read(story, outputs[row].line), text);
+        if (memmem(text, strlen(text), message, (size_t)(space - message)) != NULL)
+            return outputs[row].level == LEVEL_INFO && strstr(text, message) == NULL;
+    }
+    return false;
+}
+
+/* The lines are "log: n1's last error, at 7 ms: message", and the gravest come first. */
 uint32_t story_stacks_error(struct story *story, char text[SENTENCE_BYTES])
 {
-    const uint32_t line = story_stacks_next(story, 0, text);
+    char next[SENTENCE_BYTES];
+    uint32_t found = VIEW_NONE;
 
-    return line != VIEW_NONE && text_is(story_read(story, line).word, "stuck") &&
-                   strstr(text, "'s last error of a connection") == NULL
-               ? line
-               : VIEW_NONE;
+    for (uint32_t line = 0; (line = story_stacks_next(story, line, next)) != VIEW_NONE; line++) {
+        const char *const time = strstr(next, ", at "), *const message = time != NULL
+                                                                             ? strstr(time, ": ")
+                                                                             : NULL;
+        const char *const name = next + strlen("log: ");
+        if (!text_is(story_read(story, line).word, "stuck") || message == NULL ||
+            strstr(next, "'s last error of a connection") != NULL ||
+            is_revoked(story, text_node((struct text){name, strcspn(name, "'")}), message + 2))
+            continue;
+        if (found == VIEW_NONE) {
+            found = line;
+            memcpy(text, next, SENTENCE_BYTES);
+        } else if ((strstr(text, "'s last error") == NULL) ==
+                       (strstr(next, "'s last error") == NULL) &&
+                   routine_kind(message) != routine_kind(strstr(strstr(text, ", at "), ": "))) {
+            return VIEW_NONE;
+        }
+    }
+    return found;
 }
 
 uint32_t story_stacks_next(struct story *story, uint32_t line, char text[SENTENCE_BYTES])

@@ -66,6 +66,7 @@ class Stories(Case):
                 self.assertEqual([group for group in groups if not re.match(rf"\d+ ({'|'.join(NOUNS.values())})", group)], [])
 
     def test_each_disk_error_is_told_with_its_file_and_function(self):
+        """A run with many faults has no lead, so each is told as if it were minimized."""
         shutil.copy(BUILD / "tests/store", self.folder)
         for mistake, words in (("ignores-sync-errors", r"fsync of (log|new) fails with EIO"),
                                ("takes-open-errors-for-no-log", "open of log fails with EMFILE"),
@@ -76,7 +77,24 @@ class Stories(Case):
                               more="edition: 2\n")
                 run = self.failing_run("consistency: .*", "--record", "plan")
                 self.assertEqual(self.run_seed("--trace", "trace", seed=run["seed"])["hash"], run["hash"])
-                self.assertRegex(self.viewed("plan"), rf"(?s)Look at: where n1 [^\n]*, in [^\n]*\b(main|serve)\b.*(n1's|its) {words}")
+                self.tool("octo-sim", "--replay", "plan", "--trace", "trace", "--strict", status=1)
+                trace = re.sub(r"(.* )verdict  broken", r"\1minimized plan\n\g<0>", (self.folder / "trace").read_text())
+                story = self.tool("octo-view", "-", "--story", "-", input=trace, status=0).stdout
+                self.assertRegex(story, rf"(?s)Look at: where n1 [^\n]*, in [^\n]*\b(main|serve)\b.*(n1's|its) {words}")
+
+    def test_a_plan_that_is_not_minimized_blames_only_the_loss_that_the_failure_names(self):
+        plan = (KILL.replace("kill", 'power-loss loses="write db.1"') +
+                "".join(f"crash by=n2 time={1200 + 100 * i}ms fault=kill down=20ms\n" for i in range(14)))
+        (self.folder / "plan").write_text(plan)
+        for named in True, False:
+            self.scenario(nodes=2, check="true", time="3s", more="faults:\n  kill: on\n  power-loss: on\n", node=f"""
+                [ -e db.1 ] || {{ : >db.1; sync; echo x >>db.1; exec sleep 99; }}
+                [ -s db.1 ] && exec sleep 99
+                sleep 1.8; echo "error: {'db.1' if named else 'the store'} is empty"; exit 1""")
+            story = self.viewed("plan")
+            self.assertRegex(story, r"ms  n1 loses power\n.* ms  n1 loses the write of 2 bytes at 0 of db.1")
+            self.assertEqual(re.findall(r"(?m)^  (?:Fault at .*?|Lost|Look at): (\w+ \w+ \w+)", story),
+                             ["n1 loses power", "n1 loses the", "where n1 writes"] if named else [], story)
 
     def test_the_trace_names_the_functions_of_python_that_make_a_call(self):
         self.needs("/usr/bin/python3")

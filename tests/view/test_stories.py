@@ -57,6 +57,16 @@ def of_programs(*lines, name="crash", why="it is wrong"):
                    verdict(times[-1], name, why))
 
 
+def minimized(trace, line="minimized plan"):
+    """The trace, with a line of the minimizer before its verdict."""
+    *lines, last = trace.splitlines(keepends=True)
+    return "".join([*lines, f"{last[:last.index('verdict')]}{line}\n", last])
+
+
+def leads(story):
+    return re.findall(r"(?m)^  (?:Fault at \S+ ms|Lost|Look at): (.*)", story)
+
+
 class Stories(unittest.TestCase):
     def tell(self, trace, *wanted, at_fault):
         """The story has these patterns in this order. The page has the same steps, and marks the operation whose first
@@ -190,8 +200,8 @@ class Stories(unittest.TestCase):
         self.assertEqual(story.count("retry"), 1)
 
     def test_lost_writes_of_real_servers_have_the_lines_that_explain_them(self):
-        self.tell(saved("zookeeper-truncation"),
-                  r"\A  Failure: [^\n]*\n  Faults: \(perhaps not all needed\) 3 kills \(n1, n2, n3\)\n"
+        self.tell(minimized(saved("zookeeper-truncation")),
+                  r"\A  Failure: [^\n]*\n  Faults: 3 kills \(n1, n2, n3\)\n"
                   r"  Fault at 4230.000 ms: [^\n]*; just before, n2 [^\n]*renames it to currentEpoch\n"
                   r"  Look at: where n2 renames version-2/currentEpoch.tmp to version-2/currentEpoch\n"
                   r"  Unusual: n3 \| WARN Learner - Truncating log", "c1 succeeds: add 1", "n1 is killed", "n2 is the leader",
@@ -279,9 +289,9 @@ class Stories(unittest.TestCase):
         for name, report in (("TestA", "--- FAIL: TestA (0.1s)"), ("t.py::test_a", "t.py::test_a FAILED"), ("A.b", "[  FAILED  ] A.b")):
             preempt = "n1 preempt thread 9 (t) is preempted for 1.000 ms in"
             story = self.tell(of_programs(f"n1 log {report.replace(name, name + '2')}", f"{preempt} get (t)", f"{preempt} get (t)",
-                                          f"n1 log {report}", f"{preempt} other (t)", "n1 log FAIL", "n1 cites output",
+                                          f"n1 log {report}", f"{preempt} other (t)", "n1 log FAIL", "-- minimized plan", "n1 cites output",
                                           name="always", why=f"{name} fails: got 1"),
-                              f"Failure: {name} fails: got 1\n  Faults: [^\n]* 2 delays of threads",
+                              f"Failure: {name} fails: got 1\n  Faults: 2 delays of threads",
                               r"Fault at 5.000 ms: [^\n]*is delayed for [^\n]*\[the last of 2 delays there",
                               "Look at: [^\n]* in get", at_fault=None)
             self.assertNotIn("other", story)
@@ -322,7 +332,7 @@ class Stories(unittest.TestCase):
 
     def test_the_call_that_lacks_a_sync_precedes_the_crash(self):
         loss = "n1 fault power-loss detail=1", "+n1 fault disk-sector-lost write state offset=0 length=9", "n1 boot incarnation=3"
-        crash = "n1 log panic: empty", "n1 log db.load(0x1)", "n1 cites output"
+        crash = "n1 log panic: empty", "n1 log db.load(0x1)", "-- needed losses", "n1 cites output"
         write = "n1   caller n1 write in save", "+n1   file write state offset=0 length=9"
         rename = "n1   file write tmp offset=0 length=9", "n1   caller n1 rename in save", "+n1   file rename tmp to state"
         for lines, words, is_recent in (
@@ -344,7 +354,73 @@ class Stories(unittest.TestCase):
 
     def test_a_fault_does_not_inherit_the_aim_of_an_earlier_one(self):
         self.tell(of_programs("n1 aim before n1 syncs 'log'", "+n1 fault connection-reset detail=0", *["n2 timer"] * 50,
-                              "n1 fault kill detail=1"), r"Fault at \S+ ms: n1 is killed\n", at_fault=None)
+                              "n1 fault kill detail=1", "-- minimized plan"), r"Fault at \S+ ms: n1 is killed\n", at_fault=None)
+
+    def test_a_fault_is_decisive_only_in_a_minimized_run_or_without_a_rival(self):
+        kill = "n1 fault kill detail=1"
+        noise = ["n1 fault disk-slow detail=1", "n1 preempt thread 9 (t) is preempted for 1.000 ms in f (t)"]
+        rivals = of_programs("n2 fault pause detail=1", "n1   file rename a to b", kill)
+        for trace, wanted in ((rivals, []), (of_programs(kill, kill), []), (of_programs(*noise), []),
+                              (of_programs(kill, *noise), ["n1 is killed"]),
+                              (minimized(rivals), ["n1 is killed; just before, n1 renames a to b", "where n1 renames a to b"])):
+            self.assertEqual(leads(self.tell(trace, at_fault=None)), wanted)
+
+    def test_a_loss_is_told_among_many_faults_and_leads_only_if_it_is_needed_or_named(self):
+        lines = ("n2 fault pause detail=1", "n1   file write db/log.3 offset=0 length=9", "n1 fault power-loss detail=1",
+                 "+n1 fault disk-sector-lost write db/log.3 offset=0 length=9", "n1 boot incarnation=2", *["n2 timer"] * 50,
+                 "n1 fault kill detail=2", *["n2 fault kill detail=1", "n2 boot incarnation=2"] * 40, "n1 cites output")
+        other = of_programs(*lines, why="n1 exits: log.31 is bad")
+        for trace, is_lead in ((other, False), (minimized(other, "needed losses"), True),
+                               (of_programs(*lines, why="n1 exits: /db/log.3 is bad"), True)):
+            story = self.tell(trace, "ms  n2 is paused", "ms  n1 loses power", "ms  n1 loses the write", "ms  n1 is killed", at_fault=None)
+            self.assertRegex("|".join(leads(story)),
+                             r"^n1 loses power[^|]*\|n1 loses the write[^|]*\|where n1 writes db/log.3 [^|]*$" if is_lead else "^$")
+
+    def test_the_faults_of_a_short_run_come_before_the_restarts_of_a_node_that_cannot_start(self):
+        self.tell(of_programs(*(f"n2 fault pause detail={length}" for length in (1, 2, 3)),
+                              *["n1 boot incarnation=2", "n1 exit it has given up"] * 20, "n1 cites output"),
+                  *["ms  n2 is paused"] * 3, at_fault=None)
+
+    def test_of_many_failed_calls_only_that_of_a_cited_operation_is_a_lead(self):
+        def add(number, file):
+            fields = f"client=1 sequence={number}"
+            return (f"-- request {fields} process=0 node=n1 | add {number}", "--   socket c1 port=1 sends to n1 'ADD'",
+                    "n1 fault disk-write-error detail=0", f"+n1   file write {file} offset=0 length=4 error=EIO",
+                    f"--   reply {fields} {'ok' if number == 2 else 'unknown'} process=0 | add {number}")
+        lines = *add(1, "a"), *add(2, "b"), *add(3, "c")
+        story = self.tell(of_programs(*lines, "-- cites client=1 sequence=2"), at_fault="add 2")
+        self.assertEqual(leads(story), ["n1's write of 4 bytes to b fails with EIO", "where n1 fails to write b (EIO)"])
+        for trace, wanted in (of_programs(*lines), []), (of_programs(*add(1, "a"), *add(3, "a")), ["where n1 fails to write a (EIO)"]):
+            self.assertEqual(leads(self.tell(re.sub(r".* n2 .*\n", "", trace), at_fault=None)), wanted)
+
+    def test_a_call_is_no_lead_for_being_the_last_before_a_crash(self):
+        for node in "n1", "n2":
+            trace = of_programs("n1   file write log offset=0 length=4", f"n1 aim before {node} syncs 'log'", "+n1 fault kill detail=1")
+            self.assertEqual("Look at" in self.tell(trace, at_fault=None), node == "n1")
+        for idle, is_lead in (0, True), (50, False):
+            trace = of_programs("-- request client=1 sequence=1 process=0 | add 1", "--   reply client=1 sequence=1 ok process=0 | add 1",
+                                "n1   file write log offset=0 length=4", *["n1 timer"] * idle, "n1 fault kill detail=1",
+                                "-- request client=1 sequence=2 process=0 | read nil",
+                                "--   reply client=1 sequence=2 ok process=0 | read []", "-- cites client=1 sequence=2")
+            self.assertEqual("Look at" in self.tell(re.sub(r".* n2 .*\n", "", trace), at_fault="read"), is_lead)
+
+    def test_a_last_warning_is_a_lead_unless_it_is_revoked_or_has_a_rival(self):
+        fails = "n1 log WARN state changed: fail", "n2 log WARN state changed: fail"
+        one, two = (f"-- stuck n{id}'s last warning, at 3 ms: state changed: fail" for id in (1, 2))
+        for lines, wanted in (([one, two], ["n1"]), (["n1 log INFO state changed: ok", one, two], ["n2"]),
+                              ([one, "-- stuck n2's last warning, at 4 ms: a timeout"], []),
+                              (["-- stuck n2's last error, at 4 ms: no journal", one], ["n2"])):
+            self.assertEqual([lead[:2] for lead in leads(self.tell(of_programs(*fails, *lines, name="liveness"), at_fault=None))], wanted)
+
+    def test_the_page_has_the_logs_as_plain_lines_that_cannot_act_as_markup(self):
+        trace = of_programs("n1 log a <-> b \u00e9", "-- log c1 <!--<script></SCRIPT><b>", "n2 log x\x7f\x1bBADy",
+                            *["n2 log " + "z" * 200] * 2000)
+        for ending in "broken", "ok":
+            data = (trace if ending == "broken" else re.sub("verdict .*", "verdict  ok", trace)).encode().replace(b"BAD", b"\xff")
+            page = subprocess.run([VIEW, "-", "-o", "-"], input=data, capture_output=True, check=True).stdout.decode()
+            lines = re.search(r'(?si)<script id="plain-logs" type="text/plain">\n(.*?)</script', page)[1].splitlines()
+            self.assertEqual(lines[:3], ["3.000 ms n1 a <-> b \u00e9", r"4.000 ms c1 <\!--<script><\/SCRIPT><b>", "5.000 ms n2 x   y"])
+            self.assertEqual(lines[3:], [f"{at}.000 ms n2 {'z' * 200}" for at in range(6, 2006)])
 
     def test_a_restart_after_the_faults_is_listed_with_its_kind(self):
         last, rescue = "the final reads have passed; the last restart begins", "no node serves after errors of the disk, so Octo restarts n1"
