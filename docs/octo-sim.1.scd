@@ -60,7 +60,8 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 
 *--try*
 	For programs: make one run without faults, steps or preemptions. Show the listeners, each
-	function with its answer, each action, and an orderly restart of each node. After a failure,
+	function with its answer, two overlapping operations with _concurrency_,
+	each action, and an orderly restart of each node. After a failure,
 	print the last ten lines of each program.
 
 *--seed* _N_

@@ -109,11 +109,14 @@ class Trials(FirstCase):
     def test_a_store(self):
         self.init("store")
         self.assert_shows(self.trial("--fail-on-warning", scenario="octo.yaml"), '"put"', '"get"', '"batch"', '"delete"', '"scan"',
+                          "n1 has two operations at once:\n", '"put"', '"put"',
                           "n1 has closed the store\nn1 starts again\n", '"scan"', '["k3", "v4-', "\ntry: ok")
 
     def test_a_client(self):
         self.init("client")
-        self.assert_shows(self.trial("--fail-on-warning", scenario="octo.yaml"), '"write"', '"read"', "starts again", '"read"', "\ntry: ok")
+        self.assert_shows(self.trial("--fail-on-warning", scenario="octo.yaml"), '"write"', '"read"',
+                          "c1 has two operations at once:\n", '"write"', '"write"', "starts again", '"read"',
+                          "\ntry: ok")
 
     def test_a_restart_that_loses_data(self):
         self.init("server")

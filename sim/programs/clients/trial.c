@@ -147,12 +147,10 @@ void trial_answered(struct octo_world *world, uint32_t computer, const struct ge
                     const struct answer *answer)
 {
     const struct programs_run *const run = run_of(world);
-    const int64_t outcome[] = {op->function, op->node, op->parts[0].key, answer->type,
-                               run->clients->trial.done};
+    const int64_t outcome[] = {
+        op->function, op->node, op->parts[0].key, answer->type, run->clients->trial.done, op->slot};
 
-    if (!is_on(world) ||
-
-        !is_news(world, outcome, sizeof outcome))
+    if (!is_on(world) || !is_news(world, outcome, sizeof outcome))
         return;
     request_show(world, computer, op);
     if (answer == &run->clients->answer) /* It has been read from the latest line. */
@@ -173,21 +171,35 @@ void trial_listens(struct octo_world *world, uint32_t computer, const char *addr
 
 /* ---- Each function once ---------------------------------------------------------------------- */
 
-/* Returns the place of the next function in ORDER, or ORDER_COUNT. */
-static uint32_t place_next(const struct octo_world *world)
+/* Returns the first place in ORDER from this one whose function is used, or ORDER_COUNT. */
+static uint32_t place_from(const struct octo_world *world, uint32_t place)
 {
-    const uint32_t functions = run_of(world)->programs->functions;
-    const bool removes = (functions & (1u << FUNCTION_REMOVE | 1u << FUNCTION_DELETE_KEY)) != 0;
-    uint32_t place = (uint32_t)octo_max_u64(trial_of(world)->done, removes ? 0 : REMOVING);
-
-    while (place < ORDER_COUNT && (functions >> ORDER[place] & 1) == 0)
+    while (place < ORDER_COUNT && (run_of(world)->programs->functions >> ORDER[place] & 1) == 0)
         place++;
     return place;
 }
 
+static uint32_t place_next(const struct octo_world *world)
+{
+    const uint32_t functions = run_of(world)->programs->functions;
+    const bool removes = (functions & (1u << FUNCTION_REMOVE | 1u << FUNCTION_DELETE_KEY)) != 0;
+
+    return place_from(world, (uint32_t)octo_max_u64(trial_of(world)->done, removes ? 0 : REMOVING));
+}
+
+/* The second acquire of a lock would wait for a release. */
+static void pair_plan(struct octo_world *world)
+{
+    const struct programs_run *const run = run_of(world);
+
+    if (run->programs->concurrency > 1 && run->programs->workload != GENERATED_LOCK)
+        run->clients->callers.count = trial_of(world)->unpaired = trial_of(world)->owed = 2;
+}
+
 octo_time_ns trial_due(const struct octo_world *world)
 {
-    return place_next(world) < ORDER_COUNT ? trial_of(world)->due : OCTO_NEVER;
+    return place_next(world) < ORDER_COUNT || trial_of(world)->unpaired > 0 ? trial_of(world)->due
+                                                                            : OCTO_NEVER;
 }
 
 static struct generated_op op_of(struct trial *trial, enum generated_function function, int64_t key)
@@ -216,10 +228,15 @@ static struct generated_op op_of(struct trial *trial, enum generated_function fu
 struct generated_op trial_next(struct octo_world *world, octo_node_id present)
 {
     struct trial *const trial = trial_of(world);
-    const uint32_t place = place_next(world);
+    const uint32_t place = trial->unpaired > 0 ? place_from(world, REMOVING) : place_next(world);
     const bool has_keys = (KEYED >> run_of(world)->programs->workload & 1) != 0;
-    struct generated_op op = op_of(trial, ORDER[place], !has_keys ? 0 : place < REMOVING ? 2 : 1);
+    const int64_t key = place < REMOVING || trial->unpaired == 1 ? 2 : 1;
+    struct generated_op op = op_of(trial, ORDER[place], has_keys ? key : 0);
 
+    if (trial->unpaired == 1 && trial->owed == 2)
+        output_trace(world, run_of(world)->kind->drives_node ? 1 : FIRST_CLIENT, "try",
+                     "has two operations at once:");
+    trial->unpaired -= trial->unpaired > 0;
     if (trial->asked == 0)
         trial->asked = present;
     op.node = trial->asked = nodes_next(programs_serving(&world->options) & roles_in_service(world),
@@ -262,7 +279,8 @@ static void lookup_end(struct octo_world *world, const struct answer *answer)
         function_fail(world, "finds no read that returns its element", error);
 }
 
-/* Only a primary may take a write, so the nodes are asked in turn. */
+/* Only a primary may take a write, so the nodes are asked in turn. The pair may meet a conflict, so
+ * any answer settles it. */
 void trial_ended(struct octo_world *world, const struct generated_op *op,
                  const struct answer *answer)
 {
@@ -270,6 +288,10 @@ void trial_ended(struct octo_world *world, const struct generated_op *op,
     const uint32_t nodes = programs_serving(&world->options) & roles_in_service(world);
 
     trial->since = world->now;
+    if (trial->owed > 0) {
+        trial->owed--;
+        return;
+    }
     if (answer->type == ANSWER_OK && op->function == FUNCTION_READ_SET &&
         ORDER[place_next(world)] == FUNCTION_REMOVE) {
         lookup_end(world, answer);
@@ -280,6 +302,8 @@ void trial_ended(struct octo_world *world, const struct generated_op *op,
             trial->written = op->parts[0].value;
         trial->done = place_next(world) + 1;
         trial->setbacks = 0;
+        if (place_next(world) == ORDER_COUNT)
+            pair_plan(world);
         return;
     }
     trial->asked = nodes_next(nodes, trial->asked);
@@ -311,6 +335,12 @@ static void work_look(struct octo_world *world)
     if (place_next(world) < ORDER_COUNT) {
         if (is_late && !run->kind->drives_node)
             function_fail(world, "gives no answer", "");
+    } else if (trial->owed > 0) {
+        if (is_late && !run->kind->drives_node)
+            world_break(
+                world, OCTO_PROPERTY_NON_VACUOUS,
+                "the adapter gives no answer to one of two operations that overlap, without "
+                "any fault; repair it, or remove 'concurrency'");
     } else if (run->kind->drives_node) {
         trial_end(world);
     } else if (has(world, PROGRAMS_CLIENT) && !test_has_started(world)) {

@@ -3,8 +3,9 @@
  *
  *     start --> each function once --> each action once --> restart each node --> the usual end
  *
- * Without a workload, the programs work for a moment instead of the second stage. The trial tells
- * its course in lines of the trace, of the kind "try". All functions accept any world. */
+ * With `concurrency`, the second stage ends with a pair of operations that overlap. Without a
+ * workload, the programs work for a moment instead of that stage. The trial tells its course in
+ * lines of the trace, of the kind "try". All functions accept any world. */
 #ifndef OCTO_SIM_PROGRAMS_CLIENTS_TRIAL_H
 #define OCTO_SIM_PROGRAMS_CLIENTS_TRIAL_H
 
@@ -22,6 +23,7 @@ struct trial {
     octo_time_ns due;
     int64_t values, written; /* the latest that it has used, and of a register the present one */
     octo_node_id asked;      /* 0: the node that has served first */
+    uint32_t unpaired, owed; /* So many operations of the pair have not begun, and not ended. */
 
     uint32_t acted;      /* the set of actions that have succeeded */
     uint32_t action;     /* the latest that has begun, */

@@ -352,6 +352,14 @@ static void final_begin(struct octo_world *world)
         store_close(world);
 }
 
+static void trial_begin(struct octo_world *world)
+{
+    struct generated_op op = trial_next(world, 0);
+
+    op.slot = store_calls_free_slot(&store_of(world)->calls);
+    operation_begin(world, op, STORE_WORKS);
+}
+
 static void next_begin(struct octo_world *world)
 {
     const struct store_run *const store = store_of(world);
@@ -359,7 +367,7 @@ static void next_begin(struct octo_world *world)
     if (store_rereads_are_due(&store->rereads))
         operation_begin(world, store_rereads_next(&store->rereads), STORE_REREADS);
     else if (store->stage == STORE_WORK && run_of(world)->programs->is_trial)
-        operation_begin(world, trial_next(world, 0), STORE_WORKS);
+        trial_begin(world);
     else if (store->stage == STORE_WORK)
         work_begin(world);
     else

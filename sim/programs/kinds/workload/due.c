@@ -72,7 +72,7 @@ static bool move_is_awaited(const struct octo_world *world, uint32_t number)
     const struct driver_client *const client = &driver->clients[number];
 
     if (client->busy == 0 || client->holds != 0 || run->programs->clients_move ||
-        is_pinned(world, number))
+        run->programs->is_trial || is_pinned(world, number))
         return false;
     if (run->clients->planned)
         return op_lines_peek(&run->clients->lines, world, number).node != client->node;
