@@ -135,7 +135,10 @@ static void json_end_put(const struct generated_op *op, char text[GENERATED_TEXT
         put(text, size, ",\"id\":%u", op->id);
     if (op->holder != 0)
         put(text, size, ",\"holder\":%u", op->holder);
-    if (op->timeout_ms != 0)
+    /* Released adapters take 0 for no limit, or read an unsigned integer. */
+    if (op->timeout_ms == GENERATED_EXPIRED)
+        put(text, size, ",\"timeout_ms\":1,\"expired\":true");
+    else if (op->timeout_ms != 0)
         put(text, size, ",\"timeout_ms\":%u", op->timeout_ms);
     put(text, size, "}\n");
 }

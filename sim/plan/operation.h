@@ -88,6 +88,9 @@ struct generated_part {
     int64_t size;  /* A value of a store has so many bytes of filling. The value 0 deletes. */
 };
 
+/* As `timeout_ms`, this is a limit that has expired before the call. Plans and traces have 0. */
+#define GENERATED_EXPIRED UINT32_MAX
+
 struct generated_op {
     enum generated_function function;
     octo_node_id node;

@@ -85,7 +85,7 @@ enum plan_type {
     V(CONNECTIONS, "connections", NUMBER, 1, 65536)                           \
     V(SLOT, "slot", NUMBER, 1, 65536)                                         \
     V(ID, "id", NUMBER, 1, 999999999)                                         \
-    V(TIMEOUT, "timeout", DURATION, OCTO_MS, PLAN_DURATION_MAX)
+    V(TIMEOUT, "timeout", DURATION, 0, PLAN_DURATION_MAX)
 
 enum plan_value {
     VALUE_UNUSED = 0,

@@ -59,6 +59,7 @@ enum { PROGRAMS_NEWEST_RULES = 6 };
     Q(ERROR_QUEUES_STAY_EMPTY, 1, 4)      /* of IP_RECVERR */ \
     Q(STORES_STAY_SMALL, 1, 4) \
     Q(STORES_STOP_LIKE_SERVERS, 1, 4)     /* and get SIGTERM only on request */ \
+    Q(CALLERS_VARY_LESS, 1, 5)            /* No limit begins expired, and no store's seed is calm. */ \
     Q(STRAYS_ARE_INPUTS, 1, 5)            /* See sim/programs/inputs/strays.c. */ \
     Q(RECOVERY_DEMANDS_LESS, 1, 5)        /* after disk errors, and of `ready` after a restart */ \
     Q(LIBRARY_CACHE_MOVES_MAPS, 1, 3)     /* The size of /etc/ld.so.cache decides addresses. */

@@ -183,6 +183,7 @@ static void answer_print(bool ok, long value, long id)
 struct call {
     struct message message;
     long id, deadline_ms;
+    bool is_expired;
 };
 
 struct pooled {
@@ -218,6 +219,8 @@ static struct pooled *pool_take(long deadline_ms)
         own = own == NULL && makes("shares-a-connection") ? pool : own;
     } while (own == NULL &&
              pthread_cond_clockwait(&pool_changed, &pool_lock, CLOCK_MONOTONIC, &deadline) == 0);
+    if (pool[0].is_taken != pool[1].is_taken && makes("waits-for-itself"))
+        (void)pthread_mutex_lock(&pool_lock);
     if (own != NULL)
         own->is_taken = true;
     departed += own == NULL && makes("serves-a-waiter-that-has-left");
@@ -269,7 +272,10 @@ static enum ending pooled_connect(struct pooled *own, long deadline_ms)
 static void *call_perform(void *argument)
 {
     struct call *const call = argument;
-    struct pooled *const own = pool_take(call->deadline_ms);
+    struct pooled *own = pool_take(call->deadline_ms);
+
+    if (call->is_expired && makes("keeps-a-slot-if-expired"))
+        own = NULL;
     enum ending ending = own == NULL      ? CANCELLED
                          : own->peer == 0 ? pooled_connect(own, call->deadline_ms)
                                           : ANSWERED;
@@ -289,14 +295,15 @@ static void *call_perform(void *argument)
     return NULL;
 }
 
-static void call_start(struct message message, long id, long timeout_ms)
+static void call_start(struct message message, long id, long timeout_ms, bool is_expired)
 {
     struct call *const call = malloc(sizeof *call);
     pthread_t thread;
 
     if (call == NULL)
         abort();
-    *call = (struct call){message, id, now_ms() + (timeout_ms != 0 ? timeout_ms : 4000)};
+    *call =
+        (struct call){message, id, now_ms() + (timeout_ms != 0 ? timeout_ms : 4000), is_expired};
     if (pthread_create(&thread, NULL, call_perform, call) != 0)
         abort();
     (void)pthread_detach(thread);
@@ -321,7 +328,8 @@ int main(int argc, char **argv)
                                                                : number_after(line, "\"value\":")};
         if (number_after(line, "\"id\":") != 0) {
             call_start(message, number_after(line, "\"id\":"),
-                       number_after(line, "\"timeout_ms\":"));
+                       number_after(line, "\"timeout_ms\":"),
+                       strstr(line, "\"expired\":true") != NULL);
             continue;
         }
         const bool ok = exchange(&message);

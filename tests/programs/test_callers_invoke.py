@@ -16,6 +16,7 @@ MISTAKES = {
     "shares-a-connection": (WRONG + "|crash: .*", "{}"),
     "keeps-a-cancelled-connection": (WRONG, "{}"),
     "serves-a-waiter-that-has-left": ("liveness: a client does not recover.*", "{}"),
+    "keeps-a-slot-if-expired": ("liveness: a client does not recover.*", "{}"),
     "ignores-a-late-greeting": (WRONG, "{pause: on}"),
     "locks-twice-if-late": ("liveness: a client hangs.*", "{pause: on}"),
 }
@@ -134,6 +135,26 @@ class Plans(CallersCase):
         self.assertRegex(self.tool("octo-sim", "plan", status=1).stdout,
                          r"\n +(faults    none, but )?Octo gave a short time limit to \d+ operations? that then did not succeed\n")
 
+    def test_a_plan_keeps_an_expired_limit(self):
+        plan, report = self.minimized("keeps-a-slot-if-expired")
+        self.assertEqual(set(re.findall(r"timeout=(\S+)", plan)), {"0ms"}, plan)
+        self.assertIn("with a limit of 0 ms", report)
+        (self.folder / "plan").write_text(plan.replace("timeout=0ms", "timeout=1ms"))
+        self.tool("octo-sim", "--replay", "plan", status=0)
+
+    def test_an_expired_limit_is_a_positive_integer_and_needs_rules_6(self):
+        def limits(seed, rules):
+            (self.folder / "plan").write_text(f"octo-plan 2\nscenario test.yaml\nseed {seed}\nrules {rules}\n")
+            trace = self.tool("octo-sim", "--replay", "plan", "--trace", "-", status=0).stdout
+            return set(re.findall(r'"timeout_ms":(.*)}', trace))
+
+        self.client(invoke="tee /dev/stderr | $OCTO_FILES/client")
+        for seed in self.seeds_until("an expired limit"):
+            if odd := {limit for limit in limits(seed, 6) if not re.fullmatch(r"[1-9]\d*", limit)}:
+                break
+        self.assertEqual(odd, {'1,"expired":true'})
+        self.assertRegex(" ".join(limits(seed, 5)), r"^[1-9]\d*( [1-9]\d*)*$")
+
     def test_a_plan_has_the_stall_that_it_needs(self):
         self.client("locks-twice-if-late", more="faults: {pause: on}\n", recovery="2s")
         self.run_seed("--record", "plan", seed=self.search(64, status=1)[-1]["seed"], status=1)
@@ -179,6 +200,20 @@ class Workloads(CallersCase):
                 for seed in self.seeds_until("operations that overlap"):
                     if most_under_way(self.recorded(seed)[1]) > 1:
                         break
+
+    def test_a_trial_overlaps_two_operations(self):
+        for workload, function, keys in (("set", "add", {"nodes": 2}), ("log", "send", {}), ("bank", "transfer", {}),
+                                         ("list-append", "txn", {}),
+                                         ("queue", "enqueue", {"functions": "enqueue, dequeue, abandon"})):
+            with self.subTest(workload):
+                self.served(workload, more="network: {latency: 5ms}\nfaults: {kill: off, terminate: off}\n", **keys)
+                self.assertRegex(self.tool("octo-sim", "test.yaml", "--try", status=0).stdout,
+                                 rf'c1 has two operations at once:\n(.*gets .*"{function}".*\n.*answers .*\n){{2}}')
+
+    def test_a_trial_names_an_overlap_that_hangs(self):
+        self.client("waits-for-itself")
+        self.assertIn("no answer to one of two operations that overlap",
+                      self.tool("octo-sim", "test.yaml", "--try", status=1).stdout)
 
     def test_two_holders_in_one_process_are_found(self):
         self.served("lock", "shares")

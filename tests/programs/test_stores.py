@@ -203,6 +203,21 @@ class Callers(StoreCase):
             if {1, 3} <= seen:
                 break
 
+    def test_an_early_seed_has_all_callers_and_no_fault(self):
+        def faults(*words):
+            run = json.loads(self.tool("octo-sim", "--json", *words, status=0).stdout)
+            return {kind: count for kind, count in run["faults"].items() if count}, run["hash"]
+
+        self.store("THREADS=1", **TEMPLATE)
+        for seed in 3, 19:
+            drawn = faults("test.yaml", "--seed", seed, "--record", "all.plan")
+            self.assertEqual(drawn[0], {"power-loss": 1}, "that of the final check")
+            self.assertEqual(faults("--replay", "all.plan", "--strict"), drawn)
+            self.assertNotIn("timeout=", (self.folder / "all.plan").read_text())
+            self.assertEqual(self.most_under_way(seed), 4)
+        self.store("THREADS=1", more="faults: {kill: on}\n", **TEMPLATE)
+        self.assertIn("kill", faults("test.yaml", "--seed", 3)[0])
+
     def test_an_unknown_or_repeated_id_is_undecided(self):
         for mistake in "invents-ids", "answers-twice":
             self.store(f"MISTAKE={mistake}", concurrency=2)

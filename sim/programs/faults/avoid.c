@@ -6,6 +6,7 @@
 #include "sim/programs/faults/faults.h"
 #include "sim/results/avoided.h"
 #include "sim/results/signatures.h"
+#include "sim/workload/generated/store_load.h"
 
 /* A plan shows one point of a window. It is taken to last twice as long, and a moment more: this
  * time, and so many syncs and messages. */
@@ -285,6 +286,8 @@ void avoid_begin(struct octo_world *world)
         world->hooks.omission != NULL && world->plan == NULL ? world->hooks.omission : &none;
     octo_assert(omission->rule_count <= OMISSION_RULES_MAX);
     world->left_out = omission->classes;
+    if (store_load_is_calm(&world->options))
+        world->left_out |= ~(FAULT_SET(NONE) | FAULT_SET(THREAD) | FAULT_SET(FINAL_POWER_LOSS));
     for (uint32_t i = 0; i < omission->rule_count; i++)
         world->left_out |= omission->rules[i].classes;
     for (uint32_t i = 0; all != NULL && i < all->count; i++)

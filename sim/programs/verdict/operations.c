@@ -331,7 +331,8 @@ static void event_trace(const struct octo_world *world, const struct history_pro
     if (node != 0)
         (void)snprintf(target, sizeof target, " node=n%u", node);
     if (timeout_ms != 0)
-        (void)snprintf(limit, sizeof limit, " timeout-ms=%u", timeout_ms);
+        (void)snprintf(limit, sizeof limit, " timeout-ms=%u",
+                       timeout_ms == GENERATED_EXPIRED ? 0 : timeout_ms);
     if (run_of(world)->programs->workload == GENERATED_STORE) {
         store_op_words(text, strlen(text), printed->type == TYPE_OK, words, sizeof words);
         text = words;

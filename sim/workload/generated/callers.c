@@ -1,11 +1,12 @@
 #include "sim/workload/generated/callers.h"
 
-#include "sim/scenario/programs.h"
+#include "sim/scenario/quirks.h"
 #include "sim/world/world.h"
 
 #define ALONE_ODDS    4u      /* One seed in so many keeps to one caller, */
 #define PATIENT_ODDS  4u      /* and one has no short limits. */
 #define SHORT_PPM     400000u /* A seed has this share of them, or a half, quarter or eighth of it. */
+#define EXPIRED_ODDS  8u      /* One of so many has expired before its call. */
 #define STALL_PPM     4000u   /* Half of the seeds have this, or a quarter or sixteenth of it. */
 #define LIMIT_BITS    9u      /* Those that do not follow the usual duration are below 2^9 ms. */
 #define USUAL_MOST_NS (200 * OCTO_MS)
@@ -62,7 +63,9 @@ static uint32_t long_limit_ms(const struct octo_world *world)
     return (uint32_t)(patience / 5 * 4 / OCTO_MS);
 }
 
-/* Most short limits end within a usual call. The others end in a retry or a wait for a pool. */
+/* Most short limits end within a usual call. The others end in a retry or a wait for a pool.
+ * Computing takes no time, so none runs out before a library first looks at it, unless it has
+ * expired already. */
 void callers_stamp(struct callers *callers, struct octo_world *world, struct generated_op *op)
 {
     callers->stamped++;
@@ -75,6 +78,8 @@ void callers_stamp(struct callers *callers, struct octo_world *world, struct gen
     const uint64_t most_ms = below(&bits, 4) != 0 ? 1 + callers->usual_ns / OCTO_MS
                                                   : UINT64_C(2) << below(&bits, LIMIT_BITS);
     op->timeout_ms = (uint32_t)octo_min_u64(1 + below(&bits, most_ms), long_limit_ms(world));
+    if (below(&bits, EXPIRED_ODDS) == 0 && !has_quirk(&world->options, QUIRK_CALLERS_VARY_LESS))
+        op->timeout_ms = GENERATED_EXPIRED;
 }
 
 void callers_complete(struct callers *callers, const struct octo_world *world,
@@ -90,7 +95,8 @@ void callers_complete(struct callers *callers, const struct octo_world *world,
 
 bool callers_is_hurried(const struct octo_world *world, const struct generated_op *op)
 {
-    return op->timeout_ms != 0 && op->timeout_ms < long_limit_ms(world);
+    return op->timeout_ms == GENERATED_EXPIRED ||
+           (op->timeout_ms != 0 && op->timeout_ms < long_limit_ms(world));
 }
 
 void callers_succeeded(struct callers *callers, octo_time_ns took_ns)

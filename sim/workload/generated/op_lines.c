@@ -47,6 +47,8 @@ bool op_line_read(enum generated_kind kind, const uint8_t *data, const struct oc
     op->slot = slot_of(line);
     op->id = (uint32_t)value_or(line, VALUE_ID, 0);
     op->timeout_ms = (uint32_t)((value_or(line, VALUE_TIMEOUT, 0) + OCTO_MS - 1) / OCTO_MS);
+    if (op->timeout_ms == 0 && plan_line_has(line, VALUE_TIMEOUT))
+        op->timeout_ms = GENERATED_EXPIRED;
     return true;
 }
 
@@ -58,7 +60,10 @@ bool op_line_write(struct octo_plan *plan, struct octo_plan_line *line,
     plan_line_set(line, VALUE_NODE, op->node);
     value_change(line, VALUE_SLOT, op->slot != 0 ? op->slot + 1 : 0);
     value_change(line, VALUE_ID, op->id);
-    value_change(line, VALUE_TIMEOUT, op->timeout_ms * OCTO_MS);
+    if (op->timeout_ms == GENERATED_EXPIRED)
+        plan_line_set(line, VALUE_TIMEOUT, 0);
+    else
+        value_change(line, VALUE_TIMEOUT, op->timeout_ms * OCTO_MS);
     return plan_line_set_bytes(plan, line, VALUE_COMMAND, text, generated_op_text(op, text));
 }
 

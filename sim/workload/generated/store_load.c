@@ -12,6 +12,7 @@
 #define BURST_NS      (OCTO_MS / 8) /* Concurrent callers follow each other within this time. */
 
 #define LARGE_PLACE 6u /* in a group; --verify searches at least the first eight seeds */
+#define CALM_PLACE  2u /* It has the first long run. */
 #define ODD_PERIOD  4u /* The last of so many seeds has odd inputs. */
 #define FILL_WRITES 2100u
 #define EMPTY_PPM   125000u
@@ -68,6 +69,20 @@ uint32_t store_load_length(const struct octo_sim_options *options)
 bool store_load_is_large(const struct octo_sim_options *options)
 {
     return place_of(options) == LARGE_PLACE && !has_quirk(options, QUIRK_STORES_STAY_SMALL);
+}
+
+bool store_load_is_calm(const struct octo_sim_options *options)
+{
+    const struct programs *const programs = programs_of(options);
+    bool is_calm = programs->workload == GENERATED_STORE && programs->concurrency > 1 &&
+                   place_of(options) == CALM_PLACE && !programs->is_trial &&
+                   options->io_error_ppm == 0 && !has_quirk(options, QUIRK_CALLERS_VARY_LESS);
+
+    for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
+        is_calm &= options->tuning.kinds[kind] != OCTO_SIM_KIND_ON;
+    for (uint32_t kind = 0; kind < PROGRAMS_FAULT_COUNT; kind++)
+        is_calm &= programs->cluster.faults[kind].kind != OCTO_SIM_KIND_ON;
+    return is_calm;
 }
 
 /* The groups take turns. One has thousands of keys, which come in rising, falling or scattered

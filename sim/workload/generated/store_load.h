@@ -34,6 +34,10 @@ struct store_load {
 uint32_t store_load_length(const struct octo_sim_options *options);
 /* store_load_is_large says whether a seed begins with a fill. */
 bool store_load_is_large(const struct octo_sim_options *options);
+/* store_load_is_calm says whether a seed looks only for races: it has all callers, no short time
+ * limit, and no fault but preemptions before its last crash. None does if a kind of fault is `on`.
+ */
+bool store_load_is_calm(const struct octo_sim_options *options);
 
 void store_load_draw(struct store_load *load, struct octo_world *world, uint32_t callers);
 

@@ -92,8 +92,12 @@ static void store_draw(struct octo_world *world)
 
 static void store_create(struct octo_world *world)
 {
+    struct callers *const callers = &run_of(world)->clients->callers;
+
     adapter_create(world);
-    store_load_draw(&store_of(world)->load, world, run_of(world)->clients->callers.count);
+    if (store_load_is_calm(&world->options))
+        *callers = (struct callers){.count = (uint32_t)run_of(world)->programs->concurrency};
+    store_load_draw(&store_of(world)->load, world, callers->count);
 }
 
 /* ---- The state of the adapter ---- */
