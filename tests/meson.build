@@ -431,7 +431,7 @@ programs_tests = {
   'manual': {'suites': ['slow']},
   'inputs': {},
   'logging': {},
-  'loops': {'cases': ['Short', 'Spins', 'Limits']},
+  'loops': {'cases': ['Short', 'Spins', 'Limits', 'Rounds']},
   'may-lose': {'cases': ['Ages', 'Survivors', 'Workloads', 'Reports']},
   'may-lose-redis': {'script': 'may_lose', 'cases': ['Redis'], 'suites': ['slow']},
   'model': {'suites': ['unsanitized']},

@@ -141,7 +141,6 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     patience_begin(NULL, NULL);
     const bool good = farm_inputs_watch(arguments) && farm_tasks_run(arguments, machine, &owner) &&
                       !farm.store.outdated;
-    patience_end();
     input_log_close();
     coverage_close();
     if (good && !interrupted)
@@ -152,8 +151,10 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
         farm_signatures_confirm(&farm.store, arguments,
                                 began.tv_sec * 1000 + began.tv_nsec / 1000000, &interrupted);
         farm_pictures_make(&farm.store, arguments, &farm.progress, &interrupted);
-        farm_fixes_verify(&farm.store, arguments, &interrupted);
     }
+    patience_end();
+    if (!farm.store.outdated)
+        farm_fixes_verify(&farm.store, arguments, &interrupted);
     enum sim_exit status = farm_report(&farm.store, arguments, &interrupted);
     if (interrupted)
         farm_complain("interrupted: %llu runs are done%s", (unsigned long long)farm.done,

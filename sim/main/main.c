@@ -5,6 +5,7 @@
 #include "sim/machine/previous.h"
 #include "sim/main/arguments.h"
 #include "sim/main/init.h"
+#include "sim/results/patience.h"
 #include "sim/run/isolation/supervisor.h"
 #include "sim/main/run/coverage.h"
 #include "sim/main/run/determinism.h"
@@ -148,6 +149,7 @@ int octo_sim_main(int argc, char **argv, const struct octo_machine *machine)
         sim_complain(&program, "%s", unfit);
         return SIM_EXIT_USAGE;
     }
+    patience_inherit();
     if (!sim_confirm_asked() && tool_run(&program, argc, argv, &tool_status))
         return tool_status;
     if (!sim_arguments_parse(&program, argc, argv)) {

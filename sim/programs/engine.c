@@ -187,7 +187,8 @@ static bool create(struct octo_world *world)
                                                    .resets = reset_precedes,
                                                    .clue = clue,
                                                    .promised_early = service_promised_early,
-                                                   .spins = spins};
+                                                   .spins = spins,
+                                                   .gives_up = run_give_up};
     struct programs_run *const run = run_of(world);
     struct linux_settings settings = {.observer = &observer,
                                       .inputs = run->programs,

@@ -29,6 +29,8 @@ struct kind_hooks {
     void (*redraw)(struct octo_world *world, octo_time_ns added_ns);
     void (*look)(struct octo_world *world); /* periodically, in PHASE_WORK and PHASE_FINAL */
     void (*item)(struct octo_world *world, const struct octo_item *item);
+    /* The run is given up. This reports a failure that would have waited for its end. */
+    void (*given_up)(struct octo_world *world);
 
     /* Its nodes */
     void (*launch)(struct octo_world *world); /* It starts a node that has no `node`. */

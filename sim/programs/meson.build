@@ -60,7 +60,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/threads/breakpoints.c', 'linux/threads/client_stalls.c', 'linux/threads/generated.c',
     'linux/threads/loops.c', 'linux/threads/named_sites.c',
     'linux/threads/preemptions.c', 'linux/threads/scheduler.c', 'linux/threads/sites.c', 'linux/threads/stacks.c',
-    'linux/threads/spins.c', 'linux/threads/stalls.c', 'linux/threads/stuck.c',
+    'linux/threads/rounds.c', 'linux/threads/spins.c', 'linux/threads/stalls.c', 'linux/threads/stuck.c',
     'linux/time/clocks.c', 'linux/time/timers.c',
     'logs/sanitizers.c', 'logs/sdk_lines.c',
     'phases/commands.c', 'phases/phases.c', 'phases/ready_again.c', 'phases/serving.c', 'phases/setup.c',

@@ -8,7 +8,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
+#define VARIABLE    "OCTO_PATIENCE_FD" /* This descriptor has a copy of the records. */
 #define PLACES_KEPT 32u
 /* These divide a full limit. */
 #define SHORT_PART  32u
@@ -44,6 +46,38 @@ void patience_end(void)
     if (board != NULL)
         (void)munmap(board, sizeof *board);
     board = NULL;
+}
+
+bool patience_is_on(void)
+{
+    return board != NULL;
+}
+
+void patience_bequeath(void)
+{
+    const int file = board != NULL ? memfd_create("patience", 0) : -1;
+    char number[16];
+
+    if (file < 0 || write(file, board->records, sizeof board->records) < 0)
+        return;
+    (void)snprintf(number, sizeof number, "%d", file);
+    (void)setenv(VARIABLE, number, 1);
+}
+
+void patience_inherit(void)
+{
+    const char *const number = getenv(VARIABLE);
+
+    if (number == NULL)
+        return;
+    const int file = (int)strtol(number, NULL, 10);
+    (void)unsetenv(VARIABLE);
+    patience_begin(NULL, NULL);
+    if (board != NULL &&
+        pread(file, board->records, sizeof board->records, 0) == (ssize_t)sizeof board->records)
+        (void)close(file);
+    else
+        patience_end();
 }
 
 uint64_t patience_scale(enum patience_limit limit, uint64_t full)

@@ -2,6 +2,9 @@
  * each of them once. It remembers where a run has reached the limit, and a later run gets a small
  * part of the limit at that place, or twice as much as any work that has ended by itself.
  *
+ * A search also gives up a loop that repeats the same calls, in any run
+ * (sim/programs/linux/threads/rounds.c).
+ *
  * A single run always has the full limits. Private to sim/. */
 #ifndef OCTO_SIM_RESULTS_PATIENCE_H
 #define OCTO_SIM_RESULTS_PATIENCE_H
@@ -26,6 +29,13 @@ enum patience_limit {
  * the next line of progress is `urgent`. Without shared memory, all runs have the full limits. */
 void patience_begin(void (*show)(void *context, const char *text, bool urgent), void *context);
 void patience_end(void);
+bool patience_is_on(void);
+
+/* A process that repeats a run of the search must not pay again, and has to give up where that run
+ * did. patience_bequeath precedes its exec, and it calls patience_inherit first. Both do nothing
+ * without a search. */
+void patience_bequeath(void);
+void patience_inherit(void);
 
 /* patience_scale returns a limit, or the part of it that a test has left with OCTO_SECOND_PERCENT
  * or OCTO_CALLS_PERCENT. */

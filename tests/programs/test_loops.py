@@ -178,6 +178,15 @@ class Limits(Case):
         self.assertIn("seed 1 of 1..3, 0 broken; spins has computed for 1 s", progress)
         self.assertEqual(self.run_seed(seed=3, env=IMPATIENT)["hash"], runs[2]["hash"])
 
+    def test_a_confirmation_does_not_pay_again(self):
+        """The limit is CPU time, so paying it twice takes more than 8 s on any host."""
+        self.scenario(node=f"[ -e once ] && exec sleep 99; touch once; exec {SPINS} computing", check="false",
+                      more="steps:\n  - at 100ms restart n1\n")
+        before = resource.getrusage(resource.RUSAGE_CHILDREN).ru_utime
+        done = self.tool("octo-sim", "test.yaml", "--seeds", "1..1", "--json", status=1, env={"OCTO_COMPUTE_SECONDS": "4"})
+        self.assertTrue(json.loads(done.stdout.splitlines()[0])["repeats"])
+        self.assertLess(resource.getrusage(resource.RUSAGE_CHILDREN).ru_utime - before, 8)
+
     def test_calls_that_move_data(self):
         runs, progress = self.search(f"exec {SPINS} flooding", {"OCTO_CALLS_PERCENT": "1"})
         self.assert_paid_once(runs, r"system calls of all programs, lately in flooding \(spins\)")
@@ -201,6 +210,86 @@ class Limits(Case):
     def test_a_busy_wait_that_needs_the_limit_passes_in_every_seed(self):
         runs, _ = self.search(f"{LOOPS} irregular", IMPATIENT, status=0)
         self.assertEqual(self.run_seed(seed=3, env=IMPATIENT)["hash"], runs[2]["hash"])
+
+
+class Rounds(Case):
+    """A search gives up a loop that repeats the same calls. Here it has 4,000 calls, and the full limit is 200,000."""
+    FEW = {"OCTO_CALLS_PERCENT": "1"}
+    GIVEN_UP = "a search gives such a loop up, and --seed runs it in full"
+    STALE_READ = "for line in ':invoke :write 1' ':ok :write 1' ':invoke :read nil' ':ok :read 2'; do " \
+                 "echo 0 $line; sleep 0.01; done; "
+
+    def search(self, *flags, status, seeds="1..1", env=FEW):
+        done = self.tool("octo-sim", "test.yaml", "--seeds", seeds, "--json", *flags, status=status, env=env)
+        return [run for run in map(json.loads, done.stdout.splitlines()) if "verdict" in run and "seed" in run]
+
+    def test_the_first_run_is_given_up_and_names_its_loop(self):
+        for loop, deed in (("retrying", "read the same bytes of /octo/work/log"), ("complaining", "printed"),
+                           ("retrying_with_pauses", "read the same bytes of /octo/work/log")):
+            with self.subTest(loop):
+                self.scenario(node=f"exec {SPINS} {loop}", check="true")
+                run, = self.search(status=4)
+                self.assertRegex(run["why"], rf"^spins on n1 repeats the same calls in \w+ \(spins\): it has {deed} \d+ times")
+                self.assertIn(self.GIVEN_UP, run["why"])
+                self.assertLess(run["events"], 30000)
+
+    def test_giving_up_depends_on_no_other_run(self):
+        self.scenario(node=f"exec {SPINS} retrying", check="true")
+        ends = [[(run["hash"], run["why"]) for run in self.search(*flags, status=4, seeds=seeds)][-1]
+                for seeds, *flags in (["1..3"], ["3..3", "--check-determinism"], ["1..3", "--jobs", 2, "--no-checkpoints"])]
+        self.assertEqual(ends, ends[:1] * 3)
+        self.assertRegex(ends[0][1], r"its last line: attempt \d+: a wrong header$")
+
+    def test_findings_and_farms_give_up_too(self):
+        self.scenario(node=f"exec {SPINS} retrying", check="true")
+        for words in (["octo-sim", "test.yaml", "--findings", "found"], ["octo-farm", "--scenario", "test.yaml", "--ndjson", "-"]):
+            with self.subTest(words[0]):
+                done = self.tool(*words, "--seeds", "1..2", status=4, env=self.FEW)
+                self.assertIn("spins on n1 repeats the same calls", " ".join(done.stdout.split()))
+
+    def test_a_single_run_has_the_full_limit(self):
+        self.scenario(check=f"ROUNDS=4000 {SPINS} retrying", time="100ms")
+        self.assertIn(self.GIVEN_UP, self.search(status=4)[0]["why"])
+        self.assertEqual(self.run_seed(env=self.FEW)["verdict"], "ok")
+
+    def test_thousands_of_cheap_rounds_pass(self):
+        self.scenario(check=f"ROUNDS=5000 {SPINS} retrying", time="100ms")
+        self.search(status=0, env={})
+
+    def test_work_is_not_given_up(self):
+        for loop in "copying", "storing", "serving", "walking", "watching", "counting":
+            with self.subTest(loop):
+                self.scenario(check=f"ROUNDS=3000 {SPINS} {loop}", time="100ms", recovery="10s")
+                self.assertGreater(self.search(status=0)[0]["events"], 12000)
+
+    def test_a_loop_that_is_slowed_down_stays_a_hang(self):
+        self.scenario(check="while :; do [ -e lock ] || echo waits; done", time="100ms", recovery="1s")
+        self.assertEqual(self.search(status=1)[0]["signature"], "liveness: the command 'check' does not end")
+
+    def test_a_violation_in_the_history_is_kept(self):
+        self.scenario(client=f"{self.STALE_READ} exec {SPINS} retrying", clients=1)
+        run, = self.search(status=1)
+        self.assertEqual((run["property"], run["repeats"]), ("linearizable", True))
+        self.assertRegex(" ".join(run["spinning_programs"]), "c1: repeats the same calls")
+        self.assertEqual(self.run_seed(env=self.FEW)["signature"], run["signature"])
+        self.tool("octo-sim", "test.yaml", "--findings", "found", "--seeds", "1..1", status=1, env=self.FEW)
+        plan, = self.folder.glob("found/*/failure.plan")
+        self.assertIn(run["signature"], plan.read_text())
+
+    def test_a_client_that_hangs_is_kept(self):
+        """Its first process answers only once. The node begins to loop before the run would report that."""
+        self.scenario(node=f"sleep 3; exec {SPINS} retrying", workload="register", functions="read, write", clients=1,
+                      invoke="""while read line; do echo '{"type": "ok", "value": null}'; sleep 99; done""",
+                      recovery="1s", time="100ms", more="oracles: {linearizable: off}\n", **{"client-recovery": "on"})
+        run, = self.search(status=1)
+        self.assertRegex(run["why"], "^a client hangs")
+        self.assertRegex(" ".join(run["spinning_programs"]), "n1: repeats the same calls")
+
+    def test_a_failed_test_is_kept(self):
+        script = f"echo '=== RUN   TestA'; echo '--- FAIL: TestA (0.00s)'; echo '=== RUN   TestB'; exec {SPINS} retrying"
+        done = self.tool("octo-sim", "--seeds", "1..1", "--", "sh", "-c", script, status=1, env=self.FEW)
+        self.assertIn("TestA", done.stdout)
+        self.assertNotIn("TestB fails", done.stdout)
 
 
 class Long(Loops):

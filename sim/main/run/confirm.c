@@ -2,6 +2,7 @@
 
 #include "sim/run/world_memory.h"
 #include "sim/base/child.h"
+#include "sim/results/patience.h"
 #include "sim/run/known/known.h"
 
 #include <errno.h>
@@ -37,6 +38,7 @@ static _Noreturn void command_run(const char *command, int answers)
     path_extend();
     sim_child_silence();
     (void)dup2(open("/dev/null", O_RDONLY), STDIN_FILENO);
+    patience_bequeath();
     (void)snprintf(number, sizeof number, "%d", kept);
     if (setenv(VARIABLE, number, 1) == 0 && asprintf(&line, "exec %s", command) >= 0)
         (void)execl("/bin/sh", "sh", "-c", line, (char *)NULL);

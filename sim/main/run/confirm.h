@@ -1,5 +1,6 @@
 /* Confirms that a failure repeats: its replay command runs in a new process, exactly as it is
- * printed. Private to sim/main/, sim/farm/ and sim/min/. */
+ * printed, but with the limits of the search (sim/results/patience.h). Private to sim/main/,
+ * sim/farm/ and sim/min/. */
 #ifndef OCTO_SIM_MAIN_RUN_CONFIRM_H
 #define OCTO_SIM_MAIN_RUN_CONFIRM_H
 

@@ -8,6 +8,7 @@
 #include "sim/plan.h"
 #include "sim/scenario/programs.h"
 #include "sim/world/trap.h"
+#include "sim/results/patience.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -283,6 +284,7 @@ static bool witness_start(const struct sim_program *program, struct witness *wit
         (void)snprintf(text, sizeof text, "%d %" PRIu64 " %" PRIxPTR, ends[1], options->seed,
                        (uintptr_t)block->base);
         (void)setenv(WITNESS_VARIABLE, text, 1);
+        patience_bequeath();
         sim_exec_again(program->argv);
         /* Without /proc the child continues without exec. It is still another process, with a block
          * at another address. */

@@ -189,6 +189,12 @@ static void test_look(struct octo_world *world)
                 last_line_clause(world, TEST_NODE, line));
 }
 
+static void test_given_up(struct octo_world *world)
+{
+    if (test_reader_cut(&run_of(world)->judgement->tests))
+        world_break(world, OCTO_PROPERTY_ALWAYS, "the test has reported a failure");
+}
+
 /* ---- What is out of reach -------------------------------------------------------------------- */
 
 static bool has_listener(const struct octo_world *world, uint16_t port)
@@ -226,6 +232,7 @@ const struct kind_hooks existing_test_hooks = {.bytes = sizeof(struct existing_t
                                                .draw = test_draw,
                                                .look = test_look,
                                                .item = test_item,
+                                               .given_up = test_given_up,
                                                .launch = test_start,
                                                .line = test_line,
                                                .exited = test_exited,

@@ -142,6 +142,8 @@ struct linux_observer {
                            size_t size);
     /* A thread spins. The text names its computer, the evidence and the function. */
     void (*spins)(struct octo_world *world, const char *text);
+    /* A thread of the computer has met a limit on calls. This must end the run. */
+    void (*gives_up)(struct octo_world *world, uint32_t computer, const char *why);
 };
 
 struct linux_settings {

@@ -107,4 +107,7 @@ void test_reader_hang(struct test_reader *reader);
  * still running gets the message `ending`. `crashed` says that a signal has ended the command. */
 void test_reader_blame(struct test_reader *reader, const char *ending, bool crashed);
 
+/* test_reader_cut lists the tests that have failed so far, and returns false if there is none. */
+bool test_reader_cut(struct test_reader *reader);
+
 #endif

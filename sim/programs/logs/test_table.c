@@ -290,6 +290,16 @@ static void failures_list(struct test_reader *reader, bool parents)
     }
 }
 
+bool test_reader_cut(struct test_reader *reader)
+{
+    test_draft_end(reader);
+    reader->current = 0;
+    qsort(reader->tests, TESTS_TRACKED_MAX, sizeof *reader->tests, order_compare);
+    failures_list(reader, false);
+    failures_list(reader, true);
+    return reader->results.failed_count > 0;
+}
+
 void test_reader_blame(struct test_reader *reader, const char *ending, bool crashed)
 {
     struct test_results *const results = &reader->results;
@@ -306,10 +316,7 @@ void test_reader_blame(struct test_reader *reader, const char *ending, bool cras
     } else if (!reader->recovered) {
         results->has_unnamed |= crashed || reader->crash[0] != '\0';
     }
-    reader->current = 0;
-    qsort(reader->tests, TESTS_TRACKED_MAX, sizeof *reader->tests, order_compare);
-    failures_list(reader, false);
-    failures_list(reader, true);
+    (void)test_reader_cut(reader);
     const struct test_tally sum = tallies_sum(reader);
     results->has_unnamed |= sum.has_unnamed || sum.counted > sum.named || tap_is_cut(reader);
 }

@@ -88,6 +88,21 @@ void run_undecided(struct octo_world *world, const char *why)
     reason_copy(first->undecided_why, why);
 }
 
+void run_give_up(struct octo_world *world, uint32_t computer, const char *why)
+{
+    char line[OCTO_WHY_BYTES], reason[2 * OCTO_WHY_BYTES];
+
+    /* A stall has been judged already, and has its own stacks. */
+    if (run_of(world)->judgement->stall[0] == '\0') {
+        if (operations_judge(world))
+            KIND_CALL(given_up, world);
+        if (!world->over)
+            stacks_look(world, computer);
+    }
+    (void)snprintf(reason, sizeof reason, "%s%s", why, last_line_clause(world, computer, line));
+    run_undecided(world, reason);
+}
+
 void verdict_adopt(struct octo_world *world, const struct octo_verdict *verdict)
 {
     run_of(world)->judgement->verdict = *verdict;

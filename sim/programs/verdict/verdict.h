@@ -102,6 +102,9 @@ struct judgement {
 void run_violated(struct octo_world *world, enum octo_property property, const char *why);
 void run_undecided(struct octo_world *world, const char *why);
 void verdict_adopt(struct octo_world *world, const struct octo_verdict *verdict);
+/* run_give_up ends a run in which a computer makes too many calls. The run keeps a failure that it
+ * has shown so far, and is otherwise undecided. */
+void run_give_up(struct octo_world *world, uint32_t computer, const char *why);
 /* check_passed is check_judged for a command that has passed. */
 void check_passed(struct octo_world *world, enum programs_check check);
 /* stall_note keeps a violation of liveness in `stall`, with its cause or the clients' last error.

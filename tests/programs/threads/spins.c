@@ -142,6 +142,114 @@ static void crawling(void)
         computing_for(1000000);
 }
 
+/* The loops from here on make ROUNDS rounds, or never end without that variable. */
+static int goes_on(void)
+{
+    const char *const rounds = getenv("ROUNDS");
+
+    return rounds == NULL || turns++ < strtoul(rounds, NULL, 10);
+}
+
+static int opened(const char *path, int flags)
+{
+    const int file = open(path, flags | O_CREAT, 0600);
+
+    if (file < 0)
+        exit(2);
+    return file;
+}
+
+static __attribute__((noinline)) void header_load(void)
+{
+    const int log = opened("log", O_RDWR);
+    char header[4];
+
+    if (read(log, header, sizeof header) == 0 && write(log, "junk", 4) != 4)
+        exit(2);
+    close(log);
+}
+
+static void retrying(void)
+{
+    for (unsigned attempt = 1; goes_on(); attempt++) {
+        header_load();
+        fprintf(stderr, "attempt %u: a wrong header\n", attempt);
+    }
+}
+
+/* It logs to a file, and sometimes pauses as if for a garbage collector. */
+static void retrying_with_pauses(void)
+{
+    for (const int errors = opened("errors", O_WRONLY | O_APPEND); goes_on();) {
+        static unsigned attempt;
+        header_load();
+        dprintf(errors, "attempt %u: a wrong header\n", ++attempt);
+        if (attempt % 500 == 0)
+            usleep(1000);
+    }
+}
+
+static void complaining(void)
+{
+    while (goes_on())
+        fputs("not ready\n", stderr);
+}
+
+/* The others do work, although each round also reads the same header. */
+static void copying(void)
+{
+    const int from = opened("large", O_RDWR), to = opened("/dev/null", O_WRONLY);
+
+    if (ftruncate(from, 1 << 20) != 0)
+        exit(2);
+    for (char block[16]; goes_on() && read(from, block, sizeof block) > 0; header_load())
+        dprintf(to, "a block\n");
+}
+
+static void storing(void)
+{
+    for (const int table = opened("table", O_WRONLY); goes_on(); header_load()) {
+        if (write(table, &byte, 1) != 1)
+            exit(2);
+    }
+}
+
+static void serving(void)
+{
+    int ends[2];
+
+    for (const int made = pipe(ends); made == 0 && goes_on(); header_load()) {
+        if (write(ends[1], "p", 1) != 1 || read(ends[0], &byte, 1) != 1)
+            exit(2);
+    }
+}
+
+static void walking(void)
+{
+    for (char name[32]; goes_on(); header_load()) {
+        snprintf(name, sizeof name, "file-%lu", turns);
+        fprintf(stderr, "%s: %d\n", name, access(name, F_OK));
+    }
+}
+
+static void watching(void)
+{
+    for (; goes_on(); header_load())
+        usleep(100);
+}
+
+/* It changes nothing but the text in one file. */
+static void counting(void)
+{
+    char text[16];
+
+    for (const int file = opened("count", O_RDWR); goes_on(); header_load()) {
+        if (pread(file, text, sizeof text, 0) < 0 || lseek(file, 0, SEEK_SET) != 0)
+            exit(2);
+        dprintf(file, "%8lu\n", turns);
+    }
+}
+
 int main(int count, char **words)
 {
 #define LOOP(name)  \
@@ -151,10 +259,30 @@ int main(int count, char **words)
     static const struct {
         const char *name;
         void (*run)(void);
-    } loops[] = {LOOP(reading),  LOOP(counting_reads), LOOP(giving_up),       LOOP(timing_out),
-                 LOOP(writing),  LOOP(polling),        LOOP(awaiting_unlock), LOOP(looking),
-                 LOOP(idling),   LOOP(awaiting_alarm), LOOP(circling),        LOOP(computing),
-                 LOOP(flooding), LOOP(crawling),       LOOP(sharing)};
+    } loops[] = {LOOP(reading),
+                 LOOP(counting_reads),
+                 LOOP(giving_up),
+                 LOOP(timing_out),
+                 LOOP(writing),
+                 LOOP(polling),
+                 LOOP(awaiting_unlock),
+                 LOOP(looking),
+                 LOOP(idling),
+                 LOOP(awaiting_alarm),
+                 LOOP(circling),
+                 LOOP(computing),
+                 LOOP(flooding),
+                 LOOP(crawling),
+                 LOOP(sharing),
+                 LOOP(retrying),
+                 LOOP(retrying_with_pauses),
+                 LOOP(complaining),
+                 LOOP(copying),
+                 LOOP(storing),
+                 LOOP(serving),
+                 LOOP(walking),
+                 LOOP(watching),
+                 LOOP(counting)};
 
     for (size_t i = 0; count == 2 && i < sizeof loops / sizeof loops[0]; i++) {
         if (strcmp(words[1], loops[i].name) == 0) {

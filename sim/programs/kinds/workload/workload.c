@@ -39,6 +39,11 @@ static void look(struct octo_world *world)
         clients_stop(world);
 }
 
+static void given_up(struct octo_world *world)
+{
+    (void)recovery_test_judge(world);
+}
+
 /* A node that has lost its power resets no connection, so its clients would wait out their timeout.
  * Seeds with many faults have no time for that. With `availability`, the run measures the wait. */
 static void node_boots(struct octo_world *world, octo_node_id id)
@@ -100,6 +105,7 @@ const struct kind_hooks workload_hooks = {.bytes = sizeof(struct driver),
                                           .redraw = redraw,
                                           .look = look,
                                           .item = driver_item,
+                                          .given_up = given_up,
                                           .node_boots = node_boots,
                                           .clients_start = driver_wake,
                                           .wake = driver_wake,

@@ -421,6 +421,7 @@ static void thread_step(struct thread *thread)
     call_finish(thread, put_back ? CALL_RESTARTS : result);
     if (thread->process == NULL)
         return;
+    rounds_note(thread, put_back ? CALL_RESTARTS : result, waited);
     if (thread->logged) {
         thread->steps--;
         return;
@@ -499,6 +500,6 @@ void thread_item(struct linux_model *model, const struct octo_item *item)
         thread_schedule(thread, world->hosts[node].paused_until + latency_ns(thread));
     else if (pauses && world->now < resumes)
         thread_schedule(thread, resumes + latency_ns(thread));
-    else if (!calls_are_exhausted(thread))
+    else if (!rounds_are_exhausted(thread) && !calls_are_exhausted(thread))
         thread_run(thread);
 }

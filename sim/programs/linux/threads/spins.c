@@ -12,7 +12,7 @@
  * - It has polled that often, and done next to nothing else.
  * Other futile calls are not counted, because a long computation may make them too.
  *
- * A loop without such evidence runs up to the limit on the calls of a run. */
+ * A loop without such evidence runs up to the limit on the calls of a run, or that of rounds.c. */
 #include "sim/programs/linux/files/files.h"
 #include "sim/programs/linux/threads/threads.h"
 #include "sim/programs/tracer/spin.h"
@@ -20,6 +20,7 @@
 #include "sim/scenario/quirks.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <sys/syscall.h>
 
 #define CALLS_FREE       131072u /* A loop that gives up after so many attempts is not slowed. */
@@ -97,6 +98,11 @@ static enum call_effect effect_of(const struct thread *thread, int64_t result)
     default:
         return thread->idle_polls > POLLS_FREE ? EFFECT_POLL : EFFECT_NONE;
     }
+}
+
+bool call_moves_data(const struct thread *thread, int64_t result)
+{
+    return result > 0 && effect_of(thread, result) == EFFECT_WORK;
 }
 
 /* The registers beyond a call's arguments may hold anything, but the first argument mostly
@@ -237,8 +243,7 @@ bool spin_add(struct byte_string *text, const struct thread *thread)
     return true;
 }
 
-/* Without `what`, the evidence is the call. */
-static void spin_warn(const struct thread *thread, const char *what)
+void spin_warn(const struct thread *thread, const char *what)
 {
     struct linux_model *const model = model_of(thread);
     struct byte_string text = {NULL, 0, 0};
@@ -327,18 +332,32 @@ void burst_end(struct linux_model *model)
     model->burst.events = 0;
 }
 
+void calls_give_up(const struct thread *thread, const char *format, ...)
+{
+    struct linux_model *const model = model_of(thread);
+    char why[OCTO_WHY_BYTES];
+    va_list list;
+    const int used =
+        snprintf(why, sizeof why, "%s on %s ", thread->process->name, thread->computer->name);
+
+    va_start(list, format);
+    (void)vsnprintf(why + used, sizeof why - (size_t)used, format, list);
+    va_end(list);
+    model->settings.observer->gives_up(model->world, thread->computer->number, why);
+    model->burst.events = 0; /* It has not ended by itself. */
+}
+
 static void limit_report(const struct thread *thread, bool is_early)
 {
     struct linux_model *const model = model_of(thread);
     char place[PLACE_BYTES];
 
-    (void)model_undecided(
+    calls_give_up(
         thread, "still runs after %" PRIu64 " system calls of all programs, lately in %s; %s%s",
         is_early ? model->world->events : patience_scale(PATIENCE_CALLS, EVENTS_MAX),
         thread_own_place(thread, place),
         model->burst.events > 0 ? "let a loop there sleep, or shorten 'time'" : "shorten 'time'",
         is_early ? PATIENCE_CLAUSE : "");
-    model->burst.events = 0;
 }
 
 bool calls_are_exhausted(const struct thread *thread)

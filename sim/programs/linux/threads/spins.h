@@ -1,10 +1,21 @@
-/* The state of spins.c, whose functions are in threads.h. Private to sim/programs/linux/. */
+/* The state of spins.c and rounds.c, whose functions are in threads.h. Private to
+ * sim/programs/linux/. */
 #ifndef OCTO_SIM_PROGRAMS_LINUX_THREADS_SPINS_H
 #define OCTO_SIM_PROGRAMS_LINUX_THREADS_SPINS_H
 
 #include "kernel/kernel.h"
 
-#define SPIN_CALLS_KEPT 16u
+#define SPIN_CALLS_KEPT   16u
+#define ROUNDS_SEEN_WORDS 512u
+
+/* The evidence that a thread repeats system calls that move data. */
+struct rounds {
+    uint64_t count, calls;     /* since its latest progress */
+    uint64_t round_calls;      /* since the latest round has ended */
+    uint64_t read;             /* the hash of the read that ends a round; 0: it has repeated none */
+    const struct inode *inode; /* of that read; it may have been freed */
+    uint64_t seen[ROUNDS_SEEN_WORDS], seen_count; /* a bit for each hash of a read or a path */
+};
 
 /* The evidence that a thread repeats system calls in vain. */
 struct spin {
@@ -21,6 +32,7 @@ struct spin {
     uint64_t number; /* The call that reports name has this number and result. */
     int64_t result;
     bool at_dead_end;
+    struct rounds rounds;
 };
 
 /* The latest events of a run, during which virtual time has hardly passed. */

@@ -79,10 +79,24 @@ void spin_pace(struct thread *thread, int64_t result, bool waited);
 bool spin_add(struct byte_string *text, const struct thread *thread);
 /* spins_judge precedes the end of a process or a run, and warns of threads that still spin. */
 void spins_judge(const struct process *process);
-/* calls_are_exhausted precedes a thread's turn. If it returns true, it has made the run undecided.
- * burst_end follows the run. */
+/* spin_warn warns of one. Without `what`, the evidence is its call. */
+void spin_warn(const struct thread *thread, const char *what);
+/* call_moves_data says whether the call that has just ended has moved bytes or taken a connection.
+ */
+bool call_moves_data(const struct thread *thread, int64_t result);
+/* calls_are_exhausted precedes a thread's turn. If it returns true, it has called calls_give_up,
+ * which is model_undecided for a run that may have shown a failure. burst_end follows the run. */
 bool calls_are_exhausted(const struct thread *thread);
+__attribute__((format(printf, 2, 3))) void calls_give_up(const struct thread *thread,
+                                                         const char *format, ...);
 void burst_end(struct linux_model *model);
+
+/* ---- rounds.c -------------------------------------------------------------------------------- */
+
+/* rounds_note follows each call that has ended. rounds_are_exhausted is like calls_are_exhausted.
+ */
+void rounds_note(struct thread *thread, int64_t result, bool waited);
+bool rounds_are_exhausted(const struct thread *thread);
 
 /* ---- sites.c --------------------------------------------------------------------------------- */
 
