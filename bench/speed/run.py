@@ -3,7 +3,7 @@
 
 The sides take turns, and each turn has the first seeds of another start group. A seed that meets a defect counts as
 known, and may end early. So the table also has the gains for each virtual second and for each operation, and what the
-seeds have done.
+seeds have done. With --new-failures no failure is known, so the time includes the runs that confirm failures.
 
 Turns are kept in NEW/bench-speed.ndjson. They are not made again until their simulator or example changes.
 """
@@ -23,7 +23,7 @@ SEEDS = {"valkey": 8, "etcd": 8, "zookeeper": 8, "kafka": 2, "mongodb": 2, "patr
 SLOW = ("kafka", "mongodb", "patroni")
 GROUP = 16  # These seeds share a start.
 GAINS = "%.2f per seed, %.2f per virtual second, and %.2f per operation"
-KEPT = ("seed", "verdict", "signature", "virtual_ns", "acked", "failed", "unknown", "restarts", "faults", "vary")
+KEPT = ("seed", "verdict", "signature", "hash", "virtual_ns", "acked", "failed", "unknown", "restarts", "faults", "vary")
 
 Run = dict[str, Any]
 Turn = dict[str, Any]
@@ -55,21 +55,23 @@ class Side:
         begin = cpu_seconds()
         ended = subprocess.run(command, capture_output=True, text=True)
         seconds = round(cpu_seconds() - begin, 2)
-        runs = [{key: run[key] for key in KEPT} for run in map(json.loads, ended.stdout.splitlines()) if "verdict" in run]
+        runs = [{key: run[key] for key in KEPT} | {"repeated": "repeats" in run}
+                for run in map(json.loads, ended.stdout.splitlines()) if "verdict" in run]
         if ended.returncode not in (0, 1, 4) or not any(run["acked"] for run in runs):
             raise SystemExit(f"{' '.join(command)}: status {ended.returncode}, or no operation succeeds\n{ended.stderr}")
         return {"seconds": seconds, "runs": runs}
 
 
-def turn_get(log: pathlib.Path, side: Side, system: str, seeds: str) -> Turn:
-    key = [system, seeds, side.digest(system)]
+def turn_get(log: pathlib.Path, side: Side, system: str, seeds: str, new_failures: bool) -> Turn:
+    key = [system, seeds, new_failures, side.digest(system)]
     turn: Turn
     for turn in map(json.loads, log.read_text().splitlines() if log.exists() else []):
         if turn["key"] == key:
             return turn
     with tempfile.NamedTemporaryFile("w") as known:
         print("*", file=known, flush=True)
-        turn = {"key": key} | side.simulate(system, "--seeds", seeds, "--keep-going", "--known", known.name)
+        flags = [] if new_failures else ["--known", known.name]
+        turn = {"key": key} | side.simulate(system, "--seeds", seeds, "--keep-going", *flags)
     with log.open("a") as file:
         print(json.dumps(turn), file=file)
     return turn
@@ -107,7 +109,9 @@ def report(system: str, sides: dict[str, Sums]) -> None:
             print(f"  faults only in {name}: {', '.join(sorted(only))}")
         for run in sides[name].runs:
             if run["verdict"] != "ok":
-                print(f"  {name}, seed {run['seed']}: {run['signature'] or run['verdict']}")
+                print(f"  {name}, seed {run['seed']}{', repeated' * run['repeated']}: {run['signature'] or run['verdict']}")
+    equal = sum(old["hash"] == new["hash"] for old, new in zip(sides["old"].runs, sides["new"].runs))
+    print(f"  {equal} seeds have the same hash on both sides")
     if "old example" in sides:
         print("  the example's edits gain", GAINS % sides["new"].gains(sides["old example"]))
     print(flush=True)
@@ -122,6 +126,7 @@ def main() -> None:
     parser.add_argument("--seeds", type=int, choices=range(1, GROUP + 1), metavar="N",
                         help=f"in a turn (default: 8, but 2 for {', '.join(SLOW)})")
     parser.add_argument("--edits", action="store_true", help="also run the old examples in the new simulator")
+    parser.add_argument("--new-failures", action="store_true", help="run without --known")
     given = parser.parse_args()
     for build in given.old, given.new:
         if not (build / "tools/octo-sim").exists():
@@ -130,12 +135,13 @@ def main() -> None:
     if given.edits:
         sides.append(Side("old example", given.new, examples_of(given.old)))
     gains = {}
+    log = given.new / "bench-speed.ndjson"
     for system in given.only:
         turns: dict[str, list[Turn]] = {side.name: [] for side in sides}
         for number in range(given.turns):
             seeds = f"{number * GROUP + 1}..{number * GROUP + (given.seeds or SEEDS[system])}"
             for side in sides[::-1] if number % 2 else sides:
-                turns[side.name].append(turn_get(given.new / "bench-speed.ndjson", side, system, seeds))
+                turns[side.name].append(turn_get(log, side, system, seeds, given.new_failures))
         sums = {name: Sums(made) for name, made in turns.items()}
         report(system, sums)
         gains[system] = sums["new"].gains(sums["old"])
