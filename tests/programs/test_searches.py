@@ -106,6 +106,22 @@ class Groups(SearchCase):
         known = {group["harshest_fault"]: group["known"] for group in self.search(*words, "--known", "known", status=1)[1]["failures"]}
         self.assertEqual((known["kill or restart"], known["power loss"]), (False, True))
 
+    def test_only_full_reports_and_new_signatures_are_confirmed(self):
+        self.forgets("")
+        _, summary = self.search("test.yaml", "--seeds", "1..64", "--keep-going", status=1)
+        first = next(group["seed"] for group in summary["failures"] if group["harshest_fault"] == "power loss")
+        words = "test.yaml", "--seeds", f"{first}..64", "--keep-going", "--cost"
+        (*runs, summary), last = self.search(*words, status=1)
+        signatures = {run["signature"]: run["seed"] for run in reversed(runs) if run["verdict"] == "broken"}
+        self.assertEqual({run["seed"]: run["repeats"] for run in runs if "repeats" in run},
+                         dict.fromkeys(signatures.values(), True))
+        self.assertEqual(last["cost"]["confirming_runs"], len(signatures))
+
+        report = self.tool("octo-sim", *words, status=1).stdout
+        in_full = len(re.findall(r"(?m)^seed \d+: broken", report))
+        self.assertTrue(len(signatures) < in_full < summary["broken"], "no milder failure follows a power loss")
+        self.assertRegex(report, rf" {in_full}  \(confirming failures\)")
+
     def test_a_sweep_writes_a_plan_for_each_group(self):
         self.forgets("faults:\n  crash-at-io: on\n  kill: on\n")
         runs, summary = self.search("test.yaml", "--sweep", "plans", "--keep-going", status=1)

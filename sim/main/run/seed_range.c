@@ -162,14 +162,29 @@ static bool seed_work(void *context, const struct search_worker *worker, const v
     return true;
 }
 
-/* Reports a single run: every run with --json, and otherwise only runs that did not pass. */
+/* Says whether an earlier run had the signature of the latest one, and was no known failure. */
+static bool signature_recurs(const struct many *many)
+{
+    const struct sim_group *const groups = many->groups.groups;
+    char signature[OCTO_SIGNATURE_BYTES];
+
+    octo_sim_signature(&many->outcome.sim.verdict, signature);
+    for (const struct sim_group *group = groups; group < groups + many->groups.count; group++) {
+        if (!group->known && group->seed != many->seed && strcmp(group->signature, signature) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Reports a single run: every run with --json, and otherwise only runs that did not pass. A failure
+ * is confirmed if it is reported in full. JSON has no full reports, and confirms each signature. */
 static void report(struct many *many, enum sim_novelty novelty)
 {
     const struct sim_program *program = many->program;
     const struct sim_difference *difference =
         program->arguments.check_determinism ? &many->difference : NULL;
     if (program->arguments.json) {
-        if (novelty == SIM_FAILURE_NEW && program->tests == NULL)
+        if (novelty == SIM_FAILURE_NEW && program->tests == NULL && !signature_recurs(many))
             sim_failure_confirm(program, &many->outcome);
         sim_json_run(program, &many->outcome, difference);
         return;
