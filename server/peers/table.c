@@ -203,7 +203,7 @@ static void moves_introduce(struct octo_peer_table *peer_table, const struct oct
 }
 
 /* The details of a node may come from the same introduction as its move, so the log replaces them.
- * They stay if the log no longer has the node, which may still lead while it is being removed. */
+ * Both stay if the log no longer has the node, which may still lead while it is being removed. */
 bool octo_peer_table_confirm(struct octo_peer_table *peer_table, octo_term term)
 {
     const uint32_t before = peer_table->unconfirmed;
@@ -214,6 +214,8 @@ bool octo_peer_table_confirm(struct octo_peer_table *peer_table, octo_term term)
         if (!octo_about_precedes(introduced, term))
             continue;
         if (introduced->id == peer_table->nodes[slot - 1].id) {
+            if (move_of(peer_table, slot) == introduced)
+                peer_table->moves[slot - 1].logged = *introduced;
             peer_table->logged |= peer_table->introduced & octo_members_bit(slot);
             peer_table->introduced &= ~octo_members_bit(slot);
         }

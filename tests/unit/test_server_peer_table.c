@@ -281,16 +281,16 @@ Test(server_peer_table, a_move_that_is_truncated_is_taken_back)
 
 Test(server_peer_table, a_moved_node_stays_while_it_is_being_removed)
 {
-    const struct octo_members before = moved(described(), 3, "new:3", 5);
+    const struct octo_members before = moved(moved(described(), 2, "new:2", 5), 3, "new:3", 5);
     struct octo_members after = before;
 
-    after.voters &= ~BIT(3);
-    after.items[2] = (struct octo_member){.id = 0};
-    octo_peer_table_log(&peer_table, &before);
+    after.voters &= ~(BIT(2) | BIT(3));
+    after.items[1] = after.items[2] = (struct octo_member){.id = 0};
     octo_peer_table_introduce(&peer_table, &before);
     cr_assert(octo_peer_table_confirm(&peer_table, 6));
     octo_peer_table_log(&peer_table, &after);
     cr_assert(octo_peer_table_has(&peer_table, 3));
+    cr_assert_str_eq(peer_table.nodes[1].address, "new:2", "the settings have the replaced one");
     cr_assert_str_eq(peer_table.nodes[2].address, "new:3");
     octo_peer_table_remove(&peer_table, 3);
     cr_assert_not(octo_peer_table_has(&peer_table, 3));
