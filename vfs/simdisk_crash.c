@@ -55,12 +55,23 @@ static void tear(struct octo_simdisk *disk, const struct simdisk_sector *sector,
            SIMDISK_SLOT_BYTES - from);
 }
 
+/* The repair of a corrupted sector also rewrites the data beside it, unchanged. */
+static bool is_rewritten(const struct octo_simdisk *disk, const struct simdisk_sector *sector)
+{
+    const uint8_t *const old = simdisk_content(&disk->pool, sector->durable);
+
+    return memcmp(old, simdisk_content(&disk->pool, sector->cache), SIMDISK_SLOT_BYTES) == 0 &&
+           memcmp(old, simdisk_content(&disk->pool, SIMDISK_SLOT_NONE), SIMDISK_SLOT_BYTES) != 0;
+}
+
 /* Decides the outcome of a dirty sector, and returns true if the durable content changed. Lost or
  * misdirected content lands elsewhere or nowhere, as a whole. In the correct image it counts as
  * lost, which a correct disk also allows. Keeping it would hold a node responsible for data that
- * was never reported durable and that it can never read. */
+ * was never reported durable and that it can never read. If the file `was_corrupted`, garbage over
+ * rewritten data is a corruption too, so that the file does not count as repaired. */
 static bool resolve_sector(struct octo_simdisk *disk, uint32_t index, uint32_t number,
-                           struct simdisk_sector *sector, const struct octo_disk_host *host)
+                           struct simdisk_sector *sector, bool was_corrupted,
+                           const struct octo_disk_host *host)
 {
     const struct simdisk_lie *lie = simdisk_lie_find(disk, index, number, sector);
     const bool astray = lie != NULL && lie->astray != 0;
@@ -76,6 +87,14 @@ static bool resolve_sector(struct octo_simdisk *disk, uint32_t index, uint32_t n
         return false;
     }
     simdisk_fault_occurs(disk, OCTO_CHANCE_CRASH_SECTOR);
+    if (answer > TORN_MAX && was_corrupted && lie == NULL && is_rewritten(disk, sector)) {
+        disk->stats.sectors_garbage++;
+        simdisk_cache_revert(disk, index, number, sector);
+        (void)octo_simdisk_damage(disk, simdisk_file_of(disk->durable_names[index]),
+                                  (uint64_t)number * SIMDISK_SLOT_BYTES, 1, OCTO_DAMAGE_GARBAGE,
+                                  answer);
+        return false;
+    }
     if (answer > TORN_MAX)
         simdisk_garbage(content, answer);
     simdisk_cut(content, number, disk->files[index].size);
@@ -120,7 +139,9 @@ static void resolve_file(struct octo_simdisk *disk, uint32_t index,
 {
     struct simdisk_file *file = &disk->files[index];
     struct simdisk_report report = {0};
-    bool grown;
+    bool grown, was_corrupted = false;
+    for (uint32_t i = 0; i < disk->lie_count; i++)
+        was_corrupted |= simdisk_lie_at(disk, i)->file == index && simdisk_lie_at(disk, i)->told;
     file->size = resolve_size(disk, index, &grown, host);
     while (file->lost.first != SIMDISK_SECTOR_NONE) {
         const uint32_t number = file->lost.first;
@@ -133,7 +154,7 @@ static void resolve_file(struct octo_simdisk *disk, uint32_t index,
         if ((uint64_t)number * SIMDISK_SLOT_BYTES >= file->size) {
             disk->stats.sectors_lost++;
             simdisk_cache_revert(disk, index, number, sector);
-        } else if (resolve_sector(disk, index, number, sector, host)) {
+        } else if (resolve_sector(disk, index, number, sector, was_corrupted, host)) {
             simdisk_report_add(&report, disk, index, number, host);
         }
     }

@@ -179,6 +179,20 @@ Test(simdisk_lies, garbage_over_a_lie_does_not_end_it)
     rig_free(rig);
 }
 
+Test(simdisk_lies, garbage_beside_a_repair_is_a_lie)
+{
+    struct rig *rig = rig_with_content(3);
+    cr_assert_eq(octo_simdisk_damage(rig->disk, main_file, 0, 1, OCTO_DAMAGE_ZERO, 9), 1);
+    rig_write(rig, SECTOR, SECTOR, 'a');
+    rig_write(rig, 2 * SECTOR, SECTOR, 'b');
+    rig->answers[OCTO_CHANCE_CRASH_SECTOR] = 65;
+    rig_power_loss(rig);
+    cr_assert_eq(octo_simdisk_lies(rig->disk, main_file, SECTOR, SECTOR), 1);
+    cr_assert_eq(rig_durable_byte(rig, SECTOR), 'a');
+    cr_assert_eq(rig_lies(rig), 2, "new data is at risk on any disk");
+    rig_free(rig);
+}
+
 Test(simdisk_lies, a_power_loss_takes_an_unsynced_write_that_goes_astray_from_the_honest_disk_too)
 {
     struct rig *rig = rig_with_content(4);
