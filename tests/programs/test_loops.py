@@ -257,10 +257,14 @@ class Rounds(Case):
         self.search(status=0, env={})
 
     def test_work_is_not_given_up(self):
-        for loop in "copying", "storing", "serving", "walking", "watching", "counting":
+        for loop in "copying", "storing", "serving", "walking", "watching", "counting", "querying", "listing":
             with self.subTest(loop):
                 self.scenario(check=f"ROUNDS=3000 {SPINS} {loop}", time="100ms", recovery="10s")
                 self.assertGreater(self.search(status=0)[0]["events"], 12000)
+
+    def test_numbered_tests_are_not_given_up(self):
+        script = "for i in $(seq 3000); do echo \"=== RUN   Test$i\"; echo \"--- PASS: Test$i (0.00s)\"; done"
+        self.tool("octo-sim", "--seeds", "1..1", "--", "sh", "-c", script, status=0, env=self.FEW)
 
     def test_a_loop_that_is_slowed_down_stays_a_hang(self):
         self.scenario(check="while :; do [ -e lock ] || echo waits; done", time="100ms", recovery="1s")

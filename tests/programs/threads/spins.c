@@ -250,6 +250,32 @@ static void counting(void)
     }
 }
 
+/* Like SQLite, it rereads the header of an open file for each query. */
+static void querying(void)
+{
+    char header[4];
+
+    header_load();
+    for (const int log = opened("log", O_RDONLY); goes_on();) {
+        for (int i = 0; i < 4; i++) {
+            if (pread(log, header, sizeof header, 0) != sizeof header)
+                exit(2);
+        }
+    }
+}
+
+/* It prints each word of three letters in four writes, as without a buffer. */
+static void listing(void)
+{
+    for (unsigned word = 0; goes_on(); word++) {
+        dprintf(STDOUT_FILENO, "%c%c%c", 'a' + word / 676 % 26, 'a' + word / 26 % 26,
+                'a' + word % 26);
+        dprintf(STDOUT_FILENO, ": ");
+        dprintf(STDOUT_FILENO, "fine");
+        dprintf(STDOUT_FILENO, "\n");
+    }
+}
+
 int main(int count, char **words)
 {
 #define LOOP(name)  \
@@ -282,7 +308,9 @@ int main(int count, char **words)
                  LOOP(serving),
                  LOOP(walking),
                  LOOP(watching),
-                 LOOP(counting)};
+                 LOOP(counting),
+                 LOOP(querying),
+                 LOOP(listing)};
 
     for (size_t i = 0; count == 2 && i < sizeof loops / sizeof loops[0]; i++) {
         if (strcmp(words[1], loops[i].name) == 0) {

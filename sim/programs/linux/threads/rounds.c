@@ -1,10 +1,13 @@
 /* A loop that moves data looks like work, so spins.c does not slow it down, and it may run up to
  * the limit on calls. A search gives such a run up much sooner (sim/results/patience.h).
  *
- * A *round* ends when a thread reads the same bytes at the same place of a file again. If it reads
- * no file, each write to the terminal ends one. The count begins again at any sign of progress:
+ * A *round* ends when a thread has opened a file anew, and reads the same bytes at the same place.
+ * A database also rereads pages for each query, but keeps its file open. If the thread reads no
+ * file, each write to the terminal ends a round. The count begins again at any sign of progress:
  * - It reads other bytes of a file, or anything from a socket or a pipe.
  * - It uses a path that it has not used lately.
+ * - It reads no file, and prints a text that is new in more than its digits.
+ * - A test begins.
  * - It writes anywhere but to the terminal. Between two reads of the same bytes, text is no
  *   progress, because it is probably a log.
  *
@@ -27,7 +30,7 @@
 #define COMPARED_BYTES  256u      /* of a transfer */
 #define DEAD_ENDS_STRAY 16u
 
-static void rounds_restart(struct rounds *rounds)
+void rounds_restart(struct rounds *rounds)
 {
     rounds->count = rounds->calls = rounds->round_calls = rounds->read = 0;
 }
@@ -76,8 +79,10 @@ static bool read_note(struct thread *thread, uint64_t offset, uint64_t size)
         rounds->inode = file->inode;
         rounds->count = 0;
     }
-    if (rounds->read == hash)
+    if (rounds->read == hash && rounds->file != file->number) {
+        rounds->file = file->number;
         round_end(rounds);
+    }
     return false;
 }
 
@@ -90,18 +95,29 @@ static bool is_text(const uint8_t *bytes, uint64_t size)
     return true;
 }
 
+static uint64_t words_hash(const uint8_t *bytes, uint64_t size)
+{
+    uint64_t hash = 0;
+
+    for (uint64_t i = 0; i < size; i++)
+        hash = bytes[i] >= '0' && bytes[i] <= '9' ? hash : octo_mix(hash + bytes[i]);
+    return hash;
+}
+
 static bool write_note(struct thread *thread, uint64_t size)
 {
     const struct file *const file =
         descriptor_file(thread->process, (uint32_t)thread->call.arguments[0]);
     struct rounds *const rounds = &thread->spin.rounds;
+    const uint8_t *const bytes = model_of(thread)->scratch;
+    const uint64_t compared = octo_min_u64(size, COMPARED_BYTES);
 
     if (file == NULL || file->kind != &terminal_kind)
-        return rounds->read == 0 ||
-               !is_text(model_of(thread)->scratch, octo_min_u64(size, COMPARED_BYTES));
-    if (rounds->read == 0)
-        round_end(rounds);
-    return false;
+        return rounds->read == 0 || !is_text(bytes, compared);
+    if (rounds->read != 0)
+        return false;
+    round_end(rounds);
+    return !hash_recall(rounds, words_hash(bytes, compared));
 }
 
 static bool call_note(struct thread *thread, int64_t result)
@@ -174,8 +190,7 @@ bool rounds_are_exhausted(const struct thread *thread)
     spin_warn(thread, "repeats the same calls");
     calls_give_up(thread,
                   "repeats the same calls in %s: it has %s%.120s %" PRIu64
-                  " times, and read nothing new; a search gives such a loop up, and --seed runs it "
-                  "in full",
+                  " times, and read nothing new; a search gives such a loop up, and " PATIENCE_MARK,
                   thread_own_place(thread, place),
                   rounds->read != 0 ? "read the same bytes of " : "",
                   rounds->read != 0 ? file_name(thread, path) : "printed", rounds->count);

@@ -13,8 +13,9 @@ struct rounds {
     uint64_t count, calls;     /* since its latest progress */
     uint64_t round_calls;      /* since the latest round has ended */
     uint64_t read;             /* the hash of the read that ends a round; 0: it has repeated none */
-    const struct inode *inode; /* of that read; it may have been freed */
-    uint64_t seen[ROUNDS_SEEN_WORDS], seen_count; /* a bit for each hash of a read or a path */
+    uint64_t file;             /* the number of the open file of the latest round */
+    const struct inode *inode; /* of those reads; it may have been freed */
+    uint64_t seen[ROUNDS_SEEN_WORDS], seen_count; /* a bit for each hash of a read, path or text */
 };
 
 /* The evidence that a thread repeats system calls in vain. */

@@ -256,6 +256,8 @@ void linux_test_begins(struct linux_model *model)
     for (struct process *process = computer->processes; process != NULL; process = process->next) {
         if (process->space == NULL)
             continue;
+        for (struct thread *thread = process->threads; thread != NULL; thread = thread->next)
+            rounds_restart(&thread->spin.rounds);
         struct space_threads *const threads = &process->space->threads;
         memset(threads->heat, 0, sizeof threads->heat);
         memset(threads->delayed_ns, 0, sizeof threads->delayed_ns);

@@ -93,8 +93,9 @@ void burst_end(struct linux_model *model);
 
 /* ---- rounds.c -------------------------------------------------------------------------------- */
 
-/* rounds_note follows each call that has ended. rounds_are_exhausted is like calls_are_exhausted.
- */
+/* rounds_note follows each call that has ended, and rounds_restart any other sign of progress.
+ * rounds_are_exhausted is like calls_are_exhausted. */
+void rounds_restart(struct rounds *rounds);
 void rounds_note(struct thread *thread, int64_t result, bool waited);
 bool rounds_are_exhausted(const struct thread *thread);
 
