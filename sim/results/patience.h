@@ -19,10 +19,10 @@ enum patience_limit {
     PATIENCE_LIMITS,
 };
 
-/* A reason ends with this if the run had less than the full limit. */
-#define PATIENCE_CLAUSE                                                                         \
-    "; an earlier run has reached the limit there, so this one was stopped early; --seed runs " \
-    "it in full"
+/* The reason of a run that had less than a full limit contains the mark, mostly in this clause. */
+#define PATIENCE_MARK "--seed runs it in full"
+#define PATIENCE_CLAUSE \
+    "; an earlier run has reached the limit there, so this one was stopped early; " PATIENCE_MARK
 
 /* patience_begin starts a search, in this process and its later forks. Any of them calls `show`,
  * unless that is NULL, while a run is on its way to a limit. The first text that must not wait for

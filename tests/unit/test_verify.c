@@ -2,6 +2,7 @@
 #include <criterion/criterion.h>
 
 #include "sim/main/run/verify_answer.h"
+#include "sim/results/patience.h"
 
 #include <string.h>
 
@@ -13,7 +14,7 @@
  *
  *     .  passes            ?  does not count       !  is not made
  *     S  the same failure  D  another one          x  the same, beyond the scenario's limits
- *     s  S, but known      d  D, but known */
+ *     s  S, but known      d  D, but known        g  is given up by a search */
 struct script {
     const char *own, *tries, *variants, *steps, *loads, *own_seed, *seeds;
     bool released, unrated, no_search, short_runs;
@@ -26,15 +27,15 @@ static void run_add(struct verify_evidence *evidence, const struct script *scrip
     const struct verify_run run = {stage,
                                    number,
                                    "that varies",
-                                   letter == '.'   ? TRY_SURVIVES
-                                   : letter == '?' ? TRY_MISSES
-                                   : letter == '!' ? TRY_NOT_MADE
-                                                   : TRY_FAILS,
+                                   letter == '.'                  ? TRY_SURVIVES
+                                   : strchr("?g", letter) != NULL ? TRY_MISSES
+                                   : letter == '!'                ? TRY_NOT_MADE
+                                                                  : TRY_FAILS,
                                    .same = strchr("Ssx", letter) != NULL,
                                    .known = strchr("sd", letter) != NULL,
                                    .exceeded = letter == 'x',
                                    .events = script->short_runs ? 1 : LONG_RUN,
-                                   .why = "the reason"};
+                                   .why = letter == 'g' ? "a loop" PATIENCE_CLAUSE : "the reason"};
 
     if (!evidence->closed)
         (void)verify_evidence_add(evidence, &run);
@@ -100,6 +101,9 @@ Test(verify, the_answer)
         {{.tries = "..S"}, VERIFY_STILL_FAILS, "in try 3"},
         {{.tries = ".D", .released = true}, VERIFY_FAILS_DIFFERENTLY, "in try 2"},
         {{.tries = "?d."}, VERIFY_FIXED, "survived 10 of 12 now; the others did not count"},
+        {{.tries = ".g."}, VERIFY_CANNOT_TELL, "a try was given up in a loop"},
+        {{.own = "g"}, VERIFY_CANNOT_TELL, "a try was given up in a loop"},
+        {{.tries = "gS"}, VERIFY_STILL_FAILS, "in try 2"},
         {{.tries = "?"}, VERIFY_CANNOT_TELL, "the reason; none of 10 tries counted"},
         {{.tries = "d"}, VERIFY_CANNOT_TELL, "a known failure ended the run: the reason; none"},
         {{.tries = ".?"}, VERIFY_CANNOT_TELL, "1 of 40 tries counted, and 10 have to"},

@@ -1,6 +1,7 @@
 #include "sim/main/run/verify_answer.h"
 
 #include "sim/plan/parse.h"
+#include "sim/results/patience.h"
 
 #define UNRATED_TRIES 10u
 #define PATIENCE      4u      /* It makes at most so many times the runs that have to count. */
@@ -22,6 +23,8 @@ static void run_count(struct verify_evidence *evidence, const struct verify_run 
 {
     const bool passed = run->ending == TRY_SURVIVES, failed = run->ending == TRY_FAILS;
 
+    evidence->given_up |= run->stage <= STAGE_TRY && run->ending == TRY_MISSES &&
+                          strstr(run->why, PATIENCE_MARK) != NULL;
     switch (run->stage) {
     case STAGE_OWN_RUN:
         evidence->waived = run->exceeded;
@@ -151,6 +154,8 @@ static bool suffices(const struct verify_evidence *evidence, struct plan_text *t
 {
     if (evidence->survived == 0)
         plan_put(text, "%s; none of %u tries counted", evidence->missed, evidence->tries);
+    else if (evidence->given_up)
+        plan_put(text, "a try was given up in a loop; --verify runs it in full");
     else if (evidence->needed == 0)
         plan_put(text, "survived %u of %u tries, but %s", evidence->survived, evidence->tries,
                  evidence->unrated);

@@ -62,6 +62,7 @@ struct verify_evidence {
     uint32_t seeds, seeds_passed, seeds_known, seeds_failed; /* without the plan's own */
     uint64_t seed_events;
     bool own_seed_passed;
+    bool given_up; /* A search has stopped the plan's own run or a try, which might have failed. */
     char missed[TRY_WHY_BYTES]; /* the reason of the first try that did not count */
     struct verify_run finding;  /* the run that the answer rests on, without `why`; or all zero */
     bool closed;                /* No further run can change the answer. */
