@@ -211,9 +211,11 @@ class Workloads(CallersCase):
                                  rf'c1 has two operations at once:\n(.*gets .*"{function}".*\n.*answers .*\n){{2}}')
 
     def test_a_trial_names_an_overlap_that_hangs(self):
-        self.client("waits-for-itself")
-        self.assertIn("no answer to one of two operations that overlap",
-                      self.tool("octo-sim", "test.yaml", "--try", status=1).stdout)
+        for recovery in "on", "off":
+            with self.subTest(recovery):
+                self.client("waits-for-itself", **{"client-recovery": recovery})
+                self.assertIn("no answer to one of two operations that overlap",
+                              self.tool("octo-sim", "test.yaml", "--try", status=1).stdout)
 
     def test_two_holders_in_one_process_are_found(self):
         self.served("lock", "shares")

@@ -253,6 +253,14 @@ static void function_fail(struct octo_world *world, const char *how, const char 
                 error[0] != '\0' ? "; its last error: " : "", error);
 }
 
+static void pair_fail(struct octo_world *world, const char *error)
+{
+    world_break(world, OCTO_PROPERTY_NON_VACUOUS,
+                "the adapter gives no answer to one of two operations that overlap, without any "
+                "fault%s%s; repair it, or remove 'concurrency'",
+                error[0] != '\0' ? "; " : "", error);
+}
+
 /* A compare-and-set may find another value, and a store may have nothing to compact. A client that
  * has lost its lock has nothing to release. */
 static bool is_settled(const struct generated_op *op, const struct answer *answer)
@@ -280,7 +288,7 @@ static void lookup_end(struct octo_world *world, const struct answer *answer)
 }
 
 /* Only a primary may take a write, so the nodes are asked in turn. The pair may meet a conflict, so
- * any answer settles it. */
+ * any answer of the adapter settles it. */
 void trial_ended(struct octo_world *world, const struct generated_op *op,
                  const struct answer *answer)
 {
@@ -290,6 +298,8 @@ void trial_ended(struct octo_world *world, const struct generated_op *op,
     trial->since = world->now;
     if (trial->owed > 0) {
         trial->owed--;
+        if (answer != &run_of(world)->clients->answer)
+            pair_fail(world, answer->error);
         return;
     }
     if (answer->type == ANSWER_OK && op->function == FUNCTION_READ_SET &&
@@ -337,10 +347,7 @@ static void work_look(struct octo_world *world)
             function_fail(world, "gives no answer", "");
     } else if (trial->owed > 0) {
         if (is_late && !run->kind->drives_node)
-            world_break(
-                world, OCTO_PROPERTY_NON_VACUOUS,
-                "the adapter gives no answer to one of two operations that overlap, without "
-                "any fault; repair it, or remove 'concurrency'");
+            pair_fail(world, "");
     } else if (run->kind->drives_node) {
         trial_end(world);
     } else if (has(world, PROGRAMS_CLIENT) && !test_has_started(world)) {
