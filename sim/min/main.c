@@ -345,6 +345,7 @@ static int search_run(struct program *program, struct min_search *search, struct
     (void)signal(SIGALRM, stop);
     if (of_programs(&search->best)) {
         programs_shrink(program, search, summary);
+        search->is_partial = min_depth_of(search) != MIN_WHOLE || timed_out || interrupted;
     } else {
         runs_shrink(program, search, &other);
     }

@@ -165,6 +165,7 @@ struct min_search {
     const struct octo_machine *machine;
     const struct min_job *job;   /* NULL: the search is that of a command line */
     bool needs_losses;           /* as min_losses_are_needed has said of the final plan */
+    bool is_partial;             /* The plan of programs may have faults to spare. */
     enum octo_property property; /* of the failure */
     char signature[OCTO_SIGNATURE_BYTES];
     uint64_t symptom;

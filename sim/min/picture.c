@@ -11,8 +11,9 @@ bool min_picture(const struct min_search *search, struct view *view, struct save
     char title[96];
     const struct view_about about = {.title = title, .whole = true};
 
-    (void)snprintf(title, sizeof title, "A minimized plan: %u line%s, %u node%s", lines,
-                   lines == 1 ? "" : "s", nodes, nodes == 1 ? "" : "s");
+    (void)snprintf(title, sizeof title, "A %s: %u line%s, %u node%s",
+                   search->is_partial ? "plan that is not fully minimized" : "minimized plan",
+                   lines, lines == 1 ? "" : "s", nodes, nodes == 1 ? "" : "s");
     errno = ENOMEM;
     return save_end(page, view != NULL && view_page(view, &about, page->file));
 }

@@ -41,7 +41,7 @@ static bool replay_read(const struct min_search *search, struct reader *reader,
         return false;
     cause_take(cause, result, search->signature);
     cause_reduce(cause, search->needs_losses);
-    if (min_depth_of(search) == MIN_WHOLE)
+    if (!search->is_partial)
         view_is_minimized(reader->view);
     if (search->needs_losses)
         view_losses_are_needed(reader->view);

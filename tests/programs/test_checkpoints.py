@@ -321,6 +321,15 @@ class Searches(Checkpoints):
         self.assertIn("Time ran out", self.tool("octo-min", *words, "--for", "1s", status=0).stdout)
         self.assertIn("Time ran out", (self.folder / "best.plan").read_text())
 
+    def test_a_search_that_runs_out_of_time_singles_out_no_fault(self):
+        """A candidate that lacks one of the pauses does not fail, and is as slow as above."""
+        self.scenario(node="sleep 0.65; sleep 0.15; case $(date +%N) in 9*) echo octo: violated x y;; esac; " +
+                      SLOW_START.format(300) + "exec dd if=/dev/zero of=/dev/null bs=256M", check="true", time="1h",
+                      more=PAUSE + "  - at 820ms pause n1 for 100ms\n")
+        told = self.tool("octo-min", "--scenario", "test.yaml", "--seed", 1, "--for", "1s", status=0).stdout
+        self.assertRegex(told, r"Faults: \(perhaps not all needed\) 2 pauses")
+        self.assertNotIn("Fault at", told)
+
     def test_a_sweep_is_the_same_from_checkpoints(self):
         shutil.copy(BUILD / "tests/linux-saver", self.folder / "saver")
         self.scenario(setup="head -c 8 /dev/zero >state", time="100ms", more="faults:\n  crash-at-io: on\n",

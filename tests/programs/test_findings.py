@@ -1,4 +1,5 @@
 """--findings (docs/programs/defects.md), against mistakes.c. With --seeds and one job, its list does not depend on time."""
+import base64
 import json
 import re
 import shutil
@@ -175,6 +176,8 @@ class Folders(Findings):
         self.scenario(check="true", node="i=0; while [ $i -lt 200000 ]; do i=$((i + 1)); done; echo 'error: it is all over'; exit 1")
         output = self.tool("octo-sim", "test.yaml", "--findings", "found", "--for", "1s", status=1).stdout
         self.assertRegex(output, r"1 unminimized failure in \d+ runs? .*\n +1  a node exits: it is all over +not minimized yet")
+        drawn = re.search(r'<script id="run" type="text/plain">(.*?)<', next(self.folder.glob("found/1-*/run.html")).read_text())[1]
+        self.assertTrue(b"A plan that is not fully minimized" in base64.b64decode(drawn))
         self.tool("octo-sim", next(self.folder.glob("found/1-*/failure.plan")), status=1)
         self.scenario(check="true")
         self.assertEqual([(one["number"], one["status"]) for one in self.find("99..99", status=0)], [(1, "undecided")])
