@@ -399,7 +399,9 @@ const char *list_left_out(const struct defect_list *list, const struct defect *d
     if (!is_understood(defect) || (classes == 0 && !follows_rule(defect)))
         return NULL;
     if (follows_rule(defect) && defect->rule.rule == AVOID_LOSS)
-        (void)snprintf(text, CAUSE_TEXT_BYTES, "most seeds now leave out that loss");
+        (void)snprintf(text, CAUSE_TEXT_BYTES, "most seeds now leave out %s",
+                       begins_with(defect->rule.files, "any ") ? "every loss at its files"
+                                                               : "that loss");
     else if (follows_rule(defect))
         (void)snprintf(text, CAUSE_TEXT_BYTES, "most seeds now keep to a rule: %.700s",
                        avoidance_text(&defect->rule, words));

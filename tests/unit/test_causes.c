@@ -196,6 +196,20 @@ Test(causes, a_need_of_many_defects_is_left_out_no_more_often)
     list_free(&list);
 }
 
+Test(causes, the_list_says_which_losses_are_left_out)
+{
+    struct defect_list list = {.count = 0};
+    struct defect *const defect = defect_add(&list, FAULT_SET(POWER_LOSS));
+    char text[CAUSE_TEXT_BYTES];
+
+    defect->rule = (struct avoidance){.rule = AVOID_LOSS, .files = "write log"};
+    cr_assert_str_eq(list_left_out(&list, defect, text), "most seeds now leave out that loss");
+    defect->rule = (struct avoidance){.rule = AVOID_LOSS, .files = "any log"};
+    cr_assert_str_eq(list_left_out(&list, defect, text),
+                     "most seeds now leave out every loss at its files");
+    list_free(&list);
+}
+
 Test(causes, plans_are_shrunk_in_turn)
 {
     struct defect_list list = {.count = 0};
