@@ -355,15 +355,16 @@ static void header_write(FILE *out, const struct view *view, struct story *story
  * make grep take the page for a binary file. */
 static void log_text_write(struct text text, FILE *out)
 {
-    for (size_t at = 0, size; at<text.size; at += size> 0 ? size : 1) {
+    for (size_t at = 0; at < text.size;) {
         char character[5] = "";
         memcpy(character, text.at + at, text.size - at < 4 ? text.size - at : 4);
-        size = (unsigned char)character[0] < ' ' || character[0] == 0x7f
-                   ? 0
-                   : octo_utf8_size(character);
+        const size_t size = (unsigned char)character[0] < ' ' || character[0] == 0x7f
+                                ? 0
+                                : octo_utf8_size(character);
         (void)fwrite(size > 0 ? character : " ", 1, size > 0 ? size : 1, out);
         if (character[0] == '<' && (character[1] == '/' || character[1] == '!'))
             fputc('\\', out);
+        at += size > 0 ? size : 1;
     }
 }
 

@@ -395,7 +395,8 @@ static struct blame blame_find(const struct choice *choice)
                           false};
     if (blame.fault != VIEW_NONE)
         blame.failed = failed_call_find(story, blame.fault);
-    else if (sole.count > 1 && strchr(sole.files, ' ') == NULL) /* All hit one file. */
+    else if (sole.count > 1 && strchr(sole.files, ' ') == NULL && /* All hit one file. */
+             failed_call_find(story, sole.last) != VIEW_NONE)
         blame.failed = first_failed_find(choice);
     if (loss != VIEW_NONE && (story->view->needs_losses || loss == named ||
                               (sole.count == 1 && outcomes_find(story, sole.last) == loss))) {

@@ -56,8 +56,11 @@ static bool is_revoked(struct story *story, uint32_t node, const char *message)
         if (story_node(story, outputs[row].line) != node)
             continue;
         output_brief(story_read(story, outputs[row].line), text);
-        if (memmem(text, strlen(text), message, (size_t)(space - message)) != NULL)
-            return outputs[row].level == LEVEL_INFO && strstr(text, message) == NULL;
+        const size_t size = (size_t)(space + 1 - message);
+        const char *const same = memmem(text, strlen(text), message, size);
+        if (same != NULL)
+            return outputs[row].level == LEVEL_INFO && strchr(same + size, ' ') == NULL &&
+                   strstr(text, message) == NULL;
     }
     return false;
 }

@@ -411,6 +411,17 @@ class Stories(unittest.TestCase):
                               ([one, "-- stuck n2's last warning, at 4 ms: a timeout"], []),
                               (["-- stuck n2's last error, at 4 ms: no journal", one], ["n2"])):
             self.assertEqual([lead[:2] for lead in leads(self.tell(of_programs(*fails, *lines, name="liveness"), at_fault=None))], wanted)
+        for later in "the node waits", "there is no need to wait":
+            trace = of_programs("n1 log ERROR no journal", f"n1 log INFO {later}", "-- stuck n1's last error, at 3 ms: no journal",
+                                name="liveness")
+            self.assertEqual(leads(self.tell(trace, at_fault=None)), ["n1's last error, at 3 ms: no journal"])
+
+    def test_a_call_that_fails_after_a_client_is_stuck_is_no_lead(self):
+        trace = of_programs(*["n1 fault kill detail=1"] * 2, "-- request client=1 sequence=1 process=0 | read nil",
+                            "--   reply client=1 sequence=1 unknown process=0 | read nil it is busy",
+                            "n1 fault disk-write-error detail=0", "+n1   file write log offset=0 length=4 error=EIO", "-- calm",
+                            name="liveness", why="it is stuck; c1 has failed to read; its last error: it is busy")
+        self.assertEqual(leads(self.tell(trace, "fails with EIO", at_fault=None)), [])
 
     def test_the_page_has_the_logs_as_plain_lines_that_cannot_act_as_markup(self):
         trace = of_programs("n1 log a <-> b \u00e9", "-- log c1 <!--<script></SCRIPT><b>", "n2 log x\x7f\x1bBADy",
