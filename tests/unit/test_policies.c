@@ -147,6 +147,21 @@ Test(policies, required_kinds_occur_despite_long_downtimes)
     }
 }
 
+Test(policies, a_long_outage_that_is_left_out_lets_the_clients_rest)
+{
+    for (int is_left_out = 0; is_left_out < 2; is_left_out++) {
+        begin(1, 1, OCTO_FAULT_PAUSE,
+              (struct strategy){.outages = OUTAGES_LATE, .family = TARGET_CRASH});
+        world.left_out = is_left_out ? FAULT_SET(POWER_LOSS) : 0;
+        policies.long_ns = (TO_NS - FROM_NS) / 2;
+        world.now = FROM_NS + policies.long_ns / 4;
+        const struct run_view view = view_now();
+        cr_assert_eq(outages_window(&policies, &view), is_left_out);
+        cr_assert_eq(long_outage_lasts(&policies, world.now), is_left_out);
+        cr_assert_not(long_outage_lasts(&policies, world.now + policies.long_ns));
+    }
+}
+
 Test(policies, a_long_outage_is_undisturbed_and_mostly_hits_the_busiest_node)
 {
     static const struct world_engine unled = {.leader = NULL};

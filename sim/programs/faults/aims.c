@@ -344,6 +344,12 @@ bool outages_window(struct policies *policies, const struct run_view *view)
         return false;
     if (policies->strategy.outages == OUTAGES_EPISODES || outage_is_early(policies, view))
         return true;
+    /* If the seed leaves its long outage out, those minutes are idle, and not under full load. */
+    if (world->left_out != 0 && policies->long_ns != 0 && policies->outage_count == 0 &&
+        outage_kind(policies, view, 0) == OCTO_FAULT_COUNT) {
+        policies->outage_count = 1;
+        policies->outage_ends_ns = world->now + policies->long_ns;
+    }
     if (next->at_ns == 0 && world->now >= policies->outage_ends_ns &&
         outage_kind(policies, view, 0) != OCTO_FAULT_COUNT &&
         policies_decide(policies, key, &next->bits) &&
