@@ -67,8 +67,12 @@ bool read_admitted(struct octo_world *world, struct socket *socket)
                            host_clock(world, machine->id)))
         return true;
     host_timer_set(machine->host, world->now + 1);
-    /* After a pause that was ended early, the turn still comes at its planned end. */
-    timer_set(world, &socket->timer, octo_max_u64(world->now + 1, machine->host->paused_until) + 1);
+    /* After a pause that was ended early, the turn still comes at its planned end. That time is not
+     * known if the process has been busy since. */
+    const octo_time_ns resumes = machine->host->paused_until;
+    const bool is_put_off = machine->host->deadline < world->now && resumes < world->now;
+    timer_set(world, &socket->timer,
+              is_put_off ? world->now + OCTO_MS : octo_max_u64(world->now + 1, resumes) + 1);
     return false;
 }
 
