@@ -139,9 +139,11 @@ void oracle_watermark_ready(struct octo_oracles *oracles, const struct oracle_st
     const struct octo_node_view *view = &step->view;
 
     /* Entries can be durable before their term is. The node has then not acknowledged them, and a
-     * watermark at the end of its last promised term covers all that it has acknowledged. */
+     * watermark at the end of its last promised term covers all that it has acknowledged. So does
+     * a snapshot of a later term, which ends that watermark at once. */
     if (node->log_erased && node->acked_term > node->promised &&
-        oracle_position_reaches(view->floor_term, view->floor_index, node->promised, node->acked))
+        (node->log.base.term > node->promised ||
+         oracle_position_reaches(view->floor_term, view->floor_index, node->promised, node->acked)))
         oracle_promise_move(oracles, node, node->log.base.index);
     node->log_erased = false;
     if (node->wiped && (node->promised != 0 || node->acked != 0)) {
