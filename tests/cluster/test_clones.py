@@ -12,6 +12,7 @@ from rig import FolderCase, Programs, free_ports
 
 PROGRAMS = Programs.given()
 CLONE = 4  # The cluster knows the process and its files under this number.
+LISTENERS = 254  # QUIC cannot tell two ports of a host apart that differ by a multiple of this.
 
 
 class CloneCase(FolderCase):
@@ -35,6 +36,8 @@ class CloneCase(FolderCase):
     def clone_start(self, *flags, original_ends=False):
         cluster = self.cluster
         self.clone_port, client_port = free_ports(2)
+        while (self.clone_port - cluster.node_ports[3]) % LISTENERS == 0:
+            self.clone_port, client_port = free_ports(2)
         cluster.processes[3].pause()
         shutil.copytree(cluster.place(3), cluster.place(CLONE), ignore=shutil.ignore_patterns("control", "pid"))
         cluster.processes[3].send_signal(signal.SIGCONT)
