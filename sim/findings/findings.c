@@ -32,10 +32,15 @@
 #define FINISH_PERCENT    20u /* of the time that is left, for the minimizer's last runs */
 #define PUBLISH_NS        (2 * OCTO_SECOND)
 
+#define MIXED_GROUPS 4u
+#define MIXED_PART   (PROGRAMS_GROUP_SEEDS / MIXED_GROUPS)
+#define MIXED_SEEDS  (PROGRAMS_GROUP_SEEDS * MIXED_GROUPS)
+
 static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
 static volatile sig_atomic_t interruption;
 
-/* A worker takes the seeds of one group, because they share their start. */
+/* A worker takes the seeds of one group, because they share their start. Seats and the loop count
+ * the seeds in the order of seed_at. */
 struct seat {
     struct task task; /* Its kind is 0 while the worker is idle. */
     struct steering steering;
@@ -51,6 +56,7 @@ struct loop {
     uint32_t jobs;
     uint64_t ends_ns;               /* 0: there is no limit */
     uint64_t next_seed, seeds_left; /* that no worker has taken */
+    uint64_t mixed_from;            /* see seed_at; UINT64_MAX: the seeds ascend */
     uint64_t published_ns;
     bool cannot_start;      /* The test of `-- COMMAND` does not run. */
     struct run_result last; /* is that run */
@@ -205,6 +211,36 @@ static bool recording_choose(struct loop *loop, struct task *task)
     return false;
 }
 
+/* A group has one file system and one value of each variable, and a costly server may get no more
+ * runs. So a new search begins with a part of each of its first groups. Those parts have all
+ * strategies in their usual order. */
+static uint64_t seed_at(const struct loop *loop, uint64_t place)
+{
+    const uint64_t at = place - loop->mixed_from, rest = PROGRAMS_GROUP_SEEDS - MIXED_PART;
+
+    if (place < loop->mixed_from || at >= MIXED_SEEDS)
+        return place;
+    if (at < PROGRAMS_GROUP_SEEDS)
+        return place + at / MIXED_PART * PROGRAMS_GROUP_SEEDS;
+    const uint64_t group = (at - PROGRAMS_GROUP_SEEDS) / rest;
+    const uint64_t nth = (at - PROGRAMS_GROUP_SEEDS) % rest;
+    return loop->mixed_from + group * PROGRAMS_GROUP_SEEDS + nth +
+           (nth >= group * MIXED_PART ? MIXED_PART : 0);
+}
+
+static uint64_t group_at(const struct loop *loop, uint64_t place)
+{
+    return programs_start_group(seed_at(loop, place));
+}
+
+/* Returns the lowest seed of a place and all later ones. */
+static uint64_t lowest_from(const struct loop *loop, uint64_t place)
+{
+    return place >= loop->mixed_from && place - loop->mixed_from < PROGRAMS_GROUP_SEEDS
+               ? octo_min_u64(place, loop->mixed_from + MIXED_PART)
+               : seed_at(loop, place);
+}
+
 static bool seed_choose(struct loop *loop, struct seat *seat)
 {
     struct defect_list *const list = &loop->findings.list;
@@ -217,13 +253,14 @@ static bool seed_choose(struct loop *loop, struct seat *seat)
     for (; loop->seeds_left > 0 &&
            (seat->seeds_left == 0 ||
             (loop->next_seed == seat->next_seed + seat->seeds_left &&
-             programs_start_group(loop->next_seed) == programs_start_group(seat->next_seed)));
+             group_at(loop, loop->next_seed) == group_at(loop, seat->next_seed)));
          loop->seeds_left--, loop->next_seed++)
         seat->seeds_left++;
     for (uint32_t i = 0; owner->seeds_left == 0; i++)
         owner = &loop->seats[i];
     owner->seeds_left--;
-    seat->task = (struct task){TASK_SEED, seat->task.worker, .seed = owner->next_seed++};
+    seat->task =
+        (struct task){TASK_SEED, seat->task.worker, .seed = seed_at(loop, owner->next_seed++)};
     seat->steering = list_steer(list, seat->task.seed);
     list_omission(list, seat->steering, &seat->task.omission);
     return true;
@@ -232,13 +269,13 @@ static bool seed_choose(struct loop *loop, struct seat *seat)
 /* The next command begins with the lowest seed that has not ended, so that it skips none. */
 static void seeds_note(struct loop *loop)
 {
-    uint64_t lowest = loop->next_seed;
+    uint64_t lowest = lowest_from(loop, loop->next_seed);
 
     for (const struct seat *seat = loop->seats; seat < loop->seats + loop->jobs; seat++) {
         if (seat->task.kind == TASK_SEED)
             lowest = octo_min_u64(lowest, seat->task.seed);
         if (seat->seeds_left > 0)
-            lowest = octo_min_u64(lowest, seat->next_seed);
+            lowest = octo_min_u64(lowest, lowest_from(loop, seat->next_seed));
     }
     loop->findings.list.next_seed = octo_max_u64(loop->findings.list.next_seed, lowest);
 }
@@ -483,6 +520,10 @@ static enum sim_exit loop_run(struct loop *loop, const struct sim_known *known)
         arguments->first = list->next_seed;
     loop->next_seed = arguments->first;
     loop->seeds_left = octo_min_u64(arguments->last - arguments->first, UINT64_MAX - 1) + 1;
+    loop->mixed_from =
+        list->runs == 0 && loop->seeds_left >= MIXED_SEEDS && !sim_runs_test(arguments)
+            ? arguments->first
+            : UINT64_MAX;
     loop->ends_ns = arguments->for_ns != 0 ? program->began_ns + arguments->for_ns : 0;
     for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++) {
         if (signal(signals[i], interrupt) == SIG_IGN)

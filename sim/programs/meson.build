@@ -19,7 +19,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'faults/steps.c', 'faults/strategies.c', 'faults/ties.c', 'faults/windows.c',
     'faults/network.c', 'faults/network_policy.c', 'faults/conditions.c', 'faults/episode_load.c',
     'faults/episode_operator.c', 'faults/episode_rest.c', 'faults/episodes.c',
-    'faults/availability.c', 'faults/last_restart.c', 'faults/launch.c', 'faults/stuck.c', 'faults/supervisor.c',
+    'faults/availability.c', 'faults/last_restart.c', 'faults/launch.c', 'faults/overlaps.c', 'faults/supervisor.c',
     'faults/clocks.c', 'faults/clock_policy.c', 'faults/resets.c',
     'gdb/choice.c', 'gdb/conditions.c', 'gdb/connection.c', 'gdb/files.c', 'gdb/packets.c', 'gdb/queries.c',
     'gdb/server.c', 'gdb/session.c',

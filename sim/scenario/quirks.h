@@ -50,7 +50,6 @@ enum { PROGRAMS_NEWEST_RULES = 6 };
     Q(HELD_PACKETS_ARE_ACKNOWLEDGED, 1, 4) /* A slow link fires no timer of TCP. */ \
     Q(RULED_OUT_FAULTS_OCCUR, 1, 4)       /* The injector does not check for `off`. */ \
     Q(EPISODES_RARELY_ACT, 1, 4)          /* and no follower awaits a compaction */ \
-    Q(STUCK_NODES_ARE_RESTARTED, 1, 4)    /* in every seed */ \
     Q(STALLS_AFTER_ERRORS_FAIL, 1, 4)     /* See last_restart_rescues. */ \
     Q(READY_LACKS_MEMBERS, 1, 4)          /* It and `setup-cluster` get no OCTO_MEMBERS. */ \
     Q(RESETS_COME_ONLY_IN_WRITES, 1, 4)   /* unless a line names another call */ \
@@ -59,7 +58,7 @@ enum { PROGRAMS_NEWEST_RULES = 6 };
     Q(ERROR_QUEUES_STAY_EMPTY, 1, 4)      /* of IP_RECVERR */ \
     Q(STORES_STAY_SMALL, 1, 4) \
     Q(STORES_STOP_LIKE_SERVERS, 1, 4)     /* and get SIGTERM only on request */ \
-    Q(CALLERS_VARY_LESS, 1, 5)            /* No limit begins expired, and no store's seed is calm. */ \
+    Q(SEEDS_VARY_LESS, 1, 5)              /* in time limits, syncs, and seeds without stops or faults */ \
     Q(STRAYS_ARE_INPUTS, 1, 5)            /* See sim/programs/inputs/strays.c. */ \
     Q(RECOVERY_DEMANDS_LESS, 1, 5)        /* after disk errors, and of `ready` after a restart */ \
     Q(LIBRARY_CACHE_MOVES_MAPS, 1, 3)     /* The size of /etc/ld.so.cache decides addresses. */

@@ -23,12 +23,12 @@ static const struct {
     {OCTO_FAULT_KILL, {6, 2, 4, 0, 3, 4, 1, 2}},
     {OCTO_FAULT_POWER_LOSS, {6, 1, 4, 0, 8, 5, 1, 2}},
     {OCTO_FAULT_MAJORITY_CRASH, {4, 0, 1, 0, 0, 0, 200}},
-    {OCTO_FAULT_PAUSE, {3, 2, 4, 6, 0, 5, 0}},
-    {OCTO_FAULT_PARTITION_SYMMETRIC, {2, 4, 4, 6, 0, 4, 0, 4}},
-    {OCTO_FAULT_PARTITION_LEADER, {2, 4, 4, 1, 0, 1, 0}},
-    {OCTO_FAULT_PARTITION_MINORITY, {2, 4, 4, 1, 0, 1, 0}},
-    {OCTO_FAULT_PARTITION_ONE_WAY, {1, 1, 2, 6, 0, 4, 0}},
-    {OCTO_FAULT_PARTITION_BRIDGE, {1, 1, 1, 1, 0, 1, 0}},
+    {OCTO_FAULT_PAUSE, {3, 2, 4, 6, 0, 5, 0, 0, 12}},
+    {OCTO_FAULT_PARTITION_SYMMETRIC, {2, 4, 4, 6, 0, 4, 0, 4, 8}},
+    {OCTO_FAULT_PARTITION_LEADER, {2, 4, 4, 1, 0, 1, 0, 0, 1}},
+    {OCTO_FAULT_PARTITION_MINORITY, {2, 4, 4, 1, 0, 1, 0, 0, 1}},
+    {OCTO_FAULT_PARTITION_ONE_WAY, {1, 1, 2, 6, 0, 4, 0, 0, 3}},
+    {OCTO_FAULT_PARTITION_BRIDGE, {1, 1, 1, 1, 0, 1, 0, 0, 1}},
     {OCTO_FAULT_PARTITION_FLAPPING, {0, 0, 1, 0, 0, 1, 0}},
     {OCTO_FAULT_PARTITION_CLIENTS, {0, 0, 1, 1, 0, 1, 0}},
     {OCTO_FAULT_TERMINATE, {0, 0, 2, 0, 1, 1, 0}},
@@ -342,7 +342,7 @@ bool outages_window(struct policies *policies, const struct run_view *view)
 
     if (policies->strategy.outages == OUTAGES_NONE)
         return false;
-    if (policies->strategy.outages == OUTAGES_EPISODES || outage_is_early(policies, view))
+    if (policies->strategy.outages >= OUTAGES_EPISODES || outage_is_early(policies, view))
         return true;
     /* If the seed leaves its long outage out, those minutes are idle, and not under full load. */
     if (world->left_out != 0 && policies->long_ns != 0 && policies->outage_count == 0 &&
@@ -482,7 +482,7 @@ void aims_at(const struct policies *policies, const struct run_view *view, enum 
                                    : 1 + fault->length_ns % (aimed.outage_ns / 8 + 1);
         else if (aimed.kind == OCTO_FAULT_PARTITION_ONE_WAY && shape % 2 == 0)
             links_reverse(fault->links);
-        else if (shape % 2 == 0)
+        else if (shape % 2 == 0 && use != FOR_OVERLAP)
             companion_join(world, aimed.node,
                            nodes_pick(victims_of(policies, view, aimed.kind, bits) &
                                           roles_peers(world, aimed.node) & ~(1u << aimed.node),

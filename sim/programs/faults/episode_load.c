@@ -25,7 +25,8 @@ void episode_write(struct episode *episode, octo_node_id id)
 
 static bool rests(const struct episode *episode)
 {
-    return episode->stage == EPISODE_RESTS || episode->stage == EPISODE_CHECKS;
+    return episode->stage == EPISODE_RESTS || episode->stage == EPISODE_CHECKS ||
+           episode->stage == EPISODE_IDLES;
 }
 
 static bool is_active(const struct episode *episode, const struct octo_world *world)

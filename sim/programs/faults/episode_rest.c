@@ -19,9 +19,12 @@ void episode_stage_begin(struct policies *policies, const struct octo_world *wor
 
 void episodes_tick(struct policies *policies, const struct octo_world *world)
 {
-    if (policies->strategy.outages == OUTAGES_EPISODES &&
-        policies->intents[SLOT_EPISODE].at_ns == 0 && (!plan_calm(world) || plan_branched(world)))
-        episode_stage_begin(policies, world, EPISODE_SETTLES, 0);
+    if (policies->strategy.outages < OUTAGES_EPISODES ||
+        policies->intents[SLOT_EPISODE].at_ns != 0 || (plan_calm(world) && !plan_branched(world)))
+        return;
+    if (policies->episode.failover_ns == 0)
+        policies->episode.failover_ns = episode_guess(policies, world);
+    episode_stage_begin(policies, world, EPISODE_SETTLES, 0);
 }
 
 /* Returns the number of the action that is the command `check`, or that of all actions. */

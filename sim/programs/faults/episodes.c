@@ -30,7 +30,7 @@ enum fault_name {
     NO_FAULT,
     /* These open an episode, */
     FAULT_REACTION, FAULT_HANDOVER, FAULT_MESSAGE, FAULT_WRITE, FAULT_LAG, FAULT_BUSY,
-    FAULT_BLACKOUT,
+    FAULT_BLACKOUT, FAULT_IDLE,
     /* and these follow another fault. */
     FAULT_CATCH_UP, FAULT_RESTART, FAULT_RELAY, FAULT_OVERLAP, FAULT_VOTE, FAULT_SUCCESSOR,
     FAULT_TORN, FAULT_ACTION, FAULT_DELAY, FAULT_DELAY_AGAIN, FAULT_PROMOTE, FAULT_SIDELINE,
@@ -38,7 +38,7 @@ enum fault_name {
 };
 
 static const struct episode_row {
-    enum { AT_OPENING, IN_OUTAGE, AT_RETURN, AFTER_RETURN, SOON } timing; /* by the latest outage */
+    enum { AT_OPENING, IN_OUTAGE, AT_RETURN, AFTER_RETURN, SOON, IDLE } timing;
     enum episode_trigger trigger;
     uint8_t nth[2]; /* which occurrence of the trigger: from, to */
     enum { HITS_TARGET, HITS_LEADER, HITS_TRIGGERING, HITS_THIRD } victim;
@@ -68,6 +68,8 @@ static const struct episode_row {
     /* Crash all nodes just after an acknowledged write. The target returns last. */
     [FAULT_BLACKOUT] = {.timing = AT_OPENING, .trigger = TRIGGER_WRITE, .nth = {1, 3},
         .use = FOR_BLACKOUT, .brief = 4, .promotes = 1},
+    /* Crash the target once the load has paused, because later writes hide some losses. */
+    [FAULT_IDLE] = {.timing = IDLE, .nth = {1, 1}, .use = FOR_CRASH, .brief = 6, .promotes = 4},
     /* Crash the target while it catches up. */
     [FAULT_CATCH_UP] = {.timing = AFTER_RETURN, .trigger = TRIGGER_SYNC, .nth = {1, 6},
         .use = FOR_CRASH, .brief = 7, .after_follower = 4, .after_leader = 4, .promotes = 6},
@@ -125,6 +127,7 @@ static const struct opening {
     {.first = FAULT_LAG, .second = FAULT_CATCH_UP, .action = 1},
     {.first = FAULT_WRITE, .second = FAULT_OVERLAP, .on_leader = 8},
     {.first = FAULT_LAG, .second = FAULT_DELAY},
+    {.first = FAULT_IDLE, .on_leader = 4, .action = 6},
 };
 #define OPENING_COUNT (sizeof OPENINGS / sizeof OPENINGS[0])
 
@@ -212,8 +215,11 @@ static void fault_arm(struct policies *policies, const struct octo_world *world,
     } else if (row->timing == AFTER_RETURN) {
         episode->listens_ns = returns + (name == FAULT_RESTART ? failover / 4 : 0);
         until = returns + (name == FAULT_PROMOTE ? 4 : 3) * failover / 2;
+    } else if (row->timing == IDLE) {
+        until += episode_draw(episode, failover);
     }
-    episode_stage_begin(policies, world, EPISODE_LISTENS, until);
+    episode_stage_begin(policies, world, row->timing == IDLE ? EPISODE_IDLES : EPISODE_LISTENS,
+                        until);
 }
 
 bool episode_torn(struct policies *policies, const struct octo_world *world,
@@ -568,8 +574,6 @@ void episode_wake(struct policies *policies, const struct run_view *view,
     const struct octo_key key = {
         .purpose = OCTO_DECIDE_AIMED, .detail = AIMED_EPISODE, .identity = {episode->count + 1}};
 
-    if (episode->failover_ns == 0)
-        episode->failover_ns = episode_guess(policies, view->world);
     if (episode->stage == EPISODE_OPENS)
         episode_open(policies, view, out);
     else if (episode->stage > EPISODE_OPENS)

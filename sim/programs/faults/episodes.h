@@ -20,6 +20,7 @@ enum episode_stage {
     EPISODE_OPENS,   /* The clients connect. Then comes an action, and the first writes. */
     EPISODE_LISTENS, /* The next fault waits for its trigger, until the time of SLOT_EPISODE. */
     EPISODE_INJECTS, /* The trigger has come. */
+    EPISODE_IDLES,   /* The load has stopped until the next fault. */
 };
 
 enum episode_trigger {
@@ -85,6 +86,11 @@ struct episode {
     uint32_t missed_writes;  /* since that outage began */
     uint32_t leader_actions; /* This set has run on the leader since then. */
     bool has_compacted;      /* A peer has renamed or deleted a file after enough writes. */
+
+    /* overlaps.c */
+    octo_time_ns away_until[OCTO_SIM_NODES_MAX + 1];
+    octo_node_id leaver;    /* This node is the next to be away, unless it is 0, */
+    octo_time_ns leaves_ns; /* from this time. */
 
     /* episode_load.c */
     octo_time_ns written_ns; /* The latest acknowledged write began then, */

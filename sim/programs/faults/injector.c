@@ -96,9 +96,6 @@ static const char *stop_obstacle(const struct octo_world *world, const struct fa
 
     if (fault->origin <= FROM_PLAN && !host_may_crash(world, fault->node))
         return "the scenario spares the node";
-    if (fault->origin == FROM_POLICY && stuck_node_is_spared(world, fault->node, fault->kind) &&
-        (!fault->majority || stuck_node_is_spared(world, fault->node, OCTO_FAULT_MAJORITY_CRASH)))
-        return "the node has stopped answering, and a restart might hide why";
     if (node->state != NODE_DOWN || fault->held ||
         (fault->action == OCTO_SIM_POWER_LOSS && node->computer == COMPUTER_ON))
         return NULL;

@@ -46,7 +46,6 @@ enum {
     ITEM_ACTION,
     ITEM_STEP_TARGET,
     ITEM_STEP_DAMAGE = 250,
-    ITEM_SPARING = 254,
 };
 
 enum fault_origin { FROM_POLICY, FROM_PLAN, FROM_STEP, FROM_DECISION };
@@ -112,11 +111,6 @@ void network_apply(struct octo_world *world, const struct fault *fault);
  * moves. */
 void network_severed(struct octo_world *world, uint32_t computer, uint32_t peer, uint32_t size);
 void network_move(struct octo_world *world, octo_node_id id);
-
-/* ---- stuck.c --------------------------------------------------------------------------------- */
-
-/* stuck_node_is_spared says whether this seed draws no restart of a kind for a node now. */
-bool stuck_node_is_spared(const struct octo_world *world, octo_node_id id, enum octo_fault kind);
 
 /* ---- resets.c -------------------------------------------------------------------------------- */
 
@@ -201,11 +195,15 @@ void strategy_rates(struct octo_world *world);
 /* strategy_place returns the row of the seed's strategy, below PROGRAMS_GROUP_SEEDS. */
 uint32_t strategy_place(const struct octo_world *world);
 
-/* ---- conditions.c: what a seed with episodes runs under. Plans rely on these draws. ---------- */
+/* ---- conditions.c: what a seed of a cluster runs under. Plans rely on these draws. ----------- */
 
 /* conditions_draw is a part of strategy_draw, and conditions_rates of strategy_rates.
  * conditions_tick is a part of search_tick. */
 void conditions_draw(struct octo_world *world);
+/* stops_may_be_spared says whether the scenario lets a seed do without all that stops a node or
+ * changes the members. stops_spare turns that off. */
+bool stops_may_be_spared(const struct octo_world *world);
+void stops_spare(struct octo_world *world);
 void conditions_rates(struct octo_world *world);
 void conditions_tick(struct octo_world *world, uint64_t tick);
 

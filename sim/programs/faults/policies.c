@@ -160,10 +160,10 @@ void policies_follow(struct policies *policies, const struct run_view *view,
             octo_max_u64(policies->harmed_until, view->world->now + fault->length_ns);
 }
 
-/* Episodes have their own actions, unless the scenario asks for one. */
+/* Episodes and overlaps have their own actions, unless the scenario asks for one. */
 static bool operator_waits(const struct policies *policies, const struct run_view *view)
 {
-    bool waits = policies->strategy.outages == OUTAGES_EPISODES;
+    bool waits = policies->strategy.outages >= OUTAGES_EPISODES;
 
     for (uint32_t i = 0; i < view->scenario->action_count; i++)
         waits &= view->scenario->actions[i].request.kind != OCTO_SIM_KIND_ON;
@@ -195,6 +195,10 @@ void policies_wake(struct policies *policies, const struct run_view *view, uint3
         resets_propose(policies, view, &intent, out);
     else if (slot == SLOT_LINK_RESET)
         link_reset_propose(policies, view, intent.bits, out);
+    else if (slot == SLOT_SEVERING)
+        overlaps_sever(view, intent.node, out);
+    else if (slot == SLOT_EPISODE && policies->strategy.outages == OUTAGES_OVERLAP)
+        overlaps_wake(policies, view, out);
     else if (slot == SLOT_EPISODE)
         episode_wake(policies, view, &intent, out);
     else if (slot == SLOT_LOAD)

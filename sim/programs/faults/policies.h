@@ -9,6 +9,7 @@
  *     moments.c    which events are such moments
  *     ties.c       which faults and actions get another one tied to them, and when
  *     episodes.c   faults and actions that meet on one node; see episodes.h
+ *     overlaps.c   outages that overlap, in seeds that stop no node
  *     operator.c   actions, upgrades and faults of clients
  *     network_policy.c   lost and cut connections, slow links and new addresses
  *     clock_policy.c     large steps of wall clocks
@@ -39,6 +40,7 @@ enum outage_pattern {
     OUTAGES_SERIES, /* Several follow each other. */
     OUTAGES_RELAY,  /* A follower falls behind, and the leader goes when that returns. */
     OUTAGES_EPISODES,
+    OUTAGES_OVERLAP, /* These share the slots and the operations of episodes. */
 };
 
 enum outage_victim { VICTIM_LEADER, VICTIM_PAIR, VICTIM_FOLLOWER, VICTIM_ALL };
@@ -54,7 +56,7 @@ struct strategy {
 
 enum { TIE_SLOTS = 6 }; /* So many ties can wait. */
 
-/* What a kind of fault is picked for. The last five belong to episodes. */
+/* What a kind of fault is picked for. The last six belong to episodes and overlaps. */
 enum use {
     FOR_MOMENT,
     FOR_OUTAGE,
@@ -64,6 +66,7 @@ enum use {
     FOR_ABSENCE, /* any way to take it away */
     FOR_BLACKOUT,
     FOR_ISOLATION, /* Nothing reaches the node, or leaves it. */
+    FOR_OVERLAP,
     USES,
 };
 
@@ -81,6 +84,7 @@ enum slot {
     SLOT_CLOCK_TIE, /* a step while a node is down or paused */
     SLOT_RESET,     /* `node` and `peer` are the actors of the connection. */
     SLOT_LINK_RESET,
+    SLOT_SEVERING, /* of the connections of a node that is away */
     SLOT_TIE,
     SLOT_EPISODE = SLOT_TIE + TIE_SLOTS,
     SLOT_LOAD, /* of an episode */
@@ -280,6 +284,12 @@ uint32_t moment_on_disk(struct policies *policies, const struct fs_volume *volum
 uint32_t moment_of_error(struct policies *policies, const struct fs_volume *volume,
                          const struct fs_site *site, bool opens);
 void moment_of_error_struck(struct policies *policies, bool opens);
+
+/* ---- overlaps.c ---- */
+
+/* overlaps_wake is called for SLOT_EPISODE, and overlaps_sever for SLOT_SEVERING. */
+void overlaps_wake(struct policies *policies, const struct run_view *view, struct proposals *out);
+void overlaps_sever(const struct run_view *view, octo_node_id id, struct proposals *out);
 
 /* ---- network_policy.c ---- */
 

@@ -273,7 +273,6 @@ uint32_t search_guide(struct fs_volume *volume, uint32_t detail, const char *pat
 {
     if (fault_is_used_up(volume->world, OCTO_FAULT_CRASH_AT_IO) ||
         fault_is_ruled_out(volume->world, OCTO_FAULT_CRASH_AT_IO) ||
-        stuck_node_is_spared(volume->world, volume->host->id, OCTO_FAULT_CRASH_AT_IO) ||
         has_had_enough(node_status(volume->world, volume->host->id),
                        volume->world->faults[OCTO_FAULT_CRASH_AT_IO]))
         return 0;

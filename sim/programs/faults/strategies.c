@@ -23,6 +23,9 @@ enum extra {
     ALWAYS = 1u << 3,
     EPISODES = 1u << 4, /* only with a workload, whose operations they can aim */
     VARIED = 1u << 5,   /* only if it also varies its conditions */
+    /* A restart cures the bugs that live in memory, so a cluster stops no node. Its outages
+     * overlap, in place of episodes, a series or a relay. */
+    NO_STOPS = 1u << 6,
 };
 
 /* Those that find the most come first. The last one starts alone. */
@@ -30,16 +33,16 @@ static const struct {
     struct strategy strategy;
     uint32_t extras;
 } STRATEGIES[PROGRAMS_GROUP_SEEDS] = {
-    {{MOMENTS_NONE, OUTAGES_LONG, TARGET_PARTITION, VICTIM_LEADER}, VARIED},
+    {{MOMENTS_NONE, OUTAGES_LONG, TARGET_PARTITION, VICTIM_LEADER}, VARIED | NO_STOPS},
     {{.moments = MOMENTS_MANY}, VARIED},
-    {{MOMENTS_NONE, OUTAGES_LATE, TARGET_PARTITION, VICTIM_LEADER}, 0},
+    {{MOMENTS_NONE, OUTAGES_LATE, TARGET_PARTITION, VICTIM_LEADER}, NO_STOPS},
     {{MOMENTS_NONE, OUTAGES_RELAY, TARGET_CRASH, VICTIM_LEADER}, VARIED},
-    {{MOMENTS_NONE, OUTAGES_SERIES, TARGET_PAUSE, VICTIM_LEADER}, LOAD | EPISODES},
+    {{MOMENTS_NONE, OUTAGES_SERIES, TARGET_PAUSE, VICTIM_LEADER}, LOAD | EPISODES | NO_STOPS},
     {{.moments = MOMENTS_MANY}, 0},
-    {{MOMENTS_NONE, OUTAGES_LONG, TARGET_PARTITION, VICTIM_PAIR}, LOAD | EPISODES},
+    {{MOMENTS_NONE, OUTAGES_LONG, TARGET_PARTITION, VICTIM_PAIR}, LOAD | EPISODES | NO_STOPS},
     {{MOMENTS_NONE, OUTAGES_SERIES, TARGET_CRASH, VICTIM_ALL}, VARIED},
     {{MOMENTS_FEW, OUTAGES_LATE, TARGET_PAUSE, VICTIM_LEADER}, LOAD | VARIED},
-    {{MOMENTS_FEW, OUTAGES_RELAY, TARGET_PARTITION, VICTIM_LEADER}, TIES | VARIED},
+    {{MOMENTS_FEW, OUTAGES_RELAY, TARGET_PARTITION, VICTIM_LEADER}, TIES | VARIED | NO_STOPS},
     {{MOMENTS_MANY, OUTAGES_SERIES, TARGET_PARTITION, VICTIM_PAIR}, LOAD | TIES | TEARS | ALWAYS},
     {{.moments = MOMENTS_NONE, .family = TARGET_PAUSE}, LOAD | TIES | ALWAYS},
     {{MOMENTS_FEW, OUTAGES_LATE, TARGET_CRASH, VICTIM_LEADER}, TIES},
@@ -191,12 +194,16 @@ static bool episodes_suit(const struct octo_world *world, uint32_t extras)
            (options->faults == OCTO_SIM_FAULTS_SWARM || load_is_disturbed(world));
 }
 
-static void episodes_draw(struct octo_world *world, uint32_t extras)
+static void episodes_draw(struct octo_world *world, uint32_t extras, bool spares)
 {
     struct policies *const policies = run_of(world)->policies;
 
-    policies->strategy = (struct strategy){.outages = OUTAGES_EPISODES};
+    policies->strategy = (struct strategy){.outages = spares ? OUTAGES_OVERLAP : OUTAGES_EPISODES};
     conditions_draw(world);
+    if (spares) {
+        stops_spare(world);
+        return;
+    }
     policies->tie_ppm = TIE_PPM / (policies->episode.is_quiet ? 8 : 4);
     policies->tears = policies->many_losses =
         (extras & TEARS) != 0 && world->swarm.on[OCTO_FAULT_CRASH_AT_IO];
@@ -227,15 +234,20 @@ octo_time_ns strategy_draw(struct octo_world *world)
     }
     if (policies->aims && (strategy->outages != OUTAGES_NONE || strategy->moments != MOMENTS_NONE))
         kinds_ensure(world, strategy, always && (extras & TEARS) != 0);
+    const bool spares = (extras & NO_STOPS) != 0 && policies->aims && stops_may_be_spared(world);
     if (episodes_suit(world, extras)) {
-        episodes_draw(world, extras);
+        episodes_draw(world, extras, spares);
         return 0;
     }
+    if (spares)
+        stops_spare(world);
     strategy_adapt(world, strategy);
+    if (spares && (strategy->outages == OUTAGES_SERIES || strategy->outages == OUTAGES_RELAY))
+        *strategy = (struct strategy){.outages = OUTAGES_OVERLAP};
     const bool chains = always && strategy->outages != OUTAGES_NONE;
     if (chains && !has_quirk(&world->options, QUIRK_CLUSTERS_HAVE_NO_EPISODES))
         strategy->outages = OUTAGES_EPISODES;
-    policies->tie_ppm = (extras & TIES) != 0 ? TIE_PPM : 0;
+    policies->tie_ppm = (extras & TIES) != 0 && !spares ? TIE_PPM : 0;
     policies->disks_rest = (extras & LOAD) != 0 && load_is_disturbed(world);
     policies->tears = (chains || kind_of_run(world)->tears_writes) && (extras & TEARS) != 0 &&
                       world->swarm.on[OCTO_FAULT_CRASH_AT_IO];
@@ -270,7 +282,7 @@ void strategy_rates(struct octo_world *world)
             swarm->crash_ppm = swarm->partition_ppm = swarm->pause_ppm = 0;
         if (policies->tears || policies->strategy.outages == OUTAGES_EPISODES)
             swarm->down_ns = SHORT_DOWN_NS;
-        if (policies->strategy.outages == OUTAGES_EPISODES)
+        if (policies->strategy.outages >= OUTAGES_EPISODES)
             conditions_rates(world);
     } else if (world->options.node_count == 1) {
         swarm->down_ns = SHORT_DOWN_NS;

@@ -36,18 +36,6 @@ static bool is_conflict(const struct generated_op *op, const struct answer *answ
             op->function == FUNCTION_ACQUIRE || generated_op_removes(op));
 }
 
-static void silence_note(struct octo_world *world, octo_node_id id, octo_time_ns began,
-                         bool answered)
-{
-    const struct computer_state *const node = &run_of(world)->computers[id];
-    octo_time_ns *const since = &streaks_of(world)->failing_since[id];
-
-    if (answered)
-        *since = 0;
-    else if (node->served && *since <= node->started)
-        *since = began;
-}
-
 /* A poll returns offsets and values in turn. */
 static bool answer_has(const struct generated_op *op, const struct answer *answer, int64_t value)
 {
@@ -134,8 +122,6 @@ uint32_t streaks_note(struct octo_world *world, const struct generated_op *op, o
         probe_pass(world, op->node, began);
     else if (!ok && (probes || (writes && streak->wrote)) && !is_conflict(op, answer))
         streak_end(world, op->node);
-    if (probes)
-        silence_note(world, op->node, began, ok || is_conflict(op, answer));
     streak->wrote |= ok && writes;
     if (ok && kind != GENERATED_BANK && kind != GENERATED_LOCK) /* Their numbers are not unique. */
         values_note(streaks_of(world), op, began, answer);

@@ -26,8 +26,6 @@ struct streaks {
         octo_node_id node;        /* 0: none */
     } writes[STREAK_WRITES_KEPT]; /* the latest acknowledged ones, as a ring */
     uint32_t write_count;
-    /* A node that has served has passed no probe since this one began, in its present command. */
-    octo_time_ns failing_since[OCTO_SIM_NODES_MAX + 1];
 };
 
 /* streaks_note follows each generated operation of the load. It returns the largest set of nodes

@@ -76,7 +76,7 @@ bool store_load_is_calm(const struct octo_sim_options *options)
     const struct programs *const programs = programs_of(options);
     bool is_calm = programs->workload == GENERATED_STORE && programs->concurrency > 1 &&
                    place_of(options) == CALM_PLACE && !programs->is_trial &&
-                   options->io_error_ppm == 0 && !has_quirk(options, QUIRK_CALLERS_VARY_LESS);
+                   options->io_error_ppm == 0 && !has_quirk(options, QUIRK_SEEDS_VARY_LESS);
 
     for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
         is_calm &= options->tuning.kinds[kind] != OCTO_SIM_KIND_ON;
