@@ -12,6 +12,7 @@ Files = dict[str, pathlib.Path]  # by the path in the installed folder
 REGISTRIES = ("pypi", "npm", "go", "cargo", "maven", "conda")
 RELEASES = ("buggy", "fixed")
 NEWEST = "newest"  # a third release, which is searched for unknown defects
+REPLAY_FIXED = "replay-fixed"  # a key of a bug whose symptom does not tell its cause
 SCENARIO = "scenario.yaml"
 MANIFEST = "test.toml"
 FLAKY = "flaky"  # the kind whose tests are those of the projects themselves
@@ -88,6 +89,8 @@ def bugs_read(root: pathlib.Path) -> list[Bug]:
                     raise Problem(f"{path}: {name} needs the string '{key}'")
             if not entry.keys() & {"fixed", "minimized"}:
                 raise Problem(f"{path}: {name} needs the string 'fixed', or a table 'minimized'")
+            if entry.get(REPLAY_FIXED) and "fixed" not in entry:
+                raise Problem(f"{path}: {name} needs the string 'fixed' for '{REPLAY_FIXED}'")
             if entry["registry"] not in REGISTRIES:
                 raise Problem(f"{path}: the registry of {name} must be one of {', '.join(REGISTRIES)}")
             bugs[name] = Bug(name, path.parent, entry)

@@ -27,6 +27,7 @@ from install import install
 from score import Measurement, Score, Settings, judged
 from subject import LAST_SEED, RUN_SECONDS
 from symptom import Symptom
+from times import WAYS, timed
 
 Result = TypeVar("Result")
 Report = tuple[bool, list[str]]  # whether all went well, and the lines to print
@@ -44,6 +45,8 @@ def arguments() -> tuple[argparse.Namespace, list[Bug]]:
     add, mode = parser.add_argument, parser.add_mutually_exclusive_group().add_argument
     add("build", type=pathlib.Path, nargs="?", metavar="BUILD", help="a folder with tools/octo-sim and tools/octo-min")
     mode("--loop", action="store_true", help="also minimize each find, and verify it with the bug and with the fix")
+    mode("--times", choices=WAYS,
+         help="only search the buggy release until it shows the cause, with octo-sim's --keep-going or its --findings")
     mode("--install", action="store_true", help="only install both releases; needs no BUILD")
     mode("--try", action="store_true", dest="tries", help="only run one seed without faults on both releases")
     mode("--aimed", action="store_true", help="only replay the plans KIND/aimed/NAME.plan on both releases")
@@ -78,7 +81,7 @@ def arguments() -> tuple[argparse.Namespace, list[Bug]]:
     modes = {installed: options.install, tried: options.tries, aimed: options.aimed, compared: options.baselines,
              newest: options.newest, findings: options.findings}
     options.work = next((work for work, is_chosen in modes.items() if is_chosen), None)
-    if options.set_aside and options.work:
+    if options.set_aside and (options.work or options.times):
         parser.error("--set-aside gives only the total score, and takes no other mode than --loop")
     if any(options.cache.resolve().is_relative_to(folder) for folder in ("/var/tmp", "/dev/shm")):
         parser.error("simulated programs cannot see a cache in /var/tmp or /dev/shm")
@@ -101,12 +104,14 @@ def bugs_choose(options: argparse.Namespace, bugs: list[Bug]) -> list[Bug]:
         chosen = [bug for bug in chosen if aimed_plan(bug).exists() or bug.name in (options.only or [])]
     if options.baselines:
         chosen = [bug for bug in chosen if bug.is_flaky]
+    if options.times:
+        chosen = [bug for bug in chosen if not bug.is_flaky]
     if options.newest or options.findings:
         chosen = [bug for bug in chosen if NEWEST in bug.entry and (options.newest or finding_plans(bug))]
     if not chosen:
         raise Problem("there are no such bugs" + " with an aimed plan" * options.aimed +
                       " among the flaky tests" * options.baselines + " with a newest release" * options.newest +
-                      " with a finding" * options.findings)
+                      " with a finding" * options.findings + " with a scenario" * bool(options.times))
     return [dataclasses.replace(bug, changes=tuple(options.changes)) for bug in chosen]
 
 
@@ -231,8 +236,11 @@ def total_text(title: str, results: list[Score | Problem], loop: bool) -> str:
 
 
 def scores_print(bugs: list[Bug], options: argparse.Namespace, settings: Settings) -> bool:
+    def score(bug: Bug) -> Score:
+        return timed(settings, bug, options.times) if options.times else Measurement(settings, bug).score()
+
     kinds: dict[str, list[Score | Problem]] = {}
-    for bug, result in each(bugs, options.jobs, lambda bug: Measurement(settings, bug).score()):
+    for bug, result in each(bugs, options.jobs, score):
         kinds.setdefault(bug.folder.name, []).append(result)
         if options.set_aside:
             continue

@@ -49,6 +49,14 @@ def run_text(run: Table) -> str:
     return f"{'the sweep of ' * run['sweep']}seed {run['seed']}, hash {run['hash']}: {run['property']}: {run['why']}"
 
 
+def step(path: pathlib.Path, make: Callable[[], Table | None]) -> Table:
+    """Returns the result that is stored in `path`, which is made first if there is none."""
+    if not path.exists():
+        path.with_suffix(".new").write_text(json.dumps(make() or {}, indent=1) + "\n")
+        path.with_suffix(".new").replace(path)
+    return dict(json.loads(path.read_text()))
+
+
 class Measurement:
     def __init__(self, settings: Settings, bug: Bug) -> None:
         self.settings, self.bug, self.symptom = settings, bug, Symptom(bug.entry.get("match"))
@@ -63,11 +71,7 @@ class Measurement:
         self.folder = settings.cache.folder / ("set-aside" if bug.is_set_aside else "results") / f"{bug.name}-{key}"
 
     def step(self, name: str, make: Callable[[], Table | None]) -> Table:
-        path = self.folder / f"{name}.json"
-        if not path.exists():
-            path.with_suffix(".new").write_text(json.dumps(make() or {}, indent=1) + "\n")
-            path.with_suffix(".new").replace(path)
-        return dict(json.loads(path.read_text()))
+        return step(self.folder / f"{name}.json", make)
 
     def search(self, subject: Subject, budget: float) -> Search:
         name = f"search-{subject.folder.name}{'-short' * (budget < self.budget)}"

@@ -33,10 +33,13 @@ class Search:
     undecided: int = 0
     defects: list[str] = dataclasses.field(default_factory=list)  # of Octo itself
 
+    def other_count(self, signature: str, runs: int = 1) -> None:
+        self.others[signature] = self.others.get(signature, 0) + runs
+
     def extend(self, later: "Search") -> None:
         """Adds a search that has gone on after this one's find, which thereby becomes another failure."""
         for signature, count in [*([(self.find["signature"], 1)] if self.find else []), *later.others.items()]:
-            self.others[signature] = self.others.get(signature, 0) + count
+            self.other_count(signature, count)
         self.seconds += later.seconds
         self.runs += later.runs
         self.find, self.replays = later.find, later.replays | self.replays
@@ -94,10 +97,14 @@ class Subject:
         kept = self.folder / "kept"
         shutil.rmtree(kept, ignore_errors=True)
         run = self.run(*words, "--keep", kept.name, "--record", "last.plan")
-        output = "".join(path.read_text(errors="replace") + "\n" for path in sorted(kept.glob("*.log")))
+        output = "".join(path.read_text(errors="replace") + "\f\n" for path in sorted(kept.glob("*.log")))
         shutil.rmtree(kept, ignore_errors=True)
         (self.folder / "last.log").write_text(output)
         return run, output
+
+    def last_keep(self) -> None:
+        for suffix in "plan", "log":
+            (self.folder / f"last.{suffix}").replace(self.folder / f"find.{suffix}")
 
     def calm_words(self, seed: int) -> list[object]:
         return ["--scenario", f"{LINK}/{CALM}", "--seed", seed, "--faults", "none"]
@@ -155,12 +162,11 @@ class Subject:
         repeat = functools.cache(lambda: self.inspect(*self.repeat_words(run)))
         if symptom.is_shown(run, lambda: repeat()[1]):
             if symptom.is_shown(repeat()[0], lambda: repeat()[1]):
-                for suffix in "plan", "log":
-                    (self.folder / f"last.{suffix}").replace(self.folder / f"find.{suffix}")
+                self.last_keep()
                 return True
             search.defects.append(f"a failure with the symptom does not repeat: {run['replay']}")
         elif run["verdict"] == "broken":
-            search.others[run["signature"]] = search.others.get(run["signature"], 0) + 1
+            search.other_count(run["signature"])
             search.replays.setdefault(run["signature"], shlex.join(["octo-sim", *self.repeat_words(run)]))
         search.undecided += run["verdict"] == "undecided"
         return False

@@ -24,6 +24,12 @@ class Symptom:
         For `minimized`, the run also has the member `plan`, with the text of its plan."""
         return run["verdict"] == "broken" and any(part.fits(run, output) for part in self.alternatives)
 
+    def admits(self, signature: str) -> bool:
+        """Says whether a failure with this signature, which begins with its property, can have the symptom."""
+        known = {"signature": signature, "property": signature.partition(":")[0]}
+        return any(all(pattern.search(text) for key, text in known.items() for pattern in part.patterns[key])
+                   for part in self.alternatives)
+
 
 class Alternative:
     def __init__(self, table: object, name: str) -> None:

@@ -204,6 +204,34 @@ class Runner(FolderCase):
         self.bugs(fixed=None, more='minimized = {plan = "^seed 5$"}')
         self.assertRegex(self.score(seed=1), r"(?s)unsynced: not counted.*4 runs")
 
+    def test_a_time_needs_only_the_buggy_release(self):
+        self.bugs(buggy=4, match='{property = "always", why = "damaged", output = "damaged[^\\f]*\\f"}')
+        self.assertRegex(self.score("--times", "plain"), r"(?s)unsynced: found.*other failure, runs 1: [^\n]*missing")
+        self.assertEqual((self.home / "bin/installed").read_text(), "store==4\n")
+        self.score("--times", "plain", "--set-aside", status=2)
+
+    def test_a_time_counts_only_a_plan_that_the_fixed_release_passes(self):
+        self.write("bugs/storage/driver/check.sh", "read -r promise || exit 0\n"
+                   "grep -q sync $OCTO_FILES/conda/store || { echo 'the sync is missing'; exit 1; }\n")
+        self.write("bugs/storage/shared/scenario.yaml", re.sub(r"(?m)^faults:\n.*\n", "", SCENARIO) + "steps:\n"
+                   "  - at 50ms restart n1\n")
+        for way in "plain", "findings":
+            self.bugs(match='{property = "always", why = "missing"}', more="replay-fixed = true")
+            text = self.score("--times", way, "--at-least", 1, seed=1)
+            self.assertRegex(text, r"(?s)unsynced: found.*the fixed release lacks the symptom: ok.* [1-9]\d* runs")
+            [log] = self.home.glob(f"cache/times/unsynced-{way}-*/buggy/runs.jsonl")
+            self.assertIn("search_seconds", json.loads(log.read_text().splitlines()[-1]))
+            log.unlink()
+            self.assertEqual((self.score("--times", way, seed=1), log.exists()), (text, False))
+
+            self.bugs(fixed=1, more="replay-fixed = true")
+            self.assertRegex(self.score("--times", way),
+                             r"(?s)unsynced: missed.*has the symptom too.*other failure, runs 1: [^\n]*missing.* 1 runs")
+            self.bugs(match='{why = "damaged"}')
+            self.assertIn("unsynced: missed, 0.3 CPU seconds", self.score("--times", way, "--seconds", 0.3, seed=1))
+        self.bugs(fixed=None, more='minimized = {plan = "x"}\nreplay-fixed = true')
+        self.assertIn("needs the string 'fixed' for 'replay-fixed'", self.score("--times", "plain", status=2))
+
     def test_a_key_is_set_for_one_score(self):
         self.bugs()
         self.assertIn("found 1 of 1", self.score())
@@ -301,6 +329,32 @@ class Parts(FolderCase):
         for match in None, {}, [], {"reason": "x"}, {"why": "("}, {"why": []}, {"why": 1}, {"unless": {"why": "x"}}, \
                 {"plan": "x"}:
             self.assertRaises(Problem, Symptom, match)
+
+    def test_a_signature_can_rule_out_a_symptom(self):
+        symptom = Symptom([{"property": "^crash$", "why": "x"}, {"signature": "^consistency: lost"}])
+        for signature, admits in ("crash: exits", True), ("consistency: lost", True), ("liveness: a crash", False):
+            self.assertEqual(symptom.admits(signature), admits, signature)
+
+    def test_the_logs_of_redis_and_zookeeper_tell_their_causes(self):
+        matches = {bug.name: bug.entry["match"] for bug in bugs_read(BENCH)}
+        signatures = {"redis": "liveness: not ready", "zookeeper": "consistency: lost"}
+        stored, tries = "Address updated for node a, now ?:6379\n", "Connecting to MASTER ?:6379\nUnable to connect\n"
+        other, end = "Connecting to MASTER 10.0.0.1:6379\n", "\f\n"
+        diff, cut = "Getting a diff from the leader 0x2\n", "Truncating log to get in sync with the leader 0x2\n"
+        gap = "Got zxid 0x20000000{} expected 0x100000004\nLearner received NEWLEADER message\n".format
+        wrong, loaded = "[Commit] First digest mismatch\n", "[main] First digest mismatch\n"
+        for name, fault, log, shown in [
+                ("redis", "pause", stored + tries * 60 + end + other, True), ("redis", "pause", stored + tries, False),
+                ("redis", "pause", stored + tries * 60 + other, False),
+                ("redis", "kill", stored + tries * 60 + "Redis is starting\n", False),
+                ("zookeeper", "pause", diff + wrong, True), ("zookeeper", "pause", diff + end + wrong, False),
+                ("zookeeper", "kill", diff + loaded, False), ("zookeeper", "power-loss", diff + gap(1) + wrong, False),
+                ("zookeeper", "power-loss", diff + gap(7) + wrong, True),
+                ("zookeeper", "power-loss", cut + wrong + loaded, True),
+                ("zookeeper", "power-loss", cut + wrong + end + loaded, False)]:
+            run = {"verdict": "broken", "signature": signatures[name], "property": signatures[name].partition(":")[0],
+                   "faults": {fault: 1}}
+            self.assertEqual(Symptom(matches[name]).is_shown(run, lambda: log + end), shown, (fault, log))
 
     def test_the_scenarios_are_those_of_init(self):
         def settings(path):
