@@ -178,6 +178,7 @@ bool stops_may_be_spared(const struct octo_world *world)
            (may_be_on(world, OCTO_FAULT_PAUSE) || may_be_on(world, OCTO_FAULT_PARTITION_SYMMETRIC));
 }
 
+/* A defect of clocks would end many of these runs, because no restart cures it. */
 void stops_spare(struct octo_world *world)
 {
     const struct programs_cluster *const cluster = &run_of(world)->programs->cluster;
@@ -189,6 +190,10 @@ void stops_spare(struct octo_world *world)
         own->ppm[fault] = own_kind_stops(fault) ? 0 : own->ppm[fault];
     for (uint32_t i = 0; i < cluster->action_count; i++)
         own->actions[i].ppm = changes_members(&cluster->actions[i]) ? 0 : own->actions[i].ppm;
+    if (cluster->faults[PROGRAMS_CLOCK_STEP].kind == OCTO_SIM_KIND_DRAWN)
+        own->ppm[PROGRAMS_CLOCK_STEP] = 0;
+    kind_draw(world, OCTO_FAULT_CLOCK_OFFSET, false);
+    kind_draw(world, OCTO_FAULT_CLOCK_DRIFT, false);
     kind_draw(world, OCTO_FAULT_PAUSE, true);
     kind_draw(world, OCTO_FAULT_PARTITION_SYMMETRIC, true);
 }

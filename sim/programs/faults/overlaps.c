@@ -14,12 +14,25 @@
 #define GAP_LEAST_NS   (10 * OCTO_MS)
 #define GAP_MOST_NS    (400 * OCTO_MS)
 #define LENGTH_MOST_NS (6 * OCTO_SECOND)
-#define LENGTH_RANGE   15u /* The shortest outages have about half of this part of the longest. */
+#define LENGTH_RANGE   15u /* Lengths reach down to about this part of the longest. */
 #define PATIENCE_NS    (3 * OCTO_SECOND)
 #define LEADER_PPM     333333u
 #define HANDOVER_PPM   750000u /* of the outages that would exceed the minority */
-#define RESET_PPM      500000u
+#define BACKLOG_PPM    400000u /* In this share of the outages, the node misses */
+#define BACKLOG_WRITES 48u     /* so many more writes. */
 #define ACTION_PPM     250000u
+#define SEVERING_PPM   500000u
+#define REPEATS_PPM    250000u /* of the severed links */
+
+static bool strikes(struct episode *episode, uint32_t ppm)
+{
+    return octo_strikes(episode_bits(episode), ppm);
+}
+
+static octo_time_ns gap_draw(struct episode *episode)
+{
+    return time_scaled(episode_bits(episode), GAP_LEAST_NS, GAP_MOST_NS);
+}
 
 static uint32_t away_nodes(const struct episode *episode, const struct octo_world *world)
 {
@@ -80,7 +93,7 @@ static void next_arm(struct policies *policies, const struct run_view *view)
         node_pick(nodes, leader_guess(policies, view), LEADER_PPM, episode_bits(episode));
     const uint32_t peers = roles_peers(world, id);
     const octo_node_id first = first_to_return(episode, away & peers);
-    const octo_time_ns gap = time_scaled(episode_bits(episode), GAP_LEAST_NS, GAP_MOST_NS);
+    const octo_time_ns gap = gap_draw(episode);
     octo_time_ns at = world->now + gap;
 
     if (id == 0)
@@ -88,7 +101,7 @@ static void next_arm(struct policies *policies, const struct run_view *view)
     if (first != 0 && host_count(away & peers) >= (host_count(peers) - 1) / 2) {
         const octo_time_ns returns = episode->away_until[first];
         if (world->options.tuning.engine_values[PROGRAMS_AVAILABILITY] != 0 ||
-            !octo_strikes(episode_bits(episode), HANDOVER_PPM)) {
+            !strikes(episode, HANDOVER_PPM)) {
             episode->changed_ns = returns;
             return;
         }
@@ -118,14 +131,14 @@ static void outage_propose(struct policies *policies, const struct run_view *vie
     episode->changed_ns = episode->injected_ns = world->now;
     if (policies->intents[SLOT_LOAD].at_ns == 0)
         policies->intents[SLOT_LOAD].at_ns = world->now + 1;
-    if (policies->intents[SLOT_SEVERING].at_ns == 0 &&
-        octo_strikes(episode_bits(episode), RESET_PPM))
+    if (policies->intents[SLOT_SEVERING].at_ns == 0 && strikes(episode, SEVERING_PPM)) {
+        const octo_time_ns ahead = time_scaled(episode_bits(episode), OCTO_MS, length + OCTO_MS);
         policies->intents[SLOT_SEVERING] = (struct intent){
-            .at_ns =
-                world->now + length + 1 -
-                octo_min_u64(length, time_scaled(episode_bits(episode), OCTO_MS, length + OCTO_MS)),
-            .node = aimed.node};
-    if (octo_strikes(episode_bits(episode), ACTION_PPM))
+            .at_ns = world->now + 1 + length - octo_min_u64(length, ahead), .node = aimed.node};
+    }
+    if (strikes(episode, BACKLOG_PPM))
+        episode->backlog = BACKLOG_WRITES;
+    if (strikes(episode, ACTION_PPM))
         episode_act(episode, view, ~away_nodes(episode, world), out);
 }
 
@@ -147,20 +160,22 @@ void overlaps_wake(struct policies *policies, const struct run_view *view, struc
 }
 
 /* Proxies and peers give up the connections of a node that is away. It then finds them broken, with
- * messages that it has not read. */
-void overlaps_sever(const struct run_view *view, octo_node_id id, struct proposals *out)
+ * messages that it has not read. Some links work again later than the others. */
+void overlaps_sever(struct episode *episode, const struct run_view *view, octo_node_id id,
+                    struct proposals *out)
 {
     const struct octo_world *const world = view->world;
 
-    if (!view->on[OCTO_FAULT_CONNECTION_RESET] || !network_may_suffer(world, (uint8_t)id) ||
+    if (!view->on[OCTO_FAULT_CONNECTION_RESET] ||
         world->options.tuning.rates_ppm[OCTO_FAULT_CONNECTION_RESET] != 0)
         return;
     for (uint32_t rest = roles_in_service(world) & ~(1u << id); rest != 0; rest &= rest - 1) {
         const struct socket_link link = {(uint8_t)id, (uint8_t)nodes_nth(rest, 0)};
         if (!network_may_suffer(world, link.to) || sockets_count(world, link) == 0)
             continue;
-        struct fault *const fault = propose(out, OCTO_FAULT_CONNECTION_RESET, id, 0);
-        fault->action = OCTO_SIM_NETWORK;
-        fault->network = (struct network_fault){.kind = PROGRAMS_CONNECTION_RESET, .peer = link.to};
+        const octo_time_ns until =
+            octo_min_u64(octo_max_u64(episode->away_until[id], world->now) + gap_draw(episode),
+                         world->swarm.faults_end_ns);
+        resets_link_propose(link, strikes(episode, REPEATS_PPM) ? until - world->now : 0, out);
     }
 }

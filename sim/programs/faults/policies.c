@@ -196,7 +196,7 @@ void policies_wake(struct policies *policies, const struct run_view *view, uint3
     else if (slot == SLOT_LINK_RESET)
         link_reset_propose(policies, view, intent.bits, out);
     else if (slot == SLOT_SEVERING)
-        overlaps_sever(view, intent.node, out);
+        overlaps_sever(&policies->episode, view, intent.node, out);
     else if (slot == SLOT_EPISODE && policies->strategy.outages == OUTAGES_OVERLAP)
         overlaps_wake(policies, view, out);
     else if (slot == SLOT_EPISODE)

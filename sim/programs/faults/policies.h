@@ -289,7 +289,8 @@ void moment_of_error_struck(struct policies *policies, bool opens);
 
 /* overlaps_wake is called for SLOT_EPISODE, and overlaps_sever for SLOT_SEVERING. */
 void overlaps_wake(struct policies *policies, const struct run_view *view, struct proposals *out);
-void overlaps_sever(const struct run_view *view, octo_node_id id, struct proposals *out);
+void overlaps_sever(struct episode *episode, const struct run_view *view, octo_node_id id,
+                    struct proposals *out);
 
 /* ---- network_policy.c ---- */
 
@@ -312,6 +313,8 @@ int64_t clock_step_bounded(const struct octo_world *world, octo_node_id id, int6
 
 /* ---- resets.c ---- */
 
+/* resets_link_propose adds a reset of a link's connections, which repeats for `length`. */
+void resets_link_propose(struct socket_link link, octo_time_ns length, struct proposals *out);
 void resets_window(struct policies *policies, const struct run_view *view);
 void link_reset_propose(struct policies *policies, const struct run_view *view, uint64_t bits,
                         struct proposals *out);

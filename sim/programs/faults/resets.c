@@ -105,16 +105,16 @@ void resets_follow(struct policies *policies, const struct octo_world *world,
     (void)snprintf(slot->aim, sizeof slot->aim, "a reset");
 }
 
-static void repeats_propose(const struct intent *intent, octo_time_ns length, struct proposals *out)
+void resets_link_propose(struct socket_link link, octo_time_ns length, struct proposals *out)
 {
-    const bool of_node = intent->node < OCTO_ACTOR_CLIENT;
+    const bool of_node = link.from < OCTO_ACTOR_CLIENT;
     struct fault *const fault =
-        propose(out, OCTO_FAULT_CONNECTION_RESET, of_node ? intent->node : 0, length);
+        propose(out, OCTO_FAULT_CONNECTION_RESET, of_node ? link.from : 0, length);
 
     fault->action = OCTO_SIM_NETWORK;
-    fault->client = of_node ? 0 : 1u + intent->node - OCTO_ACTOR_CLIENT;
+    fault->client = of_node ? 0 : 1u + link.from - OCTO_ACTOR_CLIENT;
     fault->network.kind = PROGRAMS_CONNECTION_RESET;
-    fault->network.peer = (uint8_t)(intent->peer + (intent->peer >= OCTO_ACTOR_CLIENT));
+    fault->network.peer = (uint8_t)(link.to + (link.to >= OCTO_ACTOR_CLIENT));
 }
 
 /* The silence is a partition, so it needs the kind that has this shape. */
@@ -147,9 +147,9 @@ void resets_propose(struct policies *policies, const struct run_view *view,
     if (!view->serves)
         return;
     if (octo_strikes(intent->bits, REPEATS_PPM))
-        repeats_propose(intent,
-                        octo_min_u64(time_scaled(length, REPEATS_LEAST_NS, REPEATS_MOST_NS), left),
-                        out);
+        resets_link_propose(
+            (struct socket_link){(uint8_t)intent->node, (uint8_t)intent->peer},
+            octo_min_u64(time_scaled(length, REPEATS_LEAST_NS, REPEATS_MOST_NS), left), out);
     else if (octo_strikes(schedule_part(intent->bits, PART_KIND), SILENT_PPM))
         silence_propose(view, intent,
                         octo_min_u64(time_usual(world, TARGET_PARTITION, length), left), out);
@@ -208,7 +208,6 @@ void link_reset_propose(struct policies *policies, const struct run_view *view, 
             (struct intent){.at_ns = world->now + RETRY_NS, .bits = octo_mix(bits)};
         return;
     }
-    repeats_propose(&(struct intent){.node = link.from, .peer = link.to},
-                    octo_min_u64(length, world->swarm.faults_end_ns - world->now), out);
+    resets_link_propose(link, octo_min_u64(length, world->swarm.faults_end_ns - world->now), out);
     policies->link_resets++;
 }
