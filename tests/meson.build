@@ -437,6 +437,7 @@ programs_tests = {
   'model': {'suites': ['unsanitized']},
   'network': {'cases': ['Simulated']},
   'outputs': {},
+  'overlaps': {},
   'proc': {},
   'processor': {},
   'random-faults': {},

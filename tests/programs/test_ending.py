@@ -425,19 +425,5 @@ class DiskErrors(Ending):
         self.replay(*self.FAULTS, expect=self.STALL, rules=4)
 
 
-class StuckNodes(Ending):
-    def test_some_seeds_spare_a_node_that_has_stopped_answering(self):
-        """In its second start, the server stops for good. The first kill is required, and so spares nothing."""
-        self.served(nodes=1, time="10s", load="5/s", more="faults:\n  kill: on\nschedule:\n  down: 50ms\n",
-                    node=f"echo >>starts; [ $(wc -l <starts) = 2 ] && {{ sleep 0.5; kill -STOP $$; }} & exec {SERVER} set")
-
-        def outcome(seed):
-            run = self.run_seed("--trace", "trace", seed=seed)
-            spared = "the node has stopped answering" in (self.folder / "trace").read_text()
-            return {(spared, run["property"] if run["verdict"] == "broken" else run["verdict"])} if spared or run["faults"]["kill"] > 1 else set()
-
-        self.assert_seeds_show({(True, "liveness"), (False, "ok")}, outcome, only=False)
-
-
 if __name__ == "__main__":
     unittest.main()

@@ -309,6 +309,12 @@ class Folders(Findings):
             self.find(seeds, status=0)
             self.assertEqual(self.summary["first"], first, seeds)
 
+    def test_a_new_search_begins_with_a_part_of_four_groups(self):
+        self.scenario(check="echo octo: violated $VALUE", ready="true", more="vary:\n  VALUE: [a, b, c, d]\n")
+        self.assertEqual([one["runs"] for one in self.find("1..64")], [16] * 4)
+        state = (self.folder / "found/state.txt").read_text()
+        self.assertEqual(re.findall(r"(?m)^(?:next-)?seed (\d+)", state), ["65", "1", "21", "41", "61"])
+
     def test_refusals(self):
         self.system()
         words = ["test.yaml", "--seeds", "1..1", "--findings"]

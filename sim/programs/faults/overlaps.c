@@ -92,15 +92,17 @@ static void next_arm(struct policies *policies, const struct run_view *view)
     const octo_node_id id =
         node_pick(nodes, leader_guess(policies, view), LEADER_PPM, episode_bits(episode));
     const uint32_t peers = roles_peers(world, id);
+    const uint32_t minority = (host_count(peers) - 1) / 2;
     const octo_node_id first = first_to_return(episode, away & peers);
     const octo_time_ns gap = gap_draw(episode);
     octo_time_ns at = world->now + gap;
 
     if (id == 0)
         return;
-    if (first != 0 && host_count(away & peers) >= (host_count(peers) - 1) / 2) {
+    if (first != 0 && host_count(away & peers) >= minority) {
         const octo_time_ns returns = episode->away_until[first];
-        if (world->options.tuning.engine_values[PROGRAMS_AVAILABILITY] != 0 ||
+        if (host_count(away & peers) > minority ||
+            world->options.tuning.engine_values[PROGRAMS_AVAILABILITY] != 0 ||
             !strikes(episode, HANDOVER_PPM)) {
             episode->changed_ns = returns;
             return;
