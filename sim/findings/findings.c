@@ -39,12 +39,13 @@
 static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
 static volatile sig_atomic_t interruption;
 
-/* A worker takes the seeds of one group, because they share their start. Seats and the loop count
- * the seeds in the order of seed_at. */
+/* A worker takes the seeds of one group, because they share their start. Seats, the loop and the
+ * list count the seeds by their places, which seed_at maps. */
 struct seat {
     struct task task; /* Its kind is 0 while the worker is idle. */
     struct steering steering;
     uint64_t began_ns;
+    uint64_t place; /* of the task's seed */
     uint64_t next_seed, seeds_left;
     struct timespec saved; /* when the task has last saved its plan */
 };
@@ -56,7 +57,6 @@ struct loop {
     uint32_t jobs;
     uint64_t ends_ns;               /* 0: there is no limit */
     uint64_t next_seed, seeds_left; /* that no worker has taken */
-    uint64_t mixed_from;            /* see seed_at; UINT64_MAX: the seeds ascend */
     uint64_t published_ns;
     bool cannot_start;      /* The test of `-- COMMAND` does not run. */
     struct run_result last; /* is that run */
@@ -214,31 +214,46 @@ static bool recording_choose(struct loop *loop, struct task *task)
 /* A group has one file system and one value of each variable, and a costly server may get no more
  * runs. So a new search begins with a part of each of its first groups. Those parts have all
  * strategies in their usual order. */
-static uint64_t seed_at(const struct loop *loop, uint64_t place)
+static uint64_t seed_at(const struct defect_list *list, uint64_t place)
 {
-    const uint64_t at = place - loop->mixed_from, rest = PROGRAMS_GROUP_SEEDS - MIXED_PART;
+    const uint64_t at = place - list->first_seed, rest = PROGRAMS_GROUP_SEEDS - MIXED_PART;
 
-    if (place < loop->mixed_from || at >= MIXED_SEEDS)
+    if (at >= list->mixed)
         return place;
     if (at < PROGRAMS_GROUP_SEEDS)
         return place + at / MIXED_PART * PROGRAMS_GROUP_SEEDS;
     const uint64_t group = (at - PROGRAMS_GROUP_SEEDS) / rest;
     const uint64_t nth = (at - PROGRAMS_GROUP_SEEDS) % rest;
-    return loop->mixed_from + group * PROGRAMS_GROUP_SEEDS + nth +
+    return list->first_seed + group * PROGRAMS_GROUP_SEEDS + nth +
            (nth >= group * MIXED_PART ? MIXED_PART : 0);
 }
 
-static uint64_t group_at(const struct loop *loop, uint64_t place)
+static uint64_t group_at(const struct defect_list *list, uint64_t place)
 {
-    return programs_start_group(seed_at(loop, place));
+    return programs_start_group(seed_at(list, place));
 }
 
-/* Returns the lowest seed of a place and all later ones. */
-static uint64_t lowest_from(const struct loop *loop, uint64_t place)
+/* Sets the first place of this command. Seeds that were given are run again once an earlier command
+ * has passed their end. A range that lacks some of the mixed seeds is searched in ascending order.
+ */
+static void order_begin(struct defect_list *list, struct sim_arguments *arguments)
 {
-    return place >= loop->mixed_from && place - loop->mixed_from < PROGRAMS_GROUP_SEEDS
-               ? octo_min_u64(place, loop->mixed_from + MIXED_PART)
-               : seed_at(loop, place);
+    const bool may_mix =
+        arguments->last - arguments->first >= MIXED_SEEDS - 1 && !sim_runs_test(arguments);
+
+    if (list->mixed != MIXED_SEEDS || list->next_seed - list->first_seed >= MIXED_SEEDS) {
+        list->mixed = 0;
+    } else if (!may_mix || arguments->first != list->first_seed) {
+        list->next_seed = octo_min_u64(list->next_seed, list->first_seed + MIXED_PART);
+        list->mixed = 0;
+    }
+    if (arguments->first < list->first_seed || arguments->first > list->next_seed ||
+        list->runs == 0) {
+        list->first_seed = list->next_seed = arguments->first;
+        list->mixed = may_mix ? MIXED_SEEDS : 0;
+    } else if (list->next_seed <= arguments->last) {
+        arguments->first = list->next_seed;
+    }
 }
 
 static bool seed_choose(struct loop *loop, struct seat *seat)
@@ -253,14 +268,14 @@ static bool seed_choose(struct loop *loop, struct seat *seat)
     for (; loop->seeds_left > 0 &&
            (seat->seeds_left == 0 ||
             (loop->next_seed == seat->next_seed + seat->seeds_left &&
-             group_at(loop, loop->next_seed) == group_at(loop, seat->next_seed)));
+             group_at(list, loop->next_seed) == group_at(list, seat->next_seed)));
          loop->seeds_left--, loop->next_seed++)
         seat->seeds_left++;
     for (uint32_t i = 0; owner->seeds_left == 0; i++)
         owner = &loop->seats[i];
     owner->seeds_left--;
-    seat->task =
-        (struct task){TASK_SEED, seat->task.worker, .seed = seed_at(loop, owner->next_seed++)};
+    seat->place = owner->next_seed++;
+    seat->task = (struct task){TASK_SEED, seat->task.worker, .seed = seed_at(list, seat->place)};
     seat->steering = list_steer(list, seat->task.seed);
     list_omission(list, seat->steering, &seat->task.omission);
     return true;
@@ -269,13 +284,13 @@ static bool seed_choose(struct loop *loop, struct seat *seat)
 /* The next command begins with the lowest seed that has not ended, so that it skips none. */
 static void seeds_note(struct loop *loop)
 {
-    uint64_t lowest = lowest_from(loop, loop->next_seed);
+    uint64_t lowest = loop->next_seed;
 
     for (const struct seat *seat = loop->seats; seat < loop->seats + loop->jobs; seat++) {
         if (seat->task.kind == TASK_SEED)
-            lowest = octo_min_u64(lowest, seat->task.seed);
+            lowest = octo_min_u64(lowest, seat->place);
         if (seat->seeds_left > 0)
-            lowest = octo_min_u64(lowest, lowest_from(loop, seat->next_seed));
+            lowest = octo_min_u64(lowest, seat->next_seed);
     }
     loop->findings.list.next_seed = octo_max_u64(loop->findings.list.next_seed, lowest);
 }
@@ -496,7 +511,6 @@ static void interrupt(int number)
     interruption = number;
 }
 
-/* Seeds that were given are run again once an earlier command has passed their end. */
 static enum sim_exit loop_run(struct loop *loop, const struct sim_known *known)
 {
     struct sim_program *const program = loop->findings.program;
@@ -513,17 +527,9 @@ static enum sim_exit loop_run(struct loop *loop, const struct sim_known *known)
                                              .largest = &arguments->options,
                                              .no_checkpoints = arguments->no_checkpoints};
 
-    if (arguments->first < list->first_seed || arguments->first > list->next_seed ||
-        list->runs == 0)
-        list->first_seed = list->next_seed = arguments->first;
-    else if (list->next_seed <= arguments->last)
-        arguments->first = list->next_seed;
+    order_begin(list, arguments);
     loop->next_seed = arguments->first;
     loop->seeds_left = octo_min_u64(arguments->last - arguments->first, UINT64_MAX - 1) + 1;
-    loop->mixed_from =
-        list->runs == 0 && loop->seeds_left >= MIXED_SEEDS && !sim_runs_test(arguments)
-            ? arguments->first
-            : UINT64_MAX;
     loop->ends_ns = arguments->for_ns != 0 ? program->began_ns + arguments->for_ns : 0;
     for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++) {
         if (signal(signals[i], interrupt) == SIG_IGN)

@@ -75,7 +75,8 @@ struct defect {
 /* A zeroed one is empty. A pointer to a defect is valid until that is removed. */
 struct defect_list {
     char scenario[OCTO_SIGNATURE_BYTES]; /* tells this test from others */
-    uint64_t first_seed, next_seed;      /* These have been searched. */
+    uint64_t first_seed, next_seed;      /* These have been searched, */
+    uint64_t mixed;                      /* so many first ones in another order (findings.c). */
     uint64_t runs, undecided;            /* of all commands */
     struct defect **defects;             /* by number */
     size_t count;

@@ -33,6 +33,7 @@ static const struct field list_fields[] = {
     {"scenario", FIELD_TEXT, AT(defect_list, scenario), NULL},
     {"first-seed", FIELD_NUMBER, AT(defect_list, first_seed), NULL},
     {"next-seed", FIELD_NUMBER, AT(defect_list, next_seed), NULL},
+    {"mixed", FIELD_NUMBER, AT(defect_list, mixed), NULL},
     {"runs", FIELD_NUMBER, AT(defect_list, runs), NULL},
     {"undecided", FIELD_NUMBER, AT(defect_list, undecided), NULL},
     {.key = NULL},

@@ -312,8 +312,13 @@ class Folders(Findings):
     def test_a_new_search_begins_with_a_part_of_four_groups(self):
         self.scenario(check="echo octo: violated $VALUE", ready="true", more="vary:\n  VALUE: [a, b, c, d]\n")
         self.assertEqual([one["runs"] for one in self.find("1..64")], [16] * 4)
-        state = (self.folder / "found/state.txt").read_text()
-        self.assertEqual(re.findall(r"(?m)^(?:next-)?seed (\d+)", state), ["65", "1", "21", "41", "61"])
+        state = self.folder / "found/state.txt"
+        text = state.read_text()
+        self.assertEqual(re.findall(r"(?m)^(?:next-)?seed (\d+)", text), ["65", "1", "21", "41", "61"])
+        # After the seeds 1 to 4, 21 to 24, 41 and 42, a search goes on with the others, or with those of its shorter range.
+        for seeds, more in ("1..64", [12, 12, 14, 16]), ("1..20", [12, 4, 0, 0]):
+            state.write_text(text.replace("next-seed 65", "next-seed 11"))
+            self.assertEqual([one["runs"] - 16 for one in self.find(seeds)], more, seeds)
 
     def test_refusals(self):
         self.system()

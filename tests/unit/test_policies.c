@@ -132,7 +132,7 @@ Test(policies, required_kinds_occur_despite_long_downtimes)
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         begin(seed, (uint32_t)(1 + seed / 6 % 3), OCTO_FAULT_KILL,
-              (struct strategy){.outages = seed % (OUTAGES_EPISODES + 1)});
+              (struct strategy){.outages = seed % (OUTAGES_OVERLAP + 1)});
         policies.tie_ppm = 500000;
         world.swarm.crash_ppm = world.swarm.pause_ppm = 900000;
         for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
@@ -197,8 +197,7 @@ Test(policies, a_relay_begins_with_a_follower_and_goes_on_as_that_returns)
 Test(policies, a_target_narrows_every_policy)
 {
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        begin(seed, 3, OCTO_FAULT_KILL,
-              (struct strategy){.outages = seed % (OUTAGES_EPISODES + 1)});
+        begin(seed, 3, OCTO_FAULT_KILL, (struct strategy){.outages = seed % (OUTAGES_OVERLAP + 1)});
         policies.tie_ppm = 500000;
         world.options.tuning.crash_target = OCTO_SIM_TARGET_LEADER;
         moments_listen(&policies, &world, &(struct node_event){EVENT_LINE, 3, .text = "rare"});

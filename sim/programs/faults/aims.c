@@ -28,7 +28,7 @@ static const struct {
     {OCTO_FAULT_PARTITION_LEADER, {2, 4, 4, 1, 0, 1, 0, 0, 1}},
     {OCTO_FAULT_PARTITION_MINORITY, {2, 4, 4, 1, 0, 1, 0, 0, 1}},
     {OCTO_FAULT_PARTITION_ONE_WAY, {1, 1, 2, 6, 0, 4, 0, 0, 3}},
-    {OCTO_FAULT_PARTITION_BRIDGE, {1, 1, 1, 1, 0, 1, 0, 0, 1}},
+    {OCTO_FAULT_PARTITION_BRIDGE, {1, 1, 1, 1, 0, 1, 0}},
     {OCTO_FAULT_PARTITION_FLAPPING, {0, 0, 1, 0, 0, 1, 0}},
     {OCTO_FAULT_PARTITION_CLIENTS, {0, 0, 1, 1, 0, 1, 0}},
     {OCTO_FAULT_TERMINATE, {0, 0, 2, 0, 1, 1, 0}},

@@ -183,6 +183,7 @@ void stops_spare(struct octo_world *world)
 {
     const struct programs_cluster *const cluster = &run_of(world)->programs->cluster;
     struct cluster_run *const own = run_of(world)->cluster;
+    const uint32_t *const required = world->options.tuning.required_faults;
 
     for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
         world->swarm.on[kind] &= !kind_stops(kind);
@@ -192,8 +193,8 @@ void stops_spare(struct octo_world *world)
         own->actions[i].ppm = changes_members(&cluster->actions[i]) ? 0 : own->actions[i].ppm;
     if (cluster->faults[PROGRAMS_CLOCK_STEP].kind == OCTO_SIM_KIND_DRAWN)
         own->ppm[PROGRAMS_CLOCK_STEP] = 0;
-    kind_draw(world, OCTO_FAULT_CLOCK_OFFSET, false);
-    kind_draw(world, OCTO_FAULT_CLOCK_DRIFT, false);
+    kind_draw(world, OCTO_FAULT_CLOCK_OFFSET, required[OCTO_FAULT_CLOCK_OFFSET] > 0);
+    kind_draw(world, OCTO_FAULT_CLOCK_DRIFT, required[OCTO_FAULT_CLOCK_DRIFT] > 0);
     kind_draw(world, OCTO_FAULT_PAUSE, true);
     kind_draw(world, OCTO_FAULT_PARTITION_SYMMETRIC, true);
 }
