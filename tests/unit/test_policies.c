@@ -390,8 +390,10 @@ static void episode_open(uint64_t seed, enum octo_fault kind)
         world.hosts[id].up = true;
     policies.server = LEADER;
     episodes_tick(&policies, &world);
-    while (episode->stage != EPISODE_LISTENS)
+    while (episode->stage < EPISODE_LISTENS)
         advance(world.now + OCTO_MS);
+    if (episode->stage == EPISODE_IDLES) /* This opening has no trigger. */
+        episode_open(seed + 1, kind);
 }
 
 static void advance_to_fault(void)
@@ -571,6 +573,9 @@ Test(policies, a_node_that_has_missed_a_backlog_crashes_as_it_catches_up)
         episode_open(seed, OCTO_FAULT_KILL);
         advance_to_fault();
         if (!episode->awaits_peer || episode->stage != EPISODE_LISTENS || episode->backlog < 16)
+            continue;
+        /* A promotion awaits the same, but for longer. */
+        if (policies.intents[SLOT_EPISODE].at_ns == episode->returns_ns + 2 * episode->failover_ns)
             continue;
         const octo_node_id id = episode->target;
         episode->awaits_failover = false;
