@@ -74,10 +74,13 @@ class Overlaps(Case):
         self.plan(OVERLAPPING[0])
         self.assertEqual(self.latest["faults"]["kill"], 1)
 
-    def test_seeds_and_groups_take_turns_with_the_last_restart(self):
+    def test_every_fourth_seed_has_a_last_restart(self):
         self.cluster(time="3s", **{"last-restart": "on"})
-        self.assertEqual(["last-restart" in self.plan(seed).partition("base calm")[2] for seed in (2, 7, 18, 23)],
-                         [True, False, False, True])
+
+        def restarts(seed):
+            return "what=last-restart" in self.plan(seed)
+        self.assertTrue(all(map(restarts, (2, 6, 21, 44, 63))))
+        self.find(lambda seed: not restarts(seed), OVERLAPPING)
 
     def test_at_most_one_more_than_a_minority_is_away(self):
         for nodes, most in (3, 2), (5, 3):

@@ -3,6 +3,9 @@
 #include "sim/programs/faults/faults.h"
 #include "sim/scenario/quirks.h"
 
+#define RESTART_PPM   500000u
+#define CERTAIN_EVERY 4u
+
 /* The rows of the ways to stop the nodes are in the order of the words of `how=`. */
 #define WAYS (FAULT_KIND_LAST_POWER_LOSS + 1u - FAULT_KIND_LAST_SIGTERM)
 
@@ -47,10 +50,13 @@ static uint32_t way_draw(uint32_t ways, uint64_t bits)
     return nodes_pick(ways << 1, octo_mix(bits)) - 1;
 }
 
-/* Seeds take turns, because chance may leave a short search without one. So do the groups. */
-static bool is_due(const struct octo_world *world)
+/* Chance alone may leave a short search without one. The groups shift the turn, so that it meets
+ * every strategy. */
+static uint32_t restart_ppm(const struct octo_world *world)
 {
-    return (world->options.seed + programs_start_group(world->options.seed)) % 2 == 0;
+    const uint64_t turn = world->options.seed + programs_start_group(world->options.seed);
+
+    return turn % CERTAIN_EVERY == 2 ? CERTAIN_PPM : RESTART_PPM;
 }
 
 /* Returns the allowed ways that the seed neither leaves out nor avoids. */
@@ -66,7 +72,8 @@ static uint32_t ways_open(struct octo_world *world, const struct octo_key *key, 
             open &= ~(1u << way);
     }
     if (open != allowed && world_planned(world, key, &bits, &kind) == PLAN_SILENT &&
-        is_due(world) && world_leaves_out(world, class_of(way_draw(allowed, bits))))
+        octo_strikes(bits, restart_ppm(world)) &&
+        world_leaves_out(world, class_of(way_draw(allowed, bits))))
         world->prevented.of[class_of(way_draw(allowed, bits))]++;
     return open;
 }
@@ -83,7 +90,7 @@ static void decide(struct octo_world *world, struct last_restart *restart)
     if (!run->programs->restarts_last || run->programs->is_trial || allowed == 0 || nodes == 0)
         return;
     const uint32_t open = ways_open(world, &key, allowed);
-    if (!world_chance(world, &key, open != 0 && is_due(world) ? CERTAIN_PPM : 0, false, &bits))
+    if (!world_chance(world, &key, open != 0 ? restart_ppm(world) : 0, false, &bits))
         return;
     const uint32_t usual = way_draw(allowed, bits);
     const uint32_t drawn = open == 0 || (open >> usual & 1) != 0 ? usual : way_draw(open, bits);
