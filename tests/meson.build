@@ -437,7 +437,7 @@ programs_tests = {
   'model': {'suites': ['unsanitized']},
   'network': {'cases': ['Simulated']},
   'outputs': {},
-  'overlaps': {},
+  'overlaps': {'suites': ['slow']},
   'proc': {},
   'processor': {},
   'random-faults': {},
