@@ -1,4 +1,4 @@
-/* usage: linux-processor model | code | generated | late | wide | loop | zeros
+/* usage: linux-processor model | code | generated | late | wide | loop | zeros | handler
  * This prints what a program can learn of the processor, and asks for it in awkward ways. */
 #ifdef __x86_64__
 #include <cpuid.h>
@@ -18,15 +18,19 @@ static void on_signal(int signal, siginfo_t *info, void *data)
 {
     const ucontext_t *const context = data;
     const uint32_t *const words = (const void *)context->uc_mcontext.fpregs;
-    _Alignas(64) uint8_t own[1024];
 
     (void)signal;
-    if (__builtin_cpu_supports("avx")) {
-        __asm__ volatile("xsave %0" : "=m"(own) : "a"(2), "d"(0));
-        printf("SSE in use %u\n", own[512] & 2u);
-    }
     printf("frame %td state %u components %u\n", (const char *)words - (const char *)info,
            words[120], words[118]);
+}
+
+static void mark_print(int signal)
+{
+    _Alignas(64) uint8_t state[1024];
+
+    (void)signal;
+    __asm__ volatile("xsave %0" : "=m"(state) : "a"(2), "d"(0));
+    printf("SSE in use %u\n", state[512] & 2u);
 }
 
 /* This loads registers of zeros that are marked as in use. Some AMD processors drop that mark. */
@@ -205,6 +209,8 @@ int main(int count, char **words, char **environment)
         wide();
     else if (strcmp(what, "zeros") == 0)
         zeros();
+    else if (strcmp(what, "handler") == 0 && signal(SIGUSR1, mark_print) != SIG_ERR)
+        raise(SIGUSR1);
     while (strcmp(what, "loop") == 0)
         over_data();
     return 0;

@@ -46,9 +46,11 @@ class Processor(Case):
                      "vector 33 51 16 6 17 3 4 5 7 8 9 11 12 13 14 23 25 26 31 15",
                      "frame 144 state 832 components 7", *["xgetbv 7"] * ("avx" in HOST)):
             self.assertIn(line, text.splitlines())
-        if "avx" in HOST:  # A handler starts with SSE marked as in use, on each host that keeps this mark.
-            self.assertIn(subprocess.check_output([self.folder / "processor", "zeros"], text=True).strip(),
-                          text.splitlines())
+        # A handler starts with SSE marked as in use. A host that drops this mark does so only mostly, which xsave shows.
+        marked = "SSE in use 2\n"
+        if "avx" in HOST and all(subprocess.check_output([self.folder / "processor", "zeros"], text=True) == marked
+                                 for _ in range(10)):
+            self.assertEqual(self.both("$OCTO_FILES/processor handler"), marked)
         other = self.both("$OCTO_FILES/processor model", seed=2)
         self.assertEqual([line.split()[0] for line in set(other.splitlines()) - set(text.splitlines())], ["random"])
 
