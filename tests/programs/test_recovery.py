@@ -94,7 +94,7 @@ class Clients(ClientCase):
         self.assertRegex(run["why"], r"keep-alive fires 7[12]\d\d s after the faults")
         self.assertRegex(run["why"], "would be stuck for 120 minutes.* a lower TCP_KEEPIDLE")
 
-    def test_a_check_is_judged_after_a_pending_keep_alive(self):
+    def write_holder(self):
         """The server listens on its second port only when its first connection has ended."""
         (self.folder / "holder.py").write_text(
             "import os, sys, time\nfrom socket import *\n"
@@ -102,6 +102,30 @@ class Clients(ClientCase):
             "else:\n  s = create_server(('', 7000)).accept()[0]; s.setsockopt(SOL_SOCKET, SO_KEEPALIVE, 1)\n"
             "  s.setsockopt(IPPROTO_TCP, TCP_KEEPIDLE, int(sys.argv[1]))\n"
             "  try: s.recv(1)\n  except OSError: s = create_server(('', 7001))\ntime.sleep(99999)\n")
+
+    def test_a_run_that_a_keep_alive_leaves_undecided_says_what_has_failed(self):
+        self.write_holder()
+        (self.folder / "adapter.py").write_text(
+            "import json, sys\nadded = []\nfor line in sys.stdin:\n  op = json.loads(line)\n"
+            "  if op['f'] == 'add': added.append(op['value'])\n"
+            "  reads = {'read': added[sys.argv[1] == 'loses':], 'local': op['node'] if sys.argv[1] == 'differs' else 0}\n"
+            "  print(json.dumps({'type': 'ok', 'value': reads.get(op['f'], op['value'])}), flush=True)\n")
+        for flaw, ready, what in (("loses", "true", "a final read lacks some writes"),
+                                  ("differs", "true", "the replicas are not seen to agree"),
+                                  ("none", "mkdir once", "the command 'ready' does not pass again")):
+            for step, verdict in ("steps:\n  - at 1s lose connections n1\n", "undecided"), ("", "broken"):
+                with self.subTest(flaw=flaw, verdict=verdict):
+                    self.scenario(nodes=2, node="exec python3 -S $OCTO_FILES/holder.py 7200", time="2s", recovery="3s",
+                                  workload="set", functions="add, read, local", clients=1, load="5/s", ready=ready,
+                                  invoke=f"exec python3 -S $OCTO_FILES/adapter.py {flaw}", more=step,
+                                  **{"client-nodes": "any", "ready-again": "on" if flaw == "none" else "off"})
+                    run = self.run_seed()
+                    self.assertEqual(run["verdict"], verdict, run["why"])
+                    if step:
+                        self.assertRegex(run["why"], f"^{what} while n1 has .* add 'connection-lost: off'")
+
+    def test_a_check_is_judged_after_a_pending_keep_alive(self):
+        self.write_holder()
         asks = "bash -c ': </dev/tcp/10.0.0.1/7001'"
         for seconds, check, verdict, why in ((15, asks, "ok", ""), (15, f"until {asks}; do sleep 1; done", "ok", ""),
                                              (590, asks, "ok", ""), (15, "exit 3", "broken", "status 3"),

@@ -84,7 +84,7 @@ bool ready_again_look(struct octo_world *world)
         return false;
     }
     if ((runs && world->now < started + octo_min_u64(LAST_ATTEMPT_NS, recovery_time(world))) ||
-        timers_await(world, 0))
+        timers_excuse(world, "the command 'ready' does not pass again"))
         return false;
     if (!is_excused(world)) {
         failure_report(world, runs);

@@ -11,6 +11,8 @@
 /* Compaction, or a dequeue without an answer, may take a new value before it is read. */
 #define ROUNDS_MAX      3u
 
+#define READ_LACKS "a final read lacks some writes"
+
 static struct recovery *recovery_of(const struct octo_world *world)
 {
     return &driver_of(world)->recovery;
@@ -52,7 +54,8 @@ void recovery_taken(struct octo_world *world)
     if (!recovery_of(world)->is_excused)
         return;
     recovery_of(world)->is_excused = false;
-    if (!timers_await(world, 0) && world->now >= stage_end(world) && operations_judge(world))
+    if (!timers_excuse(world, READ_LACKS) && world->now >= stage_end(world) &&
+        operations_judge(world))
         (void)operations_refuse(
             world,
             "a backlog is still shrinking when the time to recover ends, after %" PRIu64
@@ -427,7 +430,7 @@ static bool operations_advance(struct octo_world *world, char why[OCTO_WHY_BYTES
 {
     struct recovery *const recovery = recovery_of(world);
 
-    if (some_lack(world) && timers_await(world, 0)) {
+    if (some_lack(world) && timers_excuse(world, READ_LACKS)) {
         stage_begin(world, recovery->stage);
         return true;
     }
@@ -488,7 +491,7 @@ static bool compare_advance(struct octo_world *world)
     comparison_round_end(world, comparison, is_last);
     if (comparison->open == 0)
         return false;
-    if (is_last && !timers_await(world, 0)) {
+    if (is_last && !timers_excuse(world, "the replicas are not seen to agree")) {
         comparison_judge(world, comparison, recovery->since);
         return false;
     }
