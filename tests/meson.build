@@ -175,7 +175,7 @@ if posixdisk_sources.length() > 0
 endif
 
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
-  unit_tests += {'policies': [programs_engine]}
+  unit_tests += {'policies': [programs_engine], 'episodes': [programs_engine]}
   unit_tests += {'sites': [hook, kernel, declare_dependency(sources: files('../sim/programs/tracer/decode.c',
     '../sim/programs/tracer/sites.c', '../sim/programs/tracer/atomics.c') + elf_sources)]}
 endif
@@ -191,7 +191,7 @@ timed_units = ['quic_service', 'posixdisk', 'posixnode', 'service', 'service_mem
 optimized_units = ['history', 'image', 'limits', 'oracles_end', 'pile_model', 'snapshot', 'snapshot_transfer',
   'wal_misread', 'wal_sweep']
 # These test code that the simulator of programs uses. The others run with sanitizers in tools/check --long.
-sanitized_units = ['command', 'fatal_line', 'files', 'generated', 'history', 'history_bank', 'history_ops',
+sanitized_units = ['command', 'episodes', 'fatal_line', 'files', 'generated', 'history', 'history_bank', 'history_ops',
   'history_redelivery', 'history_removals', 'history_store',
   'judge', 'linearizable', 'list_append', 'plan', 'plan_programs', 'policies', 'scenario', 'search',
   'sites', 'text', 'verdict', 'verify', 'view']
@@ -208,7 +208,7 @@ endforeach
 
 # Every test file on disk is listed above, or the build fails.
 listed = ['unit/test_quic.c', 'unit/test_quic_service.c'] # These depend on the option quic.
-listed += ['unit/test_sites.c', 'unit/test_policies.c'] # They depend on the processor.
+listed += ['unit/test_sites.c', 'unit/test_policies.c', 'unit/test_episodes.c'] # They depend on the processor.
 foreach name, needs : unit_tests
   listed += 'unit/test_@0@.c'.format(name)
 endforeach

@@ -20,7 +20,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'faults/network.c', 'faults/network_policy.c', 'faults/conditions.c', 'faults/episode_load.c',
     'faults/episode_operator.c', 'faults/episode_rest.c', 'faults/episodes.c',
     'faults/availability.c', 'faults/last_restart.c', 'faults/launch.c', 'faults/overlaps.c', 'faults/supervisor.c',
-    'faults/clocks.c', 'faults/clock_policy.c', 'faults/resets.c',
+    'faults/clocks.c', 'faults/clock_policy.c', 'faults/resets.c', 'faults/sparing.c',
     'gdb/choice.c', 'gdb/conditions.c', 'gdb/connection.c', 'gdb/files.c', 'gdb/packets.c', 'gdb/queries.c',
     'gdb/server.c', 'gdb/session.c',
     'inputs/bundle.c', 'inputs/containers.c', 'inputs/facts.c', 'inputs/host.c', 'inputs/images/cache.c',

@@ -200,11 +200,16 @@ uint32_t strategy_place(const struct octo_world *world);
 /* conditions_draw is a part of strategy_draw, and conditions_rates of strategy_rates.
  * conditions_tick is a part of search_tick. */
 void conditions_draw(struct octo_world *world);
+void conditions_rates(struct octo_world *world);
+void conditions_tick(struct octo_world *world, uint64_t tick);
+/* swarm_kind_set turns a kind of fault on or off, if the scenario leaves it to the seed. */
+void swarm_kind_set(struct octo_world *world, enum octo_fault kind, bool on);
+
+/* ---- sparing.c: seeds that stop no node ------------------------------------------------------ */
+
 /* stops_may_be_spared says whether the scenario lets a seed do without all that stops a node or
  * changes the members. stops_spare turns that off. */
 bool stops_may_be_spared(const struct octo_world *world);
 void stops_spare(struct octo_world *world);
-void conditions_rates(struct octo_world *world);
-void conditions_tick(struct octo_world *world, uint64_t tick);
 
 #endif
