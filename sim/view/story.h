@@ -354,6 +354,8 @@ bool story_is_file_call(const struct parts *parts);
 uint32_t story_file_calls(struct story *story, uint32_t line, char *text);
 bool story_is_file_outcome(struct parts parts);
 void story_file_outcomes(struct story *story, uint32_t line, bool with_call, char *text);
+/* story_names_file says whether a message has the last part of a path. */
+bool story_names_file(const char *message, const char *path);
 /* story_file_harmed writes the file of a change that a decision has harmed, or returns false. */
 bool story_file_harmed(struct story *story, uint32_t line, char *text);
 /* story_file_worst returns the harm that story_file_outcomes names first, or VIEW_NONE. */

@@ -2,6 +2,7 @@
  * unsynced changes survived a power loss. */
 #include "sim/view/story.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -180,16 +181,39 @@ bool story_is_file_outcome(struct parts parts)
     return outcome_of(&parts) < OUTCOMES;
 }
 
+/* A name such as "log" may be an ordinary word of the message. */
+bool story_names_file(const char *message, const char *path)
+{
+    const char *const slash = strrchr(path, '/'), *const name = slash != NULL ? slash + 1 : path;
+
+    for (const char *at = message; name[0] != '\0' && (at = strstr(at, name)) != NULL; at++) {
+        const int before = at > message ? (unsigned char)at[-1] : ' ',
+                  after = (unsigned char)at[strlen(name)];
+        if (!isalnum(before) && !isalnum(after) &&
+            (before == '/' || strpbrk(name, "._-0123456789") != NULL))
+            return true;
+    }
+    return false;
+}
+
 struct change {
     uint32_t line;
     size_t outcome;
     bool of_name;  /* A sync of its directory would have made it durable. */
     bool implied;  /* No decision chose its outcome. */
     bool promised; /* An acknowledgement has followed it. */
+    bool is_named; /* The failure names its file. */
     char phrase[PHRASE_BYTES];
     char file[PHRASE_BYTES];   /* empty for a record */
     char before[PHRASE_BYTES]; /* the later step that depended on it, or empty */
 };
+
+static const char *harmed_path(const struct change *change)
+{
+    const char *const space = strrchr(change->file, ' '); /* A rename has two. */
+
+    return space != NULL ? space + 1 : change->file;
+}
 
 /* Returns false if the line is not the outcome of a power loss. The trace has times in
  * nanoseconds. */
@@ -227,6 +251,7 @@ static bool change_read(struct story *story, uint32_t line, struct change *chang
     (void)snprintf(change->phrase, PHRASE_BYTES, "%s %.*s", noun, (int)files.size, files.at);
     if (!text_is(op, "record"))
         (void)snprintf(change->file, PHRASE_BYTES, "%.*s", (int)files.size, files.at);
+    change->is_named = story_names_file(story->subject.why, harmed_path(change));
     change->implied = text_number(parts.detail, "implied", &number);
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         if (!text_number(parts.detail, steps[i][0], &number))
@@ -245,15 +270,16 @@ bool story_file_harmed(struct story *story, uint32_t line, char *text)
 
     if (!change_read(story, line, &change) || change.outcome == KEPT || change.implied)
         return false;
-    const char *const space = strrchr(change.file, ' '); /* A rename has two. */
-    story_add(text, "%s", space != NULL ? space + 1 : change.file);
+    story_add(text, "%s", harmed_path(&change));
     return true;
 }
 
-/* Acknowledged changes matter most. A lost directory entry loses all the data of its file. */
+/* A file that the failure names matters most, and then an acknowledged change. A lost directory
+ * entry loses all the data of its file. */
 static uint32_t weight_of(const struct change *change)
 {
-    return 1 + 4u * change->promised + 2u * (change->before[0] != '\0') + change->of_name;
+    return 1 + 8u * change->is_named + 4u * change->promised + 2u * (change->before[0] != '\0') +
+           change->of_name;
 }
 
 uint32_t story_file_worst(struct story *story, uint32_t line)
@@ -289,8 +315,7 @@ static bool harm_add(char *text, const struct change *harm, const struct change 
 /* Names the system call that would have made a change durable. */
 static void missing_call_add(char *text, const struct change *harm)
 {
-    const char *const space = strrchr(harm->file, ' ');
-    const char *const path = space != NULL ? space + 1 : harm->file; /* A rename has two. */
+    const char *const path = harmed_path(harm);
     const char *const slash = strrchr(path, '/');
 
     if (!harm->of_name)

@@ -2,7 +2,6 @@
  * hit. */
 #include "sim/view/story_programs.h"
 
-#include <ctype.h>
 #include <string.h>
 
 #define HITS_MAX   3u  /* For so many faults, the story tells what they hit. */
@@ -128,27 +127,12 @@ uint32_t failed_call_find(struct story *story, uint32_t fault)
     return VIEW_NONE;
 }
 
-/* A name such as "log" may be an ordinary word of the message. */
-static bool names_file(const char *message, const char *path)
-{
-    const char *const slash = strrchr(path, '/'), *const name = slash != NULL ? slash + 1 : path;
-
-    for (const char *at = message; name[0] != '\0' && (at = strstr(at, name)) != NULL; at++) {
-        const int before = at > message ? (unsigned char)at[-1] : ' ',
-                  after = (unsigned char)at[strlen(name)];
-        if (!isalnum(before) && !isalnum(after) &&
-            (before == '/' || strpbrk(name, "._-0123456789") != NULL))
-            return true;
-    }
-    return false;
-}
-
 static bool harms_named_file(struct story *story, uint32_t line, const char *message)
 {
     for (; line < story->end && story_is_file_outcome(story_read(story, line)); line++) {
         char path[SENTENCE_BYTES] = "";
         if (story_file_harmed(story, line, path) &&
-            (names_file(story->subject.why, path) || names_file(message, path)))
+            (story_names_file(story->subject.why, path) || story_names_file(message, path)))
             return true;
     }
     return false;

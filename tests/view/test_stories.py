@@ -376,6 +376,14 @@ class Stories(unittest.TestCase):
             self.assertRegex("|".join(leads(story)),
                              r"^n1 loses power[^|]*\|n1 loses the write[^|]*\|where n1 writes db/log.3 [^|]*$" if is_lead else "^$")
 
+    def test_of_the_losses_of_one_crash_the_named_file_leads(self):
+        names = "db/1.idx", "db/a.tmp", "db/b.tmp", "db/c.tmp"
+        story = self.tell(of_programs(
+            *(f"n1   file open {name} created" for name in names), "n1 fault power-loss detail=1",
+            *(f"+n1 fault disk-entry-lost create {name}" + " replied=1000" * name.endswith("tmp") for name in names),
+            "n1 boot incarnation=2", "n1 cites output", why="n1 exits: db/1.idx does not exist"), at_fault=None)
+        self.assertRegex(story, r"Lost: n1 loses the creation of db/1.idx,[^\n]*\n  Look at: where n1 creates db/1.idx ")
+
     def test_the_faults_of_a_short_run_come_before_the_restarts_of_a_node_that_cannot_start(self):
         self.tell(of_programs(*(f"n2 fault pause detail={length}" for length in (1, 2, 3)),
                               *["n1 boot incarnation=2", "n1 exit it has given up"] * 20, "n1 cites output"),
