@@ -54,7 +54,8 @@ bool cause_explains(const struct cause *cause, const struct cause *run, bool wid
  * - They need the same faults, at the same places.
  * - They have lost or failed the same file operation.
  * - One explains the other, and that is a crash with its own message, or has a *rough* plan: one
- *   that has kept many more faults than it has needs. */
+ *   that has kept many more faults than it has needs.
+ * Without such a message, two causes with places differ if only one needs a step of a clock. */
 bool cause_is_same(const struct cause *a, const struct cause *b);
 uint32_t cause_need_count(const struct cause *cause);
 

@@ -115,6 +115,21 @@ Test(causes, only_crashes_with_a_message_are_one_despite_other_faults)
     cr_assert_not(cause_is_same(&few, &other));
 }
 
+Test(causes, a_step_of_a_clock_tells_two_losses_of_one_write_apart)
+{
+    struct cause plain = {LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost write of log,"};
+    struct cause cut = plain, stepped = plain;
+
+    cut.classes |= FAULT_SET(PARTITION);
+    stepped.classes |= FAULT_SET(CLOCK_STEP);
+    stepped.fault_count = 9;
+    cr_assert(cause_is_same(&plain, &cut));
+    cr_assert_not(cause_is_same(&plain, &stepped) || cause_is_same(&stepped, &plain));
+    cause_symptom(EXITS "the log has no header", plain.symptom);
+    memcpy(stepped.symptom, plain.symptom, sizeof plain.symptom);
+    cr_assert(cause_is_same(&plain, &stepped));
+}
+
 Test(causes, a_lost_file_is_a_lost_write_only_for_a_crash_with_a_message)
 {
     struct cause write = {LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost write of log,"};
