@@ -11,6 +11,7 @@
 #include "sim/programs/linux/callers.h"
 #include "sim/programs/linux/disk/disk.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/scenario/quirks.h"
 #include "sim/world/disk.h"
 
 #define SLOW_TIMES 20u
@@ -418,12 +419,24 @@ int disk_sync_end(struct computer *computer, const struct sync *sync, uint64_t h
     return -EIO;
 }
 
+/* A power loss may have undone the rename that gave a file its name in the trace. */
+static void path_renew(struct fs_inode *node)
+{
+    const char *const slash = strrchr(node->path, '/');
+
+    if (node->entry != NULL &&
+        strcmp(slash != NULL ? slash + 1 : node->path, node->entry->name) != 0)
+        (void)simfs_path_text(node->entry->directory, node->entry->name, node->path);
+}
+
 void disk_open(struct file *file)
 {
     const struct inode *const inode = file->inode;
 
     if (inode->disk == NULL || inode->node == NULL)
         return;
+    if (!has_quirk(&inode->disk->volume.world->options, QUIRK_UNDONE_NAMES_STAY))
+        path_renew(inode->node);
     file->errors_seen = inode->node->errors_reported;
     file->disk_errors_seen = inode->disk->failed_syncs;
 }
