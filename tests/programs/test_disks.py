@@ -147,7 +147,7 @@ class Disks(Case):
                 self.assertEqual("cannot lose or damage that change of old" in (run["stale"] or ""), status == 0, run["stale"])
 
     def test_a_file_whose_rename_was_undone_has_its_old_name_in_the_trace(self):
-        self.scenario(node="if test -e next; then echo again >>next; else echo new >next; sync . next; mv next current; fi"
+        self.scenario(node="if test -e next; then echo again >next; else echo new >next; sync . next; mv next current; fi"
                            "; exec sleep 9",
                       time="100ms", more="faults:\n  power-loss: on\ndisk:\n  file-system: atomic-sectors\n", check="true")
         self.run_seed("--record", "seed.plan")
@@ -156,7 +156,7 @@ class Disks(Case):
             (self.folder / "undo.plan").write_text(re.sub(r"(?m)^rules .*", f"rules {rules}", head) +
                                                    '\n\ncrash by=n1 time=50ms fault=power-loss down=10ms loses="rename next"\n')
             self.tool("octo-sim", "--replay", "undo.plan", "--trace", "trace", status=0)
-            self.assertRegex((self.folder / "trace").read_text(), f"file +write {name} offset=4 length=6")
+            self.assertRegex((self.folder / "trace").read_text(), f"(?s)file +truncate {name} size=0 was=4.*write {name} offset=0 length=6")
 
     def rotting(self, kind, profile, node, check):
         self.scenario(setup="yes | head -c 8192 >data", node=node, time="2s",

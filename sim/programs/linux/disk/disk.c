@@ -419,24 +419,12 @@ int disk_sync_end(struct computer *computer, const struct sync *sync, uint64_t h
     return -EIO;
 }
 
-/* A power loss may have undone the rename that gave a file its name in the trace. */
-static void path_renew(struct fs_inode *node)
-{
-    const char *const slash = strrchr(node->path, '/');
-
-    if (node->entry != NULL &&
-        strcmp(slash != NULL ? slash + 1 : node->path, node->entry->name) != 0)
-        (void)simfs_path_text(node->entry->directory, node->entry->name, node->path);
-}
-
 void disk_open(struct file *file)
 {
     const struct inode *const inode = file->inode;
 
     if (inode->disk == NULL || inode->node == NULL)
         return;
-    if (!has_quirk(&inode->disk->volume.world->options, QUIRK_UNDONE_NAMES_STAY))
-        path_renew(inode->node);
     file->errors_seen = inode->node->errors_reported;
     file->disk_errors_seen = inode->disk->failed_syncs;
 }
@@ -524,6 +512,17 @@ static void cache_refill(struct inode *inode, uint64_t horizon)
         contents_load(inode);
 }
 
+/* A power loss may have undone the rename that gave a file its name in the trace. */
+static void paths_renew(struct fs *fs)
+{
+    for (struct fs_inode *node = &fs->root; node != NULL; node = node->next) {
+        const char *const slash = strrchr(node->path, '/');
+        if (node->entry != NULL &&
+            strcmp(slash != NULL ? slash + 1 : node->path, node->entry->name) != 0)
+            (void)simfs_path_text(node->entry->directory, node->entry->name, node->path);
+    }
+}
+
 void disks_lose(struct disk *const *disks, uint32_t count)
 {
     struct fs_volume *volumes[DISKS_MAX] = {NULL};
@@ -535,6 +534,8 @@ void disks_lose(struct disk *const *disks, uint32_t count)
     simfs_volumes_lose(volumes, count);
     for (uint32_t i = 0; i < count; i++) {
         simfs_repair(&disks[i]->volume.fs);
+        if (!has_quirk(&disks[i]->volume.world->options, QUIRK_UNDONE_NAMES_STAY))
+            paths_renew(&disks[i]->volume.fs);
         inodes_release(disks[i]->computer->model);
         inodes_visit(disks[i], cache_refill, 0);
     }
