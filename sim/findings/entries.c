@@ -161,6 +161,8 @@ void entries_seed_take(struct findings *findings, const struct run_result *run,
     struct defect_list *const list = &findings->list;
 
     const uint64_t last = findings->sums.last;
+    if (findings->sums.runs == 0 || run->options.seed < findings->lowest_seed)
+        findings->lowest_seed = run->options.seed;
     sim_sums_add(&findings->sums, run);
     findings->sums.last = octo_max_u64(last, run->options.seed);
     list->runs++;
@@ -407,8 +409,9 @@ static void shrinking_take(struct findings *findings, struct defect *defect,
 static void retry_take(struct findings *findings, struct defect *defect, const struct task *task,
                        const struct task_report *report)
 {
-    if (!cause_explains(&defect->cause, &report->cause, true) &&
-        !cause_explains(&report->cause, &defect->cause, true)) {
+    if (cause_clocks_differ(&defect->cause, &report->cause) ||
+        (!cause_explains(&defect->cause, &report->cause, true) &&
+         !cause_explains(&report->cause, &defect->cause, true))) {
         defect->runs--;
         other_cause_take(findings, defect, task, report);
     } else if (rate_is_higher(report, defect)) {

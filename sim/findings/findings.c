@@ -540,6 +540,8 @@ static enum sim_exit loop_run(struct loop *loop, const struct sim_known *known)
         tasks_run(loop);
     search_close(loop->search);
     plans_follow(loop);
+    if (list->mixed != 0 && loop->findings.sums.runs > 0) /* There, a place is not a seed. */
+        arguments->first = loop->findings.lowest_seed;
     return conclude(loop);
 }
 

@@ -17,6 +17,7 @@ struct findings {
     struct defect_list list;
     struct sim_known known; /* Its lines `avoid` match nothing, because they are in the list. */
     struct sim_sums sums;   /* of this command */
+    uint64_t lowest_seed;   /* in those sums */
     struct sim_progress progress;
     /* The undecided runs of this command, by their reasons. */
     struct doubt {

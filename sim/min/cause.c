@@ -242,7 +242,7 @@ static bool is_rough(const struct cause *cause)
 
 /* Most faults only lead a program to a file operation. A step of its clock rather makes it skip
  * one, such as a periodic sync, which is another mistake at the same place. */
-static bool clock_tells_apart(const struct cause *a, const struct cause *b)
+bool cause_clocks_differ(const struct cause *a, const struct cause *b)
 {
     return !cause_is_specific(a) && a->places[0] != '\0' && b->places[0] != '\0' &&
            fault_set_has(a->classes ^ b->classes, FAULT_CLASS_CLOCK_STEP);
@@ -250,7 +250,7 @@ static bool clock_tells_apart(const struct cause *a, const struct cause *b)
 
 bool cause_is_same(const struct cause *a, const struct cause *b)
 {
-    if (clock_tells_apart(a, b))
+    if (cause_clocks_differ(a, b))
         return false;
     if (((cause_is_specific(b) || is_rough(b)) && cause_explains(a, b, true)) ||
         ((cause_is_specific(a) || is_rough(a)) && cause_explains(b, a, true)))

@@ -55,8 +55,10 @@ bool cause_explains(const struct cause *cause, const struct cause *run, bool wid
  * - They have lost or failed the same file operation.
  * - One explains the other, and that is a crash with its own message, or has a *rough* plan: one
  *   that has kept many more faults than it has needs.
- * Without such a message, two causes with places differ if only one needs a step of a clock. */
+ * cause_clocks_differ overrides these. It says whether, without such a message, both have places
+ * and only one needs a step of a clock. */
 bool cause_is_same(const struct cause *a, const struct cause *b);
+bool cause_clocks_differ(const struct cause *a, const struct cause *b);
 uint32_t cause_need_count(const struct cause *cause);
 
 /* cause_shares_file says whether both have a place at one file, and cause_loses_names whether a

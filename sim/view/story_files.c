@@ -181,7 +181,7 @@ bool story_is_file_outcome(struct parts parts)
     return outcome_of(&parts) < OUTCOMES;
 }
 
-/* A name such as "log" may be an ordinary word of the message. */
+/* A name such as "log" or "1" may be an ordinary word of the message. */
 bool story_names_file(const char *message, const char *path)
 {
     const char *const slash = strrchr(path, '/'), *const name = slash != NULL ? slash + 1 : path;
@@ -190,7 +190,8 @@ bool story_names_file(const char *message, const char *path)
         const int before = at > message ? (unsigned char)at[-1] : ' ',
                   after = (unsigned char)at[strlen(name)];
         if (!isalnum(before) && !isalnum(after) &&
-            (before == '/' || strpbrk(name, "._-0123456789") != NULL))
+            (before == '/' ||
+             (strpbrk(name, "._-0123456789") != NULL && name[strspn(name, "0123456789")] != '\0')))
             return true;
     }
     return false;

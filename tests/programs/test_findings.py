@@ -166,7 +166,10 @@ class Folders(Findings):
             self.assertEqual(search.returncode, -number)
             if number == signal.SIGINT:
                 summary = json.loads(output)
-                self.assertEqual((summary["interrupted"], summary["first"]), (True, last))
+                self.assertTrue(summary["interrupted"])
+                early = [seed for group in range(4) for seed in range(20 * group + 1, 20 * group + 5)]
+                order = early + [seed for seed in range(1, last + 99) if seed not in early]
+                self.assertIn(summary["first"], order[last - 1:])
             last = int(re.search(r"next-seed (\d+)", state.read_text())[1])
             self.tool("octo-sim", next(self.folder.glob("found/[0-9]*/failure.plan")), status=1)
         self.assertEqual([one["stage"] for one in self.entries(self.find(f"{last}..{last}"), "unsynced")], ["minimized"])
@@ -319,6 +322,7 @@ class Folders(Findings):
         for seeds, more in ("1..64", [12, 12, 14, 16]), ("1..20", [12, 4, 0, 0]):
             state.write_text(text.replace("next-seed 65", "next-seed 11"))
             self.assertEqual([one["runs"] - 16 for one in self.find(seeds)], more, seeds)
+            self.assertEqual(self.summary["first"], 5, seeds)
 
     def test_refusals(self):
         self.system()

@@ -384,6 +384,12 @@ class Stories(unittest.TestCase):
             "n1 boot incarnation=2", "n1 cites output", why="n1 exits: db/1.idx does not exist"), at_fault=None)
         self.assertRegex(story, r"Lost: n1 loses the creation of db/1.idx,[^\n]*\n  Look at: where n1 creates db/1.idx ")
 
+    def test_a_number_in_the_failure_names_no_file(self):
+        story = self.tell(of_programs(
+            "n1 fault power-loss detail=1", "+n1 fault disk-entry-lost create 1", "+n1 fault disk-entry-lost create state replied=1000",
+            "n1 boot incarnation=2", "n1 cites output", why="lost; 1 of 3 elements"), at_fault=None)
+        self.assertIn("Lost: n1 loses the creation of state,", story)
+
     def test_the_faults_of_a_short_run_come_before_the_restarts_of_a_node_that_cannot_start(self):
         self.tell(of_programs(*(f"n2 fault pause detail={length}" for length in (1, 2, 3)),
                               *["n1 boot incarnation=2", "n1 exit it has given up"] * 20, "n1 cites output"),

@@ -24,10 +24,12 @@ static void undecided(struct octo_world *world, const struct socket *socket, con
         world,
         "%s while %s has a connection that was lost; a program that waits on it would be stuck for "
         "%" PRIu64 " minutes, because its TCP keep-alive fires %" PRIu64
-        " s after the faults; a lower %s on that socket shortens this, and so does a timeout; "
-        "if nothing waits on it, add 'connection-lost: off' under 'faults'",
+        " s after the faults; a lower %s on that socket shortens this, and so does a timeout%s",
         failure, owner_name(world, socket), (seconds + 30) / 60, seconds,
-        socket->tcp.probes == 0 ? "TCP_KEEPIDLE" : "TCP_KEEPINTVL");
+        socket->tcp.probes == 0 ? "TCP_KEEPIDLE" : "TCP_KEEPINTVL",
+        socket->stream->forgotten
+            ? "; if nothing waits on it, add 'connection-lost: off' under 'faults'"
+            : "");
 }
 
 bool timers_are_pending(const struct octo_world *world)
