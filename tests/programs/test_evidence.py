@@ -149,6 +149,22 @@ class Recovery(Evidence):
                          ("ok", {"nodes beyond min-serving that do not serve": 1}, {"n3": 1}))
         self.ends(self.restarted("set", "strands", **{"min-serving": 2}), FEWER)
 
+    def test_a_stated_number_of_nodes_needs_no_earlier_reads(self):
+        (self.folder / "adapter.py").write_text(
+            "import json, sys\nadded = []\nfor line in sys.stdin:\n  op = json.loads(line)\n"
+            "  if op['f'] == 'add': added.append(op['value'])\n"
+            "  fails = op['f'] == 'read' and op['node'] in sys.argv\n"
+            "  print(json.dumps({'type': 'info' if fails else 'ok', 'value': op['value'] or added}), flush=True)\n")
+        for functions in "add", "add, read":
+            for unread, least, expected in ("", 3, "ok"), ("n3", 2, "ok"), ("n2 n3", 2, FEWER):
+                with self.subTest(functions=functions, unread=unread):
+                    self.scenario(nodes=3, workload="set", functions=functions, clients=1, load="5/s", recovery="3s",
+                                  invoke=f"exec python3 -S $OCTO_FILES/adapter.py {unread}",
+                                  **{"client-nodes": "any", "min-serving": least})
+                    run = self.run_seed()
+                    self.ends(run, expected)
+            self.assertIn("1 of 2, without n2 n3", run["why"])
+
     def test_only_the_damaged_or_removed_node_is_excused(self):
         setup = "echo data > file"
         remove = "actions:\n  remove:\n    run: 'true'\n    after: stop\n"

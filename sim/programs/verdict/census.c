@@ -154,12 +154,24 @@ uint32_t census_failing(const struct octo_world *world)
     return nodes_harmed(world, 0, true);
 }
 
+bool census_is_stated(const struct octo_world *world)
+{
+    return run_of(world)->programs->min_serving != 0 &&
+           !has_quirk(&world->options, QUIRK_RECOVERY_DEMANDS_LESS);
+}
+
+static uint32_t nodes_expected(const struct octo_world *world)
+{
+    return census_is_stated(world) ? programs_serving(&world->options)
+                                   : run_of(world)->census->before;
+}
+
 uint32_t census_required(const struct octo_world *world, uint32_t serving)
 {
     const struct programs_run *const run = run_of(world);
     const uint64_t allowed =
         run->programs->min_serving != 0 ? run->programs->min_serving : OCTO_SIM_NODES_MAX;
-    const uint32_t count = host_count(run->census->before & (serving | ~nodes_excused(world)));
+    const uint32_t count = host_count(nodes_expected(world) & (serving | ~nodes_excused(world)));
 
     return (uint32_t)octo_max_u64(octo_min_u64(count, allowed), 1);
 }
@@ -175,7 +187,8 @@ bool census_suffices(struct octo_world *world, uint32_t serving, char lack[OCTO_
         "fewer nodes serve after healing than before the faults; %u of %u, without",
         host_count(serving), required);
 
-    for (uint32_t rest = gone & ~excused; rest != 0 && size < OCTO_WHY_BYTES; rest &= rest - 1)
+    for (uint32_t rest = nodes_expected(world) & ~serving & ~excused;
+         rest != 0 && size < OCTO_WHY_BYTES; rest &= rest - 1)
         size += (size_t)snprintf(lack + size, OCTO_WHY_BYTES - size, " %s",
                                  linux_name(run->model, nodes_nth(rest, 0)));
     if (!suffices || host_count(serving) >= host_count(run->census->before))

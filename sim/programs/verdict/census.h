@@ -54,6 +54,8 @@ uint32_t census_failing(const struct octo_world *world);
  * request may have taken effect all the same, so they may or may not be members. */
 uint32_t census_in_doubt(const struct octo_world *world);
 
+/* census_is_stated says whether `min-serving` demands its number, whatever has served before. */
+bool census_is_stated(const struct octo_world *world);
 /* census_required returns how many nodes have to serve, if those of `serving` do: at least 1.
  * census_suffices says whether they are enough, counts the excuses, and describes the lack. */
 uint32_t census_required(const struct octo_world *world, uint32_t serving);
