@@ -20,7 +20,9 @@ from run import cases_read, files_of  # noqa: E402
 
 CASES = cases_read()
 FOLDERS = sorted({case["folder"] for case in CASES.values()})
-PLANS = sorted((EXAMPLES / "findings/clusters").glob("*.plan"))
+REPORTS = sorted(path.parent for path in (EXAMPLES / "findings/reports").glob("*/failure.plan"))
+PLANS = {path.stem: path for path in (EXAMPLES / "findings/clusters").glob("*.plan")} | {
+    folder.name: folder / "failure.plan" for folder in REPORTS}
 
 
 class Suite(Case):
@@ -59,6 +61,14 @@ class Suite(Case):
         self.assertEqual([path.name for path in EXAMPLES.iterdir() if path.is_dir() and path.name != "__pycache__" and
                           not re.search(f"`{path.name}[/`]", text)], [])
 
+    def test_each_report_is_finished_and_listed(self):
+        listed = (EXAMPLES / "findings/reports/README.md").read_text()
+        self.assertGreater(len(REPORTS), 3)
+        for folder in REPORTS:
+            with self.subTest(folder.name):
+                self.assertNotIn("TO ADD", (folder / "report.md").read_text())
+                self.assertIn(f"({folder.name}/report.md)", listed)
+
     def test_install_refuses_a_folder_that_names_no_needs(self):
         self.assertIn("has a line '# Needs from", execute(EXAMPLES / "install", self.folder, status=2).stderr)
 
@@ -83,8 +93,8 @@ class Plans(Case):
         self.assertEqual(run["signature"], "consistency: lost")
 
 
-for path in PLANS:
-    setattr(Plans, f"test_{path.stem.replace('-', '_')}", lambda self, plan=path: self.shows_its_defect(plan))
+for name, path in PLANS.items():
+    setattr(Plans, f"test_{name.replace('-', '_')}", lambda self, plan=path: self.shows_its_defect(plan))
 
 if __name__ == "__main__":
     unittest.main(defaultTest="Suite")

@@ -120,9 +120,10 @@ def servers(scope: Scope) -> None:
 
 
 def defects(scope: Scope) -> None:
-    """each plan of a distributed system's defect still shows it"""
+    """each plan of a server's defect still shows it"""
     scope.sim()
     plans = sorted(path.stem for path in ROOT.glob("examples/programs/findings/clusters/*.plan"))
+    plans += sorted(path.parent.name for path in ROOT.glob("examples/programs/findings/reports/*/failure.plan"))
     if scope.report.check(Check("defects: installing the systems", installs=True, command=[
             "examples/programs/install", *sorted({name.partition("-")[0] for name in plans})])):
         if scope.report.check(Check("defects: installing Tarantool", [SHIPPED / "install", "tarantool"], installs=True)):
