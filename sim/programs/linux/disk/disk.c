@@ -516,9 +516,7 @@ static void cache_refill(struct inode *inode, uint64_t horizon)
 static void paths_renew(struct fs *fs)
 {
     for (struct fs_inode *node = &fs->root; node != NULL; node = node->next) {
-        const char *const slash = strrchr(node->path, '/');
-        if (node->entry != NULL &&
-            strcmp(slash != NULL ? slash + 1 : node->path, node->entry->name) != 0)
+        if (node->entry != NULL && node->links[FS_CACHED] == 1)
             (void)simfs_path_text(node->entry->directory, node->entry->name, node->path);
     }
 }
