@@ -153,7 +153,7 @@ class Recovery(Evidence):
         (self.folder / "adapter.py").write_text(
             "import json, sys\nadded = []\nfor line in sys.stdin:\n  op = json.loads(line)\n"
             "  if op['f'] == 'add': added.append(op['value'])\n"
-            "  fails = op['f'] == 'read' and op['node'] in sys.argv\n"
+            "  fails = op['node'] in sys.argv if op['f'] == 'read' else op['node'] != 'n1'\n"
             "  print(json.dumps({'type': 'info' if fails else 'ok', 'value': op['value'] or added}), flush=True)\n")
         for functions in "add", "add, read":
             for unread, least, expected in ("", 3, "ok"), ("n3", 2, "ok"), ("n2 n3", 2, FEWER):
@@ -164,6 +164,11 @@ class Recovery(Evidence):
                     run = self.run_seed()
                     self.ends(run, expected)
             self.assertIn("1 of 2, without n2 n3", run["why"])
+        # n3 is a witness, so after n2 has left only one node is due.
+        self.scenario(nodes=3, workload="set", clients=1, load="5/s", recovery="3s", **{"client-nodes": "any", "min-serving": 2},
+                      invoke="exec python3 -S $OCTO_FILES/adapter.py n3",
+                      more="actions:\n  leave: {run: 'true', after: stop}\nsteps:\n  - at 500ms run leave on n2\n")
+        self.ends(self.run_seed(), "ok")
 
     def test_only_the_damaged_or_removed_node_is_excused(self):
         setup = "echo data > file"

@@ -166,14 +166,29 @@ static uint32_t nodes_expected(const struct octo_world *world)
                                    : run_of(world)->census->before;
 }
 
+/* Any excused node may have been one of the stated number. The places of spares are not. */
+static uint64_t stated_count(const struct octo_world *world, uint32_t serving)
+{
+    const uint32_t all = programs_serving(&world->options),
+                   spares = host_count(all & programs_spares(&world->options));
+    const uint64_t stated =
+        octo_min_u64(run_of(world)->programs->min_serving + spares, host_count(all));
+
+    return stated -
+           octo_min_u64(stated,
+                        octo_max_u64(host_count(all & nodes_excused(world) & ~serving), spares));
+}
+
 uint32_t census_required(const struct octo_world *world, uint32_t serving)
 {
     const struct programs_run *const run = run_of(world);
     const uint64_t allowed =
         run->programs->min_serving != 0 ? run->programs->min_serving : OCTO_SIM_NODES_MAX;
-    const uint32_t count = host_count(nodes_expected(world) & (serving | ~nodes_excused(world)));
+    const uint32_t count = host_count(run->census->before & (serving | ~nodes_excused(world)));
 
-    return (uint32_t)octo_max_u64(octo_min_u64(count, allowed), 1);
+    return (uint32_t)octo_max_u64(
+        octo_min_u64(count, allowed),
+        octo_max_u64(census_is_stated(world) ? stated_count(world, serving) : 0, 1));
 }
 
 bool census_suffices(struct octo_world *world, uint32_t serving, char lack[OCTO_WHY_BYTES])

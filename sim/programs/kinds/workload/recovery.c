@@ -64,17 +64,17 @@ void recovery_taken(struct octo_world *world)
 }
 
 /* Nodes are counted in the stages whose operations are the workload's probe. A stated number needs
- * no earlier reads, so it holds for all final reads that change nothing. */
+ * no earlier reads, so it is that of the readers even if the load only writes. */
 static bool counts_nodes(const struct octo_world *world)
 {
     const struct recovery *const recovery = recovery_of(world);
-    const bool only_reads = recovery->stage != STAGE_WRITE &&
-                            recovery->reads.kind != GENERATED_QUEUE &&
-                            recovery->reads.kind != GENERATED_LOCK;
+    const bool counts_writers =
+        generator_probes_write(generator_of(world)) &&
+        (!census_is_stated(world) || recovery->reads.kind == GENERATED_QUEUE ||
+         recovery->reads.kind == GENERATED_LOCK);
 
     return generator_writes(generator_of(world)) && liveness_is_on(world) &&
-           (generator_probes_write(generator_of(world)) == (recovery->stage == STAGE_WRITE) ||
-            (only_reads && census_is_stated(world)));
+           counts_writers == (recovery->stage == STAGE_WRITE);
 }
 
 static bool enough_serve(const struct octo_world *world, uint32_t nodes)
