@@ -1,10 +1,14 @@
 project('octo', 'c',
   version: '0.8.0',
   license: 'Apache-2.0',
-  meson_version: '>=0.61.0',
-  default_options: ['c_std=c11', 'warning_level=2', 'buildtype=debugoptimized', 'b_ndebug=false'])
+  meson_version: '>=1.0.0',
+  # c2x is C23, by the name that Meson 1.0 knows. The installed headers stay within C11 and C++11.
+  default_options: ['c_std=c2x', 'warning_level=2', 'buildtype=debugoptimized', 'b_ndebug=false'])
 
 cc = meson.get_compiler('c')
+if not cc.version().version_compare({'gcc': '>=16', 'clang': '>=22'}.get(cc.get_id(), '>=0'))
+  error('Octo needs GCC 16 or Clang 22, but the compiler is @0@ @1@; set CC to another'.format(cc.get_id(), cc.version()))
+endif
 add_project_arguments(cc.get_supported_arguments([
   '-Wpedantic', '-Wshadow', '-Wvla', '-Wswitch-enum', '-Wmissing-prototypes', '-Wundef',
   '-fno-sanitize-recover=all']), language: 'c')
@@ -23,7 +27,7 @@ endif
 root = include_directories('.')
 # It defines OCTO_VERSION. As a flag of the compiler, a new version would change every object file's command.
 configure_file(output: 'octo_version.h', configuration: {'OCTO_VERSION': '"@0@"'.format(meson.project_version())})
-python = import('python').find_installation('python3')
+python = find_program('python3', version: '>=3.15')
 xxhash = dependency('libxxhash')
 lz4 = dependency('liblz4')
 sodium = dependency('libsodium')
