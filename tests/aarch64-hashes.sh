@@ -4,7 +4,7 @@
 #
 #   tests/aarch64-hashes.sh BUILD      (BUILD/tools/octo-sim is the native program)
 #
-# Needs the Debian packages gcc-aarch64-linux-gnu, libc6-dev-arm64-cross and qemu-user, but not root.
+# Needs the Debian packages clang-22, gcc-aarch64-linux-gnu, libc6-dev-arm64-cross and qemu-user, but not root.
 # The arm64 libraries are downloaded from the host's APT sources and unpacked into BUILD/aarch64,
 # which also holds the cross build. The host's packages and APT state are not changed.
 #
@@ -25,8 +25,8 @@ native=$build/tools/octo-sim
 work=$build/aarch64
 library_path=$work/root/usr/lib/aarch64-linux-gnu
 [ -x "$native" ] || die 2 "$native does not exist: build it first"
-for needed in /usr/bin/aarch64-linux-gnu-gcc /usr/aarch64-linux-gnu/include/stdio.h /usr/bin/qemu-aarch64; do
-    [ -e "$needed" ] || die 77 "$needed is missing; install gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user"
+for needed in /usr/bin/clang-22 /usr/bin/aarch64-linux-gnu-gcc /usr/aarch64-linux-gnu/include/stdio.h /usr/bin/qemu-aarch64; do
+    [ -e "$needed" ] || die 77 "$needed is missing; install clang-22 gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user"
 done
 
 private_apt() {
@@ -52,7 +52,7 @@ unpack_libraries() {
 configure() {
     cat >"$work/cross.ini" <<CROSS
 [binaries]
-c = 'aarch64-linux-gnu-gcc'
+c = ['clang-22', '--target=aarch64-linux-gnu']
 ar = 'aarch64-linux-gnu-ar'
 strip = 'aarch64-linux-gnu-strip'
 pkgconfig = 'pkg-config'

@@ -631,9 +631,9 @@ foreach name, replay : fuzz_replays
   test(name + '-corpus', replay, args: corpus, suite: ['fuzz', 'sanitized'], kwargs: usual)
 endforeach
 
-tidy = find_program('clang-tidy-14', 'clang-tidy-17', 'clang-tidy', required: get_option('clang_tidy'))
+tidy = find_program('clang-tidy-22', 'clang-tidy', required: get_option('clang_tidy'))
 if get_option('clang_tidy').allowed() and cc.get_id() == 'clang'
-  tidy_command = [files('../tools/lint/tidy.py'), tidy.found() ? tidy.full_path() : 'clang-tidy-14',
+  tidy_command = [files('../tools/lint/tidy.py'), tidy.found() ? tidy.full_path() : 'clang-tidy-22',
     meson.project_build_root()]
   # The static analyzer takes ten minutes on two cores, so only tools/check --long runs it.
   test('clang-tidy', python, args: [tidy_command, '--checks=-clang-analyzer-*'], suite: 'tidy',

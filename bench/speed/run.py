@@ -64,8 +64,8 @@ class Side:
 
 def turn_get(log: pathlib.Path, side: Side, system: str, seeds: str, new_failures: bool) -> Turn:
     key = [system, seeds, new_failures, side.digest(system)]
-    turn: Turn
-    for turn in map(json.loads, log.read_text().splitlines() if log.exists() else []):
+    kept: list[Turn] = list(map(json.loads, log.read_text().splitlines() if log.exists() else []))
+    for turn in kept:
         if turn["key"] == key:
             return turn
     with tempfile.NamedTemporaryFile("w") as known:

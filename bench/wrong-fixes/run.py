@@ -19,7 +19,7 @@ from typing import Any
 
 HERE = pathlib.Path(__file__).resolve().parent
 SUBJECTS = HERE / "subjects"
-COMPILE = ["cc", "-std=c11", "-D_GNU_SOURCE", "-O1", "-g", "-Wall", "-Wextra", "-Werror", "-pthread",
+COMPILE = ["cc", "-std=c23", "-D_GNU_SOURCE", "-O1", "-g", "-Wall", "-Wextra", "-Werror", "-pthread",
            f"-I{HERE.parents[1]}"]
 ANSWERS = ("fixed", "still fails", "fails differently", "cannot tell")
 KINDS = {"BUGGY": "bugs", "CORRECT": "correct fixes"}

@@ -15,7 +15,7 @@ from inputs import Check
 from report import CORES, ROOT, SKIPPED_CASE, Report, run
 
 DEBIAN_13 = platform.freedesktop_os_release().get("VERSION_CODENAME") == "trixie"
-LLVM = 17 if DEBIAN_13 else 14  # as tools/install chooses it
+CLANG, FORMATTER = "clang-22", f"clang-format-{17 if DEBIAN_13 else 14}"  # as tools/install chooses them
 # The only skip that --fail-on-skip accepts starts with these words. It must be in the build with sanitizers, and of a
 # test that the release build runs too.
 SANITIZER_SKIP = "a sanitizer "
@@ -196,11 +196,11 @@ SANITIZE = Build("sanitize", "gcc",
                  {"sanitized", "golden"}, long_suites={"unit", "cli"}, repeated_suites={"unit", "cli"})
 # Another compiler and no optimization. Clang's warnings do not depend on optimization. Nobody installs the programs of
 # tests and benchmarks, so they meet those warnings only in the repetitions.
-CLANG_PLAIN = Build("clang-plain", f"clang-{LLVM}", ["--buildtype=plain", "-Doptimization=0"], {"golden", "tidy"},
+CLANG_PLAIN = Build("clang-plain", CLANG, ["--buildtype=plain", "-Doptimization=0"], {"golden", "tidy"},
                     also_made="programs")
 BUILDS = (RELEASE, SANITIZE, CLANG_PLAIN)
 LONG_BUILDS = (Build("plain", "gcc", ["--buildtype=plain", "-Doptimization=0"], set(), {"golden"}),
-               Build("clang", f"clang-{LLVM}", ["--buildtype=plain", "-Doptimization=2"], set(), {"golden", "unit"}))
+               Build("clang", CLANG, ["--buildtype=plain", "-Doptimization=2"], set(), {"golden", "unit"}))
 # Every program with link-time optimization, and the archives as they are then installed; also only for --long.
 LTO = Build("lto", "gcc", ["--buildtype=release", "-Db_lto=true", "-Db_lto_threads=2"], set(), {"installation"})
 ALL_BUILDS = (*BUILDS, *LONG_BUILDS, LTO)
@@ -217,6 +217,8 @@ def earlier(report: Report, release: str, *targets: str) -> pathlib.Path | None:
         source.mkdir(parents=True, exist_ok=True)
         run(["git", "archive", "--output", place / "source.tar", release])
         run(["tar", "-xf", place / "source.tar", "-C", source])
-        run(["meson", "setup", folder, source, "--buildtype=plain", "-Doptimization=1", "-Dtests=false"])
+        # Those releases were written for Debian's compiler, and their Meson files need its Python.
+        run(["meson", "setup", folder, source, "--buildtype=plain", "-Doptimization=1", "-Dtests=false"],
+            {"PATH": "/usr/bin:/bin", "CC": "/usr/bin/gcc"})
     built = report.check(Check(f"{release} is built", ["ninja", "-C", folder, *targets], prepares=True))
     return folder if built else None

@@ -21,7 +21,7 @@ import threading
 from collections.abc import Iterable, Iterator
 
 import programs
-from builds import BUILDS, CLANG_PLAIN, DEBIAN_13, LLVM, LONG_BUILDS, LTO, RELEASE, SANITIZE, Build, Test, earlier
+from builds import BUILDS, CLANG_PLAIN, DEBIAN_13, FORMATTER, LONG_BUILDS, LTO, RELEASE, SANITIZE, Build, Test, earlier
 from inputs import Check, Command
 from report import CORES, DEADLINE, ROOT, end_idle_commands, run
 from scope import Scope, Stage
@@ -30,6 +30,9 @@ from tree import Tree
 # Python that is older than the type check.
 UNTYPED = {"sim/scenario/embed.py", "tools/lint/headers.py", "tools/lint/kernel_purity.py", "tools/octo-bugs",
            "tools/octo-min-table"}
+LINTERS = "tools/checks/linters.txt"
+# Python that runs inside the simulator has Debian's interpreter and modules, so Debian's mypy checks it.
+GUESTS = "examples", "bench/real-bugs/"
 KNOWN_SEEDS = "tests/bugs/known-seeds.txt"
 # The releases from which a cluster is upgraded.
 PREVIOUS = ("d4d2257", "f426765", "2c0fe5b", "caebf15", "8219142", "f15df81", "1d27f10")
@@ -84,7 +87,7 @@ def lint(scope: Scope) -> None:
         # The samples of releases must not change.
         shell = [name for name in scripts(scope, ".sh", b"sh") if not name.startswith("tests/released/")]
         scope.report.in_parallel([
-            Check("clang-format", ["tools/lint/format.py", f"clang-format-{LLVM}", *sources], inputs=["*.clang-format"],
+            Check("clang-format", ["tools/lint/format.py", FORMATTER, *sources], inputs=["*.clang-format"],
                   exact=True),
             Check("shellcheck", ["shellcheck", *shell], exact=True)])
     if scope.remaining and shutil.which("go") is not None:
@@ -97,19 +100,24 @@ def lint(scope: Scope) -> None:
 
 def python(scope: Scope) -> None:
     """pyflakes; then mypy for everything but tests"""
-    names = scripts(scope, ".py", b"python3")
+    names, linters = scripts(scope, ".py", b"python3"), ROOT / "build-check-linters"
+    if not scope.report.only_lists and not scope.report.check(Check("installing the linters", installs=True, command=[
+            "sh", "-c", 'cmp -s "$2" "$1/installed" || { "$0" -m venv --clear "$1" && "$1/bin/pip" install --quiet -r "$2" && '
+                        'cp "$2" "$1/installed"; }', sys.executable, linters, LINTERS])):
+        return
     if scope.short:
-        scope.run(Check("pyflakes", ["pyflakes3", *names], exact=True))
+        scope.run(Check("pyflakes", [linters / "bin/pyflakes", *names], inputs=[LINTERS], exact=True))
     if scope.remaining:
         # Debian 13's mypy wants narrower codes in `type: ignore`, which that of Debian 12 does not know.
-        lenient = ["--no-warn-unused-ignores"] if DEBIAN_13 else []
+        debians: Command = ["/usr/bin/mypy", *["--no-warn-unused-ignores"] * DEBIAN_13]
         # One folder at a time: modules in different folders may have the same name, and then share a file of the cache.
         typed: dict[str, list[str]] = {}
         for name in names:
             if name not in UNTYPED and not name.startswith("tests/"):
                 typed.setdefault(os.path.dirname(name), []).append(name)
-        scope.run(*(Check(f"types of {folder}/", ["mypy", "--strict", "--scripts-are-modules", *lenient, *files],
-                          inputs=[f"{folder}/*.py", "tests/cli/harness.py"], exact=True, part="mypy")
+        scope.run(*(Check(f"types of {folder}/", [*(debians if folder.startswith(GUESTS) else [linters / "bin/mypy"]),
+                                                  "--strict", "--scripts-are-modules", *files],
+                          inputs=[f"{folder}/*.py", "tests/cli/harness.py", LINTERS], exact=True, part="mypy")
                     for folder, files in typed.items()))
 
 
