@@ -497,24 +497,24 @@ static bool image_grown(const struct oracle_node *node)
     return THOROUGH || node->image.log_copies[0].accepted >= 2 * node->image.decoded;
 }
 
-bool octo_oracles_crash(struct octo_oracles *oracles, octo_node_id id, uint64_t event,
+bool octo_oracles_crash(struct octo_oracles *oracles, octo_node_id node, uint64_t event,
                         bool power_loss, bool lies, const struct octo_images *images)
 {
-    octo_assert(id >= 1);
-    octo_assert(id <= oracles->config.node_count);
-    struct oracle_node *node = &oracles->nodes[id];
+    octo_assert(node >= 1);
+    octo_assert(node <= oracles->config.node_count);
+    struct oracle_node *own = &oracles->nodes[node];
 
     if (oracles->stopped)
         return holds(oracles);
     oracles->event = event;
-    node->lied = node->lied || lies;
-    node_stop(node);
-    image_judge(oracles, node, image_grown(node), images);
+    own->lied = own->lied || lies;
+    node_stop(own);
+    image_judge(oracles, own, image_grown(own), images);
     if (lies)
-        node->predicted.valid = false;
+        own->predicted.valid = false;
     else if (!oracles->stopped)
-        oracle_predict(oracles, node, power_loss, images);
-    oracle_repair_expect(node);
+        oracle_predict(oracles, own, power_loss, images);
+    oracle_repair_expect(own);
     return holds(oracles);
 }
 

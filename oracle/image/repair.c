@@ -86,25 +86,25 @@ static octo_index entry_owed(struct octo_oracles *oracles, const struct oracle_n
     return owed;
 }
 
-bool octo_oracles_rotten(struct octo_oracles *oracles, octo_node_id id, uint64_t event,
+bool octo_oracles_rotten(struct octo_oracles *oracles, octo_node_id node, uint64_t event,
                          const struct octo_rotten *rotten, const struct octo_images *images)
 {
-    octo_assert(id >= 1);
-    octo_assert(id <= oracles->config.node_count);
-    struct oracle_node *node = &oracles->nodes[id];
+    octo_assert(node >= 1);
+    octo_assert(node <= oracles->config.node_count);
+    struct oracle_node *own = &oracles->nodes[node];
     const uint8_t kind = rotten->file.kind;
 
-    if ((kind != OCTO_FILE_MAIN && kind != OCTO_FILE_RECOVERY) || !node->ready || node->unable ||
-        node->impaired || node->covered == 0 || oracles->stopped)
+    if ((kind != OCTO_FILE_MAIN && kind != OCTO_FILE_RECOVERY) || !own->ready || own->unable ||
+        own->impaired || own->covered == 0 || oracles->stopped)
         return oracles->verdict.property == OCTO_PROPERTY_NONE;
     oracles->event = event;
-    oracle_image_refresh(oracles, node, images);
-    const octo_index index = oracles->stopped ? 0 : entry_owed(oracles, node, rotten, images);
+    oracle_image_refresh(oracles, own, images);
+    const octo_index index = oracles->stopped ? 0 : entry_owed(oracles, own, rotten, images);
     if (index != 0)
         oracle_break(oracles, OCTO_PROPERTY_DURABLE_ACK,
                      SAY_NODE
                      " is ready, and its %s topic still lacks entry " SAY_ENTRY
                      ", which a marker covers and the other topic holds: nobody repaired it",
-                     id, kind == OCTO_FILE_MAIN ? "main" : "recovery", index);
+                     node, kind == OCTO_FILE_MAIN ? "main" : "recovery", index);
     return oracles->verdict.property == OCTO_PROPERTY_NONE;
 }

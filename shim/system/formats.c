@@ -35,7 +35,7 @@ static struct octo_file file_named(const char *name)
     struct octo_file file = {.number = dash != NULL ? (uint32_t)strtoul(dash + 1, NULL, 10) : 0};
     char expected[32];
 
-    for (file.kind = OCTO_FILE_IDENTITY; file.kind <= OCTO_FILE_COMMIT; file.kind++) {
+    for (file.kind = OCTO_FILE_IDENTITY; file.kind <= (uint8_t)OCTO_FILE_COMMIT; file.kind++) {
         (void)snprintf(expected, sizeof expected, file.number != 0 ? "%s-%010u" : "%s",
                        octo_file_kind_text((enum octo_file_kind)file.kind), file.number);
         if (strcmp(name, expected) == 0)

@@ -276,7 +276,7 @@ static void node_queue(struct octo_at *at, uint32_t kind, octo_time_ns time, uin
 void octo_at_part_at(struct octo_at *at, enum node_part_number part, octo_time_ns time,
                      uint64_t token)
 {
-    node_queue(at, ITEM_PART + part, time, token);
+    node_queue(at, ITEM_PART + (uint32_t)part, time, token);
 }
 
 /* A clock that runs away changes its rate while timers are queued. In such a run, the token of

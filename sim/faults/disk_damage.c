@@ -159,7 +159,8 @@ static void window_inject_drawn(struct octo_world *world, enum octo_fault kind, 
     plan_line_set(&line, VALUE_FOR, 1 + octo_range(damage_part(bits, PART_LENGTH), most_ns));
     if (kind == OCTO_FAULT_DISK_FULL && world->swarm.fill_together &&
         world->options.tuning.disk_target == OCTO_SIM_TARGET_DRAWN) {
-        for (line.key.actor = 1; line.key.actor <= world->options.node_count; line.key.actor++)
+        for (line.key.actor = 1; line.key.actor <= (uint8_t)world->options.node_count;
+             line.key.actor++)
             window_inject(world, &line);
     } else if (line.key.actor != 0) {
         window_inject(world, &line);

@@ -176,7 +176,8 @@ void min_final_losses_name(struct min_search *search)
             last = (struct octo_plan_line){.key.actor = (uint8_t)one->event.node, .at_ns = one->at};
     }
     struct plan_rate rate = *plan_rate_of(best);
-    if (patterns_write(&patterns, patterns_list(&last, search->events, &patterns), rate.loses))
+    const uint64_t all = patterns_list(&last, search->events, &patterns);
+    if (patterns_write(&patterns, all, rate.loses))
         host_memory_require(plan_rate_set(best, &rate));
 }
 

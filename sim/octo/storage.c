@@ -141,7 +141,7 @@ static void erase_log(struct octo_world *world, octo_node_id id)
     octo_oracles_log_erased(replicas_of(world)->oracles, id);
     /* A node that was down already may have been killed, which leaves its page cache. */
     octo_simdisk_power_loss(host->disk, &host->disk_host);
-    for (struct octo_file file = {.kind = OCTO_FILE_MAIN}; file.kind <= OCTO_FILE_RECOVERY;
+    for (struct octo_file file = {.kind = OCTO_FILE_MAIN}; file.kind <= (uint8_t)OCTO_FILE_RECOVERY;
          file.kind++) {
         while (octo_simdisk_files(host->disk, file.kind, &file.number, 1) > 0)
             octo_simdisk_remove(host->disk, file, &host->disk_host);

@@ -38,7 +38,7 @@ static bool seeds_read(const char *text, uint64_t *seeds)
     return rest != NULL && strcasecmp(rest, " seeds") == 0 && *seeds > 0 && *seeds <= COUNT_MAX;
 }
 
-#define OWN_FIRST (OCTO_FAULT_COUNT + OCTO_MARK_COUNT)
+#define OWN_FIRST ((uint32_t)OCTO_FAULT_COUNT + OCTO_MARK_COUNT)
 
 static const char *require_name(uint32_t what)
 {

@@ -322,7 +322,7 @@ bool faults_affected(struct view *view, const struct parts *parts, uint32_t line
 void faults_held(struct view *view, const struct parts *parts);              /* the line `holds` */
 void faults_heard(struct view *view, uint8_t from, uint8_t to, double sent); /* the link is up */
 bool faults_disk(struct view *view, const struct parts *parts, uint32_t line);
-bool faults_down(struct view *view, uint8_t node, double time);
+bool faults_down(struct view *view, uint8_t id, double time);
 bool faults_cut(const struct view *view, const struct message_row *message);
 void faults_calm(struct view *view, double time);
 bool faults_end(struct view *view);

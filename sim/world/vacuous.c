@@ -148,7 +148,7 @@ static struct required required_at(const struct octo_world *world,
                              tuning->most_own[own], result->own_marks[own]};
 }
 
-#define REQUIRED_COUNT (OCTO_FAULT_COUNT + OCTO_MARK_COUNT + OCTO_OWN_MARKS_MAX)
+#define REQUIRED_COUNT ((uint32_t)OCTO_FAULT_COUNT + OCTO_MARK_COUNT + OCTO_OWN_MARKS_MAX)
 
 /* Returns true, and fills *found, if a count is below its minimum or, with `exceeded`, above its
  * maximum. */

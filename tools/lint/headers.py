@@ -213,7 +213,7 @@ def compile_offences(root, compiler):
     def offence(path):
         name = path.relative_to(root)
         twice = f'#include "{name}"\n#include "{name}"\n'
-        run = subprocess.run([*compiler, "-std=c11", "-D_GNU_SOURCE", "-Wall", "-Wextra", "-Werror",
+        run = subprocess.run([*compiler, "-std=c23", "-D_GNU_SOURCE", "-Wall", "-Wextra", "-Werror",
                               "-fsyntax-only", f"-I{root}", "-x", "c", "-"], input=twice,
                              capture_output=True, text=True)
         return run.returncode != 0 and f"{name}: does not compile alone:\n{run.stderr}"

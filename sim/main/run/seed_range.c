@@ -206,7 +206,7 @@ static void report(struct many *many, enum sim_novelty novelty)
 struct judge_search sim_sums_judge(const struct sim_program *program, struct sim_sums *sums)
 {
     const struct octo_scenario *scenario = &program->arguments.scenario;
-    const uint32_t own = OCTO_FAULT_COUNT + OCTO_MARK_COUNT;
+    const uint32_t own = (uint32_t)OCTO_FAULT_COUNT + OCTO_MARK_COUNT;
     char why[OCTO_SCENARIO_ERROR_BYTES];
 
     if (sums->ok + sums->known > 0 &&

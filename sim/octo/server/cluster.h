@@ -43,7 +43,7 @@ typedef void call_handler(struct octo_world *world, void *context,
 
 /* cluster_call makes a call from a thread of the machine's process, with a copy of the command. It
  * returns false if no server has started there. Otherwise the handler is called exactly once. */
-bool cluster_call(struct octo_world *world, octo_node_id machine, enum octo_call_kind kind,
+bool cluster_call(struct octo_world *world, octo_node_id id, enum octo_call_kind kind,
                   const uint8_t *command, uint32_t size, call_handler *handler, void *context);
 
 /* cluster_call_context returns the context of the call in flight that has this token. */

@@ -467,7 +467,7 @@ void settings_create(struct octo_world *world)
         settings->options.joins = id > founders;
         settings->address_of = settings->key_of = (uint8_t)id;
         settings->founders = id > founders ? 0 : founders;
-        for (uint8_t other = 1; other <= founders; other++)
+        for (uint8_t other = 1; other <= (uint8_t)founders; other++)
             settings->nodes[other - 1] = cluster_node(world, other, other, other);
         world->hosts[id].held = id > founders;
     }

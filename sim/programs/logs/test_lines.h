@@ -84,7 +84,7 @@ struct test_report {
 
 /* test_reader_line reads a line that has no control characters, and may be empty. It returns true
  * if one test has ended, or another has begun. */
-bool test_reader_line(struct test_reader *reader, const char *line);
+bool test_reader_line(struct test_reader *reader, const char *whole);
 
 /* test_reader_report reads the next piece of a file, after all lines. It ignores a file that is no
  * report in JUnit's XML. */

@@ -58,7 +58,7 @@ const char *sim_signal_text(int signal, char text[SIM_SIGNAL_BYTES]);
 /* sim_isolate_learn adds the trap that avoids a child's death. It returns false if no callback was
  * running. A signal such as SIGKILL may have come from outside, so it gets a trap only if it also
  * ends the repetition. */
-bool sim_isolate_learn(const struct sim_crash_cause *death, int status,
+bool sim_isolate_learn(const struct sim_crash_cause *recorded, int status,
                        struct traps *traps) OCTO_MUST_USE;
 
 /* sim_isolate_probe runs `body` in silenced children until one survives, and sets the traps under

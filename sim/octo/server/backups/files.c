@@ -30,7 +30,7 @@ static struct octo_file name_read(const char *name)
     struct octo_file file = {.number = dash != NULL ? (uint32_t)strtoul(dash + 1, NULL, 10) : 0};
     char written[PATH_BYTES];
 
-    for (file.kind = OCTO_FILE_IDENTITY; file.kind <= OCTO_FILE_COMMIT; file.kind++) {
+    for (file.kind = OCTO_FILE_IDENTITY; file.kind <= (uint8_t)OCTO_FILE_COMMIT; file.kind++) {
         if (name[0] != octo_file_kind_text((enum octo_file_kind)file.kind)[0])
             continue;
         files_name(written, file);
@@ -158,7 +158,7 @@ uint32_t files_count(struct backups *backups, octo_node_id machine)
     uint32_t numbers[LISTED_MAX];
     uint32_t count = 0;
 
-    for (place.file.kind = OCTO_FILE_IDENTITY; place.file.kind <= OCTO_FILE_COMMIT;
+    for (place.file.kind = OCTO_FILE_IDENTITY; place.file.kind <= (uint8_t)OCTO_FILE_COMMIT;
          place.file.kind++)
         count += files_list(backups, &place, numbers);
     return count;

@@ -61,7 +61,7 @@ static bool clear(struct backups *backups)
     uint32_t numbers[LISTED_MAX];
     bool any = false;
 
-    for (place.file.kind = OCTO_FILE_IDENTITY; place.file.kind <= OCTO_FILE_COMMIT;
+    for (place.file.kind = OCTO_FILE_IDENTITY; place.file.kind <= (uint8_t)OCTO_FILE_COMMIT;
          place.file.kind++)
         any = any || files_list(backups, &place, numbers) != 0;
     octo_simdisk_wipe(place.disk, &place.host);

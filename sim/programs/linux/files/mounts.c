@@ -4,6 +4,8 @@
 
 #include <linux/magic.h>
 
+#define OWN(mount) (DEVICE_OWN + (int)(mount))
+
 #define KERNEL_OPTIONS "rw,nosuid,nodev,noexec,relatime"
 
 static const struct mount_row {
@@ -11,13 +13,11 @@ static const struct mount_row {
     long magic;
 } rows[DEVICES] = {
     [DEVICE_ROOT] = {"/dev/vda", "/", "ext4", "ro,relatime", EXT4_SUPER_MAGIC},
-    [DEVICE_OWN + MOUNT_WORK] = {"/dev/vdb", "/octo/work", "ext4", "rw,relatime", EXT4_SUPER_MAGIC},
-    [DEVICE_OWN +
-        MOUNT_SDK] = {"/dev/vde", LINUX_SDK_FOLDER, "ext4", "rw,relatime", EXT4_SUPER_MAGIC},
-    [DEVICE_OWN + MOUNT_TMP] = {"/dev/vdc", "/tmp", "ext4", "rw,relatime", EXT4_SUPER_MAGIC},
-    [DEVICE_OWN +
-        MOUNT_VAR_TMP] = {"/dev/vdd", "/var/tmp", "ext4", "rw,relatime", EXT4_SUPER_MAGIC},
-    [DEVICE_OWN + MOUNT_SHM] = {"tmpfs", "/dev/shm", "tmpfs", "rw,relatime", TMPFS_MAGIC},
+    [OWN(MOUNT_WORK)] = {"/dev/vdb", "/octo/work", "ext4", "rw,relatime", EXT4_SUPER_MAGIC},
+    [OWN(MOUNT_SDK)] = {"/dev/vde", LINUX_SDK_FOLDER, "ext4", "rw,relatime", EXT4_SUPER_MAGIC},
+    [OWN(MOUNT_TMP)] = {"/dev/vdc", "/tmp", "ext4", "rw,relatime", EXT4_SUPER_MAGIC},
+    [OWN(MOUNT_VAR_TMP)] = {"/dev/vdd", "/var/tmp", "ext4", "rw,relatime", EXT4_SUPER_MAGIC},
+    [OWN(MOUNT_SHM)] = {"tmpfs", "/dev/shm", "tmpfs", "rw,relatime", TMPFS_MAGIC},
     [DEVICE_PROC] = {"proc", "/proc", "proc", KERNEL_OPTIONS, PROC_SUPER_MAGIC},
     [DEVICE_SYS] = {"sysfs", "/sys", "sysfs", KERNEL_OPTIONS, SYSFS_MAGIC},
     [DEVICE_CGROUP] = {"cgroup2", "/sys/fs/cgroup", "cgroup2", KERNEL_OPTIONS,
@@ -32,7 +32,7 @@ static struct mount_row row_of(const struct computer *computer, uint32_t device)
     const bool overlay = device == DEVICE_ROOT && computer->root->writable;
     if (overlay && !computer->root->read_only)
         row.options = "rw,relatime";
-    if ((overlay || device == DEVICE_OWN + MOUNT_WORK) && computer->disk != NULL &&
+    if ((overlay || device == OWN(MOUNT_WORK)) && computer->disk != NULL &&
         (profile == OCTO_FS_XFS || profile == OCTO_FS_BTRFS)) {
         row.type = profile == OCTO_FS_XFS ? "xfs" : "btrfs";
         row.magic = profile == OCTO_FS_XFS ? XFS_SUPER_MAGIC : BTRFS_SUPER_MAGIC;
@@ -83,8 +83,7 @@ static void rows_print(struct proc_view *view, bool details)
     char path[PATH_BYTES];
 
     for (uint32_t device = DEVICE_ROOT; device < DEVICES; device++) {
-        if (container == NULL ||
-            (device != DEVICE_OWN + MOUNT_TMP && device != DEVICE_OWN + MOUNT_VAR_TMP))
+        if (container == NULL || (device != OWN(MOUNT_TMP) && device != OWN(MOUNT_VAR_TMP)))
             row_print(view, row_of(view->computer, device), device, device, details);
     }
     for (uint32_t i = 0; container != NULL && i < container->mount_count; i++) {
