@@ -29,12 +29,28 @@ octo_time_ns replicas_round_ns(const struct octo_world *world)
            ROUND_DISK_OPS * (swarm->disk_latency_ns + swarm->disk_jitter_ns) + ROUND_SLACK_NS;
 }
 
-uint32_t replicas_window(const struct octo_world *world, octo_time_ns within_ns)
+/* Returns how long an entry may queue before clients, servers or sessions give up on it. */
+static octo_time_ns patience_ns(const struct octo_world *world)
 {
-    const uint32_t entries = ENTRIES_PER_CLIENT * world->swarm.client_count;
-    const uint64_t rounds = octo_max_u64(within_ns / replicas_round_ns(world), 1);
+    const struct octo_replicas *const replicas = replicas_of(world);
 
-    return (uint32_t)((entries + rounds - 1) / rounds);
+    if (replicas->server == nullptr)
+        return world->swarm.give_up_ns / 2;
+    return octo_min_u64(replicas->server->options.request_timeout_ms * OCTO_MS,
+                        replicas->config.session_idle_ns);
+}
+
+/* Returns how many entries all clients together may be waiting for. */
+static uint32_t client_entries(const struct octo_world *world)
+{
+    return ENTRIES_PER_CLIENT * world->swarm.client_count;
+}
+
+uint32_t replicas_window(const struct octo_world *world)
+{
+    const uint64_t rounds = octo_max_u64(patience_ns(world) / replicas_round_ns(world), 1);
+
+    return (uint32_t)((client_entries(world) + rounds - 1) / rounds);
 }
 
 /* The bound has a term only once a fault that can call for it has been injected. */
@@ -137,6 +153,99 @@ static bool healed(struct octo_world *world, octo_node_id id, const struct octo_
     return contact->healed;
 }
 
+/* ---- Backlogs -------------------------------------------------------------------------------- */
+
+/* A leader has to yield after this many election timeouts without progress (kernel/raft/yield.c).
+ */
+#define YIELD_TIMEOUTS 2u
+
+/* Returns the highest index that a majority of the nodes in undisturbed contact with the leader
+ * knows to be committed. Without such a majority, it returns the leader's commit index. */
+static octo_index majority_commit(const struct octo_world *world, octo_node_id leader,
+                                  const struct octo_node_view *leading)
+{
+    const struct harms *const harms = world->harms;
+    octo_index commits[OCTO_SIM_NODES_MAX + 1] = {};
+    uint32_t reached = 0;
+    struct octo_node_view view;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (harms->node_until[id] < harms->looked &&
+            harms->link_until[leader][id] < harms->looked && replica_look(world, id, &view)) {
+            commits[id] = octo_min_u64(view.commit, leading->commit);
+            reached |= 1u << id;
+        }
+    }
+    octo_index commit = leading->commit;
+    while (health_majority(world, reached)) {
+        octo_node_id lowest = (octo_node_id)__builtin_ctz(reached);
+        for (uint32_t set = reached; set != 0; set &= set - 1) {
+            if (commits[__builtin_ctz(set)] < commits[lowest])
+                lowest = (octo_node_id)__builtin_ctz(set);
+        }
+        commit = commits[lowest];
+        reached &= ~(1u << lowest);
+    }
+    return commit;
+}
+
+/* A leader replicates one window in each round trip, and a simulated window may be a single entry.
+ * replicas_window sizes it for the clients' own entries and for links without faults. This returns
+ * the time that its backlog may take because a fault has broken one of those premises:
+ *
+ * - Leaders that were deposed before they could commit have left their entries, and a follower may
+ *   have missed many. A majority needs all of them before anything new commits.
+ * - The leader's messages are so late that requests time out. Raft keeps it while it commits. */
+static octo_time_ns backlog_ns(const struct octo_world *world, octo_node_id leader,
+                               const struct octo_node_view *leading)
+{
+    const struct octo_config *const config = &replicas_of(world)->config;
+    const uint32_t window = config->append_entries_max * config->inflight_max;
+    const uint32_t usual = client_entries(world);
+    const octo_index last = replicas_of(world)->backlog.last;
+    const octo_time_ns late = octo_min_u64(permanent_message_delay(world, leader),
+                                           YIELD_TIMEOUTS * config->election_timeout_ns);
+    /* The followers that it reaches may be as late. */
+    const octo_time_ns round = replicas_round_ns(world) + ROUND_MESSAGES * late;
+    uint64_t rounds = late != 0 && (REQUEST_ROUNDS + usual / window) * round > patience_ns(world);
+
+    if (last >= leading->base + usual + window) {
+        const octo_index sent =
+            octo_max_u64(majority_commit(world, leader, leading), leading->base);
+        rounds += (octo_max_u64(last, sent + usual) - sent - usual) / window;
+    }
+    return rounds * round;
+}
+
+/* Waits do not count during that time. It begins with the latest commit or with the sound majority.
+ * Entries that the leader appends after that do not prolong it, so a stall is still detected. */
+static void backlog_survey(struct octo_world *world)
+{
+    struct replicas_backlog *const backlog = &replicas_of(world)->backlog;
+    const octo_node_id leader = replicas_leader(world);
+    struct octo_node_view leading;
+
+    if (leader == 0 || !replica_look(world, leader, &leading))
+        return;
+    if (leading.commit > backlog->commit || leading.commit == leading.last) {
+        backlog->commit = leading.commit;
+        backlog->committed_at = world->now;
+    }
+    const octo_time_ns sound = octo_min_u64(health_since(world, 0, 0), world->now);
+    const octo_time_ns since = octo_max_u64(backlog->committed_at, sound);
+    if (since == world->now || leading.term != backlog->term) {
+        backlog->term = leading.term;
+        backlog->last = leading.last;
+        backlog->needed_ns = 0;
+    }
+    backlog->needed_ns = octo_max_u64(backlog->needed_ns, backlog_ns(world, leader, &leading));
+    backlog->longest_ns = octo_max_u64(backlog->longest_ns, backlog->needed_ns);
+    if (backlog->needed_ns == 0)
+        return;
+    for (octo_node_id id = 0; id <= world->options.node_count; id++)
+        health_detach(world, id, octo_min_u64(since + backlog->needed_ns, world->harms->next_look));
+}
+
 /* ---- The survey ------------------------------------------------------------------------------ */
 
 /* A firewall may forget a connection. A host that loses its power forgets all, which matters to
@@ -203,4 +312,5 @@ void replicas_survey(struct octo_world *world, struct octo_quorums *quorums)
     }
     if (replicas_of(world)->server != NULL)
         servers_survey(world, quorums);
+    backlog_survey(world);
 }

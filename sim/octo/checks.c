@@ -185,6 +185,7 @@ static bool check_end(struct octo_world *world, bool rests)
 static void healing_began(struct octo_world *world)
 {
     replicas_of(world)->catch_up_to = 0;
+    replicas_of(world)->backlog.longest_ns = 0;
     if (replicas_of(world)->operator_state != NULL)
         operator_healing_began(world);
 }
@@ -206,7 +207,7 @@ static uint64_t progress(struct octo_world *world)
 }
 
 /* Boots spend time on unreadable sectors, of which a long run leaves hundreds. Each read that the
- * disk has failed counts, up to what the injected sectors explain. */
+ * disk has failed counts, up to what the injected sectors explain. A backlog counts too. */
 static octo_time_ns grace_ns(const struct octo_world *world)
 {
     const struct octo_replicas *const replicas = replicas_of(world);
@@ -214,9 +215,10 @@ static octo_time_ns grace_ns(const struct octo_world *world)
     const uint64_t sectors = world->faults[OCTO_FAULT_DISK_UNREADABLE];
     const octo_time_ns try_ns =
         replicas->config.disk_retry_ns + swarm->disk_latency_ns + swarm->disk_jitter_ns;
+    const uint64_t tries =
+        octo_min_u64(world->catching_up.disk_errors, sectors * SECTOR_TRIES * SECTOR_PASSES);
 
-    return try_ns *
-           octo_min_u64(world->catching_up.disk_errors, sectors * SECTOR_TRIES * SECTOR_PASSES);
+    return tries * try_ns + replicas->backlog.longest_ns;
 }
 
 /* ---- Coverage -------------------------------------------------------------------------------- */

@@ -206,6 +206,8 @@ struct strict_phase {
 };
 
 #define ENTRIES_PER_CLIENT 3u /* It may open a session, write and close a session. */
+/* A request takes a round trip to a follower, one to the leader, and two for its replication. */
+#define REQUEST_ROUNDS     4u
 
 enum { LEAD_TRANSFERS, LEAD_CAMPAIGNS }; /* These index lead_asked_ns. */
 
@@ -272,6 +274,14 @@ struct octo_replicas {
     enum octo_mark unexplained;
     uint64_t double_rot[4]; /* The latest double rot had this time, node, segment and sector. */
     octo_index catch_up_to; /* This was committed when the clients had finished, or it is 0. */
+    /* This follows the entries that leaders still have to replicate (availability.c). */
+    struct replicas_backlog {
+        octo_term term;
+        octo_index commit, last;   /* The backlog ends at `last`. */
+        octo_time_ns committed_at; /* A leader last committed, or had nothing to commit. */
+        octo_time_ns needed_ns;    /* The backlog may take this long. */
+        octo_time_ns longest_ns;   /* No backlog since the faults ended has needed more time. */
+    } backlog;
     bool rules_skipped;
     /* This is the first rule that a step has broken, unless `text` is NULL (rules.c). */
     struct broken_rule {
@@ -418,9 +428,9 @@ bool replicas_at_rest(const struct octo_world *world, char *why, size_t size);
 octo_time_ns replicas_message_ns(const struct octo_world *world);
 /* replicas_round_ns bounds the time from an append message to its acknowledgement in a healthy
  * cluster. replicas_window returns how many entries must be in flight, so that those of all clients
- * commit within a time. */
+ * commit before they are given up. */
 octo_time_ns replicas_round_ns(const struct octo_world *world);
-uint32_t replicas_window(const struct octo_world *world, octo_time_ns within_ns);
+uint32_t replicas_window(const struct octo_world *world);
 /* These are the members of struct octo_engine_checks with the same names (availability.c). */
 void replicas_survey(struct octo_world *world, struct octo_quorums *quorums);
 octo_time_ns replicas_answer_bound(const struct octo_world *world);

@@ -178,7 +178,7 @@ static void window_fit(struct octo_world *world, const struct octo_config *usual
 {
     struct octo_config *const config = &replicas_of(world)->config;
     const struct octo_key key = {.purpose = OCTO_DECIDE_FEATURE, .detail = FEATURE_FITTED_WINDOW};
-    const uint32_t needed = replicas_window(world, world->swarm.give_up_ns / 2);
+    const uint32_t needed = replicas_window(world);
     const uint64_t entries = octo_min_u64(
         (needed + config->inflight_max - 1) / config->inflight_max, usual->append_entries_max);
     uint64_t bits;

@@ -7,8 +7,6 @@
 #define READ_ASIDE_PPM 500000u /* reads that also go to the previous leader */
 #define SESSIONS_SPARE 8u      /* reserved for crashes; a client that gives up does not use them */
 #define CLOSES_PPM     400000u
-/* A request takes a round trip to a follower, one to the leader, and two for its replication. */
-#define REQUEST_ROUNDS 4u
 
 /* Replaces or cancels the client's timer. A crash comes first. */
 static void client_timer(struct octo_world *world, uint32_t number, octo_time_ns time)

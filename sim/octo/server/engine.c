@@ -31,9 +31,7 @@ static void window_fit(struct octo_world *world)
 {
     struct server_engine *const servers = servers_of(world);
     struct octo_config *const config = &replicas_of(world)->config;
-    const uint32_t needed =
-        replicas_window(world, octo_min_u64(servers->options.request_timeout_ms * OCTO_MS,
-                                            config->session_idle_ns));
+    const uint32_t needed = replicas_window(world);
 
     while (config->append_entries_max * config->inflight_max < needed)
         servers->sizes.kernel.append_entries_max = ++config->append_entries_max;
