@@ -155,8 +155,7 @@ static bool healed(struct octo_world *world, octo_node_id id, const struct octo_
 
 /* ---- Backlogs -------------------------------------------------------------------------------- */
 
-/* A leader has to yield after this many election timeouts without progress (kernel/raft/yield.c).
- */
+/* A leader yields after this many election timeouts without progress (kernel/raft/yield.c). */
 #define YIELD_TIMEOUTS 2u
 
 /* Returns the highest index that a majority of the nodes in undisturbed contact with the leader
