@@ -61,6 +61,7 @@ enum { PROGRAMS_NEWEST_RULES = 6 };
     Q(SEEDS_VARY_LESS, 1, 5)              /* in time limits, syncs, and seeds without stops or faults */ \
     Q(STRAYS_ARE_INPUTS, 1, 5)            /* See sim/programs/inputs/strays.c. */ \
     Q(RECOVERY_DEMANDS_LESS, 1, 5)        /* after disk errors, of `ready` after a restart, and by `min-serving` */ \
+    Q(UNDONE_NAMES_STAY, 1, 5)            /* in traces and lines, after a power loss */ \
     Q(LIBRARY_CACHE_MOVES_MAPS, 1, 3)     /* The size of /etc/ld.so.cache decides addresses. */
 /* clang-format on */
 

@@ -146,6 +146,18 @@ class Disks(Case):
                 run = json.loads(self.tool("octo-sim", "--replay", "old.plan", "--json", status=status).stdout)
                 self.assertEqual("cannot lose or damage that change of old" in (run["stale"] or ""), status == 0, run["stale"])
 
+    def test_a_file_whose_rename_was_undone_has_its_old_name_in_the_trace(self):
+        self.scenario(node="if test -e tmp/x; then echo again >tmp/x; else echo new >tmp/x; sync tmp tmp/x; mv tmp/x x; fi"
+                           "; exec sleep 9",
+                      setup="mkdir tmp", time="100ms", check="true", more="faults:\n  power-loss: on\ndisk:\n  file-system: atomic-sectors\n")
+        self.run_seed("--record", "seed.plan")
+        head = (self.folder / "seed.plan").read_text().split("\n\n")[0]
+        for rules, name in (6, "tmp/x"), (5, "x"):
+            (self.folder / "undo.plan").write_text(re.sub(r"(?m)^rules .*", f"rules {rules}", head) +
+                                                   '\n\ncrash by=n1 time=50ms fault=power-loss down=10ms loses="rename tmp/x"\n')
+            self.tool("octo-sim", "--replay", "undo.plan", "--trace", "trace", status=0)
+            self.assertRegex((self.folder / "trace").read_text(), f"(?s)file +truncate {name} size=0 was=4.*write {name} offset=0 length=6")
+
     def rotting(self, kind, profile, node, check):
         self.scenario(setup="yes | head -c 8192 >data", node=node, time="2s",
                       more=f"faults:\n  {kind}: on\ndisk:\n  file-system: {profile}\n", **{"check-node": check})

@@ -11,6 +11,7 @@
 #include "sim/programs/linux/callers.h"
 #include "sim/programs/linux/disk/disk.h"
 #include "sim/programs/tracer/storage.h"
+#include "sim/scenario/quirks.h"
 #include "sim/world/disk.h"
 
 #define SLOW_TIMES 20u
@@ -511,6 +512,15 @@ static void cache_refill(struct inode *inode, uint64_t horizon)
         contents_load(inode);
 }
 
+/* A power loss may have undone the rename that gave a file its name in the trace. */
+static void paths_renew(struct fs *fs)
+{
+    for (struct fs_inode *node = &fs->root; node != NULL; node = node->next) {
+        if (node->entry != NULL && node->links[FS_CACHED] == 1)
+            (void)simfs_path_text(node->entry->directory, node->entry->name, node->path);
+    }
+}
+
 void disks_lose(struct disk *const *disks, uint32_t count)
 {
     struct fs_volume *volumes[DISKS_MAX] = {NULL};
@@ -522,6 +532,8 @@ void disks_lose(struct disk *const *disks, uint32_t count)
     simfs_volumes_lose(volumes, count);
     for (uint32_t i = 0; i < count; i++) {
         simfs_repair(&disks[i]->volume.fs);
+        if (!has_quirk(&disks[i]->volume.world->options, QUIRK_UNDONE_NAMES_STAY))
+            paths_renew(&disks[i]->volume.fs);
         inodes_release(disks[i]->computer->model);
         inodes_visit(disks[i], cache_refill, 0);
     }
