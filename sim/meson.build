@@ -65,6 +65,7 @@ sim_sources = elf_sources + files(
   'findings/findings.c',
   'findings/folder.c',
   'findings/list.c',
+  'findings/order.c',
   'findings/page.c',
   'findings/report.c',
   'findings/state.c',

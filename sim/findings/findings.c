@@ -32,15 +32,11 @@
 #define FINISH_PERCENT    20u /* of the time that is left, for the minimizer's last runs */
 #define PUBLISH_NS        (2 * OCTO_SECOND)
 
-#define MIXED_GROUPS 4u
-#define MIXED_PART   (PROGRAMS_GROUP_SEEDS / MIXED_GROUPS)
-#define MIXED_SEEDS  (PROGRAMS_GROUP_SEEDS * MIXED_GROUPS)
-
 static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
 static volatile sig_atomic_t interruption;
 
 /* A worker takes the seeds of one group, because they share their start. Seats, the loop and the
- * list count the seeds by their places, which seed_at maps. */
+ * list count the seeds by their places, which order_seed maps. */
 struct seat {
     struct task task; /* Its kind is 0 while the worker is idle. */
     struct steering steering;
@@ -211,51 +207,6 @@ static bool recording_choose(struct loop *loop, struct task *task)
     return false;
 }
 
-/* A group has one file system and one value of each variable, and a costly server may get no more
- * runs. So a new search begins with a part of each of its first groups. Those parts have all
- * strategies in their usual order. */
-static uint64_t seed_at(const struct defect_list *list, uint64_t place)
-{
-    const uint64_t at = place - list->first_seed, rest = PROGRAMS_GROUP_SEEDS - MIXED_PART;
-
-    if (at >= list->mixed)
-        return place;
-    if (at < PROGRAMS_GROUP_SEEDS)
-        return place + at / MIXED_PART * PROGRAMS_GROUP_SEEDS;
-    const uint64_t group = (at - PROGRAMS_GROUP_SEEDS) / rest;
-    const uint64_t nth = (at - PROGRAMS_GROUP_SEEDS) % rest;
-    return list->first_seed + group * PROGRAMS_GROUP_SEEDS + nth +
-           (nth >= group * MIXED_PART ? MIXED_PART : 0);
-}
-
-static uint64_t group_at(const struct defect_list *list, uint64_t place)
-{
-    return programs_start_group(seed_at(list, place));
-}
-
-/* Sets the first place of this command. Seeds that were given are run again once an earlier command
- * has passed their end. A range that lacks some of the mixed seeds is searched in ascending order.
- */
-static void order_begin(struct defect_list *list, struct sim_arguments *arguments)
-{
-    const bool may_mix =
-        arguments->last - arguments->first >= MIXED_SEEDS - 1 && !sim_runs_test(arguments);
-
-    if (list->mixed != MIXED_SEEDS || list->next_seed - list->first_seed >= MIXED_SEEDS) {
-        list->mixed = 0;
-    } else if (!may_mix || arguments->first != list->first_seed) {
-        list->next_seed = octo_min_u64(list->next_seed, list->first_seed + MIXED_PART);
-        list->mixed = 0;
-    }
-    if (arguments->first < list->first_seed || arguments->first > list->next_seed ||
-        list->runs == 0) {
-        list->first_seed = list->next_seed = arguments->first;
-        list->mixed = may_mix ? MIXED_SEEDS : 0;
-    } else if (list->next_seed <= arguments->last) {
-        arguments->first = list->next_seed;
-    }
-}
-
 static bool seed_choose(struct loop *loop, struct seat *seat)
 {
     struct defect_list *const list = &loop->findings.list;
@@ -268,14 +219,14 @@ static bool seed_choose(struct loop *loop, struct seat *seat)
     for (; loop->seeds_left > 0 &&
            (seat->seeds_left == 0 ||
             (loop->next_seed == seat->next_seed + seat->seeds_left &&
-             group_at(list, loop->next_seed) == group_at(list, seat->next_seed)));
+             order_group(list, loop->next_seed) == order_group(list, seat->next_seed)));
          loop->seeds_left--, loop->next_seed++)
         seat->seeds_left++;
     for (uint32_t i = 0; owner->seeds_left == 0; i++)
         owner = &loop->seats[i];
     owner->seeds_left--;
     seat->place = owner->next_seed++;
-    seat->task = (struct task){TASK_SEED, seat->task.worker, .seed = seed_at(list, seat->place)};
+    seat->task = (struct task){TASK_SEED, seat->task.worker, .seed = order_seed(list, seat->place)};
     seat->steering = list_steer(list, seat->task.seed);
     list_omission(list, seat->steering, &seat->task.omission);
     return true;

@@ -76,7 +76,7 @@ struct defect {
 struct defect_list {
     char scenario[OCTO_SIGNATURE_BYTES]; /* tells this test from others */
     uint64_t first_seed, next_seed;      /* These have been searched, */
-    uint64_t mixed;                      /* so many first ones in another order (findings.c). */
+    uint64_t mixed;                      /* so many first ones in another order (order.c). */
     uint64_t runs, undecided;            /* of all commands */
     struct defect **defects;             /* by number */
     size_t count;

@@ -46,6 +46,16 @@ void entries_progress_take(struct findings *findings, const struct task *task);
 /* entries_publish saves and shows what has changed. With `all`, it saves even if nothing has. */
 void entries_publish(struct findings *findings, bool all);
 
+/* ---- order.c --------------------------------------------------------------------------------- */
+
+/* order_begin makes arguments->first the first place of this command in the order of seeds. Seeds
+ * that were given are run again once an earlier command has passed their end. */
+void order_begin(struct defect_list *list, struct sim_arguments *arguments);
+
+/* order_seed returns the seed at a place, and order_group the group whose start it shares. */
+uint64_t order_seed(const struct defect_list *list, uint64_t place);
+uint64_t order_group(const struct defect_list *list, uint64_t place);
+
 /* ---- report.c and page.c --------------------------------------------------------------------- */
 
 /* The words about a defect that all reports share. Each is "" if there is nothing to say. */
