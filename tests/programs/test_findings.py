@@ -152,12 +152,14 @@ class Folders(Findings):
         self.assertEqual([line for line in report.splitlines() if "<script>" in line and line[:4] != "    "], [])
 
     def test_it_continues_after_a_signal(self):
-        self.system("unsynced")
+        self.system()
+        self.find("1..1", status=0)  # After so short a range, the seeds come in ascending order.
+        self.mistakes("unsynced")
         words = ["test.yaml", "--findings", "found", "--for", "1h"]
-        state, last = self.folder / "found/state.txt", 0
+        state, last = self.folder / "found/state.txt", 2
         for number in signal.SIGKILL, signal.SIGINT:
             search = self.spawn(TOOLS / "octo-sim", *words, "--jobs", 2, "--json")
-            runs = lambda: int(re.search(r"(?m)^runs (\d+)", state.read_text())[1]) if state.exists() else 0  # noqa: E731
+            runs = lambda: int(re.search(r"(?m)^runs (\d+)", state.read_text())[1])  # noqa: E731
             before = runs()
             wait_for(lambda: runs() > before and list(self.folder.glob("found/*/failure.plan")), "a plan")
             self.assertIn("in use", self.refusal(*words))
@@ -167,9 +169,7 @@ class Folders(Findings):
             if number == signal.SIGINT:
                 summary = json.loads(output)
                 self.assertTrue(summary["interrupted"])
-                early = [seed for group in range(4) for seed in range(20 * group + 1, 20 * group + 5)]
-                order = early + [seed for seed in range(1, last + 99) if seed not in early]
-                self.assertIn(summary["first"], order[last - 1:])
+                self.assertEqual(summary["first"], last)
             last = int(re.search(r"next-seed (\d+)", state.read_text())[1])
             self.tool("octo-sim", next(self.folder.glob("found/[0-9]*/failure.plan")), status=1)
         self.assertEqual([one["stage"] for one in self.entries(self.find(f"{last}..{last}"), "unsynced")], ["minimized"])
