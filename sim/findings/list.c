@@ -386,6 +386,9 @@ struct steering list_steer(const struct defect_list *list, uint64_t seed)
         else
             steering.classes |= classes;
     }
+    /* The last restart follows all other checks, so a seed gains nothing from having none. */
+    if ((steering.classes & FAULT_SET_LAST) == FAULT_SET_LAST)
+        steering.classes &= ~FAULT_SET(LAST_KILL);
     return steering;
 }
 

@@ -211,6 +211,27 @@ Test(causes, a_need_of_many_defects_is_left_out_no_more_often)
     list_free(&list);
 }
 
+Test(causes, a_seed_without_restarts_keeps_the_last_one)
+{
+    struct defect_list list = {.count = 0};
+    const fault_set stops = FAULT_SET(KILL) | FAULT_SET(POWER_LOSS) | FAULT_SET(SIGTERM);
+    uint32_t without_stops = 0;
+
+    (void)defect_add(&list, FAULT_SET(KILL));
+    (void)defect_add(&list, FAULT_SET(SIGTERM));
+    for (uint64_t seed = 1; seed <= 1000; seed++) {
+        const fault_set classes = list_steer(&list, seed).classes;
+        const fault_set last = FAULT_SET_LAST & ~classes;
+        without_stops += (classes & stops) == stops;
+        if ((classes & stops) == stops)
+            cr_assert_eq(last, FAULT_SET(LAST_KILL));
+        else if ((classes & FAULT_SET(KILL)) != 0)
+            cr_assert_eq(last, FAULT_SET(LAST_SIGTERM));
+    }
+    cr_assert(without_stops > 500, "%u", without_stops);
+    list_free(&list);
+}
+
 Test(causes, the_list_says_which_losses_are_left_out)
 {
     struct defect_list list = {.count = 0};

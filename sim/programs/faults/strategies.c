@@ -169,16 +169,20 @@ static void long_outage_draw(struct octo_world *world, const struct strategy *ro
                              octo_range(swarm_bits(world, ITEM_LONG_OUTAGE, 0), most - least + 1);
 }
 
+/* In a seed that leaves out the kills, the exits after errors take their place. Only chances may
+ * depend on that, because its recording replays without the omission. */
 static void errors_draw(struct octo_world *world)
 {
     struct policies *const policies = run_of(world)->policies;
+    const bool has_many =
+        kind_of_run(world)->tests_storage || world_leaves_out(world, FAULT_CLASS_KILL);
 
     if (has_quirk(&world->options, QUIRK_ERRORS_ARE_NOT_AIMED))
         return;
     policies->error_selection = swarm_bits(world, ITEM_ERRORS, 0);
     policies->error_ppm =
         (150000 + (uint32_t)octo_range(octo_mix(policies->error_selection), 450000)) /
-        (kind_of_run(world)->tests_storage ? 1 : SERVER_ERRORS);
+        (has_many ? 1 : SERVER_ERRORS);
 }
 
 /* Says whether episodes aim operations too. If the mix leaves the kinds to the seed, they then get
