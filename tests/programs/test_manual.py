@@ -30,13 +30,13 @@ class Manual(Case):
     def test_the_search_of_the_readme_lists_its_defects(self):
         sample = README.read_text().split("test_manual.py -->\n```console\n")[1].split("```")[0]
         *setup, search = re.findall(r"(?m)^\$ (.*?)(?: +#.*)?$", sample)
-        # The host's Python decides whether the lost rename first undoes an add or a remove, and so its title.
-        causes = re.search(r"(?s)\n  1  (.*?)  .*\n  2  .*needs a power loss \((.*?)\)", sample).groups()
+        entries = re.compile(r"(?m)^  \d  (.*?)  .*\n +needs (.*)")
+        self.assertEqual(len(entries.findall(sample)), 2)
         self.shell("\n".join(setup))
         self.folder /= "demo"
         listed = self.tool(*search.split(), "--jobs", 1, status=1).stdout.split("(findings/index.html)")[-1]
-        for cause in causes:
-            self.assertIn(cause, listed)
+        for entry in entries.findall(sample):
+            self.assertIn(entry, entries.findall(listed))
 
     def test_the_script_for_git_bisect_finds_the_commit_and_skips_one_that_does_not_build(self):
         script = FAILURES.read_text().split("### With `git bisect`")[1].split("```sh\n")[1].split("```")[0]
