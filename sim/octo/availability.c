@@ -206,7 +206,8 @@ static octo_time_ns backlog_ns(const struct octo_world *world, octo_node_id lead
                                            YIELD_TIMEOUTS * config->election_timeout_ns);
     /* The followers that it reaches may be as late. */
     const octo_time_ns round = replicas_round_ns(world) + ROUND_MESSAGES * late;
-    uint64_t rounds = late != 0 && (REQUEST_ROUNDS + usual / window) * round > patience_ns(world);
+    uint64_t rounds = late != 0 && leading->commit < leading->last &&
+                      (REQUEST_ROUNDS + usual / window) * round > patience_ns(world);
 
     if (last >= leading->base + usual + window) {
         const octo_index sent =
