@@ -169,6 +169,15 @@ class Recovery(Evidence):
                       invoke="exec python3 -S $OCTO_FILES/adapter.py n3",
                       more="actions:\n  leave: {run: 'true', after: stop}\nsteps:\n  - at 500ms run leave on n2\n")
         self.ends(self.run_seed(), "ok")
+        # A spare that has joined counts, and an excuse for the stated number is reported.
+        keys = {"workload": "set", "clients": 1, "load": "5/s", "recovery": "3s", "client-nodes": "any"}
+        self.scenario(nodes=4, spares=1, invoke="exec python3 -S $OCTO_FILES/adapter.py n4", **keys, **{"min-serving": 4},
+                      more="actions:\n  join: {run: 'true', before: start}\nsteps:\n  - at 500ms run join on n4\n")
+        self.assertIn("3 of 4, without n4", self.run_seed()["why"])
+        self.scenario(nodes=3, setup="echo data >file", invoke="exec python3 -S $OCTO_FILES/adapter.py n2 n3", **keys,
+                      **{"min-serving": 2}, more="steps:\n  - at 500ms corrupt file of n3\n")
+        run = self.run_seed()
+        self.assertEqual((run["verdict"], run["excused_cases"]), ("ok", {"damaged nodes that do not serve": 1}))
 
     def test_only_the_damaged_or_removed_node_is_excused(self):
         setup = "echo data > file"

@@ -169,14 +169,13 @@ static uint32_t nodes_expected(const struct octo_world *world)
 /* Any excused node may have been one of the stated number. The places of spares are not. */
 static uint64_t stated_count(const struct octo_world *world, uint32_t serving)
 {
-    const uint32_t all = programs_serving(&world->options),
-                   spares = host_count(all & programs_spares(&world->options));
-    const uint64_t stated =
-        octo_min_u64(run_of(world)->programs->min_serving + spares, host_count(all));
+    const uint32_t all = programs_serving(&world->options);
+    const uint32_t spares = host_count(all & programs_spares(&world->options));
+    const uint32_t excused = host_count(all & nodes_excused(world) & ~serving);
+    const uint64_t stated = run_of(world)->programs->min_serving;
+    const uint64_t lost = octo_max_u64(excused, spares) - spares;
 
-    return stated -
-           octo_min_u64(stated,
-                        octo_max_u64(host_count(all & nodes_excused(world) & ~serving), spares));
+    return octo_min_u64(stated - octo_min_u64(stated, lost), host_count(all) - excused);
 }
 
 uint32_t census_required(const struct octo_world *world, uint32_t serving)
@@ -194,7 +193,11 @@ uint32_t census_required(const struct octo_world *world, uint32_t serving)
 bool census_suffices(struct octo_world *world, uint32_t serving, char lack[OCTO_WHY_BYTES])
 {
     struct programs_run *const run = run_of(world);
-    const uint32_t gone = run->census->before & ~serving, excused = nodes_excused(world);
+    const bool is_short =
+        census_is_stated(world) && host_count(serving) < run->programs->min_serving;
+    const uint32_t excused = nodes_excused(world);
+    const uint32_t gone =
+        (run->census->before | (is_short ? nodes_expected(world) & excused : 0)) & ~serving;
     const uint32_t required = census_required(world, serving);
     const bool suffices = host_count(serving) >= required;
     size_t size = (size_t)snprintf(
@@ -206,7 +209,7 @@ bool census_suffices(struct octo_world *world, uint32_t serving, char lack[OCTO_
          rest != 0 && size < OCTO_WHY_BYTES; rest &= rest - 1)
         size += (size_t)snprintf(lack + size, OCTO_WHY_BYTES - size, " %s",
                                  linux_name(run->model, nodes_nth(rest, 0)));
-    if (!suffices || host_count(serving) >= host_count(run->census->before))
+    if (!suffices || (!is_short && host_count(serving) >= host_count(run->census->before)))
         return suffices;
     for (uint32_t rest = gone & roles_in_service(world) & ~run->census->excused; rest != 0;
          rest &= rest - 1) {
