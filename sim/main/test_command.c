@@ -17,6 +17,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -202,13 +203,18 @@ static bool is_temporary(const char *program)
     return strstr(program, "/go-build") != NULL || strstr(program, "/rustdoctest") != NULL;
 }
 
+static bool is_of_cargo(const char *program)
+{
+    return fnmatch(CARGO_BINARY, program, FNM_EXTMATCH) == 0;
+}
+
 enum test_runner test_runner_of(char *const *words, char *const *variables)
 {
     if (test_flag_find(words, "-" GO_MARK) != 0)
         return RUNNER_GO;
     for (; variables != NULL && *variables != NULL; variables++) {
         if (strncmp(*variables, "CARGO_MANIFEST_DIR=", strlen("CARGO_MANIFEST_DIR=")) == 0 &&
-            (strstr(words[0], "/deps/") != NULL || strcmp(file_name(words[0]), "rust_out") == 0))
+            (is_of_cargo(words[0]) || strcmp(file_name(words[0]), "rust_out") == 0))
             return RUNNER_CARGO;
     }
     return RUNNER_NONE;
@@ -275,7 +281,7 @@ static char *scenario_text(const struct draft *draft, const char *program)
     octo_assert(out != NULL);
     slug_make(file_name(words[0]), name, sizeof name);
     char *const dash = strrchr(name, '-');
-    if (dash != NULL && strstr(words[0], "/deps/") != NULL)
+    if (dash != NULL && is_of_cargo(words[0]))
         *dash = '\0';
     fprintf(out, "name: '%s'\nsummary: an existing test\nprograms:\n  test:\n",
             name[0] != '\0' ? name : "test");

@@ -81,7 +81,7 @@ bool test_word_silences(char *const *words, size_t index)
     static const struct {
         const char *program, *flags, *flag, *value;
     } quiet[] = {
-        {"*/deps/*", "@(-q|--quiet|--format=terse)", "--format", "terse"},
+        {CARGO_BINARY, "@(-q|--quiet|--format=terse)", "--format", "terse"},
         {"?(*/)ctest", "@(-Q|--quiet)", "", ""},
         {"?(*/)@(pytest|python*)", "--no-summary", "", ""},
         {"?(*/)@(npx|jest|vitest)", "@(--verbose=false|--reporter=dot)", "--reporter", "dot"},

@@ -9,6 +9,10 @@
 
 #define GO_MARK "test.paniconexit0" /* Every test binary of Go has this flag. */
 
+/* The path of a test binary of Cargo, as a pattern for FNM_EXTMATCH. Its folder is deps
+ * or, as in Cargo 1.100, build/PACKAGE/HASH/out. */
+#define CARGO_BINARY "*/@(deps|build/*/+([0-9a-f])/out)/*"
+
 /* test_flag_find returns the place of a flag, with or without a value, or 0. test_tool_find returns
  * that of the word that names a tool, as a program or as Python's module; or -1. */
 size_t test_flag_find(char *const *words, const char *flag);

@@ -618,8 +618,10 @@ class Existing(Case):
                     self.assertEqual(self.answer(), answer)
 
     def test_quiet_flags_are_left_out(self):
-        (self.folder / "deps").mkdir()
+        for folder in "deps", "build/a/1f/out", "build/out":
+            (self.folder / folder).mkdir(parents=True)
         for name, given, passed in (("deps/a-1f", "b --quiet", "b"), ("deps/a-1f", "--format terse terse", "terse"),
+                                    ("build/a/1f/out/a-1f", "b --quiet", "b"), ("build/out/a-1f", "-q", "-q"),
                                     ("deps/a-1f", "--list --format terse", "--list --format terse"), ("ctest", "-Q -j2", "-j2"),
                                     ("a", "-q --gtest_brief=1", "-q"), ("pytest", "--no-summary", "-rfEp"),
                                     ("vitest", "--reporter dot", "--reporter=verbose"), ("jest", "--verbose=false", "--verbose")):

@@ -20,7 +20,7 @@ CARGO_RUNNER = "CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_RUNNER"
 SECONDS = 1200
 
 GO = {
-    "go.mod": "module example.com/shop\n\ngo 1.18\n",
+    "go.mod": "module example.com/shop\n\ngo 1.27\n",
     "other/other_test.go": 'package other\n\nimport "testing"\n\nfunc TestOther(t *testing.T) {}\n',
     "other/stock/stock_test.go": 'package stock\n\nimport "testing"\n\nfunc TestNamesake(t *testing.T) {}\n',
     "stock/stock.go": """package stock
@@ -44,7 +44,7 @@ import "testing"
 
 func TestSell(t *testing.T) {
 	s, done := &Stock{left: 2}, make(chan bool)
-	for i := 0; i < 2; i++ {
+	for range 2 {
 		go func() { s.Sell(); done <- true }()
 	}
 	<-done
@@ -57,10 +57,11 @@ func TestSell(t *testing.T) {
 func TestNothing(t *testing.T) {}
 """}
 
-PACKAGE = '[package]\nname = "{}"\nversion = "0.1.0"\nedition = "2021"\n[features]\nshop = []\n[lib]\ndoctest = false\n'
+PACKAGE = ('[package]\nname = "{}"\nversion = "0.1.0"\nedition = "2024"\nrust-version = "1.100"\n'
+           '[features]\nshop = []\n[lib]\ndoctest = false\n')
 CARGO = {
     ".gitignore": "target\n",
-    "Cargo.toml": '[workspace]\nmembers = ["other", "stock"]\nresolver = "2"\n',
+    "Cargo.toml": '[workspace]\nmembers = ["other", "stock"]\nresolver = "3"\n',
     "other/Cargo.toml": PACKAGE.format("other"),
     "other/src/lib.rs": "#[test]\nfn other() {}\n",
     "stock/Cargo.toml": PACKAGE.format("stock"),
@@ -99,7 +100,7 @@ def holds():
     "test_lease.py": "import lease\n\n\ndef test_holds():\n    assert lease.holds()\n"}
 
 JEST = {
-    "package.json": '{"jest": {"transform": {}}}\n',
+    "package.json": '{"engines": {"node": ">=26"}, "jest": {"transform": {}}}\n',
     "lease.js": """module.exports = async () => {
   for (let i = 0, granted = Date.now(); i < 40; i++, granted = Date.now()) {
     await new Promise(wake => setTimeout(wake, 10));
@@ -112,7 +113,7 @@ JEST = {
 
 CTEST = {
     ".gitignore": "build\n",
-    "CMakeLists.txt": "cmake_minimum_required(VERSION 3.20)\nproject(shop C)\nenable_testing()\n"
+    "CMakeLists.txt": "cmake_minimum_required(VERSION 4.4)\nproject(shop C)\nenable_testing()\n"
                       "add_executable(stock stock.c)\ntarget_link_libraries(stock pthread)\nadd_test(sells stock)\n",
     "stock.c": """#include <pthread.h>
 #include <stdatomic.h>
