@@ -1,4 +1,4 @@
-/* This reads the stacks of CPython 3.9 to 3.14, in its usual build with the global lock.
+/* This reads the stacks of CPython 3.9 to 3.15, in its usual build with the global lock.
  *
  * The runtime has a list of interpreters, each of those a list of threads, and each thread a list
  * of frames. A task of asyncio, or of any other event loop, is a chain of suspended coroutines: the
@@ -18,7 +18,6 @@
 #define COLLECTOR_SEARCH 12288u /* An interpreter has the collector's lists within these bytes. */
 #define POINTER_TAG_BITS 3u
 #define OWNED_BY_C       3u /* A frame with this owner or a higher one only marks a call from C. */
-#define STATE_AWAITS     0xff /* -1 */
 
 /* These offsets are the same in all versions. */
 enum {
@@ -28,16 +27,15 @@ enum {
     BYTES_DATA = 32,
     STRING_STATE = 32,
     WRAPPED = 16, /* the coroutine or generator within what its __await__ or asend returns */
-    INTERPRETER_NEXT = 0,
     THREAD_NEXT = 8,
     LINK_PREVIOUS = 8, /* An object of the collector follows its two links. */
     LINK_BYTES = 16,
 };
 
-/* The others are from the headers of each version. From 3.13 on, the first two may change in any
+/* The others are from the headers of each version. From 3.13 on, the first three may change in any
  * release, so the runtime has them in its table for debuggers. */
 struct layout {
-    uint8_t interpreters, threads;
+    uint8_t interpreters, interpreter_next, threads;
     uint8_t thread_self, thread_frame, c_frame_frame;
     uint8_t frame_previous, frame_code, frame_position, frame_owner, frame_top, frame_values;
     uint8_t code_first_line, code_file, code_name, code_lines, code_instructions;
@@ -47,13 +45,14 @@ struct layout {
 
 /* clang-format off */
 static const struct layout layouts[PYTHON_LAST - PYTHON_FIRST + 1] = {
-    /*          runtime  thread      frame                     code                     coroutine */
-    /* 3.9 */  {32,  8,  176, 24, 0, 24, 32, 104,  0, 72, 64,  40, 104, 112, 120,   0,  16,   0, 48, 72},
-    /* 3.10 */ {32,  8,  176, 24, 0, 24, 32,  96,  0, 80, 64,  40, 104, 112, 120,   0,  16, 108, 48, 72},
-    /* 3.11 */ {40, 16,  152, 56, 8, 48, 32,  56, 69, 64, 72,  72, 112, 128, 136, 184,  80,  75, 48, 72},
-    /* 3.12 */ {40, 72,  136, 56, 0,  8,  0,  56, 70, 64, 72,  68, 112, 128, 136, 192,  72,  67, 40, 56},
-    /* 3.13 */ {40, 72,  152, 72, 0,  8,  0,  56, 70, 64, 72,  68, 112, 128, 136, 200,  72,  67, 40, 56},
-    /* 3.14 */ {40, 72,  152, 72, 0,  8,  0,  56, 74, 64, 80,  68, 112, 128, 136, 208,  72,  67, 40, 56},
+    /*          runtime      thread      frame                     code                     coroutine */
+    /* 3.9 */  {32,  0,  8,  176, 24, 0, 24, 32, 104,  0, 72, 64,  40, 104, 112, 120,   0,  16,   0, 48, 72},
+    /* 3.10 */ {32,  0,  8,  176, 24, 0, 24, 32,  96,  0, 80, 64,  40, 104, 112, 120,   0,  16, 108, 48, 72},
+    /* 3.11 */ {40,  0, 16,  152, 56, 8, 48, 32,  56, 69, 64, 72,  72, 112, 128, 136, 184,  80,  75, 48, 72},
+    /* 3.12 */ {40,  0, 72,  136, 56, 0,  8,  0,  56, 70, 64, 72,  68, 112, 128, 136, 192,  72,  67, 40, 56},
+    /* 3.13 */ {40, 64, 72,  152, 72, 0,  8,  0,  56, 70, 64, 72,  68, 112, 128, 136, 200,  72,  67, 40, 56},
+    /* 3.14 */ {40, 64, 72,  152, 72, 0,  8,  0,  56, 74, 64, 80,  68, 112, 128, 136, 208,  72,  67, 40, 56},
+    /* 3.15 */ {40, 64, 72,  176, 72, 0,  8,  0,  56, 74, 64, 80,  68, 112, 128, 136, 208,  72,  67, 40, 56},
 };
 /* clang-format on */
 
@@ -238,13 +237,14 @@ static uint64_t suspended_frame(const struct python *python, uint64_t coroutine)
     const uint64_t frame = is_inside ? coroutine + at->coroutine_frame
                                      : guest_word(python->guest, coroutine + at->coroutine_frame);
     const uint64_t state = (is_inside ? coroutine : frame) + at->coroutine_state;
+    const uint64_t awaits = python->minor >= 15 ? 2 : 0xff; /* FRAME_SUSPENDED_YIELD_FROM */
 
     if (python->minor == 9)
         return guest_word(python->guest, frame + at->frame_top) != 0 &&
                        int_read(python, frame + at->frame_position) >= 0
                    ? frame
                    : 0;
-    return guest_number(python->guest, state, 1) == STATE_AWAITS ? frame : 0;
+    return guest_number(python->guest, state, 1) == awaits ? frame : 0;
 }
 
 /* Returns the coroutine or generator that a frame awaits, or 0 for anything else, as a future. */
@@ -257,7 +257,8 @@ static uint64_t awaited_find(const struct python *python, uint64_t frame)
     const uint64_t top = python->minor == 9 || python->minor >= 14
                              ? guest_word(python->guest, frame + at->frame_top)
                              : values + 8 * (uint64_t)int_read(python, frame + at->frame_top);
-    const uint64_t object = pointer_read(python, top - 8);
+    /* From 3.15 on, an index lies above it, which only a sequence uses. */
+    const uint64_t object = pointer_read(python, top - (python->minor >= 15 ? 16 : 8));
 
     if (type_is(python, object, "coroutine") || type_is(python, object, "generator"))
         return object;
@@ -352,17 +353,21 @@ static void tasks_visit(struct python *python, uint64_t interpreter)
     free(all);
 }
 
+static uint64_t offset_find(const struct python *python, uint64_t runtime, uint8_t listed)
+{
+    return python->minor >= 13 ? guest_word(python->guest, runtime + listed) : listed;
+}
+
 bool python_read(struct guest *guest, uint64_t runtime, uint32_t minor)
 {
     if (minor < PYTHON_FIRST || minor > PYTHON_LAST)
         return false;
     const struct layout *const at = &layouts[minor - PYTHON_FIRST];
     struct python python = {.guest = guest, .minor = minor, .at = at};
-    const bool is_indirect = minor >= 13;
-    const uint64_t threads = is_indirect ? guest_word(guest, runtime + at->threads) : at->threads;
+    const uint64_t threads = offset_find(&python, runtime, at->threads);
+    const uint64_t next = offset_find(&python, runtime, at->interpreter_next);
     uint64_t interpreter =
-        guest_word(guest, runtime + (is_indirect ? guest_word(guest, runtime + at->interpreters)
-                                                 : at->interpreters));
+        guest_word(guest, runtime + offset_find(&python, runtime, at->interpreters));
 
     for (uint32_t i = 0; interpreter != 0 && i < INTERPRETERS_MAX; i++) {
         uint64_t state = guest_word(guest, interpreter + threads);
@@ -372,7 +377,7 @@ bool python_read(struct guest *guest, uint64_t runtime, uint32_t minor)
         }
         if (!guest->skips_tasks)
             tasks_visit(&python, interpreter);
-        interpreter = guest_word(guest, interpreter + INTERPRETER_NEXT);
+        interpreter = guest_word(guest, interpreter + next);
     }
     return python.is_understood;
 }

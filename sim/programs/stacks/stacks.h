@@ -64,7 +64,7 @@ struct source_frame *stack_push(struct source_stack *stack);
 /* ---- python.c, go.c -------------------------------------------------------------------------- */
 
 #define PYTHON_FIRST 9u
-#define PYTHON_LAST  14u
+#define PYTHON_LAST  15u
 
 /* python_read visits the threads and then the suspended tasks of Python 3.`minor`, given the
  * address of _PyRuntime. False: that version is unknown, or its memory is not as expected. */

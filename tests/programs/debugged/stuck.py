@@ -60,4 +60,7 @@ pool.submit(int).result()
 for target in work, work, work, réceive:
     threading.Thread(target=target).start()
 unused = never_started()
+with contextlib.suppress(ImportError):
+    from concurrent import interpreters
+    other = interpreters.create()  # It precedes the main one in the runtime's list.
 asyncio.run(main())

@@ -87,7 +87,7 @@ static enum language python_visit(const struct process *process, struct guest *g
         !is_free_threaded)
         return LANGUAGE_NATIVE; /* It embeds a Python that runs no code now. */
     (void)snprintf(note, LINUX_NOTE_BYTES,
-                   "Octo finds no frames of this Python; it reads 3.9 to 3.14, unless they are "
+                   "Octo finds no frames of this Python; it reads 3.9 to 3.15, unless they are "
                    "free-threaded");
     return LANGUAGE_UNREAD;
 }
