@@ -17,12 +17,10 @@ static const char system_libraries[] =
     " libresolv librt libselinux libstdc++ libtinfo libtsan libubsan libutil ";
 
 static const char go_packages[] =
-    " archive bufio bytes cmp compress container context crypto database debug embed encoding "
-    "errors"
-    " expvar flag fmt go hash html image index internal io iter log maps math mime net os path "
-    "plugin"
-    " reflect regexp runtime slices sort strconv strings sync syscall testing text time unicode"
-    " unique vendor weak ";
+    " archive bufio bytes cmp compress container context crypto database debug embed encoding"
+    " errors expvar flag fmt go hash html image index internal io iter log maps math mime net os"
+    " path plugin reflect regexp runtime simd slices sort strconv strings sync syscall testing text"
+    " time unicode unique uuid vendor weak ";
 
 /* These are of C++ and Rust, with the crates that print Rust's backtraces. */
 static const char namespaces[] =

@@ -17,7 +17,8 @@
 #define MAGIC_1_18 0x08010000fffffff0ull
 #define MAGIC_1_20 0x08010000fffffff1ull
 
-/* These index the words of runtime.moduledata. Go 1.20 has added two before the last. */
+/* These index the words of runtime.moduledata. Go 1.20 has added two before
+ * MODULE_FUNCTION_DATA, and Go 1.27 three more. */
 enum {
     MODULE_HEADER = 0,
     MODULE_NAMES = 1,
@@ -33,7 +34,7 @@ enum {
     MODULE_BSS = 28,
     MODULE_BSS_END = 29,
     MODULE_FUNCTION_DATA = 38,
-    MODULE_WORDS = 41,
+    MODULE_WORDS = 44,
 };
 
 /* These are offsets in the record of a function. The record is followed by 32-bit offsets: of
@@ -55,7 +56,8 @@ struct layout {
 };
 
 static const struct layout layout_1_18 = {MODULE_FUNCTION_DATA, 40, 20, 12, 16},
-                           layout_1_20 = {MODULE_FUNCTION_DATA + 2, 44, 16, 4, 8};
+                           layout_1_20 = {MODULE_FUNCTION_DATA + 2, 44, 16, 4, 8},
+                           layout_1_27 = {MODULE_FUNCTION_DATA + 5, 44, 16, 4, 8};
 
 struct go {
     struct guest *guest;
@@ -166,8 +168,8 @@ static bool is_standard(const char *function)
     static const char packages[] =
         " archive bufio bytes cmp compress container context crypto database debug embed encoding"
         " errors expvar flag fmt go hash html image index internal io iter log maps math mime net"
-        " os path plugin reflect regexp runtime slices sort strconv strings sync syscall testing"
-        " text time unicode unique vendor weak ";
+        " os path plugin reflect regexp runtime simd slices sort strconv strings sync syscall"
+        " testing text time unicode unique uuid vendor weak ";
     const bool has_path = function[strcspn(function, "/[(")] == '/';
     char first[24];
 
@@ -233,6 +235,7 @@ static void unwind(struct go *go, uint64_t address, uint64_t stack, bool returns
 enum { G_LOW = 0, G_HIGH = 1, G_C_GUARD = 3, G_STACK = 7, G_ADDRESS = 8 };
 enum { G_FIRST_TOP = 13, G_LAST_TOP = 18, G_TOP_BYTES = 64 };
 enum { G_RUNNABLE = 1, G_RUNNING = 2, G_IN_CALL = 3, G_WAITING = 4, G_PREEMPTED = 9 };
+enum { G_LEAKED = 10 }; /* It waits, and a profile has found that nothing can wake it. */
 #define G_STATUS_MASK 0xfffu
 
 static uint64_t member_read(const struct go *go, uint64_t record, uint32_t word)
@@ -281,12 +284,13 @@ static void goroutine_visit(struct go *go, uint64_t goroutine)
     const uint64_t low = member_read(go, goroutine, G_LOW),
                    high = member_read(go, goroutine, G_HIGH);
     const bool is_on_thread = status == G_RUNNING || status == G_IN_CALL;
+    const bool waits = status == G_WAITING || status == G_LEAKED;
 
-    if (!is_on_thread && status != G_RUNNABLE && status != G_WAITING && status != G_PREEMPTED)
+    if (!is_on_thread && !waits && status != G_RUNNABLE && status != G_PREEMPTED)
         return;
     go->stack.owner = OWNER_GOROUTINE;
     go->stack.id = member_read(go, goroutine, go->status_word + 1);
-    go->stack.is_parked = status == G_WAITING || status == G_IN_CALL;
+    go->stack.is_parked = waits || status == G_IN_CALL;
     go->stack.is_cut = false;
     go->stack.count = 0;
     go->stack.thread = 0;
@@ -305,14 +309,24 @@ static void goroutine_visit(struct go *go, uint64_t goroutine)
         guest->visit(guest->context, &go->stack);
 }
 
+/* Go 1.27 has the magic number of 1.20. Where it has the address of the functions' data, earlier
+ * releases have the number of sections of code. */
+static const struct layout *layout_find(const struct go *go)
+{
+    const uint64_t magic = guest_word(go->guest, go->module[MODULE_HEADER]);
+
+    if (magic != MAGIC_1_20)
+        return magic == MAGIC_1_18 ? &layout_1_18 : NULL;
+    return go->module[layout_1_27.function_data] >= GUEST_PAGE_BYTES ? &layout_1_27 : &layout_1_20;
+}
+
 bool go_read(struct guest *guest, uint64_t module)
 {
     struct go go = {.guest = guest};
 
     for (uint32_t i = 0; i < MODULE_WORDS; i++)
         go.module[i] = member_read(&go, module, i);
-    const uint64_t magic = guest_word(guest, go.module[MODULE_HEADER]);
-    go.layout = magic == MAGIC_1_18 ? &layout_1_18 : magic == MAGIC_1_20 ? &layout_1_20 : NULL;
+    go.layout = layout_find(&go);
     const uint64_t list = go.layout != NULL ? list_find(&go) : 0;
     if (list == 0)
         return false;

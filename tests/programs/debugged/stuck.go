@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"runtime/pprof"
 	"sync"
 	"time"
 )
@@ -42,7 +43,7 @@ func await(work, quit chan int) {
 func main() {
 	p := &pool{free: make(chan int)}
 	p.taken.Lock()
-	for i := 0; i < 3; i++ {
+	for range 3 {
 		go work(p)
 	}
 	go giveBack(p)
@@ -50,5 +51,8 @@ func main() {
 	go await(make(chan int), make(chan int))
 	pipe, _, _ := os.Pipe()
 	go io.Copy(io.Discard, pipe)
+	time.Sleep(100 * time.Millisecond)
+	// The profile gives another status to the goroutines that nothing can wake.
+	pprof.Lookup("goroutineleak").WriteTo(io.Discard, 0)
 	time.Sleep(time.Hour) // sleep
 }
