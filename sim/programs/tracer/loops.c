@@ -203,6 +203,19 @@ static uint64_t address_of_samples(const struct loop_samples *samples)
     return address;
 }
 
+/* A rare path, such as V8's call for its budget, may leave another value in a register. Real time
+ * decides whether a sample has that path, so only a step that follows a usual turn counts. A sample
+ * with less than two turns cannot show that, and one that begins at a breakpoint need not. */
+static bool follows_usual_turn(const struct loop_samples *samples, const struct sample *sample,
+                               const struct loop_step *step)
+{
+    const uint32_t period = samples->periodic != NULL ? samples->periodic->period : 0;
+
+    if (samples->count < LOOP_SAMPLES || sample->count < 2 * period)
+        return true;
+    return step - sample->steps >= period && (step - period)->address == step->address;
+}
+
 static void registers_describe(const struct loop_samples *samples, struct loop *loop)
 {
     bool first = true;
@@ -211,7 +224,7 @@ static void registers_describe(const struct loop_samples *samples, struct loop *
          sample++) {
         for (const struct loop_step *step = sample->steps; step < sample->steps + sample->count;
              step++) {
-            if (step->address != loop->address)
+            if (step->address != loop->address || !follows_usual_turn(samples, sample, step))
                 continue;
             if (first)
                 memcpy(loop->registers, step->registers, sizeof loop->registers);
