@@ -190,7 +190,7 @@ class Long(Coverage):
     def test_rust(self):
         self.runs()
         for flag in "-O", "-g":
-            self.command("rustc", flag, SOURCES / "journal.rs")
+            self.command("rustc", "--edition=2024", flag, SOURCES / "journal.rs")
             _, summary = self.assert_unchanged()
             self.assert_functions(["journal14journal_append(?:17h.*)?$"], ["repair_all"])
             self.assertIn("journal::repair_all", [part["largest"] for part in summary["unreached"]])

@@ -26,6 +26,11 @@ static const char go_packages[] =
 static const char namespaces[] =
     " std core alloc __gnu_cxx __rustc addr2line adler2 gimli miniz_oxide rustc_demangle ";
 
+/* The crates that Rust's standard library uses are in /rust/deps or, as in Rust 1.100, here. */
+static const char rust_crates[] =
+    "/cargo/registry/+([0-9a-f])/@(addr2line|adler2|cfg-if|getopts|gimli|hashbrown|libc|memchr|"
+    "miniz_oxide|object|rustc-demangle)-[0-9]*";
+
 /* Says whether a list has the start of a text, up to one of the characters of `ends`. */
 static bool is_listed(const char *list, const char *text, const char *ends)
 {
@@ -70,8 +75,8 @@ bool scope_has_source(const char *path, const char *go_runtime)
 {
     if (begins_with(path, "/usr/include/") || begins_with(path, "/usr/lib/gcc/") ||
         begins_with(path, "/rustc/") || begins_with(path, "/rust/deps/") ||
-        strstr(path, "/rustlib/src/") != NULL || strchr(path, '<') != NULL ||
-        strstr(path, "_cgo_") != NULL)
+        matches(rust_crates, path) || strstr(path, "/rustlib/src/") != NULL ||
+        strchr(path, '<') != NULL || strstr(path, "_cgo_") != NULL)
         return false;
     if (go_runtime == NULL || strlen(go_runtime) < strlen(GO_RUNTIME))
         return true;
