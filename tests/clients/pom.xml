@@ -3,6 +3,9 @@
   <groupId>octo</groupId>
   <artifactId>clients</artifactId>
   <version>0</version>
+  <properties>
+    <maven.compiler.release>25</maven.compiler.release>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>redis.clients</groupId>

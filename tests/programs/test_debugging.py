@@ -303,7 +303,7 @@ class Languages(Debugging):
         self.assertNotIn("bgsweep", stacks)
 
     def test_rust(self):
-        self.build("ledger.rs", "rustc", "--edition=2021", "-g")
+        self.build("ledger.rs", "rustc", "--edition=2024", "-g")
         self.assert_forwards()
         self.assert_finds_guilty_line("ledger::LEDGER[8]", first=["set language rust"])
 

@@ -288,7 +288,7 @@ class Published(Threads):
         self.compare(("nats-expiry", "nats-consumer", "etcd"), "./bugs")
 
     def test_rust(self):
-        self.build("rustc", "--edition=2021", "-O", "-Cstrip=symbols", self.source("bugs.rs"))
+        self.build("rustc", "--edition=2024", "-O", "-Cstrip=symbols", self.source("bugs.rs"))
         self.compare(("tikv", "turso"), "./bugs")
 
     def test_java(self):

@@ -1,6 +1,6 @@
 module octo/tests/quic-go
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/flynn/noise v1.1.0
@@ -8,7 +8,7 @@ require (
 )
 
 require (
-	golang.org/x/crypto v0.60.0 // indirect
-	golang.org/x/net v0.64.0 // indirect
-	golang.org/x/sys v0.50.0 // indirect
+	golang.org/x/crypto v0.62.0 // indirect
+	golang.org/x/net v0.65.0 // indirect
+	golang.org/x/sys v0.51.0 // indirect
 )

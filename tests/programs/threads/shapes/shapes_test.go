@@ -12,7 +12,6 @@ import (
 func run(t *testing.T, functions ...func()) {
 	done := make(chan bool, len(functions))
 	for _, function := range functions {
-		function := function
 		go func() { function(); done <- true }()
 	}
 	for range functions {
@@ -127,7 +126,7 @@ func TestLateInALongTest(t *testing.T) {
 	var a, b sync.Mutex
 	work := make(chan int)
 	run(t, func() {
-		for i := 0; i < 2000; i++ {
+		for i := range 2000 {
 			work <- i
 		}
 		a.Lock()
@@ -135,7 +134,7 @@ func TestLateInALongTest(t *testing.T) {
 		b.Unlock()
 		a.Unlock()
 	}, func() {
-		for i := 0; i < 2000; i++ {
+		for range 2000 {
 			<-work
 		}
 		b.Lock()
