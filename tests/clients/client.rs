@@ -44,7 +44,8 @@ fn transact(connection: &mut Connection, disturb: bool) -> RedisResult<bool> {
 fn main() -> RedisResult<()> {
     let arguments: Vec<String> = env::args().skip(1).collect();
     let password = &arguments[1];
-    env::set_var("SSL_CERT_FILE", &arguments[0]);
+    // SAFETY: no other thread exists yet.
+    unsafe { env::set_var("SSL_CERT_FILE", &arguments[0]) };
     let nodes = arguments[2..].iter().map(|port| format!("rediss://:{password}@127.0.0.1:{port}")).collect();
     let master = SentinelNodeConnectionInfo::default()
         .set_tls_mode(TlsMode::Secure)
