@@ -12,15 +12,19 @@
 
 /* A follower waits for up to two election timeouts. It may have to do so twice, because the others
  * refuse their pre-vote if they have heard the leader later than it has, or have a longer log. */
-#define WAIT_TIMEOUTS 2u
-#define WAITS         2u
+#define WAIT_TIMEOUTS   2u
+#define WAITS           2u
 /* A node that is set never to lead stands after it has refused four candidates for their logs. */
-#define BLOCKED_WAITS 4u
+#define BLOCKED_WAITS   4u
 /* An election takes a pre-vote, a vote and a no-op. The client then hears of the leader, opens a
  * session and writes. Each of these is a round trip with two syncs in a row. */
-#define ROUND_TRIPS   7u
-#define SPLIT_TRIPS   2u  /* A split vote costs another pre-vote and vote. */
-#define TERMS_MAX     16u /* Votes are not split this often in a row. */
+#define ROUND_TRIPS     7u
+#define SPLIT_TRIPS     2u  /* A split vote costs another pre-vote and vote. */
+#define TERMS_MAX       16u /* Votes are not split this often in a row. */
+/* After this many campaigns in vain, a node doubles its timeout with each (kernel/raft/election.c).
+ */
+#define USUAL_CAMPAIGNS 3u
+#define DOUBLINGS_MAX   6u
 
 struct strict_clients {
     uint32_t members;  /* The step has yet to ask these nodes. */
@@ -152,9 +156,13 @@ static octo_time_ns failover_due(const struct octo_world *world, struct strict_c
 {
     const uint32_t splits = splits_count(world, state);
     const uint32_t blocked = (state->members & ~machines_may_lead(world)) != 0 ? BLOCKED_WAITS : 0;
-    const octo_time_ns waits =
-        (WAITS + blocked + splits) * WAIT_TIMEOUTS * replicas_of(world)->config.election_timeout_ns;
+    uint64_t count = WAITS + blocked;
 
+    for (uint32_t split = 1; split <= splits; split++)
+        count += UINT64_C(1) << octo_min_u64(split - octo_min_u64(split, USUAL_CAMPAIGNS),
+                                             DOUBLINGS_MAX);
+    const octo_time_ns waits =
+        count * WAIT_TIMEOUTS * replicas_of(world)->config.election_timeout_ns;
     return deadline_of(world, 0, state->killed_at, waits).latest +
            (ROUND_TRIPS + SPLIT_TRIPS * splits) * strict_round_trip_ns(world) + 2 * CLIENT_PAUSE_NS;
 }
