@@ -101,7 +101,7 @@ def runners(scope: Scope) -> None:
     cases, jest = ["CTest", "Go"], RELEASE.folder / "jest"
     if not scope.quick:
         cases += ["Cargo", "Pytest"]
-        cases += ["Jest"] * install(scope, jest, ["npm", "install", "--no-audit", "--prefix", jest, "jest@29.7.0"])
+        cases += ["Jest"] * install(scope, jest, ["npm", "install", "--no-audit", "--prefix", jest, "jest@30.5.2"])
     scope.report.in_parallel(Check(f"runners: {case}", test("runners", case)) for case in cases)
 
 
