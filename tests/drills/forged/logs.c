@@ -57,6 +57,12 @@ static void copy_damage(struct forgery *forgery, struct forged_file *file,
         file->unreadable |= 1u << grain;
     else
         file->size = (uint32_t)octo_min_u64(file->size, record->offset);
+    /* That flip may have undone the one of padding_damage, which has to stay damage. */
+    const struct forged_file *const other = forged_file(
+        forgery, OCTO_FILE_MAIN + OCTO_FILE_RECOVERY - file->name.kind, record->segment);
+    if (way < 4 &&
+        memcmp(file->bytes + record->offset, other->bytes + record->offset, record->size) == 0)
+        file->bytes[record->offset + record->size - 1] ^= 1;
     memset(file->bytes + file->size, 0, FILE_BYTES - file->size);
 }
 
