@@ -55,5 +55,6 @@ for name in cc gcc c++ g++ gcc-ar; do # Each is in that folder, or is a script t
     *) cp "$program" "$root/usr/local/bin/$name" ;;
     esac
 done
+echo "$gcc_prefix/lib" >"$root/etc/ld.so.conf.d/00-gcc.conf"
 git clone --quiet --depth 1 "file://$top" "$root/root/octo"
-inside 'tools/start; tools/check --fail-on-skip'
+inside 'ldconfig; tools/start; tools/check --fail-on-skip'

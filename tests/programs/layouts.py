@@ -44,9 +44,13 @@ def host_files(*paths):
     named = [pathlib.Path(path) for path in paths]
     libraries = execute("ldd", *(path for path in named if path.is_file() and path.read_bytes()[:4] == b"\x7fELF")).stdout
     files = {file for path in named for file in (path.rglob("*") if path.is_dir() else [path]) if file.is_file()}
-    files |= set(map(pathlib.Path, re.findall(r"(/\S+) \(0x", libraries)))
-    return [entry(str(file)[1:], file.read_bytes(), mode=file.stat().st_mode & 0o777, mtime=int(file.stat().st_mtime))
-            for file in sorted(files)]
+    places = {str(file)[1:]: file for file in files}
+    for name in re.findall(r"(/\S+) \(0x", libraries):
+        # An image has no ld.so.cache, so it finds only the libraries in the usual folders.
+        is_found = name.startswith(("/lib", "/usr/lib"))
+        places[name[1:] if is_found else f"usr/lib/{pathlib.Path(name).name}"] = pathlib.Path(name)
+    return [entry(place, file.read_bytes(), mode=file.stat().st_mode & 0o777, mtime=int(file.stat().st_mtime))
+            for place, file in sorted(places.items(), key=lambda item: pathlib.Path(item[0]))]
 
 
 @functools.cache
