@@ -18,7 +18,7 @@ import threading
 import time
 from collections.abc import Iterator, Sequence
 
-PR_SET_CHILD_SUBREAPER = 36
+PR_SET_CHILD_SUBREAPER, SYS_PIDFD_OPEN = 36, 434
 # A sample reads all of /proc, which is slow on a busy computer. So it is taken only for new output, or when the budget
 # may be used up.
 SAMPLE_SECONDS = 0.2, 30.0  # the least and the most time between two
@@ -72,6 +72,14 @@ class Command:
             self.errors = self.log.read().strip()
 
 
+def pidfd_open(process: int) -> int:
+    """A Python that was built for an old Linux lacks os.pidfd_open."""
+    descriptor: int = ctypes.CDLL(None, use_errno=True).syscall(SYS_PIDFD_OPEN, process, 0)
+    if descriptor < 0:
+        raise OSError(ctypes.get_errno(), "pidfd_open")
+    return descriptor
+
+
 def descendants() -> dict[int, float]:
     """Returns the CPU seconds of each descendant, with those of the children that it has waited for."""
     children: dict[int, list[tuple[int, int]]] = {}
@@ -122,9 +130,10 @@ def supervise(budget: float, words: list[str]) -> int:
         return seconds
 
     child = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=output)
-    ending, used, size, cores = os.pidfd_open(child.pid), 0.0, 0, os.cpu_count() or 1
+    used, size, cores = 0.0, 0, os.cpu_count() or 1
     started = sampled = progressed = time.monotonic()
     try:
+        ending = pidfd_open(child.pid)
         while not select.select([0, ending], [], [], within(POLL_SECONDS, (time.monotonic() - started) * POLL_SHARE))[0]:
             is_due = time.monotonic() - sampled >= within(SAMPLE_SECONDS, (budget - used) / cores)
             if size == os.fstat(output.fileno()).st_size and not is_due:

@@ -7,7 +7,6 @@ when the minimizer has finished a task. The plans in between are too many to rep
 """
 import contextlib
 import json
-import os
 import pathlib
 import re
 import select
@@ -15,6 +14,7 @@ import subprocess
 import sys
 
 from catalog import Table
+from meter import pidfd_open
 
 POLL_SECONDS = 0.25
 STORY = "\n# What happens:"  # ends the plan of a finished task
@@ -32,7 +32,7 @@ def list_read(folder: pathlib.Path) -> Table:
 
 def watch(folder: pathlib.Path, words: list[str]) -> int:
     child = subprocess.Popen(words, stdout=subprocess.DEVNULL)
-    ending, has_ended, before = os.pidfd_open(child.pid), False, ""
+    ending, has_ended, before = pidfd_open(child.pid), False, ""
     told: set[tuple[str, str]] = set()
     while not has_ended:
         has_ended = bool(select.select([ending], [], [], POLL_SECONDS)[0])

@@ -7,10 +7,14 @@ import resource
 import select
 import shutil
 import signal
+import sys
 import unittest
 
-from scenario import BUILD, TOOLS, Case
+from scenario import BUILD, HERE, TOOLS, Case
 from harness import WAIT_SECONDS, wait_for
+
+sys.path.append(str(HERE.parent.parent / "bench/real-bugs"))
+from meter import pidfd_open  # noqa: E402
 
 PAUSE = "steps:\n  - at 600ms pause n1 for 100ms\n"
 KILLS = "faults:\n  kill: on\n  pause: on\nschedule:\n  down: 100ms\n  pause: 100ms\n"
@@ -160,7 +164,7 @@ class Copies(Checkpoints):
                 ends = []
                 for member in members:
                     try:
-                        ends.append(os.pidfd_open(member))
+                        ends.append(pidfd_open(member))
                     except ProcessLookupError:
                         pass
                 os.kill(victim, signal.SIGKILL)

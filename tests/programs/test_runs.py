@@ -12,11 +12,15 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import time
 import unittest
 
 from scenario import BUILD, HERE, TOOLS, Case
 from harness import WAIT_SECONDS
+
+sys.path.append(str(HERE.parent.parent / "bench/real-bugs"))
+from meter import pidfd_open  # noqa: E402
 
 WORKS = "while :; do echo 0 :invoke :read nil; sleep 0.2; echo 0 :ok :read nil; done"
 READ_VALUE = r"\S+]$"
@@ -164,7 +168,7 @@ time.sleep(999)
         with subprocess.Popen([TOOLS / "octo-sim", "--scenario", "test.yaml", "--seed", "1", "--trace", "-", "--calls"],
                               cwd=self.folder, stdout=subprocess.PIPE) as simulator:
             next(line for line in simulator.stdout if b"reply" in line)
-            programs = [os.pidfd_open(process) for process in self.descendants(simulator)]
+            programs = [pidfd_open(process) for process in self.descendants(simulator)]
             simulator.send_signal(signal.SIGKILL)
         self.assertGreaterEqual(len(programs), 6)
         for program in programs:
