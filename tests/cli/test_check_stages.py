@@ -148,10 +148,12 @@ class Soak(FolderCase):
 
     def end_after(self, name):
         """Ends the time once a file exists, and then creates the file `over`."""
+        home = self.home  # Two threads that are the first to ask for it would each get a folder.
+
         def end():
-            wait_for((self.home / name).exists, name)
+            wait_for((home / name).exists, name)
             DEADLINE.set(0)
-            (self.home / "over").touch()
+            (home / "over").touch()
         thread = threading.Thread(target=end)
         thread.start()
         self.addCleanup(thread.join)
