@@ -61,7 +61,7 @@ def run(*words, program=None, **environment):
 
 
 def rows(path, query):
-    with contextlib.closing(sqlite3.connect(path, WAIT_SECONDS)) as db:
+    with contextlib.closing(sqlite3.connect(path, timeout=WAIT_SECONDS)) as db:
         return db.execute(query).fetchall()
 
 
@@ -150,7 +150,7 @@ class Farm(FolderCase):
         wait_for_runs(live)
         self.assertEqual(rows(live, "PRAGMA journal_mode"), [("delete",)])
         self.assertEqual(run("merge", self.home / "early.db", live).returncode, 0)  # while it runs
-        with contextlib.closing(sqlite3.connect(live, WAIT_SECONDS)) as db:
+        with contextlib.closing(sqlite3.connect(live, timeout=WAIT_SECONDS)) as db:
             db.execute("BEGIN")  # this read lock keeps the kill out of a commit
             (count,), = db.execute("SELECT count(*) FROM run")
             farm.end()
@@ -169,7 +169,7 @@ class Farm(FolderCase):
             probe = "import sqlite3, sys; sqlite3.connect(sys.argv[1], timeout=0.3).execute('SELECT 1 FROM run')"
             return "locked" in run("-c", probe, path, program=sys.executable).stderr
 
-        with contextlib.closing(sqlite3.connect(path, WAIT_SECONDS)) as db:
+        with contextlib.closing(sqlite3.connect(path, timeout=WAIT_SECONDS)) as db:
             db.execute("BEGIN")
             (count,), = db.execute("SELECT count(*) FROM run")
             wait_for(commit_is_pending, "a pending commit")
