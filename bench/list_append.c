@@ -11,7 +11,7 @@
 #define TRANSACTIONS  100000u
 #define SCRATCH_BYTES (256u << 20)
 
-_Noreturn void octo_assert_failed(const char *expression, const char *file, int line)
+void octo_assert_failed(const char *expression, const char *file, int line)
 {
     fprintf(stderr, "%s:%d: octo_assert(%s)\n", file, line, expression);
     abort();

@@ -8,8 +8,7 @@
 const char *fuzz_directory;
 
 /* The simulator brings its own, which turns a failed assertion into a verdict. */
-__attribute__((weak)) _Noreturn void octo_assert_failed(const char *expression, const char *file,
-                                                        int line)
+__attribute__((weak)) void octo_assert_failed(const char *expression, const char *file, int line)
 {
     fprintf(stderr, "%s:%d: octo_assert(%s)\n", file, line, expression);
     abort();

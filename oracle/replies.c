@@ -20,7 +20,7 @@ struct oracle_reply {
     octo_node_id node;
 };
 
-_Static_assert(sizeof(struct oracle_reply) <= 64, "one line of the arena each");
+static_assert(sizeof(struct oracle_reply) <= 64, "one line of the arena each");
 
 /* ---- Notes --------------------------------------------------------------------------------- */
 

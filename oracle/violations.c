@@ -6,8 +6,6 @@
 
 static void report_write(char report[VERDICT_REPORT_BYTES], const char *format, va_list arguments)
 {
-    /* clang-tidy 14 overlooks va_start once it has seen other files in the same run.
-     * NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized) */
     (void)vsnprintf(report, VERDICT_REPORT_BYTES, format, arguments);
 }
 

@@ -429,19 +429,27 @@ min_sources = files(
 )
 scenario_files = files(run_command('sh', '-c', 'ls "$1"/*.yaml', 'sh',
   meson.project_source_root() / 'scenarios', check: true).stdout().strip().split('\n'))
-scenario_builtin = custom_target('scenario-builtin', input: scenario_files, output: 'scenario_builtin.c',
-  command: [python, files('scenario/embed.py'), 'scenario_builtin', '@OUTPUT@', '@INPUT@'])
-template_files = files(run_command('sh', '-c', 'ls "$1"/*/*.yaml "$1"/*/*.py', 'sh',
-  meson.project_source_root() / 'examples/programs/first', check: true).stdout().strip().split('\n'))
-scenario_templates = custom_target('scenario-templates', input: template_files, output: 'scenario_templates.c',
-  command: [python, files('scenario/embed.py'), 'scenario_template', '@OUTPUT@', '@INPUT@'])
+# The tables of scenario/builtin.h. Each is a name, and a command that lists its files in their order.
+builtin_tables = []
+foreach table, listing : {
+    'scenario_builtin': 'ls scenarios/*.yaml | LC_ALL=C sort -t. -k1,1',
+    'scenario_template': 'ls examples/programs/first/*/*.yaml examples/programs/first/*/*.py | LC_ALL=C sort'}
+  texts = ''
+  rows = []
+  foreach file : run_command('sh', '-c', 'cd "$0" && ' + listing, meson.project_source_root(), check: true).stdout().split()
+    texts += 'static const uint8_t text_@0@[] = {\n#embed "@1@"\n};\n'.format(rows.length(), meson.project_source_root() / file)
+    rows += '{"@1@", "@2@", text_@0@, sizeof text_@0@}'.format(rows.length(), import('fs').stem(file), file)
+  endforeach
+  builtin_tables += configure_file(input: 'scenario/builtin.c.in', output: table + 's.c',
+    configuration: {'TABLE': table, 'TEXTS': texts, 'ROWS': ',\n    '.join(rows)})
+endforeach
 log_line_sources = files('base/log_lines.c')
 subdir('view')
 subdir('history')
 subdir('release')
 # One archive that a user's program links to become a simulator (octo_sim_main).
-sim_lib = static_library('octo-sim', sim_sources, min_sources, common_sources, view_sources, scenario_builtin,
-  scenario_templates, objects: first_objects, dependencies: [yaml, lz4], include_directories: root,
+sim_lib = static_library('octo-sim', sim_sources, min_sources, common_sources, view_sources, builtin_tables,
+  objects: first_objects, dependencies: [yaml, lz4], include_directories: root,
   c_args: simulation_args + ['-D_GNU_SOURCE', '-DOCTO_MANUAL="@0@"'.format(manual)])
 sim = declare_dependency(link_with: sim_lib, dependencies: [oracle, vfs, server, kernel, yaml, lz4])
 subdir('foreign')

@@ -23,7 +23,7 @@ enum phase {
     PHASE_REST = 3, /* waiting for the last answers */
 };
 
-_Noreturn void octo_assert_failed(const char *expression, const char *file, int line)
+void octo_assert_failed(const char *expression, const char *file, int line)
 {
     fprintf(stderr, "octo-load: internal error at %s:%d: %s\n", file, line, expression);
     exit(EXIT_NOTHING);

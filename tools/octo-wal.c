@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-_Noreturn void octo_assert_failed(const char *expression, const char *file, int line)
+void octo_assert_failed(const char *expression, const char *file, int line)
 {
     complain("this is a bug: %s:%d: %s", file, line, expression);
     exit(TOOL_BROKEN);

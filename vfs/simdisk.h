@@ -105,8 +105,8 @@ struct simdisk_page {
     uint32_t children[SIMDISK_PAGE_CHILDREN]; /* slots of pages, or of leaves on the lowest level */
 };
 
-_Static_assert(sizeof(struct simdisk_leaf) == SIMDISK_SLOT_BYTES, "a leaf is a slot");
-_Static_assert(sizeof(struct simdisk_page) == SIMDISK_SLOT_BYTES, "a page is a slot");
+static_assert(sizeof(struct simdisk_leaf) == SIMDISK_SLOT_BYTES, "a leaf is a slot");
+static_assert(sizeof(struct simdisk_page) == SIMDISK_SLOT_BYTES, "a page is a slot");
 
 /* A list of sectors in rising order. */
 struct simdisk_list {
@@ -261,8 +261,8 @@ struct simdisk_counter_page {
     struct simdisk_counter items[SIMDISK_COUNTERS_PER_PAGE];
 };
 
-_Static_assert(sizeof(struct simdisk_counter_page) <= SIMDISK_SLOT_BYTES, "counters fit a slot");
-_Static_assert(OCTO_DISK_LIST < SIMDISK_COUNTED, "every kind of operation has a counter");
+static_assert(sizeof(struct simdisk_counter_page) <= SIMDISK_SLOT_BYTES, "counters fit a slot");
+static_assert(OCTO_DISK_LIST < SIMDISK_COUNTED, "every kind of operation has a counter");
 
 #define SIMDISK_LIES_PER_PAGE 25u
 #define SIMDISK_LIE_PAGES     10u
@@ -287,7 +287,7 @@ struct simdisk_lie_page {
     struct simdisk_lie items[SIMDISK_LIES_PER_PAGE];
 };
 
-_Static_assert(sizeof(struct simdisk_lie_page) <= SIMDISK_SLOT_BYTES, "lies fit a slot");
+static_assert(sizeof(struct simdisk_lie_page) <= SIMDISK_SLOT_BYTES, "lies fit a slot");
 
 #define SIMDISK_FORMERS_MAX 16u
 

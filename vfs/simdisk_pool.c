@@ -23,7 +23,7 @@
 
 #define SLOT_UNITS (SIMDISK_SLOT_BYTES / SIMDISK_SLOT_UNIT)
 
-_Static_assert(SIMDISK_SLOT_BYTES % SIMDISK_SLOT_UNIT == 0, "slots stay aligned");
+static_assert(SIMDISK_SLOT_BYTES % SIMDISK_SLOT_UNIT == 0, "slots stay aligned");
 
 const uint8_t simdisk_zeros[SIMDISK_SLOT_BYTES] __attribute__((aligned(SIMDISK_SLOT_UNIT))) = {0};
 

@@ -31,7 +31,7 @@ struct simdisk_stack {
     uint32_t slots[SIMDISK_STACK_SLOTS];
 };
 
-_Static_assert(sizeof(struct simdisk_stack) == SIMDISK_SLOT_BYTES, "a part of the stack is a slot");
+static_assert(sizeof(struct simdisk_stack) == SIMDISK_SLOT_BYTES, "a part of the stack is a slot");
 
 /* simdisk_pool_reserve ensures that `count` slots can be taken, and returns false if the arena is
  * full. simdisk_pool_grow is its slow path, which allocates from the arena. */

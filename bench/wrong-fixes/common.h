@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,7 +53,7 @@ bool call(const char *host, struct message *message, int attempts, int timeout_m
 /* notify sends a request once, and does not wait for a reply. */
 void notify(const char *host, struct message *message);
 /* serve handles one request at a time, and replies if `handle` returns true. */
-_Noreturn void serve(bool (*handle)(struct message *));
+[[noreturn]] void serve(bool (*handle)(struct message *));
 /* is_primary returns whether this is the node n1. */
 bool is_primary(void);
 /* run_client performs the workloads `set` and `log`. It sends writes to n1, and reads to `reader`,

@@ -2,8 +2,6 @@
 #ifndef OCTO_COMMON_CLUSTER_ID_CLUSTER_ID_H
 #define OCTO_COMMON_CLUSTER_ID_CLUSTER_ID_H
 
-#include <stdbool.h>
-
 #define CLUSTER_ID_WANTS "a number from 1 to 18446744073709551615, or 0x and hexadecimal digits"
 
 /* cluster_id_take is a `take` of struct command_flag, for a uint64_t. Bare digits are decimal. */

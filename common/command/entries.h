@@ -9,7 +9,6 @@
 #ifndef OCTO_COMMON_COMMAND_ENTRIES_H
 #define OCTO_COMMON_COMMAND_ENTRIES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #define OCTO_COMMON_COMMAND_LINE_H
 
 #include <getopt.h>
-#include <stdbool.h>
 
 enum line_found {
     LINE_END = 1,

@@ -2,7 +2,6 @@
 #ifndef OCTO_COMMON_COMMAND_WORDS_H
 #define OCTO_COMMON_COMMAND_WORDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

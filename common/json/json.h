@@ -2,7 +2,6 @@
 #ifndef OCTO_COMMON_JSON_JSON_H
 #define OCTO_COMMON_JSON_JSON_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -2,7 +2,6 @@
 #ifndef OCTO_COMMON_OUTPUT_OUTPUT_H
 #define OCTO_COMMON_OUTPUT_OUTPUT_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 /* command_output_is_standard returns true for "-", and for any name of the file that standard

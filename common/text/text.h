@@ -2,7 +2,6 @@
 #ifndef OCTO_COMMON_TEXT_TEXT_H
 #define OCTO_COMMON_TEXT_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* octo_complain_as prints "name: ..." and a newline on standard error. */

@@ -16,7 +16,7 @@ OCTO_FLAT uint64_t octo_hash_60(const uint8_t bytes[60], uint64_t seed)
     return XXH3_64bits_withSeed(bytes, 60, seed);
 }
 
-_Static_assert(sizeof(XXH3_state_t) <= sizeof(struct octo_hash_stream), "the state has room");
+static_assert(sizeof(XXH3_state_t) <= sizeof(struct octo_hash_stream), "the state has room");
 
 void octo_hash_begin(struct octo_hash_stream *stream)
 {

@@ -11,7 +11,7 @@ enum {
     AT_ID_LAST = 8,
     AT_MEMBERS = 16,
 };
-_Static_assert(AT_MEMBERS == OCTO_MEMBERS_HEADER_BYTES, "the header of docs/internals/formats.md");
+static_assert(AT_MEMBERS == OCTO_MEMBERS_HEADER_BYTES, "the header of docs/internals/formats.md");
 
 void octo_members_first(struct octo_members *members, uint32_t node_count)
 {

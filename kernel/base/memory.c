@@ -24,10 +24,10 @@
 
 #define LAST_CLASS (OCTO_ALLOCATOR_CLASSES - 1)
 
-_Static_assert(sizeof(struct octo_allocator) <= ALLOCATOR_BYTES, "the header fits");
-_Static_assert(ALLOCATOR_BYTES % BLOCK_BYTES_MIN == 0, "blocks stay aligned");
+static_assert(sizeof(struct octo_allocator) <= ALLOCATOR_BYTES, "the header fits");
+static_assert(ALLOCATOR_BYTES % BLOCK_BYTES_MIN == 0, "blocks stay aligned");
 
-_Static_assert(OCTO_SPARSE_BYTES_MAX < BLOCK_BYTES_MIN << LAST_CLASS, "the last list is unused");
+static_assert(OCTO_SPARSE_BYTES_MAX < BLOCK_BYTES_MIN << LAST_CLASS, "the last list is unused");
 
 bool octo_memory_checked(void)
 {

@@ -7,13 +7,13 @@
 #define FIRST_BYTES ((uint32_t)sizeof(((struct kv_entry *)NULL)->bytes))
 #define CELL_BYTES  ((uint32_t)sizeof(((struct kv_cell *)NULL)->bytes))
 
-_Static_assert(sizeof(struct kv_entry) == KV_CELL_BYTES, "an entry begins with one cell");
-_Static_assert(sizeof(struct kv_cell) == KV_CELL_BYTES, "cells are equal");
-_Static_assert(sizeof(struct kv_alarm) == KV_CELL_BYTES, "cells are equal");
-_Static_assert(offsetof(struct kv_entry, next) == offsetof(struct kv_cell, next),
-               "every cell begins with its link");
-_Static_assert(offsetof(struct kv_entry, node) == offsetof(struct kv_alarm, node),
-               "nodes of both trees stand in the same place");
+static_assert(sizeof(struct kv_entry) == KV_CELL_BYTES, "an entry begins with one cell");
+static_assert(sizeof(struct kv_cell) == KV_CELL_BYTES, "cells are equal");
+static_assert(sizeof(struct kv_alarm) == KV_CELL_BYTES, "cells are equal");
+static_assert(offsetof(struct kv_entry, next) == offsetof(struct kv_cell, next),
+              "every cell begins with its link");
+static_assert(offsetof(struct kv_entry, node) == offsetof(struct kv_alarm, node),
+              "nodes of both trees stand in the same place");
 
 static const struct kv_cell *cell_at(const struct octo_allocator *allocator, kv_at at)
 {

@@ -6,7 +6,7 @@
 #define AT_VALUE_SIZE    3u
 #define AT_EXPECTED_SIZE 7u
 
-_Static_assert(AT_EXPECTED_SIZE + 4 == OCTO_KV_HEADER_BYTES, "the header is packed");
+static_assert(AT_EXPECTED_SIZE + 4 == OCTO_KV_HEADER_BYTES, "the header is packed");
 
 /* The parts that a command may have. Any other part is empty. */
 static bool parts_ok(const struct octo_kv_command *command)

@@ -5,7 +5,7 @@
 #define TOO_LONG   "ERR the reply is longer than the setting reply-bytes-max allows"
 #define ABORTED    "EXECABORT Transaction discarded because of: "
 
-_Static_assert(OCTO_KV_RESULT_MIN >= OCTO_KV_REPLIES_AT + KV_REPLY_SHORT, "one reply always fits");
+static_assert(OCTO_KV_RESULT_MIN >= OCTO_KV_REPLIES_AT + KV_REPLY_SHORT, "one reply always fits");
 
 /* ---- For calls ------------------------------------------------------------------------------- */
 

@@ -24,7 +24,7 @@ struct kv {
 
 /* The root must stay within a block of 128 bytes, so that a state which fitted into a machine's
  * memory in an earlier release still does. */
-_Static_assert(sizeof(struct kv) <= 128, "the root takes 128 bytes");
+static_assert(sizeof(struct kv) <= 128, "the root takes 128 bytes");
 
 /* These are the state machine's digest, snapshot and restore functions. */
 uint64_t octo_kv_digest(const struct octo_machine_context *context);

@@ -8,8 +8,8 @@
 #define SWEEP_ENTRIES 32u
 #define SWEEP_CELLS   4096u
 
-_Static_assert(OCTO_KV_CALL_KEY_MAX <= UINT16_MAX, "a key's size has 16 bits");
-_Static_assert(OCTO_KV_CALL_VALUE_MAX < 1u << 24, "a value's size has 24 bits");
+static_assert(OCTO_KV_CALL_KEY_MAX <= UINT16_MAX, "a key's size has 16 bits");
+static_assert(OCTO_KV_CALL_VALUE_MAX < 1u << 24, "a value's size has 24 bits");
 
 /* Returns an entry's size in a snapshot. */
 static uint32_t image_of_one(const struct kv_entry *entry)

@@ -47,7 +47,7 @@ static inline uint32_t octo_kv_total(const struct octo_allocator *allocator, kv_
  * a branch on a hash. */
 static inline const kv_at *octo_kv_link(const struct kv_node *node, bool right)
 {
-    _Static_assert(offsetof(struct kv_node, left) == 0, "the links begin a node");
+    static_assert(offsetof(struct kv_node, left) == 0, "the links begin a node");
     return (const kv_at *)((const uint8_t *)node + right * offsetof(struct kv_node, right));
 }
 

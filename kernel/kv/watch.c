@@ -13,9 +13,9 @@ struct kv_watch {
     uint64_t revision;
 };
 
-_Static_assert(sizeof(struct kv_watch) <= KV_CELL_BYTES, "a watch is one cell");
-_Static_assert(offsetof(struct kv_watch, node) == offsetof(struct kv_entry, node),
-               "the nodes of all trees stand in the same place");
+static_assert(sizeof(struct kv_watch) <= KV_CELL_BYTES, "a watch is one cell");
+static_assert(offsetof(struct kv_watch, node) == offsetof(struct kv_entry, node),
+              "the nodes of all trees stand in the same place");
 
 /* ---- The tree -------------------------------------------------------------------------------- */
 

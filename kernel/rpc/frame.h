@@ -18,7 +18,7 @@
 #include "kernel/rpc/rpc.h"
 
 #define FRAME_HEADER_BYTES 40u
-_Static_assert(FRAME_HEADER_BYTES <= OCTO_RPC_HEADER_BYTES, "hosts leave room for it");
+static_assert(FRAME_HEADER_BYTES <= OCTO_RPC_HEADER_BYTES, "hosts leave room for it");
 
 enum frame_kind {
     FRAME_HELLO = 1,  /* requests a ticket */

@@ -16,8 +16,8 @@ enum {
     HEADER_TIME = 56,
     HEADER_BYTES = 64,
 };
-_Static_assert(HEADER_BYTES == OCTO_SNAPSHOT_HEADER_BYTES,
-               "the header of docs/internals/formats.md");
+static_assert(HEADER_BYTES == OCTO_SNAPSHOT_HEADER_BYTES,
+              "the header of docs/internals/formats.md");
 
 enum {
     BLOCK_MAGIC = 0,
@@ -28,7 +28,7 @@ enum {
     BLOCK_ZERO = 24,
     BLOCK_DATA = 32,
 };
-_Static_assert(BLOCK_DATA == OCTO_BLOCK_HEADER_BYTES, "the block of docs/internals/formats.md");
+static_assert(BLOCK_DATA == OCTO_BLOCK_HEADER_BYTES, "the block of docs/internals/formats.md");
 
 #define LAST_STORED 16u /* number of raw bytes, and their hash */
 

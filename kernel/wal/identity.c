@@ -13,7 +13,7 @@ enum {
     AT_MIGRATED = 36, /* version 2: zeros from here on */
     AT_LIMITS = 40,
 };
-_Static_assert(AT_LIMITS + OCTO_LIMITS_BYTES == OCTO_IDENTITY_BYTES, "the limits are the end");
+static_assert(AT_LIMITS + OCTO_LIMITS_BYTES == OCTO_IDENTITY_BYTES, "the limits are the end");
 
 /* The seed is the file's own cluster and node, so a foreign identity can be told from a damaged
  * one. */

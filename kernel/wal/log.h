@@ -39,7 +39,7 @@ struct octo_log_slot {
     uint32_t kind;
     octo_time_ns time; /* log time; an entry without one has its predecessor's */
 };
-_Static_assert(sizeof(struct octo_log_slot) == 64, "one cache line");
+static_assert(sizeof(struct octo_log_slot) == 64, "one cache line");
 
 struct octo_log {
     struct octo_position base; /* the last entry dropped from the front */

@@ -18,7 +18,7 @@ enum {
     AT_ZERO_TOO = 68,
     AT_PAYLOAD = 72, /* log time, if the kind carries one; then the command */
 };
-_Static_assert(AT_PAYLOAD == OCTO_RECORD_HEADER_BYTES, "the header of docs/internals/formats.md");
+static_assert(AT_PAYLOAD == OCTO_RECORD_HEADER_BYTES, "the header of docs/internals/formats.md");
 
 /* The eight bytes before the checksum are part of the seed. Without them a record whose first bytes
  * were torn off at a sector boundary, and replaced by those of another record, would verify as one

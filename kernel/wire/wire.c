@@ -18,7 +18,7 @@
 #define AT_BODY     32u
 #define AT_ZERO_2   36u
 
-_Static_assert(AT_ZERO_2 + 4 == OCTO_MESSAGE_HEADER_BYTES, "the header is packed");
+static_assert(AT_ZERO_2 + 4 == OCTO_MESSAGE_HEADER_BYTES, "the header is packed");
 
 /* Offsets of an entry's fields. */
 #define ENTRY_TERM     0u
@@ -28,7 +28,7 @@ _Static_assert(AT_ZERO_2 + 4 == OCTO_MESSAGE_HEADER_BYTES, "the header is packed
 #define ENTRY_KIND     28u
 #define ENTRY_ZERO     29u
 
-_Static_assert(ENTRY_ZERO + 3 == OCTO_WIRE_ENTRY_BYTES, "the entry's header is packed");
+static_assert(ENTRY_ZERO + 3 == OCTO_WIRE_ENTRY_BYTES, "the entry's header is packed");
 
 /* ---- Fields, one function of each sort per message ------------------------------------------ */
 

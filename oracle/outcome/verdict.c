@@ -17,7 +17,6 @@ void outcome_broken(struct octo_oracles *oracles, enum octo_property property, u
         (void)snprintf(request, sizeof request, ", command " SAY_SEQUENCE " of client " SAY_CLIENT,
                        operation->sequence, operation->client);
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): as in oracles.c */
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     oracle_break(oracles, property,

@@ -18,7 +18,7 @@ struct stored {
     struct verdict_finding finding;
 };
 #define STORED_AT (OCTO_WHY_BYTES - sizeof(struct stored))
-_Static_assert(sizeof(struct stored) < OCTO_WHY_BYTES, "the finding fits behind a string");
+static_assert(sizeof(struct stored) < OCTO_WHY_BYTES, "the finding fits behind a string");
 
 struct texts {
     char of[STREAMS][OCTO_WHY_BYTES];

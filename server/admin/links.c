@@ -11,7 +11,7 @@
 #define REPORT_BYTES 5u
 #define PAIR_BYTES   64u /* This is enough for the text about one link. */
 
-_Static_assert(OCTO_NODES_MAX < 16, "a set of slots has 16 bits");
+static_assert(OCTO_NODES_MAX < 16, "a set of slots has 16 bits");
 
 /* ---- Tokens ---------------------------------------------------------------------------------- */
 

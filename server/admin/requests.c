@@ -5,8 +5,8 @@
 
 #include <stdio.h>
 
-_Static_assert(OCTO_SHIM_ADDRESSES_MAX == 96 && OCTO_MOVE_ADDRESSES_MAX == 81,
-               "the texts below name these limits");
+static_assert(OCTO_SHIM_ADDRESSES_MAX == 96 && OCTO_MOVE_ADDRESSES_MAX == 81,
+              "the texts below name these limits");
 
 static const char *addresses_check(const struct octo_admin_change *change)
 {

@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-_Static_assert(OCTO_SHIM_KEY_BYTES + OCTO_SHIM_ADDRESSES_MAX == OCTO_MEMBER_ABOUT_MAX,
-               "key and addresses fill a member's about");
+static_assert(OCTO_SHIM_KEY_BYTES + OCTO_SHIM_ADDRESSES_MAX == OCTO_MEMBER_ABOUT_MAX,
+              "key and addresses fill a member's about");
 
 enum { AT_TERM = 1, AT_NUMBER = 5 }; /* These are offsets in the record of moves. */
 

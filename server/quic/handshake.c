@@ -23,8 +23,8 @@
 #define THIRD_BYTES   (NOISE_THIRD_BYTES + HELLO_BYTES)
 #define WELCOME_BYTES (HELLO_BYTES + NOISE_TAG_BYTES)
 
-_Static_assert(NOISE_FIRST_BYTES + THIRD_BYTES <= QUIC_HANDSHAKE_BYTES, "the dialler's part fits");
-_Static_assert(NOISE_SECOND_BYTES + WELCOME_BYTES <= QUIC_HANDSHAKE_BYTES, "the acceptor's fits");
+static_assert(NOISE_FIRST_BYTES + THIRD_BYTES <= QUIC_HANDSHAKE_BYTES, "the dialler's part fits");
+static_assert(NOISE_SECOND_BYTES + WELCOME_BYTES <= QUIC_HANDSHAKE_BYTES, "the acceptor's fits");
 
 enum verdict { VERDICT_WELCOME = 1, VERDICT_CLUSTER = 2, VERDICT_IDENTITY = 3 };
 

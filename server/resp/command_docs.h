@@ -2,7 +2,6 @@
 #ifndef OCTO_SERVER_RESP_COMMAND_DOCS_H
 #define OCTO_SERVER_RESP_COMMAND_DOCS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* An argument in Redis's terms. */

@@ -296,7 +296,7 @@ static const char *const CHANNELS[] = {
 
 #define PATTERNS 32u /* The bits of patterns begin here in the set of subscriptions. */
 
-_Static_assert(LENGTH(CHANNELS) <= PATTERNS, "each channel has two bits");
+static_assert(LENGTH(CHANNELS) <= PATTERNS, "each channel has two bits");
 
 static uint64_t channel_bit(struct octo_kv_argument name)
 {

@@ -5,10 +5,10 @@
 
 #include <sodium.h>
 
-_Static_assert(OCTO_RESP_HASH_BYTES >= crypto_generichash_BYTES_MIN &&
-                   OCTO_RESP_HASH_BYTES <= crypto_generichash_BYTES_MAX &&
-                   OCTO_RESP_SALT_BYTES >= crypto_generichash_KEYBYTES_MIN,
-               "BLAKE2b takes them");
+static_assert(OCTO_RESP_HASH_BYTES >= crypto_generichash_BYTES_MIN &&
+                  OCTO_RESP_HASH_BYTES <= crypto_generichash_BYTES_MAX &&
+                  OCTO_RESP_SALT_BYTES >= crypto_generichash_KEYBYTES_MIN,
+              "BLAKE2b takes them");
 
 /* ---- The password ---------------------------------------------------------------------------- */
 

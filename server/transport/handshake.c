@@ -19,11 +19,11 @@
  * same. */
 static const uint8_t greeting[GREETING_BYTES] = {'o', 'c', 't', 'o', 'n', 'e', 't', VERSION};
 
-_Static_assert(RECORD_HEADER_BYTES + FIRST_BYTES <= HAND_BYTES, "message 1 fits");
-_Static_assert(RECORD_HEADER_BYTES + NOISE_SECOND_BYTES <= HAND_BYTES, "message 2 fits");
-_Static_assert(RECORD_HEADER_BYTES + NOISE_THIRD_BYTES + HELLO_BYTES <= HAND_BYTES, "3 fits");
-_Static_assert(RECORD_EXTRA + WELCOME_BYTES <= HAND_BYTES, "WELCOME fits");
-_Static_assert(RECORD_HEADER_BYTES + NOISE_SECOND_BYTES + HAND_BYTES <= HAND_OUT_BYTES, "both fit");
+static_assert(RECORD_HEADER_BYTES + FIRST_BYTES <= HAND_BYTES, "message 1 fits");
+static_assert(RECORD_HEADER_BYTES + NOISE_SECOND_BYTES <= HAND_BYTES, "message 2 fits");
+static_assert(RECORD_HEADER_BYTES + NOISE_THIRD_BYTES + HELLO_BYTES <= HAND_BYTES, "3 fits");
+static_assert(RECORD_EXTRA + WELCOME_BYTES <= HAND_BYTES, "WELCOME fits");
+static_assert(RECORD_HEADER_BYTES + NOISE_SECOND_BYTES + HAND_BYTES <= HAND_OUT_BYTES, "both fit");
 
 /* Verdicts of WELCOME. */
 enum {

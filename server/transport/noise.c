@@ -3,7 +3,7 @@
 #include <sodium.h>
 
 static const uint8_t protocol_name[] = "Noise_XX_25519_ChaChaPoly_BLAKE2b";
-_Static_assert(sizeof protocol_name - 1 <= NOISE_HASH_BYTES, "the name is not hashed");
+static_assert(sizeof protocol_name - 1 <= NOISE_HASH_BYTES, "the name is not hashed");
 
 /* ---- CipherState (5.1) ----------------------------------------------------------------------- */
 

@@ -6,9 +6,9 @@
 
 #define BLOCK_BYTES 128u /* BLOCKLEN of BLAKE2b */
 
-_Static_assert(NOISE_KEY_BYTES == crypto_scalarmult_BYTES, "DHLEN");
-_Static_assert(NOISE_KEY_BYTES == crypto_aead_chacha20poly1305_ietf_KEYBYTES, "keys are 32 bytes");
-_Static_assert(NOISE_TAG_BYTES == crypto_aead_chacha20poly1305_ietf_ABYTES, "tags are 16 bytes");
+static_assert(NOISE_KEY_BYTES == crypto_scalarmult_BYTES, "DHLEN");
+static_assert(NOISE_KEY_BYTES == crypto_aead_chacha20poly1305_ietf_KEYBYTES, "keys are 32 bytes");
+static_assert(NOISE_TAG_BYTES == crypto_aead_chacha20poly1305_ietf_ABYTES, "tags are 16 bytes");
 
 /* ---- Hashes (sections 4.3, 12.8) ------------------------------------------------------------- */
 

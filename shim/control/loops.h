@@ -4,7 +4,6 @@
 #define OCTO_SHIM_CONTROL_LOOPS_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* The members belong to loops.c. */

@@ -184,8 +184,8 @@ static void socket_received(struct octo_socket *socket, const uint8_t *bytes, ui
                                                    .received = {.bytes = bytes, .size = size}});
 }
 
-_Static_assert(OCTO_SOCKET_READ_BYTES > 2 * CLIENT_READ_BYTES + OCTO_TLS_RECORD_BYTES,
-               "decrypted bytes follow the encrypted ones in the read buffer");
+static_assert(OCTO_SOCKET_READ_BYTES > 2 * CLIENT_READ_BYTES + OCTO_TLS_RECORD_BYTES,
+              "decrypted bytes follow the encrypted ones in the read buffer");
 
 static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
 {

@@ -4,8 +4,7 @@
 
 #include <stdlib.h>
 
-__attribute__((weak)) _Noreturn void octo_assert_failed(const char *expression, const char *file,
-                                                        int line)
+__attribute__((weak)) void octo_assert_failed(const char *expression, const char *file, int line)
 {
     octo_log(OCTO_SHIM_ERROR, "internal-error",
              "at=%s:%d broken=\"%s\" do=\"Start the node again: nothing acknowledged is lost. "

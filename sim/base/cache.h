@@ -2,7 +2,6 @@
 #ifndef OCTO_SIM_BASE_CACHE_H
 #define OCTO_SIM_BASE_CACHE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* cache_path writes the absolute path of a name in the cache. It returns false, with errno set, if

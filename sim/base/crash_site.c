@@ -22,7 +22,7 @@
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_:"
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
 
-/* NULL unless the C++ runtime is linked. NOLINTNEXTLINE(bugprone-reserved-identifier) */
+/* NULL unless the C++ runtime is linked. */
 __attribute__((weak)) char *__cxa_demangle(const char *name, char *out, size_t *size, int *status);
 
 struct location {

@@ -2,7 +2,6 @@
 #ifndef OCTO_SIM_BASE_CRASH_SITE_H
 #define OCTO_SIM_BASE_CRASH_SITE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define SIM_SITE_BYTES 200u

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-_Static_assert(FAULT_CLASS_COUNT <= 64, "a set has a bit for each class");
+static_assert(FAULT_CLASS_COUNT <= 64, "a set has a bit for each class");
 
 fault_set fault_counts_set(const struct fault_counts *counts)
 {

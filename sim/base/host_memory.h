@@ -3,8 +3,6 @@
 #ifndef OCTO_SIM_BASE_HOST_MEMORY_H
 #define OCTO_SIM_BASE_HOST_MEMORY_H
 
-#include <stdbool.h>
-
 /* host_memory_require ends the run as undecided unless `granted`. Outside a run, it ends the
  * program with status 3. host_memory_ran_out says whether it has caused the latest panic. */
 void host_memory_require(bool granted);

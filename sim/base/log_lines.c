@@ -1,7 +1,6 @@
 #include "sim/base/log_lines.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -3,7 +3,6 @@
 #ifndef OCTO_SIM_BASE_LOG_LINES_H
 #define OCTO_SIM_BASE_LOG_LINES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define LOG_TEXT_BYTES  280u

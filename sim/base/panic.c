@@ -44,7 +44,7 @@ bool host_memory_ran_out(void)
     return ran_out;
 }
 
-_Noreturn void octo_assert_failed(const char *expression, const char *file, int line)
+void octo_assert_failed(const char *expression, const char *file, int line)
 {
     lacked_memory = errno == ENOMEM;
     snprintf(text, sizeof text, "%s (%s:%d)", expression, file, line);

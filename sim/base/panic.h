@@ -5,7 +5,6 @@
 #include "oracle/verdict/verdict.h"
 
 #include <setjmp.h>
-#include <stdbool.h>
 
 /* No code of a user runs in the process that simulates programs, so an assertion there is a defect
  * of the simulator. The run is undecided, and its reason begins with these words. */

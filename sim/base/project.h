@@ -4,7 +4,6 @@
 #define OCTO_SIM_BASE_PROJECT_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 /* folder_contains says whether a path is the folder, or lies below it. "" contains nothing. */
 bool folder_contains(const char *folder, const char *path);

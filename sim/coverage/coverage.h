@@ -19,7 +19,7 @@ struct coverage_point {
     uint32_t bytes;        /* of a function; 0: the point is a line */
     uint32_t first_byte;   /* of the instruction */
 };
-_Static_assert(sizeof(struct coverage_point) == 24, "databases have this layout");
+static_assert(sizeof(struct coverage_point) == 24, "databases have this layout");
 
 struct coverage_module {
     struct coverage_module *next;

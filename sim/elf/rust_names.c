@@ -100,7 +100,7 @@ static bool identifier_read(struct reader *reader, bool shown)
     return true;
 }
 
-/* NOLINTBEGIN(misc-no-recursion): the grammar is recursive, and DEPTH_MAX bounds it. */
+/* The grammar is recursive, and DEPTH_MAX bounds it. */
 static bool item_read(struct reader *reader, bool shown);
 
 static bool list_skip(struct reader *reader)
@@ -160,7 +160,6 @@ static bool item_read(struct reader *reader, bool shown)
     reader->depth--;
     return read;
 }
-/* NOLINTEND(misc-no-recursion) */
 
 bool sim_rust_name(const char *symbol, char *name, size_t capacity)
 {

@@ -2,7 +2,6 @@
 #ifndef OCTO_SIM_ELF_RUST_NAMES_H
 #define OCTO_SIM_ELF_RUST_NAMES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* sim_rust_name writes the path of a function, such as "store::Log::append", without hashes and

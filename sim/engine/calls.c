@@ -198,7 +198,6 @@ void octo_note(struct octo_at *at, const char *format, ...)
     if (!text_watched(at->world))
         return;
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang-tidy 14 overlooks va_start. */
     (void)vsnprintf(text, sizeof text, format, list);
     va_end(list);
     text_request(at->world, at->id, "  note", "%.*s", (int)strcspn(text, "\n"), text);

@@ -40,7 +40,6 @@ void octo_fail(struct octo_at *at, const char *name, const char *format, ...)
 
     (void)check_used(at, CHECK_ALWAYS, __func__);
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang-tidy 14 overlooks va_start. */
     (void)vsnprintf(details, sizeof details, format, list);
     va_end(list);
     octo_at_break(at, OCTO_PROPERTY_ALWAYS, "%s; this does not hold on " SAY_NODE ": %s", name,

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #define PERMANENT_ORDER(name, bit) \
-    _Static_assert(OCTO_FAULT_##name == OCTO_FAULT_NODE_DEAF + (bit), "both have one order");
+    static_assert(OCTO_FAULT_##name == OCTO_FAULT_NODE_DEAF + (bit), "both have one order");
 OCTO_PERMANENT_FAULTS(PERMANENT_ORDER)
 #undef PERMANENT_ORDER
 
@@ -92,7 +92,6 @@ __attribute__((format(printf, 2, 3))) static bool refuse(char *error, const char
     va_list list;
 
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang-tidy 14 overlooks va_start. */
     (void)vsnprintf(error, OCTO_SCENARIO_ERROR_BYTES, format, list);
     va_end(list);
     return false;

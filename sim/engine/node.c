@@ -49,7 +49,6 @@ void octo_at_break(struct octo_at *at, enum octo_property property, const char *
     va_list list;
 
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang-tidy 14 overlooks va_start. */
     (void)vsnprintf(why, sizeof why, format, list);
     va_end(list);
     world_break(at->world, property, "%s", why);

@@ -133,7 +133,7 @@ extern _Thread_local struct user_running {
 
 /* octo_at_check ends the run unless `at` is the node that is running. Every public function begins
  * with it. */
-_Noreturn void octo_at_misused(const char *function);
+[[noreturn]] void octo_at_misused(const char *function);
 static inline void octo_at_check(const struct octo_at *at, const char *function)
 {
     if (at == NULL || at != user_running.at)
@@ -174,7 +174,7 @@ void octo_at_part_at(struct octo_at *at, enum node_part_number part, octo_time_n
 /* octo_at_may_crash says whether down_max allows a crash now. octo_at_crash cuts the power of the
  * running node, restarts it after `down`, and abandons its callback. */
 bool octo_at_may_crash(const struct octo_world *world, octo_node_id id);
-_Noreturn void octo_at_crash(struct octo_at *at, enum octo_fault fault, octo_time_ns down);
+[[noreturn]] void octo_at_crash(struct octo_at *at, enum octo_fault fault, octo_time_ns down);
 
 /* octo_at_stop begins an orderly stop. The node starts again after `down`, unless it is held. */
 void octo_at_stop(struct octo_at *at, octo_time_ns down);
@@ -182,11 +182,11 @@ void octo_at_stop(struct octo_at *at, octo_time_ns down);
 /* octo_at_abandon leaves the running callback. octo_at_break records a violation first.
  * octo_at_exhausted does the same for a run that has outgrown the world, which is undecided.
  * octo_at_memory returns zeroed memory of the arena, or calls octo_at_exhausted. */
-__attribute__((format(printf, 3, 4))) _Noreturn void octo_at_break(struct octo_at *at,
-                                                                   enum octo_property property,
-                                                                   const char *format, ...);
-_Noreturn void octo_at_abandon(void);
-_Noreturn void octo_at_exhausted(struct octo_at *at);
+[[noreturn]] __attribute__((format(printf, 3, 4))) void octo_at_break(struct octo_at *at,
+                                                                      enum octo_property property,
+                                                                      const char *format, ...);
+[[noreturn]] void octo_at_abandon(void);
+[[noreturn]] void octo_at_exhausted(struct octo_at *at);
 void *octo_at_memory(struct octo_at *at, size_t size);
 
 /* These are members of the world's table. octo_at_forget is for a callback that an octo_assert has

@@ -3,8 +3,7 @@
 
 #include <stdio.h>
 
-_Static_assert((int)CHECK_COUNT <= (int)NOTICE_EXT4 && NOTICE_END <= 32,
-               "they share engine_checks");
+static_assert((int)CHECK_COUNT <= (int)NOTICE_EXT4 && NOTICE_END <= 32, "they share engine_checks");
 
 void user_notice(struct octo_world *world, enum engine_notice notice)
 {

@@ -10,8 +10,8 @@
 #define MESSAGE_BYTES_MAX (16u << 20)
 #define HEAP_BYTES_MAX    (1u << 30)
 
-_Static_assert(OCTO_ENGINE_SOMETIMES_MAX == OCTO_OWN_MARKS_MAX, "they are counted as own marks");
-_Static_assert(OCTO_MODEL_BYTES_MAX == PLAN_COMMAND_BYTES, "a plan holds any command");
+static_assert(OCTO_ENGINE_SOMETIMES_MAX == OCTO_OWN_MARKS_MAX, "they are counted as own marks");
+static_assert(OCTO_MODEL_BYTES_MAX == PLAN_COMMAND_BYTES, "a plan holds any command");
 
 static struct octo_engine engine; /* Its size is 0 if there is none. */
 static struct octo_model model;

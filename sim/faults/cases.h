@@ -83,7 +83,7 @@ struct case_counts {
 static inline void cases_add(struct case_counts *counts, enum octo_property property,
                              uint64_t cases)
 {
-    _Static_assert(OCTO_PROPERTY_COUNT <= 64, "a set of properties is one word");
+    static_assert(OCTO_PROPERTY_COUNT <= 64, "a set of properties is one word");
     counts->properties |= 1ull << property;
     counts->of_property[property] += cases;
 }

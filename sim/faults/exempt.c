@@ -4,7 +4,7 @@
 
 #define PPM 1000000u
 
-_Static_assert(COUNTED_CHECK_COUNT <= 64, "a set of checks is one word");
+static_assert(COUNTED_CHECK_COUNT <= 64, "a set of checks is one word");
 
 /* The harms that each fault does to a node. harms_fault handles the faults of links. */
 static const uint16_t HARMS[OCTO_FAULT_COUNT] = {

@@ -29,7 +29,7 @@ struct errand {
 
 /* ---- Plans ----------------------------------------------------------------------------------- */
 
-_Static_assert(DEFECT_NOTE_BYTES >= OCTO_PLAN_ERROR_BYTES, "`why` takes the error of a plan");
+static_assert(DEFECT_NOTE_BYTES >= OCTO_PLAN_ERROR_BYTES, "`why` takes the error of a plan");
 
 /* A crash with its own message mostly follows any loss at its file, not only that of its plan. */
 static void loss_widen(struct avoidance *rule)

@@ -3,7 +3,6 @@
 #ifndef OCTO_SIM_FOREIGN_FOREIGN_H
 #define OCTO_SIM_FOREIGN_FOREIGN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 extern const bool octo_wrap_real_files;

@@ -32,9 +32,6 @@ static void note(enum engine_notice notice, int fd)
         user_notice(at->world, notice);
 }
 
-/* NOLINTBEGIN(bugprone-reserved-identifier, cert-dcl37-c, cert-dcl51-cpp): the linker's names. */
-/* NOLINTBEGIN(bugprone-macro-parentheses): the arguments are types and lists of parameters. */
-
 #define BEGIN(type, name, parameters) \
     type __real_##name parameters;    \
     type __wrap_##name parameters;    \
@@ -59,12 +56,10 @@ static void note(enum engine_notice notice, int fd)
         return __real_##name(__VA_ARGS__, flags, mode);                                   \
     }
 
-/* NOLINTBEGIN(clang-analyzer-valist.Uninitialized): clang-tidy 14 overlooks va_start. */
 PASS_OPEN(OPEN, open, (const char *path, int flags, ...), path)
 PASS_OPEN(OPEN, open64, (const char *path, int flags, ...), path)
 PASS_OPEN(OPENAT, openat, (int fd, const char *path, int flags, ...), fd, path)
 PASS_OPEN(OPENAT, openat64, (int fd, const char *path, int flags, ...), fd, path)
-/* NOLINTEND(clang-analyzer-valist.Uninitialized) */
 
 /* _FORTIFY_SOURCE turns calls without a mode into these four. */
 PASS(OPEN, BY_NAME, int, __open_2, (const char *path, int flags), path, flags)
@@ -112,6 +107,3 @@ PASS(WRITE, fd, ssize_t, pwrite64, (int fd, const void *data, size_t size, off64
      size, at)
 PASS(FSYNC, fd, int, fsync, (int fd), fd)
 PASS(FSYNC, fd, int, fdatasync, (int fd), fd)
-
-/* NOLINTEND(bugprone-macro-parentheses) */
-/* NOLINTEND(bugprone-reserved-identifier, cert-dcl37-c, cert-dcl51-cpp) */

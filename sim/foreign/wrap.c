@@ -15,8 +15,6 @@
 #include <threads.h>
 #include <time.h>
 
-/* NOLINTBEGIN(bugprone-reserved-identifier, cert-dcl37-c, cert-dcl51-cpp): the linker's names. */
-
 /* WRAP declares the real function, and begins the definition of its replacement. */
 #define WRAP(type, name, ...)        \
     type __real_##name(__VA_ARGS__); \
@@ -272,5 +270,3 @@ WRAP(int, thrd_create, thrd_t *thread, thrd_start_t function, void *argument)
     thread_refuse("thrd_create");
     return __real_thrd_create(thread, function, argument);
 }
-
-/* NOLINTEND(bugprone-reserved-identifier, cert-dcl37-c, cert-dcl51-cpp) */

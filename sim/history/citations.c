@@ -9,7 +9,7 @@
 #define VALUE_BYTES     200u
 #define PRINTED_MAX     40u
 #define OPERATION_BYTES HISTORY_OPERATION_BYTES
-_Static_assert(OPERATION_BYTES >= VALUE_BYTES + 2 * HISTORY_SHOWN_BYTES + 48u, "the parts fit");
+static_assert(OPERATION_BYTES >= VALUE_BYTES + 2 * HISTORY_SHOWN_BYTES + 48u, "the parts fit");
 
 /* The checker of stores takes these three functions for one. */
 static const char *change_name(const struct octo_op *op)
@@ -28,7 +28,7 @@ static const char *operation_text(const struct history *history, uint32_t number
                                         "transfer", "abandon", "remove",  "",        "get",
                                         "scan",     "sync",    "compact", "open"};
     static const char *const outcomes[] = {"", "", " (failed)", " (indeterminate)"};
-    _Static_assert(sizeof names / sizeof names[0] == OCTO_OP_OPEN + 1, "every function has a name");
+    static_assert(sizeof names / sizeof names[0] == OCTO_OP_OPEN + 1, "every function has a name");
     const struct octo_op *const op = &history->ops[number];
     const struct history_source *const source = &history->sources[number];
     const bool transaction = op->function == OCTO_OP_TXN || op->function == OCTO_OP_CHANGE ||

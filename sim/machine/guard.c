@@ -49,7 +49,7 @@ static struct own_text command_text(void)
     return own_say(octo_machine_tests(), place.command, place.size, NULL, 0);
 }
 
-_Noreturn void guard_fail(const char *format, ...)
+[[noreturn]] void guard_fail(const char *format, ...)
 {
     va_list list;
 
@@ -60,7 +60,7 @@ _Noreturn void guard_fail(const char *format, ...)
 }
 
 /* Ends the step in place of a call that has killed an earlier process (trap.h). */
-static _Noreturn void fail_trapped(const char *why)
+[[noreturn]] static void fail_trapped(const char *why)
 {
     char node[24] = "";
 
@@ -249,7 +249,7 @@ static void releases_judge(struct guard *guard, const struct outcome *a, const s
 }
 
 /* Two replicas with one digest have made different things of a command. */
-static _Noreturn void outcomes_blame(const struct outcome *first, const struct outcome *second)
+[[noreturn]] static void outcomes_blame(const struct outcome *first, const struct outcome *second)
 {
     const struct outcome *const restored = first->restored > second->restored ? first : second;
     char both[2 * OCTO_WHY_BYTES];

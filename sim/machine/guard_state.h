@@ -62,7 +62,7 @@ struct guard {
 };
 
 /* guard_fail ends the step with a failure of the machine. */
-__attribute__((format(printf, 1, 2))) _Noreturn void guard_fail(const char *format, ...);
+[[noreturn]] __attribute__((format(printf, 1, 2))) void guard_fail(const char *format, ...);
 
 /* guard_result_judge fails if a call has written more than fits. */
 void guard_result_judge(const char *call, const struct octo_buffer *result);

@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-_Static_assert(OCTO_SIM_NODES_MAX == 15, "the row of --nodes names the limit");
+static_assert(OCTO_SIM_NODES_MAX == 15, "the row of --nodes names the limit");
 
 bool sim_host_take(void *host, const char *value)
 {

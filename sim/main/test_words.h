@@ -4,7 +4,6 @@
 #ifndef OCTO_SIM_MAIN_TEST_WORDS_H
 #define OCTO_SIM_MAIN_TEST_WORDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define GO_MARK "test.paniconexit0" /* Every test binary of Go has this flag. */

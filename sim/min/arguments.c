@@ -75,7 +75,7 @@ static const char ending[] =
     "  3  the minimizer failed\n";
 
 /* format has one %s, for word. */
-static _Noreturn void refuse(const char *format, const char *word)
+[[noreturn]] static void refuse(const char *format, const char *word)
 {
     min_complain(format, word);
     exit(EXIT_USAGE);

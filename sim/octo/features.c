@@ -2,7 +2,7 @@
 
 #include "sim/octo/server/state.h"
 
-_Static_assert(SIM_FEATURE_COUNT <= 64, "a set of features is one word");
+static_assert(SIM_FEATURE_COUNT <= 64, "a set of features is one word");
 
 const char *sim_feature_text(size_t feature)
 {

@@ -47,7 +47,7 @@ static const uint8_t MOMENTS[] = {
     OCTO_MARK_VERSION_RAISED,
 };
 
-_Static_assert(OCTO_MARK_COUNT < UINT8_MAX, "the detail of a decision is the probe plus 1");
+static_assert(OCTO_MARK_COUNT < UINT8_MAX, "the detail of a decision is the probe plus 1");
 
 void moments_draw(struct octo_world *world, uint64_t bits)
 {

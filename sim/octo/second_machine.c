@@ -199,9 +199,9 @@ const struct octo_machine second_machine = {
 /* ---- The variants that depend on their whole context ------------------------------------------
  */
 
-_Static_assert(offsetof(struct octo_machine_context, failure) + sizeof(uint64_t) ==
-                   sizeof(struct octo_machine_context),
-               "a new member of the context must be folded into the state");
+static_assert(offsetof(struct octo_machine_context, failure) + sizeof(uint64_t) ==
+                  sizeof(struct octo_machine_context),
+              "a new member of the context must be folded into the state");
 
 static enum octo_err context_init(struct octo_machine_context *context);
 

@@ -8,7 +8,7 @@
 
 #define NOTE_BYTES 640u
 
-_Static_assert(BUNDLE_ERROR_BYTES <= OCTO_PLAN_ERROR_BYTES, "errors are passed on");
+static_assert(BUNDLE_ERROR_BYTES <= OCTO_PLAN_ERROR_BYTES, "errors are passed on");
 
 static const struct bundle_support *support(void)
 {

@@ -18,7 +18,7 @@
 
 static const char *const course_words[] = {"begun", "on-time", "delivered", "written"};
 #define COURSE_WORDS (sizeof course_words / sizeof course_words[0])
-_Static_assert(OP_REPEATED == (1u << COURSE_WORDS) - 1, "each bit has a word");
+static_assert(OP_REPEATED == (1u << COURSE_WORDS) - 1, "each bit has a word");
 
 /* A line `step` has only a number, and the scenario says what the fault is. The values of struct
  * octo_sim_step are released, and so are stable. */

@@ -12,7 +12,7 @@
 #define LINK_BITS      16u
 #define LINKS_PER_WORD 4u
 #define LINK_WORDS     (VALUE_CUT_4 - VALUE_CUT + 1)
-_Static_assert(OCTO_SIM_NODES_MAX + 1 == LINK_WORDS * LINKS_PER_WORD, "every endpoint has a place");
+static_assert(OCTO_SIM_NODES_MAX + 1 == LINK_WORDS * LINKS_PER_WORD, "every endpoint has a place");
 
 /* ---- Plans ----------------------------------------------------------------------------------- */
 

@@ -68,7 +68,7 @@ static bool check_end(struct octo_world *world, bool rests)
 /* Returns the bit of engine_checks for a file system that the seed has drawn, or 0. */
 static uint32_t drawn_notice(const struct octo_world *world)
 {
-    _Static_assert((int)PROGRAMS_CHECK_COUNT <= (int)NOTICE_EXT4, "they share engine_checks");
+    static_assert((int)PROGRAMS_CHECK_COUNT <= (int)NOTICE_EXT4, "they share engine_checks");
     enum octo_fs_profile used;
 
     if (!octo_fs_profile_parse(run_of(world)->file_system, &used) ||

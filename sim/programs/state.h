@@ -16,7 +16,7 @@
 #include "sim/scenario/programs.h"
 #include "sim/scenario/test_kinds.h"
 
-_Static_assert(PROGRAMS_CLIENTS_MAX <= LINUX_CLIENTS_MAX, "every client has a computer");
+static_assert(PROGRAMS_CLIENTS_MAX <= LINUX_CLIENTS_MAX, "every client has a computer");
 
 #define LAST_LINE_BYTES 280u
 #define FIRST_CLIENT    (LINUX_CLIENT + 1) /* This is its computer. */

@@ -7,7 +7,6 @@
 #ifndef OCTO_SIM_RESULTS_ASSERTIONS_H
 #define OCTO_SIM_RESULTS_ASSERTIONS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define ASSERTION_NAME_BYTES 256u

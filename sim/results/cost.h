@@ -5,7 +5,6 @@
 #ifndef OCTO_SIM_RESULTS_COST_H
 #define OCTO_SIM_RESULTS_COST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -3,7 +3,6 @@
 #ifndef OCTO_SIM_RESULTS_INPUT_LOG_H
 #define OCTO_SIM_RESULTS_INPUT_LOG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define INPUT_LOG_FACTS_MAX 250000u

@@ -9,7 +9,6 @@
 #ifndef OCTO_SIM_RESULTS_PATIENCE_H
 #define OCTO_SIM_RESULTS_PATIENCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum patience_limit {

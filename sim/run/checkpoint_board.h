@@ -49,7 +49,7 @@ static inline struct run_source request_source(const struct run_request *request
 
 /* checkpoint_runner is the life of a new child of the owner, which runs the board's request from
  * the start. */
-_Noreturn void checkpoint_runner(const struct checkpoint_settings *settings,
-                                 struct checkpoint_board *board);
+[[noreturn]] void checkpoint_runner(const struct checkpoint_settings *settings,
+                                    struct checkpoint_board *board);
 
 #endif

@@ -92,8 +92,8 @@ static bool checkpoint_is_due(const struct checkpoint_order *order, octo_time_ns
             (order->keeps_every != 0 && events >= order->keeps_every));
 }
 
-_Noreturn void checkpoint_runner(const struct checkpoint_settings *settings,
-                                 struct checkpoint_board *board)
+[[noreturn]] void checkpoint_runner(const struct checkpoint_settings *settings,
+                                    struct checkpoint_board *board)
 {
     const struct checkpoint_order *const order = &board->order;
     struct run run;

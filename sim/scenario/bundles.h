@@ -3,7 +3,6 @@
 #ifndef OCTO_SIM_SCENARIO_BUNDLES_H
 #define OCTO_SIM_SCENARIO_BUNDLES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

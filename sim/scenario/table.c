@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-_Static_assert(SETTING_COUNT <= PLAN_RATE_NUMBER, "a tuning holds an engine's settings too");
+static_assert(SETTING_COUNT <= PLAN_RATE_NUMBER, "a tuning holds an engine's settings too");
 
 static struct scenario_entry **table;
 static uint64_t count;

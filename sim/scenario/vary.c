@@ -5,9 +5,9 @@
 
 #define SHELL_PLAIN "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_0123456789./+-@%:"
 
-_Static_assert(ENTRY_KEY_BYTES + ENTRY_VALUE_BYTES <= VARY_SETTING_BYTES, "every setting fits");
-_Static_assert(VARY_VARIABLES_MAX <= 8 * (PROGRAMS_VARY_LAST + 1 - PROGRAMS_VARY),
-               "each variable has a byte of engine_values");
+static_assert(ENTRY_KEY_BYTES + ENTRY_VALUE_BYTES <= VARY_SETTING_BYTES, "every setting fits");
+static_assert(VARY_VARIABLES_MAX <= 8 * (PROGRAMS_VARY_LAST + 1 - PROGRAMS_VARY),
+              "each variable has a byte of engine_values");
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 

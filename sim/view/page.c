@@ -424,7 +424,7 @@ bool view_page(struct view *view, const struct view_about *about, FILE *out)
         free(header);
         return false;
     }
-    (void)fwrite(view_page_head, 1, view_page_head_bytes, out);
+    view_page_begin(out);
     const uint8_t length[] = {(uint8_t)size, (uint8_t)(size >> 8), (uint8_t)(size >> 16),
                               (uint8_t)(size >> 24)};
     base64_add(&base64, length, sizeof length);
@@ -436,7 +436,7 @@ bool view_page(struct view *view, const struct view_about *about, FILE *out)
     base64_end(&base64);
     if (view->outputs.count > 0 && !logs_write(view, out))
         return false;
-    (void)fwrite(view_page_tail, 1, view_page_tail_bytes, out);
+    view_page_end(out);
     return fflush(out) == 0 && ferror(out) == 0;
 }
 

@@ -1,13 +1,12 @@
-/* The page's template, as sim/view/embed.py assembles it, and the encoder for its data. Private to
- * sim/view/. */
+/* The page's template, and the encoder for its data. Private to sim/view/. */
 #ifndef OCTO_SIM_VIEW_PAGE_H
 #define OCTO_SIM_VIEW_PAGE_H
 
 #include "sim/view/model.h"
 
-/* The parts of the template before and after the data. */
-extern const char view_page_head[], view_page_tail[];
-extern const size_t view_page_head_bytes, view_page_tail_bytes;
+/* These write the parts of the template before and after the data, which is in a script element. */
+void view_page_begin(FILE *out);
+void view_page_end(FILE *out);
 
 /* A base64 encoder that accepts its input in pieces of any size. */
 struct base64 {

@@ -21,7 +21,7 @@
 #define TURNING_MAX 12u
 #define CHAIN_MAX   5u
 #define PEERS_MAX   3
-_Static_assert(ROUNDS_MAX + CHAIN_MAX + VIEW_NODES - 1 <= LINES, "a stall has space for its nodes");
+static_assert(ROUNDS_MAX + CHAIN_MAX + VIEW_NODES - 1 <= LINES, "a stall has space for its nodes");
 
 void story_add(char *text, const char *format, ...)
 {
@@ -29,7 +29,6 @@ void story_add(char *text, const char *format, ...)
     va_list list;
 
     va_start(list, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang-tidy 14 overlooks va_start. */
     (void)vsnprintf(text + used, SENTENCE_BYTES - used, format, list);
     va_end(list);
 }

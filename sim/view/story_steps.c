@@ -208,7 +208,7 @@ static const struct form forms[] = {
 };
 /* clang-format on */
 #define FORMS (sizeof forms / sizeof forms[0])
-_Static_assert(FORMS <= UINT8_MAX, "a step keeps its form in a byte");
+static_assert(FORMS <= UINT8_MAX, "a step keeps its form in a byte");
 
 /* The parts of the table, in its order. */
 enum section { IN_MESSAGE, IN_TRACE, IN_DISK, IN_FAULT, IN_EVENT, IN_EFFECT, SECTIONS };

@@ -8,7 +8,6 @@
 #ifndef OCTO_SIM_VIEW_VIEW_H
 #define OCTO_SIM_VIEW_VIEW_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

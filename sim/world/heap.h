@@ -30,7 +30,7 @@ struct heap_block {
     uint16_t site;  /* defined by the engine */
     uint16_t state; /* enum heap_state, XORed with a hash of the members from `size` on */
 };
-_Static_assert(sizeof(struct heap_block) == 32, "the caller's bytes are aligned to 32");
+static_assert(sizeof(struct heap_block) == 32, "the caller's bytes are aligned to 32");
 
 /* The engine sets the first three members, and zeroes the others. */
 struct heap_store {

@@ -24,7 +24,7 @@ void holder_children_reap(void)
     }
 }
 
-static _Noreturn void holder_end(struct octo_world *world)
+[[noreturn]] static void holder_end(struct octo_world *world)
 {
     octo_world_destroy(world);
     holder_children_reap();

@@ -8,7 +8,6 @@
 #define OCTO_SIM_WORLD_HOLDER_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* A holder takes these signals from the owner and from the runner. */

@@ -138,7 +138,7 @@ static inline const struct octo_item *earlier(const struct octo_queue *queue,
 static inline const struct octo_item *child_first(const struct octo_queue *queue,
                                                   const struct octo_item *children, size_t count)
 {
-    _Static_assert(ARITY == 4, "two pairs");
+    static_assert(ARITY == 4, "two pairs");
     if (count >= ARITY)
         return earlier(queue, earlier(queue, children, children + 1),
                        earlier(queue, children + 2, children + 3));

@@ -57,7 +57,7 @@ void octo_world_result(const struct octo_world *world, struct octo_sim_result *r
     memcpy(result->share_ns, world->share_ns, sizeof result->share_ns);
 }
 
-_Static_assert(OCTO_SIGNATURE_BYTES == VERDICT_SIGNATURE_BYTES, "they are the same signatures");
+static_assert(OCTO_SIGNATURE_BYTES == VERDICT_SIGNATURE_BYTES, "they are the same signatures");
 
 void octo_sim_signature(const struct octo_verdict *verdict, char signature[OCTO_SIGNATURE_BYTES])
 {

@@ -228,7 +228,6 @@ void world_break(struct octo_world *world, enum octo_property property, const ch
     va_list arguments;
 
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang-tidy 14 overlooks va_start. */
     (void)vsnprintf(why, sizeof why, format, arguments);
     va_end(arguments);
     world->engine->checks->violated(world, property, why);

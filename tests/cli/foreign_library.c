@@ -48,7 +48,6 @@ bool foreign_allocate(void *blocks[FOREIGN_BLOCKS])
            (uintptr_t)blocks[7] % 256 == 0 && malloc_usable_size(blocks[0]) >= 40;
 }
 
-/* NOLINTBEGIN(cert-msc30-c, cert-msc50-cpp) */
 uint64_t foreign_random(void)
 {
     uint64_t words[2] = {0, 0};
@@ -60,7 +59,6 @@ uint64_t foreign_random(void)
     sum += (uint64_t)lrand48();
     return sum + (uint64_t)(drand48() * 1e9);
 }
-/* NOLINTEND(cert-msc30-c, cert-msc50-cpp) */
 
 void foreign_times(uint64_t times[FOREIGN_TIMES])
 {

@@ -1,7 +1,6 @@
 #ifndef OCTO_TESTS_CLI_FOREIGN_LIBRARY_H
 #define OCTO_TESTS_CLI_FOREIGN_LIBRARY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define FOREIGN_FIRST_CALL 7u

@@ -15,7 +15,7 @@
 #define CAPACITY (16u << 20)
 #define WORDS    65536u
 
-_Noreturn void octo_assert_failed(const char *expression, const char *file, int line)
+void octo_assert_failed(const char *expression, const char *file, int line)
 {
     fprintf(stderr, "%s:%d: octo_assert(%s)\n", file, line, expression);
     abort();

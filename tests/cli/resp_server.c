@@ -36,13 +36,13 @@ struct program {
     struct connection connections[CONNECTIONS_MAX];
 };
 
-_Noreturn void octo_assert_failed(const char *expression, const char *file, int line)
+void octo_assert_failed(const char *expression, const char *file, int line)
 {
     fprintf(stderr, "%s:%d: octo_assert(%s)\n", file, line, expression);
     abort();
 }
 
-_Noreturn static void fail(const char *what)
+[[noreturn]] static void fail(const char *what)
 {
     perror(what);
     exit(3);

@@ -25,7 +25,7 @@
 static const struct octo_transport *const noise = &octo_transport_noise;
 static octo_stream stream = OCTO_STREAM_NONE; /* the one that the test plays the other end of */
 
-_Noreturn void octo_assert_failed(const char *expression, const char *file, int line)
+void octo_assert_failed(const char *expression, const char *file, int line)
 {
     fprintf(stderr, "%s:%d: octo_assert(%s)\n", file, line, expression);
     _exit(70);

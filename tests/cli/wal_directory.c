@@ -37,13 +37,13 @@ static octo_time_ns log_time; /* of entries to come; 0: they have none */
 static uint64_t client_sequence;
 static char **words;
 
-_Noreturn void octo_assert_failed(const char *expression, const char *file, int line)
+void octo_assert_failed(const char *expression, const char *file, int line)
 {
     fprintf(stderr, "%s:%d: octo_assert(%s)\n", file, line, expression);
     abort();
 }
 
-static _Noreturn void wrong(const char *what)
+[[noreturn]] static void wrong(const char *what)
 {
     fprintf(stderr, "octo-wal-directory: %s\n", what);
     exit(2);

@@ -34,7 +34,7 @@ struct octo_buffer drill_buffer(struct drill *drill, uint32_t capacity)
     return (struct octo_buffer){.bytes = drill_alloc(drill, capacity), .capacity = capacity};
 }
 
-_Noreturn void octo_assert_failed(const char *expression, const char *file, int line)
+void octo_assert_failed(const char *expression, const char *file, int line)
 {
     (void)fprintf(stderr, "%s:%d: %s", file, line, expression);
     if (running.what != NULL)

@@ -26,7 +26,7 @@ static struct {
     bool saying; /* the last line written was a comment */
 } cluster;
 
-_Noreturn void octo_assert_failed(const char *expression, const char *file, int line)
+void octo_assert_failed(const char *expression, const char *file, int line)
 {
     fprintf(stderr, "%s:%d: %s\n", file, line, expression);
     exit(3);

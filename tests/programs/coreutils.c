@@ -4,7 +4,6 @@
  * Those plans count the stops of a thread, and were made with the coreutils of Debian 12. So each
  * command begins with as many stops as the loader and the locale cost there. */
 #include <fcntl.h>
-#include <stdbool.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>

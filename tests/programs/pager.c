@@ -4,7 +4,6 @@
  * This commits pages to a file whose header states its size. The given commit changes that size,
  * and needs a sync between the change and the header. `check` fails if the file is too short. */
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-_Noreturn void octo_assert_failed(const char *expression, const char *file, int line)
+void octo_assert_failed(const char *expression, const char *file, int line)
 {
     fprintf(stderr, "%s:%d: octo_assert(%s)\n", file, line, expression);
     fflush(NULL);

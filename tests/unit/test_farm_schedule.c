@@ -7,7 +7,7 @@
 
 enum { COMMON, RARE };
 
-_Static_assert(RUNS < OCTO_MARK_COUNT, "each run can have a probe of its own");
+static_assert(RUNS < OCTO_MARK_COUNT, "each run can have a probe of its own");
 
 /* Returns how many of RUNS equally long runs go to the scenario that always hits a new probe. */
 static uint32_t rare_runs(bool named)

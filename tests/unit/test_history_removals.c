@@ -86,7 +86,7 @@ Test(history_removals, a_linearizable_set_is_valid)
     }
 }
 
-/* NOLINTNEXTLINE(misc-no-recursion): the depth is the number of operations. */
+/* The depth is the number of operations. */
 static bool has_order(uint32_t count, uint32_t placed, uint32_t set)
 {
     uint32_t deadline = OCTO_OP_NEVER;

@@ -228,7 +228,7 @@ static bool read_fits(const struct octo_op *op, const int64_t values[KEYS])
     return op->function != OCTO_OP_SCAN || op->count == present;
 }
 
-/* NOLINTNEXTLINE(misc-no-recursion): the depth is at most SMALL_OPS. */
+/* The depth is at most SMALL_OPS. */
 static bool has_order(uint32_t done, const int64_t values[KEYS])
 {
     uint32_t due = OCTO_OP_NEVER; /* Whatever begins after this has to wait. */

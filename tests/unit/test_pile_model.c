@@ -10,7 +10,6 @@
  * With OCTO_PILE_MODEL=large, the logs of the sound models are longer, and each node in turn is the
  * one that loses data. */
 #include <criterion/criterion.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -144,7 +143,7 @@ static uint32_t *table_find(const struct search *search, const struct state *sta
     const uint32_t mask = 2 * search->capacity - 1;
     uint64_t hash = state->committed;
 
-    _Static_assert(sizeof *state == NODES_MAX * 8 + 2, "states have no padding");
+    static_assert(sizeof *state == NODES_MAX * 8 + 2, "states have no padding");
     for (uint32_t i = 0; i < NODES_MAX; i++) {
         uint64_t word;
         memcpy(&word, &state->nodes[i], sizeof word);

@@ -21,7 +21,6 @@ __attribute__((format(printf, 1, 2))) static void report(const char *format, ...
     va_list arguments;
 
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): as in oracle/oracles.c */
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     verdict_set(&verdict, OCTO_PROPERTY_BACKUP, text, false);

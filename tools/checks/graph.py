@@ -12,6 +12,7 @@ from tree import Tree
 
 BLOCK = re.compile(r"(?m)^(build|rule) (.*)\n((?: .*\n)*)")
 INCLUDE = re.compile(rb'(?m)^[ \t]*#[ \t]*include[ \t]*(?:["<]([^">\n]+)[">])?')
+EMBED = re.compile(r'(?m)^#embed "([^"\n]+)"')
 COMPILED = ".c", ".h", ".cpp", ".def"
 # The system's headers include these, and the compiler prefers a file of that name in a folder of the project.
 STANDARD = [b"errno.h", b"features.h", b"limits.h", b"signal.h", b"stdint.h", b"string.h", b"time.h"]
@@ -122,12 +123,19 @@ class Graph:
                 (found.compiled if name.endswith(COMPILED) else found.others).add(name)
             else:
                 found.recipes.add(self.configured(path))
+                if path.endswith(".c") and (self.folder / path).is_file():
+                    found.others.update(self.embedded((self.folder / path).read_text(), "."))
         found.compiled = self.includes.closure(found.compiled)
         if found.compiled:  # No step names the headers that Meson has written, such as that of the version.
             found.recipes.update(self.configured(header.name) for header in self.folder.glob("*.h"))
         for name in found.compiled:
-            found.others.update(self.read_by(name))
+            found.others.update(self.read_by(name), self.embedded(self.tree.text(name), os.path.dirname(name)))
         return found
+
+    @functools.cache
+    def embedded(self, source: str, folder: str) -> list[str]:
+        """The files that the text of a C file in that folder of the checkout names in #embed."""
+        return [os.path.relpath(self.tree.root / folder / name, self.tree.root) for name in EMBED.findall(source)]
 
     @functools.cache
     def read_by(self, name: str) -> list[str]:

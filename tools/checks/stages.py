@@ -28,8 +28,7 @@ from scope import Scope, Stage
 from tree import Tree
 
 # Python that is older than the type check.
-UNTYPED = {"sim/scenario/embed.py", "tools/lint/headers.py", "tools/lint/kernel_purity.py", "tools/octo-bugs",
-           "tools/octo-min-table"}
+UNTYPED = {"tools/lint/headers.py", "tools/lint/kernel_purity.py", "tools/octo-bugs", "tools/octo-min-table"}
 LINTERS = "tools/checks/linters.txt"
 # Python that runs inside the simulator has Debian's interpreter and modules, so Debian's mypy checks it.
 GUESTS = "examples", "bench/real-bugs/"
@@ -87,8 +86,8 @@ def lint(scope: Scope) -> None:
         # The samples of releases must not change.
         shell = [name for name in scripts(scope, ".sh", b"sh") if not name.startswith("tests/released/")]
         scope.report.in_parallel([
-            Check("clang-format", ["tools/lint/format.py", FORMATTER, *sources], inputs=["*.clang-format"],
-                  exact=True),
+            Check("clang-format", ["tools/lint/format.py", FORMATTER, *sources], exact=True,
+                  inputs=["*.clang-format", "tools/lint/older-format.txt"]),
             Check("shellcheck", ["shellcheck", *shell], exact=True)])
     if scope.remaining and shutil.which("go") is not None:
         scope.report.in_parallel([

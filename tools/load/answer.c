@@ -1,6 +1,5 @@
 #include "tools/load/answer.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 /* A whole number with a sign; at most 18 digits, so that it fits. */

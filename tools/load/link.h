@@ -4,7 +4,6 @@
 
 #include "tools/load/answer.h"
 
-#include <stdbool.h>
 #include <sys/socket.h>
 #include <uv.h>
 

@@ -2,7 +2,6 @@
 #ifndef OCTO_TOOLS_LOAD_PACE_H
 #define OCTO_TOOLS_LOAD_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* With a rate, operations become due in ticks. At a high rate, a tick has several. */

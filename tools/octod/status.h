@@ -2,7 +2,6 @@
 #ifndef OCTO_TOOLS_OCTOD_STATUS_H
 #define OCTO_TOOLS_OCTOD_STATUS_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 void status_heading(FILE *out);

@@ -20,7 +20,7 @@ char sweep_assert_text[SWEEP_TEXT_BYTES];
 static struct octo_effects effects; /* of the step that is being executed */
 static bool apart;                  /* something was executed since the last disk operation */
 
-_Noreturn void octo_assert_failed(const char *expression, const char *file, int line)
+void octo_assert_failed(const char *expression, const char *file, int line)
 {
     snprintf(sweep_assert_text, sizeof sweep_assert_text, "%s (%s:%d)", expression, file, line);
     if (sweep_jump != NULL)

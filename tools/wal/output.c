@@ -10,7 +10,7 @@
 
 const char *tool_name = "octo-wal";
 
-static _Noreturn void no_memory(void)
+[[noreturn]] static void no_memory(void)
 {
     complain("out of memory");
     exit(TOOL_BROKEN);

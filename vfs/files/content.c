@@ -5,7 +5,7 @@
 #define FAN        (1u << FAN_BITS)
 #define NODE_BYTES (FAN * sizeof(void *))
 #define HEIGHT_MAX 5u
-_Static_assert(OCTO_FS_FILE_BYTES_MAX / FS_BLOCK <= 1ull << FAN_BITS * HEIGHT_MAX, "a file fits");
+static_assert(OCTO_FS_FILE_BYTES_MAX / FS_BLOCK <= 1ull << FAN_BITS * HEIGHT_MAX, "a file fits");
 
 /* ---- Pages ----------------------------------------------------------------------------------- */
 

@@ -4,7 +4,7 @@
 
 #define RUN_SECTORS 64u
 
-_Static_assert(SIMDISK_PEEK_FILES_MAX == SIMDISK_FILES_MAX, "a caller has space for all files");
+static_assert(SIMDISK_PEEK_FILES_MAX == SIMDISK_FILES_MAX, "a caller has space for all files");
 
 uint32_t simdisk_peek_files(const struct octo_simdisk *disk, uint8_t kind,
                             uint32_t numbers[SIMDISK_PEEK_FILES_MAX])

@@ -3,7 +3,6 @@
  * because a Go program makes several times as many system calls, which a simulation pays for. */
 #include <arpa/inet.h>
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>

@@ -9,7 +9,7 @@
 #define RISE_FACTOR 3.0  /* A failure has risen if its share of runs has grown this much, */
 #define RISE_CHANCE 0.01 /* and equal rates would give such a sample less often than this. */
 
-_Static_assert(OCTO_FAULT_COUNT <= FARM_NAMES_MAX, "the counts have every kind");
+static_assert(OCTO_FAULT_COUNT <= FARM_NAMES_MAX, "the counts have every kind");
 
 struct sim_known_run farm_known_run(const unsigned char *scenario, const unsigned char *faults,
                                     uint64_t counts[FARM_NAMES_MAX])

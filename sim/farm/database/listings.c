@@ -8,8 +8,8 @@
 /* These are the digests of INPUT_ENTRY. A merge keeps the greater one. */
 enum entry_kind { ENTRY_NONE, ENTRY_INPUT, ENTRY_OUTPUT };
 
-_Static_assert(INPUT_CONTENTS == 2 && INPUT_LISTING == 3 && INPUT_ENTRY == 4 && ENTRY_INPUT == 1,
-               "the queries have these numbers");
+static_assert(INPUT_CONTENTS == 2 && INPUT_LISTING == 3 && INPUT_ENTRY == 4 && ENTRY_INPUT == 1,
+              "the queries have these numbers");
 
 /* In SQL, this selects the rows of the scenario ?1 for the names in the directory ?2. */
 #define IN_DIRECTORY                                     \

@@ -7,7 +7,7 @@
 #include "sim/farm/database/summary.h"
 
 #define TEXT_BYTES (OCTO_SCENARIO_SUMS_MAX * (OWN_PROBE_BYTES + 64))
-_Static_assert(OWN_PROBE_BYTES == 160, "the format of sscanf has this size");
+static_assert(OWN_PROBE_BYTES == 160, "the format of sscanf has this size");
 
 static void key_of(const char *scenario, char *key, size_t bytes)
 {

@@ -9,7 +9,7 @@
 #include <sys/mman.h>
 #include <sys/wait.h>
 
-_Static_assert(FARM_JOBS_MAX <= SEARCH_JOBS_MAX, "each job has a worker");
+static_assert(FARM_JOBS_MAX <= SEARCH_JOBS_MAX, "each job has a worker");
 
 struct task {
     struct farm_task run;

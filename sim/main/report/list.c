@@ -1,7 +1,6 @@
 #include "sim/main/report/list.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <string.h>
 
 #define COLUMNS 100

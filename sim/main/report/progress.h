@@ -4,7 +4,6 @@
 #ifndef OCTO_SIM_MAIN_REPORT_PROGRESS_H
 #define OCTO_SIM_MAIN_REPORT_PROGRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SIM_PROGRESS_BYTES 128u

@@ -29,7 +29,7 @@ static void path_extend(void)
     free(program);
 }
 
-static _Noreturn void command_run(const char *command, int answers)
+[[noreturn]] static void command_run(const char *command, int answers)
 {
     const int kept = fcntl(answers, F_DUPFD, STDERR_FILENO + 1);
     char number[16];

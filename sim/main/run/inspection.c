@@ -8,7 +8,7 @@
 #define SENTENCE_BYTES 512u
 #define COMMAND_BYTES  65536u
 
-_Static_assert(SIM_COMMANDS_MAX <= INSPECTION_COMMANDS_MAX, "every --exec fits");
+static_assert(SIM_COMMANDS_MAX <= INSPECTION_COMMANDS_MAX, "every --exec fits");
 
 static bool refuse(const struct sim_program *program, const char *flag, const char *value,
                    const char *why)

@@ -1,7 +1,6 @@
 #include "sim/main/run/own_process.h"
 
 #include <malloc.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>

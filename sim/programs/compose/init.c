@@ -73,7 +73,7 @@ static bool commands_write(const struct translation *translation, FILE *out)
 
 bool compose_init(FILE *scenario, FILE *commands, char error[OCTO_SCENARIO_ERROR_BYTES])
 {
-    _Static_assert(OCTO_SCENARIO_ERROR_BYTES >= ENTRIES_ERROR_BYTES, "entries_refuse writes it");
+    static_assert(OCTO_SCENARIO_ERROR_BYTES >= ENTRIES_ERROR_BYTES, "entries_refuse writes it");
     struct entries *const entries = calloc(1, sizeof *entries);
     struct translation translation = {
         .entries = entries, .key = &(struct entry){.text = "."}, .folder = "."};

@@ -49,7 +49,7 @@ static void anchor_add_before(uint64_t address)
 }
 
 /* An *anchor* is an instruction that the thread has probably executed a short while ago. */
-static _Noreturn void scan_end(void)
+[[noreturn]] static void scan_end(void)
 {
     struct stack_frame frames[2];
 

@@ -2,8 +2,6 @@
 #ifndef OCTO_SIM_PROGRAMS_DEBUG_BUILD_ID_H
 #define OCTO_SIM_PROGRAMS_DEBUG_BUILD_ID_H
 
-#include <stdbool.h>
-
 #define BUILD_ID_BYTES_MAX  64
 #define BUILD_ID_PATH_BYTES (64 + 2 * BUILD_ID_BYTES_MAX)
 

@@ -2,7 +2,7 @@
 
 #define SIGHTINGS_PER_POLL 256u
 
-_Static_assert(POINTS_MAX + 2 <= OBSERVED_MAX, "the points and two cursors fit");
+static_assert(POINTS_MAX + 2 <= OBSERVED_MAX, "the points and two cursors fit");
 
 static struct thread_observer observer;
 

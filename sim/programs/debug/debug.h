@@ -54,7 +54,7 @@ extern struct followed followed;
 
 /* follow_run runs a new world to its end, or until the listener calls follow_stop. */
 void follow_run(struct octo_world *world);
-_Noreturn void follow_stop(void);
+[[noreturn]] void follow_stop(void);
 
 /* The engine calls these for any world. If follow_hears, it passes events to follow_event. */
 bool follow_hears(const struct octo_world *world);
@@ -84,7 +84,7 @@ const struct inspection *timeline_inspection(void);
  * If a copy fails, the job begins again without checkpoints. False: an error has been printed. */
 bool timeline_first(int *status) OCTO_MUST_USE;
 bool timeline_job(const struct mark *from, void (*begin)(void)) OCTO_MUST_USE;
-_Noreturn void timeline_done(void);
+[[noreturn]] void timeline_done(void);
 /* timeline_is_at says whether the runner has reached a mark. It ends a run that differs there. */
 bool timeline_is_at(const struct mark *mark);
 /* timeline_before returns the latest checkpoint's mark below a number, or else the first mark. */

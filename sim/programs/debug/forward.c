@@ -63,7 +63,7 @@ static void exited(const struct linux_exit *exit)
     own.signal = exit->crash != NULL ? exit->crash->signal : 0;
 }
 
-static _Noreturn void process_ended(void)
+[[noreturn]] static void process_ended(void)
 {
     struct text_line line = {.size = 0};
 

@@ -138,7 +138,7 @@ static void scope_leave(struct lookup *lookup, Dwarf_Die *scope)
 }
 
 /* dwarf_getscopes does not look into namespaces, where Rust has its functions. */
-/* NOLINTNEXTLINE(misc-no-recursion): DEPTH_MAX bounds it. */
+/* DEPTH_MAX bounds the recursion. */
 static bool scopes_visit(struct lookup *lookup, Dwarf_Die *parent, uint32_t depth)
 {
     Dwarf_Die child;

@@ -156,7 +156,7 @@ void timeline_leave(void)
     has_left = true;
 }
 
-static _Noreturn void runner_exit(const char *why)
+[[noreturn]] static void runner_exit(const char *why)
 {
     if (fflush(NULL) != 0 && why == NULL)
         why = "its output cannot be written";
@@ -182,7 +182,7 @@ bool timeline_is_at(const struct mark *mark)
 }
 
 /* Ctrl-C is for gdb, or else ends the owner and with it this process. */
-static _Noreturn void runner_live(void)
+[[noreturn]] static void runner_live(void)
 {
     (void)signal(SIGINT, SIG_IGN);
     if (board->begin == NULL) {

@@ -7,9 +7,9 @@
 #include "sim/programs/faults/last_restart.h"
 #include "sim/programs/linux/linux.h"
 
-_Static_assert(PROGRAMS_ACTIONS_MAX <= LINUX_ACTIONS_MAX, "every action has a computer");
-_Static_assert(PROGRAMS_CLIENTS_MAX <= NETWORK_CLIENTS_MAX, "every client can be cut off");
-_Static_assert(PROGRAMS_NAME_BYTES <= LINUX_HOST_BYTES, "every host name fits");
+static_assert(PROGRAMS_ACTIONS_MAX <= LINUX_ACTIONS_MAX, "every action has a computer");
+static_assert(PROGRAMS_CLIENTS_MAX <= NETWORK_CLIENTS_MAX, "every client can be cut off");
+static_assert(PROGRAMS_NAME_BYTES <= LINUX_HOST_BYTES, "every host name fits");
 
 #define ACTION_FAILURE_BYTES 256u
 

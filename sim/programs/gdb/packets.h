@@ -3,7 +3,6 @@
 #ifndef OCTO_SIM_PROGRAMS_GDB_PACKETS_H
 #define OCTO_SIM_PROGRAMS_GDB_PACKETS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -62,7 +62,7 @@ bool gdb_prepare(const struct inspection *inspection)
     return false;
 }
 
-static _Noreturn void gdb_execute(const char *socket)
+[[noreturn]] static void gdb_execute(const char *socket)
 {
     const struct inspection *const inspection = timeline_inspection();
     char target[FOLDER_BYTES + 32];

@@ -2,7 +2,6 @@
 #ifndef OCTO_SIM_PROGRAMS_INPUTS_IMAGE_CONFIG_H
 #define OCTO_SIM_PROGRAMS_INPUTS_IMAGE_CONFIG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define IMAGE_VOLUMES_MAX 32u

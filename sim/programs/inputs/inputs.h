@@ -11,7 +11,6 @@
 #ifndef OCTO_SIM_PROGRAMS_INPUTS_INPUTS_H
 #define OCTO_SIM_PROGRAMS_INPUTS_INPUTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

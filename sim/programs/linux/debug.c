@@ -3,7 +3,7 @@
 #include "sim/programs/linux/threads/threads.h"
 #include "sim/programs/tracer/storage.h"
 
-_Static_assert(sizeof((struct linux_code *)NULL)->name == PLACE_BYTES, "a place fits");
+static_assert(sizeof((struct linux_code *)NULL)->name == PLACE_BYTES, "a place fits");
 
 static const struct linux_model *followed;
 static linux_follower *follow;

@@ -167,7 +167,7 @@ static struct cost_row *site_row(const struct thread *thread)
     struct cost_row *const row =
         cost_row(turn.account, COST_SITES, octo_hash(process->name, strlen(process->name), key));
 
-    _Static_assert(sizeof row->names.place == PLACE_BYTES, "place_name writes there");
+    static_assert(sizeof row->names.place == PLACE_BYTES, "place_name writes there");
     if (row->stops == 0 && row->names.name[0] == '\0') {
         (void)snprintf(row->names.name, sizeof row->names.name, "%s", process->name);
         (void)snprintf(row->names.detail, sizeof row->names.detail, "%s", what);

@@ -6,7 +6,7 @@
 
 #define FOLDER "sys/devices/system/cpu"
 
-_Static_assert(CORES == TRACER_CORES && CORES == 2, "the texts have this number");
+static_assert(CORES == TRACER_CORES && CORES == 2, "the texts have this number");
 
 struct writer {
     struct linux_model *model;

@@ -13,7 +13,6 @@
 #ifndef OCTO_SIM_PROGRAMS_LOGS_DESCRIPTIONS_H
 #define OCTO_SIM_PROGRAMS_LOGS_DESCRIPTIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* To begin, set both pointers to the message, and the rest to zero. */

@@ -1,6 +1,5 @@
 #include "sim/programs/logs/test_patterns.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>

@@ -5,7 +5,7 @@
 #include "sim/programs/logs/test_lines.h"
 #include "sim/programs/logs/test_patterns.h"
 
-_Static_assert(REPORT + 1 == TEST_FORMATS, "each format has a tally");
+static_assert(REPORT + 1 == TEST_FORMATS, "each format has a tally");
 
 enum rank { RANK_LOG = 1, RANK_COMPLAINT, RANK_ASSERTION, RANK_PANIC };
 

@@ -53,9 +53,9 @@ static const char stub_code[] =
 static const uint8_t first_core[] = {0xb9, 0, 0, 0, 0}; /* mov $0,%ecx */
 
 enum { AT_CORE = 0x1b, AT_RETURN = 0x35, AT_TRAP = 0x3d, STUB_BYTES = sizeof stub_code - 1 };
-_Static_assert(AREA_ADDRESS + AREA_CLOCK == 0x7ffff8001000 && TRACER_READING_NS == 0x14 &&
-                   offsetof(struct shared_clock, free_readings) == 0x20 && TRACER_TICKS_PER_NS == 2,
-               "the code has these numbers");
+static_assert(AREA_ADDRESS + AREA_CLOCK == 0x7ffff8001000 && TRACER_READING_NS == 0x14 &&
+                  offsetof(struct shared_clock, free_readings) == 0x20 && TRACER_TICKS_PER_NS == 2,
+              "the code has these numbers");
 
 static uint64_t page_of(uint64_t address)
 {

@@ -23,7 +23,7 @@ static const char two_bytes[] =
     "JJJJJJJJJJJJJJJJ" "mmmmmmmmmmmmmmmm" "...mBmmm...mBmmm" "mmmmmmmmmmBmmmmm"
     "mmBmBBBm........" "mmmmmmmmmmmmmmmm" "mmmmmmmmmmmmmmmm" "mmmmmmmmmmmmmmmm";
 /* clang-format on */
-_Static_assert(sizeof one_byte == 257 && sizeof two_bytes == 257, "each opcode has a letter");
+static_assert(sizeof one_byte == 257 && sizeof two_bytes == 257, "each opcode has a letter");
 
 #define REX_W 8u
 #define REX_B 1u

@@ -3,7 +3,6 @@
 #ifndef OCTO_SIM_PROGRAMS_TRACER_DECODE_H
 #define OCTO_SIM_PROGRAMS_TRACER_DECODE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

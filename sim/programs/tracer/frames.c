@@ -34,9 +34,9 @@ struct frame {
     } context;
     siginfo_t signal;
 };
-_Static_assert(sizeof(struct frame) == 440 &&
-                   offsetof(struct context, mask) == offsetof(ucontext_t, uc_sigmask),
-               "programs know this layout");
+static_assert(sizeof(struct frame) == 440 &&
+                  offsetof(struct context, mask) == offsetof(ucontext_t, uc_sigmask),
+              "programs know this layout");
 
 /* ---- The vector state ------------------------------------------------------------------------ */
 

@@ -209,7 +209,7 @@ static void thread_write(const struct tracee *tracee, int signal, FILE *file)
 {
     struct elf_prstatus status = {.pr_pid = tracee->tid, .pr_cursig = (short)signal};
 
-    _Static_assert(sizeof status.pr_reg == sizeof tracee->registers, "they have one layout");
+    static_assert(sizeof status.pr_reg == sizeof tracee->registers, "they have one layout");
     memcpy(status.pr_reg, &tracee->registers, sizeof status.pr_reg);
     note_write(file, NT_PRSTATUS, &status, sizeof status);
 }

@@ -35,7 +35,7 @@ static const char *stub_path(void)
 {
     static const char *path;
 
-    _Static_assert(STUB_DESCRIPTOR == 2, "the path has this number");
+    static_assert(STUB_DESCRIPTOR == 2, "the path has this number");
     if (path == NULL)
         path = access("/dev/fd", X_OK) == 0 ? "" : "/proc/self/fd/2";
     return path;
@@ -51,8 +51,8 @@ static void victim_become(void)
     (void)close(file);
 }
 
-static _Noreturn void child_run(pid_t parent, const struct area *area, char *const *argv,
-                                char *const *environment)
+[[noreturn]] static void child_run(pid_t parent, const struct area *area, char *const *argv,
+                                   char *const *environment)
 {
     sigset_t none;
 

@@ -26,7 +26,7 @@
  * instruction also writes the host's AVX-512 and protection keys if its mask asks for them. */
 #define XSAVE_RESERVED_BYTES 2696u
 
-_Static_assert(TRACER_CORES == 2, "the topology has this number");
+static_assert(TRACER_CORES == 2, "the topology has this number");
 
 enum word { EAX, EBX, ECX, EDX };
 

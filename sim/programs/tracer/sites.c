@@ -250,7 +250,7 @@ static void xsave_normalize(struct search *search, size_t offset)
                                 "\x66\x0f\x11\x84\x24\x70\x02\0\0"; /* movupd %xmm0, 0x270(%rsp) */
     const size_t size = sizeof before - 1, stores = 48, at = offset - stores;
 
-    _Static_assert(sizeof before == sizeof after, "the code keeps its size");
+    static_assert(sizeof before == sizeof after, "the code keeps its size");
     if (offset < stores || size > search->size - at || memcmp(search->file + at, before, size) != 0)
         return;
     for (size_t i = 0; i < size; i++)

@@ -2,7 +2,6 @@
 #ifndef OCTO_SIM_PROGRAMS_TRACER_SPIN_H
 #define OCTO_SIM_PROGRAMS_TRACER_SPIN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct tracee;

@@ -143,7 +143,7 @@ static void vector_fill(struct traced_process *process, const struct first_stack
         {AT_NULL, 0}};
     /* clang-format on */
 
-    _Static_assert(sizeof vector == sizeof process->auxiliary, "core files have a copy");
+    static_assert(sizeof vector == sizeof process->auxiliary, "core files have a copy");
     memcpy(process->auxiliary, vector, sizeof vector);
 }
 

@@ -6,7 +6,6 @@
 #ifndef OCTO_SIM_PROGRAMS_TRACER_STORAGE_H
 #define OCTO_SIM_PROGRAMS_TRACER_STORAGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #define OCTO_SIM_PROGRAMS_TRACER_TRACER_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

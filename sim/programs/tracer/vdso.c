@@ -97,12 +97,12 @@ enum {
     AT_NATIVE = 0xbe,
     AT_GETCPU = 0xca
 };
-_Static_assert(AREA_ADDRESS + AREA_CLOCK == 0x7ffff8001000 && TRACER_READING_NS == 0x14 &&
-                   offsetof(struct shared_clock, wall_offset_ns) == 8 &&
-                   offsetof(struct shared_clock, budget) == 16 &&
-                   offsetof(struct shared_clock, until_slow) == 0x18 && TRACER_SLOW_PERIOD == 0x7 &&
-                   TRACER_SLOW_NS == 0x7d0,
-               "the code has these numbers");
+static_assert(AREA_ADDRESS + AREA_CLOCK == 0x7ffff8001000 && TRACER_READING_NS == 0x14 &&
+                  offsetof(struct shared_clock, wall_offset_ns) == 8 &&
+                  offsetof(struct shared_clock, budget) == 16 &&
+                  offsetof(struct shared_clock, until_slow) == 0x18 && TRACER_SLOW_PERIOD == 0x7 &&
+                  TRACER_SLOW_NS == 0x7d0,
+              "the code has these numbers");
 
 #define VERSION      "LINUX_2.6"
 #define VERSION_HASH 0x3ae75f6u

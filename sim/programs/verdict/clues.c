@@ -1,7 +1,7 @@
 #include "sim/programs/verdict/verdict.h"
 #include "sim/workload/clients.h"
 
-_Static_assert(LINUX_COMPUTERS <= UINT8_MAX, "a clue has a byte for a computer");
+static_assert(LINUX_COMPUTERS <= UINT8_MAX, "a clue has a byte for a computer");
 
 bool test_has_started(const struct octo_world *world)
 {

@@ -110,7 +110,7 @@ static const char *role_field(bool is_wrong)
 }
 
 #define FINDING_BYTES 4096u
-_Static_assert(FINDING_BYTES <= PROGRAMS_EVIDENCE_BYTES, "a finding is evidence");
+static_assert(FINDING_BYTES <= PROGRAMS_EVIDENCE_BYTES, "a finding is evidence");
 
 /* Either `finding` or `conflict` is NULL. */
 static void evidence_keep(struct programs_run *run, const struct history *history,

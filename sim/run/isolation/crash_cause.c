@@ -18,7 +18,6 @@
 #define TICK_US             10000
 #define EXIT_DIED           1
 
-/* NOLINTBEGIN(bugprone-reserved-identifier): these are the runtimes' names. */
 /* Each of these is NULL unless its runtime is linked. */
 #define WEAK __attribute__((weak))
 WEAK const char *const *__cxa_current_exception_type(void); /* a std::type_info */
@@ -31,9 +30,8 @@ WEAK void __ubsan_get_current_report_data(const char **kind, const char **messag
 /* The runtimes call these. A program's own definitions take precedence. */
 WEAK void __asan_on_error(void);
 WEAK void __ubsan_on_report(void);
-WEAK _Noreturn void __assert_fail(const char *expression, const char *file, unsigned line,
-                                  const char *function);
-/* NOLINTEND(bugprone-reserved-identifier) */
+[[noreturn]] WEAK void __assert_fail(const char *expression, const char *file, unsigned line,
+                                     const char *function);
 
 static const int fatal[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP, SIGSYS};
 #define FATAL (sizeof fatal / sizeof fatal[0])
@@ -270,8 +268,8 @@ void __ubsan_on_report(void)
 }
 
 /* Replaces the C library's function behind assert(), which does not expose the expression. */
-_Noreturn void __assert_fail(const char *expression, const char *file, unsigned line,
-                             const char *function)
+[[noreturn]] void __assert_fail(const char *expression, const char *file, unsigned line,
+                                const char *function)
 {
     if (in_callback() && record(SIM_CAUSE_ASSERT, SIGABRT, expression))
         frames_record(__builtin_return_address(0), 0);

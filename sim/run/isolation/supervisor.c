@@ -217,7 +217,7 @@ void sim_crash_raise(int number)
     (void)raise(number);
 }
 
-static _Noreturn void end_as(int status)
+[[noreturn]] static void end_as(int status)
 {
     sim_crash_raise(WIFSIGNALED(status) ? WTERMSIG(status) : 0);
     _exit(WIFEXITED(status) ? WEXITSTATUS(status) : SIM_EXIT_HARNESS);

@@ -3,7 +3,6 @@
 #ifndef OCTO_SIM_RUN_SEARCH_CPUS_H
 #define OCTO_SIM_RUN_SEARCH_CPUS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -13,7 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-_Static_assert(SEARCH_JOBS_MAX <= SIM_WORKERS_MAX, "each job has a worker");
+static_assert(SEARCH_JOBS_MAX <= SIM_WORKERS_MAX, "each job has a worker");
 
 /* A worker sends this when it has written a result. */
 struct receipt {

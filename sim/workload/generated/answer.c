@@ -76,7 +76,7 @@ static bool number_skip(struct json *json)
     return json_span(json, DIGITS, SIZE_MAX) != 0;
 }
 
-/* NOLINTNEXTLINE(misc-no-recursion): the depth is bounded. */
+/* The depth is bounded. */
 static bool value_skip(struct json *json, uint32_t depth)
 {
     const char first = json_peek(json);

@@ -269,7 +269,7 @@ static struct generated_op register_choose(struct generator *generator, bool wri
 /* Most amounts are small, so that they succeed. Two of the others can overdraw an account. */
 static struct generated_op transfer_choose(const struct generator *generator, uint64_t *bits)
 {
-    _Static_assert(GENERATOR_KEYS_MAX <= GENERATED_ACCOUNTS, "the keys in use are accounts");
+    static_assert(GENERATOR_KEYS_MAX <= GENERATED_ACCOUNTS, "the keys in use are accounts");
     const uint64_t accounts = generator->key_count, from = below(bits, accounts);
     const uint64_t most = chance(bits, 200000) ? GENERATED_BALANCE : GENERATED_BALANCE / 5;
     struct generated_op op = generated_op_of(FUNCTION_TRANSFER, 0, 1 + (int64_t)below(bits, most));

@@ -12,7 +12,7 @@
 #define CONTEXT_BYTES 20u /* of it, before a difference */
 #define ITEMS_SHOWN   3u
 
-/* NOLINTBEGIN(misc-no-recursion): answer_read has bounded the depth. */
+/* These functions are recursive. answer_read has bounded the depth. */
 
 /* ---- Scalars --------------------------------------------------------------------------------- */
 
@@ -267,8 +267,6 @@ static void value_say(struct words *words, const struct local_state *state)
     }
     say(words, is_object ? "}" : "]");
 }
-
-/* NOLINTEND(misc-no-recursion) */
 
 const char *local_state_text(const struct local_state *state, char text[LOCAL_TEXT_BYTES])
 {

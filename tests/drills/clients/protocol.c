@@ -41,7 +41,7 @@ static void *resize(void *context, void *block, size_t old_size, size_t size)
     return moved;
 }
 
-_Noreturn static void wrong(const char *input, const char *what)
+[[noreturn]] static void wrong(const char *input, const char *what)
 {
     char text[320];
 

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #define SLOT_BYTES 16384
-_Static_assert(sizeof(struct durable) <= SLOT_BYTES, "a slot holds the state");
+static_assert(sizeof(struct durable) <= SLOT_BYTES, "a slot holds the state");
 
 static int file = -1;
 

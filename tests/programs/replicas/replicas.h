@@ -6,7 +6,6 @@
 #ifndef OCTO_TESTS_PROGRAMS_REPLICAS_H
 #define OCTO_TESTS_PROGRAMS_REPLICAS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -80,6 +79,6 @@ bool message_send(int fd, const struct message *message);
 uint32_t hosts_in_service(void);
 
 /* server.c */
-_Noreturn void serve(void);
+[[noreturn]] void serve(void);
 
 #endif

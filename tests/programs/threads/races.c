@@ -2,7 +2,6 @@
  * exits with 1, or hangs, if the bug shows. */
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>

@@ -66,7 +66,7 @@ static int adapter_end(void)
 }
 
 /* The adapter ends first, so that this is the last line. */
-static _Noreturn void fail(const char *what, const char *detail)
+[[noreturn]] static void fail(const char *what, const char *detail)
 {
     adapter_end();
     fprintf(stderr, "error: %s%.400s\n", what, detail);

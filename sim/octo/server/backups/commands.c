@@ -46,7 +46,6 @@ bool backups_break(struct backups *backups, const char *format, ...)
     va_list arguments;
 
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): as in oracle/oracles.c */
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     world_break(backups->world, OCTO_PROPERTY_BACKUP, "%s", text);

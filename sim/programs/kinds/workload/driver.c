@@ -13,7 +13,7 @@
 #define RELEASES_MAX 3u /* that fail, before a process with a token is replaced */
 #define SHOWN_BYTES  100
 
-_Static_assert(PROGRAMS_CLIENTS_MAX <= GENERATOR_CLIENTS_MAX, "every client is generated for");
+static_assert(PROGRAMS_CLIENTS_MAX <= GENERATOR_CLIENTS_MAX, "every client is generated for");
 
 void driver_create(struct octo_world *world)
 {

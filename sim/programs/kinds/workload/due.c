@@ -6,7 +6,7 @@
 
 #define AFTER_HEALING_NS (2 * OCTO_SECOND) /* Generated operations go on for this long. */
 
-_Static_assert(GENERATOR_RETRY_NS <= PAUSE_IMPATIENT_NS, "driver_rests relies on one bound");
+static_assert(GENERATOR_RETRY_NS <= PAUSE_IMPATIENT_NS, "driver_rests relies on one bound");
 
 octo_time_ns after_healing_ns(const struct octo_world *world)
 {

@@ -15,7 +15,7 @@ enum trial_function { TRIAL_READ, TRIAL_WRITE, TRIAL_CAS, TRIAL_FUNCTIONS };
 
 #define TRIAL_NODES (OCTO_SIM_NODES_MAX + 1)
 #define TRIALS      (TRIAL_FUNCTIONS * TRIAL_NODES)
-_Static_assert(TRIALS <= 64, "a set of trials is one word");
+static_assert(TRIALS <= 64, "a set of trials is one word");
 
 static bool is_on(const struct octo_world *world)
 {

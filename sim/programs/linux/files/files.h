@@ -319,7 +319,7 @@ struct inode {
 
 static inline struct inode *inode_of(const struct fs_inode *node)
 {
-    _Static_assert(offsetof(struct inode, node) == 0, "the holder is the inode");
+    static_assert(offsetof(struct inode, node) == 0, "the holder is the inode");
     return (struct inode *)node->holder;
 }
 

@@ -5,9 +5,9 @@
 #include "sim/scenario/programs.h"
 #include "sim/programs/linux/disk/disk_calls.h"
 
-_Static_assert(DNS_HOST == (10 << 24 | 2 << 8 | 53), "resolv.conf has this address");
+static_assert(DNS_HOST == (10 << 24 | 2 << 8 | 53), "resolv.conf has this address");
 
-_Static_assert(TRACER_USER == 1000, "the texts have this number");
+static_assert(TRACER_USER == 1000, "the texts have this number");
 
 static const char *const texts[][2] = {
     {"etc/passwd", "root:x:0:0:root:/root:/bin/sh\nocto:x:1000:1000:octo:/octo/work:/bin/sh\n"

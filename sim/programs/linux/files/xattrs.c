@@ -98,7 +98,7 @@ static int target_find(const struct thread *thread, uint64_t target, struct inod
     const uint64_t form = (thread->call.number - SYS_setxattr) % 3;
     struct place place = {.inode = NULL};
 
-    _Static_assert(SYS_fremovexattr == SYS_setxattr + 11, "four calls have three forms each");
+    static_assert(SYS_fremovexattr == SYS_setxattr + 11, "four calls have three forms each");
     if (form == 2) {
         const struct file *const file = descriptor_usable(thread->process, (int)target);
         *inode = file != NULL ? file->inode : NULL;

@@ -1,7 +1,6 @@
 #include "sim/programs/linux/network/diagnosis_filter.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <string.h>
 
 #define STEP_BYTES sizeof(struct inet_diag_bc_op)

@@ -3,7 +3,6 @@
 #ifndef OCTO_SIM_PROGRAMS_LINUX_DNS_MESSAGE_H
 #define OCTO_SIM_PROGRAMS_LINUX_DNS_MESSAGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -175,7 +175,7 @@ static void memory_stat_describe(struct proc_view *view)
     PRINT(view, "active_file 0\nunevictable 0\nslab_reclaimable 0\npgfault 0\npgmajfault 0\n");
 }
 
-_Static_assert(CORES == 2, "the texts have this number");
+static_assert(CORES == 2, "the texts have this number");
 
 const struct proc_entry proc_system_entries[] = {
     {"proc/self", .kind = PROC_SELF},

@@ -11,7 +11,7 @@
 #define RELAY_NS     (10 * OCTO_MS)
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
 
-_Static_assert((FRAMES_SHOWN + 2) * (PLACE_BYTES + 8) <= LINUX_STACK_BYTES, "every frame fits");
+static_assert((FRAMES_SHOWN + 2) * (PLACE_BYTES + 8) <= LINUX_STACK_BYTES, "every frame fits");
 
 static bool is_fatal(int signal)
 {

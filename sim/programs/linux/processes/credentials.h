@@ -4,7 +4,6 @@
 #define OCTO_SIM_PROGRAMS_LINUX_CREDENTIALS_H
 
 #include <linux/capability.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define NO_ID UINT32_MAX

@@ -9,8 +9,8 @@
 #define READ_STEPS        (1u << 25) /* for one process: less than a second */
 #define COUNT(array)      (sizeof(array) / sizeof(array)[0])
 
-_Static_assert(LINUX_COMPUTERS <= SUMMARY_COMPUTERS, "a summary knows all computers");
-_Static_assert(PLACE_BYTES == sizeof((struct source_frame *)NULL)->function, "a place fits");
+static_assert(LINUX_COMPUTERS <= SUMMARY_COMPUTERS, "a summary knows all computers");
+static_assert(PLACE_BYTES == sizeof((struct source_frame *)NULL)->function, "a place fits");
 
 static bool starts_with_any(const char *text, const char *const *starts, size_t count)
 {
