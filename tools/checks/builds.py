@@ -15,7 +15,7 @@ from inputs import Check
 from report import CORES, ROOT, SKIPPED_CASE, Report, run
 
 DEBIAN_13 = platform.freedesktop_os_release().get("VERSION_CODENAME") == "trixie"
-CLANG, FORMATTER = "clang-22", f"clang-format-{17 if DEBIAN_13 else 14}"  # as tools/install chooses them
+CLANG, FORMATTER = "clang-22", "clang-format-22"
 # The only skip that --fail-on-skip accepts starts with these words. It must be in the build with sanitizers, and of a
 # test that the release build runs too.
 SANITIZER_SKIP = "a sanitizer "
