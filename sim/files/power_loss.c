@@ -8,7 +8,7 @@
 #include "sim/decisions/table.h"
 #include "sim/world/survey.h"
 #include "sim/world/vacuous.h"
-#include "sim/scenario/quirks.h"
+#include "sim/scenario/programs.h"
 
 #include <inttypes.h>
 
@@ -270,12 +270,11 @@ static bool is_spared(const struct judge *judge, const struct octo_key *key,
                               drawn != FS_LOST || partial);
 }
 
-/* A released plan may name a loss that the profile has excluded since. */
-static void withdrawal_note(struct octo_world *world, const struct fs_change *change,
-                            enum quirk quirk)
+/* A plan with rules up to `last` may name a loss that the profile has excluded since. */
+static void withdrawal_note(struct octo_world *world, const struct fs_change *change, uint64_t last)
 {
     if (world->plan != NULL && world->options.host == OCTO_SIM_HOST_PROGRAMS &&
-        has_quirk(&world->options, quirk))
+        programs_rules(&world->options) <= last)
         plan_loss_impossible(world, simfs_change_path(change));
 }
 
@@ -304,9 +303,7 @@ static void ask(void *context, struct fs_change *change, uint32_t outcomes)
                             : FS_BY_DEFAULT;
     }
     if (simfs_is_withdrawn(&judge->volume->fs, change, change->outcome))
-        withdrawal_note(world, change,
-                        change->flushed ? QUIRK_NAMES_FLUSHED_WRITES
-                                        : QUIRK_NAMES_WITHDRAWN_LOSSES);
+        withdrawal_note(world, change, change->flushed ? 4 : 3);
     if (change->outcome != FS_WHOLE &&
         (world->options.tuning.kinds[fault_of(change, change->outcome)] == OCTO_SIM_KIND_OFF ||
          simfs_is_withdrawn(&judge->volume->fs, change, change->outcome))) {
@@ -346,7 +343,7 @@ static void report(void *context, const struct fs_change *change)
     struct text_line line;
 
     if (change->overruled)
-        withdrawal_note(volume->world, change, QUIRK_NAMES_EARLY_DELETIONS);
+        withdrawal_note(volume->world, change, 4);
     line.text[line.size = 0] = '\0';
     if (text_watched(volume->world))
         describe(change, &line);
@@ -435,8 +432,7 @@ static struct judge judge_draw(struct fs_volume *volume, const struct octo_key *
     const uint32_t names_ppm[] = {0, PPM - one, half, half, half, PPM - one, half, PPM - one};
     if (volume->tears)
         return (struct judge){volume, PPM, names_ppm[bits % 8], PPM, false, false};
-    if (bits / 32 % 2 == 0 && !has_quirk(&world->options, QUIRK_LOSSES_NEVER_PREFER_OVERTAKING) &&
-        overtaking_propose(&volume->fs, bits))
+    if (bits / 32 % 2 == 0 && overtaking_propose(&volume->fs, bits))
         return (struct judge){.volume = volume, .proposed = true};
     return (struct judge){
         volume, keep_ppm[bits % 8], names_ppm[bits % 8], damage_ppm[bits / 8 % 4], false, false};

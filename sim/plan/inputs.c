@@ -4,7 +4,6 @@
 #include "sim/plan/parse.h"
 #include "sim/plan/tries.h"
 #include "sim/scenario/programs.h"
-#include "sim/scenario/quirks.h"
 
 #include <limits.h>
 
@@ -180,7 +179,7 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
         return 0;
     if (strncmp(text, "clients ", 8) == 0) {
         if (!plan_number(value, 10, PROGRAMS_CLIENTS_MAX, clients) || *clients == 0)
-            wants = "clients needs a whole number from 1 to 64";
+            wants = "clients needs a whole number from 1 to 74";
     } else if (strncmp(text, "vary ", 5) == 0) {
         if (!setting_pin(&plan->options, value))
             wants = "vary needs NAME=VALUE, with a variable and a value that the scenario lists";

@@ -14,7 +14,6 @@
 #include "sim/workload/clients.h"
 #include "sim/world/socket.h"
 #include "sim/scenario/date.h"
-#include "sim/scenario/quirks.h"
 
 #include <inttypes.h>
 
@@ -210,8 +209,6 @@ static bool create(struct octo_world *world)
     const struct environment *const given = &run->programs->environment;
     for (uint32_t i = 0; i < given->count; i++)
         settings.environment[2 + run->programs->vary.count + i] = given->settings[i];
-    settings.aligns_starts = has_quirk(&world->options, QUIRK_CLIENT_STARTS_ARE_ALIGNED);
-    settings.logs_draw = has_quirk(&world->options, QUIRK_LOGS_ARE_SCHEDULED);
     settings.preempts =
         run->programs->texts[PROGRAMS_PREEMPTION] == NULL || run->programs->preempts;
     settings.tests_threads = !run->kind->has_clients && !kind_of_run(world)->tests_storage &&

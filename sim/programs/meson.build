@@ -55,7 +55,7 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     'linux/processes/crashes.c', 'linux/processes/credentials.c', 'linux/processes/exec.c', 'linux/processes/groups.c',
     'linux/processes/kill.c', 'linux/processes/launch.c', 'linux/processes/loader.c', 'linux/processes/pidfds.c',
     'linux/processes/prctl.c', 'linux/processes/processes.c', 'linux/processes/resources.c',
-    'linux/processes/signals.c', 'linux/processes/start_calls.c', 'linux/processes/starts.c', 'linux/processes/waits.c',
+    'linux/processes/signals.c', 'linux/processes/waits.c',
     'linux/sdk/sdk_file.c', 'linux/sdk/sdk_library.c', 'linux/sdk/stand_ins.c',
     'linux/threads/breakpoints.c', 'linux/threads/client_stalls.c', 'linux/threads/generated.c',
     'linux/threads/loops.c', 'linux/threads/named_sites.c',

@@ -1,7 +1,6 @@
 /* This reads the lines that programs print, and keeps their output and files for the user. */
 #include "sim/programs/logs/clean_line.h"
 #include "sim/programs/phases/phases.h"
-#include "sim/scenario/quirks.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -64,12 +63,9 @@ static void leader_follow(struct octo_world *world, uint32_t computer, const cha
     if (words == NULL || computer > LINUX_CLIENT || strstr(text, words) == NULL ||
         (computer == run->leader && world->hosts[computer].incarnation == run->leader_incarnation))
         return;
-    const bool changes = computer != run->leader;
     run->leader = computer;
     run->leader_incarnation = world->hosts[computer].incarnation;
     output_trace(world, computer, "leader", "is the leader");
-    if (!changes && has_quirk(&world->options, QUIRK_ONLY_NEW_LEADERS_COUNT))
-        return;
     world->elections++;
     event_tell(world, &(struct node_event){.kind = EVENT_LEADER, .node = computer});
 }

@@ -62,12 +62,23 @@ enum programs_value {
     PROGRAMS_START, /* an enum programs_start */
     PROGRAMS_VARY,  /* This and the next have a byte for each variable; see vary_pin. */
     PROGRAMS_VARY_LAST,
-    PROGRAMS_RULES, /* a plan's header `rules`, less 1; see quirks.h */
+    PROGRAMS_RULES, /* a plan's header `rules`, less 1 */
     PROGRAMS_STALL, /* the longest that a seed draws for `test`, whose limit is PROGRAMS_TIME */
     /* These describe a run, and affect none; see sim/run/failed_tests.h. */
     PROGRAMS_TRACE_HASH,     /* a plan's header `trace-hash`, or 0 */
     PROGRAMS_NAMED_BY_KNOWN, /* 1 if the failure would have another signature without --known */
 };
+
+/* A plan's header `rules` says which release's language it is written in (docs/plans.md). Every
+ * plan runs in the same simulator. To change what a stored plan would mean, raise this number, and
+ * migrate older plans when they are read. */
+enum { PROGRAMS_NEWEST_RULES = 7 };
+
+/* programs_rules returns 1 for a plan without the header. */
+static inline uint64_t programs_rules(const struct octo_sim_options *options)
+{
+    return options->tuning.engine_values[PROGRAMS_RULES] + 1;
+}
 
 /* A plan without the header `start` has the first of these. */
 enum programs_start {

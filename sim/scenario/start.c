@@ -1,7 +1,6 @@
 /* This chooses how a seed of programs starts (docs/programs/speed.md). */
 #include "sim/scenario/programs.h"
 #include "sim/scenario/settings.h"
-#include "sim/scenario/quirks.h"
 #include "sim/scenario/test_kinds.h"
 
 #define CLIENTS_WITH_RESERVE 24u
@@ -79,25 +78,9 @@ uint64_t programs_start_seed(const struct octo_sim_options *options)
                : options->seed;
 }
 
-/* Under the old rules, such a scenario has other draws, and its plans rely on them. */
-static bool states_schedule(const struct octo_sim_tuning *tuning)
-{
-    bool limited = false;
-
-    for (uint32_t kind = OCTO_FAULT_PARTITION_SYMMETRIC; kind <= OCTO_FAULT_PAUSE; kind++)
-        limited |= tuning->most_faults[kind] != 0 && kind != OCTO_FAULT_CRASH_IN_RECOVERY;
-    return limited || tuning_has(tuning, OCTO_TUNE_WINDOW) ||
-           tuning_has(tuning, OCTO_TUNE_CRASH_RATE) || tuning_has(tuning, OCTO_TUNE_CRASH_COUNT) ||
-           tuning_has(tuning, OCTO_TUNE_PARTITION_RATE) ||
-           tuning->rates_ppm[OCTO_FAULT_PAUSE] != 0 ||
-           tuning->crash_target != OCTO_SIM_TARGET_DRAWN ||
-           tuning->partition_target != OCTO_SIM_TARGET_DRAWN;
-}
-
 bool programs_aim(const struct octo_sim_options *options)
 {
-    return programs_of(options)->aims &&
-           !(has_quirk(options, QUIRK_SCHEDULE_TURNS_AIM_OFF) && states_schedule(&options->tuning));
+    return programs_of(options)->aims;
 }
 
 /* A group has one profile, so groups take them in turn. btrfs allows nearly all states of the other
@@ -112,9 +95,7 @@ enum octo_fs_profile programs_profile(const struct octo_sim_options *options)
         return stated;
     if (!programs_start_is_shared(options) || !programs_aim(options))
         return OCTO_FS_ANY;
-    return turns[has_quirk(options, QUIRK_PROFILE_IGNORES_VARY)
-                     ? programs_start_group(options->seed) % 4
-                     : vary_turn(options, 4)];
+    return turns[vary_turn(options, 4)];
 }
 
 /* The waits of aimed operations would count for `availability`. */
@@ -131,7 +112,7 @@ bool programs_have_episodes(const struct octo_sim_options *options)
 bool programs_vary_conditions(const struct octo_sim_options *options)
 {
     return programs_of(options)->conditions_vary && programs_have_episodes(options) &&
-           !has_quirk(options, QUIRK_CLUSTERS_HAVE_NO_EPISODES) && !programs_of(options)->is_trial;
+           !programs_of(options)->is_trial;
 }
 
 /* Each unknown outcome weakens the check of a bank, a queue or a lock. Steps name their clients. */

@@ -1,7 +1,7 @@
 /* This starts, stops and pauses the nodes, and keeps their clocks and timers. */
 #include "sim/faults/exempt.h"
 #include "sim/plan/key_words.h"
-#include "sim/scenario/quirks.h"
+#include "sim/scenario/programs.h"
 #include "sim/world/socket.h"
 
 #define CLOCK_START_NS OCTO_SECOND /* so that no clock begins at 0 or falls below it */
@@ -167,11 +167,7 @@ octo_time_ns host_clock_reaches(struct octo_world *world, octo_node_id id, octo_
  * Stored plans rely on that. In a plan of programs, it has no fault. */
 static bool clock_decide(struct octo_world *world, const struct octo_key *key, uint64_t *bits)
 {
-    const struct octo_sim_options *const options = &world->options;
-
-    if (options->host == OCTO_SIM_HOST_PROGRAMS &&
-        (options->tuning.engine_values[PROGRAMS_START] != PROGRAMS_START_OWN ||
-         !has_quirk(options, QUIRK_CALM_CLOCKS_HAVE_OFFSETS)))
+    if (world->options.host == OCTO_SIM_HOST_PROGRAMS)
         return world_chance(world, key, PPM, false, bits);
     *bits = world_decide(world, key);
     return true;

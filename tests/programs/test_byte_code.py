@@ -46,13 +46,6 @@ class ByteCode(Case):
         packed = self.run_seed("--pack", "run.bundle")["hash"]
         self.assertIn(packed, self.tool("octo-sim", "run.bundle", "--json", status=0).stdout)
 
-    def test_a_released_plan_has_no_cache(self):
-        (self.folder / "old.plan").write_text("octo-plan 2\nscenario test.yaml\nrules 4\n\ncrash by=n1 time=2s fault=kill down=100ms\n")
-        self.tool("octo-sim", "old.plan", "--keep", "kept", status=0)
-        lines = (self.folder / "kept/n1.log").read_text().splitlines()
-        self.assertGreater(len(lines), 2)
-        self.assertEqual(lines, ["compiles", STARTS.format("old")] * (len(lines) // 2))
-
 
 if __name__ == "__main__":
     unittest.main()

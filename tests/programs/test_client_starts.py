@@ -68,18 +68,16 @@ class Starts(Case):
         self.client(start='[ ! -e name ] || { read -r old <name; [ $old = $id ] || : >set; }; echo $id >name')
         self.assertEqual(self.run_seed()["signature"], "consistency: lost")
 
-    def test_a_released_plan_keeps_the_times_of_its_starts(self):
-        """In it, each later start takes as long as the first and a margin, although it has less to do."""
+    def test_a_released_plan_runs_like_a_new_one_and_gets_one_note(self):
         self.client(start="[ $$ -gt 100 ] || sleep 0.02", time="1s")
         lines = "".join(f'op time=200ms command="add {value}"\n' for value in range(1, 12))
-        longest = {}
-        for rules in 3, 4:
+        hashes = set()
+        for rules in 1, 3, 6, 7:
             (self.folder / "old.plan").write_text(f"octo-plan 2\nscenario test.yaml\nrules {rules}\nconfirmed 1f\n\n{lines}")
-            self.tool("octo-sim", "--replay", "old.plan", "--history", "history.edn", status=0)
-            times = [int(time) for time in re.findall(r":time (\d+)", (self.folder / "history.edn").read_text())]
-            longest[rules] = max(end - begin for begin, end in zip(times[2::2], times[3::2]))
-        self.assertGreater(longest[3], 20_000_000)
-        self.assertLess(longest[4], 10_000_000)
+            done = self.tool("octo-sim", "--replay", "old.plan", "--json", status=0)
+            self.assertEqual(done.stderr.count("rules of an earlier release"), rules < 7, done.stderr)
+            hashes.add(json.loads(done.stdout)["hash"])
+        self.assertEqual(len(hashes), 1)
 
     def test_new_plans_have_no_confirmation(self):
         self.client()

@@ -1,6 +1,5 @@
 """A hot reading of the time-stamp counter costs no stop, and its patch changes nothing else."""
 import json
-import re
 import signal
 import unittest
 
@@ -26,22 +25,6 @@ class Counter(Case):
         for program in COUNTER, f"{COUNTER}-fixed":
             with self.subTest(program):
                 self.assertLess(self.passes(f"{program} shapes")["events"], 2500)
-
-    def test_each_start_of_a_client_has_the_same_stops(self):
-        """Otherwise the starts in a plan with rules 3 would not keep their times."""
-        self.scenario(workload="set", functions="read", clients=1, time="4s",
-                      invoke=f"""{COUNTER} atomics; echo started >&2; read op; echo '{{"type":"ok","value":[]}}'""")
-        (self.folder / "plan").write_text("octo-plan 2\nscenario test.yaml\nrules 3\n")
-        self.tool("octo-sim", "--replay", "plan", "--trace", "trace", "--calls", status=0)
-        starts = (self.folder / "trace").read_text().split("c1 started")[1:-1]
-        self.assertGreater(len(starts), 2)
-        self.assertEqual(len({start.count("reads the time-stamp counter") for start in starts}), 1)
-
-    def test_a_released_plan_has_all_its_stops(self):
-        self.passes(f"{COUNTER} atomics")
-        plan = self.folder / "plan"
-        plan.write_text(re.sub(r"\brules \d+", "rules 2", plan.read_text()))
-        self.assertGreater(self.replay()["events"], 8000)
 
     def test_the_next_instruction_may_have_a_patch(self):
         self.passes(f"{COUNTER} neighbours")

@@ -117,12 +117,9 @@ class Disks(Case):
         self.writer("errors", "faults:\n  disk-write-error: on\n")
         self.run_seed("--record", "seed.plan")
         head = (self.folder / "seed.plan").read_text().split("\n\n")[0]
-        for rules, lines in (r"\g<0>", ["8192 8192", "-1 0", "20480 20480"]), ("rules 4", ["-1 8192", "20480 20480"]):
-            with self.subTest(rules):
-                (self.folder / "part.plan").write_text(re.sub(r"(?m)^rules .*", rules, head) +
-                                                       "\n\nio-fault by=n1 life=1 what=write path=log nth=1 how=partly-written\n")
-                trace = self.tool("octo-sim", "--replay", "part.plan", "--trace", "-", status=0).stdout
-                self.assertEqual(re.findall(r"(?m) log +write (-?\d+ \d+)$", trace)[:len(lines)], lines)
+        (self.folder / "part.plan").write_text(head + "\n\nio-fault by=n1 life=1 what=write path=log nth=1 how=partly-written\n")
+        trace = self.tool("octo-sim", "--replay", "part.plan", "--trace", "-", status=0).stdout
+        self.assertEqual(re.findall(r"(?m) log +write (-?\d+ \d+)$", trace)[:3], ["8192 8192", "-1 0", "20480 20480"])
 
     def test_a_sweep_warns_of_a_promise_before_its_asynchronous_write_has_completed(self):
         for mode, status in (("aio-early", 1), ("aio-waits", 0), ("aio-overlaps", 0), ("aio-refills", 0),

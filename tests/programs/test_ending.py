@@ -47,10 +47,10 @@ class Ending(Case):
                          "settle": "100ms", "load": "20/s", "node": f"exec {SERVER} {workload} {flaws}",
                          "invoke": f"LOCAL={shlex.quote(local or '')} exec $OCTO_FILES/workloads invoke", **keys})
 
-    def replay(self, *lines, expect="ok", rules=6):
+    def replay(self, *lines, expect="ok"):
         """Runs three writes and these lines, and keeps the report and the trace."""
         ops = [f'op time=200ms command="{WRITES[self.workload].format(value)}"' for value in (1, 2, 3)]
-        (self.folder / "hand.plan").write_text("\n".join(["octo-plan 2", "scenario test.yaml", f"rules {rules}", "", *lines, *ops, ""]))
+        (self.folder / "hand.plan").write_text("\n".join(["octo-plan 2", "scenario test.yaml", "rules 7", "", *lines, *ops, ""]))
         done = self.tool("octo-sim", "--replay", "hand.plan", "--json", "--trace", "trace", "--history", "run.edn")
         self.assertTrue(done.stdout, done.stderr)
         run = json.loads(done.stdout)
@@ -217,11 +217,6 @@ class FailingReplicas(Ending):
                 self.failing(self.STOPPED, nodes, form)
                 self.assertTrue(self.replay()["excused_cases"])
 
-    def test_a_released_plan_asks_each_node_once(self):
-        self.failing(self.HOLE)
-        self.replay(rules=5)
-        self.assertEqual(len(re.findall(r" local +answers", self.trace)), 3)
-
 
 class Losses(Ending):
     def test_the_report_tells_a_lagging_replica_from_a_loss_everywhere(self):
@@ -301,10 +296,9 @@ class LastRestart(Ending):
     def test_the_stages_have_their_order(self):
         self.last(local=holds(1, 1, 1), ready="true", **{"ready-again": "on"})
         stages = ["passes again", "the final reads begin", "the replicas are compared"]
-        for rules, repeated in (6, stages), (5, stages[1:]):
-            self.replay(LAST_RESTART, rules=rules)
-            self.assertEqual(re.findall("|".join(["the last restart begins", *stages]), self.trace),
-                             [*stages, "the last restart begins", *repeated])
+        self.replay(LAST_RESTART)
+        self.assertEqual(re.findall("|".join(["the last restart begins", *stages]), self.trace),
+                         [*stages, "the last restart begins", *stages])
 
     def test_ready_has_to_pass_after_it(self):
         self.last(ready="echo >>count; [ $(wc -l <count) -le 2 ]", **{"ready-again": "on"})
@@ -388,11 +382,6 @@ class DiskErrors(Ending):
                     self.assertEqual(run["faults"]["open-failed"] + run["faults"]["disk-full"], 1)
                     self.assertEqual(self.restarts(), [])
 
-    def test_a_released_plan_keeps_its_restart_after_a_lack_of_descriptors(self):
-        self.served(node=f"echo >>mark || exec sleep 999; exec {SERVER} set", nodes=1, **{"disk-errors": "on"})
-        self.replay(self.FAULTS[0], "io-fault by=n1 life=2 what=open path=mark nth=1 how=open-failed", rules=5)
-        self.assertEqual(self.restarts(), ["n1"])
-
     def test_it_then_has_to_serve_and_to_have_its_data(self):
         self.stalls(": >ruined")
         self.replay(*self.FAULTS, expect=self.STALL)
@@ -419,10 +408,6 @@ class DiskErrors(Ending):
         self.stalls(nodes=3, **{"last-restart": "on"})
         self.replay(*self.faults_of(1, 2, 3))
         self.assertEqual(self.restarts(), ["n1, n2 and n3"])
-
-    def test_a_released_plan_has_no_such_restart(self):
-        self.stalls()
-        self.replay(*self.FAULTS, expect=self.STALL, rules=4)
 
 
 if __name__ == "__main__":

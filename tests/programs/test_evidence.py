@@ -265,7 +265,7 @@ for line in sys.stdin:
         print('{"type":"info"}', flush=True)
 """
 
-    def late(self, mode, recovery, writes=True, rules=4):
+    def late(self, mode, recovery, writes=True):
         (self.folder / "server.py").write_text(self.SERVER)
         (self.folder / "client.py").write_text(self.CLIENT)
         self.scenario(nodes=2, node=f"exec python3 -S $OCTO_FILES/server.py {mode}", workload="set", clients=1, time="4s",
@@ -275,7 +275,7 @@ for line in sys.stdin:
         faults += ["crash by=n2 time=3900ms fault=kill down=50ms"] if mode != "moves" else []
         ops = [f'op time={100 * tick}ms node=n{node} command="{command}"' for tick in range(4, 38) for node in (1, 2)
                for command in ["read"] + [f"add {2 * tick + node}"] * (writes and tick > 11)]
-        (self.folder / "late.plan").write_text("\n".join(["octo-plan 2", "scenario test.yaml", f"rules {rules}", "",
+        (self.folder / "late.plan").write_text("\n".join(["octo-plan 2", "scenario test.yaml", "rules 7", "",
                                                           *faults, *ops, ""]))
         return json.loads(self.tool("octo-sim", "--replay", "late.plan", "--json").stdout)
 
@@ -305,9 +305,6 @@ for line in sys.stdin:
         (self.folder / "moves.plan").write_text("\n".join(["octo-plan 2", "scenario test.yaml", "rules 4", "",
                                                            "pause by=n2 time=1770ms for=1ms", *ops, ""]))
         self.ends(json.loads(self.tool("octo-sim", "--replay", "moves.plan", "--json").stdout), "ok")
-
-    def test_a_released_plan_keeps_its_verdict(self):
-        self.ends(self.late("hangs", "10s", rules=3), "ok")
 
 
 class Functions(Evidence):

@@ -92,7 +92,6 @@ class Triggers(Faults):
                    node=f"sleep 0.5; echo I lead; echo I lead; {IDLE}")
         self.assertEqual(self.passes()["elections"], 2)
         self.assertEqual(self.times("fault +pause"), self.times("leader")[1:])
-        self.assertEqual(self.replay("rules 2")["elections"], 1)
 
     def test_a_connection_and_an_answer(self):
         server = 'import _socket, time; s = _socket.socket(); s.bind(("", 9)); s.listen(); time.sleep(99)'
@@ -166,16 +165,15 @@ class Injector(Faults):
 
     def test_downtimes_and_pauses_are_united(self):
         self.steps("at 1s stop n1 for 1s", node=f"sleep 1.5; echo awake; {IDLE}")
-        self.replay("rules 2", "step of=1", "crash by=n1 time=1.5s fault=terminate down=2s")
+        self.replay("step of=1", "crash by=n1 time=1.5s fault=terminate down=2s")
         self.assertEqual(self.times("boot"), [0, 3500])
         self.replay("pause by=n1 time=1s for=1s", "pause by=n1 time=1.2s for=1.8s")
         self.assertEqual(self.times("log +awake", unit=10**6), [3])
 
-    def test_partitions_are_united_except_in_old_plans(self):
+    def test_partitions_are_united(self):
         self.steps(nodes=3, node=f"[ $OCTO_NODE = 1 ] && sleep 1.7 && bash -c ': </dev/tcp/10.0.0.2/9'; {IDLE}")
-        for rules, second in (1, 1), (2, 2):
-            self.replay(f"rules {rules}", "partition time=1s cut=n1/n2 for=1s", "partition time=1.1s cut=n1/n2+n3 for=0.1s")
-            self.assertEqual(self.times("log .*refused")[0] // 1000, second)
+        self.replay("partition time=1s cut=n1/n2 for=1s", "partition time=1.1s cut=n1/n2+n3 for=0.1s")
+        self.assertEqual(self.times("log .*refused")[0] // 1000, 2)
 
     def test_a_step_without_effect_is_deferred_or_reported(self):
         self.steps("at 1s stop n1 for 1s", "at 1s pause n1 for 500ms", "at 1s pause n1 for 2s", "at 1s restart n1",
@@ -200,7 +198,7 @@ class Injector(Faults):
 
     def test_an_empty_disk_extends_a_downtime(self):
         self.steps(nodes=3)
-        self.replay("rules 2", "crash by=n1 time=1s fault=kill down=1s", "damage by=n1 time=1.5s fault=disk-wipe down=2s")
+        self.replay("crash by=n1 time=1s fault=kill down=1s", "damage by=n1 time=1.5s fault=disk-wipe down=2s")
         self.assertEqual(self.times("boot"), [0, 3500])
 
     def test_a_termination_is_a_timed_line(self):

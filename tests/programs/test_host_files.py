@@ -65,12 +65,6 @@ class Strays(Case):
         self.assertEqual(len(self.hashes(hosts, "test.yaml", "--seed", 1, "--record", "plan")), 1)
         self.assertEqual(self.on(hosts[0], "--replay", "plan", "--strict").stderr, "")
 
-    def test_a_released_plan_sees_the_host(self):
-        hosts = [self.host(name, {"/usr/share/locale": files}) for name, files in (("a", {}), ("b", {"locale.alias": b"#\n"}))]
-        self.scenario(check="true", time="100ms")
-        (self.folder / "plan").write_text("octo-plan 2\nscenario test.yaml\nrules 5\n")
-        self.assertEqual(len(self.hashes(hosts, "--replay", "plan")), 2)
-
     def test_a_zone_that_is_asked_for_is_an_input(self):
         hosts = [self.host(name, {"/usr/share/zoneinfo": {"Etc/Mine": struct.pack(
             ">4s16x6Iixx4s", b"TZif", 0, 0, 0, 0, 1, 4, 3600, name.encode())}}) for name in ("ONE", "TWO")]
@@ -96,13 +90,6 @@ class Strays(Case):
             self.on(host, "--scenario", "test.yaml", "--seeds", "1..2", "--jobs", 1, "--db", "db", tool="octo-farm")
         self.scenario(check="locale -a | grep -x de_AT", time="100ms")
         self.on(two, "test.yaml", "--seed", 1)
-
-    def test_the_bundle_of_a_released_plan_has_no_folders_of_archived_locales(self):
-        host = self.host("one", {"/usr/lib/locale": {"locale-archive": self.archive("de_DE")}})
-        self.scenario(check="locale -a | grep -x de_DE && test $(ls /usr/lib/locale) = locale-archive", time="100ms")
-        (self.folder / "plan").write_text("octo-plan 2\nscenario test.yaml\nrules 5\n")
-        self.on(host, "--replay", "plan", "--pack", "bundle")
-        self.assertEqual(self.hashes([{}], "--replay", "bundle", "--strict"), self.hashes([host], "--replay", "plan"))
 
     def test_a_damaged_archive_harms_only_its_locales(self):
         whole, dice = self.archive("de_DE"), random.Random(1)

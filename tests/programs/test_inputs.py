@@ -248,13 +248,6 @@ class LibraryCache(Case):
     def test_unrelated_libraries_change_no_seed(self):
         self.assertEqual(len(self.hashes("--scenario", "test.yaml", "--seed", 1)), 1)
 
-    def test_older_plans_keep_their_addresses(self):
-        self.install(0)
-        self.run_seed("--record", "plan")
-        plan = self.folder / "plan"
-        plan.write_text(re.sub(r"(?m)^rules \d+$", "rules 3", plan.read_text()))
-        self.assertEqual(len(self.hashes("--replay", "plan")), 3)
-
     def test_a_program_that_reads_it_depends_on_it(self):
         reads = "test $(wc -c </etc/ld.so.cache) -lt 9999"
         for db, command, status in ("loads", "/octo/files/main", 0), ("reads", reads, 2):

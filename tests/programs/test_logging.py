@@ -47,22 +47,18 @@ class Schedule(Case):
         self.assertEqual(execute("cc", "-w", "-pthread", "-o", "turns", "turns.c", cwd=self.folder).returncode, 0)
         self.scenario(check="exec $OCTO_FILES/turns", preemption="off", time="100ms")
 
-    def order(self, seed, rules, lines):
+    def order(self, seed, lines):
         """Returns the order of the threads, and the time at which they have ended."""
-        (self.folder / "plan").write_text(f"octo-plan 2\nscenario test.yaml\nseed {seed}\n{rules}base seeded\n")
+        (self.folder / "plan").write_text(f"octo-plan 2\nscenario test.yaml\nseed {seed}\nrules 7\nbase seeded\n")
         trace = self.tool("octo-sim", "--replay", "plan", "--env", f"LINES={lines}", "--trace", "-", status=0).stdout
         self.assertEqual(trace.count("debug"), lines and 4 * (lines + 9))
         return re.search(r"(\d+\.\d+) .*order=([a-d]{40})", trace).groups()
 
     def test_lines_move_no_thread(self):
         self.compile()
-        silent, talkative = ([self.order(seed, "rules 2\n", lines) for seed in range(1, 5)] for lines in (0, 150))
+        silent, talkative = ([self.order(seed, lines) for seed in range(1, 5)] for lines in (0, 150))
         self.assertEqual(silent, talkative)
         self.assertGreater(len({order for _, order in silent}), 1)
-
-    def test_a_released_plan_still_draws_for_them(self):
-        self.compile()
-        self.assertNotEqual(self.order(1, "", 0), self.order(1, "", 1))
 
     def test_time_passes_in_a_loop_that_only_prints(self):
         self.scenario(check="while :; do echo busy; done & sleep 0.003; kill $!", time="100ms")

@@ -1,6 +1,5 @@
 """Threads that wait by computing or polling. Each loop that changes its state costs seconds, so most are in Long."""
 import json
-import re
 import resource
 import subprocess
 import unittest
@@ -134,13 +133,6 @@ class Spins(Case):
     def test_loops_that_end_by_themselves_keep_their_pace(self):
         run = self.checked(f"{SPINS} giving_up && {SPINS} looking", "ok", recovery="5s")
         self.assertEqual(run["spinning_programs"], {})
-
-    def test_a_released_plan_keeps_the_old_pace(self):
-        self.scenario(check=f"touch /tmp/lock; (sleep 0.2; rm /tmp/lock) & {SPINS} awaiting_unlock", time="100ms")
-        events = self.run_seed("--record", "run.plan")["events"]
-        plan = self.folder / "run.plan"
-        plan.write_text(re.sub(r"(?m)^rules .*", "rules 4", plan.read_text()))
-        self.assertGreater(json.loads(self.tool("octo-sim", "--replay", plan, "--json").stdout)["events"], 1.5 * events)
 
     def test_progress_in_shared_memory_is_no_repeating_state(self):
         self.assertEqual(self.checked(f"{SPINS} sharing", "ok", recovery="5s")["spinning_programs"], {})

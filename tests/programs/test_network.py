@@ -8,7 +8,6 @@ root, and takes 16 minutes, nearly all of which it waits for TCP to give up.
 """
 import json
 import os
-import re
 import shutil
 import time
 import unittest
@@ -218,9 +217,6 @@ class Simulated(Peers, Case):
         late = "timed out 6\n"
         for hold, printed in ("n2 to n1 for 4s", ""), ("n2 to n1 for 9s", late), ("n1 to n2 for 9s", late):
             self.assertEqual(self.pair("pass", waiter, [f"at 1s slow link {hold}"]), printed, hold)
-        self.run_seed("--record", "plan")
-        (self.folder / "plan").write_text(re.sub(r"(?m)^rules \d+$", "rules 4", (self.folder / "plan").read_text()))
-        self.assertEqual(self.replayed(), "")
 
     def test_two_boots_accept_one_connection(self):
         """The first boot accepts at 3 s, and n2 repeats its SYN at 4 s, after the second boot has begun."""

@@ -21,11 +21,11 @@ class Resets(Case):
         node = f"[ $OCTO_NODE = 1 ] && exec $OCTO_FILES/reset-calls {first}; {variables} exec $OCTO_FILES/reset-calls {second}"
         self.scenario(nodes=2, mix=mix, more=more, **{"node": node, "check": "true", "time": "8s", **keys})
 
-    def replay(self, lines, *words, rules=5):
+    def replay(self, lines, *words):
         """Returns what n2 prints."""
         shutil.rmtree(self.folder / "kept", ignore_errors=True)
         (self.folder / "plan").write_text(
-            f"octo-plan 2\nscenario test.yaml\nseed 1\nrules {rules}\nquiet-ns 8000000000\n\n" + "\n".join(lines) + "\n")
+            "octo-plan 2\nscenario test.yaml\nseed 1\nrules 7\nquiet-ns 8000000000\n\n" + "\n".join(lines) + "\n")
         self.tool("octo-sim", "--replay", "plan", "--strict", "--keep", "kept", *words, status=0)
         return (self.folder / "kept/n2.log").read_text().splitlines()
 
@@ -75,13 +75,6 @@ class Resets(Case):
             return {sort for sort, pattern in patterns.items() if re.search(pattern, (self.folder / "plan").read_text(), re.M)}
 
         self.assert_seeds_show(patterns, sorts)
-
-    def test_released_rules_draw_none(self):
-        self.write(more="faults:\n  connection-reset: 50%\n")
-        for rules in 4, 5:
-            (self.folder / "plan").write_text(f"octo-plan 2\nscenario test.yaml\nseed 1\nrules {rules}\nbase seeded\n")
-            self.tool("octo-sim", "--replay", "plan", "--trace", "trace", status=0)
-            self.assertEqual("reset just before" in (self.folder / "trace").read_text(), rules == 5)
 
     def test_a_failed_first_write_is_found_and_told(self):
         self.write(variables="FRAGILE=1", mix="swarm", more="")

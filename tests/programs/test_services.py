@@ -1,6 +1,5 @@
 """The keys of a role that describe a service (docs/programs/services.md), with the programs of the host."""
 import json
-import re
 import unittest
 
 from test_clusters import IDLES, TICKS, Cluster
@@ -185,10 +184,7 @@ class Recovery(Services):
         self.assertEqual(self.flapping("touch up; sleep 25; rm up"), "db1: unhealthy; its last line: stuck")
         self.assertRegex(self.flapping("touch up; sleep 20; echo lost; exit 1", restart="always"),
                          "^db1: [0-9]+ exits, the last after 20 s; lost$")
-        self.tool("octo-sim", "test.yaml", "--seed", 1, "--fail-on-warning", "--record", "run.plan", status=1)
-        plan = self.folder / "run.plan"
-        plan.write_text(re.sub(r"(?m)^rules .*", "rules 4", plan.read_text()))
-        self.assertEqual(json.loads(self.tool("octo-sim", "--replay", plan, "--json").stdout)["flapping_services"], {})
+        self.tool("octo-sim", "test.yaml", "--seed", 1, "--fail-on-warning", status=1)
 
     def test_the_watch_does_not_end_between_two_checks_or_two_relapses(self):
         for up, down in (28, 100), (14, 14):
@@ -206,14 +202,6 @@ class Recovery(Services):
         self.assertEqual(self.verdict(":", first="test $OCTO_JOINS = 0 || exec sleep 1000", steps=["at 100ms erase disk of db"],
                                       **{"erase-budget": 1}), "ok")
         self.assertEqual(self.latest["excused_cases"], {"unhealthy services after damage to a disk": 1})
-
-    def test_released_plan_has_no_such_demand(self):
-        self.verdict(":")
-        self.run_seed("--record", "run.plan")
-        self.tool("octo-sim", "--replay", "run.plan", status=1)
-        plan = self.folder / "run.plan"
-        plan.write_text(re.sub(r"(?m)^rules .*", "rules 3", plan.read_text()))
-        self.assertEqual(json.loads(self.tool("octo-sim", "--replay", plan, "--json").stdout)["verdict"], "ok")
 
 
 class Mistakes(Services):

@@ -3,7 +3,7 @@
 #define OCTO_TESTS_POLICIES_RIG_H
 
 #include "sim/programs/faults/policies.h"
-#include "sim/scenario/quirks.h"
+#include "sim/scenario/programs.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

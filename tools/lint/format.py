@@ -23,7 +23,7 @@ def main() -> int:
     lines: dict[str, set[int]] = collections.defaultdict(set)
     for name, line in re.findall(r"(?m)^(.+):(\d+):\d+: warning:", done.stderr):
         lines[name].add(int(line))
-    offences = [f"{name}: not formatted, at line {', '.join(map(str, sorted(found)))}; run git {formatter} -f"
+    offences = [f"{name}: line {', '.join(map(str, sorted(found)))} needs formatting; run git {formatter} -f --binary {formatter}"
                 for name, found in lines.items() if len(found) > allowed.get(name, 0)]
     print(*offences, f"{len(offences)} offences", sep="\n")
     return 1 if offences else 0

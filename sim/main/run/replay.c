@@ -1,5 +1,7 @@
 #include "sim/main/run/replay.h"
 
+#include "sim/plan/bundle.h"
+
 void sim_verify_advise(const struct sim_program *program, const char *label, const char *path)
 {
     char tool[PATH_MAX], plan[PATH_MAX];
@@ -39,6 +41,10 @@ void sim_replay_notes(const struct sim_program *program, const struct octo_plan 
     if (programs == NULL)
         return;
     (void)fflush(program->out);
+    if (programs_rules(&plan->options) < PROGRAMS_NEWEST_RULES &&
+        plan_packed_run(&plan->options) == NULL) /* A bundle names its release below. */
+        sim_complain(program, "note: the plan has the rules of an earlier release; its faults are "
+                              "injected under today's, so its run may differ");
     if (programs->place.note != NULL)
         sim_complain(program, "note: %s", programs->place.note);
     if (programs->texts[PROGRAMS_TEST_BUILD] != NULL)

@@ -3,7 +3,6 @@
  * An outage takes one node away for a large part of the run. The windows meanwhile start no crash,
  * partition or pause, because that would restart the programs' timers. */
 #include "sim/programs/faults/policies.h"
-#include "sim/scenario/quirks.h"
 
 #define NEXT_OUTAGE_PPM 600000u /* for each window */
 #define LEADER_PPM      900000u /* The guess of the leader may be wrong. */
@@ -380,8 +379,7 @@ bool outage_cuts_clients(const struct policies *policies, const struct octo_worl
 {
     return policies->strategy.outages == OUTAGES_LATE &&
            policies->strategy.family == TARGET_PARTITION && policies->alone_has_outage &&
-           world->roles.count > 1 &&
-           !has_quirk(&world->options, QUIRK_OUTAGES_OF_ROLES_SPARE_CLIENTS);
+           world->roles.count > 1;
 }
 
 /* Clients that could turn to another node keep theirs in half of these outages, because they may

@@ -6,7 +6,6 @@
  */
 #include "sim/plan/key_words.h"
 #include "sim/programs/faults/faults.h"
-#include "sim/scenario/quirks.h"
 
 #define STEP_MOST_NS    (100 * OCTO_SECOND) /* as for the offsets that seeds draw */
 #define LATENCY_TIMES   3u                  /* That stays below 10 ms. */
@@ -119,7 +118,7 @@ void conditions_rates(struct octo_world *world)
     world->swarm.disk_latency_ns *= 1 + condition_draw(world, CONDITION_DISKS, LATENCY_TIMES);
     /* An answer that precedes its sync is only lost if the sync outlasts the answer's way. */
     const uint64_t sync_ns = condition_draw(world, CONDITION_SYNCS, 3 * SLOW_SYNC_NS);
-    if (sync_ns < SLOW_SYNC_NS && !has_quirk(&world->options, QUIRK_SEEDS_VARY_LESS))
+    if (sync_ns < SLOW_SYNC_NS)
         world->swarm.disk_latency_ns = SLOW_SYNC_NS + sync_ns;
 }
 
@@ -212,8 +211,7 @@ void conditions_tick(struct octo_world *world, uint64_t tick)
 {
     struct policies *const policies = run_of(world)->policies;
 
-    if (!programs_have_episodes(&world->options) ||
-        has_quirk(&world->options, QUIRK_CLUSTERS_HAVE_NO_EPISODES))
+    if (!programs_have_episodes(&world->options))
         return;
     clients_afford(world);
     if (!policies->episode.lag_is_decided)

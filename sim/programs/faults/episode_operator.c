@@ -5,7 +5,6 @@
  * for certain that one has. The sign is that it renames or deletes a file, once the follower has
  * missed enough. Any action may be the one that compacts, so each runs on the leader meanwhile. */
 #include "sim/programs/faults/policies.h"
-#include "sim/scenario/quirks.h"
 
 #define LAG_WRITES    32u /* A compaction counts after so many. */
 #define LAG_FAILOVERS 6u  /* The follower returns after so many at the latest. */
@@ -46,8 +45,7 @@ void episode_act_beside(struct episode *episode, const struct run_view *view, st
 
     for (uint32_t i = 0; i < view->scenario->action_count; i++)
         nodes |= view->cluster->actions[i].ppm != 0 ? view->action_targets[i] : 0;
-    if (nodes == 0 || out->count == OCTO_SIM_NODES_MAX ||
-        has_quirk(&view->world->options, QUIRK_EPISODES_RARELY_ACT) || episode_draw(episode, 2))
+    if (nodes == 0 || out->count == OCTO_SIM_NODES_MAX || episode_draw(episode, 2))
         return;
     for (uint32_t i = 0; i < out->count; i++) /* A command for these would mostly just fail. */
         nodes &= ~(1u << out->faults[i].node);
@@ -59,8 +57,7 @@ void episode_act_beside(struct episode *episode, const struct run_view *view, st
 /* Most outages with a backlog wait, and a few others. */
 void episode_lag_begin(struct episode *episode, const struct octo_world *world)
 {
-    if (has_quirk(&world->options, QUIRK_EPISODES_RARELY_ACT) || episode->clients == 0 ||
-        episode->injected_ns != world->now ||
+    if (episode->clients == 0 || episode->injected_ns != world->now ||
         outage_obstacle(world, family_of(episode->outage.kind)) != NULL ||
         episode_draw(episode, 4) >= (episode->backlog > 0 ? 3 : 1))
         return;

@@ -7,7 +7,6 @@
  * for STEADY_NS, and for twice as long as between any two, and then passes a check. After a
  * relapse, any failed check starts that time again. It flaps if it has a relapse after WATCH_NS. */
 #include "sim/programs/faults/faults.h"
-#include "sim/scenario/quirks.h"
 
 #include <inttypes.h>
 
@@ -86,8 +85,7 @@ bool flapping_is_possible(const struct octo_world *world)
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         is_possible |= is_watched(world, id) && (world->hosts[id].incarnation > 1 ||
                                                  node_of(world, id)->relapses.latest_at != 0);
-    return is_possible && health_is_demanded(world) && !health_is_excused(world) &&
-           !has_quirk(&world->options, QUIRK_SERVICES_ARE_NOT_WATCHED);
+    return is_possible && health_is_demanded(world) && !health_is_excused(world);
 }
 
 static bool has_settled(const struct octo_world *world, octo_node_id id)

@@ -3,7 +3,6 @@
 #include "sim/programs/faults/avoid.h"
 #include "sim/programs/faults/faults.h"
 #include "sim/world/network.h"
-#include "sim/scenario/quirks.h"
 
 #define LONG_NS (60 * OCTO_SECOND) /* With `long-outage`, such a fault adds to `recovery`. */
 #define FLAPS   6u                 /* A flapping partition has this many periods. */
@@ -45,7 +44,7 @@ bool fault_is_ruled_out(const struct octo_world *world, enum octo_fault kind)
 {
     const struct octo_sim_options *const options = &world->options;
 
-    if (kind == OCTO_FAULT_COUNT || has_quirk(options, QUIRK_RULED_OUT_FAULTS_OCCUR))
+    if (kind == OCTO_FAULT_COUNT)
         return false;
     if ((kind == OCTO_FAULT_POWER_LOSS || kind == OCTO_FAULT_CRASH_AT_IO) &&
         run_of(world)->programs->texts[PROGRAMS_POWER_LOSSES] != NULL)
@@ -72,7 +71,6 @@ static bool request_is_off(const struct octo_world *world, const struct fault *f
 static bool is_forbidden(const struct octo_world *world, const struct fault *fault)
 {
     if (fault->origin == FROM_STEP || fault->origin == FROM_PLAN ||
-        has_quirk(&world->options, QUIRK_RULED_OUT_FAULTS_OCCUR) ||
         (fault->origin == FROM_DECISION &&
          node_of(world, fault->node)->computer == COMPUTER_FAILING))
         return false;
@@ -82,12 +80,6 @@ static bool is_forbidden(const struct octo_world *world, const struct fault *fau
     return fault_is_ruled_out(world, fault->kind) &&
            !(fault->majority && fault->kind == OCTO_FAULT_KILL &&
              world->options.tuning.kinds[OCTO_FAULT_MAJORITY_CRASH] == OCTO_SIM_KIND_ON);
-}
-
-static bool is_old_step(const struct octo_world *world, const struct fault *fault)
-{
-    return fault->origin == FROM_STEP &&
-           has_quirk(&world->options, QUIRK_STEPS_IGNORE_OTHER_FAULTS);
 }
 
 static const char *stop_obstacle(const struct octo_world *world, const struct fault *fault)
@@ -101,8 +93,7 @@ static const char *stop_obstacle(const struct octo_world *world, const struct fa
         return NULL;
     if (world->hosts[fault->node].held)
         return "the node is a spare";
-    const bool covered =
-        world->now + fault->length_ns <= node->down_until && !is_old_step(world, fault);
+    const bool covered = world->now + fault->length_ns <= node->down_until;
     if (covered && node->excuse == EXIT_DISK_ERROR &&
         node->exited_at >= run_of(world)->computers[fault->node].started)
         return OBSTACLE_EXITED;
@@ -114,8 +105,7 @@ static const char *stop_obstacle(const struct octo_world *world, const struct fa
 
 static const char *pause_obstacle(const struct octo_world *world, const struct fault *fault)
 {
-    const bool extends = world->now + fault->length_ns > world->hosts[fault->node].paused_until &&
-                         !is_old_step(world, fault);
+    const bool extends = world->now + fault->length_ns > world->hosts[fault->node].paused_until;
 
     if (node_of(world, fault->node)->state == NODE_DOWN)
         return "the node was already down";
@@ -243,8 +233,6 @@ static void partition_apply(struct octo_world *world, const struct fault *fault)
     const octo_time_ns until = world->now + fault->length_ns;
     const octo_time_ns period = flaps ? fault->length_ns / FLAPS + 1 : fault->length_ns;
 
-    if (has_quirk(&world->options, QUIRK_FAULTS_REPLACE_EARLIER_ONES))
-        links_restore(world);
     for (octo_node_id from = 0; from <= world->options.node_count; from++) {
         for (uint32_t rest = fault->links[from]; rest != 0; rest &= rest - 1) {
             struct link_faults *const link =
@@ -294,8 +282,6 @@ static void stop_apply(struct octo_world *world, const struct fault *fault)
     }
     if (!fault->held)
         node_keep_down(world, id, fault->length_ns);
-    if (is_old_step(world, fault))
-        node_of(world, id)->down_until = 0;
 }
 
 /* The world reads the links and disks that steps hold from world->steps. */
@@ -313,9 +299,7 @@ static void period_apply(struct octo_world *world, const struct fault *fault)
                                       ? &world->budget.full_until[fault->node]
                                       : &world->budget.slow_until[fault->node];
         record_fault(world, fault->kind, fault->node, 0, fault->length_ns);
-        *end = has_quirk(&world->options, QUIRK_FAULTS_REPLACE_EARLIER_ONES)
-                   ? until
-                   : octo_max_u64(*end, until);
+        *end = octo_max_u64(*end, until);
     }
 }
 

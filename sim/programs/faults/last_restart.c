@@ -1,7 +1,6 @@
 #include "sim/engine/registry.h"
 #include "sim/programs/faults/avoid.h"
 #include "sim/programs/faults/faults.h"
-#include "sim/scenario/quirks.h"
 
 #define RESTART_PPM   500000u
 #define CERTAIN_EVERY 4u
@@ -137,8 +136,7 @@ bool last_restart_rescues(struct octo_world *world, uint32_t silent)
     char names[NODE_NAMES_BYTES];
     bool restarted = false;
 
-    if (nodes == 0 || fault_is_ruled_out(world, kind) ||
-        has_quirk(&world->options, QUIRK_STALLS_AFTER_ERRORS_FAIL))
+    if (nodes == 0 || fault_is_ruled_out(world, kind))
         return false;
     if (!run_of(world)->programs->restarts_last || !may_all_stop(world))
         nodes = 1u << nodes_nth(nodes, 0);

@@ -1,7 +1,6 @@
 /* This starts the commands of a scenario, with their variables and the images of `setup-once`. */
 #include "sim/programs/faults/faults.h"
 #include "sim/programs/linux/meter.h"
-#include "sim/scenario/quirks.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -74,9 +73,7 @@ static void shell_start(struct octo_world *world, uint32_t computer, enum progra
                 run->cluster->clients[computer - FIRST_CLIENT].starts++);
     if (command == PROGRAMS_CHECK_NODE)
         fputs("exec <" LINUX_OUTPUT "; ", out);
-    if ((command == PROGRAMS_READY && run->programs->ready_again) ||
-        ((command == PROGRAMS_READY || command == PROGRAMS_SETUP_CLUSTER) &&
-         !has_quirk(&world->options, QUIRK_READY_LACKS_MEMBERS))) {
+    if (command == PROGRAMS_READY || command == PROGRAMS_SETUP_CLUSTER) {
         fputs("export OCTO_MEMBERS", out);
         hosts_export(world, programs_serving(&world->options) & roles_in_service(world), out);
     }

@@ -3,7 +3,6 @@
  * A seed selects some of the names, however often each occurs. A rare line late in a failover thus
  * gets as many faults as the first line after a restart. */
 #include "sim/programs/faults/policies.h"
-#include "sim/scenario/quirks.h"
 
 #define NAME_WORDS      24u /* A name depends on this many words of a text. */
 #define RARE_LINES      32u /* A line that the nodes have printed more often is routine. */
@@ -241,8 +240,7 @@ uint32_t moment_on_disk(struct policies *policies, const struct fs_volume *volum
         stakes += simfs_changes_name(change);
         resizings |= resizing_of(change);
     }
-    if (resizings != 0 && volume->fs.all.count > 1 &&
-        !has_quirk(&volume->world->options, QUIRK_RESIZINGS_ARE_NOT_AIMED_AT)) {
+    if (resizings != 0 && volume->fs.all.count > 1) {
         kinds |= resizings << RESIZING_BIT;
         stakes = STAKES_MAX;
     }

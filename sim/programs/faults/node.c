@@ -1,7 +1,6 @@
 /* This leads a node through its states (node.h). */
 #include "sim/programs/faults/avoid.h"
 #include "sim/programs/faults/faults.h"
-#include "sim/scenario/quirks.h"
 
 #define NODE_STOP_NS     (10 * OCTO_SECOND) /* from SIGTERM to SIGKILL */
 #define EXCUSED_NS       (500 * OCTO_MS)    /* after a disk error or a text of `excused-exits` */
@@ -268,9 +267,7 @@ void node_terminate(struct octo_world *world, octo_node_id id, octo_time_ns down
 
     if (node->state == NODE_DOWN || node->computer == COMPUTER_FAILING)
         return;
-    node->down_ns = has_quirk(&world->options, QUIRK_OUTAGES_ARE_NOT_EXTENDED)
-                        ? down
-                        : octo_max_u64(node->down_ns, down);
+    node->down_ns = octo_max_u64(node->down_ns, down);
     if (node->state == NODE_SETTING_UP || !linux_runs(run_of(world)->model, id)) {
         node_stopped(world, id, node->down_ns, "it has been stopped");
     } else if (node->state != NODE_STOPPING) {
@@ -311,8 +308,7 @@ void nodes_look(struct octo_world *world)
         if (run->cluster->services_up) /* A step has held it back during the start. */
             node_proceed(world, id);
         /* A node cannot stop while it is paused. */
-        if (host_is_paused(world, id) &&
-            !has_quirk(&world->options, QUIRK_OUTAGES_ARE_NOT_EXTENDED))
+        if (host_is_paused(world, id))
             node->stop_by = world->now + stop_ns(world, id);
         if (node->state != NODE_STOPPING || world->now < node->stop_by)
             continue;

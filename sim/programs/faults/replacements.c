@@ -1,6 +1,5 @@
 /* This replaces what a node runs or has: its release, its disk, or the node itself by a spare. */
 #include "sim/programs/faults/faults.h"
-#include "sim/scenario/quirks.h"
 
 /* ---- Releases -------------------------------------------------------------------------------- */
 
@@ -98,7 +97,7 @@ void node_erase(struct octo_world *world, octo_node_id id, octo_time_ns down)
     harms_add(world, id, HARM_STOP, world->now);
     if (world->hosts[id].up)
         node_stopped(world, id, down, "it is killed, and its disk is replaced by an empty one");
-    else if (!has_quirk(&world->options, QUIRK_OUTAGES_ARE_NOT_EXTENDED))
+    else
         node_keep_down(world, id, down);
     disk_replace(world, id);
 }

@@ -5,7 +5,6 @@
  * link, which is a timed line: the resets repeat for a while, or a partition leaves it silent.
  * Windows also reset whole links, because a quiet connection makes too few calls to meet one. */
 #include "sim/programs/faults/faults.h"
-#include "sim/scenario/quirks.h"
 #include "sim/world/network.h"
 #include "sim/world/socket.h"
 
@@ -40,8 +39,7 @@ static uint32_t chance_of(const struct octo_world *world, const struct octo_key 
     const uint32_t had = run_of(world)->policies->first_resets;
     const bool favoured = key->identity[1] == 0 && had < FIRST_RESETS && may_aim(options);
 
-    if (has_quirk(options, QUIRK_RESETS_COME_ONLY_IN_WRITES) ||
-        fault_is_used_up(world, OCTO_FAULT_CONNECTION_RESET))
+    if (fault_is_used_up(world, OCTO_FAULT_CONNECTION_RESET))
         return 0;
     return world->swarm.reset_ppm / CALLS_PER_WRITE + (favoured ? FIRST_PPM / (1 + had) : 0);
 }
@@ -96,7 +94,6 @@ void resets_follow(struct policies *policies, const struct octo_world *world,
     if (slot->at_ns != 0 || policies->reset_sequels >= SEQUELS_PER_RUN ||
         policies->episode.is_quiet || long_outage_lasts(policies, world->now) ||
         octo_max_u64(link.from, link.to) >= OCTO_ACTOR_CLIENT + run_of(world)->client_count ||
-        has_quirk(&world->options, QUIRK_RESETS_COME_ONLY_IN_WRITES) ||
         !policies_decide(policies, key, &slot->bits))
         return;
     slot->at_ns = world->now + 1;
@@ -167,9 +164,8 @@ void resets_window(struct policies *policies, const struct run_view *view)
     uint64_t bits;
 
     if (world->swarm.reset_ppm != 0 && may_aim(&world->options) &&
-        policies->link_resets < LINKS_PER_RUN &&
-        !has_quirk(&world->options, QUIRK_RESETS_COME_ONLY_IN_WRITES) &&
-        policies_decide(policies, key, &bits) && octo_strikes(bits, LINK_PPM))
+        policies->link_resets < LINKS_PER_RUN && policies_decide(policies, key, &bits) &&
+        octo_strikes(bits, LINK_PPM))
         policies->intents[SLOT_LINK_RESET] = (struct intent){
             .at_ns = world->now + octo_max_u64(schedule_offset(world, bits), 1), .bits = bits};
 }

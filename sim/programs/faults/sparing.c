@@ -1,6 +1,5 @@
 /* The seeds of a cluster that stop no node. A restart would cure a defect that lives in memory. */
 #include "sim/programs/faults/faults.h"
-#include "sim/scenario/quirks.h"
 
 /* A program may exit after an error of its disk. */
 static bool class_stops(enum fault_class which)
@@ -51,7 +50,7 @@ bool stops_may_be_spared(const struct octo_world *world)
         demanded |= changes_members(&cluster->actions[i]) &&
                     cluster->actions[i].request.kind == OCTO_SIM_KIND_ON;
     return !demanded && host_count(programs_serving(options)) > 1 &&
-           programs_start_is_shared(options) && !has_quirk(options, QUIRK_SEEDS_VARY_LESS) &&
+           programs_start_is_shared(options) &&
            (may_be_on(world, OCTO_FAULT_PAUSE) || may_be_on(world, OCTO_FAULT_PARTITION_SYMMETRIC));
 }
 

@@ -1,7 +1,6 @@
 /* This turns the steps of a scenario into faults, at their times or when their triggers fire. */
 #include "sim/decisions/table.h"
 #include "sim/programs/faults/faults.h"
-#include "sim/scenario/quirks.h"
 
 #include <inttypes.h>
 
@@ -253,8 +252,7 @@ static void step_end(struct octo_world *world, uint32_t number)
 static bool pause_waits(const struct octo_world *world, uint32_t number, uint32_t whom)
 {
     return step_of(world, number)->action == OCTO_SIM_PAUSE && host_count(whom) == 1 &&
-           details_of(world, number)->clients == 0 && !world->hosts[nodes_nth(whom, 0)].up &&
-           !has_quirk(&world->options, QUIRK_STEPS_IGNORE_OTHER_FAULTS);
+           details_of(world, number)->clients == 0 && !world->hosts[nodes_nth(whom, 0)].up;
 }
 
 static void step_try(struct octo_world *world, uint32_t number)

@@ -1,7 +1,6 @@
 /* This gives each seed its strategy (docs/programs/faults.md). Independent draws would leave some
  * of them out for dozens of seeds, so consecutive seeds take them in turn. */
 #include "sim/programs/faults/faults.h"
-#include "sim/scenario/quirks.h"
 
 #define OVERTIME_NS   (30 * OCTO_SECOND)
 #define MORE_PPM      250000u
@@ -177,8 +176,6 @@ static void errors_draw(struct octo_world *world)
     const bool has_many =
         kind_of_run(world)->tests_storage || world_leaves_out(world, FAULT_CLASS_KILL);
 
-    if (has_quirk(&world->options, QUIRK_ERRORS_ARE_NOT_AIMED))
-        return;
     policies->error_selection = swarm_bits(world, ITEM_ERRORS, 0);
     policies->error_ppm =
         (150000 + (uint32_t)octo_range(octo_mix(policies->error_selection), 450000)) /
@@ -192,7 +189,6 @@ static bool episodes_suit(const struct octo_world *world, uint32_t extras)
     const struct octo_sim_options *const options = &world->options;
 
     return (extras & (ALWAYS | EPISODES | (programs_vary_conditions(options) ? VARIED : 0))) != 0 &&
-           !has_quirk(options, QUIRK_CLUSTERS_HAVE_NO_EPISODES) &&
            programs_have_episodes(options) && programs_start_is_shared(options) &&
            run_of(world)->client_count > 1 &&
            (options->faults == OCTO_SIM_FAULTS_SWARM || load_is_disturbed(world));
@@ -219,20 +215,18 @@ octo_time_ns strategy_draw(struct octo_world *world)
     struct policies *const policies = run_of(world)->policies;
     struct strategy *const strategy = &policies->strategy;
     const uint32_t place = strategy_place(world);
-    const uint32_t extras =
-        !has_quirk(&world->options, QUIRK_STRATEGIES_HAVE_NO_EXTRAS) ? STRATEGIES[place].extras : 0;
+    const uint32_t extras = STRATEGIES[place].extras;
 
     policies->decider = world;
     policies->aims = programs_aim(&world->options) && !kind_of_run(world)->tests_storage;
     if (!programs_aim(&world->options) || world->start.shared)
         return 0;
     *strategy = STRATEGIES[place].strategy;
-    policies->alone_has_outage = strategy->outages == OUTAGES_LATE &&
-                                 kind_of_run(world)->has_clients &&
-                                 !has_quirk(&world->options, QUIRK_LONE_NODES_HAVE_NO_OUTAGES);
+    policies->alone_has_outage =
+        strategy->outages == OUTAGES_LATE && kind_of_run(world)->has_clients;
     errors_draw(world);
     const bool always = (extras & ALWAYS) != 0 && policies->aims && world->options.node_count > 1;
-    if (always) { /* Earlier rules keep this series. */
+    if (always) { /* This series becomes episodes below. */
         strategy->moments = MOMENTS_NONE;
         strategy->outages = OUTAGES_SERIES;
     }
@@ -249,7 +243,7 @@ octo_time_ns strategy_draw(struct octo_world *world)
     if (spares && (strategy->outages == OUTAGES_SERIES || strategy->outages == OUTAGES_RELAY))
         *strategy = (struct strategy){.outages = OUTAGES_OVERLAP};
     const bool chains = always && strategy->outages != OUTAGES_NONE;
-    if (chains && !has_quirk(&world->options, QUIRK_CLUSTERS_HAVE_NO_EPISODES))
+    if (chains)
         strategy->outages = OUTAGES_EPISODES;
     policies->tie_ppm = (extras & TIES) != 0 && !spares ? TIE_PPM : 0;
     policies->disks_rest = (extras & LOAD) != 0 && load_is_disturbed(world);

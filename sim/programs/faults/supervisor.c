@@ -2,7 +2,6 @@
 #include "sim/programs/faults/faults.h"
 #include "sim/programs/linux/meter.h"
 #include "sim/programs/inputs/image_config.h"
-#include "sim/scenario/quirks.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -173,8 +172,7 @@ bool supervisor_is_optional(const struct octo_world *world, octo_node_id id)
         required |= (service->awaited[SERVICE_HEALTHY] | service->awaited[SERVICE_COMPLETED]) &
                     ~service->optional;
     }
-    return ((optional & ~required) >> id & 1) != 0 &&
-           !has_quirk(&world->options, QUIRK_DEPENDENCIES_ARE_REQUIRED);
+    return ((optional & ~required) >> id & 1) != 0;
 }
 
 /* Returns 0 if there is no limit. */
@@ -464,7 +462,6 @@ bool health_is_demanded(const struct octo_world *world)
     const struct programs *const programs = run_of(world)->programs;
 
     return programs->health_recovers && liveness_is_on(world) &&
-           !has_quirk(&world->options, QUIRK_HEALTH_ENDS_WITH_THE_START) &&
            (nodes_obliged(world) != 0 || !programs_check_data(programs));
 }
 

@@ -128,17 +128,6 @@ bool locales_examine(const struct programs *programs, const char *key, struct in
     return type != 0;
 }
 
-bool locales_withhold(const struct programs *programs, const char *key)
-{
-    struct input_facts facts = {.archived = false};
-
-    if (programs->bundle != NULL || !is_in_locales(programs, key) ||
-        host_examine(programs, key, &facts) != 0 || !facts.archived)
-        return false;
-    pack_examined(key, NULL);
-    return true;
-}
-
 int locales_open(const struct programs *programs, const char *key)
 {
     struct archive_range range;

@@ -11,8 +11,5 @@ bool locales_examine(const struct programs *programs, const char *key, struct in
 bool locales_list(const struct programs *programs, const char *key, input_visitor *visit,
                   void *context);
 int locales_open(const struct programs *programs, const char *key);
-/* locales_withhold is for runs that see the archive itself. It returns whether only the archive has
- * the key, and then lets a bundle record that the key does not exist. */
-bool locales_withhold(const struct programs *programs, const char *key);
 
 #endif

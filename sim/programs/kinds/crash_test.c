@@ -2,7 +2,6 @@
  * and `check-node` judges its files at each restart and at the end. */
 #include "sim/files/volume.h"
 #include "sim/programs/clients/clients.h"
-#include "sim/scenario/quirks.h"
 
 #include <inttypes.h>
 
@@ -171,7 +170,7 @@ static bool hangs_look(struct octo_world *world)
     const struct hang *const hang = &test_of(world)->hang;
     const octo_time_ns lasted = world->now - hang->since;
 
-    if (!liveness_is_on(world) || has_quirk(&world->options, QUIRK_HANGS_ARE_NOT_AWAITED))
+    if (!liveness_is_on(world))
         return false;
     switch (hang->stage) {
     case HANG_UNSEEN:

@@ -154,15 +154,13 @@ struct linux_settings {
     const char *environment[LINUX_VARIABLES_MAX];
     char hosts[LINUX_CLIENT + 1][LINUX_HOST_BYTES]; /* Nodes have these names, and "nN" too. */
     uint32_t clients, actions;
-    uint64_t date_ns;   /* since 1970, at which wall clocks start */
-    bool aligns_starts; /* Released plans: see starts.h. */
-    bool traces_calls;  /* The trace has a line for each system call. */
+    uint64_t date_ns;  /* since 1970, at which wall clocks start */
+    bool traces_calls; /* The trace has a line for each system call. */
     bool hashes_memory;
-    const char *cores;  /* Each crash leaves a core file in this folder, unless it is NULL. */
-    bool logs_draw;     /* Released plans: a write to the terminal is scheduled like any call. */
-    bool preempts;      /* Seeds preempt threads between system calls. */
-    bool tests_threads; /* The scenario has only short tests, so preemption may cost more. */
-    bool keeps_output;  /* LINUX_OUTPUT exists, and what a node prints is a promise. */
+    const char *cores;       /* Each crash leaves a core file in this folder, unless it is NULL. */
+    bool preempts;           /* Seeds preempt threads between system calls. */
+    bool tests_threads;      /* The scenario has only short tests, so preemption may cost more. */
+    bool keeps_output;       /* LINUX_OUTPUT exists, and what a node prints is a promise. */
     struct block_pool *pool; /* for the nodes' disks; NULL: they have none, and lose nothing */
     enum octo_fs_profile file_system;
     bool disks_fail; /* File operations may get errors. */

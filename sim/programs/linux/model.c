@@ -2,12 +2,11 @@
 #include "sim/decisions/table.h"
 #include "sim/programs/linux/processes/launch.h"
 #include "sim/programs/linux/network/sockets.h"
-#include "sim/programs/linux/processes/starts.h"
+#include "sim/programs/linux/files/files.h"
 #include "sim/programs/linux/threads/threads.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/programs/tracer/spin.h"
 #include "sim/world/timer.h"
-#include "sim/scenario/quirks.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -260,8 +259,6 @@ struct linux_model *linux_create(struct octo_world *world, const struct linux_se
         return NULL;
     model->world = world;
     model->settings = *settings;
-    tracer_spins_place(has_quirk(&world->options, QUIRK_SPINS_DEPEND_ON_HOST),
-                       !has_quirk(&world->options, QUIRK_SPINS_KEEP_THEIR_PACE));
     model->tracer = tracer_create(settings->hashes_memory);
     bool made = model->tracer != NULL;
     for (uint32_t number = 1; made && number <= LINUX_ACTION + settings->actions; number++)
@@ -312,7 +309,6 @@ void linux_pause(struct linux_model *model, uint32_t computer, octo_time_ns unti
 {
     octo_assert(computer > LINUX_CLIENT);
     model->computers[computer]->paused_until = until;
-    start_pause(model->computers[computer]);
 }
 
 void linux_signal(struct linux_model *model, uint32_t computer, int signal)

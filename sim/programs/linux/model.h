@@ -153,12 +153,9 @@ struct computer {
     uint32_t lack_count;
     int64_t credit; /* for breakpoints; see sites.c */
     uint32_t credit_incarnation;
-    octo_time_ns stalls_from;   /* No long stall is drawn before. */
-    uint32_t stall_ppm;         /* See linux_stalls_allow. */
-    uint32_t handshake_sends;   /* So many more count as part of its latest connect. */
-    struct client_start *start; /* See starts.h. NULL: it has had none. */
-    bool starting;
-    octo_time_ns held_until; /* Its threads go on from their start then. */
+    octo_time_ns stalls_from; /* No long stall is drawn before. */
+    uint32_t stall_ppm;       /* See linux_stalls_allow. */
+    uint32_t handshake_sends; /* So many more count as part of its latest connect. */
 };
 
 struct descriptor {

@@ -3,7 +3,6 @@
 #include "sim/faults/claim.h"
 #include "sim/programs/faults/avoid.h"
 #include "sim/programs/phases/phases.h"
-#include "sim/scenario/quirks.h"
 
 #define US             1000ull
 #define FAULTS_FROM_NS (2 * OCTO_SECOND) /* Most programs have started by then. */
@@ -148,8 +147,7 @@ static void kinds_share(struct octo_world *world)
 {
     bool *const on = world->swarm.on;
 
-    if (world->options.faults != OCTO_SIM_FAULTS_SWARM ||
-        has_quirk(&world->options, QUIRK_ERRORS_ARE_NOT_AIMED))
+    if (world->options.faults != OCTO_SIM_FAULTS_SWARM)
         return;
     if (programs_disks_fail(&world->options) && world->options.io_error_ppm == 0)
         error_kinds_draw(world);
@@ -213,7 +211,7 @@ void programs_draw(struct octo_world *world)
     swarm->client_count = claim_made(world) ? run->client_count : 1;
     swarm->clockless = false;
     swarm->whole_pauses = true;
-    swarm->aimed_lines = !has_quirk(&world->options, QUIRK_LINES_ARE_NOT_AIMED);
+    swarm->aimed_lines = true;
     swarm->timed_clients = true;
     if (claim_made(world) && !world->start.shared)
         permanent_draw(world);

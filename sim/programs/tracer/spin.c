@@ -130,21 +130,13 @@ static uint64_t registers_hash(const struct tracee *tracee)
     return octo_hash(&registers, sizeof registers, 0);
 }
 
-static bool places_by_hash, probes_long_turns;
-
-void tracer_spins_place(bool by_hash, bool long_turns)
-{
-    probes_long_turns = long_turns;
-    places_by_hash = by_hash;
-}
-
 struct rank {
     uint64_t address, hash;
 };
 
 static struct rank rank_of(const struct tracee *tracee)
 {
-    return (struct rank){places_by_hash ? 0 : tracee->registers.rip, registers_hash(tracee)};
+    return (struct rank){tracee->registers.rip, registers_hash(tracee)};
 }
 
 static struct rank rank_least(struct rank one, struct rank other)
@@ -203,8 +195,7 @@ bool spin_probe(struct tracee *tracee, enum probe probe)
 {
     const uint32_t most = probe == PROBE_SHORT      ? STEPS_SHORT
                           : probe == PROBE_THOROUGH ? STEPS_MAX
-                          : probes_long_turns       ? STEPS_LONG
-                                                    : 0;
+                                                    : STEPS_LONG;
     const uint64_t first = registers_hash(tracee);
     struct rank least = rank_of(tracee);
     uint64_t cycle = 0;

@@ -6,11 +6,6 @@
 
 struct tracee;
 
-/* STOP_SPIN is at the lowest address of a loop. Old plans need `by_hash`: it is then where the hash
- * of the registers is least, which differs between processors. They also lack `long_turns`, with
- * which a loop may have far more instructions. Both hold for the whole process. */
-void tracer_spins_place(bool by_hash, bool long_turns);
-
 /* tracer_state_hash hashes the registers of a thread that is at a system call, and the private
  * memory of its process. */
 uint64_t tracer_state_hash(const struct tracee *tracee);

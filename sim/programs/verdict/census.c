@@ -1,7 +1,6 @@
 #include "sim/programs/linux/disk/shared_disks.h"
 #include "sim/programs/verdict/verdict.h"
 #include "sim/workload/clients.h"
-#include "sim/scenario/quirks.h"
 
 void census_begin(struct octo_world *world, const struct generator *generator)
 {
@@ -88,8 +87,7 @@ void census_answered(struct octo_world *world, const struct generated_op *op, oc
     struct census *const census = run_of(world)->census;
     const uint32_t in_service = roles_in_service(world);
 
-    if (!census->closed || run_of(world)->phase != PHASE_WORK ||
-        has_quirk(&world->options, QUIRK_CENSUS_ENDS_AT_FIRST_FAULT))
+    if (!census->closed || run_of(world)->phase != PHASE_WORK)
         return;
     const uint32_t together = streaks_note(world, op, began, answer) & in_service;
     if (host_count(together) > host_count(census->before & in_service))
@@ -114,14 +112,12 @@ void census_sent(struct octo_world *world, octo_node_id id)
  * restarts them. A lack of space, descriptors or memory passes, so it excuses nothing. */
 static uint32_t nodes_harmed(const struct octo_world *world, uint32_t harms, bool errors)
 {
-    const uint32_t failures =
-        HARM_DISK_ERROR |
-        (has_quirk(&world->options, QUIRK_RECOVERY_DEMANDS_LESS) ? HARM_MEMORY : 0);
     uint32_t nodes = 0;
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (harmed(world, 1u << id, harms, 0) ||
-            (errors && harmed(world, 1u << id, failures, run_of(world)->computers[id].started)))
+            (errors &&
+             harmed(world, 1u << id, HARM_DISK_ERROR, run_of(world)->computers[id].started)))
             nodes |= 1u << id;
     }
     return nodes & roles_in_service(world);
@@ -156,8 +152,7 @@ uint32_t census_failing(const struct octo_world *world)
 
 bool census_is_stated(const struct octo_world *world)
 {
-    return run_of(world)->programs->min_serving != 0 &&
-           !has_quirk(&world->options, QUIRK_RECOVERY_DEMANDS_LESS);
+    return run_of(world)->programs->min_serving != 0;
 }
 
 static uint32_t nodes_expected(const struct octo_world *world)

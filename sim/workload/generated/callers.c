@@ -1,6 +1,6 @@
 #include "sim/workload/generated/callers.h"
 
-#include "sim/scenario/quirks.h"
+#include "sim/scenario/programs.h"
 #include "sim/world/world.h"
 
 #define ALONE_ODDS    4u      /* One seed in so many keeps to one caller, */
@@ -78,7 +78,7 @@ void callers_stamp(struct callers *callers, struct octo_world *world, struct gen
     const uint64_t most_ms = below(&bits, 4) != 0 ? 1 + callers->usual_ns / OCTO_MS
                                                   : UINT64_C(2) << below(&bits, LIMIT_BITS);
     op->timeout_ms = (uint32_t)octo_min_u64(1 + below(&bits, most_ms), long_limit_ms(world));
-    if (below(&bits, EXPIRED_ODDS) == 0 && !has_quirk(&world->options, QUIRK_SEEDS_VARY_LESS))
+    if (below(&bits, EXPIRED_ODDS) == 0)
         op->timeout_ms = GENERATED_EXPIRED;
 }
 

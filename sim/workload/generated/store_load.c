@@ -1,6 +1,6 @@
 #include "sim/workload/generated/store_load.h"
 
-#include "sim/scenario/quirks.h"
+#include "sim/scenario/programs.h"
 #include "sim/world/world.h"
 
 #define KEYS_MOST     128u
@@ -59,16 +59,15 @@ static uint32_t place_of(const struct octo_sim_options *options)
 
 uint32_t store_load_length(const struct octo_sim_options *options)
 {
-    static const uint16_t lengths[][PROGRAMS_GROUP_SEEDS] = {
-        {32, 100, 400, 60, 250, 150, 200, 60, 40, 120, 300, 800, 200, 80, 120, 250},
-        {32, 100, 400, 60, 250, 150, 800, 60, 40, 120, 300, 500, 200, 80, 120, 250}};
+    static const uint16_t lengths[PROGRAMS_GROUP_SEEDS] = {32, 100, 400, 60,  250, 150, 200, 60,
+                                                           40, 120, 300, 800, 200, 80,  120, 250};
 
-    return lengths[has_quirk(options, QUIRK_STORES_STAY_SMALL)][place_of(options)];
+    return lengths[place_of(options)];
 }
 
 bool store_load_is_large(const struct octo_sim_options *options)
 {
-    return place_of(options) == LARGE_PLACE && !has_quirk(options, QUIRK_STORES_STAY_SMALL);
+    return place_of(options) == LARGE_PLACE;
 }
 
 bool store_load_is_calm(const struct octo_sim_options *options)
@@ -76,7 +75,7 @@ bool store_load_is_calm(const struct octo_sim_options *options)
     const struct programs *const programs = programs_of(options);
     bool is_calm = programs->workload == GENERATED_STORE && programs->concurrency > 1 &&
                    place_of(options) == CALM_PLACE && !programs->is_trial &&
-                   options->io_error_ppm == 0 && !has_quirk(options, QUIRK_SEEDS_VARY_LESS);
+                   options->io_error_ppm == 0;
 
     for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
         is_calm &= options->tuning.kinds[kind] != OCTO_SIM_KIND_ON;

@@ -1,21 +1,15 @@
 #include "sim/programs/kinds/store/rereads.h"
 #include "sim/programs/state.h"
-#include "sim/scenario/quirks.h"
 
 #define SAMPLED_KEYS 256u
-#define SMALL_KEYS   1024u /* STORE_KEYS_MAX of older plans */
 
-void store_rereads_note(struct store_rereads *rereads, const struct octo_world *world,
-                        const struct generated_op *op)
+void store_rereads_note(struct store_rereads *rereads, const struct generated_op *op)
 {
-    const uint32_t most =
-        has_quirk(&world->options, QUIRK_STORES_STAY_SMALL) ? SMALL_KEYS : STORE_KEYS_MAX;
-
     for (uint32_t i = 0; i < op->count && generated_op_writes(op); i++) {
         uint32_t at = 0;
         while (at < rereads->key_count && rereads->keys[at] != op->parts[i].key)
             at++;
-        if (at == rereads->key_count && at < most)
+        if (at == rereads->key_count && at < STORE_KEYS_MAX)
             rereads->keys[rereads->key_count++] = op->parts[i].key;
     }
 }
@@ -31,9 +25,7 @@ void store_rereads_begin(struct store_rereads *rereads, const struct octo_world 
 
     rereads->scan_is_due = scans && rereads->key_count > 0;
     rereads->unread = gets ? rereads->key_count : 0;
-    rereads->stride = is_last || has_quirk(&world->options, QUIRK_STORES_STAY_SMALL)
-                          ? 1
-                          : 1 + rereads->key_count / SAMPLED_KEYS;
+    rereads->stride = is_last ? 1 : 1 + rereads->key_count / SAMPLED_KEYS;
 }
 
 struct generated_op store_rereads_next(const struct store_rereads *rereads)

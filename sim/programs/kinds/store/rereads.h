@@ -17,8 +17,7 @@ struct store_rereads {
 };
 
 /* store_rereads_note follows the beginning of each operation. */
-void store_rereads_note(struct store_rereads *rereads, const struct octo_world *world,
-                        const struct generated_op *op);
+void store_rereads_note(struct store_rereads *rereads, const struct generated_op *op);
 /* store_rereads_begin follows each start. */
 void store_rereads_begin(struct store_rereads *rereads, const struct octo_world *world,
                          bool is_last);

@@ -9,7 +9,6 @@
 #include "sim/programs/kinds/store/rereads.h"
 #include "sim/programs/kinds/store/warnings.h"
 #include "sim/programs/verdict/losses.h"
-#include "sim/scenario/quirks.h"
 #include "sim/workload/clients.h"
 #include "sim/workload/generated/store_load.h"
 #include "sim/world/disk.h"
@@ -69,8 +68,7 @@ static void store_draw(struct octo_world *world)
     struct octo_swarm *const swarm = &world->swarm;
     const uint32_t length = store_load_length(&world->options);
     const bool is_large = store_load_is_large(&world->options);
-    const bool terminates = programs_enable(&world->options, OCTO_FAULT_KILL) &&
-                            !has_quirk(&world->options, QUIRK_STORES_STOP_LIKE_SERVERS);
+    const bool terminates = programs_enable(&world->options, OCTO_FAULT_KILL);
 
     for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++) {
         if (world->options.tuning.kinds[kind] == OCTO_SIM_KIND_DRAWN &&
@@ -140,8 +138,7 @@ static struct node_status store_status(const struct octo_world *world, octo_node
                                 .closes = store->closes,
                                 .has_to_go_on = run_of(world)->programs->store_continues &&
                                                 store->has_answered && !store->closes,
-                                .stops_anyhow =
-                                    !has_quirk(&world->options, QUIRK_STORES_STOP_LIKE_SERVERS),
+                                .stops_anyhow = true,
                                 .is_spared = is_spared,
                                 .obstacle = is_silent   ? "the store has not answered lately"
                                             : is_spared ? "the store is being created or filled"
@@ -158,7 +155,7 @@ static bool is_troubled(const struct octo_world *world)
 
 static bool is_stopping(const struct octo_world *world)
 {
-    return node_of(world, NODE)->state == NODE_STOPPING && store_status(world, NODE).stops_anyhow;
+    return node_of(world, NODE)->state == NODE_STOPPING;
 }
 
 /* A store may refuse work after an error, until it is opened again. */
@@ -244,7 +241,7 @@ static void operation_begin(struct octo_world *world, struct generated_op op,
 
     store->began = world->now;
     store->garbled = false;
-    store_rereads_note(&store->rereads, world, &op);
+    store_rereads_note(&store->rereads, &op);
     store_warnings_begin(&store->warnings, &op);
     store_calls_begin(world, &store->calls, op, purpose);
 }

@@ -1,6 +1,5 @@
 #include "sim/programs/kinds/workload/comparison.h"
 #include "sim/programs/faults/faults.h"
-#include "sim/scenario/quirks.h"
 
 #include <inttypes.h>
 
@@ -26,12 +25,6 @@ static uint32_t nodes_compared(const struct octo_world *world)
     return compared;
 }
 
-/* Released plans excuse these nodes whatever they answer. */
-static uint32_t nodes_failing(const struct octo_world *world)
-{
-    return has_quirk(&world->options, QUIRK_RECOVERY_DEMANDS_LESS) ? 0 : census_failing(world);
-}
-
 /* The excuses of the final reads hold only for a node that does not serve. */
 static uint32_t nodes_excused(const struct octo_world *world, uint32_t read)
 {
@@ -39,8 +32,7 @@ static uint32_t nodes_excused(const struct octo_world *world, uint32_t read)
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         may_rest |= (uint32_t)node_of(world, id)->joins << id;
-    return (census_failing(world) & ~nodes_failing(world)) | census_in_doubt(world) |
-           (may_rest & ~read);
+    return census_in_doubt(world) | (may_rest & ~read);
 }
 
 static uint32_t excused_now(const struct comparison *comparison)
@@ -50,7 +42,7 @@ static uint32_t excused_now(const struct comparison *comparison)
 
 uint32_t comparison_sample(const struct octo_world *world)
 {
-    return (nodes_compared(world) & nodes_failing(world)) != 0 ? nodes_compared(world) : 0;
+    return (nodes_compared(world) & census_failing(world)) != 0 ? nodes_compared(world) : 0;
 }
 
 void comparison_begin(struct octo_world *world, struct comparison *comparison, uint32_t read,
@@ -58,7 +50,7 @@ void comparison_begin(struct octo_world *world, struct comparison *comparison, u
 {
     comparison->open = nodes_compared(world);
     comparison->excused = nodes_excused(world, read);
-    comparison->failing = nodes_failing(world) & ~comparison->excused;
+    comparison->failing = census_failing(world) & ~comparison->excused;
     comparison->answered = 0;
     comparison->has_data = has_data;
     if (comparison->open == 0)

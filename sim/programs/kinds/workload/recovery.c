@@ -1,5 +1,4 @@
 #include "sim/programs/kinds/workload/driver.h"
-#include "sim/scenario/quirks.h"
 #include "sim/workload/clients.h"
 
 #include <inttypes.h>
@@ -521,10 +520,7 @@ static void reads_repeat(struct octo_world *world)
     for (size_t i = 0; i < reads->count; i++)
         reads->elements[i].nodes = 0;
     comparison_free(&recovery->comparison);
-    if (has_quirk(&world->options, QUIRK_RECOVERY_DEMANDS_LESS))
-        stage_begin(world, STAGE_READ);
-    else
-        recovery_begin(world);
+    recovery_begin(world);
 }
 
 /* A run that has failed or lacks its evidence needs no further stage. */

@@ -2,8 +2,8 @@
  */
 #include "sim/programs/linux/containers/container.h"
 
-#include "sim/scenario/quirks.h"
 #include "sim/programs/linux/disk/disk_calls.h"
+#include "sim/scenario/programs.h"
 
 #include <stdlib.h>
 
@@ -27,14 +27,6 @@ static bool are_one_volume(const struct service_volume *a, const struct service_
     return a->kind == b->kind && a->source != NULL && strcmp(a->source, b->source) == 0;
 }
 
-static bool contains(const struct container_start *start, const struct service_volume *outer,
-                     const struct service_volume *inner)
-{
-    return has_quirk(&start->model->world->options, QUIRK_BINDS_DO_NOT_NEST)
-               ? are_one_volume(outer, inner)
-               : volume_within(outer, inner) != NULL;
-}
-
 /* Returns the nodes that mount a volume or a part of it, or 0 if that never changes. A bind mount
  * that no node can write needs no sharing. */
 static uint32_t sharers_of(const struct container_start *start, const struct service_volume *volume)
@@ -45,7 +37,7 @@ static uint32_t sharers_of(const struct container_start *start, const struct ser
     for (octo_node_id id = 1; id <= start->model->world->options.node_count; id++) {
         const struct service *const service = programs_service(start->programs, id);
         for (uint32_t i = 0; i < service->volume_count; i++) {
-            if (!contains(start, volume, &service->volumes[i]))
+            if (volume_within(volume, &service->volumes[i]) == NULL)
                 continue;
             changes |= !service->volumes[i].read_only;
             nodes |= 1u << id;
@@ -63,7 +55,7 @@ static struct origin outermost_find(const struct container_start *start,
     for (octo_node_id id = start->model->world->options.node_count; id >= 1; id--) {
         const struct service *const service = programs_service(start->programs, id);
         for (uint32_t i = service->volume_count; i-- > 0;) {
-            if (contains(start, &service->volumes[i], found.volume))
+            if (volume_within(&service->volumes[i], found.volume) != NULL)
                 found = (struct origin){id, &service->volumes[i]};
         }
     }

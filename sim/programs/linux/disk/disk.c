@@ -11,7 +11,6 @@
 #include "sim/programs/linux/callers.h"
 #include "sim/programs/linux/disk/disk.h"
 #include "sim/programs/tracer/storage.h"
-#include "sim/scenario/quirks.h"
 #include "sim/world/disk.h"
 
 #define SLOW_TIMES 20u
@@ -532,8 +531,7 @@ void disks_lose(struct disk *const *disks, uint32_t count)
     simfs_volumes_lose(volumes, count);
     for (uint32_t i = 0; i < count; i++) {
         simfs_repair(&disks[i]->volume.fs);
-        if (!has_quirk(&disks[i]->volume.world->options, QUIRK_UNDONE_NAMES_STAY))
-            paths_renew(&disks[i]->volume.fs);
+        paths_renew(&disks[i]->volume.fs);
         inodes_release(disks[i]->computer->model);
         inodes_visit(disks[i], cache_refill, 0);
     }

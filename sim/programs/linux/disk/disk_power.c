@@ -3,7 +3,6 @@
 #include "sim/programs/linux/containers/container.h"
 #include "sim/programs/linux/disk/disk.h"
 #include "sim/programs/linux/disk/shared_disks.h"
-#include "sim/scenario/quirks.h"
 
 static void harm_tell(struct fs_volume *volume, enum octo_fault fault, const char *path)
 {
@@ -30,7 +29,7 @@ static struct disk *disk_make(struct computer *computer, struct inode *top)
     disk->volume.guide = model->settings.disk_guide;
     disk->volume.harmed = harm_tell;
     disk->volume.error_guide = model->settings.error_guide;
-    disk->volume.fails_as_linux = !has_quirk(&model->world->options, QUIRK_FULL_DISKS_REFUSE_NAMES);
+    disk->volume.fails_as_linux = true;
     octo_assert(top->node == NULL);
     disk->computer = computer;
     disk->volume.fs.root.holder = &top->node;

@@ -1,7 +1,7 @@
 /* Open files, and the descriptors that refer to them. */
 #include "sim/programs/linux/callers.h"
 #include "sim/programs/linux/calls.h"
-#include "sim/programs/linux/processes/starts.h"
+#include "sim/programs/linux/files/files.h"
 
 #include <linux/close_range.h>
 
@@ -15,7 +15,7 @@ void *file_create(struct computer *computer, const struct file_kind *kind, size_
     *file = (struct file){.kind = kind,
                           .computer = computer,
                           .flags = flags & ~OPENING_FLAGS,
-                          .number = file_number_take(computer)};
+                          .number = ++computer->model->file_numbers};
     return file;
 }
 

@@ -117,7 +117,7 @@ static int64_t terminal_write(struct file *file, struct transfer *transfer)
     struct process *const process = transfer->thread->process;
     struct byte_string *const line = &process->lines[file->errors];
 
-    transfer->thread->logged = !file->computer->model->settings.logs_draw;
+    transfer->thread->logged = true;
     if (line->bytes == NULL)
         line_grow(file->computer->model, line);
     for (size_t i = 0; i < transfer->size; i++) {

@@ -180,6 +180,8 @@ int64_t byte_queue_read(struct byte_queue *queue, struct transfer *transfer, boo
 
 /* ---- pipes.c, interfaces.c, polling.c, devices.c, locks.c ---- */
 
+/* pipe_input makes computer->input, and returns the other end. */
+struct file *pipe_input(struct computer *computer);
 /* pipe_open is open for a named pipe. The inode is NULL if the call has waited. */
 int64_t pipe_open(struct thread *thread, struct inode *inode, int flags);
 /* pipe_reopen is open for a pipe without a name, as through /dev/fd. It never waits. */

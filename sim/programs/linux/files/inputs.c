@@ -8,7 +8,7 @@
 #include "sim/programs/linux/containers/container.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/results/input_log.h"
-#include "sim/scenario/quirks.h"
+#include "sim/scenario/programs.h"
 
 #define BUCKETS 4096u
 
@@ -56,12 +56,6 @@ static int input_lacks(const struct linux_model *model, const char *verb, const 
     return -EIO;
 }
 
-static bool is_stray(const struct linux_model *model, const char *key, struct input_facts *facts)
-{
-    return !has_quirk(&model->world->options, QUIRK_STRAYS_ARE_INPUTS) &&
-           stray_examine(model->settings.inputs, key, facts);
-}
-
 /* The files of the user's are reported with their inodes. The loader's cache has a stand-in. */
 static void use_report(struct linux_model *model, enum input_use use, const char *key)
 {
@@ -70,7 +64,8 @@ static void use_report(struct linux_model *model, enum input_use use, const char
     char line[PATH_BYTES];
 
     if (inputs_are_of_host(programs, key) && !programs_project_has(programs, key) &&
-        strstr(key, "/ld.so.cache") == NULL && !is_stray(model, key, &facts) &&
+        strstr(key, "/ld.so.cache") == NULL &&
+        !stray_examine(model->settings.inputs, key, &facts) &&
         (size_t)snprintf(line, sizeof line, "%c%s", use, key) < sizeof line)
         model->settings.observer->input(model->world, line);
 }
@@ -90,18 +85,13 @@ void input_look_note(struct linux_model *model, const char *directory, const cha
     answer->looked_up = true;
 }
 
-/* This is inputs_examine, as the rules of the run have it. */
+/* This is inputs_examine, without what would differ between hosts. */
 static int facts_ask(const struct linux_model *model, const char *key, struct input_facts *facts)
 {
-    const bool is_old = has_quirk(&model->world->options, QUIRK_STRAYS_ARE_INPUTS);
-
-    if (is_stray(model, key, facts))
+    if (stray_examine(model->settings.inputs, key, facts))
         return facts->mode != 0 ? 0 : -ENOENT;
-    if (is_old && locales_withhold(model->settings.inputs, key))
-        return -ENOENT;
     const int error = inputs_examine(model->settings.inputs, key, facts);
-    if (error == 0 && !is_old && input_is_generated(key) &&
-        inputs_are_of_host(model->settings.inputs, key))
+    if (error == 0 && input_is_generated(key) && inputs_are_of_host(model->settings.inputs, key))
         facts->modified_ns = 0;
     return error;
 }
@@ -157,7 +147,7 @@ int input_list(struct linux_model *model, const char *key, char ***names, size_t
         use_report(model, INPUT_LISTED, key);
         error = inputs_list(model->settings.inputs, key, name_collect, &collection);
     }
-    if (!answer->listed && is_stray(model, key, &facts)) {
+    if (!answer->listed && stray_examine(model->settings.inputs, key, &facts)) {
         stray_list(key, name_collect, &collection);
         error = error == -ENOENT ? 0 : error;
     }
@@ -182,7 +172,7 @@ int input_open(struct linux_model *model, const char *key)
     struct input_answer *const answer = answer_of(model, key);
     struct input_facts facts;
 
-    if (is_stray(model, key, &facts))
+    if (stray_examine(model->settings.inputs, key, &facts))
         return stray_open();
     const int handle = inputs_open(model->settings.inputs, key);
     if (answer->version == 0) {

@@ -1,6 +1,6 @@
 /* This resolves paths, as path_resolution(7) describes. */
 #include "sim/programs/linux/containers/container.h"
-#include "sim/programs/linux/processes/starts.h"
+#include "sim/programs/linux/files/files.h"
 
 #include <unistd.h>
 
@@ -55,8 +55,6 @@ static void place_look(struct walk *state, bool follow)
     } else {
         place->inode = directory_find(model_of(thread), directory, place->name);
         input_note(thread, place);
-        if (directory->writable && thread_is_starting(thread))
-            start_look_note(thread, directory, place->name);
         if (place->inode == NULL && directory == thread->computer->mounts[MOUNT_TMP])
             place->inode = shown_find(thread->computer, place->name);
     }

@@ -1,7 +1,7 @@
 /* Pipes, with or without a name, and eventfd. */
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/linux/clues.h"
-#include "sim/programs/linux/processes/starts.h"
+#include "sim/programs/linux/files/files.h"
 
 #include <sys/eventfd.h>
 
@@ -45,6 +45,15 @@ static void side_changed(const struct pipe *pipe, enum side side, uint32_t event
         if (is_of(&end->file, side))
             file_changed(&end->file, events);
     }
+}
+
+static const struct file_kind pipe_kind;
+
+static bool pipe_is_input(const struct file *file)
+{
+    const struct file *const input = file->computer->input;
+
+    return file->kind == &pipe_kind && input != NULL && pipe_of(file) == pipe_of(input);
 }
 
 static int64_t pipe_read(struct file *file, struct transfer *transfer)
@@ -230,13 +239,6 @@ struct file *pipe_input(struct computer *computer)
     computer->input = pipe_join(computer, &pipe, O_WRONLY);
     computer->input->references = 1;
     return pipe_join(computer, &pipe, O_RDONLY);
-}
-
-bool pipe_is_input(const struct file *file)
-{
-    const struct file *const input = file->computer->input;
-
-    return file->kind == &pipe_kind && input != NULL && pipe_of(file) == pipe_of(input);
 }
 
 void linux_input(struct linux_model *model, uint32_t number, const char *text, size_t size)

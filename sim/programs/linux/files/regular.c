@@ -3,7 +3,6 @@
 #include "sim/programs/linux/clues.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/programs/linux/disk/disk_calls.h"
-#include "sim/scenario/quirks.h"
 
 #include <unistd.h>
 
@@ -133,10 +132,8 @@ static int write_sync(struct file *file, const struct transfer *transfer, uint64
 static unsigned write_flags(const struct file *file, const struct transfer *transfer)
 {
     const bool buffered = ((file->flags | transfer->open_flags) & (O_DIRECT | O_SYNC)) == 0;
-    const struct octo_sim_options *const options = &file->computer->model->world->options;
 
-    return buffered && !has_quirk(options, QUIRK_FAILED_WRITES_LEAVE_A_PART) ? FS_WRITE_BUFFERED
-                                                                             : 0;
+    return buffered ? FS_WRITE_BUFFERED : 0;
 }
 
 static int64_t regular_read(struct file *file, struct transfer *transfer)

@@ -1,7 +1,6 @@
 /* read and write in all their forms. This copies between the program and the kind of file, and
  * waits where the kind would. */
 #include "sim/programs/linux/calls.h"
-#include "sim/scenario/quirks.h"
 #include "sim/programs/linux/disk/disk_calls.h"
 
 #include <sys/uio.h>
@@ -55,8 +54,7 @@ static int spans_copy(const struct transfer *transfer, const struct spans *spans
 /* A line becomes a promise with its newline, which unbuffered output writes separately. */
 static bool is_part_of_line(const struct file *file, const struct transfer *transfer, size_t size)
 {
-    return file->kind == &terminal_kind && memchr(transfer->bytes, '\n', size) == NULL &&
-           !has_quirk(&file->computer->model->world->options, QUIRK_PARTIAL_LINES_ARE_PROMISES);
+    return file->kind == &terminal_kind && memchr(transfer->bytes, '\n', size) == NULL;
 }
 
 void transfer_wrote(const struct file *file, const struct transfer *transfer, int64_t result)

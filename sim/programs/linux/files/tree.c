@@ -8,7 +8,7 @@
 #include "sim/base/texts.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/programs/linux/disk/disk_calls.h"
-#include "sim/scenario/quirks.h"
+#include "sim/scenario/programs.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -404,8 +404,7 @@ struct inode *directory_find(struct linux_model *model, struct inode *directory,
         return inode_of(node);
     if (directory->input == NULL || (directory->writable && directory->listed))
         return NULL;
-    if (directory->users && !directory->writable && strcmp(name, INPUTS_PYTHON_CACHE) == 0 &&
-        !has_quirk(&model->world->options, QUIRK_BYTE_CODE_IS_NOT_CACHED))
+    if (directory->users && !directory->writable && strcmp(name, INPUTS_PYTHON_CACHE) == 0)
         return cache_add(model, directory);
     const size_t size = strlen(directory->input) + strlen(name) + 2;
     char *const key = model_alloc(model, size);

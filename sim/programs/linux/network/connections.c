@@ -2,7 +2,6 @@
  * This adds Linux's calls and errors. The context of a stream's end is its binding. */
 #include "sim/programs/linux/callers.h"
 #include "sim/programs/linux/clues.h"
-#include "sim/scenario/quirks.h"
 #include "sim/world/socket.h"
 
 #include <netinet/tcp.h>
@@ -298,7 +297,6 @@ bool connections_create(struct linux_model *model)
                                                 .draw = draw,
                                                 .traced = traced,
                                                 .severed = severed};
-    const bool holds_acks = !has_quirk(&model->world->options, QUIRK_HELD_PACKETS_ARE_ACKNOWLEDGED);
 
     return sockets_create(model->world, (struct socket_rules){.kernel = &kernel,
                                                               .owner = model,
@@ -306,7 +304,7 @@ bool connections_create(struct linux_model *model)
                                                               .accept = on_accept,
                                                               .split_ppm = model->split_ppm,
                                                               .counts_packets = true,
-                                                              .holds_acks = holds_acks});
+                                                              .holds_acks = true});
 }
 
 void linux_unplug(struct linux_model *model, uint32_t number)

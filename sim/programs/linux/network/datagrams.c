@@ -2,7 +2,6 @@
  * receive buffer full is dropped. A multicast or a broadcast is a datagram to each computer. */
 #include "sim/faults/exempt.h"
 #include "sim/programs/linux/network/sockets.h"
-#include "sim/scenario/quirks.h"
 #include "sim/world/network.h"
 #include "sim/world/socket.h"
 
@@ -79,8 +78,7 @@ static void error_queue(struct endpoint *sender, const struct datagram *datagram
     const size_t size = octo_min_u64(
         datagram->size, host_is_ipv4(datagram->from.host) ? QUOTED_BYTES : QUOTED6_BYTES);
 
-    if (has_quirk(&model->world->options, QUIRK_ERROR_QUEUES_STAY_EMPTY) ||
-        endpoint_charge(sender) + size + MESSAGE_OVERHEAD > sender->receive_bytes)
+    if (endpoint_charge(sender) + size + MESSAGE_OVERHEAD > sender->receive_bytes)
         return;
     struct chunk *const chunk = chunk_create(model, datagram->bytes, size);
     chunk->from = memcpy(model_alloc(model, sizeof to), &to, sizeof to);

@@ -6,8 +6,8 @@
 #include "sim/programs/linux/network/dns_message.h"
 #include "sim/programs/linux/processes/launch.h"
 #include "sim/programs/linux/network/sockets.h"
+#include "sim/scenario/programs.h"
 #include "sim/world/vacuous.h"
-#include "sim/scenario/quirks.h"
 
 #define DNS_HOSTS           (LINUX_COMPUTERS + LINUX_CLIENT * (3 + SERVICE_ALIASES_MAX))
 #define DOCKER_HOST         0x7f00000bu /* 127.0.0.11 */
@@ -173,9 +173,7 @@ static struct dns_answer *query_take(struct computer *computer, struct inet serv
     answer->bytes[0] = (uint8_t)(answer->size >> 8);
     answer->bytes[1] = (uint8_t)answer->size;
     /* The order of two answers must not depend on how much other computers have done. */
-    const uint64_t order = !has_quirk(&model->world->options, QUIRK_DNS_ORDER_IS_GLOBAL)
-                               ? computer->dns_answers++ * LINUX_COMPUTERS + computer->number
-                               : model->serial++;
+    const uint64_t order = computer->dns_answers++ * LINUX_COMPUTERS + computer->number;
     world_at_named(model->world, leaves + ANSWER_NS, ITEM_DNS, 0, (uintptr_t)answer,
                    octo_mix(order) | 1);
     return answer;

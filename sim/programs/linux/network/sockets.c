@@ -2,7 +2,7 @@
 #include "sim/programs/linux/network/sockets.h"
 #include "sim/programs/linux/callers.h"
 #include "sim/programs/linux/calls.h"
-#include "sim/programs/linux/processes/starts.h"
+#include "sim/programs/linux/files/files.h"
 
 #include <netinet/tcp.h>
 
@@ -234,15 +234,6 @@ static void endpoint_release(struct file *file)
     octo_assert(socket->binding == NULL);
     octo_assert(socket->followers == 0);
     byte_queue_clear(file->computer->model, &socket->received);
-}
-
-/* Event loops and a JVM keep such a pair for their own use. */
-bool socket_is_idle_pair(const struct file *file)
-{
-    const struct endpoint *const socket = (const struct endpoint *)file;
-
-    return socket->domain == AF_UNIX && socket->state == SOCKET_CONNECTED && !socket->named &&
-           socket->received.first == NULL;
 }
 
 const struct file_kind endpoint_kind = {.name = "socket",

@@ -1,6 +1,5 @@
 /* This starts commands, with an environment that is the same wherever the simulator runs. */
 #include "sim/programs/linux/processes/launch.h"
-#include "sim/programs/linux/processes/starts.h"
 #include "sim/programs/linux/files/files.h"
 #include "sim/programs/linux/disk/disk_calls.h"
 
@@ -164,15 +163,11 @@ static void command_run(struct linux_model *model, uint32_t number, char *const 
     computer->draws = 0;
     computer->lack_count = 0;
     disk_faults_end(computer);
-    start_end(computer);
-    computer->held_until = 0;
     (void)computer_wall(computer);
     memset(computer->dialed, 0, sizeof computer->dialed);
     memset(computer->datagrams, 0, sizeof computer->datagrams);
     if (computer_service(computer)->container && !computer_service(computer)->init)
         computer->next_id = INIT_ID;
-    if (piped && model->settings.aligns_starts)
-        start_begin(computer);
     if (container_start(computer))
         first_start(computer, number, argv, piped || computer_service(computer)->tty);
 }

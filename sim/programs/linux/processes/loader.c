@@ -2,14 +2,11 @@
 
 #include "sim/programs/linux/memory/maps.h"
 #include "sim/programs/tracer/storage.h"
-#include "sim/scenario/quirks.h"
 
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #define PROGRAM_BASE 0x555555554000ull /* Linux has it without randomization. */
-/* Under the old rules every program has this path, whose length decides where its stack begins. */
-#define OLD_PATH     "/dev/fd/2"
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
@@ -230,7 +227,6 @@ bool executable_load(struct thread *thread, const struct executable *executable,
                                               ? PROGRAM_BASE + PAGE_BYTES
                                               : own.span.end + own.bias;
     const uint64_t entry = program->header.e_entry + own.bias;
-    const bool old = has_quirk(&model_of(thread)->world->options, QUIRK_EXECFN_IS_DESCRIPTOR);
     const struct program_start start = {
         .first = dynamic ? interpreter->header.e_entry + other.bias : entry,
         .entry = entry,
@@ -239,7 +235,7 @@ bool executable_load(struct thread *thread, const struct executable *executable,
         .interpreter = other.bias,
         .users = {thread->user.uid.real, thread->user.uid.effective},
         .groups = {thread->user.gid.real, thread->user.gid.effective},
-        .path = old ? OLD_PATH : path};
+        .path = path};
     if (start.first >= ADDRESS_END || !tracer_enter(thread->tracee, &start, &space->layout))
         return false;
     stack_fit(thread, true);

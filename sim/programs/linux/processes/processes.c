@@ -2,7 +2,7 @@
 #include "sim/programs/linux/calls.h"
 #include "sim/programs/linux/processes/launch.h"
 #include "sim/programs/linux/meter.h"
-#include "sim/programs/linux/processes/starts.h"
+#include "sim/programs/linux/files/files.h"
 #include "sim/programs/linux/threads/threads.h"
 
 #include <linux/sched.h>

@@ -3,7 +3,6 @@
 #include "sim/base/texts.h"
 #include "sim/programs/linux/containers/container.h"
 #include "sim/programs/linux/memory/maps.h"
-#include "sim/scenario/quirks.h"
 
 #define CACHE_NAME  "ld.so.cache"
 #define CACHE_BYTES (64ull << 20) /* Most caches have less than a hundredth of that. */
@@ -98,8 +97,7 @@ int64_t stand_in_find(struct thread *thread, const char *path, int flags, struct
     if (strncmp(name, SDK_LIBRARY, strlen(SDK_LIBRARY)) == 0 && is_loader(thread, flags))
         return library_replace(thread, inode);
     if (strcmp(name, CACHE_NAME) != 0 || (*inode)->input == NULL ||
-        ((*inode)->writable && !(*inode)->uncopied) ||
-        has_quirk(&model->world->options, QUIRK_LIBRARY_CACHE_MOVES_MAPS))
+        ((*inode)->writable && !(*inode)->uncopied))
         return 0;
     if (!is_loader(thread, flags))
         return cache_note(thread, *inode);

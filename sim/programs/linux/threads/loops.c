@@ -15,7 +15,6 @@
 #include "sim/programs/tracer/storage.h"
 #include "sim/results/patience.h"
 #include "sim/scenario/programs.h"
-#include "sim/scenario/quirks.h"
 
 #define LOOPS_MAX       16u /* Each costs seconds. */
 #define TURNS           16u /* of a loop in one stretch */
@@ -252,7 +251,7 @@ bool loop_learn(struct thread *thread)
     sites_forget(thread);
     struct known_loop *const found = &loops->items[loops->count++];
     *found = (struct known_loop){thread->call.loop, thread->process->space->id, event, 0};
-    if (found->loop.only_waits && !has_quirk(&model->world->options, QUIRK_LOOPS_ARE_NOT_SHARED))
+    if (found->loop.only_waits)
         found->code = code_hash(thread->process->space, found->loop.address);
     if (!tracer_rewind(thread->tracee,
                        &(struct rewind){model->world->hash, repeat, model, found, sizeof *found})) {

@@ -12,8 +12,8 @@
 #include "sim/programs/linux/callers.h"
 #include "sim/programs/linux/clues.h"
 #include "sim/programs/linux/threads/threads.h"
-#include "sim/scenario/quirks.h"
 #include "sim/programs/linux/files/files.h"
+#include "sim/scenario/programs.h"
 
 #include <inttypes.h>
 
@@ -328,11 +328,10 @@ bool preemption_at_start(struct thread *thread)
     uint64_t bits;
 
     const bool alone = thread->process->threads->next == NULL;
-    const bool shares = !has_quirk(&model->world->options, QUIRK_ONLY_THREADS_ARE_STALLED) &&
-                        file_use_is_shared(thread);
+    const bool shares = file_use_is_shared(thread);
     const bool stalls =
         test_kind_of(model->settings.inputs)->has_stalls || client_may_stall(thread->computer);
-    if ((alone && !shares && !stalls) || thread->computer->starting)
+    if (alone && !shares && !stalls)
         return false;
     if (alone && stalls)
         named_sites_arm_alone(thread);

@@ -5,11 +5,11 @@
  * nothing and does not end a stretch, so that more logging leaves the schedule as it is. */
 #include "sim/programs/linux/debug.h"
 #include "sim/programs/linux/meter.h"
-#include "sim/programs/linux/processes/starts.h"
+#include "sim/programs/linux/files/files.h"
 #include "sim/programs/linux/threads/threads.h"
 #include "sim/results/patience.h"
-#include "sim/scenario/quirks.h"
 #include "sim/programs/linux/disk/disk_calls.h"
+#include "sim/scenario/programs.h"
 
 #include <inttypes.h>
 #include <sys/syscall.h>
@@ -51,9 +51,7 @@ static void thread_schedule(struct thread *thread, octo_time_ns wake)
 
 static uint64_t step_draw(const struct thread *thread, enum draw purpose)
 {
-    return thread->computer->starting
-               ? start_draw(thread)
-               : model_draw(thread->computer, purpose, (uint64_t)thread->id, thread->steps);
+    return model_draw(thread->computer, purpose, (uint64_t)thread->id, thread->steps);
 }
 
 static uint64_t latency_ns(const struct thread *thread)
@@ -183,8 +181,7 @@ static void counter_read(struct thread *thread)
     const struct map *const map = maps_find(space, address);
 
     stop_record(thread, "reads the time-stamp counter");
-    const bool hot = !has_quirk(&model_of(thread)->world->options, QUIRK_EVERY_RDTSC_STOPS) &&
-                     space->users == 1 && map != NULL && map->inode != NULL && !map->shared &&
+    const bool hot = space->users == 1 && map != NULL && map->inode != NULL && !map->shared &&
                      map->protection == (PROT_READ | PROT_EXEC) &&
                      tracer_counter_count(thread->tracee, map->inode->handle,
                                           map->offset + (address - map->start));
@@ -215,8 +212,7 @@ static bool still_spins(const struct thread *thread, bool is_latest)
         return false;
     if (is_latest && test_kind_of(model->settings.inputs)->ends_with_command)
         return true;
-    return !has_quirk(&model->world->options, QUIRK_SPINS_KEEP_THEIR_PACE) &&
-           (thread->spins > SPINS_PROBED || thread->process->threads->next == NULL) &&
+    return (thread->spins > SPINS_PROBED || thread->process->threads->next == NULL) &&
            (thread->spins % SPINS_PROBED != 0 || (thread->spins & (thread->spins - 1)) != 0) &&
            thread->process->stepped == thread->id && memory_is_own(thread->process);
 }
@@ -351,7 +347,7 @@ static void thread_preempt_maybe(struct thread *thread)
 
     if (settings->preempts && test_kind_of(settings->inputs)->has_stalls)
         return;
-    if (!thread->computer->starting && octo_strikes(bits, model_of(thread)->preemption_ppm))
+    if (octo_strikes(bits, model_of(thread)->preemption_ppm))
         thread_sleep(thread, 1 + octo_range(octo_mix(bits), PREEMPTION_NS));
 }
 
@@ -400,11 +396,7 @@ static void thread_step(struct thread *thread)
     }
     process->stepped = thread->id;
     thread->wait = WAIT_NONE;
-    int64_t result;
-    if (!thread_is_starting(thread))
-        result = call_perform(thread);
-    else if (!start_call(thread, &result))
-        return;
+    int64_t result = call_perform(thread);
     thread->retry = result == CALL_WAITS;
     if (thread->retry && !waited)
         thread->waits.began = model_of(thread)->world->now;
@@ -487,11 +479,9 @@ void thread_item(struct linux_model *model, const struct octo_item *item)
         return;
     const octo_node_id node = thread->computer->node;
     octo_assert(thread->process != NULL);
-    /* No pause delays an aligned start (starts.h). */
-    const bool pauses = thread->process->owner != LINUX_VISITOR && !thread->computer->starting;
+    const bool pauses = thread->process->owner != LINUX_VISITOR;
     const octo_time_ns resumes =
-        octo_max_u64(octo_max_u64(thread->computer->paused_until, thread->computer->held_until),
-                     thread->process->held_until);
+        octo_max_u64(thread->computer->paused_until, thread->process->held_until);
     octo_assert(thread->slot == item->subject);
     thread->queued = OCTO_NEVER;
     if (thread->wake > world->now)

@@ -17,7 +17,6 @@
 #include "sim/programs/linux/threads/threads.h"
 #include "sim/programs/tracer/spin.h"
 #include "sim/results/patience.h"
-#include "sim/scenario/quirks.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -305,8 +304,7 @@ void spin_pace(struct thread *thread, int64_t result, bool waited)
     struct spin *const spin = &thread->spin;
     const struct octo_world *const world = model_of(thread)->world;
 
-    if (result == CALL_SETTLED || result == CALL_RESTARTS ||
-        has_quirk(&world->options, QUIRK_SPINS_KEEP_THEIR_PACE))
+    if (result == CALL_SETTLED || result == CALL_RESTARTS)
         return;
     const enum call_effect effect = waited ? EFFECT_WORK : effect_of(thread, result);
     if (effect == EFFECT_IGNORED)
