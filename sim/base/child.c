@@ -1,5 +1,6 @@
 #include "sim/base/child.h"
 
+#include "sim/base/clock.h"
 #include "sim/base/host_limits.h"
 
 #include <errno.h>
@@ -10,6 +11,7 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 pid_t sim_child_fork(void)
@@ -39,6 +41,19 @@ void sim_child_silence(void)
         (void)dup2(nowhere, STDOUT_FILENO);
         (void)dup2(nowhere, STDERR_FILENO);
     }
+}
+
+void sim_child_end_at(uint64_t ends_ns)
+{
+    constexpr uint64_t SECOND_NS = 1000000000;
+    const uint64_t now = sim_clock_ns(), left_ns = ends_ns > now ? ends_ns - now : 1;
+    struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
+    const struct itimerspec time = {
+        .it_value = {(time_t)(left_ns / SECOND_NS), (long)(left_ns % SECOND_NS)}};
+    timer_t timer;
+
+    if (ends_ns != 0 && timer_create(CLOCK_MONOTONIC, &event, &timer) == 0)
+        (void)timer_settime(timer, 0, &time, nullptr);
 }
 
 int sim_child_wait(pid_t child)

@@ -3,6 +3,7 @@
 #ifndef OCTO_SIM_BASE_CHILD_H
 #define OCTO_SIM_BASE_CHILD_H
 
+#include <stdint.h>
 #include <sys/types.h>
 
 /* sim_child_fork flushes all streams and forks. It returns 0 in the child, and in the parent the
@@ -12,6 +13,9 @@ pid_t sim_child_fork(void);
 /* sim_child_silence is for a child whose failure is expected. It discards standard output and
  * standard error, and turns core files off. */
 void sim_child_silence(void);
+
+/* sim_child_end_at has the calling process killed at a time of sim_clock_ns, unless that is 0. */
+void sim_child_end_at(uint64_t ends_ns);
 
 /* These return the child's wait status. sim_child_kill first sends it SIGKILL. */
 int sim_child_wait(pid_t child);

@@ -108,6 +108,26 @@ char *plan_folder_find(const char *here, const char *name, const char *folder, c
     return strdup(candidates_best(&found));
 }
 
+bool plan_scenario_path(const char *scenario, char name[OCTO_PLAN_SCENARIO_BYTES])
+{
+    const char *const slash = strrchr(scenario, '/');
+    char here[PATH_MAX], folder[PATH_MAX], path[2 * PATH_MAX];
+    struct plan_text out = {path, sizeof path, 0};
+
+    if (!folder_of(scenario[0] == '/' ? "" : ".", scenario, folder) ||
+        getcwd(here, sizeof here) == nullptr)
+        return false;
+    if (here[1] == '\0')
+        here[0] = '\0';
+    for (; here[0] != '\0' && !folder_contains(here, folder); folder_leave(here))
+        plan_put(&out, "../");
+    const char *const below = folder + strlen(here);
+    plan_put(&out, "%s%s%s", below + (below[0] == '/'), below[0] != '\0' ? "/" : "",
+             slash != nullptr ? slash + 1 : scenario);
+    return (size_t)snprintf(name, OCTO_PLAN_SCENARIO_BYTES, "%s",
+                            scenario[0] == '/' ? path : scenario) < OCTO_PLAN_SCENARIO_BYTES;
+}
+
 const char *plan_scenario_name(const struct octo_plan *plan)
 {
     const struct scenario_entry *const entry = scenario_entry_of(&plan->options);

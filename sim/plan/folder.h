@@ -28,6 +28,16 @@ char *plan_source_composed(const struct scenario_entry *source) OCTO_MUST_USE;
 bool plan_load_with(struct octo_plan *plan, const char *path, const struct environment *given,
                     char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
 
+/* plan_load_for (read.c) also makes the plan one of the file `scenario`, unless that is NULL. It
+ * keeps its copy, but has the programs of that file's folder. */
+[[nodiscard]] bool plan_load_for(struct octo_plan *plan, const char *path, const char *scenario,
+                                 const struct environment *given,
+                                 char error[OCTO_PLAN_ERROR_BYTES]);
+
+/* plan_scenario_path writes a name for a scenario's file under which a plan finds no other: the
+ * path from the current folder. False: there is no such file, or the name does not fit. */
+[[nodiscard]] bool plan_scenario_path(const char *scenario, char name[OCTO_PLAN_SCENARIO_BYTES]);
+
 /* plan_skim (read.c) is octo_plan_load for a plan that will not run: its programs may be absent.
  * The path of its scenario may also count from any folder above the plan. */
 bool plan_skim(struct octo_plan *plan, const char *path,

@@ -20,6 +20,7 @@ struct named {
     uint32_t line;      /* the line of the `scenario` header */
     const char *folder; /* the plan's folder, with its '/'; "": unknown or current */
     const char *file;   /* The text of this file replaces the embedded lines; or NULL. */
+    const char *name;   /* It replaces the headers `scenario` and `folder`; or NULL. */
     const char *here;   /* A relative path counts from this folder; NULL: from the current one. */
     bool prefers_here;  /* See plan_folders_find. */
     struct scenario_origin *origin;
@@ -308,7 +309,8 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
         *number = named->line;
         return false;
     }
-    if (named->origin->use == USE_SKIMMED && plan_is_header(text, "input"))
+    if ((named->origin->use == USE_SKIMMED && plan_is_header(text, "input")) ||
+        (named->name != nullptr && plan_is_header(text, "folder")))
         return true;
     if (plan_is_header(text, "bundle"))
         return plan->scenario[0] == '\0' && named->origin->bundle == NULL && text[6] == ' '
@@ -330,6 +332,8 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
     named->waits = header == 1 && strncmp(text, "scenario ", 9) == 0;
     if (named->waits)
         named->line = *number;
+    if (named->waits && named->name != nullptr)
+        (void)snprintf(plan->scenario, sizeof plan->scenario, "%s", named->name);
     if (header != 0)
         return header == 1;
     char start[64];
@@ -449,7 +453,7 @@ static char *folder_copy(const char *path)
 }
 
 static bool file_load(struct octo_plan *plan, const char *path, struct scenario_origin origin,
-                      const char *here, char error[OCTO_PLAN_ERROR_BYTES])
+                      struct named where, char error[OCTO_PLAN_ERROR_BYTES])
 {
     char *folder = folder_copy(path);
     char why[OCTO_PLAN_ERROR_BYTES];
@@ -462,7 +466,8 @@ static bool file_load(struct octo_plan *plan, const char *path, struct scenario_
         free(folder);
         return false;
     }
-    const struct named where = {.folder = folder, .here = here, .origin = &origin};
+    where.folder = folder;
+    where.origin = &origin;
     const bool read = plan_read(plan, file, file != stdin ? path : NULL, where, why);
     if (!read)
         (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "%.100s:%s%.*s", path,
@@ -474,11 +479,26 @@ static bool file_load(struct octo_plan *plan, const char *path, struct scenario_
     return read;
 }
 
+bool plan_load_for(struct octo_plan *plan, const char *path, const char *scenario,
+                   const struct environment *given, char error[OCTO_PLAN_ERROR_BYTES])
+{
+    char name[OCTO_PLAN_SCENARIO_BYTES];
+
+    if (scenario != nullptr && !plan_scenario_path(scenario, name)) {
+        *plan = (struct octo_plan){};
+        (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
+                       "the scenario '%.120s' is missing, or its path from here is too long",
+                       scenario);
+        return false;
+    }
+    return file_load(plan, path, (struct scenario_origin){.environment = given, .use = USE_IN_PLAN},
+                     (struct named){.name = scenario != nullptr ? name : nullptr}, error);
+}
+
 bool plan_load_with(struct octo_plan *plan, const char *path, const struct environment *given,
                     char error[OCTO_PLAN_ERROR_BYTES])
 {
-    return file_load(plan, path, (struct scenario_origin){.environment = given, .use = USE_IN_PLAN},
-                     NULL, error);
+    return plan_load_for(plan, path, nullptr, given, error);
 }
 
 bool octo_plan_load(struct octo_plan *plan, const char *path, char error[OCTO_PLAN_ERROR_BYTES])
@@ -492,7 +512,7 @@ bool plan_skim(struct octo_plan *plan, const char *path, char error[OCTO_PLAN_ER
 {
     const struct scenario_origin origin = {.use = USE_SKIMMED};
     char whole[PATH_MAX], here[PATH_MAX], other[OCTO_PLAN_ERROR_BYTES];
-    bool found = file_load(plan, path, origin, NULL, error);
+    bool found = file_load(plan, path, origin, (struct named){}, error);
 
     if (found || realpath(path, whole) == NULL)
         return found;
@@ -500,7 +520,7 @@ bool plan_skim(struct octo_plan *plan, const char *path, char error[OCTO_PLAN_ER
     for (char *slash; !found && (slash = strrchr(here, '/')) != here;) {
         *slash = '\0';
         octo_plan_free(plan);
-        found = file_load(plan, whole, origin, here, other);
+        found = file_load(plan, whole, origin, (struct named){.here = here}, other);
     }
     return found;
 }

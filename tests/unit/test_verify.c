@@ -19,6 +19,7 @@ struct script {
     const char *own, *tries, *variants, *steps, *loads, *own_seed, *seeds;
     bool released, unrated, no_search, short_runs;
     uint32_t fixed_tries;
+    enum verify_stage hands_over;
 };
 
 static void run_add(struct verify_evidence *evidence, const struct script *script,
@@ -64,7 +65,8 @@ static struct verify_evidence evidence_of(const struct script *script)
                                        .fixed_tries = script->fixed_tries,
                                        .searches = !script->no_search && script->fixed_tries == 0,
                                        .binding = !script->released,
-                                       .is_today = true};
+                                       .is_today = true,
+                                       .hands_over = script->hands_over};
 
     runs_add(&evidence, script, STAGE_OWN_RUN, script->own);
     while (verify_tries_wanted(&evidence) > 0)
@@ -130,6 +132,13 @@ Test(verify, the_answer)
         {{.seeds = ".......d"}, VERIFY_CANNOT_TELL, "only 7 of 32 seeds passed, and 8 have to; 25"},
         {{.seeds = "?"}, VERIFY_CANNOT_TELL, "only 0 of 32 seeds passed"},
         {{.seeds = "d", .released = true}, VERIFY_FIXED, "0 of 32 other seeds"},
+        {{.loads = "S", .seeds = "SD.", .hands_over = STAGE_LOAD},
+         VERIFY_FIXED,
+         "6 of 8 other seeds passed; 2 ended in other failures"},
+        {{.seeds = "d", .hands_over = STAGE_LOAD}, VERIFY_CANNOT_TELL, "only 0 of 32 seeds"},
+        {{.variants = "D", .hands_over = STAGE_LOAD}, VERIFY_FAILS_DIFFERENTLY, "that varies"},
+        {{.tries = "S", .hands_over = STAGE_VARIANT}, VERIFY_STILL_FAILS, "in try 1"},
+        {{.steps = "S", .hands_over = STAGE_VARIANT}, VERIFY_CANNOT_TELL, "returns if step 1"},
     };
     char summary[VERIFY_SUMMARY_BYTES];
 
@@ -139,6 +148,37 @@ Test(verify, the_answer)
         cr_expect_eq(answer, rows[i].answer, "row %zu: %d, %s", i, answer, summary);
         cr_expect_not_null(strstr(summary, rows[i].summary), "row %zu: %s", i, summary);
     }
+}
+
+Test(verify, resumes_only_from_its_own_text)
+{
+    const struct verify_evidence whole =
+        evidence_of(&(struct script){.tries = "?.", .seeds = "d."});
+    const struct verify_evidence begun = {.failed_before = 10,
+                                          .tries_before = 10,
+                                          .needed = 10,
+                                          .searches = true,
+                                          .binding = true,
+                                          .is_today = true};
+    struct verify_evidence resumed = begun;
+    char text[VERIFY_RESUME_BYTES], expected[VERIFY_SUMMARY_BYTES], summary[VERIFY_SUMMARY_BYTES];
+
+    verify_resume_write(&whole, 7, text);
+    verify_resume_read(&resumed, 7, text);
+    cr_assert_eq(verify_conclude(&whole, expected), VERIFY_FIXED);
+    cr_assert_eq(verify_conclude(&resumed, summary), VERIFY_FIXED);
+    cr_assert_str_eq(summary, expected);
+    cr_assert_not(verify_tries_wanted(&resumed) > 0 || verify_wants_seed(&resumed));
+
+    resumed = begun;
+    verify_resume_read(&resumed, 8, text);
+    verify_resume_read(&resumed, 7, "");
+    for (size_t i = 0; text[i] != '\0'; i++) {
+        text[i] ^= 1;
+        verify_resume_read(&resumed, 7, text);
+        text[i] ^= 1;
+    }
+    cr_assert_eq(verify_tries_wanted(&resumed), 10);
 }
 
 Test(verify, a_limit_that_the_plan_exceeds_excuses_no_variant)

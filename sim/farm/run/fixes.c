@@ -19,6 +19,7 @@ static const char *status_of(const struct verification *result)
     case VERIFY_STILL_FAILS:
         return "open";
     case VERIFY_SKIPPED:
+    case VERIFY_UNFINISHED:
     case VERIFY_CANNOT_TELL:
     case VERIFY_INVALID:
     case VERIFY_NO_VERDICT:

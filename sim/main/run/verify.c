@@ -2,6 +2,8 @@
  * fails. verify_answer.c decides what they show. */
 #include "sim/main/run/verify_stages.h"
 
+#include "sim/base/child.h"
+#include "sim/base/clock.h"
 #include "sim/base/host_memory.h"
 #include "sim/base/panic.h"
 #include "sim/plan/folder.h"
@@ -26,6 +28,68 @@ bool verifier_answer(struct verification *result, enum verify_answer given, cons
 }
 
 /* ---- Runs ------------------------------------------------------------------------------------ */
+
+bool verifier_goes_on(const struct verifier *verifier)
+{
+    return !verifier->evidence->closed && !verifier->stopped;
+}
+
+/* Saves the plan of a run that has failed. That of a seed has only the options so far. A seed means
+ * the same only with its scenario's file and the same --known, so it is recorded. */
+static bool failure_save(const struct verifier *verifier, struct octo_plan *plan,
+                         const struct verify_run *run, const char *signature, const char *path)
+{
+    struct verification *const result = verifier->result;
+    struct octo_sim_options options = plan->options;
+    struct run_request request = verifier->request->batch.run;
+    static struct run_result recorded;
+
+    if (run->stage >= STAGE_OWN_SEED) {
+        octo_sim_options_seed(&options, run->number);
+        request.options = &options;
+        request.recording = plan;
+        if (!run_make(&request, &recorded))
+            return false;
+    }
+    memcpy(plan->expect, signature, sizeof plan->expect);
+    if (sim_plan_save(plan, path))
+        return true;
+    (void)snprintf(result->note, sizeof result->note, "cannot write '%.400s': %s", path,
+                   strerror(errno));
+    return false;
+}
+
+const char *verify_other_path(const char *saves, uint32_t index, char path[PATH_MAX])
+{
+    (void)snprintf(path, PATH_MAX, "%.*s.%u", PATH_MAX - 16, saves, index + 1);
+    return path;
+}
+
+/* Returns false, with an answer, if the failure could not be kept. */
+static bool other_add(struct verifier *verifier, const struct verify_run *run,
+                      const struct try_report *report, const struct octo_plan *plan)
+{
+    struct verification *const result = verifier->result;
+    struct verify_other *const other = &result->others[result->other_count];
+    struct octo_plan failing;
+    char path[PATH_MAX];
+
+    *other = (struct verify_other){.stage = run->stage,
+                                   .seed = run->stage >= STAGE_OWN_SEED ? run->number
+                                                                        : plan->options.seed};
+    octo_sim_signature(&report->verdict, other->signature);
+    memcpy(other->why, report->why, sizeof other->why);
+    host_memory_require(plan_try_make(&failing, plan, report->try));
+    const bool saved =
+        failure_save(verifier, &failing, run, other->signature,
+                     verify_other_path(verifier->request->saves, result->other_count, path));
+    octo_plan_free(&failing);
+    result->other_count += saved;
+    verifier->stopped = !saved || result->other_count == VERIFY_OTHERS_MAX;
+    return saved ||
+           verifier_answer(result, VERIFY_NO_VERDICT,
+                           "the plan of a run that fails could not be saved: %s", other->signature);
+}
 
 static void entry_write(struct verification *result, const struct try_report *report)
 {
@@ -54,6 +118,8 @@ bool verifier_take(struct verifier *verifier, struct verify_run run,
     result->runs++;
     for (uint32_t i = 0; i < report->warnings.count; i++)
         try_warnings_add(&result->warnings, &report->warnings.items[i]);
+    if (verify_hands_over(verifier->evidence, &run) && !other_add(verifier, &run, report, plan))
+        return false;
     if (verify_evidence_add(verifier->evidence, &run)) {
         memcpy(result->signature, signature, sizeof signature);
         memcpy(result->why, report->why, sizeof result->why);
@@ -63,9 +129,11 @@ bool verifier_take(struct verifier *verifier, struct verify_run run,
         octo_plan_free(&verifier->failing);
         host_memory_require(plan_try_make(&verifier->failing, plan, report->try));
     }
+    if (verifier->evidence->finding.stage == 0) /* A later part has to meet that run again. */
+        verify_resume_write(verifier->evidence, verifier->key, result->resume);
     if (request->progress != NULL)
         request->progress(request->context, verifier->evidence);
-    return !verifier->evidence->closed;
+    return verifier_goes_on(verifier);
 }
 
 void verifier_scout(const struct verifier *verifier, const struct octo_plan *plan,
@@ -96,7 +164,8 @@ static void tries_make(struct verifier *verifier)
                           .own_starts = rate != NULL && rate->own_starts, .take = try_take,
                           .context = verifier};
 
-    while ((batch.count = verify_tries_wanted(verifier->evidence)) > 0) {
+    while (verifier_goes_on(verifier) &&
+           (batch.count = verify_tries_wanted(verifier->evidence)) > 0) {
         batch.first = verifier->evidence->tries + 1;
         batch_run(&verifier->request->batch, &batch);
     }
@@ -125,6 +194,8 @@ static void evidence_begin(const struct verifier *verifier)
     evidence->unrated = unrated_text(&verifier->plan);
     evidence->fixed_tries = request->tries;
     evidence->searches = request->tries == 0 && !request->no_search;
+    evidence->hands_over = request->hands_over;
+    verify_resume_read(evidence, verifier->key, verifier->result->resume);
     if (rate == NULL)
         return;
     evidence->failed_before = rate->failed;
@@ -133,76 +204,71 @@ static void evidence_begin(const struct verifier *verifier)
     evidence->binding = rate->searches;
 }
 
-static void stages_run(struct verifier *verifier)
+/* `changed` is the scenario's file if it differs from the plan's copy, or NULL. */
+static bool scenario_choose(struct verifier *verifier, const char *changed)
 {
     struct verification *const result = verifier->result;
+    char error[OCTO_PLAN_ERROR_BYTES];
+
+    host_memory_require(octo_plan_copy(&verifier->given, &verifier->plan));
+    verifier->evidence->is_today |= changed != NULL || verifier->request->command != NULL;
+    if (changed == NULL)
+        return true;
+    if (verifier->request->scenario != nullptr) {
+        octo_plan_free(&verifier->plan);
+        return plan_reread(&verifier->plan, &verifier->given, changed, PLAN_WHOLE, error) ||
+               verifier_answer(result, VERIFY_INVALID, "the plan does not fit today's scenario: %s",
+                               error + strspn(error, "0123456789: "));
+    }
+    (void)snprintf(result->hint, sizeof result->hint,
+                   "the plan ran its own copy of the scenario, which differs from %.300s; if your "
+                   "fix is in that file, make it in the plan's lines that begin with '|' too",
+                   changed);
+    return true;
+}
+
+/* Another build of Octo may make other variants. */
+static uint64_t key_of(const struct verifier *verifier)
+{
+    const struct plan_rate *const rate = plan_rate_of(&verifier->plan);
+
+    return octo_hash(sim_build_text(), strlen(sim_build_text()),
+                     (rate != NULL ? rate->digest : 0) + verifier->request->hands_over);
+}
+
+static void stages_run(struct verifier *verifier, const char *changed)
+{
     struct try_report report, *own = &report;
     struct run_survey survey = try_watch(NULL, &own);
     struct moved_operation *const moved = moved_operation_create(&verifier->plan, &survey);
-    char *const changed =
-        verifier->request->command != NULL
-            ? NULL
-            : plan_scenario_changed(&verifier->plan, &verifier->evidence->is_today);
 
+    verifier->key = key_of(verifier);
     evidence_begin(verifier);
-    verifier->evidence->is_today |= changed != NULL || verifier->request->command != NULL;
-    if (changed != NULL)
-        (void)snprintf(
-            result->hint, sizeof result->hint,
-            "the plan ran its own copy of the scenario, which differs from %.300s; if your "
-            "fix is in that file, make it in the plan's lines that begin with '|' too",
-            changed);
     verifier_scout(verifier, &verifier->plan, &survey, &report);
     verifier->factor =
         (uint32_t)octo_min_u64(1 + SHORT_RUN_EVENTS / (report.events + 1), FACTOR_MOST);
     (void)verifier_take(verifier, (struct verify_run){.stage = STAGE_OWN_RUN}, &report,
                         &verifier->plan);
     host_memory_require(octo_plan_copy(&verifier->tried, &verifier->plan));
-    if (!verifier->evidence->closed)
+    verifier->stopped = verifier->request->replays_only;
+    if (verifier_goes_on(verifier))
         verifier_refusals_excuse(verifier, &report);
     tries_make(verifier);
-    if (!verifier->evidence->closed)
+    if (verifier_goes_on(verifier))
         verifier_vary(verifier, moved);
-    if (!verifier->evidence->closed && verifier->evidence->searches)
+    if (verifier_goes_on(verifier) && verifier->evidence->searches)
         verifier_search(verifier, changed);
     moved_operation_free(moved);
-    free(changed);
 }
 
 /* ---- The result ------------------------------------------------------------------------------ */
-
-/* A seed means the same only with its scenario's file and the same --known, so it is recorded. */
-static bool seed_record(struct verifier *verifier)
-{
-    struct octo_sim_options options = verifier->failing.options;
-    struct run_request request = verifier->request->batch.run;
-    static struct run_result result;
-
-    octo_sim_options_seed(&options, verifier->evidence->finding.number);
-    request.options = &options;
-    request.recording = &verifier->failing;
-    return run_make(&request, &result);
-}
-
-static void failure_save(struct verifier *verifier)
-{
-    struct verification *const result = verifier->result;
-    const char *const path = verifier->request->saves;
-
-    if (path == NULL ||
-        (verifier->evidence->finding.stage >= STAGE_OWN_SEED && !seed_record(verifier)))
-        return;
-    memcpy(verifier->failing.expect, result->signature, sizeof verifier->failing.expect);
-    result->saved = sim_plan_save(&verifier->failing, path);
-    if (!result->saved)
-        (void)snprintf(result->note, sizeof result->note, "cannot write '%.400s': %s", path,
-                       strerror(errno));
-}
 
 static void conclude(struct verifier *verifier)
 {
     struct verification *const result = verifier->result;
 
+    if (verifier->stopped && !verifier->evidence->closed)
+        return;
     result->answer = verify_conclude(verifier->evidence, result->summary);
     if (result->answer == VERIFY_NO_VERDICT &&
         strncmp(result->why, PANIC_INTERNAL_ERROR, strlen(PANIC_INTERNAL_ERROR)) == 0) {
@@ -213,7 +279,9 @@ static void conclude(struct verifier *verifier)
                        "the search also found another failure: %s", result->signature);
         result->signature[0] = result->entry[0] = '\0';
     } else if (result->signature[0] != '\0' && result->answer != VERIFY_KNOWN) {
-        failure_save(verifier);
+        result->saved = verifier->request->saves != NULL &&
+                        failure_save(verifier, &verifier->failing, &verifier->evidence->finding,
+                                     result->signature, verifier->request->saves);
     }
 }
 
@@ -239,7 +307,9 @@ static void child_verify(const void *context, void *data)
 
     (void)signal(SIGINT, SIG_DFL);
     (void)signal(SIGTERM, SIG_DFL);
-    const bool loaded = plan_load_with(plan, request->path, request->batch.run.environment, error);
+    sim_child_end_at(request->ends_ns);
+    const bool loaded = plan_load_for(plan, request->path, request->scenario,
+                                      request->batch.run.environment, error);
     if (request->signature != NULL && !expects(plan, request->signature)) {
         result->answer = VERIFY_SKIPPED;
     } else if (loaded && programs_of(&plan->options) == NULL) {
@@ -250,24 +320,53 @@ static void child_verify(const void *context, void *data)
                !octo_plan_fits(plan, request->batch.run.machine, error)) {
         (void)verifier_answer(result, VERIFY_INVALID, "%s", error);
     } else if (verifier_test_prepare(&verifier)) {
-        if (plan_folder_note(plan) != NULL)
+        char *const changed = request->command != NULL
+                                  ? NULL
+                                  : plan_scenario_changed(plan, &result->evidence.is_today);
+        if (request->scenario == nullptr && plan_folder_note(plan) != NULL)
             (void)snprintf(result->note, sizeof result->note, "%s", plan_folder_note(plan));
         (void)snprintf(result->scenario, sizeof result->scenario, "%s", plan_scenario_name(plan));
         request->batch.run.sought = plan;
-        stages_run(&verifier);
-        conclude(&verifier);
+        if (scenario_choose(&verifier, changed)) {
+            stages_run(&verifier, changed);
+            conclude(&verifier);
+        }
+        free(changed);
     }
-    if (!result->saved)
+    if (!result->saved && result->other_count == 0)
         test_command_drop(&verifier.built);
     octo_plan_free(&verifier.failing);
     octo_plan_free(&verifier.tried);
+    octo_plan_free(&verifier.given);
     octo_plan_free(plan);
 }
 
 void sim_plan_verify(const struct verify_request *request, struct verification *result)
 {
-    *result = (struct verification){.saved = false};
-    (void)verifier_answer(result, VERIFY_NO_VERDICT, "a try ended the simulator's process");
-    if (run_in_child(child_verify, request, result, sizeof *result) < 0)
+    const struct verify_evidence *const evidence = &result->evidence;
+    char resume[VERIFY_RESUME_BYTES] = ""; /* The request may point into the result. */
+
+    octo_assert(request->hands_over == 0 ||
+                (request->hands_over > STAGE_TRY && request->saves != nullptr));
+    (void)snprintf(resume, sizeof resume, "%s", request->resume != nullptr ? request->resume : "");
+    *result = (struct verification){.answer = VERIFY_UNFINISHED};
+    memcpy(result->resume, resume, sizeof resume);
+    const int status = run_in_child(child_verify, request, result, sizeof *result);
+    const bool is_late = request->ends_ns != 0 && sim_clock_ns() >= request->ends_ns;
+    if (status < 0)
         (void)verifier_answer(result, VERIFY_NO_VERDICT, "%s", strerror(errno));
+    else if (result->answer != VERIFY_UNFINISHED)
+        return;
+    else if (status != 0 && !is_late)
+        (void)verifier_answer(result, VERIFY_NO_VERDICT, "a try ended the simulator's process");
+    else if (evidence->finding.stage != 0 && !verify_finding_is_note(evidence))
+        result->answer = verify_conclude(evidence, result->summary);
+    else if (result->runs == 0)
+        (void)verifier_answer(result, VERIFY_UNFINISHED, "the plan was not replayed");
+    else
+        (void)verifier_answer(result, VERIFY_UNFINISHED,
+                              "so far, the plan has survived %u of %u tries, and %u variants and "
+                              "%u seeds have passed",
+                              evidence->survived, evidence->tries,
+                              evidence->variants + evidence->loads, evidence->seeds_passed);
 }

@@ -3,6 +3,8 @@
 #include "sim/plan/parse.h"
 #include "sim/results/patience.h"
 
+#include <stdlib.h>
+
 #define UNRATED_TRIES 10u
 #define PATIENCE      4u      /* It makes at most so many times the runs that have to count. */
 #define SEARCH_EVENTS 150000u /* Short runs get more seeds, up to this much work. */
@@ -38,12 +40,15 @@ static void run_count(struct verify_evidence *evidence, const struct verify_run 
         break;
     case STAGE_VARIANT:
     case STAGE_MOVED_STEP:
+        evidence->varied++;
         evidence->variants += passed;
         break;
     case STAGE_LOAD:
+        evidence->loaded++;
         evidence->loads += passed;
         break;
     case STAGE_OWN_SEED:
+        evidence->own_seed_ran = true;
         evidence->own_seed_passed = passed;
         break;
     case STAGE_SEED:
@@ -56,6 +61,13 @@ static void run_count(struct verify_evidence *evidence, const struct verify_run 
     }
 }
 
+bool verify_hands_over(const struct verify_evidence *evidence, const struct verify_run *run)
+{
+    return evidence->hands_over != 0 && run->stage >= evidence->hands_over &&
+           run->stage != STAGE_MOVED_STEP && run->ending == TRY_FAILS && !run->known &&
+           !is_excused(evidence, run);
+}
+
 /* After another failure the search goes on, because the plan's own would say more. */
 bool verify_evidence_add(struct verify_evidence *evidence, const struct verify_run *run)
 {
@@ -64,6 +76,7 @@ bool verify_evidence_add(struct verify_evidence *evidence, const struct verify_r
     octo_assert(!evidence->closed);
     run_count(evidence, run);
     const bool fails = run->ending == TRY_FAILS && !is_excused(evidence, run) &&
+                       !verify_hands_over(evidence, run) &&
                        (!run->known || (run->same && !in_search));
     evidence->closed = run->ending == TRY_NOT_MADE || (fails && (run->same || !in_search));
     if (!evidence->closed && (!fails || evidence->finding.stage != 0))
@@ -94,6 +107,43 @@ bool verify_wants_seed(const struct verify_evidence *evidence)
     return evidence->seed_events < SEARCH_EVENTS ||
            (evidence->seeds_passed + evidence->seeds_failed < VERIFY_SEEDS_LEAST &&
             evidence->seeds < PATIENCE * VERIFY_SEEDS_LEAST);
+}
+
+/* ---- Resuming -------------------------------------------------------------------------------- */
+
+/* clang-format off */
+#define RESUMED(X) \
+    X(tries) X(survived) X(varied) X(variants) X(loaded) X(loads) X(own_seed_ran) \
+    X(own_seed_passed) X(seeds) X(seeds_passed) X(seeds_known) X(seeds_failed) X(seed_events) \
+    X(given_up)
+/* clang-format on */
+
+void verify_resume_write(const struct verify_evidence *evidence, uint64_t key,
+                         char text[VERIFY_RESUME_BYTES])
+{
+    struct plan_text out = {text, VERIFY_RESUME_BYTES, 0};
+
+#define PUT(member) plan_put(&out, "%" PRIu64 " ", (uint64_t)evidence->member);
+    RESUMED(PUT)
+#undef PUT
+    plan_put(&out, "%" PRIu64, octo_hash(text, out.used, key));
+}
+
+void verify_resume_read(struct verify_evidence *evidence, uint64_t key, const char *text)
+{
+    struct verify_evidence read = *evidence;
+    char again[VERIFY_RESUME_BYTES], *rest = (char *)text;
+
+#define TAKE(member) read.member = (typeof(read.member))strtoull(rest, &rest, 10);
+    RESUMED(TAKE)
+#undef TAKE
+    verify_resume_write(&read, key, again);
+    if (strcmp(again, text) != 0)
+        return;
+    if (read.survived < read.tries)
+        (void)snprintf(read.missed, sizeof read.missed,
+                       "an earlier try has not reached the situation of the failure");
+    *evidence = read;
 }
 
 /* ---- The answer ------------------------------------------------------------------------------ */
@@ -163,7 +213,8 @@ static bool suffices(const struct verify_evidence *evidence, struct plan_text *t
         plan_put(text, "%s%s%u of %u tries counted, and %u have to", evidence->missed,
                  evidence->missed[0] != '\0' ? "; " : "", evidence->survived, evidence->tries,
                  evidence->needed);
-    else if (evidence->searches && evidence->binding && evidence->seeds_passed < VERIFY_SEEDS_LEAST)
+    else if (evidence->searches && evidence->binding &&
+             evidence->seeds_passed + evidence->seeds_failed < VERIFY_SEEDS_LEAST)
         plan_put(text,
                  "the plan survived, but only %u of %u seeds passed, and %u have to; %u ended in "
                  "known failures, and the rest without a verdict",
@@ -188,6 +239,8 @@ static void search_describe(const struct verify_evidence *evidence, struct plan_
              evidence->seeds);
     if (evidence->seeds_known > 0)
         plan_put(text, "; %u ended in known failures", evidence->seeds_known);
+    if (evidence->hands_over != 0 && evidence->seeds_failed > 0)
+        plan_put(text, "; %u ended in other failures", evidence->seeds_failed);
 }
 
 enum verify_answer verify_conclude(const struct verify_evidence *evidence,

@@ -10,6 +10,7 @@ enum verify_answer {
     VERIFY_SKIPPED, /* The plan is for another signature, or another package. */
     VERIFY_FIXED,
     VERIFY_KNOWN,
+    VERIFY_UNFINISHED, /* The request has allowed too little; a later one can resume. */
     VERIFY_CANNOT_TELL,
     VERIFY_INVALID,
     VERIFY_NO_VERDICT, /* The simulator has failed. */
@@ -32,6 +33,7 @@ enum verify_stage {
 #define VERIFY_SEEDS_LEAST   8u /* So many have to pass. */
 #define VERIFY_SEEDS_MOST    64u
 #define VERIFY_SUMMARY_BYTES (TRY_WHY_BYTES + 320u)
+constexpr size_t VERIFY_RESUME_BYTES = 256;
 
 struct verify_run {
     enum verify_stage stage;
@@ -50,8 +52,9 @@ struct verify_evidence {
     const char *unrated;                          /* why `needed` is 0, as a static clause */
     uint32_t fixed_tries;                         /* of --tries, or 0 */
     bool searches;
-    bool binding;  /* The search may deny a fix without the plan's own failure. */
-    bool is_today; /* It has the scenario's file, and not only the plan's copy. */
+    bool binding;                 /* The search may deny a fix without the plan's own failure. */
+    bool is_today;                /* It has the scenario's file, and not only the plan's copy. */
+    enum verify_stage hands_over; /* as in struct verify_request */
     /* The stages set these three. */
     bool unmoved;        /* The plan has a crash that no variant could move. */
     uint32_t refused;    /* cited writes that are refused now, but only in the plan's situation */
@@ -60,8 +63,9 @@ struct verify_evidence {
     uint8_t waived; /* The plan's own run exceeds these limits. */
     uint32_t tries, survived, variants, loads;
     uint32_t seeds, seeds_passed, seeds_known, seeds_failed; /* without the plan's own */
+    uint32_t varied, loaded; /* all runs of those stages, whatever their ending */
     uint64_t seed_events;
-    bool own_seed_passed;
+    bool own_seed_ran, own_seed_passed;
     bool given_up; /* A search has stopped the plan's own run or a try, which might have failed. */
     char missed[TRY_WHY_BYTES]; /* the reason of the first try that did not count */
     struct verify_run finding;  /* the run that the answer rests on, without `why`; or all zero */
@@ -71,6 +75,17 @@ struct verify_evidence {
 /* verify_evidence_add returns true if the run has become the `finding`. The evidence must not be
  * closed. */
 bool verify_evidence_add(struct verify_evidence *evidence, const struct verify_run *run);
+
+/* verify_hands_over says whether a run is a failure that the caller has to judge. It does not
+ * become the `finding`. */
+bool verify_hands_over(const struct verify_evidence *evidence, const struct verify_run *run);
+
+/* verify_resume_write puts the counts of the runs after the plan's own into one line, and
+ * verify_resume_read takes them back. `key` stands for all that the counts depend on. A text that
+ * has another key, or has been changed, leaves the evidence as it is. */
+void verify_resume_write(const struct verify_evidence *evidence, uint64_t key,
+                         char text[VERIFY_RESUME_BYTES]);
+void verify_resume_read(struct verify_evidence *evidence, uint64_t key, const char *text);
 
 /* verify_tries_wanted returns how many more tries are needed at least, or 0 if there are enough.
  * verify_wants_seed says whether the search goes on. */

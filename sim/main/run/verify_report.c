@@ -21,6 +21,7 @@ static const struct {
     [VERIFY_SKIPPED] = {"skipped", "skipped", SIM_EXIT_OK},
     [VERIFY_FIXED] = {"fixed", "fixed", SIM_EXIT_OK},
     [VERIFY_KNOWN] = {"known", "known", SIM_EXIT_OK},
+    [VERIFY_UNFINISHED] = {"unfinished", "unfinished", SIM_EXIT_UNDECIDED},
     [VERIFY_CANNOT_TELL] = {"cannot tell", "cannot_tell", SIM_EXIT_UNDECIDED},
     [VERIFY_INVALID] = {"invalid", "invalid", SIM_EXIT_USAGE},
     [VERIFY_NO_VERDICT] = {"no verdict", "no_verdict", SIM_EXIT_HARNESS},
@@ -135,8 +136,10 @@ static void counts_print(const struct sim_program *program, const struct course 
     if (program->arguments.json) {
         octo_json_bool(&object, "summary", true);
         octo_json_number(&object, "plans", plans);
-        for (size_t answer = VERIFY_FIXED; answer < VERIFY_ANSWERS; answer++)
-            octo_json_number(&object, answers[answer].key, counts[answer]);
+        for (size_t answer = VERIFY_FIXED; answer < VERIFY_ANSWERS; answer++) {
+            if (answer != VERIFY_UNFINISHED) /* This command sets no limit. */
+                octo_json_number(&object, answers[answer].key, counts[answer]);
+        }
         if (interrupted)
             octo_json_bool(&object, "interrupted", true);
         octo_json_line(&object);

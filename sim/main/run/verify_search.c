@@ -3,6 +3,7 @@
  * the plan came from, and the scenario's first seeds. */
 #include "sim/main/run/verify_stages.h"
 
+#include "sim/plan/avoidance.h"
 #include "sim/plan/folder.h"
 #include "sim/plan/stalls.h"
 #include "sim/plan/values.h"
@@ -58,7 +59,10 @@ static void load_run(struct search *search, const char *changed)
     const struct verifier *const verifier = search->verifier;
     struct octo_plan *const plan = &search->loaded;
     char error[OCTO_PLAN_ERROR_BYTES];
+    const uint32_t done = verifier->evidence->loaded, wanted = LOAD_TRIES * verifier->factor;
 
+    if (done >= wanted)
+        return;
     if (changed == NULL || !plan_reread(plan, &verifier->plan, changed, PLAN_WHOLE, error)) {
         octo_plan_free(plan);
         if (plan_operations(&verifier->plan) == 0 || !octo_plan_copy(plan, &verifier->plan))
@@ -76,7 +80,7 @@ static void load_run(struct search *search, const char *changed)
     search->load_text = plan->count < count ? "of the plan's faults under a generated load"
                                             : "of the plan with today's scenario";
     batch_run(&verifier->request->batch,
-              &(struct batch){BATCH_TRIES, plan, .first = 1, .count = LOAD_TRIES * verifier->factor,
+              &(struct batch){BATCH_TRIES, plan, .first = 1 + done, .count = wanted - done,
                               .any_counts = true, .own_starts = true, .take = load_take,
                               .context = search});
 }
@@ -98,6 +102,15 @@ static uint64_t scenario_digest(const struct octo_sim_options *options)
     for (uint32_t i = 0; i < programs->environment.count; i++)
         digest = text_mix(digest, programs->environment.settings[i]);
     return digest;
+}
+
+/* Two equal omissions may differ in their unused bytes, which only costs runs. */
+static uint64_t omission_digest(const struct omission *omission)
+{
+    return omission == nullptr
+               ? 0
+               : octo_hash(omission->rules, omission->rule_count * sizeof *omission->rules,
+                           omission->classes);
 }
 
 static const struct try_report *record_find(const struct search *search, uint64_t seed)
@@ -144,7 +157,9 @@ static void seeds_run(struct search *search)
     search->digest = scenario_digest(&search->scenario.options);
     search->digest ^= failed_tests_sought(&verifier->request->batch.run); /* Reports tell of it. */
     search->digest += search->scenario.options.tuning.engine_values[PROGRAMS_STALL];
-    while (verify_wants_seed(verifier->evidence)) {
+    search->digest ^= omission_digest(verifier->request->batch.run.omission);
+    search->done = verifier->evidence->own_seed_ran + verifier->evidence->seeds;
+    while (verifier_goes_on(verifier) && verify_wants_seed(verifier->evidence)) {
         const uint64_t *const next = search->seeds + search->done;
         struct batch batch = {BATCH_SEEDS, &search->scenario, next, .take = seed_take,
                               .context = search};
@@ -179,7 +194,7 @@ void verifier_search(struct verifier *verifier, const char *changed)
     struct search search = {.verifier = verifier};
     char error[OCTO_PLAN_ERROR_BYTES];
 
-    if (plan_reread(&search.scenario, &verifier->plan, changed, PLAN_SCENARIO, error) &&
+    if (plan_reread(&search.scenario, &verifier->given, changed, PLAN_SCENARIO, error) &&
         programs_of(&search.scenario.options) != NULL) {
         if (plan_longest_stall(&verifier->plan) == 0) /* A stall would show another failure. */
             search.scenario.options.tuning.engine_values[PROGRAMS_STALL] = 0;

@@ -11,11 +11,14 @@ struct verifier {
     struct verification *result;
     struct verify_evidence *evidence; /* that of the result */
     struct octo_plan plan;
+    struct octo_plan given; /* has the plan's own copy of the scenario, which `plan` may lack */
     struct octo_plan tried; /* a copy for the tries, which may allow for refused writes */
     uint32_t factor; /* Short runs are cheap, so they get this multiple of the usual counts. */
     /* This is the plan of the finding. If that is a seed, it has only the options. */
     struct octo_plan failing;
     struct test_command built; /* has the cache's folder for a binary that has been built anew */
+    uint64_t key;              /* of the result's `resume` */
+    bool stopped;              /* It has an answer that does not follow from the evidence. */
 };
 
 /* ---- verify.c ---- */
@@ -29,6 +32,9 @@ __attribute__((format(printf, 3, 4))) bool verifier_answer(struct verification *
  * `run`. It returns whether further runs can change the answer. */
 bool verifier_take(struct verifier *verifier, struct verify_run run,
                    const struct try_report *report, const struct octo_plan *plan);
+
+/* verifier_goes_on says whether further runs are wanted. */
+bool verifier_goes_on(const struct verifier *verifier);
 
 /* verifier_scout runs a plan in this process, with the survey that try_watch has given for
  * *report, and whatever the caller has added to that. */

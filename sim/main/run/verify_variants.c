@@ -22,6 +22,8 @@ struct variants {
     struct octo_plan *plans;
     struct verify_run *runs; /* the first three members for each plan */
     uint32_t count, capacity;
+    uint32_t skips; /* So many further runs were made before the verification was resumed. */
+    uint32_t first; /* of the batch */
 };
 
 /* Returns the place for the plan. */
@@ -62,17 +64,21 @@ static bool variant_take(void *context, uint32_t index, const struct try_report 
 {
     const struct variants *const variants = context;
 
-    return verifier_take(variants->verifier, variants->runs[index], report,
-                         &variants->plans[index]);
+    return verifier_take(variants->verifier, variants->runs[variants->first + index], report,
+                         &variants->plans[variants->first + index]);
 }
 
 /* Runs the variants so far, and forgets them. */
 static void variants_run(struct variants *variants)
 {
-    const struct batch batch = {BATCH_PLANS, variants->plans, .count = variants->count,
-                                .take = variant_take, .context = variants};
+    const uint32_t first = (uint32_t)octo_min_u64(variants->skips, variants->count);
+    const struct batch batch = {BATCH_PLANS, variants->plans + first,
+                                .count = variants->count - first, .take = variant_take,
+                                .context = variants};
 
-    if (!variants->verifier->evidence->closed && variants->count > 0)
+    variants->first = first;
+    variants->skips -= first;
+    if (verifier_goes_on(variants->verifier) && batch.count > 0)
         batch_run(&variants->verifier->request->batch, &batch);
     while (variants->count > 0)
         octo_plan_free(&variants->plans[--variants->count]);
@@ -135,7 +141,9 @@ static bool crashes_add(struct variants *variants, const struct octo_plan *plan,
                        &(struct run_survey){&scout, .begins = scout_begins, .event = scout_hears,
                                             .changed = scout_sees, .ends = scout_ends},
                        &report);
-        if (step == 0)
+        if (step == 0 && variants->skips > 0)
+            variants->skips--;
+        else if (step == 0)
             (void)verifier_take(
                 verifier, (struct verify_run){STAGE_VARIANT, .variant = "without the last crash"},
                 &report, next);
@@ -152,15 +160,16 @@ void verifier_vary(struct verifier *verifier, struct moved_operation *moved)
     const uint32_t capacity = verifier->factor * (QUANTITIES + OPERATION_MOVES + CRASH_MOVES +
                                                   WIDER_LOSSES * WIDER_MOVES);
     struct variants variants = {verifier, calloc(capacity, sizeof *variants.plans),
-                                calloc(capacity, sizeof *variants.runs), .capacity = capacity};
+                                calloc(capacity, sizeof *variants.runs), .capacity = capacity,
+                                .skips = verifier->evidence->varied};
 
     host_memory_require(variants.plans != NULL && variants.runs != NULL);
     operations_add(&variants, moved);
     quantities_add(&variants);
     variants_run(&variants);
     const bool crashes =
-        !verifier->evidence->closed && crashes_add(&variants, &verifier->plan, CRASH_MOVES);
-    for (uint32_t notch = 0; crashes && notch < WIDER_LOSSES && !verifier->evidence->closed;
+        verifier_goes_on(verifier) && crashes_add(&variants, &verifier->plan, CRASH_MOVES);
+    for (uint32_t notch = 0; crashes && notch < WIDER_LOSSES && verifier_goes_on(verifier);
          notch++) {
         struct octo_plan wider;
         if (plan_variant_make(&wider, &verifier->plan,
