@@ -2,6 +2,7 @@
 
 #include "common/command/line.h"
 #include "common/signals/signals.h"
+#include "common/text/read.h"
 
 #include <octo_version.h>
 #include <errno.h>
@@ -288,39 +289,22 @@ enum command_verdict command_parse(const struct command *command, int argc, char
 
 /* ---- The file -------------------------------------------------------------------------------- */
 
-static bool text_read(const struct command *command, const char *path, char *text, size_t *size)
-{
-    FILE *file = fopen(path, "rb");
-
-    if (file == NULL) {
-        command_complain(command, "cannot read '%s': %s", path, strerror(errno));
-        return false;
-    }
-    errno = 0;
-    *size = fread(text, 1, FILE_BYTES_MAX + 1, file);
-    const int problem = ferror(file) != 0 ? errno : 0;
-    (void)fclose(file);
-    if (problem != 0)
-        command_complain(command, "cannot read '%s': %s", path, strerror(problem));
-    else if (*size > FILE_BYTES_MAX)
-        command_complain(command, "%s: a configuration has at most %u bytes", path, FILE_BYTES_MAX);
-    return problem == 0 && *size <= FILE_BYTES_MAX;
-}
-
 bool command_load(const struct command *command, const char *path, struct entries *entries)
 {
     char error[ENTRIES_ERROR_BYTES];
-    char *text = malloc(FILE_BYTES_MAX + 1);
     size_t size;
+    char *text = octo_text_read(path, FILE_BYTES_MAX, &size);
     bool good = false;
 
     entries->file = path;
     entries->what = "configuration";
     entries->error = error;
     entries->lists = false;
-    if (text == NULL) {
-        command_complain(command, "no memory to read '%s'", path);
-    } else if (text_read(command, path, text, &size)) {
+    if (text == NULL && errno == EFBIG) {
+        command_complain(command, "%s: a configuration has at most %u bytes", path, FILE_BYTES_MAX);
+    } else if (text == NULL) {
+        command_complain(command, "cannot read '%s': %s", path, octo_text_error(errno));
+    } else {
         good = entries_read(entries, text, size);
         if (!good)
             command_complain(command, "%s", error);

@@ -1,6 +1,7 @@
 /* YAML events to entries. */
 #include "common/command/entries.h"
 #include "common/command/anchors.h"
+#include "common/text/text.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -12,15 +13,12 @@
 
 bool entries_refuse(const struct entries *entries, uint32_t line, const char *format, ...)
 {
+    struct octo_text text = {entries->error, ENTRIES_ERROR_BYTES, 0};
     va_list list;
-    int used = line == 0
-                   ? snprintf(entries->error, ENTRIES_ERROR_BYTES, "%s: ", entries->file)
-                   : snprintf(entries->error, ENTRIES_ERROR_BYTES, "%s:%u: ", entries->file, line);
 
-    if (used >= (int)ENTRIES_ERROR_BYTES)
-        return false;
+    octo_text_add(&text, line == 0 ? "%s: " : "%s:%u: ", entries->file, line);
     va_start(list, format);
-    (void)vsnprintf(entries->error + used, ENTRIES_ERROR_BYTES - (size_t)used, format, list);
+    octo_text_add_list(&text, format, list);
     va_end(list);
     return false;
 }
@@ -477,13 +475,13 @@ static char *indents_replace(const struct entries *entries, const char *text, si
 }
 
 /* The byte offset of a parser position in UTF-8 text, or size if there is no such position. The
- * parser counts characters, and does not count a byte-order mark. */
+ * parser counts characters. */
 static size_t mark_offset(const char *text, size_t size, yaml_mark_t mark)
 {
     size_t line = 0;
     size_t column = 0;
 
-    for (size_t at = size >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0; at < size; at++) {
+    for (size_t at = 0; at < size; at++) {
         if (((unsigned char)text[at] & 0xc0) == 0x80)
             continue;
         if (line == mark.line && column == mark.column)
@@ -588,9 +586,8 @@ bool entries_read(struct entries *entries, const char *text, size_t size)
     for (size_t at = 0, line = 1; at + 3 <= size; line += text[at++] == '\n') {
         if (memcmp(text + at, ":\xc2\xa0", 3) != 0)
             continue;
-        const size_t used = strlen(entries->error);
-        (void)snprintf(entries->error + used, ENTRIES_ERROR_BYTES - used,
-                       "; line %zu has a no-break space after ':', use an ordinary space", line);
+        octo_append(entries->error, ENTRIES_ERROR_BYTES,
+                    "; line %zu has a no-break space after ':', use an ordinary space", line);
         break;
     }
     return false;

@@ -1,8 +1,7 @@
 #include "common/text/text.h"
 
-#include <stdarg.h>
-#include <stdint.h>
 #include <stdio.h>
+#include <string.h>
 
 void octo_complain_as(const char *name, const char *format, ...)
 {
@@ -15,31 +14,50 @@ void octo_complain_as(const char *name, const char *format, ...)
     va_end(list);
 }
 
-static uint32_t unit_at(const char *at, bool big_endian)
+bool octo_text_add_list(struct octo_text *text, const char *format, va_list list)
 {
-    return (uint32_t)(uint8_t)at[!big_endian] << 8 | (uint8_t)at[big_endian];
+    const size_t left = text->size - text->used;
+    const int size = vsnprintf(text->bytes + text->used, left, format, list);
+    const bool fits = size >= 0 && (size_t)size < left;
+
+    text->used += fits ? (size_t)size : size < 0 ? 0 : left - 1;
+    text->bytes[text->used] = '\0';
+    return fits;
 }
 
-bool octo_utf16_decode(const char *in, size_t size, bool big_endian, char *out, size_t *out_size)
+bool octo_text_add(struct octo_text *text, const char *format, ...)
 {
-    static const uint8_t heads[] = {0, 0xc0, 0xe0, 0xf0};
-    bool good = size % 2 == 0;
+    va_list list;
 
-    *out_size = 0;
-    for (size_t at = 0; at + 2 <= size; at += 2) {
-        uint32_t code = unit_at(in + at, big_endian);
-        const uint32_t next = at + 4 <= size ? unit_at(in + at + 2, big_endian) : 0;
-        if ((code & 0xfc00) == 0xd800 && (next & 0xfc00) == 0xdc00) {
-            code = 0x10000 + ((code & 0x3ff) << 10) + (next & 0x3ff);
-            at += 2;
-        } else if ((code & 0xf800) == 0xd800) {
-            code = 0xfffd;
-            good = false;
-        }
-        uint32_t tails = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-        out[(*out_size)++] = (char)(heads[tails] | code >> 6 * tails);
-        while (tails-- > 0)
-            out[(*out_size)++] = (char)(0x80 | (code >> 6 * tails & 0x3f));
-    }
-    return good;
+    va_start(list, format);
+    const bool fits = octo_text_add_list(text, format, list);
+    va_end(list);
+    return fits;
+}
+
+void octo_text_say(struct octo_text *text, const char *format, ...)
+{
+    va_list list;
+
+    va_start(list, format);
+    const bool fits = octo_text_add_list(text, format, list);
+    va_end(list);
+    if (fits || text->size < sizeof "...")
+        return;
+    size_t cut = text->size - sizeof "...";
+    while (cut > 0 && (text->bytes[cut] & 0xc0) == 0x80)
+        cut--;
+    memcpy(text->bytes + cut, "...", sizeof "...");
+    text->size = cut + sizeof "..."; /* Nothing more fits, and a later cut changes nothing. */
+    text->used = text->size - 1;
+}
+
+char *octo_append(char *string, size_t size, const char *format, ...)
+{
+    va_list list;
+
+    va_start(list, format);
+    (void)octo_text_add_list(&(struct octo_text){string, size, strlen(string)}, format, list);
+    va_end(list);
+    return string;
 }

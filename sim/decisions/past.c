@@ -50,7 +50,7 @@ static uint64_t line_hash(const struct octo_plan *plan, const struct octo_plan_l
 {
     char text[PLAN_TEXT_LINE_BYTES];
 
-    plan_line_put(&(struct plan_text){text, sizeof text, 0}, plan, line);
+    plan_line_put(&(struct octo_text){text, sizeof text, 0}, plan, line);
     return octo_hash(text, strlen(text), before);
 }
 

@@ -330,18 +330,18 @@ static void progress_show(struct loop *loop)
 {
     struct findings *const findings = &loop->findings;
     char text[SIM_PROGRESS_BYTES] = "";
-    struct plan_text out = {text, sizeof text, 0};
+    struct octo_text out = {text, sizeof text, 0};
 
-    plan_put(&out, "%" PRIu64 " runs, %" PRIu64 " broken", findings->sums.runs,
-             findings->sums.broken);
+    octo_text_add(&out, "%" PRIu64 " runs, %" PRIu64 " broken", findings->sums.runs,
+                  findings->sums.broken);
     if (loop->ends_ns != 0)
-        plan_put(&out, ", %" PRIu64 " s left",
-                 sim_time_left_ns(findings->program) / (uint64_t)OCTO_SECOND);
+        octo_text_add(&out, ", %" PRIu64 " s left",
+                      sim_time_left_ns(findings->program) / (uint64_t)OCTO_SECOND);
     for (const struct seat *seat = loop->seats; seat < loop->seats + loop->jobs; seat++) {
         if (seat->task.kind > TASK_SEED && seat->task.kind != TASK_KNOWN)
-            plan_put(&out, ", %s %" PRIu64,
-                     seat->task.kind == TASK_VERIFY ? "verifying" : "minimizing",
-                     seat->task.defect);
+            octo_text_add(&out, ", %s %" PRIu64,
+                          seat->task.kind == TASK_VERIFY ? "verifying" : "minimizing",
+                          seat->task.defect);
     }
     (void)sim_progress_show(&findings->progress, "%s", text);
 }
@@ -499,16 +499,16 @@ static enum sim_exit loop_run(struct loop *loop, const struct sim_known *known)
 /* A command is known by its words, without their folders and without Cargo's hash. */
 static void test_name(const struct sim_arguments *arguments, char name[OCTO_SIGNATURE_BYTES])
 {
-    struct plan_text out = {name, OCTO_SIGNATURE_BYTES, 0};
+    struct octo_text out = {name, OCTO_SIGNATURE_BYTES, 0};
 
     if (arguments->test.words == NULL)
-        plan_put(&out, "%s", arguments->scenario.name);
+        octo_text_add(&out, "%s", arguments->scenario.name);
     for (char *const *word = arguments->test.words; word != NULL && *word != NULL; word++) {
         const char *const last = last_name(*word), *const dash = strrchr(last, '-');
         const bool hashed =
             dash != NULL && strlen(dash) == 17 && strspn(dash + 1, "0123456789abcdef") == 16;
-        plan_put(&out, "%s%.*s", out.used > 0 ? " " : "", (int)(strlen(last) - (hashed ? 17 : 0)),
-                 last);
+        octo_text_add(&out, "%s%.*s", out.used > 0 ? " " : "",
+                      (int)(strlen(last) - (hashed ? 17 : 0)), last);
     }
     (void)name_clean(name);
 }

@@ -1,5 +1,6 @@
 #include "sim/findings/folder.h"
 
+#include "common/text/read.h"
 #include "common/text/text.h"
 #include "sim/base/save.h"
 #include "sim/base/texts.h"
@@ -48,21 +49,12 @@ const char *folder_work_path(const struct findings_folder *folder, uint32_t work
 
 char *folder_read(const char *path)
 {
-    const int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     struct stat status;
 
-    if (file < 0)
+    if (stat(path, &status) != 0)
         return NULL;
-    const bool fits =
-        fstat(file, &status) == 0 && S_ISREG(status.st_mode) && status.st_size < FILE_BYTES_MAX;
-    char *text = fits ? calloc(1, (size_t)status.st_size + 1) : NULL;
-    if (text != NULL && read(file, text, (size_t)status.st_size) != status.st_size) {
-        free(text);
-        text = NULL;
-    }
-    (void)close(file);
     errno = EINVAL;
-    return text;
+    return S_ISREG(status.st_mode) ? octo_text_read(path, FILE_BYTES_MAX - 1, &(size_t){0}) : NULL;
 }
 
 /* ---- Stamps ---------------------------------------------------------------------------------- */
@@ -227,7 +219,7 @@ static bool state_load(struct findings_folder *folder, const char *scenario,
     char *const text = folder_read(folder_path(folder, NULL, STATE, path));
 
     if (text == NULL && errno != ENOENT)
-        return refuse(folder, "cannot read its " STATE ": ", strerror(errno));
+        return refuse(folder, "cannot read its " STATE ": ", octo_text_error(errno));
     if (text == NULL)
         (void)snprintf(list->scenario, sizeof list->scenario, "%s", scenario);
     const bool read = text == NULL || state_read(list, text, error);

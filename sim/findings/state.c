@@ -240,7 +240,6 @@ bool state_read(struct defect_list *list, char *text, char error[STATE_ERROR_BYT
     const char *flaw = NULL;
     size_t number = 0;
 
-    text += begins_with(text, "\xef\xbb\xbf") ? 3 : 0;
     while (text != NULL && flaw == NULL) {
         char *const line = strsep(&text, "\n");
         line[strcspn(line, "\r")] = '\0';

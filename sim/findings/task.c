@@ -35,7 +35,7 @@ static_assert(DEFECT_NOTE_BYTES >= OCTO_PLAN_ERROR_BYTES, "`why` takes the error
 static void loss_widen(struct avoidance *rule)
 {
     char files[sizeof rule->files] = "";
-    struct plan_text out = {files, sizeof files, 0};
+    struct octo_text out = {files, sizeof files, 0};
     struct cause cause;
 
     cause_symptom(rule->signature, cause.symptom);
@@ -45,7 +45,7 @@ static void loss_widen(struct avoidance *rule)
         const char *item = strsep(&rest, ",");
         item += strspn(item, " ");
         if (*item != '\0')
-            plan_put(&out, "%sany%s", out.used > 0 ? ", " : "", item + strcspn(item, " "));
+            octo_text_add(&out, "%sany%s", out.used > 0 ? ", " : "", item + strcspn(item, " "));
     }
     memcpy(rule->files, files, sizeof files);
 }

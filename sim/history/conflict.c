@@ -2,6 +2,7 @@
  * That operation has usually found a value that is out of date, or that never existed. A sentence
  * states only what the history shows in real time, and so holds for every order. */
 #include "sim/history/conflict.h"
+#include "common/text/text.h"
 #include "sim/history/explain.h"
 #include "sim/history/lost_append.h"
 #include "sim/history/reader.h"
@@ -138,17 +139,7 @@ static struct words gap_of(const struct finder *finder, uint32_t earlier)
     return words;
 }
 
-__attribute__((format(printf, 2, 3))) static void say(const struct finder *finder,
-                                                      const char *format, ...)
-{
-    char *const why = finder->conflict->why;
-    const size_t used = strlen(why);
-    va_list list;
-
-    va_start(list, format);
-    (void)vsnprintf(why + used, CONFLICT_WHY_BYTES - used, format, list);
-    va_end(list);
-}
+#define say(finder, ...) octo_append((finder)->conflict->why, CONFLICT_WHY_BYTES, __VA_ARGS__)
 
 /* An operation keeps the first role that it gets. */
 __attribute__((format(printf, 3, 4))) static void cite(const struct finder *finder, uint32_t number,

@@ -131,9 +131,9 @@ struct history {
 #define HISTORY_BYTES_MAX (UINT32_MAX - 1)
 
 /* history_load reads the file at `path` ("-": standard input) into history->text. history_take
- * takes ownership of `size` bytes from malloc, with space for one more. history_parse parses the
- * text into operations. If one of them returns false, `error` says what is wrong and how to fix it.
- * history_free frees everything, also after an error. A zeroed history is empty. */
+ * takes ownership of `size` bytes of UTF-8 from malloc, with space for one more. history_parse
+ * parses the text into operations. If one of them returns false, `error` says what is wrong and how
+ * to fix it. history_free frees everything, also after an error. A zeroed history is empty. */
 bool history_load(struct history *history, const char *path) OCTO_MUST_USE;
 bool history_take(struct history *history, char *bytes, size_t size) OCTO_MUST_USE;
 bool history_parse(struct history *history, const struct history_options *options) OCTO_MUST_USE;

@@ -1,20 +1,16 @@
 /* Loads a file, and normalizes its encoding and its line endings. */
 #include "sim/history/reader.h"
 
-#include "common/text/text.h"
+#include "common/text/read.h"
 #include "oracle/verdict/verdict.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-#define TOO_LARGE  "is larger than 4 GiB: split it by key"
-#define READ_BYTES (64u * 1024u)
+#define TOO_LARGE "is larger than 4 GiB: split it by key"
 
 /* ---- Messages -------------------------------------------------------------------------------- */
 
@@ -114,39 +110,7 @@ static bool is_foreign(struct history *history)
     return false;
 }
 
-/* ---- Encoding -------------------------------------------------------------------------------- */
-
-/* UTF-16 begins with a byte-order mark, or with an ASCII character, one of whose bytes is zero. */
-static bool narrow(struct history *history)
-{
-    const char *const wide = history->text;
-    size_t size;
-
-    if (history->size < 2)
-        return true;
-    const bool big = memcmp(wide, "\xfe\xff", 2) == 0 || (wide[0] == '\0' && wide[1] != '\0');
-    const bool little = memcmp(wide, "\xff\xfe", 2) == 0 || (wide[0] != '\0' && wide[1] == '\0');
-    if (!big && !little)
-        return true;
-    char *text = malloc((size_t)history->size / 2 * 3 + 1);
-    if (text == NULL)
-        return history_exhausted(history);
-    const bool good = octo_utf16_decode(wide, history->size, big, text, &size);
-    free(history->text);
-    history->text = text;
-    history->size = (uint32_t)size;
-    return good || refuse_file(history, "is damaged UTF-16: save it as UTF-8");
-}
-
-static void drop_mark(struct history *history)
-{
-    static const char mark[] = "\xef\xbb\xbf";
-
-    if (history->size < 3 || memcmp(history->text, mark, 3) != 0)
-        return;
-    history->size -= 3;
-    memmove(history->text, history->text + 3, history->size);
-}
+/* ---- Loading --------------------------------------------------------------------------------- */
 
 /* A \r that is not part of \r\n ends a line, even if other lines end in \n. Otherwise a comment or
  * an error message would swallow the operations after it. */
@@ -170,72 +134,25 @@ bool history_take(struct history *history, char *bytes, size_t size)
     if (size > HISTORY_BYTES_MAX)
         return refuse_file(history, TOO_LARGE);
     history->size = (uint32_t)size;
-    if (is_foreign(history) || !narrow(history))
+    if (is_foreign(history))
         return false;
-    drop_mark(history);
+    if (size >= 2 && (bytes[0] == '\0') != (bytes[1] == '\0'))
+        return refuse_file(history, "has a zero byte at its start: save it as UTF-8, or as UTF-16 "
+                                    "with a byte-order mark");
     line_ends_convert(history);
     history->text[history->size] = '\0';
     return true;
 }
 
-/* ---- Files ----------------------------------------------------------------------------------- */
-
-/* Returns NULL with errno, which is EFBIG for a file beyond the limit. The size of a regular file
- * is checked before it is read. */
-static char *read_all(int file, size_t *size)
-{
-    struct stat status;
-    size_t room = READ_BYTES;
-    char *bytes = NULL;
-
-    if (fstat(file, &status) == 0 && S_ISREG(status.st_mode)) {
-        errno = EFBIG;
-        if (status.st_size > HISTORY_BYTES_MAX)
-            return NULL;
-        room = (size_t)status.st_size + 1; /* one more read finds its end */
-    }
-    *size = 0;
-    for (;;) {
-        char *larger = realloc(bytes, room + 1);
-        if (larger == NULL)
-            break;
-        bytes = larger;
-        while (*size < room) {
-            const ssize_t got = read(file, bytes + *size, room - *size);
-            if (got == 0)
-                return bytes;
-            if (got < 0 && errno != EINTR)
-                goto failed;
-            if (got > 0)
-                *size += (size_t)got;
-        }
-        errno = EFBIG;
-        if (room > HISTORY_BYTES_MAX)
-            break;
-        /* This is little more than is needed, because memory may be limited. */
-        room += room / 4 + READ_BYTES;
-        room = room > HISTORY_BYTES_MAX ? (size_t)HISTORY_BYTES_MAX + 1 : room;
-    }
-failed:
-    free(bytes);
-    return NULL;
-}
-
 bool history_load(struct history *history, const char *path)
 {
-    const bool standard = strcmp(path, "-") == 0;
-    const int file = standard ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
-    size_t size = 0;
+    size_t size;
+    char *const bytes =
+        octo_text_read(strcmp(path, "-") != 0 ? path : NULL, HISTORY_BYTES_MAX, &size);
 
-    if (file < 0)
-        return refuse_file(history, strerror(errno));
-    char *bytes = read_all(file, &size);
-    const int error = errno;
-    if (!standard)
-        (void)close(file);
-    if (bytes == NULL && error == ENOMEM)
+    if (bytes == NULL && errno == ENOMEM)
         return history_exhausted(history);
     if (bytes == NULL)
-        return refuse_file(history, error == EFBIG ? TOO_LARGE : strerror(error));
+        return refuse_file(history, errno == EFBIG ? TOO_LARGE : octo_text_error(errno));
     return history_take(history, bytes, size);
 }

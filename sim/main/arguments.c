@@ -1,5 +1,6 @@
 #include "sim/main/arguments.h"
 
+#include "common/text/read.h"
 #include "sim/base/save.h"
 #include "sim/engine/registry.h"
 #include "sim/run/world_memory.h"
@@ -333,7 +334,7 @@ static bool is_replayed(const char *path)
 {
     const char *const dot = strrchr(path, '.');
     struct stat status;
-    char start[32], letters[sizeof start] = "";
+    char start[16] = "";
 
     if (strcmp(path, "-") == 0 || sim_is_folder(path) || (dot != NULL && strcmp(dot, ".plan") == 0))
         return true;
@@ -341,14 +342,13 @@ static bool is_replayed(const char *path)
         stat(path, &status) == 0 && S_ISREG(status.st_mode) ? fopen(path, "re") : NULL;
     if (file == NULL)
         return false;
-    const size_t size = fread(start, 1, sizeof start - 1, file);
+    FILE *const text = octo_text_open(file);
+    const bool has_start = text != NULL && fread(start, 1, sizeof start, text) > 0;
+    if (text != NULL)
+        (void)fclose(text);
     (void)fclose(file);
-    for (size_t i = 0, used = 0; i < size; i++) { /* This also decodes the start of UTF-16. */
-        if (start[i] >= ' ' && start[i] <= '~')
-            letters[used++] = start[i];
-    }
-    return strncmp(letters, "octo-plan ", strlen("octo-plan ")) == 0 ||
-           strncmp(letters, &BUNDLE_MAGIC[1], strlen(BUNDLE_MAGIC) - 1) == 0;
+    return has_start && (strncmp(start, "octo-plan ", strlen("octo-plan ")) == 0 ||
+                         strncmp(start, BUNDLE_MAGIC, strlen(BUNDLE_MAGIC)) == 0);
 }
 
 /* Takes the argument without a flag as that of --scenario or --replay. */

@@ -317,13 +317,13 @@ const char *cause_preventer_words(fault_set classes, char text[FAULT_SET_BYTES])
 
 const char *cause_text(const struct cause *cause, char text[CAUSE_TEXT_BYTES])
 {
-    struct plan_text out = {text, CAUSE_TEXT_BYTES, 0};
+    struct octo_text out = {text, CAUSE_TEXT_BYTES, 0};
     char classes[FAULT_SET_BYTES];
     const char *place = cause->places;
 
-    plan_put(&out, "%s", fault_set_words(cause->classes, classes));
+    octo_text_add(&out, "%s", fault_set_words(cause->classes, classes));
     for (uint32_t i = 0; i < PLACES_SHOWN && *place != '\0'; i++, place += place_size(place))
-        plan_put(&out, "%s%.*s", i == 0 ? " (" : ", ", (int)strcspn(place, ","), place);
-    plan_put(&out, "%s", *place != '\0' ? ", and more)" : cause->places[0] != '\0' ? ")" : "");
+        octo_text_add(&out, "%s%.*s", i == 0 ? " (" : ", ", (int)strcspn(place, ","), place);
+    octo_text_add(&out, "%s", *place != '\0' ? ", and more)" : cause->places[0] != '\0' ? ")" : "");
     return text;
 }

@@ -122,11 +122,11 @@ static bool patterns_write(const struct patterns *patterns, uint64_t set,
                            char list[PLAN_PATTERN_BYTES])
 {
     char longer[PLAN_PATTERN_BYTES + 1] = "";
-    struct plan_text text = {longer, sizeof longer, 0};
+    struct octo_text text = {longer, sizeof longer, 0};
 
     for (uint32_t i = 0; i < patterns->count; i++) {
         if ((set >> i & 1) != 0)
-            plan_put(&text, "%s%s", text.used > 0 ? ", " : "", patterns->items[i]);
+            octo_text_add(&text, "%s%s", text.used > 0 ? ", " : "", patterns->items[i]);
     }
     memcpy(list, longer, PLAN_PATTERN_BYTES);
     return text.used < PLAN_PATTERN_BYTES;
@@ -292,13 +292,13 @@ void min_programs_losses(struct min_search *search)
 static void item_remove(struct octo_plan *plan, struct octo_plan_line *line, uint32_t number)
 {
     char given[PLAN_PATTERN_BYTES], list[PLAN_PATTERN_BYTES] = "";
-    struct plan_text text = {list, sizeof list, 0};
+    struct octo_text text = {list, sizeof list, 0};
     uint32_t count = 0;
 
     for (const char *at = plan_line_text(plan->data, line, VALUE_LOSES, given);
          *(at += strspn(at, ", ")) != '\0'; at += strcspn(at, ",")) {
         if (count++ != number)
-            plan_put(&text, "%s%.*s", text.used > 0 ? ", " : "", (int)strcspn(at, ","), at);
+            octo_text_add(&text, "%s%.*s", text.used > 0 ? ", " : "", (int)strcspn(at, ","), at);
     }
     min_text_set(plan, line, VALUE_LOSES, list);
 }

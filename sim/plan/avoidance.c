@@ -69,18 +69,18 @@ static void fault_take(const struct octo_plan *plan, const struct octo_plan_line
 }
 
 /* `path=` is the end of a path, whose digits are mostly a counter. */
-static void files_put(struct plan_text *text, const struct octo_plan_line *line)
+static void files_put(struct octo_text *text, const struct octo_plan_line *line)
 {
     char buffer[FS_TAG_BYTES];
     const char *tail = simfs_tag_text(line->key.identity[0], buffer);
 
     if (tail == NULL || strlen(tail) == FS_TAG_BYTES - 1)
-        plan_put(text, "*");
+        octo_text_add(text, "*");
     for (; tail != NULL && *tail != '\0'; tail++) {
         if (isdigit((unsigned char)*tail))
-            plan_put(text, "[0-9]");
+            octo_text_add(text, "[0-9]");
         else
-            plan_put(text, "%c", *tail);
+            octo_text_add(text, "%c", *tail);
     }
 }
 
@@ -89,7 +89,7 @@ static void files_put(struct plan_text *text, const struct octo_plan_line *line)
 static bool loss_derive(const struct octo_plan *plan, const struct octo_plan_line *line,
                         struct avoidance *out)
 {
-    struct plan_text text = {out->files, sizeof out->files, 0};
+    struct octo_text text = {out->files, sizeof out->files, 0};
     const char *word = NULL;
 
     (void)plan_line_text(plan->data, line, VALUE_LOSES, out->files);
@@ -100,7 +100,7 @@ static bool loss_derive(const struct octo_plan *plan, const struct octo_plan_lin
              plan_line_value(line, VALUE_HOW) != 0)
         word = "torn";
     if (word != NULL) {
-        plan_put(&text, "%s ", word);
+        octo_text_add(&text, "%s ", word);
         files_put(&text, line);
     }
     out->rule = AVOID_LOSS;
@@ -153,7 +153,7 @@ static void operation_derive(const struct octo_plan_line *line, struct avoidance
 {
     out->rule = AVOID_OPERATION;
     out->operation = line->key.detail;
-    files_put(&(struct plan_text){out->files, sizeof out->files, 0}, line);
+    files_put(&(struct octo_text){out->files, sizeof out->files, 0}, line);
 }
 
 /* Returns how many faults still last at this one. */
@@ -275,16 +275,16 @@ static const char *words_of(enum fault_class which)
                                           : fault_class_words(which);
 }
 
-static void fault_put(struct plan_text *text, const struct avoidance *avoidance)
+static void fault_put(struct octo_text *text, const struct avoidance *avoidance)
 {
-    plan_put(text, "no%s", strchr(words_of(avoidance->fault), ' '));
+    octo_text_add(text, "no%s", strchr(words_of(avoidance->fault), ' '));
     if (avoidance->action[0] != '\0')
-        plan_put(text, " '%s'", avoidance->action);
+        octo_text_add(text, " '%s'", avoidance->action);
     if (avoidance->role[0] != '\0')
-        plan_put(text, " in the role %s", avoidance->role);
+        octo_text_add(text, " in the role %s", avoidance->role);
 }
 
-static void window_put(struct plan_text *text, const struct avoidance *avoidance)
+static void window_put(struct octo_text *text, const struct avoidance *avoidance)
 {
     static const char *const nodes[] = {[ON_ANY_NODE] = "",
                                         [ON_THAT_NODE] = " on that node",
@@ -294,56 +294,57 @@ static void window_put(struct plan_text *text, const struct avoidance *avoidance
 
     event.delay_ns = 0;
     trigger_write(&event, words, sizeof words);
-    plan_put(text, "%s, ", words);
+    octo_text_add(text, "%s, ", words);
     fault_put(text, avoidance);
-    plan_put(text, "%s for %s", nodes[avoidance->node],
-             avoidance->event.delay_ns != 0 ? "a little over " : "a moment");
+    octo_text_add(text, "%s for %s", nodes[avoidance->node],
+                  avoidance->event.delay_ns != 0 ? "a little over " : "a moment");
     if (avoidance->event.delay_ns != 0)
         plan_duration_put(text, 2 * avoidance->event.delay_ns);
 }
 
-static void counts_put(struct plan_text *text, const char *before, const uint8_t *counts,
+static void counts_put(struct octo_text *text, const char *before, const uint8_t *counts,
                        const uint8_t *without)
 {
     for (enum fault_class fault = 0; fault < FAULT_CLASS_COUNT; fault++) {
         const int count = counts[fault] - (without != NULL ? without[fault] : 0);
         if (count == 0)
             continue;
-        plan_put(text, "%s%s", before, words_of(fault));
+        octo_text_add(text, "%s%s", before, words_of(fault));
         if (count > 1)
-            plan_put(text, " (%d times)", count);
+            octo_text_add(text, " (%d times)", count);
         before = " and ";
     }
 }
 
 const char *avoidance_text(const struct avoidance *avoidance, char text[AVOIDANCE_TEXT_BYTES])
 {
-    struct plan_text out = {text, AVOIDANCE_TEXT_BYTES, 0};
+    struct octo_text out = {text, AVOIDANCE_TEXT_BYTES, 0};
     const char *const operation = simfs_detail_text(avoidance->operation);
 
     switch (avoidance->rule) {
     case AVOID_LOSS:
-        plan_put(&out, "no loss of \"%s\"", avoidance->files);
+        octo_text_add(&out, "no loss of \"%s\"", avoidance->files);
         break;
     case AVOID_WINDOW:
         window_put(&out, avoidance);
         break;
     case AVOID_OPERATION:
-        plan_put(&out, "no power loss at \"%s %s\"",
-                 operation != NULL ? operation
-                                   : octo_disk_kind_text((enum octo_disk_kind)avoidance->operation),
-                 avoidance->files);
+        octo_text_add(&out, "no power loss at \"%s %s\"",
+                      operation != NULL
+                          ? operation
+                          : octo_disk_kind_text((enum octo_disk_kind)avoidance->operation),
+                      avoidance->files);
         break;
     case AVOID_CLASSES:
-        plan_put(&out, "no %s",
-                 avoidance->fault == FAULT_CLASS_RESET ? "reset of any connection"
-                                                       : "last restart");
+        octo_text_add(&out, "no %s",
+                      avoidance->fault == FAULT_CLASS_RESET ? "reset of any connection"
+                                                            : "last restart");
         break;
     case AVOID_COMBINATION:
         fault_put(&out, avoidance);
         counts_put(&out, " during ", avoidance->lasting, NULL);
         counts_put(&out, " after ", avoidance->begun, avoidance->lasting);
-        plan_put(&out, "%s", avoidance->early ? " before the cluster serves" : "");
+        octo_text_add(&out, "%s", avoidance->early ? " before the cluster serves" : "");
         break;
     }
     return text;

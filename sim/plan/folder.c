@@ -112,7 +112,7 @@ bool plan_scenario_path(const char *scenario, char name[OCTO_PLAN_SCENARIO_BYTES
 {
     const char *const slash = strrchr(scenario, '/');
     char here[PATH_MAX], folder[PATH_MAX], path[2 * PATH_MAX];
-    struct plan_text out = {path, sizeof path, 0};
+    struct octo_text out = {path, sizeof path, 0};
 
     if (!folder_of(scenario[0] == '/' ? "" : ".", scenario, folder) ||
         getcwd(here, sizeof here) == nullptr)
@@ -120,10 +120,10 @@ bool plan_scenario_path(const char *scenario, char name[OCTO_PLAN_SCENARIO_BYTES
     if (here[1] == '\0')
         here[0] = '\0';
     for (; here[0] != '\0' && !folder_contains(here, folder); folder_leave(here))
-        plan_put(&out, "../");
+        octo_text_add(&out, "../");
     const char *const below = folder + strlen(here);
-    plan_put(&out, "%s%s%s", below + (below[0] == '/'), below[0] != '\0' ? "/" : "",
-             slash != nullptr ? slash + 1 : scenario);
+    octo_text_add(&out, "%s%s%s", below + (below[0] == '/'), below[0] != '\0' ? "/" : "",
+                  slash != nullptr ? slash + 1 : scenario);
     return (size_t)snprintf(name, OCTO_PLAN_SCENARIO_BYTES, "%s",
                             scenario[0] == '/' ? path : scenario) < OCTO_PLAN_SCENARIO_BYTES;
 }

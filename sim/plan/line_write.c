@@ -1,5 +1,4 @@
 /* Writes one line of a plan as text: docs/plans.md. */
-#include <stdarg.h>
 
 #include "sim/plan/file_words.h"
 #include "sim/plan/key_words.h"
@@ -7,39 +6,29 @@
 #include "sim/plan/vocabulary.h"
 #include "vfs/vfs.h"
 
-void plan_put(struct plan_text *text, const char *format, ...)
-{
-    va_list values;
-
-    va_start(values, format);
-    const int size = vsnprintf(text->bytes + text->used, text->size - text->used, format, values);
-    va_end(values);
-    text->used = octo_min_u64(text->used + (size_t)size, text->size - 1);
-}
-
-static void put_actor(struct plan_text *text, const char *name, uint8_t actor)
+static void put_actor(struct octo_text *text, const char *name, uint8_t actor)
 {
     if (actor == OCTO_ACTOR_OPERATOR)
-        plan_put(text, " %s=operator", name);
+        octo_text_add(text, " %s=operator", name);
     else if (actor >= OCTO_ACTOR_CLIENT)
-        plan_put(text, " %s=c%u", name, actor - OCTO_ACTOR_CLIENT);
+        octo_text_add(text, " %s=c%u", name, actor - OCTO_ACTOR_CLIENT);
     else if (actor != 0)
-        plan_put(text, " %s=n%u", name, actor);
+        octo_text_add(text, " %s=n%u", name, actor);
 }
 
-static void put_target(struct plan_text *text, const struct octo_key *key)
+static void put_target(struct octo_text *text, const struct octo_key *key)
 {
     const char *op = octo_disk_kind_text((enum octo_disk_kind)key->target);
 
     if (key->purpose != OCTO_DECIDE_DISK)
         put_actor(text, "to", key->target);
     else if (key->target != 0 && strcmp(op, "unknown") != 0)
-        plan_put(text, " op=%s", op);
+        octo_text_add(text, " op=%s", op);
     else if (key->target != 0)
-        plan_put(text, " op=%u", key->target);
+        octo_text_add(text, " op=%u", key->target);
 }
 
-static void put_detail(struct plan_text *text, const struct octo_key *key)
+static void put_detail(struct octo_text *text, const struct octo_key *key)
 {
     const bool copy = plan_key_is_message(key) && plan_key_among_nodes(key) &&
                       (key->detail & OCTO_MESSAGE_COPY) != 0;
@@ -47,12 +36,12 @@ static void put_detail(struct plan_text *text, const struct octo_key *key)
     const char *word = plan_key_detail_word(key, detail);
 
     if (word != NULL)
-        plan_put(text, " what=%s%s", word, copy ? "+copy" : "");
+        octo_text_add(text, " what=%s%s", word, copy ? "+copy" : "");
     else if (key->detail != 0)
-        plan_put(text, " what=%u", key->detail);
+        octo_text_add(text, " what=%u", key->detail);
 }
 
-static void put_identity(struct plan_text *text, const struct octo_plan_line *line)
+static void put_identity(struct octo_text *text, const struct octo_plan_line *line)
 {
     const struct octo_key *key = &line->key;
     const struct plan_key_names *names = line->timed ? &plan_key_names[5] : plan_key_names_of(key);
@@ -64,60 +53,60 @@ static void put_identity(struct plan_text *text, const struct octo_plan_line *li
         plan_key_is_disk(key) || line->timed ? simfs_tag_text(key->identity[0], tag) : NULL;
 
     if (path != NULL)
-        plan_put(text, " path=%s", path);
+        octo_text_add(text, " path=%s", path);
     else if ((plan_key_is_disk(key) || line->timed) && kind != 0 && strcmp(file, "unknown") != 0)
-        plan_put(text, number == 0 ? " %s=%s" : " %s=%s.%u", names->first, file, number);
+        octo_text_add(text, number == 0 ? " %s=%s" : " %s=%s.%u", names->first, file, number);
     else if (key->identity[0] != 0)
-        plan_put(text, " %s=%" PRIu64, names->first, key->identity[0]);
+        octo_text_add(text, " %s=%" PRIu64, names->first, key->identity[0]);
     if (key->identity[1] != 0)
-        plan_put(text, " %s=%" PRIu64, names->second, key->identity[1]);
+        octo_text_add(text, " %s=%" PRIu64, names->second, key->identity[1]);
 }
 
-static void put_key(struct plan_text *text, const struct octo_plan_line *line)
+static void put_key(struct octo_text *text, const struct octo_plan_line *line)
 {
     const struct octo_key *key = &line->key;
 
     if (key->purpose == OCTO_PLAN_OP) {
-        plan_put(text, "op");
+        octo_text_add(text, "op");
         put_actor(text, "by", key->actor);
         if (!plan_line_has_command(line))
             put_detail(text, key);
         return;
     }
-    plan_put(text, "%s", octo_decision_text((enum octo_decision)key->purpose));
+    octo_text_add(text, "%s", octo_decision_text((enum octo_decision)key->purpose));
     put_actor(text, "by", key->actor);
     put_target(text, key);
     if (key->incarnation != 0)
-        plan_put(text, " life=%u", key->incarnation);
+        octo_text_add(text, " life=%u", key->incarnation);
     put_detail(text, key);
     put_identity(text, line);
     if (key->attempt != 0)
-        plan_put(text, " try=%u", key->attempt);
+        octo_text_add(text, " try=%u", key->attempt);
 }
 
-void plan_line_put(struct plan_text *text, const struct octo_plan *plan,
+void plan_line_put(struct octo_text *text, const struct octo_plan *plan,
                    const struct octo_plan_line *line)
 {
     put_key(text, line);
     if (line->timed) {
-        plan_put(text, " time=");
+        octo_text_add(text, " time=");
         plan_duration_put(text, line->at_ns);
     }
     if (line->fault != 0)
-        plan_put(text, " fault=%s", octo_fault_text((enum octo_fault)line->fault));
+        octo_text_add(text, " fault=%s", octo_fault_text((enum octo_fault)line->fault));
     plan_values_put(text, plan, line);
     if (line->none)
-        plan_put(text, " none");
+        octo_text_add(text, " none");
     else if (!line->readable)
-        plan_put(text, " bits=%" PRIx64, line->bits);
+        octo_text_add(text, " bits=%" PRIx64, line->bits);
     else if (plan_form_of(line).random)
-        plan_put(text, " seed=%" PRIx64, line->bits);
+        octo_text_add(text, " seed=%" PRIx64, line->bits);
 }
 
 void plan_line_describe(const struct octo_plan *plan, const struct octo_plan_line *line,
                         char text[OCTO_PLAN_LINE_BYTES])
 {
-    struct plan_text out = {text, OCTO_PLAN_LINE_BYTES, 0};
+    struct octo_text out = {text, OCTO_PLAN_LINE_BYTES, 0};
 
     plan_line_put(&out, plan, line);
 }

@@ -1,7 +1,7 @@
 #include "sim/plan/operation.h"
+#include "common/text/text.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 
 const char *const generated_kind_names[] = {"",      "register", "set",  "list-append", "log",
                                             "queue", "lock",     "bank", "store",       NULL};
@@ -70,56 +70,50 @@ bool generated_op_removes(const struct generated_op *op)
 
 /* ---- Writing --------------------------------------------------------------------------------- */
 
-__attribute__((format(printf, 3, 4))) static void put(char text[GENERATED_TEXT_BYTES],
-                                                      uint32_t *size, const char *format, ...)
+static uint32_t size_of(const struct octo_text *out)
 {
-    va_list list;
-
-    va_start(list, format);
-    *size += (uint32_t)vsnprintf(text + *size, GENERATED_TEXT_BYTES - *size, format, list);
-    va_end(list);
-    octo_assert(*size < GENERATED_TEXT_BYTES);
+    octo_assert(out->used + 1 < out->size);
+    return (uint32_t)out->used;
 }
 
 /* Writes the value of a store's put, and its size. */
-static void stored_put(const struct generated_part *part, char text[GENERATED_TEXT_BYTES],
-                       uint32_t *size)
+static void stored_put(const struct generated_part *part, struct octo_text *out)
 {
     if (part->value == GENERATED_EMPTY)
-        put(text, size, " empty");
+        octo_text_add(out, " empty");
     else
-        put(text, size, " %" PRId64 " %" PRId64, part->value, part->size);
+        octo_text_add(out, " %" PRId64 " %" PRId64, part->value, part->size);
 }
 
 uint32_t generated_op_text(const struct generated_op *op, char text[GENERATED_TEXT_BYTES])
 {
-    uint32_t size = 0;
+    struct octo_text out = {text, GENERATED_TEXT_BYTES, 0};
 
-    put(text, &size, "%s", functions[op->function].name);
+    octo_text_add(&out, "%s", functions[op->function].name);
     for (const char *argument = functions[op->function].arguments; *argument != '\0'; argument++)
-        put(text, &size, " %" PRId64,
-            *argument == 'k'   ? op->parts[0].key
-            : *argument == 'e' ? op->expected
-            : *argument == 'f' ? op->from
-            : *argument == 't' ? op->to
-                               : op->parts[0].value);
+        octo_text_add(&out, " %" PRId64,
+                      *argument == 'k'   ? op->parts[0].key
+                      : *argument == 'e' ? op->expected
+                      : *argument == 'f' ? op->from
+                      : *argument == 't' ? op->to
+                                         : op->parts[0].value);
     if (op->function == FUNCTION_PUT)
-        stored_put(&op->parts[0], text, &size);
+        stored_put(&op->parts[0], &out);
     for (uint32_t i = 0; op->function == FUNCTION_TXN && i < op->count; i++) {
         const struct generated_part *const part = &op->parts[i];
-        put(text, &size, "%s %s %" PRId64, i > 0 ? "," : "", part->writes ? "append" : "r",
-            part->key);
+        octo_text_add(&out, "%s %s %" PRId64, i > 0 ? "," : "", part->writes ? "append" : "r",
+                      part->key);
         if (part->writes)
-            put(text, &size, " %" PRId64, part->value);
+            octo_text_add(&out, " %" PRId64, part->value);
     }
     for (uint32_t i = 0; op->function == FUNCTION_BATCH && i < op->count; i++) {
         const struct generated_part *const part = &op->parts[i];
-        put(text, &size, "%s %s %" PRId64, i > 0 ? "," : "", part->value != 0 ? "put" : "delete",
-            part->key);
+        octo_text_add(&out, "%s %s %" PRId64, i > 0 ? "," : "", part->value != 0 ? "put" : "delete",
+                      part->key);
         if (part->value != 0)
-            stored_put(part, text, &size);
+            stored_put(part, &out);
     }
-    return size;
+    return size_of(&out);
 }
 
 static bool has_value(const struct generated_op *op)
@@ -128,56 +122,55 @@ static bool has_value(const struct generated_op *op)
            op->function == FUNCTION_POLL;
 }
 
-static void json_end_put(const struct generated_op *op, char text[GENERATED_TEXT_BYTES],
-                         uint32_t *size)
+static void json_end_put(const struct generated_op *op, struct octo_text *out)
 {
     if (op->id != 0)
-        put(text, size, ",\"id\":%u", op->id);
+        octo_text_add(out, ",\"id\":%u", op->id);
     if (op->holder != 0)
-        put(text, size, ",\"holder\":%u", op->holder);
+        octo_text_add(out, ",\"holder\":%u", op->holder);
     /* Released adapters take 0 for no limit, or read an unsigned integer. */
     if (op->timeout_ms == GENERATED_EXPIRED)
-        put(text, size, ",\"timeout_ms\":1,\"expired\":true");
+        octo_text_add(out, ",\"timeout_ms\":1,\"expired\":true");
     else if (op->timeout_ms != 0)
-        put(text, size, ",\"timeout_ms\":%u", op->timeout_ms);
-    put(text, size, "}\n");
+        octo_text_add(out, ",\"timeout_ms\":%u", op->timeout_ms);
+    octo_text_add(out, "}\n");
 }
 
 uint32_t generated_op_json_end(const struct generated_op *op, char text[GENERATED_TEXT_BYTES])
 {
-    uint32_t size = 0;
+    struct octo_text out = {text, GENERATED_TEXT_BYTES, 0};
 
-    json_end_put(op, text, &size);
-    return size;
+    json_end_put(op, &out);
+    return size_of(&out);
 }
 
 uint32_t generated_op_json(const struct generated_op *op, const char *host,
                            char text[GENERATED_TEXT_BYTES])
 {
     const struct generated_part *const first = &op->parts[0];
-    uint32_t size = 0;
+    struct octo_text out = {text, GENERATED_TEXT_BYTES, 0};
 
-    put(text, &size, "{\"f\":\"%s\",\"value\":", functions[op->function].name);
+    octo_text_add(&out, "{\"f\":\"%s\",\"value\":", functions[op->function].name);
     if (op->function == FUNCTION_TXN) {
         for (const struct generated_part *part = first; part < first + op->count; part++) {
-            put(text, &size, "%s[\"%s\",%" PRId64 ",", part == first ? "[" : ",",
-                part->writes ? "append" : "r", part->key);
-            put(text, &size, part->writes ? "%" PRId64 "]" : "null]", part->value);
+            octo_text_add(&out, "%s[\"%s\",%" PRId64 ",", part == first ? "[" : ",",
+                          part->writes ? "append" : "r", part->key);
+            octo_text_add(&out, part->writes ? "%" PRId64 "]" : "null]", part->value);
         }
-        put(text, &size, "]");
+        octo_text_add(&out, "]");
     } else if (op->function == FUNCTION_CAS) {
-        put(text, &size, "[%" PRId64 ",%" PRId64 "]", op->expected, first->value);
+        octo_text_add(&out, "[%" PRId64 ",%" PRId64 "]", op->expected, first->value);
     } else if (op->function == FUNCTION_TRANSFER) {
-        put(text, &size, "{\"from\":%" PRId64 ",\"to\":%" PRId64 ",\"amount\":%" PRId64 "}",
-            op->from, op->to, first->value);
+        octo_text_add(&out, "{\"from\":%" PRId64 ",\"to\":%" PRId64 ",\"amount\":%" PRId64 "}",
+                      op->from, op->to, first->value);
     } else {
-        put(text, &size, has_value(op) ? "%" PRId64 : "null", first->value);
+        octo_text_add(&out, has_value(op) ? "%" PRId64 : "null", first->value);
     }
     if (functions[op->function].kind == GENERATED_REGISTER)
-        put(text, &size, ",\"key\":%" PRId64, first->key);
-    put(text, &size, ",\"node\":\"%s\"", host);
-    json_end_put(op, text, &size);
-    return size;
+        octo_text_add(&out, ",\"key\":%" PRId64, first->key);
+    octo_text_add(&out, ",\"node\":\"%s\"", host);
+    json_end_put(op, &out);
+    return size_of(&out);
 }
 
 static void pair_edn(const struct generated_part *part, FILE *out)

@@ -7,25 +7,18 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "common/text/text.h"
 #include "sim/plan/values.h"
 
 #define PLAN_TEXT_LINE_BYTES 65536u /* The longest command fits, with every byte escaped. */
 
-/* plan_put adds to a '\0'-terminated text. What does not fit is cut off. */
-struct plan_text {
-    char *bytes;
-    size_t size, used;
-};
-__attribute__((format(printf, 2, 3))) void plan_put(struct plan_text *text, const char *format,
-                                                    ...);
-
 /* plan_line_put formats a line, and plan_values_put its named values. Commands and results are
  * omitted if `plan` is NULL. */
-void plan_line_put(struct plan_text *text, const struct octo_plan *plan,
+void plan_line_put(struct octo_text *text, const struct octo_plan *plan,
                    const struct octo_plan_line *line);
-void plan_values_put(struct plan_text *text, const struct octo_plan *plan,
+void plan_values_put(struct octo_text *text, const struct octo_plan *plan,
                      const struct octo_plan_line *line);
-void plan_duration_put(struct plan_text *text, uint64_t ns);
+void plan_duration_put(struct octo_text *text, uint64_t ns);
 
 /* plan_line_read parses a line, and destroys its text. Commands and results go to the data of
  * `plan`, and are refused if that is NULL. plan_value_parse does so for one value, once the key of

@@ -48,14 +48,14 @@ static uint64_t steps_digest(const struct octo_sim_options *options, uint64_t di
 static uint64_t digest_of(const struct octo_plan *plan)
 {
     char text[PLAN_TEXT_LINE_BYTES];
-    struct plan_text out = {text, sizeof text, 0};
+    struct octo_text out = {text, sizeof text, 0};
     uint64_t digests[2] = {0, 0};
 
-    plan_put(&out, "%" PRIu64 " %u %s %" PRIu64 " %s", plan->options.seed, plan->options.node_count,
-             plan_base_text(plan->base), plan->base == OCTO_BASE_CALM ? plan->quiet_ns : 0,
-             plan->expect);
+    octo_text_add(&out, "%" PRIu64 " %u %s %" PRIu64 " %s", plan->options.seed,
+                  plan->options.node_count, plan_base_text(plan->base),
+                  plan->base == OCTO_BASE_CALM ? plan->quiet_ns : 0, plan->expect);
     for (uint32_t i = 0; i < vary_of(&plan->options)->count; i++)
-        plan_put(&out, " %s", vary_setting(&plan->options, i));
+        octo_text_add(&out, " %s", vary_setting(&plan->options, i));
     digests[0] = steps_digest(&plan->options, octo_hash(text, out.used, 0));
     for (uint32_t i = 0; i < plan->count; i++) {
         struct octo_plan_line line = plan->lines[i];
@@ -150,7 +150,7 @@ static void window_write(struct trigger window, FILE *file)
 {
     char words[PLAN_PATTERN_BYTES], delay[32];
 
-    plan_duration_put(&(struct plan_text){delay, sizeof delay, 0}, window.delay_ns);
+    plan_duration_put(&(struct octo_text){delay, sizeof delay, 0}, window.delay_ns);
     trigger_write(&window, words, sizeof words);
     if (window.delay_ns != 0)
         fprintf(file, "window %s%s\n", delay, strchr(words, ' '));

@@ -1,5 +1,5 @@
 /* Reads plans from text: docs/plans.md. */
-#include "common/text/text.h"
+#include "common/text/read.h"
 #include "sim/plan/bundle.h"
 #include "sim/plan/folder.h"
 #include "sim/plan/parse.h"
@@ -147,56 +147,22 @@ static void line_trim(char *text)
         text[--length] = '\0';
 }
 
-/* Reads a file as editors and shells may save it, including UTF-16 and lines that end in a carriage
- * return. */
 struct source {
     FILE *file;
-    enum { SOURCE_NEW = 0, SOURCE_BYTES, SOURCE_LITTLE, SOURCE_BIG } kind;
-    char decoded[6]; /* the current character of UTF-16, as UTF-8 */
-    size_t decoded_at, decoded_size;
     bool returned; /* the last line ended in CR, so a following LF is skipped */
 };
-
-static int wide_read(struct source *source)
-{
-    const bool big = source->kind == SOURCE_BIG;
-    char units[4];
-
-    if (source->decoded_at == source->decoded_size) {
-        size_t size = fread(units, 1, 2, source->file);
-        if (size == 2 && (units[!big] & 0xfc) == 0xd8) /* the first of a surrogate pair */
-            size += fread(units + 2, 1, 2, source->file);
-        (void)octo_utf16_decode(units, size, big, source->decoded, &source->decoded_size);
-        source->decoded_at = 0;
-    }
-    return source->decoded_size == 0 ? EOF : (uint8_t)source->decoded[source->decoded_at++];
-}
-
-static int byte_read(struct source *source)
-{
-    if (source->kind >= SOURCE_LITTLE)
-        return wide_read(source);
-    const int byte = getc_unlocked(source->file);
-    if (source->kind == SOURCE_BYTES || (byte != 0xff && byte != 0xfe)) {
-        source->kind = SOURCE_BYTES;
-        return byte;
-    }
-    source->kind = byte == 0xff ? SOURCE_LITTLE : SOURCE_BIG;
-    (void)getc_unlocked(source->file); /* second byte of the byte order mark */
-    return wide_read(source);
-}
 
 /* Reads the next line, without its terminator. Returns false at the end of the file. If the line is
  * not valid text for a plan, `why` receives the reason. */
 static bool line_read(struct source *source, char text[TEXT_BYTES], char *why, size_t why_bytes)
 {
     size_t size = 0;
-    int byte = byte_read(source);
+    int byte = getc_unlocked(source->file);
 
     if (source->returned && byte == '\n')
-        byte = byte_read(source);
+        byte = getc_unlocked(source->file);
     for (; byte != EOF && byte != '\n' && byte != '\r' && why[0] == '\0';
-         byte = byte_read(source)) {
+         byte = getc_unlocked(source->file)) {
         if ((byte < ' ' && byte != '\t') || byte == 0x7f)
             (void)snprintf(why, why_bytes, "has a byte that is not text (0x%02x)", (unsigned)byte);
         else if (size == TEXT_BYTES - 2)
@@ -209,15 +175,13 @@ static bool line_read(struct source *source, char text[TEXT_BYTES], char *why, s
     return byte != EOF || size > 0;
 }
 
-/* A byte-order mark may come first. Format 2 has other defaults, which suit a handwritten plan. */
+/* Format 2 has other defaults, which suit a handwritten plan. */
 static bool first_line(const char *text, struct octo_plan *plan, char *why, size_t why_bytes)
 {
-    const char *version = text + (strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0);
-
-    if (strcmp(version, "octo-plan 2") == 0) {
+    if (strcmp(text, "octo-plan 2") == 0) {
         plan->base = OCTO_BASE_CALM;
         plan->quiet_ns = OCTO_NEVER; /* see plan_complete */
-    } else if (why[0] == '\0' && strcmp(version, "octo-plan 1") != 0) {
+    } else if (why[0] == '\0' && strcmp(text, "octo-plan 1") != 0) {
         (void)snprintf(why, why_bytes, "expected 'octo-plan 1' or 'octo-plan 2', not '%.40s'",
                        text);
     }
@@ -360,11 +324,11 @@ static bool text_read(struct octo_plan *plan, FILE *file, struct named where,
     char text[TEXT_BYTES];
     char why[OCTO_PLAN_ERROR_BYTES - 16] = "";
     char reason[OCTO_PLAN_ERROR_BYTES] = "";
-    struct source source = {.file = file};
+    struct source source = {.file = octo_text_open(file)};
     struct reading reading = {.named = where, .no_return = OCTO_NEVER};
     uint32_t number = 0;
 
-    while (line_read(&source, text, why, sizeof why)) {
+    while (source.file != NULL && line_read(&source, text, why, sizeof why)) {
         number++;
         line_trim(text);
         if ((number == 1 && !first_line(text, plan, why, sizeof why)) || why[0] != '\0')
@@ -376,6 +340,10 @@ static bool text_read(struct octo_plan *plan, FILE *file, struct named where,
         if (!taken)
             break;
     }
+    if (why[0] == '\0' && reason[0] == '\0' && (source.file == NULL || ferror(source.file)))
+        (void)snprintf(why, sizeof why, "cannot be read: %s", octo_text_error(errno));
+    if (source.file != NULL)
+        (void)fclose(source.file);
     if (why[0] == '\0' && reason[0] == '\0' && !named_take(&reading.named, "", plan, reason))
         number = reading.named.line;
     free(reading.named.text);
@@ -385,8 +353,6 @@ static bool text_read(struct octo_plan *plan, FILE *file, struct named where,
         (void)snprintf(reason, sizeof reason, "out of memory");
     if (reason[0] != '\0')
         (void)snprintf(why, sizeof why, "%.*s", (int)sizeof why - 1, reason);
-    if (why[0] == '\0' && ferror(file))
-        (void)snprintf(why, sizeof why, "cannot be read");
     if (why[0] == '\0' && number == 0)
         (void)snprintf(why, sizeof why, "is empty: expected 'octo-plan 1' or 'octo-plan 2'");
     const char *wrong = why[0] == '\0' ? plan_complete(plan) : NULL;

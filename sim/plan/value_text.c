@@ -6,20 +6,20 @@
 
 /* ---- Writing --------------------------------------------------------------------------------- */
 
-void plan_duration_put(struct plan_text *text, uint64_t ns)
+void plan_duration_put(struct octo_text *text, uint64_t ns)
 {
     uint64_t fraction = ns % OCTO_MS;
     int digits = 6;
 
-    plan_put(text, "%" PRIu64, (uint64_t)(ns / OCTO_MS));
+    octo_text_add(text, "%" PRIu64, (uint64_t)(ns / OCTO_MS));
     for (; fraction != 0 && fraction % 10 == 0; fraction /= 10)
         digits--;
     if (fraction != 0)
-        plan_put(text, ".%0*" PRIu64, digits, fraction);
-    plan_put(text, "ms");
+        octo_text_add(text, ".%0*" PRIu64, digits, fraction);
+    octo_text_add(text, "ms");
 }
 
-static void endpoints_put(struct plan_text *text, uint32_t set)
+static void endpoints_put(struct octo_text *text, uint32_t set)
 {
     const char *separator = "";
 
@@ -27,15 +27,15 @@ static void endpoints_put(struct plan_text *text, uint32_t set)
         if ((set >> id & 1) == 0)
             continue;
         if (id == 0)
-            plan_put(text, "clients");
+            octo_text_add(text, "clients");
         else
-            plan_put(text, "%sn%u", separator, id);
+            octo_text_add(text, "%sn%u", separator, id);
         separator = "+";
     }
 }
 
 /* Each group consists of the endpoints that have lost the same links. */
-static void links_put(struct plan_text *text, const struct octo_plan_line *line)
+static void links_put(struct octo_text *text, const struct octo_plan_line *line)
 {
     uint16_t links[ENDPOINTS];
     const char *separator = "";
@@ -57,32 +57,32 @@ static void links_put(struct plan_text *text, const struct octo_plan_line *line)
             else if (both && (to >> id & 1) != 0)
                 links[id] &= (uint16_t)~from;
         }
-        plan_put(text, "%s", separator);
+        octo_text_add(text, "%s", separator);
         endpoints_put(text, from);
-        plan_put(text, both ? "/" : ">");
+        octo_text_add(text, both ? "/" : ">");
         endpoints_put(text, to);
         separator = ",";
     }
 }
 
-static void quoted_put(struct plan_text *text, struct plan_bytes bytes)
+static void quoted_put(struct octo_text *text, struct plan_bytes bytes)
 {
-    plan_put(text, "\"");
+    octo_text_add(text, "\"");
     for (uint32_t i = 0; i < bytes.size;) {
         const uint8_t byte = bytes.bytes[i];
         char letter[5] = "";
         memcpy(letter, bytes.bytes + i, octo_min_u64(sizeof letter - 1, bytes.size - i));
         const uint32_t size = (uint32_t)octo_utf8_size(letter);
         if (byte < ' ' || byte == 0x7f || size == 0)
-            plan_put(text, "\\x%02x", byte);
+            octo_text_add(text, "\\x%02x", byte);
         else
-            plan_put(text, byte == '"' || byte == '\\' ? "\\%.*s" : "%.*s", (int)size, letter);
+            octo_text_add(text, byte == '"' || byte == '\\' ? "\\%.*s" : "%.*s", (int)size, letter);
         i += size == 0 ? 1 : size;
     }
-    plan_put(text, "\"");
+    octo_text_add(text, "\"");
 }
 
-static void bytes_put(struct plan_text *text, struct plan_bytes bytes)
+static void bytes_put(struct octo_text *text, struct plan_bytes bytes)
 {
     uint32_t printable = 0;
 
@@ -93,12 +93,12 @@ static void bytes_put(struct plan_text *text, struct plan_bytes bytes)
         return;
     }
     for (uint32_t i = 0; i < bytes.size; i++)
-        plan_put(text, "%02x", bytes.bytes[i]);
+        octo_text_add(text, "%02x", bytes.bytes[i]);
 }
 
 const char *plan_quote(struct plan_bytes bytes, char quoted[PLAN_QUOTE_BYTES])
 {
-    struct plan_text text = {quoted, PLAN_QUOTE_BYTES, 0};
+    struct octo_text text = {quoted, PLAN_QUOTE_BYTES, 0};
 
     bytes_put(&text, bytes);
     return quoted;
@@ -119,14 +119,14 @@ static const char *const change_words[] = {[PLAN_CHANGE_TRUNCATE] = "truncate:",
                                            [PLAN_CHANGE_SET] = "set:",
                                            [PLAN_CHANGE_EXTEND] = "extend:"};
 
-static void change_put(struct plan_text *text, uint64_t change)
+static void change_put(struct octo_text *text, uint64_t change)
 {
-    plan_put(text, "%s%u", change_words[plan_change_kind(change)], plan_change_number(change));
+    octo_text_add(text, "%s%u", change_words[plan_change_kind(change)], plan_change_number(change));
     if (plan_change_kind(change) == PLAN_CHANGE_SET)
-        plan_put(text, ":%02x", (unsigned)(change & 0xff));
+        octo_text_add(text, ":%02x", (unsigned)(change & 0xff));
 }
 
-static void value_put(struct plan_text *text, const uint8_t *data,
+static void value_put(struct octo_text *text, const uint8_t *data,
                       const struct octo_plan_line *line, enum plan_value name)
 {
     const uint64_t value = plan_line_value(line, name);
@@ -136,26 +136,26 @@ static void value_put(struct plan_text *text, const uint8_t *data,
     switch (plan_value_info(name)->type) {
     case PLAN_TYPE_DURATION:
     case PLAN_TYPE_SHIFT:
-        plan_put(text, "%s", (int64_t)value < 0 ? "-" : "");
+        octo_text_add(text, "%s", (int64_t)value < 0 ? "-" : "");
         plan_duration_put(text, (int64_t)value < 0 ? -value : value);
         break;
     case PLAN_TYPE_NUMBER:
     case PLAN_TYPE_SIGNED:
-        plan_put(text, "%" PRId64, (int64_t)value);
+        octo_text_add(text, "%" PRId64, (int64_t)value);
         break;
     case PLAN_TYPE_HEX:
-        plan_put(text, "%" PRIx64, value);
+        octo_text_add(text, "%" PRIx64, value);
         break;
     case PLAN_TYPE_FLAG:
-        plan_put(text, "yes");
+        octo_text_add(text, "yes");
         break;
     case PLAN_TYPE_WORD:
         word = word_at(plan_form_of(line).words, value, &length);
         octo_assert(word != NULL);
-        plan_put(text, "%.*s", (int)length, word);
+        octo_text_add(text, "%.*s", (int)length, word);
         break;
     case PLAN_TYPE_NODE:
-        plan_put(text, "n%" PRIu64, value);
+        octo_text_add(text, "n%" PRIu64, value);
         break;
     case PLAN_TYPE_NODES:
         endpoints_put(text, (uint32_t)value);
@@ -175,7 +175,7 @@ static void value_put(struct plan_text *text, const uint8_t *data,
     }
 }
 
-void plan_values_put(struct plan_text *text, const struct octo_plan *plan,
+void plan_values_put(struct octo_text *text, const struct octo_plan *plan,
                      const struct octo_plan_line *line)
 {
     for (enum plan_value name = VALUE_UNUSED + 1; name < VALUE_COUNT; name++) {
@@ -183,7 +183,7 @@ void plan_values_put(struct plan_text *text, const struct octo_plan *plan,
         if (!plan_line_has(line, name) || info->name[0] == '\0' ||
             (plan == NULL && info->type >= PLAN_TYPE_BYTES))
             continue;
-        plan_put(text, " %s=", info->name);
+        octo_text_add(text, " %s=", info->name);
         value_put(text, plan == NULL ? NULL : plan->data, line, name);
     }
 }
@@ -368,18 +368,18 @@ static bool value_refuse(const char *text, const struct plan_value_info *info, c
         [PLAN_TYPE_TEXT] = "a string in double quotes",
     };
     char expected[160];
-    struct plan_text out = {expected, sizeof expected, 0};
+    struct octo_text out = {expected, sizeof expected, 0};
 
-    plan_put(&out, "%s= needs %s", info->name, wanted[info->type]);
+    octo_text_add(&out, "%s= needs %s", info->name, wanted[info->type]);
     if (info->type == PLAN_TYPE_WORD)
-        plan_put(&out, "%s", words);
+        octo_text_add(&out, "%s", words);
     else if (info->type <= PLAN_TYPE_SHIFT)
-        plan_put(&out, " from %" PRIu64 "ns to %" PRIu64 "s", info->least,
-                 (uint64_t)(info->most / OCTO_SECOND));
+        octo_text_add(&out, " from %" PRIu64 "ns to %" PRIu64 "s", info->least,
+                      (uint64_t)(info->most / OCTO_SECOND));
     else if (info->type <= PLAN_TYPE_SIGNED)
-        plan_put(&out, " from %" PRIu64 " to %" PRIu64, info->least, info->most);
+        octo_text_add(&out, " from %" PRIu64 " to %" PRIu64, info->least, info->most);
     else if (info->type >= PLAN_TYPE_BYTES)
-        plan_put(&out, ", up to %" PRIu64 " bytes", info->most);
+        octo_text_add(&out, ", up to %" PRIu64 " bytes", info->most);
     return plan_refuse(error, text, expected);
 }
 

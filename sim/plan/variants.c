@@ -32,11 +32,11 @@ static enum plan_value length_of(const struct octo_plan_line *line)
 static bool patterns_widen(struct octo_plan *plan, struct octo_plan_line *line)
 {
     char given[PLAN_PATTERN_BYTES], list[PLAN_PATTERN_BYTES];
-    struct plan_text text = {list, sizeof list, 0};
+    struct octo_text text = {list, sizeof list, 0};
 
     for (const char *at = plan_line_text(plan->data, line, VALUE_LOSES, given);
          *(at += strspn(at, ", ")) != '\0'; at += strcspn(at, ","))
-        plan_put(&text, "%s%.*s *", text.used > 0 ? "," : "", (int)strcspn(at, " "), at);
+        octo_text_add(&text, "%s%.*s *", text.used > 0 ? "," : "", (int)strcspn(at, " "), at);
     if (text.used > 0)
         host_memory_require(
             plan_line_set_bytes(plan, line, VALUE_LOSES, list, (uint32_t)text.used));

@@ -26,7 +26,7 @@ static void probes_write(const struct octo_plan *plan, FILE *file)
 static void line_write(const struct octo_plan *plan, const struct octo_plan_line *line, FILE *file)
 {
     char text[PLAN_TEXT_LINE_BYTES];
-    struct plan_text out = {text, sizeof text, 0};
+    struct octo_text out = {text, sizeof text, 0};
 
     plan_line_put(&out, plan, line);
     fputs(text, file);
@@ -47,8 +47,8 @@ static bool operations_equal(const struct octo_plan *plan, const struct octo_pla
 
     if (b->key.purpose != OCTO_PLAN_OP)
         return false;
-    plan_line_put(&(struct plan_text){first, sizeof first, 0}, plan, a);
-    plan_line_put(&(struct plan_text){second, sizeof second, 0}, plan, b);
+    plan_line_put(&(struct octo_text){first, sizeof first, 0}, plan, a);
+    plan_line_put(&(struct octo_text){second, sizeof second, 0}, plan, b);
     return strcmp(first, second) == 0;
 }
 

@@ -1,4 +1,5 @@
 /* The public functions, which load built-in scenarios and files. */
+#include "common/text/read.h"
 #include "sim/scenario.h"
 
 #include <errno.h>
@@ -149,27 +150,18 @@ static bool text_load(const char *file, const char *text, size_t size,
 static bool file_load(const char *path, struct scenario_origin *origin,
                       struct octo_scenario *scenario, char *error)
 {
-    static char text[FILE_BYTES_MAX + 1];
-    FILE *file = fopen(path, "rb");
+    size_t size;
+    char *const text = octo_text_read(path, FILE_BYTES_MAX, &size);
 
-    if (file == NULL) {
-        (void)snprintf(error, OCTO_SCENARIO_ERROR_BYTES, "cannot read the scenario '%.120s': %s",
-                       path, strerror(errno));
-        return false;
-    }
-    errno = 0;
-    const size_t size = fread(text, 1, sizeof text, file);
-    const int problem = ferror(file) != 0 ? errno : 0;
-    (void)fclose(file);
-    if (problem != 0)
-        (void)snprintf(error, OCTO_SCENARIO_ERROR_BYTES, "cannot read the scenario '%.120s': %s",
-                       path, strerror(problem));
-    else if (size > FILE_BYTES_MAX)
+    if (text == NULL && errno == EFBIG)
         (void)snprintf(error, OCTO_SCENARIO_ERROR_BYTES, "%.120s: a scenario has at most %u bytes",
                        path, FILE_BYTES_MAX);
-    else
-        return text_load(path, text, size, origin, scenario, error);
-    return false;
+    else if (text == NULL)
+        (void)snprintf(error, OCTO_SCENARIO_ERROR_BYTES, "cannot read the scenario '%.120s': %s",
+                       path, octo_text_error(errno));
+    const bool good = text != NULL && text_load(path, text, size, origin, scenario, error);
+    free(text);
+    return good;
 }
 
 static bool builtin_load(uint32_t number, struct octo_scenario *scenario, char *error)

@@ -1,6 +1,8 @@
 /* Reads a trace from a file, and recognizes common kinds of file that are not plain traces. */
+#include "common/text/read.h"
 #include "sim/view/model.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,8 +26,6 @@ static const char *foreign(const char *bytes, size_t size)
          "it is compressed with xz: xzcat FILE | octo-view -"},
         {"BZh", "it is compressed with bzip2: bzcat FILE | octo-view -"},
         {"PK\x03\x04", "it is a zip archive: unzip it first"},
-        {"\xff\xfe", "it is UTF-16: iconv -f UTF-16 -t UTF-8 FILE | octo-view -"},
-        {"\xfe\xff", "it is UTF-16: iconv -f UTF-16 -t UTF-8 FILE | octo-view -"},
         {"<!doctype html>", "it is a page already: open it in a browser"},
         {"octo-plan ", "it is a plan: octo-sim --replay FILE --html PAGE shows its run"},
         {"\x89octo-bundle", "it is a bundle: octo-sim --replay FILE --html PAGE shows its run"},
@@ -64,31 +64,29 @@ static const char *lines_take(struct view *view, char *bytes, size_t *size)
 
 bool view_read(struct view *view, FILE *in, const char **why)
 {
-    static const char mark[] = "\xef\xbb\xbf"; /* UTF-8 byte order mark, which some editors write */
+    FILE *const text = octo_text_open(in);
     char *const bytes = malloc(BLOCK_BYTES);
     size_t kept = 0, got = 0;
     bool first = true;
 
-    *why = bytes == NULL ? "no memory" : NULL;
-    while (*why == NULL && (got = fread(bytes + kept, 1, BLOCK_BYTES - kept, in)) > 0) {
+    *why = bytes == NULL || text == NULL ? "no memory" : NULL;
+    while (*why == NULL && (got = fread(bytes + kept, 1, BLOCK_BYTES - kept, text)) > 0) {
         kept += got;
-        if (first) {
-            const size_t skip = kept >= 3 && memcmp(bytes, mark, 3) == 0 ? 3 : 0;
-            *why = foreign(bytes + skip, kept - skip);
-            memmove(bytes, bytes + skip, kept -= skip);
-            first = false;
-        }
+        *why = first ? foreign(bytes, kept) : NULL;
+        first = false;
         if (*why == NULL)
             *why = lines_take(view, bytes, &kept);
         if (*why == NULL && kept == BLOCK_BYTES)
             *why = "it has a line of more than 256 KiB, and no trace has";
     }
-    if (*why == NULL && ferror(in) != 0)
-        *why = "it cannot be read";
+    if (*why == NULL && ferror(text) != 0)
+        *why = octo_text_error(errno);
     if (*why == NULL && kept > 0)
         *why = line_take(view, bytes, kept);
     if (*why == NULL && !view->known)
         *why = first ? "it is empty" : no_trace;
     free(bytes);
+    if (text != NULL)
+        (void)fclose(text);
     return *why == NULL;
 }

@@ -18,6 +18,7 @@
 #ifndef OCTO_SIM_VIEW_STORY_H
 #define OCTO_SIM_VIEW_STORY_H
 
+#include "common/text/text.h"
 #include "sim/view/model.h"
 
 /* ---- Steps ----------------------------------------------------------------------------------- */
@@ -342,7 +343,7 @@ bool story_of_programs(struct story *story);
 bool story_linked_lead(struct story *story);
 
 /* story_add appends to a sentence of at most SENTENCE_BYTES. */
-__attribute__((format(printf, 2, 3))) void story_add(char *text, const char *format, ...);
+#define story_add(text, ...) octo_append(text, SENTENCE_BYTES, __VA_ARGS__)
 
 /* story_fault_add adds " has a failed write" for a kind of fault. */
 void story_fault_add(char *text, struct text kind);

@@ -11,7 +11,6 @@
 #include "sim/base/fault_kinds.h"
 #include "sim/view/model.h"
 
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,16 +21,6 @@
 #define CHAIN_MAX   5u
 #define PEERS_MAX   3
 static_assert(ROUNDS_MAX + CHAIN_MAX + VIEW_NODES - 1 <= LINES, "a stall has space for its nodes");
-
-void story_add(char *text, const char *format, ...)
-{
-    const size_t used = strlen(text);
-    va_list list;
-
-    va_start(list, format);
-    (void)vsnprintf(text + used, SENTENCE_BYTES - used, format, list);
-    va_end(list);
-}
 
 void story_fault_add(char *text, struct text kind)
 {

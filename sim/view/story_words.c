@@ -189,10 +189,11 @@ static void template_write(struct writer *out)
 void story_sentence(struct story *story, uint32_t line, uint32_t peers, char text[SENTENCE_BYTES])
 {
     const struct step *const step = &story->steps[line];
-    struct writer out = {story, step, line, peers, story_node(story, line), text, 0};
+    struct writer out = {story, step, line, peers, story_node(story, line), text};
     const bool sent = step_is_message(step) && !step->received;
     uint32_t since;
 
+    text[0] = '\0';
     text[0] = '\0';
     if (step->kind != STEP_PARTITION && step->kind != STEP_CALM && step->kind != STEP_OPERATOR)
         put(&out, out.node == 0 ? "a client " : "n%u ", out.node);

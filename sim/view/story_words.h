@@ -8,7 +8,6 @@
 
 #include "sim/view/story.h"
 
-#include <stdarg.h>
 #include <string.h>
 
 struct writer {
@@ -17,19 +16,9 @@ struct writer {
     uint32_t line, peers;
     uint8_t node;
     char *text;
-    size_t used;
 };
 
-__attribute__((format(printf, 2, 3))) static inline void put(struct writer *out, const char *format,
-                                                             ...)
-{
-    va_list list;
-    va_start(list, format);
-    const int size = vsnprintf(out->text + out->used, SENTENCE_BYTES - out->used, format, list);
-    va_end(list);
-    out->used += size > 0 ? (size_t)size : 0;
-    out->used = out->used < SENTENCE_BYTES ? out->used : SENTENCE_BYTES - 1;
-}
+#define put(out, ...) story_add((out)->text, __VA_ARGS__)
 
 static inline void put_text(struct writer *out, const char *before, struct text text)
 {

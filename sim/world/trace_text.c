@@ -1,5 +1,6 @@
 /* The trace as text: one line for each event, effect and fault, in fixed columns (docs/traces.md),
  * and the state of one node. */
+#include "common/text/text.h"
 #include "sim/plan/vocabulary.h"
 #include "sim/world/network.h"
 #include "sim/world/survey.h"
@@ -28,12 +29,12 @@ void octo_world_watch(struct octo_world *world, const struct octo_watch *watch)
 
 void text_add(struct text_line *line, const char *format, ...)
 {
+    struct octo_text text = {line->text, TEXT_LINE_BYTES, line->size};
     va_list list;
     va_start(list, format);
-    const int size = vsnprintf(line->text + line->size, TEXT_LINE_BYTES - line->size, format, list);
+    octo_text_add_list(&text, format, list);
     va_end(list);
-    if (size > 0)
-        line->size = (uint32_t)octo_min_u64(line->size + (uint32_t)size, TEXT_LINE_BYTES - 1);
+    line->size = (uint32_t)text.used;
 }
 
 /* The columns that every line begins with. */
@@ -203,7 +204,7 @@ void text_request(const struct octo_world *world, octo_node_id id, const char *w
         return;
     text_begin(world, id, what, &line);
     va_start(list, format);
-    (void)vsnprintf(line.text + line.size, TEXT_LINE_BYTES - line.size, format, list);
+    octo_text_add_list(&(struct octo_text){line.text, TEXT_LINE_BYTES, line.size}, format, list);
     va_end(list);
     text_end(world, &line);
 }

@@ -384,6 +384,14 @@ class OctoCheck(unittest.TestCase):
                 self.assertEqual(done.returncode, status, done.stdout.decode() + done.stderr.decode())
                 self.assertIn(mention, done.stdout.decode())
 
+    def test_an_encoding_is_not_guessed(self):
+        text = HISTORIES[0][1]
+        for data, mention in ((text.encode("utf-16-be"), b"byte-order mark"), (text.encode("utf-16-le"), b"byte-order mark"),
+                              (text.encode("utf-16")[:-1], b"damaged UTF-16")):
+            done = run("-", data=data)
+            self.assertEqual(done.returncode, 2)
+            self.assertIn(mention, done.stderr)
+
     def test_histories_as_people_save_them(self):
         for name, text, status, _ in HISTORIES:
             for how, data in {
@@ -391,7 +399,7 @@ class OctoCheck(unittest.TestCase):
                 "with CRLF": text.replace("\n", "\r\n").encode(),
                 "with CR": text.replace("\n", "\r").encode(),
                 "as UTF-16": text.encode("utf-16"),
-                "as UTF-16 without a mark": text.encode("utf-16-be"),
+                "as UTF-16, the other way": b"\xfe\xff" + text.encode("utf-16-be"),
                 "without a last newline": text.rstrip("\n").encode(),
                 "with blank lines": ("\n \n" + text.replace("\n", "\n\n")).encode(),
                 "with blanks at the ends of lines": text.replace("\n", " \t\n").encode(),

@@ -204,7 +204,7 @@ class Runs(FolderCase):
         (self.home / "empty").write_text("")
         (self.home / "no.trace").write_text("hello\n")
         (self.home / "run.gz").write_bytes(gzip.compress(b"       1        100.000 n1 S    0 timer    clock=1\n"))
-        (self.home / "wide").write_text("       1        100.000 n1 S    0 timer    clock=1\n", encoding="utf-16")
+        (self.home / "wide").write_bytes("       1        100.000 n1 S    0 timer    clock=1\n".encode("utf-16")[:-1])
         (self.home / "noise").write_bytes(bytes(range(256)) * 99)
         (self.home / "long").write_text("       1        100.000 n1 S    0 timer    clock=1\n" + "x" * 300000)
         (self.home / "x.html").write_text("       1        100.000 n1 S    0 timer    clock=1\n")

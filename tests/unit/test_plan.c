@@ -282,7 +282,7 @@ Test(plan, bad_text_is_refused_with_its_line)
         {"octo-plan 1\ncrash window=1\n", "2: a fault in a window needs fault="},
         {"octo-plan 1\nmessage-latency by=n1 none\n", "2: this decision is always made"},
         {"octo-plan 1\nexpect \033[2J\n", "2: has a byte that is not text (0x1b)"},
-        {"\xff\xfeo", "1: is empty: expected 'octo-plan 1'"},
+        {"\xff\xfeo", "1: cannot be read: it is damaged UTF-16"},
         {"\xef\xbb\xbf"
          "octo-plan 1\nnodes 99\n",
          "2: "}, /* the first line is good */

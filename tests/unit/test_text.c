@@ -1,8 +1,10 @@
-/* The writer of JSON and the decoder of UTF-16. */
+/* The writer of JSON, the reader of text, and its buffer. */
 #include "common/json/json.h"
+#include "common/text/read.h"
 #include "common/text/text.h"
 
 #include <criterion/criterion.h>
+#include <errno.h>
 #include <string.h>
 
 static void append(void *sink, const char *bytes, size_t size)
@@ -56,29 +58,65 @@ Test(text, json_escapes_strings_by_its_options)
     }
 }
 
-Test(text, utf16_becomes_utf8)
+Test(text, only_a_mark_decides_the_encoding)
 {
+#define ROW(in, out, good)                           \
+    {                                                \
+        in, out, sizeof in - 1, sizeof out - 1, good \
+    }
     static const struct {
-        const char *in;
-        size_t size;
-        bool big_endian, good;
-        const char *out;
+        const char *in, *out;
+        size_t size, out_size;
+        bool good;
     } rows[] = {
-        {"z\0\xe9\0\xac\x20", 6, false, true, "z\xc3\xa9\xe2\x82\xac"},
-        {"\xd8\x3d\xde\x00\0z", 6, true, true, "\xf0\x9f\x98\x80z"},
-        {"\xd8\x3d\0z", 4, true, false, "\xef\xbf\xbdz"},
-        {"\xde\x00\xd8\x3d", 4, true, false, "\xef\xbf\xbd\xef\xbf\xbd"},
-        {"z\0z", 3, false, false, "z"},
-        {"", 0, false, true, ""},
+        ROW("\xff\xfez\0\xe9\0\xac\x20", "z\xc3\xa9\xe2\x82\xac", true),
+        ROW("\xfe\xff\xd8\x3d\xde\x00\0z", "\xf0\x9f\x98\x80z", true),
+        ROW("\xfe\xff\0y\xd8\x3d\0z", "y", false),
+        ROW("\xfe\xff\xde\x00\xdc\x3d", "", false),
+        ROW("\xfe\xff\xd8\x3d", "", false),
+        ROW("\xff\xfez\0z", "z", false),
+        ROW("\xff\xfe", "", true),
+        ROW("\xef\xbb\xbfz\r\n\xff", "z\r\n\xff", true),
+        ROW("\xef\xbb", "\xef\xbb", true),
+        ROW("z\0y\0", "z\0y\0", true),
+        ROW("z", "z", true),
     };
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        char out[16] = "";
-        size_t size;
-        const bool good =
-            octo_utf16_decode(rows[i].in, rows[i].size, rows[i].big_endian, out, &size);
-        cr_assert_eq(good, rows[i].good, "row %zu", i);
-        cr_assert_eq(size, strlen(rows[i].out), "row %zu", i);
-        cr_assert_str_eq(out, rows[i].out, "row %zu", i);
+        char out[16];
+        FILE *const file = fmemopen((void *)rows[i].in, rows[i].size, "r");
+        FILE *const text = octo_text_open(file);
+        cr_assert_eq(fread(out, 1, sizeof out, text), rows[i].out_size, "row %zu", i);
+        cr_assert(rows[i].good ? !ferror(text) : ferror(text) && errno == EILSEQ, "row %zu", i);
+        cr_assert_arr_eq(out, rows[i].out, rows[i].out_size, "row %zu", i);
+        fclose(text);
+        fclose(file);
     }
+}
+
+Test(text, a_file_is_read_up_to_a_limit)
+{
+    size_t size;
+
+    cr_assert(octo_text_read("/dev/zero", 300000, &size) == NULL && errno == EFBIG);
+    cr_assert(octo_text_read("/", 300000, &size) == NULL && errno == EISDIR);
+    char *const text = octo_text_read("/dev/null", 0, &size);
+    cr_assert(text != NULL && size == 0 && text[0] == '\0');
+    free(text);
+}
+
+Test(text, a_buffer_cuts_what_does_not_fit)
+{
+    char bytes[8];
+    struct octo_text text = {bytes, sizeof bytes, 0};
+
+    cr_assert(octo_text_add(&text, "%d", 1234567));
+    cr_assert_not(octo_text_add(&text, "8"));
+    cr_assert_str_eq(bytes, "1234567");
+    bytes[2] = '\0';
+    cr_assert_str_eq(octo_append(bytes, sizeof bytes, "%s", "abcdefgh"), "12abcde");
+    text.used = 0;
+    octo_text_say(&text, "abc\xc3\xa9zzz");
+    octo_text_say(&text, "more");
+    cr_assert_str_eq(bytes, "abc...");
 }

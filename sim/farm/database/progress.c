@@ -1,22 +1,14 @@
 /* How much of the planned work a database contains, and what is missing. */
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdlib.h>
 
+#include "common/text/text.h"
 #include "sim/farm/database/summary.h"
 #include "sim/farm/shard.h"
 
 #define RANGES_SHOWN 4u
 
-__attribute__((format(printf, 2, 3))) static void add(struct farm_summary *summary,
-                                                      const char *format, ...)
-{
-    const size_t used = strlen(summary->progress);
-    va_list list;
-    va_start(list, format);
-    (void)vsnprintf(summary->progress + used, sizeof summary->progress - used, format, list);
-    va_end(list);
-}
+#define add(summary, ...) octo_append((summary)->progress, sizeof(summary)->progress, __VA_ARGS__)
 
 /* ---- The shards of a merged database (see merge.c) ------------------------------------------- */
 

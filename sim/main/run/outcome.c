@@ -1,8 +1,7 @@
 #include "sim/main/run/outcome.h"
 
-#include <stdarg.h>
-
 #include "common/command/command.h"
+#include "common/text/text.h"
 #include "sim/plan/avoidance.h"
 #include "sim/results/cost.h"
 
@@ -154,29 +153,12 @@ void sim_shell_word(const char *word, char *out, size_t capacity)
     out[used] = '\0';
 }
 
-/* The command line that is being written. It must fit in SIM_REPLAY_BYTES. */
-struct command_text {
-    char *out;
-    size_t used;
-};
-
-__attribute__((format(printf, 2, 3))) static void line_add(struct command_text *line,
-                                                           const char *format, ...)
-{
-    va_list list;
-    va_start(list, format);
-    const int size = vsnprintf(line->out + line->used, SIM_REPLAY_BYTES - line->used, format, list);
-    va_end(list);
-    octo_assert(size >= 0 && line->used + (size_t)size < SIM_REPLAY_BYTES);
-    line->used += (size_t)size;
-}
-
-static void known_add(struct command_text *line, const char *path)
+static void known_add(struct octo_text *line, const char *path)
 {
     char word[500];
 
     sim_shell_word(path, word, sizeof word);
-    line_add(line, " --known %s", word);
+    octo_text_add(line, " --known %s", word);
 }
 
 /* Options that have their default values are omitted. */
@@ -185,57 +167,58 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
 {
     const struct sim_arguments *arguments = &program->arguments;
     struct octo_sim_options usual = octo_sim_options_default();
-    struct command_text line = {.out = out};
+    struct octo_text line = {out, SIM_REPLAY_BYTES, 0};
     char word[156];
     char error[OCTO_SCENARIO_ERROR_BYTES];
 
     usual.host = OCTO_SIM_HOST_USUAL;
     sim_shell_word(program->path, word, sizeof word);
-    line_add(&line, "%s", word);
+    octo_text_add(&line, "%s", word);
     if (sim_crash_needs_trace())
-        line_add(&line, " --trace /dev/null");
+        octo_text_add(&line, " --trace /dev/null");
     if (arguments->branches) {
         command_measure_text(COMMAND_TIME, arguments->branch_ns, word, sizeof word);
-        line_add(&line, " --branch %s:%llu", word, (unsigned long long)arguments->branch_seed);
+        octo_text_add(&line, " --branch %s:%llu", word, (unsigned long long)arguments->branch_seed);
     }
     for (uint32_t i = 0; i < arguments->environment.count; i++) {
         char setting[4 * VARY_SETTING_BYTES + 8];
         sim_shell_word(arguments->environment.settings[i], setting, sizeof setting);
-        line_add(&line, " --env %s", setting);
+        octo_text_add(&line, " --env %s", setting);
     }
     if (arguments->replay != NULL) {
         char path[1024];
         sim_shell_word(arguments->replay, path, sizeof path);
-        line_add(&line, " --replay %s", path);
+        octo_text_add(&line, " --replay %s", path);
         return;
     }
     if (arguments->scenario_name != NULL) {
         usual = arguments->scenario.options;
         sim_shell_word(arguments->scenario_name, word, sizeof word);
-        line_add(&line, " --scenario %s", word);
+        octo_text_add(&line, " --scenario %s", word);
         const struct avoidances *const avoided = avoidances_of(options, options->seed);
         if (avoided != NULL)
             known_add(&line, avoided->path);
     }
-    line_add(&line, " --seed %llu --nodes %u", (unsigned long long)options->seed,
-             options->node_count);
+    octo_text_add(&line, " --seed %llu --nodes %u", (unsigned long long)options->seed,
+                  options->node_count);
     if (options->host != OCTO_SIM_HOST_PROGRAMS)
-        line_add(&line, " --ops %u", options->operations);
+        octo_text_add(&line, " --ops %u", options->operations);
     if (options->faults != usual.faults)
-        line_add(&line, " --faults %s", octo_sim_faults_text(options->faults));
+        octo_text_add(&line, " --faults %s", octo_sim_faults_text(options->faults));
     if (options->io_error_ppm != usual.io_error_ppm)
-        line_add(&line, " --io-errors %u", options->io_error_ppm / 10000);
+        octo_text_add(&line, " --io-errors %u", options->io_error_ppm / 10000);
     if (options->crash_cycles != usual.crash_cycles)
-        line_add(&line, " --crash-cycles %u", options->crash_cycles);
+        octo_text_add(&line, " --crash-cycles %u", options->crash_cycles);
     if (options->unbounded != usual.unbounded)
-        line_add(&line, " --unbounded");
+        octo_text_add(&line, " --unbounded");
     const uint64_t memory = options->tuning.values[OCTO_TUNE_MACHINE_MEMORY];
     if (memory != usual.tuning.values[OCTO_TUNE_MACHINE_MEMORY]) {
         command_measure_text(COMMAND_BYTES, memory, word, sizeof word);
-        line_add(&line, " --machine-memory %s", word);
+        octo_text_add(&line, " --machine-memory %s", word);
     }
     if (options->tuning.file_system != usual.tuning.file_system)
-        line_add(&line, " --file-system %s", octo_fs_profile_text(options->tuning.file_system));
+        octo_text_add(&line, " --file-system %s",
+                      octo_fs_profile_text(options->tuning.file_system));
     if (options->host == OCTO_SIM_HOST_PROGRAMS) {
         if (options->tuning.engine_values[PROGRAMS_NAMED_BY_KNOWN] != 0 &&
             arguments->known != NULL && avoidances_of(options, options->seed) == NULL)
@@ -247,5 +230,5 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
     if (octo_sim_host_narrow(&usual, error))
         octo_sim_options_seed(&usual, options->seed);
     if (options->host != OCTO_SIM_HOST_KERNEL || usual.host != OCTO_SIM_HOST_KERNEL)
-        line_add(&line, " --host %s", octo_sim_host_text(options->host));
+        octo_text_add(&line, " --host %s", octo_sim_host_text(options->host));
 }

@@ -121,12 +121,12 @@ bool verify_wants_seed(const struct verify_evidence *evidence)
 void verify_resume_write(const struct verify_evidence *evidence, uint64_t key,
                          char text[VERIFY_RESUME_BYTES])
 {
-    struct plan_text out = {text, VERIFY_RESUME_BYTES, 0};
+    struct octo_text out = {text, VERIFY_RESUME_BYTES, 0};
 
-#define PUT(member) plan_put(&out, "%" PRIu64 " ", (uint64_t)evidence->member);
+#define PUT(member) octo_text_add(&out, "%" PRIu64 " ", (uint64_t)evidence->member);
     RESUMED(PUT)
 #undef PUT
-    plan_put(&out, "%" PRIu64, octo_hash(text, out.used, key));
+    octo_text_add(&out, "%" PRIu64, octo_hash(text, out.used, key));
 }
 
 void verify_resume_read(struct verify_evidence *evidence, uint64_t key, const char *text)
@@ -159,111 +159,112 @@ static const char *scenario_text(const struct verify_evidence *evidence)
 }
 
 static enum verify_answer finding_conclude(const struct verify_evidence *evidence,
-                                           struct plan_text *text)
+                                           struct octo_text *text)
 {
     const struct verify_run *const run = &evidence->finding;
 
     if (run->ending == TRY_NOT_MADE) {
-        plan_put(text, "a run had no memory for its world, or ended the simulator's process");
+        octo_text_add(text, "a run had no memory for its world, or ended the simulator's process");
         return VERIFY_NO_VERDICT;
     }
     switch (run->stage) {
     case STAGE_OWN_RUN:
-        plan_put(text, "in the plan's own run");
+        octo_text_add(text, "in the plan's own run");
         break;
     case STAGE_TRY:
-        plan_put(text, "in try %" PRIu64, run->number);
+        octo_text_add(text, "in try %" PRIu64, run->number);
         break;
     case STAGE_VARIANT:
     case STAGE_LOAD:
-        plan_put(text, "in a try %s", run->variant);
+        octo_text_add(text, "in a try %s", run->variant);
         break;
     case STAGE_MOVED_STEP:
-        plan_put(text,
-                 "the failure returns if step %" PRIu64
-                 " comes at another moment than the scenario says",
-                 run->number);
+        octo_text_add(text,
+                      "the failure returns if step %" PRIu64
+                      " comes at another moment than the scenario says",
+                      run->number);
         return run->known ? VERIFY_KNOWN : VERIFY_CANNOT_TELL;
     case STAGE_OWN_SEED:
-        plan_put(text,
-                 "in seed %" PRIu64
-                 " of %s, from which the plan came, though in no try of the plan",
-                 run->number, scenario_text(evidence));
+        octo_text_add(text,
+                      "in seed %" PRIu64
+                      " of %s, from which the plan came, though in no try of the plan",
+                      run->number, scenario_text(evidence));
         break;
     case STAGE_SEED:
-        plan_put(text, "in seed %" PRIu64 " of %s%s", run->number, scenario_text(evidence),
-                 run->same ? ", but not in the plan or its own seed, so it may be a second bug"
-                           : "");
+        octo_text_add(text, "in seed %" PRIu64 " of %s%s", run->number, scenario_text(evidence),
+                      run->same ? ", but not in the plan or its own seed, so it may be a second bug"
+                                : "");
         break;
     }
     return run->known ? VERIFY_KNOWN : run->same ? VERIFY_STILL_FAILS : VERIFY_FAILS_DIFFERENTLY;
 }
 
 /* Returns false, and says why, unless the runs are enough for `fixed`. */
-static bool suffices(const struct verify_evidence *evidence, struct plan_text *text)
+static bool suffices(const struct verify_evidence *evidence, struct octo_text *text)
 {
     if (evidence->survived == 0)
-        plan_put(text, "%s; none of %u tries counted", evidence->missed, evidence->tries);
+        octo_text_add(text, "%s; none of %u tries counted", evidence->missed, evidence->tries);
     else if (evidence->given_up)
-        plan_put(text, "a try was given up in a loop; --verify runs it in full");
+        octo_text_add(text, "a try was given up in a loop; --verify runs it in full");
     else if (evidence->needed == 0)
-        plan_put(text, "survived %u of %u tries, but %s", evidence->survived, evidence->tries,
-                 evidence->unrated);
+        octo_text_add(text, "survived %u of %u tries, but %s", evidence->survived, evidence->tries,
+                      evidence->unrated);
     else if (evidence->survived < evidence->needed)
-        plan_put(text, "%s%s%u of %u tries counted, and %u have to", evidence->missed,
-                 evidence->missed[0] != '\0' ? "; " : "", evidence->survived, evidence->tries,
-                 evidence->needed);
+        octo_text_add(text, "%s%s%u of %u tries counted, and %u have to", evidence->missed,
+                      evidence->missed[0] != '\0' ? "; " : "", evidence->survived, evidence->tries,
+                      evidence->needed);
     else if (evidence->searches && evidence->binding &&
              evidence->seeds_passed + evidence->seeds_failed < VERIFY_SEEDS_LEAST)
-        plan_put(text,
-                 "the plan survived, but only %u of %u seeds passed, and %u have to; %u ended in "
-                 "known failures, and the rest without a verdict",
-                 evidence->seeds_passed, evidence->seeds, VERIFY_SEEDS_LEAST,
-                 evidence->seeds_known);
+        octo_text_add(
+            text,
+            "the plan survived, but only %u of %u seeds passed, and %u have to; %u ended in "
+            "known failures, and the rest without a verdict",
+            evidence->seeds_passed, evidence->seeds, VERIFY_SEEDS_LEAST, evidence->seeds_known);
     if (evidence->refuses_anyway && evidence->survived == 0)
-        plan_put(text, "; a cited write is refused even alone and without faults");
+        octo_text_add(text, "; a cited write is refused even alone and without faults");
     return text->used == 0;
 }
 
-static void search_describe(const struct verify_evidence *evidence, struct plan_text *text)
+static void search_describe(const struct verify_evidence *evidence, struct octo_text *text)
 {
     if (!evidence->searches) {
-        plan_put(text, "; no seed was searched");
+        octo_text_add(text, "; no seed was searched");
         return;
     }
-    plan_put(text, "; with %s, ", scenario_text(evidence));
+    octo_text_add(text, "; with %s, ", scenario_text(evidence));
     if (evidence->loads > 0)
-        plan_put(text, "%u more tries of its faults, ", evidence->loads);
-    plan_put(text, "%s%u of %u other seeds passed",
-             evidence->own_seed_passed ? "its own seed and " : "", evidence->seeds_passed,
-             evidence->seeds);
+        octo_text_add(text, "%u more tries of its faults, ", evidence->loads);
+    octo_text_add(text, "%s%u of %u other seeds passed",
+                  evidence->own_seed_passed ? "its own seed and " : "", evidence->seeds_passed,
+                  evidence->seeds);
     if (evidence->seeds_known > 0)
-        plan_put(text, "; %u ended in known failures", evidence->seeds_known);
+        octo_text_add(text, "; %u ended in known failures", evidence->seeds_known);
     if (evidence->hands_over != 0 && evidence->seeds_failed > 0)
-        plan_put(text, "; %u ended in other failures", evidence->seeds_failed);
+        octo_text_add(text, "; %u ended in other failures", evidence->seeds_failed);
 }
 
 enum verify_answer verify_conclude(const struct verify_evidence *evidence,
                                    char summary[VERIFY_SUMMARY_BYTES])
 {
-    struct plan_text text = {summary, VERIFY_SUMMARY_BYTES, 0};
+    struct octo_text text = {summary, VERIFY_SUMMARY_BYTES, 0};
 
     summary[0] = '\0';
     if (evidence->finding.stage != 0 && !verify_finding_is_note(evidence))
         return finding_conclude(evidence, &text);
     if (!suffices(evidence, &text))
         return VERIFY_CANNOT_TELL;
-    plan_put(&text, "failed %u of %u before, and survived %u of %u now%s", evidence->failed_before,
-             evidence->tries_before, evidence->survived, evidence->tries,
-             evidence->survived < evidence->tries ? "; the others did not count" : "");
+    octo_text_add(&text, "failed %u of %u before, and survived %u of %u now%s",
+                  evidence->failed_before, evidence->tries_before, evidence->survived,
+                  evidence->tries,
+                  evidence->survived < evidence->tries ? "; the others did not count" : "");
     if (evidence->refused > 0)
-        plan_put(&text, "; %u cited write%s no longer acknowledged in that situation",
-                 evidence->refused, evidence->refused == 1 ? " is" : "s are");
+        octo_text_add(&text, "; %u cited write%s no longer acknowledged in that situation",
+                      evidence->refused, evidence->refused == 1 ? " is" : "s are");
     if (evidence->variants > 0)
-        plan_put(&text, "; %u variant%s passed", evidence->variants,
-                 evidence->variants == 1 ? "" : "s");
+        octo_text_add(&text, "; %u variant%s passed", evidence->variants,
+                      evidence->variants == 1 ? "" : "s");
     if (evidence->unmoved)
-        plan_put(&text, "; the last crash was tried at no other event");
+        octo_text_add(&text, "; the last crash was tried at no other event");
     search_describe(evidence, &text);
     return VERIFY_FIXED;
 }

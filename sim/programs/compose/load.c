@@ -1,5 +1,6 @@
 /* This reads a project. Compose itself converts all but a single file of JSON, which needs no
  * engine. */
+#include "common/text/read.h"
 #include "sim/base/child.h"
 #include "sim/programs/compose/compose.h"
 #include "sim/scenario/values.h"
@@ -14,7 +15,6 @@
 #include <unistd.h>
 
 #define FILE_BYTES_MAX (1 << 20)
-#define BOM            "\xef\xbb\xbf"
 #define FILES_MAX      16u
 
 /* These are the files, or the one folder, that the key `compose` names. */
@@ -42,17 +42,16 @@ static bool refuse(const struct sources *sources, const char *why, const char *d
 
 static bool json_read(const struct sources *sources, FILE *file, json_t **json)
 {
-    char head[sizeof BOM] = "", place[48];
+    char place[48];
     json_error_t error;
 
     if (fseek(file, 0, SEEK_END) != 0 || ftell(file) > FILE_BYTES_MAX)
         return refuse(sources, "a compose file has at most 1 MiB", "");
     rewind(file);
-    if (fread(head, 1, strlen(BOM), file) != strlen(BOM) || strcmp(head, BOM) != 0)
-        rewind(file);
-    if ((unsigned char)head[0] >= 0xfe)
-        return refuse(sources, "this is UTF-16; save the file as UTF-8", "");
-    *json = json_loadf(file, JSON_REJECT_DUPLICATES, &error);
+    FILE *const text = octo_text_open(file);
+    octo_assert(text != NULL);
+    *json = json_loadf(text, JSON_REJECT_DUPLICATES, &error);
+    (void)fclose(text);
     (void)snprintf(place, sizeof place, "line %d is not JSON: ", error.line);
     return *json != NULL || refuse(sources, place, error.text);
 }

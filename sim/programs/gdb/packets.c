@@ -1,4 +1,5 @@
 #include "sim/programs/gdb/packets.h"
+#include "common/text/text.h"
 #include "sim/base/texts.h"
 
 #include <limits.h>
@@ -64,13 +65,13 @@ enum packet_progress packet_take(struct packet_reader *reader, char byte)
 
 void packet_add(struct packet *packet, const char *format, ...)
 {
-    char *const end = packet->text + packet->size;
+    struct octo_text text = {packet->text, sizeof packet->text, packet->size};
     va_list list;
 
     va_start(list, format);
-    (void)vsnprintf(end, sizeof packet->text - packet->size, format, list);
+    (void)octo_text_add_list(&text, format, list);
     va_end(list);
-    packet->size += strlen(end);
+    packet->size = text.used;
 }
 
 void packet_add_hex(struct packet *packet, const void *bytes, size_t size)

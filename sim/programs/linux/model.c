@@ -1,4 +1,5 @@
 /* This creates the model and its computers, and has the services that all calls use. */
+#include "common/text/text.h"
 #include "sim/decisions/table.h"
 #include "sim/programs/linux/processes/launch.h"
 #include "sim/programs/linux/network/sockets.h"
@@ -122,13 +123,14 @@ int64_t model_undecided(const struct thread *thread, const char *format, ...)
 {
     struct octo_world *const world = model_of(thread)->world;
     char why[OCTO_WHY_BYTES];
+    struct octo_text text = {why, sizeof why, 0};
     va_list list;
-    const int used = snprintf(why, sizeof why, "%s on %s ",
-                              thread->process != NULL ? thread->process->name : thread->name,
-                              thread->computer->name);
 
+    octo_text_add(&text, "%s on %s ",
+                  thread->process != NULL ? thread->process->name : thread->name,
+                  thread->computer->name);
     va_start(list, format);
-    (void)vsnprintf(why + used, sizeof why - (size_t)used, format, list);
+    octo_text_add_list(&text, format, list);
     va_end(list);
     world->engine->checks->undecided(world, why);
     return CALL_SETTLED;

@@ -1,10 +1,10 @@
 /* This makes many stacks short. It keeps only a program's own frames, and says in words what they
  * wait for. Equal stacks become one group, also across computers. The groups are ordered by how
  * likely their kind of wait is to be the one that is stuck, and only the first are shown. */
+#include "common/text/text.h"
 #include "sim/programs/stacks/stacks.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +30,6 @@ enum rank {
 
 struct line {
     char text[FRAMES_SHOWN * 256];
-    size_t size;
 };
 
 struct stack_group {
@@ -45,15 +44,7 @@ struct stack_group {
     struct line how, frames;
 };
 
-__attribute__((format(printf, 2, 3))) static void put(struct line *line, const char *format, ...)
-{
-    va_list list;
-
-    va_start(list, format);
-    (void)vsnprintf(line->text + line->size, sizeof line->text - line->size, format, list);
-    va_end(list);
-    line->size += strlen(line->text + line->size);
-}
+#define put(line, ...) octo_append((line)->text, sizeof(line)->text, __VA_ARGS__)
 
 static bool begins(const char *text, const char *start)
 {
@@ -306,8 +297,8 @@ static void group_add(struct stack_summary *summary, struct stack_origin origin,
     (void)snprintf(group->program, sizeof group->program, "%s", origin.program);
     group->key = octo_hash(group->program, strlen(group->program), group->owner);
     group->key = octo_hash(group->verb, strlen(group->verb), group->key);
-    group->key = octo_hash(group->how.text, group->how.size, group->key);
-    group->key = octo_hash(group->frames.text, group->frames.size, group->key);
+    group->key = octo_hash(group->how.text, strlen(group->how.text), group->key);
+    group->key = octo_hash(group->frames.text, strlen(group->frames.text), group->key);
     for (struct stack_group *known = summary->groups; known < summary->groups + summary->count;
          known++) {
         if (known->key == group->key) {
@@ -445,12 +436,12 @@ uint64_t summary_end(struct stack_summary *summary, const char *const *names, ch
         qsort(summary->groups, summary->count, sizeof *summary->groups, by_interest);
     for (uint32_t i = 0; i < summary->count; i++) {
         const struct stack_group *const group = &summary->groups[i];
-        struct line heading = {.size = 0};
+        struct line heading = {""};
         if (!is_wanted(group, seen))
             continue;
         heading_put(&heading, group, names);
         if ((lines >= LINES_SHOWN && group->owner != 0) ||
-            heading.size + group->frames.size >= capacity - size) {
+            strlen(heading.text) + strlen(group->frames.text) >= capacity - size) {
             hidden += group->rank != RANK_IDLE ? group->count : 0;
             continue;
         }

@@ -1,12 +1,12 @@
 /* A test that has never worked is no finding. This turns the clues of such a run into its cause and
  * a remedy. Programs try much in vain without harm, so a file or a name counts only if the command
  * that wanted it has ended. */
+#include "common/text/text.h"
 #include "sim/programs/verdict/verdict.h"
 #include "sim/scenario/date.h"
 
 #include <ctype.h>
 #include <limits.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -32,18 +32,8 @@ struct suspect {
     struct sentence cause, remedy;
 };
 
-/* Appends, and returns true. */
-__attribute__((format(printf, 2, 3))) static bool say(struct sentence *sentence, const char *format,
-                                                      ...)
-{
-    const size_t used = strlen(sentence->text);
-    va_list list;
-
-    va_start(list, format);
-    (void)vsnprintf(sentence->text + used, sizeof sentence->text - used, format, list);
-    va_end(list);
-    return true;
-}
+/* Appends, and is true. */
+#define say(sentence, ...) octo_append((sentence)->text, OCTO_WHY_BYTES, __VA_ARGS__)
 
 static const struct clue *latest(const struct suspect *suspect, uint32_t kind)
 {

@@ -1,5 +1,6 @@
 /* This keeps the first verdict of a run, and what explains it. */
 #include "sim/programs/verdict/verdict.h"
+#include "common/text/text.h"
 #include "sim/workload/clients.h"
 
 #include <stdarg.h>
@@ -134,7 +135,7 @@ void evidence_add(struct octo_world *world, const char *format, ...)
     va_list list;
 
     va_start(list, format);
-    (void)vsnprintf(evidence + used, PROGRAMS_EVIDENCE_BYTES - used, format, list);
+    octo_text_add_list(&(struct octo_text){evidence, PROGRAMS_EVIDENCE_BYTES, used}, format, list);
     va_end(list);
     verdict_text_clean(evidence + used);
 }

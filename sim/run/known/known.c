@@ -1,5 +1,6 @@
 #include "sim/run/known/known.h"
 
+#include "common/text/read.h"
 #include "common/text/text.h"
 #include "sim/base/host_memory.h"
 #include "sim/results/avoided.h"
@@ -11,16 +12,13 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#define BLANKS          " \t\r"
-#define AVOID           "avoid"
-#define WORD_BYTES      128u
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define BLANKS     " \t\r"
+#define AVOID      "avoid"
+#define WORD_BYTES 128u
 
 /* Ends each line with '\0', and removes the blanks around it. */
-static void lines_split(struct sim_known *known)
+static void lines_split(struct sim_known *known, const char *line)
 {
-    const char *line = known->text + (strncmp(known->text, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0);
-
     for (bool last = false; !last;) {
         line += strspn(line, BLANKS);
         const size_t whole = strcspn(line, "\n");
@@ -297,23 +295,22 @@ static bool is_closing_words(const char *entry)
 
 bool sim_known_read(struct sim_known *known, const char *path, char error[SIM_KNOWN_ERROR_BYTES])
 {
+    size_t size;
+    char *const text = octo_text_read(path, sizeof known->text - 1, &size);
+    const bool is_text = text != NULL && strlen(text) == size;
+
     memset(known, 0, sizeof *known);
-    FILE *const file = fopen(path, "r");
-    const size_t size = file != NULL ? fread(known->text, 1, sizeof known->text, file) : 0;
-    const int problem = file == NULL || ferror(file) != 0 ? errno : 0;
-    if (file != NULL)
-        (void)fclose(file);
-    if (problem != 0) {
+    if (is_text)
+        lines_split(known, text);
+    else if (text == NULL && errno != EFBIG)
         (void)snprintf(error, SIM_KNOWN_ERROR_BYTES, "cannot read the known failures '%.300s': %s",
-                       path, strerror(problem));
-        return false;
-    }
-    if (size == sizeof known->text || memchr(known->text, '\0', size) != NULL) {
+                       path, octo_text_error(errno));
+    else
         (void)snprintf(error, SIM_KNOWN_ERROR_BYTES,
                        "--known needs a text file of less than 64 KiB, not '%.300s'", path);
+    free(text);
+    if (!is_text)
         return false;
-    }
-    lines_split(known);
     for (struct sim_known_entry entry = {.line = 0}; entry_next(known, &entry);) {
         char word[WORD_BYTES];
         if (strcspn(entry.text, BLANKS ";") == strlen(AVOID) &&

@@ -1,6 +1,7 @@
 /* A line is first checked against the grammar of JSON (RFC 8259). The value of an answer is then
  * read in the one shape that its operation allows. */
 #include "sim/workload/generated/answer.h"
+#include "common/text/read.h"
 #include "sim/base/arrays.h"
 #include "sim/workload/generated/store_text.h"
 
@@ -448,11 +449,10 @@ static void id_match(const struct generated_op *const *ops, uint32_t count, stru
 static enum answer_result line_read(const struct generated_op *const *ops, uint32_t count,
                                     const char *text, size_t size, struct answer *answer)
 {
-    static const char mark[] = "\xef\xbb\xbf"; /* .NET begins its output with a byte-order mark. */
     struct json json = {text, text + size};
     struct members members = {.repeated = 0};
 
-    (void)json_take(&json, mark);
+    (void)json_take(&json, OCTO_TEXT_MARK); /* .NET begins its output with it. */
     const bool is_object = members_find(json, &members);
     const struct json type = members.of[MEMBER_TYPE];
     const bool has_type =

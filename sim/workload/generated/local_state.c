@@ -1,8 +1,8 @@
 #include "sim/workload/generated/local_state.h"
+#include "common/text/text.h"
 #include "sim/base/arrays.h"
 #include "sim/base/texts.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 
 #define BLANKS        " \t\r"
@@ -227,50 +227,26 @@ void local_state_free(struct local_state *state)
 
 /* ---- Words ----------------------------------------------------------------------------------- */
 
-/* A text that ends with "..." once it is full. */
-struct words {
-    char *text;
-    size_t size, capacity;
-};
-
-__attribute__((format(printf, 2, 3))) static void say(struct words *words, const char *format, ...)
-{
-    va_list list;
-
-    if (words->size >= words->capacity)
-        return;
-    va_start(list, format);
-    words->size +=
-        (size_t)vsnprintf(words->text + words->size, words->capacity - words->size, format, list);
-    va_end(list);
-    if (words->size < words->capacity)
-        return;
-    size_t cut = words->capacity - sizeof "...";
-    while (cut > 0 && (words->text[cut] & 0xc0) == 0x80)
-        cut--;
-    memcpy(words->text + cut, "...", sizeof "...");
-}
-
-static void value_say(struct words *words, const struct local_state *state)
+static void value_say(struct octo_text *words, const struct local_state *state)
 {
     const bool is_object = state->type == STATE_OBJECT;
 
     if (!is_object && state->count == 0) {
-        say(words, "%s", state->text != NULL ? state->text : "null");
+        octo_text_say(words, "%s", state->text != NULL ? state->text : "null");
         return;
     }
-    say(words, is_object ? "{" : "[");
-    for (size_t i = 0; i < state->count && words->size < words->capacity; i++) {
-        say(words, "%s%s%s", i > 0 ? "," : "", is_object ? state->items[i].name : "",
-            is_object ? ":" : "");
+    octo_text_say(words, is_object ? "{" : "[");
+    for (size_t i = 0; i < state->count && words->used + 1 < words->size; i++) {
+        octo_text_say(words, "%s%s%s", i > 0 ? "," : "", is_object ? state->items[i].name : "",
+                      is_object ? ":" : "");
         value_say(words, &state->items[i]);
     }
-    say(words, is_object ? "}" : "]");
+    octo_text_say(words, is_object ? "}" : "]");
 }
 
 const char *local_state_text(const struct local_state *state, char text[LOCAL_TEXT_BYTES])
 {
-    value_say(&(struct words){text, 0, LOCAL_TEXT_BYTES}, state);
+    value_say(&(struct octo_text){text, LOCAL_TEXT_BYTES, 0}, state);
     return text;
 }
 
@@ -278,19 +254,19 @@ const char *local_state_text(const struct local_state *state, char text[LOCAL_TE
 static char *item_text(const struct local_state *state, bool named)
 {
     for (size_t capacity = ITEM_BYTES;; capacity *= 4) {
-        struct words item = {malloc(capacity), 0, capacity};
-        octo_assert(item.text != NULL);
+        struct octo_text item = {malloc(capacity), capacity, 0};
+        octo_assert(item.bytes != NULL);
         if (named && state->name != NULL)
-            say(&item, "%s:", state->name);
+            octo_text_say(&item, "%s:", state->name);
         value_say(&item, state);
-        if (item.size < capacity)
-            return item.text;
-        free(item.text);
+        if (item.used + 1 < item.size)
+            return item.bytes;
+        free(item.bytes);
     }
 }
 
 /* A long item is quoted from just before its first difference from `other`, which may be NULL. */
-static void item_say(struct words *words, const struct local_state *state,
+static void item_say(struct octo_text *words, const struct local_state *state,
                      const struct local_state *other, bool named)
 {
     char *const whole = item_text(state, named), *const others =
@@ -305,8 +281,9 @@ static void item_say(struct words *words, const struct local_state *state,
     size_t from = is_long && same > 2 * CONTEXT_BYTES ? same - CONTEXT_BYTES : 0;
     while ((whole[from] & 0xc0) == 0x80)
         from++;
-    say(&(struct words){text, 0, sizeof text}, "%s%s", from > 0 ? "..." : "", whole + from);
-    say(words, "%s", text);
+    octo_text_say(&(struct octo_text){text, sizeof text, 0}, "%s%s", from > 0 ? "..." : "",
+                  whole + from);
+    octo_text_say(words, "%s", text);
     free(whole);
     free(others);
 }
@@ -328,15 +305,15 @@ static size_t surplus_find(const struct local_state *one, const struct local_sta
     return count;
 }
 
-static void surplus_say(struct words *words, const struct local_state *first[ITEMS_SHOWN],
+static void surplus_say(struct octo_text *words, const struct local_state *first[ITEMS_SHOWN],
                         size_t count, const struct local_state *others[ITEMS_SHOWN])
 {
     for (size_t i = 0; i < count && i < ITEMS_SHOWN; i++) {
-        say(words, "%s", i == 0 ? " " : i + 1 < count ? ", " : " and ");
+        octo_text_say(words, "%s", i == 0 ? " " : i + 1 < count ? ", " : " and ");
         item_say(words, first[i], others[i], true);
     }
     if (count > ITEMS_SHOWN)
-        say(words, " and %zu more", count - ITEMS_SHOWN);
+        octo_text_say(words, " and %zu more", count - ITEMS_SHOWN);
 }
 
 static const char *have(struct local_group group)
@@ -372,31 +349,32 @@ static bool member_enter(struct local_group *odd, struct local_group *usual)
 const char *local_difference(struct local_group odd, struct local_group usual,
                              char text[LOCAL_TEXT_BYTES])
 {
-    struct words words = {text, 0, LOCAL_TEXT_BYTES};
+    struct octo_text words = {text, LOCAL_TEXT_BYTES, 0};
     const struct local_state *missing[ITEMS_SHOWN] = {NULL}, *extra[ITEMS_SHOWN] = {NULL};
 
     octo_assert(!local_states_equal(odd.state, usual.state));
     while (member_enter(&odd, &usual))
-        say(&words, "%s%s", words.size == 0 ? "under " : ".", odd.state->name);
-    say(&words, "%s%s ", words.size > 0 ? ", " : "", odd.names);
+        octo_text_say(&words, "%s%s", words.used == 0 ? "under " : ".", odd.state->name);
+    octo_text_say(&words, "%s%s ", words.used > 0 ? ", " : "", odd.names);
     if (odd.state->type != usual.state->type || odd.state->type == STATE_SCALAR) {
-        say(&words, "%s ", have(odd));
+        octo_text_say(&words, "%s ", have(odd));
         item_say(&words, odd.state, usual.state, false);
-        say(&words, ", but %s %s ", usual.names, have(usual));
+        octo_text_say(&words, ", but %s %s ", usual.names, have(usual));
         item_say(&words, usual.state, odd.state, false);
         return text;
     }
     const size_t missing_count = surplus_find(usual.state, odd.state, missing);
     const size_t extra_count = surplus_find(odd.state, usual.state, extra);
     if (missing_count > 0) {
-        say(&words, "%s", lack(odd));
+        octo_text_say(&words, "%s", lack(odd));
         surplus_say(&words, missing, missing_count, extra);
-        say(&words, ", which %s %s%s", usual.names, have(usual), extra_count > 0 ? ", and " : "");
+        octo_text_say(&words, ", which %s %s%s", usual.names, have(usual),
+                      extra_count > 0 ? ", and " : "");
     }
     if (extra_count > 0) {
-        say(&words, "%s", have(odd));
+        octo_text_say(&words, "%s", have(odd));
         surplus_say(&words, extra, extra_count, missing);
-        say(&words, ", which %s %s", usual.names, lack(usual));
+        octo_text_say(&words, ", which %s %s", usual.names, lack(usual));
     }
     return text;
 }

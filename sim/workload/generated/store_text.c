@@ -1,7 +1,7 @@
 #include "sim/workload/generated/store_text.h"
+#include "common/text/text.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -128,39 +128,21 @@ int64_t store_value_number(const char *text, size_t size, size_t *damage)
 
 /* ---- For people ------------------------------------------------------------------------------ */
 
-struct words {
-    char *text;
-    size_t size, capacity;
-};
-
-__attribute__((format(printf, 2, 3))) static void words_add(struct words *words, const char *format,
-                                                            ...)
-{
-    const size_t left = words->capacity - words->size;
-    va_list list;
-
-    va_start(list, format);
-    const size_t size = (size_t)vsnprintf(words->text + words->size, left, format, list);
-    va_end(list);
-    words->size += octo_min_u64(size, left - 1);
-    if (size >= left)
-        memcpy(words->text + words->capacity - sizeof "...", "...", sizeof "...");
-}
-
 /* Adds a number or a quoted text, and returns what follows it. */
-static const char *element_add(struct words *words, const char *at, const char *end, bool is_key)
+static const char *element_add(struct octo_text *words, const char *at, const char *end,
+                               bool is_key)
 {
     const char *const first = at;
     const int64_t number = number_take(&at, end);
 
     if (number >= 0 && is_key) {
-        words_add(words, "%s%" PRId64, key_letters(number) > 1 ? "kk...k" : "k", number);
+        octo_text_say(words, "%s%" PRId64, key_letters(number) > 1 ? "kk...k" : "k", number);
     } else if (number >= 0) {
-        words_add(words, "\"v%" PRId64 "-...\"", number);
+        octo_text_say(words, "\"v%" PRId64 "-...\"", number);
     } else {
         const char *const quote = memchr(first + 1, '"', (size_t)(end - first - 1));
         at = quote != NULL ? quote + 1 : end;
-        words_add(words, "%.*s", (int)(at - first), first);
+        octo_text_say(words, "%.*s", (int)(at - first), first);
     }
     return at;
 }
@@ -171,21 +153,21 @@ static bool begins_with(const char *at, const char *end, const char *start)
 }
 
 /* `at` is the key of a pair in `event`. This returns what follows the pair. */
-static const char *pair_add(struct words *words, const char *at, const char *end, const char *event,
-                            bool succeeds)
+static const char *pair_add(struct octo_text *words, const char *at, const char *end,
+                            const char *event, bool succeeds)
 {
     const bool gets = begins_with(event, end, "get ");
     const char *value = at;
 
     (void)number_take(&value, end);
     const bool is_nil = begins_with(value, end, " nil");
-    words_add(words, "%s", is_nil && begins_with(event, end, "batch ") ? "delete " : "");
+    octo_text_say(words, "%s", is_nil && begins_with(event, end, "batch ") ? "delete " : "");
     at = element_add(words, at, end, true);
     if (is_nil) {
-        words_add(words, "%s", gets && succeeds ? ": absent" : "");
+        octo_text_say(words, "%s", gets && succeeds ? ": absent" : "");
         at += strlen(" nil");
     } else if (end - at > 1) {
-        words_add(words, "%s", gets ? ": " : " = ");
+        octo_text_say(words, "%s", gets ? ": " : " = ");
         at = element_add(words, at + 1, end, false);
     }
     return at + (at < end);
@@ -195,33 +177,32 @@ void store_op_words(const char *event, size_t size, bool succeeds, char *out, si
 {
     const char *const end = event + size, *const blank = memchr(event, ' ', size);
     const char *at = blank != NULL ? blank + 1 : end;
-    struct words words = {.size = 0, .capacity = out_size};
+    struct octo_text words = {out, out_size, 0};
 
-    words.text = out;
-    words_add(&words, "%.*s", (int)((blank != NULL ? blank : end) - event), event);
+    octo_text_say(&words, "%.*s", (int)((blank != NULL ? blank : end) - event), event);
     if (begins_with(at, end, "nil")) {
         at += strlen("nil");
     } else if (begins_with(at, end, "[]")) {
-        words_add(&words, " (empty)");
+        octo_text_say(&words, " (empty)");
         at += strlen("[]");
     } else if (begins_with(at, end, "[[")) {
         for (const char *gap = " "; end - at > 2 && at[0] != ']' && at[1] == '['; gap = ", ") {
-            words_add(&words, "%s", gap);
+            octo_text_say(&words, "%s", gap);
             at = pair_add(&words, at + 2, end, event, succeeds);
         }
         at += at < end;
     } else if (end - at > 1 && at[0] == '[') {
-        words_add(&words, " ");
+        octo_text_say(&words, " ");
         at = pair_add(&words, at + 1, end, event, succeeds);
     }
     if (end - at > 1)
-        words_add(&words, " (%.*s)", (int)(end - at - 1), at + 1);
+        octo_text_say(&words, " (%.*s)", (int)(end - at - 1), at + 1);
 }
 
 void store_role_words(char *text, size_t capacity)
 {
     char *const copy = strdup(text);
-    struct words words = {text, 0, capacity};
+    struct octo_text words = {text, capacity, 0};
     bool quoted = false;
 
     octo_assert(copy != NULL);
@@ -231,7 +212,7 @@ void store_role_words(char *text, size_t capacity)
                                        begins_with(at, end, "returns "));
         const size_t size = names ? strcspn(at, " ") + 1 : 1;
         quoted ^= *at == '"';
-        words_add(&words, "%.*s", (int)size, at);
+        octo_text_say(&words, "%.*s", (int)size, at);
         at += size;
         if (names && *at >= '0' && *at <= '9')
             at = element_add(&words, at, end, is_key);

@@ -1,6 +1,7 @@
 /* This gives a container its root and its mounts at each start; see container.h. */
 #include "sim/programs/linux/containers/container.h"
 
+#include "common/text/text.h"
 #include "sim/programs/tracer/storage.h"
 #include "sim/scenario/programs.h"
 
@@ -14,11 +15,12 @@ bool container_fails(const struct computer *computer, const char *format, ...)
 {
     struct octo_world *const world = computer->model->world;
     char why[OCTO_WHY_BYTES];
+    struct octo_text text = {why, sizeof why, 0};
     va_list list;
-    const int used = snprintf(why, sizeof why, "%s cannot start: ", computer->name);
 
+    octo_text_add(&text, "%s cannot start: ", computer->name);
     va_start(list, format);
-    (void)vsnprintf(why + used, sizeof why - (size_t)used, format, list);
+    octo_text_add_list(&text, format, list);
     va_end(list);
     world->engine->checks->undecided(world, why);
     return false;

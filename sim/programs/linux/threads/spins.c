@@ -13,6 +13,7 @@
  * Other futile calls are not counted, because a long computation may make them too.
  *
  * A loop without such evidence runs up to the limit on the calls of a run, or that of rounds.c. */
+#include "common/text/text.h"
 #include "sim/programs/linux/files/files.h"
 #include "sim/programs/linux/threads/threads.h"
 #include "sim/programs/tracer/spin.h"
@@ -334,12 +335,12 @@ void calls_give_up(const struct thread *thread, const char *format, ...)
 {
     struct linux_model *const model = model_of(thread);
     char why[OCTO_WHY_BYTES];
+    struct octo_text text = {why, sizeof why, 0};
     va_list list;
-    const int used =
-        snprintf(why, sizeof why, "%s on %s ", thread->process->name, thread->computer->name);
 
+    octo_text_add(&text, "%s on %s ", thread->process->name, thread->computer->name);
     va_start(list, format);
-    (void)vsnprintf(why + used, sizeof why - (size_t)used, format, list);
+    octo_text_add_list(&text, format, list);
     va_end(list);
     model->settings.observer->gives_up(model->world, thread->computer->number, why);
     model->burst.events = 0; /* It has not ended by itself. */
