@@ -254,6 +254,10 @@ own_machine = executable('octo-own-machine', 'cli/own_machine.c', dependencies: 
 test('jobs', python, args: [runner, files('cli/test_jobs.py'), octo_sim, own_machine], suite: ['cli', 'linked'], kwargs: usual)
 test('own-machine', python, args: [runner, files('cli/test_own_machine.py'), own_machine,
   shim_sources.length() > 0 ? lease_example : 'none', octo_sim], suite: ['cli', 'slow', 'linked'], priority: 1, kwargs: usual)
+reading_machine = executable('octo-host-machine', 'cli/host_machine.c', dependencies: sim, kwargs: plain,
+  c_args: strict + ['-D_GNU_SOURCE'])
+test('host-reads', python, args: [runner, files('cli/test_host_reads.py'), reading_machine],
+  suite: ['cli', 'linked', 'unsanitized', 'sanitized'], kwargs: usual)
 
 if shim_sources.length() > 0
   heap_machine = executable('octo-heap-machine', 'cli/heap_machine.c', dependencies: [shim, sim], kwargs: plain,

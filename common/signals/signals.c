@@ -1,11 +1,12 @@
 #include "common/signals/signals.h"
 
 #include <signal.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 void command_signal_end(int number)
 {
-    if (getpid() == 1)
+    if (syscall(SYS_getpid) == 1) /* The simulator replaces getpid in a state machine. */
         _exit(128 + number);
     (void)signal(number, SIG_DFL);
     (void)raise(number);

@@ -7,6 +7,7 @@
 #include "sim/octo/replicas.h"
 #include "sim/workload/kinds.h"
 #include "sim/workload/malformed.h"
+#include "sim/world/trace.h"
 #include "sim/world/trap.h"
 
 #include <inttypes.h>
@@ -82,22 +83,25 @@ static void text_judge(void)
 bool guard_blames(const char *assertion, char why[VERDICT_REPORT_BYTES])
 {
     const char *const about = place.about != NULL ? place.about : "";
+    const char *const call = place.call;
     char who[16] = "an oracle";
 
     ended = true;
+    place.call = NULL;
+    octo_wrap_suspended = false; /* The assertion may have left `text`. */
     trap_call_end();
     if (failure[0] != '\0') {
         (void)snprintf(why, VERDICT_REPORT_BYTES, "%s%.*s", about, (int)VERDICT_REPORT_BYTES - 8,
                        failure);
         return true;
     }
-    if (place.call == NULL)
+    if (call == NULL)
         return false;
     if (place.node != 0)
         (void)snprintf(who, sizeof who, SAY_NODE, place.node);
     (void)snprintf(why, VERDICT_REPORT_BYTES,
                    "%san assertion of the machine breaks in %s, for %s: %.240s; the command: %s",
-                   about, place.call, who, assertion, command_text().text);
+                   about, call, who, assertion, command_text().text);
     return true;
 }
 
@@ -110,17 +114,25 @@ static inline void call_begin(const char *name)
         fail_trapped(trap_get()->call.why);
 }
 
-void guard_calls(const char *name)
+void guard_calls_for(const struct octo_machine_context *context, const char *name)
 {
+    host_reader = context;
     place.call = name;
     call_begin(name);
 }
 
-static inline struct guard *enter(const char *call, const uint8_t *command, uint32_t size)
+void guard_calls(const char *name)
+{
+    guard_calls_for(NULL, name);
+}
+
+static inline struct guard *enter(const struct octo_machine_context *context, const char *call,
+                                  const uint8_t *command, uint32_t size)
 {
     octo_assert(place.world != NULL);
     place.command = command;
     place.size = size;
+    host_reader = context;
     place.call = call;
     call_begin(call);
     return place.world->guard;
@@ -158,7 +170,7 @@ void guard_result_judge(const char *call, const struct octo_buffer *result)
 
 uint64_t guarded_digest(const struct octo_machine_context *context)
 {
-    const struct guard *guard = enter("digest", NULL, 0);
+    const struct guard *guard = enter(context, "digest", NULL, 0);
     const uint64_t digest = guard->machine->digest(context);
 
     leave();
@@ -179,7 +191,7 @@ static enum octo_err guarded_init(struct octo_machine_context *context)
 {
     context->machine = place.world->guard->machine;
     states_begin(place.world, place.world->guard->machine, context);
-    struct guard *guard = enter("init", NULL, 0);
+    struct guard *guard = enter(context, "init", NULL, 0);
     const enum octo_err err = guard->machine->init(context);
 
     if (err == OCTO_ERR_FULL)
@@ -340,7 +352,7 @@ static void guarded_apply(struct octo_machine_context *context, const uint8_t *c
     struct guard *guard = world->guard;
     const uint64_t before = place.node != 0 ? guard_node_digest(guard, context) : 0;
 
-    (void)enter("apply", command, size);
+    (void)enter(context, "apply", command, size);
     place.about = ABOUT_APPLY;
     if (place.node != 0) {
         own_before(&guard->own, context);
@@ -358,7 +370,7 @@ static void guarded_apply(struct octo_machine_context *context, const uint8_t *c
     if (place.node != 0) {
         guard->known[place.node] = false;
         const uint64_t after = guard_node_digest(guard, context);
-        (void)enter("apply", command, size);
+        (void)enter(context, "apply", command, size);
         place.about = ABOUT_APPLY;
         if (after != before)
             malformed_took_effect(place.world, command, size);
@@ -384,7 +396,7 @@ static void guarded_apply(struct octo_machine_context *context, const uint8_t *c
 static void guarded_query(const struct octo_machine_context *context, const uint8_t *command,
                           uint32_t size, struct octo_buffer *result)
 {
-    const struct guard *guard = enter("query", command, size);
+    const struct guard *guard = enter(context, "query", command, size);
 
     place.about = ABOUT_QUERY;
     guard->machine->query(context, command, size, result);
@@ -400,7 +412,7 @@ void guard_answered(struct octo_world *world, octo_node_id id, const struct octo
 
     if (world->guard == NULL)
         return;
-    (void)enter("query", command->bytes, command->size);
+    (void)enter(NULL, "query", command->bytes, command->size);
     place.about = ABOUT_ANSWER;
     world->guard->diverged = !models_read(
         &world->guard->own.models, state,
@@ -417,7 +429,7 @@ void guard_answered(struct octo_world *world, octo_node_id id, const struct octo
 static void guarded_sample(const struct octo_workload *workload, uint64_t random, uint64_t choice,
                            struct octo_buffer *command)
 {
-    const struct guard *guard = enter("sample", NULL, 0);
+    const struct guard *guard = enter(NULL, "sample", NULL, 0);
 
     guard->machine->sample(workload, random, choice, command);
     guard_result_judge("sample", command);
@@ -426,7 +438,7 @@ static void guarded_sample(const struct octo_workload *workload, uint64_t random
 
 static bool guarded_reads(const uint8_t *command, uint32_t size)
 {
-    const struct guard *guard = enter("reads", command, size);
+    const struct guard *guard = enter(NULL, "reads", command, size);
     const bool reads = guard->machine->reads(command, size);
 
     leave();
@@ -443,7 +455,7 @@ bool guard_create(struct octo_world *world)
     if (world->program_machine == &octo_machine_kv && octo_machine_tests() == NULL)
         return true;
     struct guard *guard = octo_arena_alloc(&world->arena, sizeof *guard);
-    if (guard == NULL)
+    if (guard == NULL || !host_calls_replace())
         return false;
     memset(guard, 0, sizeof *guard);
     guard->machine = machine;
@@ -496,7 +508,7 @@ const struct octo_machine_tests *guard_tests(const struct octo_world *world)
 void guard_ask(struct octo_world *world, const struct octo_client *client, uint64_t random,
                struct octo_buffer *command)
 {
-    (void)enter("ask", NULL, 0);
+    (void)enter(NULL, "ask", NULL, 0);
     guard_tests(world)->ask(client, random, command);
     guard_result_judge("ask", command);
     leave();
@@ -529,6 +541,7 @@ void guard_verdict(const struct octo_world *world, struct octo_verdict *verdict)
     due_explain(&world->guard->due, world->guard->diverged, verdict);
     previous_explain(world, verdict);
     restore_explain(world->guard, verdict);
+    host_reads_explain(&world->guard->host, verdict);
     if (world->over)
         growth_judge(&world->guard->growth, world->events, verdict);
 }

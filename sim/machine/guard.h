@@ -18,8 +18,10 @@ bool guard_create(struct octo_world *world) OCTO_MUST_USE;
 void guard_code(const struct octo_machine *machine);
 
 /* guard_calls: what is called now, for the command that the machine is at: a part of its tests.
- * guard_returns: no call is running any more. */
+ * guard_calls_for: likewise, for a state of the machine. guard_returns: no call is running any
+ * more. */
 void guard_calls(const char *name);
+void guard_calls_for(const struct octo_machine_context *context, const char *name);
 void guard_returns(void);
 
 /* These return parts of the guard, which the world must have. */

@@ -40,7 +40,7 @@ bool guarded_snapshot(const struct octo_machine_context *context, uint64_t *curs
                                   .digest = guarded_digest(context),
                                   .due = context->due,
                                   .memory = memory_of(context)};
-    guard_calls("snapshot");
+    guard_calls_for(context, "snapshot");
     const bool done = guard->machine->snapshot(context, cursor, out);
     failure_judge("snapshot", context);
     guard_result_judge("snapshot", out);
@@ -76,7 +76,7 @@ static void call_unnoticed(struct guard *guard, const char *name,
     const uint32_t in_use = context->allocator->in_use;
     const bool failed = context->failure != OCTO_ERR_OK; /* thaw may follow an injected failure. */
 
-    guard_calls(name);
+    guard_calls_for(context, name);
     states_call(&guard->states, context);
     call(context);
     states_returned(&guard->states, context);
@@ -122,7 +122,7 @@ void guarded_compact(struct octo_machine_context *context)
     const uint64_t digest = guarded_digest(context);
     const octo_time_ns due = context->due;
 
-    guard_calls("compact");
+    guard_calls_for(context, "compact");
     states_call(&guard->states, context);
     guard->machine->compact(context);
     states_returned(&guard->states, context);
@@ -161,7 +161,7 @@ enum octo_err guarded_restore(struct octo_machine_context *context, const uint8_
     struct guard *guard = guard_place()->world->guard;
     struct stream *stream = &guard->in[guard_place()->node];
 
-    guard_calls("restore");
+    guard_calls_for(context, "restore");
     states_call(&guard->states, context);
     const enum octo_err err = guard->machine->restore(context, bytes, size, last);
     states_returned(&guard->states, context);

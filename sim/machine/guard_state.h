@@ -1,4 +1,4 @@
-/* What the files of the guard share. Private to guard.c and guard_snapshots.c. */
+/* What the files of the guard share. Private to sim/machine/. */
 #ifndef OCTO_SIM_MACHINE_GUARD_STATE_H
 #define OCTO_SIM_MACHINE_GUARD_STATE_H
 
@@ -51,6 +51,7 @@ struct guard {
     struct own own;
     struct due_notes due;
     struct growth growth;
+    struct host_reads host;
     struct states states;
     bool inheriting; /* An oracle replays the entries of a backup, which the models follow. */
     bool diverged;   /* the failure is a wrong state or result */

@@ -51,7 +51,7 @@ static void state_destroy(struct states *states, struct machine_state *state,
     if (machine->destroy == NULL || state->busy || states->destroying)
         return;
     states->destroying = true;
-    guard_calls("destroy");
+    guard_calls_for(context, "destroy");
     if (context->frozen != NULL && machine->thaw != NULL) /* Its node was killed. */
         machine->thaw(context);
     context->frozen = NULL;
@@ -104,8 +104,9 @@ void states_begin(struct octo_world *world, const struct octo_machine *machine,
     struct machine_state *const state = slot_take(states);
     if (state->sparse != NULL)
         context->allocator = octo_allocator_init_sparse(state->sparse, home->size);
-    *state =
-        (struct machine_state){machine, *context, home, state->sparse, machine->destroy != NULL};
+    *state = (struct machine_state){
+        machine, *context, home, state->sparse, machine->destroy != NULL, {}};
+    state->host.number = ++states->begun;
     states->destroys |= machine->destroy != NULL;
 }
 
@@ -115,6 +116,20 @@ void states_note(struct states *states, const struct octo_machine_context *conte
 
     state->context = *context;
     state->busy = busy;
+}
+
+/* Free slots count too, and an earlier state may have had the same allocator. */
+struct host_view *states_host(struct states *states, const struct octo_machine_context *context)
+{
+    struct host_view *latest = NULL;
+
+    for (uint32_t i = 0; i < states->count; i++) {
+        struct machine_state *const state = &states->slots[i];
+        if (state->context.allocator == context->allocator &&
+            (latest == NULL || state->host.number > latest->number))
+            latest = &state->host;
+    }
+    return latest;
 }
 
 void states_destroy(struct octo_machine_context *context)

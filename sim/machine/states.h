@@ -10,6 +10,7 @@
 #ifndef OCTO_SIM_MACHINE_STATES_H
 #define OCTO_SIM_MACHINE_STATES_H
 
+#include "sim/machine/host_reads.h"
 #include "sim/world/world.h"
 
 /* Beside those of the nodes: two of the oracles, and one of a backup command. */
@@ -21,11 +22,13 @@ struct machine_state {
     const void *home;                    /* the region that the owner has provided */
     void *sparse;                        /* NULL: the state stays at home */
     bool busy; /* in a call; if that never returns, the state may be inconsistent */
+    struct host_view host;
 };
 
 struct states {
     struct machine_state slots[OCTO_SIM_NODES_MAX + STATES_EXTRA];
     uint32_t count, next;
+    uint64_t begun;  /* states so far */
     bool destroying; /* A call of `destroy` has not returned, or the world has ended. */
     bool destroys;   /* One of the machines has a `destroy`, so the copies must be up to date. */
 };
@@ -53,6 +56,10 @@ static inline void states_returned(struct states *states,
     if (states->destroys)
         states_note(states, context, false);
 }
+
+/* states_host returns the host that a state sees, also in its `destroy`; NULL for another context.
+ */
+struct host_view *states_host(struct states *states, const struct octo_machine_context *context);
 
 /* states_destroy is the `destroy` of the guarded machine. */
 void states_destroy(struct octo_machine_context *context);

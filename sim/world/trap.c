@@ -1,5 +1,7 @@
 #include "sim/world/trap.h"
 
+#include "sim/world/trace.h"
+
 _Thread_local struct trap_state trap_state;
 
 void trap_set(const struct traps *traps)
@@ -55,9 +57,12 @@ struct text_call {
 static void text_body(void *context)
 {
     const struct text_call *const call = context;
+    const bool suspended = octo_wrap_suspended;
 
+    octo_wrap_suspended = true; /* A traced run must read the same simulated host. */
     call->tests->text(call->command->bytes, call->command->size, call->result->bytes,
                       call->result->size, call->out);
+    octo_wrap_suspended = suspended;
 }
 
 bool trap_text(struct octo_world *world, const struct octo_machine_tests *tests,

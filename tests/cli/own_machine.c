@@ -11,6 +11,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -50,10 +51,19 @@ static int recurse(const volatile int *outer)
     return zero != 0 ? 0 : recurse(frame) + frame[1];
 }
 
+/* In a callback, clock() is simulated. */
+static uint64_t real_cpu_ns(void)
+{
+    struct timespec now;
+
+    (void)syscall(SYS_clock_gettime, CLOCK_PROCESS_CPUTIME_ID, &now);
+    return (uint64_t)now.tv_sec * OCTO_SECOND + (uint64_t)now.tv_nsec;
+}
+
 static void spin(uint64_t cpu_ns)
 {
-    const clock_t begin = clock();
-    while ((uint64_t)(clock() - begin) < cpu_ns / (OCTO_SECOND / CLOCKS_PER_SEC)) {
+    const uint64_t begin = real_cpu_ns();
+    while (real_cpu_ns() - begin < cpu_ns) {
         for (volatile int i = 0; i < 100000; i++) {
         }
     }
@@ -200,11 +210,8 @@ static void own_apply(struct octo_machine_context *context, const uint8_t *comma
     if (size != 2 || command[0] >= SUMS)
         return;
     spring(context, command);
-    if (fault("clock")) {
-        struct timespec now;
-        (void)clock_gettime(CLOCK_MONOTONIC, &now);
-        more = (uint32_t)now.tv_nsec;
-    }
+    if (fault("clock"))
+        more = (uint32_t)real_cpu_ns();
     if (fault("indexes")) /* allowed */
         more = (uint32_t)context->index;
     if (fault("fails") && command[1] == 7)

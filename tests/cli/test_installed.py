@@ -5,7 +5,7 @@ usage: test_installed.py BUILD PREFIX MESON LEASE_C COMPILER...
 
 The compiler's words are those for the programs; they bring the sanitizers' flags when Octo was built with them.
 """
-# Reads: examples/ scenarios/ tools/sdk/ sim/foreign/ meson.build docs/meson.build sim/farm/meson.build
+# Reads: tests/cli/host_machine.c examples/ scenarios/ tools/sdk/ sim/foreign/ meson.build docs/meson.build sim/farm/meson.build
 import ctypes
 import pathlib
 import re
@@ -233,6 +233,35 @@ class Installed(unittest.TestCase):
             self.assertNotEqual(done.returncode, 0, fault)
             self.assertRegex(done.stderr, r"Invalid write of size \d\n.* at .*: (push|pop|scratch_use) ", fault)
 
+    def reads_are_seen(self, program, sources):
+        for source, call in sources.items():
+            done = self.run_shared(program, "--seeds", "1..5", "--ops", "100", HOST_READS=source, HOST_USE="result")
+            self.assertEqual((done.returncode, done.stderr), (1, ""), source)
+            self.assertIn(f"({call} in apply)", done.stdout)
+
+    def test_reads_of_the_host_are_seen_however_it_is_linked(self):
+        text = "#define _GNU_SOURCE\n" + (ROOT / "tests/cli/host_machine.c").read_text()
+        sources = {"year": "time", "pointer": "time", "rand": "rand", "read": "/dev/urandom", "getpid": "getpid"}
+        for package, flags in (("octo-sim", "-O2 -D_FORTIFY_SOURCE=3 -fno-plt -Wl,-z,now"),
+                               ("octo-sim", "-fsanitize=address"), ("octo-wrap", "-fno-pie -no-pie"),
+                               ("octo-sim-shared", "-fno-pie -no-pie")):
+            with self.subTest(package=package, flags=flags):
+                compiler = ("cc", "-std=gnu2x", *SANITIZERS, *flags.split())
+                self.reads_are_seen(self.build(text, package, compiler=compiler), sources)
+
+    def test_reads_of_the_host_are_seen_in_cpp(self):
+        if not shutil.which("c++"):
+            self.skipTest("c++ is not installed")
+        program = self.build((ROOT / "tests/cli/host_machine.c").read_text(), "octo-sim", compiler=("c++", *SANITIZERS),
+                             suffix=".cpp")
+        self.reads_are_seen(program, {"system_clock": "clock_gettime", "steady_clock": "clock_gettime",
+                                      "random_device": "std::random_device", "ifstream": "/dev/urandom"})
+
+    @unittest.skipIf(SANITIZERS, "sanitizers need dynamic linking")
+    def test_static_program_says_that_reads_of_the_host_are_not_seen(self):
+        program = self.build((ROOT / "examples/counter.c").read_text(), "--static", "octo-sim", libraries=["-static"])
+        self.assertIn("linked with -static", execute(program, "--seed", "1", "--ops", "50", status=0).stderr)
+
     # ---- Shared libraries
 
     def test_shared_libraries_export_the_public_names(self):
@@ -271,8 +300,14 @@ class Installed(unittest.TestCase):
         self.assertEqual(done.returncode, 1, done.stderr)
         self.assertIn("does not come back from its own snapshot", done.stdout)
 
-        # Its structs are those of the header.
         text = example.read_text()
+        dated = self.home / "dated.py"
+        dated.write_text(text.replace("stock[item] = count", "stock[item] = count + __import__('time').gmtime().tm_year"))
+        done = self.run_shared(sys.executable, dated, "--seeds", "1..3", "--nodes", "3", "--ops", "50")
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertRegex(done.stdout, "has read the host.*time in apply")
+
+        # Its structs are those of the header.
         structs = {"c": ctypes}
         exec(text[text.index("class Context"):text.index("CONTEXT, BUFFER")], structs)
         facts = [f"sizeof(struct octo_machine) == {ctypes.sizeof(structs['Machine'])}"]

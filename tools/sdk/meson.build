@@ -73,7 +73,8 @@ foreach name, parts : get_option('b_staticpic') ? sdk_shared : {}
   # There is no libNAME.so, because -lNAME would then stop choosing the archive. The host of a bare kernel defines
   # octo_assert_failed. With gcc, link-time optimization is left out: it would take as long again as for octo-sim.
   sdk_libraries += shared_library(name, link_whole: archives, dependencies: parts[1], name_suffix: 'so.' + soversion,
-    link_args: ['-Wl,--version-script=' + exports.full_path(), '-Wl,-Bsymbolic-functions'] + plain['link_args'],
+    link_args: ['-Wl,--version-script=' + exports.full_path(), '-Wl,-Bsymbolic-functions'] + plain['link_args'] +
+      (name == 'octo-sim' ? ['-Wl,-z,nodelete'] : []), # other objects call into it: sim/foreign/imports.h
     override_options: (cc.get_id() == 'gcc' ? ['b_lto=false'] : []) + (name == 'octo-kernel' ? ['b_lundef=false'] : []),
     link_depends: exports, install: true, install_tag: 'shared')
   install_symlink('lib@0@-shared.so'.format(name), pointing_to: 'lib@0@.so.@1@'.format(name, soversion),

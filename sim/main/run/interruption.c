@@ -5,6 +5,7 @@
 
 #include <signal.h>
 #include <stdatomic.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #define REPORT_BYTES (256u << 10)
@@ -25,15 +26,16 @@ static bool handled[NUMBERS];
 static void on_signal(int number)
 {
     const unsigned current = shared->current;
+    const bool watches = syscall(SYS_getpid) == watcher; /* getpid is simulated in a callback. */
 
-    for (size_t at = 0; getpid() == watcher && at < shared->sizes[current];) {
+    for (size_t at = 0; watches && at < shared->sizes[current];) {
         const ssize_t wrote =
             write(descriptor, shared->reports[current] + at, shared->sizes[current] - at);
         if (wrote <= 0)
             break;
         at += (size_t)wrote;
     }
-    if (getpid() == watcher) /* Another of the signals may be pending. */
+    if (watches) /* Another of the signals may be pending. */
         shared->sizes[current] = 0;
     command_signal_end(number);
 }

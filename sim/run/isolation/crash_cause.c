@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/syscall.h>
 #include <sys/time.h>
 #include <time.h>
 #include <ucontext.h>
@@ -200,7 +201,8 @@ static void on_tick(int number)
     struct timespec now;
 
     (void)number;
-    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+    /* In a callback, the C library's function gives a simulated time. */
+    (void)syscall(SYS_clock_gettime, CLOCK_THREAD_CPUTIME_ID, &now);
     errno = saved;
     const uint64_t now_ns = (uint64_t)now.tv_sec * OCTO_SECOND + (uint64_t)now.tv_nsec;
     if (!in_callback() || death->call.serial != timer.serial) {

@@ -1,5 +1,6 @@
 #include "sim/run/isolation/supervisor.h"
 
+#include "sim/machine/host_reads.h"
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -319,6 +320,8 @@ enum sim_exit sim_crash_supervise(const struct octo_machine *machine,
         octo_complain_as(name, "%s", error);
         return SIM_EXIT_USAGE;
     }
+    if (machine != &octo_machine_kv && user_engine() == NULL)
+        host_calls_warn();
     if (!isolation.wanted && isolation.limit_ns == 0)
         return body(context);
     struct work work = {.body = body, .context = context, .limit_ns = isolation.limit_ns};
