@@ -66,8 +66,8 @@ void oracle_break(struct octo_oracles *oracles, enum octo_property property, con
         verdict_extend(&oracles->verdict, property,
                        ABOUT_STATE
                        "the machine is not deterministic: the same commands, applied twice, end in "
-                       "different states or results" SAY_SIGNATURE_ENDS SAY_DETAIL(" ("),
-                       SAY_DETAIL(")"));
+                       "different states or results" SAY_SIGNATURE_ENDS SAY_NOTE(" ("),
+                       SAY_NOTE(")"));
 }
 
 void oracle_undecided(struct octo_oracles *oracles, const char *format, ...)

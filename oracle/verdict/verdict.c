@@ -9,7 +9,7 @@
 #define HASH_BYTES 5u /* '~' and letters */
 
 /* The digit after a tag is a set of these. */
-enum stream { SENTENCE, SIGNATURE, FORMER, STREAMS };
+enum stream { SENTENCE, SIGNATURE, STREAMS };
 
 /* The layout of struct octo_verdict is released. A violation needs no reason for being undecided,
  * so most of `undecided_why` then holds this. */
@@ -101,7 +101,7 @@ static void report_read(const char *report, struct texts *texts, struct verdict_
                 text_add(texts, stream, at, sets[depth] >> stream & 1);
         } else if (*++at == '\0') {
             return;
-        } else if (*at >= '0' && *at <= '7' && depth + 1 < DEPTH_MAX) {
+        } else if (*at >= '0' && *at <= '3' && depth + 1 < DEPTH_MAX) {
             sets[depth + 1] = sets[depth] & (uint32_t)(*at - '0');
             depth++;
         } else if (*at == ')') {
@@ -213,7 +213,6 @@ static void verdict_store(struct octo_verdict *verdict, enum octo_property prope
     verdict_text_clean(verdict->why);
     stored.seal = seal_of(verdict);
     signature_make(property, texts->of[SIGNATURE], stored.finding.signature);
-    signature_make(property, texts->of[FORMER], stored.finding.former);
     verdict_text_clean(stored.finding.signature);
     verdict->undecided_why[STORED_AT - 1] = '\0';
     memcpy(verdict->undecided_why + STORED_AT, &stored, sizeof stored);
@@ -253,7 +252,7 @@ void verdict_extend(struct octo_verdict *verdict, enum octo_property property, c
 {
     const struct verdict_finding old = verdict_finding(verdict);
     const size_t name = strlen(octo_property_text(verdict->property)) + 1;
-    const char *const middles[STREAMS] = {verdict->why, old.signature + name, old.former + name};
+    const char *const middles[STREAMS] = {verdict->why, old.signature + name};
     struct texts texts = {.sizes = {0}};
     struct verdict_subject subject = {.topics = 0};
 
@@ -273,7 +272,6 @@ void verdict_rename(struct octo_verdict *verdict, const char *signature, const c
     struct stored stored = {.finding = verdict_finding(verdict)};
 
     octo_assert(verdict->property != OCTO_PROPERTY_NONE);
-    memcpy(stored.finding.former, stored.finding.signature, VERDICT_SIGNATURE_BYTES);
     (void)snprintf(stored.finding.signature, VERDICT_SIGNATURE_BYTES, "%s", signature);
     (void)snprintf(verdict->why, sizeof verdict->why, "%s", why);
     escapes_blank(verdict->why);
@@ -336,7 +334,6 @@ struct verdict_finding verdict_finding(const struct octo_verdict *verdict)
     if (stored.seal == seal_of(verdict))
         return stored.finding;
     signature_make(verdict->property, verdict->why, plain.signature);
-    memcpy(plain.former, plain.signature, sizeof plain.former);
     return plain;
 }
 

@@ -5,7 +5,7 @@
  *                  node->id, index);
  *
  * The macros expand to tags, which survive formatting, so a report may be assembled from pieces.
- * verdict_set turns a report into the sentence, the subject and the signatures. It reads only the
+ * verdict_set turns a report into the sentence, the subject and the signature. It reads only the
  * tags, so rewording a check changes no story.
  */
 #ifndef OCTO_ORACLE_VERDICT_VERDICT_H
@@ -49,33 +49,27 @@
     "election", "disk", "state", "read", "snapshot", "stall", "restore", "apply", "query", \
         "answer", "trace", "plan"
 
-/* Plain text goes into the sentence and both signatures. A signature ends at the first ';', and has
+/* Plain text goes into the sentence and the signature. A signature ends at the first ';', and has
  * '#' for each word with a digit. These macros send a part of a format elsewhere:
  *
- *                  sentence   signature   former signature
- *     SAY_DATA     yes        '#'         yes                keys, values, commands and results
- *     SAY_DETAIL   yes                    yes                what varies between runs of one bug
- *     SAY_CAUSE    yes        yes                            what tells bugs of one check apart
- *     SAY_NOTE     yes
- *     SAY_SIGNATURE           yes                            a cause that the sentence quotes whole
- *     SAY_FORMER                          yes                the wording of earlier releases
+ *                  sentence   signature
+ *     SAY_DATA     yes        '#'         keys, values, commands and results
+ *     SAY_NOTE     yes                    explanations, and what varies between runs of one bug
+ *     SAY_SIGNATURE           yes         a cause that the sentence quotes whole
  */
-#define SAY_DATA(format)      "\0372#\037)" SAY_DETAIL(format)
-#define SAY_DETAIL(format)    "\0375" format "\037)"
-#define SAY_CAUSE(format)     "\0373" format "\037)"
+#define SAY_DATA(format)      SAY_SIGNATURE("#") SAY_NOTE(format)
 #define SAY_NOTE(format)      "\0371" format "\037)"
 #define SAY_SIGNATURE(format) "\0372" format "\037)"
-#define SAY_FORMER(format)    "\0374" format "\037)"
 
-/* This puts new words into the sentence, while both signatures keep the released ones.
+/* This puts new words into the sentence, while the signature keeps those that users have stored.
  * Neither part may contain a conversion. */
-#define SAY_REWORDED(words, released) SAY_NOTE(words) "\0376" released "\037)"
+#define SAY_REWORDED(words, released) SAY_NOTE(words) SAY_SIGNATURE(released)
 
 /* This is a name such as G2-item, whose first word keeps its digits in a signature. */
-#define SAY_NAME(format) "\0376\177\037)" format
+#define SAY_NAME(format) SAY_SIGNATURE("\177") format
 
-/* This prints nothing. It ends the signature, but not the former one. */
-#define SAY_SIGNATURE_ENDS "\0372;\037)"
+/* This prints nothing. It ends the signature. */
+#define SAY_SIGNATURE_ENDS SAY_SIGNATURE(";")
 
 /* ---- Findings -------------------------------------------------------------------------------- */
 
@@ -97,8 +91,6 @@ struct verdict_finding {
     struct verdict_subject subject;
     /* This names the property, the check and the cause. It is empty if nothing was violated. */
     char signature[VERDICT_SIGNATURE_BYTES];
-    /* Earlier releases gave this signature to the failure. Users have stored it. */
-    char former[VERDICT_SIGNATURE_BYTES];
 };
 
 /* verdict_set makes a violation of a report, in place of any earlier one. It leaves verdict->event
@@ -110,8 +102,7 @@ void verdict_set(struct octo_verdict *verdict, enum octo_property property, cons
 void verdict_extend(struct octo_verdict *verdict, enum octo_property property, const char *before,
                     const char *after);
 
-/* verdict_rename gives a violation another sentence, and a signature that is taken as it is. The
- * signature so far becomes the former one. */
+/* verdict_rename gives a violation another sentence, and a signature that is taken as it is. */
 void verdict_rename(struct octo_verdict *verdict, const char *signature, const char *why);
 
 /* verdict_describe appends " {description}" to the signature of a violation, unless `description`

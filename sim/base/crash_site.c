@@ -16,8 +16,7 @@
 
 #define NAME_BYTES   512u
 #define SHOWN_BYTES  56u /* of a name */
-#define FORMER_BYTES 32u
-#define NAMED_MAX    3u /* functions in one site */
+#define NAMED_MAX    3u  /* functions in one site */
 #define ANONYMOUS    "(anonymous namespace)::"
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_:"
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
@@ -135,13 +134,13 @@ char *sim_demangled(const char *name)
 
 /* Writes the name of a function, without C++ parameters. The name of a template begins with its
  * return type. */
-static void name_write(const char *symbol, enum sim_site_kind kind, char name[NAME_BYTES])
+static void name_write(const char *symbol, char name[NAME_BYTES])
 {
-    if (kind != SIM_SITE_FORMER && sim_rust_name(symbol, name, NAME_BYTES))
+    if (sim_rust_name(symbol, name, NAME_BYTES))
         return;
     char *const plain = symbol[0] == '_' ? sim_demangled(symbol) : NULL;
     const char *from = plain != NULL ? plain : symbol;
-    if (kind != SIM_SITE_FORMER && strncmp(from, "void ", strlen("void ")) == 0)
+    if (strncmp(from, "void ", strlen("void ")) == 0)
         from += strlen("void ");
     if (strncmp(from, ANONYMOUS, strlen(ANONYMOUS)) == 0)
         from += strlen(ANONYMOUS);
@@ -152,19 +151,18 @@ static void name_write(const char *symbol, enum sim_site_kind kind, char name[NA
 /* Appends the function and the offset. A long path is shortened to its end, which is the most
  * informative part. The suffix of a part that the compiler has split off, such as ".cold", is
  * kept. */
-static void location_add(const struct location *location, const char *name, enum sim_site_kind kind,
+static void location_add(const struct location *location, const char *name,
                          char site[SIM_SITE_BYTES])
 {
-    const bool former = kind == SIM_SITE_FORMER;
     const char *suffix = location->function + strcspn(location->function, ".");
     const size_t used = strlen(site), size = strlen(name);
 
-    if (!former && (strncmp(suffix, "..", 2) == 0 || strncmp(suffix, ".llvm.", 6) == 0))
+    if (strncmp(suffix, "..", 2) == 0 || strncmp(suffix, ".llvm.", 6) == 0)
         suffix = ""; /* These belong to Rust's mangling. */
-    if (!former && size > SHOWN_BYTES)
+    if (size > SHOWN_BYTES)
         name += size - SHOWN_BYTES;
     (void)snprintf(site + used, SIM_SITE_BYTES - 1 - used, "%s%.*s%.*s+0x%" PRIxPTR,
-                   used > 0 ? " from " : " at <", (int)(former ? FORMER_BYTES : SHOWN_BYTES), name,
+                   used > 0 ? " from " : " at <", (int)SHOWN_BYTES, name,
                    (int)strspn(suffix, NAME_LETTERS "."), suffix, location->offset);
 }
 
@@ -184,13 +182,13 @@ void sim_site(void *const *frames, size_t count, enum sim_site_kind kind, char s
         if (location.path == NULL || is_runtime_file(location.path))
             continue;
         function_find(&location);
-        name_write(location.function, kind, name);
-        const bool library = kind != SIM_SITE_FORMER && is_library_name(name);
+        name_write(location.function, name);
+        const bool library = is_library_name(name);
         panics |= library;
         if (library || is_runtime_function(location.function))
             continue;
         if (named++ == 0 || strncmp(location.function, "guarded_", strlen("guarded_")) != 0)
-            location_add(&location, name, kind, site);
+            location_add(&location, name, site);
         if (kind == SIM_SITE_HEAP ? !is_heap_wrapper(name) : named > 1 || !location.last || panics)
             break;
     }

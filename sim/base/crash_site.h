@@ -8,8 +8,7 @@
 
 enum sim_site_kind {
     SIM_SITE_CRASH,
-    SIM_SITE_HEAP,   /* Wrappers of free and realloc are named together with their callers. */
-    SIM_SITE_FORMER, /* as in earlier releases, which knew only the runtime of C */
+    SIM_SITE_HEAP, /* Wrappers of free and realloc are named together with their callers. */
 };
 
 /* sim_site finds the first of the code addresses that is outside the runtimes of C, C++, Rust and

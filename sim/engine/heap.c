@@ -63,7 +63,7 @@ static struct site call_site(void *caller)
     return from < count ? site_of(frames + from, count - from) : site_of(&caller, 1);
 }
 
-#define ALLOCATED          SAY_CAUSE("%s%s")
+#define ALLOCATED          "%s%s"
 #define ALLOCATED_AT(site) (site).text[0] != '\0' ? ", allocated" : "", (site).text
 
 static struct site allocation_site(const struct octo_world *world, const struct heap_block *block)
@@ -90,10 +90,10 @@ static void freed_write_report(struct octo_world *world, const struct heap_block
 static bool live_intact(struct octo_at *at, struct heap_block *block)
 {
     if (!heap_block_is(block, HEAP_LIVE)) {
-        world_break(at->world, OCTO_PROPERTY_HEAP,
-                    "a node has written outside a block" SAY_CAUSE(
-                        ", before its start") "; the block is one of " SAY_NODE,
-                    at->id);
+        world_break(
+            at->world, OCTO_PROPERTY_HEAP,
+            "a node has written outside a block, before its start; the block is one of " SAY_NODE,
+            at->id);
         return false;
     }
     if (!heap_block_is_overrun(block))
@@ -170,15 +170,15 @@ static struct heap_block *block_of(struct octo_at *at, const void *bytes, const 
         return block;
     if (block != NULL && heap_block_is(block, HEAP_FREED))
         octo_at_break(at, OCTO_PROPERTY_HEAP,
-                      SAY_NODE " %s a block that is already free" SAY_CAUSE(
-                          "%s") "; " SAY_NODE " freed its %u bytes in event " SAY_EVENT,
+                      SAY_NODE " %s a block that is already free%s; " SAY_NODE
+                               " freed its %u bytes in event " SAY_EVENT,
                       at->id, verb, call_site(caller).text, block->node, block->size,
                       (uint64_t)block->event);
     if (!blocks_intact(at))
         octo_at_abandon();
     octo_at_break(at, OCTO_PROPERTY_HEAP,
-                  SAY_NODE " %s something that is not a block of its heap" SAY_CAUSE("%s"), at->id,
-                  verb, call_site(caller).text);
+                  SAY_NODE " %s something that is not a block of its heap%s", at->id, verb,
+                  call_site(caller).text);
 }
 
 /* ---- Allocation ------------------------------------------------------------------------------ */

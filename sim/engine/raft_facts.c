@@ -201,8 +201,7 @@ static void leader_check(struct octo_at *at, const struct raft_node *node, uint6
         ancestor(node->end, needed->index) != needed)
         octo_at_break(at, OCTO_PROPERTY_LEADER_COMPLETENESS,
                       SAY_NODE " leads term %" PRIu64 " without entry " SAY_ENTRY
-                               " of term %" PRIu64 ", which " SAY_NODE
-                               " has committed" SAY_CAUSE("%s"),
+                               " of term %" PRIu64 ", which " SAY_NODE " has committed%s",
                       at->id, term, needed->index, needed->term, needed->by,
                       needed->committed_in > needed->term ? " in a later term" : "");
 }

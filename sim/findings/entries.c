@@ -176,8 +176,8 @@ void entries_seed_take(struct findings *findings, const struct run_result *run,
         return;
     octo_sim_signature(&run->sim.verdict, own.signature);
     (void)snprintf(own.why, sizeof own.why, "%s", run_why(run));
-    findings->sums.known += run->known || run->known_formerly;
-    if (run->known || run->known_formerly)
+    findings->sums.known += run->known;
+    if (run->known)
         return;
     failure_take(findings, run, &own);
     for (uint32_t i = 0; i < tests->failed_count; i++) {

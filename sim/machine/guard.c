@@ -272,11 +272,9 @@ static void releases_judge(struct guard *guard, const struct outcome *a, const s
                    second->entry / 2, first->node, outcome_text(first).text, first->after,
                    first->event, second->node, outcome_text(second).text, second->after);
     if (restored->restored == 0)
-        guard_fail("the machine is not deterministic" SAY_DETAIL(": from one state, %s"), both);
-    guard_fail(SAY_FORMER("the machine is not deterministic: from one state, ")
-                   SAY_CAUSE(RESTORED ", and now differs from a replica with the same digest")
-                       SAY_NOTE(" (is a field missing from both snapshot and digest?); ")
-                           SAY_DETAIL("%s"),
+        guard_fail("the machine is not deterministic" SAY_NOTE(": from one state, %s"), both);
+    guard_fail(RESTORED ", and now differs from a replica with the same digest" SAY_NOTE(
+                   " (is a field missing from both snapshot and digest?); %s"),
                restored->node, restored->restored, both);
 }
 

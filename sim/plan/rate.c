@@ -4,7 +4,7 @@
  *     cites 1 begun on-time delivered written
  *     window 12ms after n3 prints 'copying the state'
  *
- * The released struct octo_plan has no space for them, so its options have the number of its rate
+ * struct octo_plan is public, and a rate is not. So a plan's options have the number of its rate
  * among those of its programs. Copies and recordings of the plan inherit that number, and the
  * digest says whether the rate holds for them. It also keeps a plan from proving a fix after a user
  * has deleted the fault that it needs. */

@@ -4,12 +4,7 @@
 
 #include "sim/sim.h"
 
-/* The exit of a program has had two earlier signatures. sim_signature_oldest makes the first from
- * the former one, and likewise that of a check's panic. It copies any other signature. */
-void sim_signature_oldest(const char *former, char oldest[OCTO_SIGNATURE_BYTES]);
-
-/* sim_signature_bare removes the description in braces (verdict_describe), which leaves the
- * signature that release 0.6.0 gave. It copies any other signature. */
+/* sim_signature_bare removes the description in braces (verdict_describe), if there is one. */
 void sim_signature_bare(const char *signature, char bare[OCTO_SIGNATURE_BYTES]);
 
 /* sim_signature_covers says whether a stored signature equals that of a run, or its bare form. */

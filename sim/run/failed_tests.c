@@ -68,16 +68,12 @@ static const struct failed_test *unknown_find(const struct sim_known *known,
                                               const struct run_result *result)
 {
     const struct test_results *const tests = &result->failure.tests;
-    const struct verdict_finding finding = verdict_finding(&result->sim.verdict);
     const struct sim_known_run run = {scenario_entry_of(&result->options)->name,
                                       result->sim.faults};
     char signature[OCTO_SIGNATURE_BYTES];
 
     if (known == NULL)
         return tests->failed;
-    if (sim_known_lists(known, finding.signature, &run) ||
-        sim_known_lists(known, finding.former, NULL))
-        return NULL;
     for (uint32_t i = 0; i < tests->failed_count; i++) {
         failed_test_signature(&tests->failed[i], signature);
         if (!sim_known_lists(known, signature, &run))

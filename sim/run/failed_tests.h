@@ -11,8 +11,8 @@
  *  - a failed test that is not known;
  *  - any failed test.
  *
- * The verdict keeps its name of earlier releases if the plan expects such a name, if that is known,
- * or if only known tests have a name. The function also sets result->sought. */
+ * The verdict keeps the name of the failed command if the plan expects such a name, or if only
+ * known tests have a name. The function also sets result->sought. */
 void failed_tests_name(const struct run_request *request, struct run_result *result);
 
 /* failed_tests_sought returns test_name_digest of the test that has failed or hung in the request's

@@ -59,8 +59,7 @@ struct run_result {
     bool stopped;     /* The request stopped the run before its end. */
     bool missed_stop; /* The run ended without a failure before the request's `until`. */
     int signal;       /* that killed a `supervised` run in a user's callback, or 0 */
-    /* The request's `known` lists the failure by its signature, or by that of earlier releases. */
-    bool known, known_formerly;
+    bool known;       /* The request's `known` lists the failure. */
     struct run_replay replay;
 
     /* Commands that make the run again set these. */

@@ -63,7 +63,6 @@ static void known_look_up(const struct run_request *request, struct run_result *
     const struct sim_known_run run = {scenario, result->sim.faults};
 
     result->known = sim_known_lists(known, finding.signature, &run);
-    result->known_formerly = sim_known_lists(known, finding.former, NULL);
 }
 
 static void world_read(const struct octo_world *world, struct run_result *result)

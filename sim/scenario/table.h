@@ -1,7 +1,7 @@
 /* The scenarios that this process has read from files and plans. Private to sim/.
  *
- * Options are copied by value, to worlds, recordings and other processes, and their layout is
- * released. So they refer to the rest of their scenario by its number in this table. Reading only
+ * Options are copied by value, to worlds, recordings and other processes, and nobody frees them.
+ * So this table owns the rest of their scenario, and they refer to it by its number. Reading only
  * appends to it: an entry is constant once it has been read, and lasts as the process does. */
 #ifndef OCTO_SIM_SCENARIO_TABLE_H
 #define OCTO_SIM_SCENARIO_TABLE_H

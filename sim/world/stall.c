@@ -18,17 +18,16 @@ void stall_report(struct octo_world *world, const char *symptom, octo_time_ns si
     if (checks->describe != NULL)
         checks->describe(world, nodes, sizeof nodes);
     (void)snprintf(seen, sizeof seen,
-                   "%.300s%s" SAY_DETAIL(", %" PRIu64 " ms after faults stopped and %" PRIu64
-                                         " ms after the last progress"),
+                   "%.300s%s" SAY_NOTE(", %" PRIu64 " ms after faults stopped and %" PRIu64
+                                       " ms after the last progress"),
                    symptom, slow != NULL ? slow : "",
                    (uint64_t)((world->now - faults_off_since) / OCTO_MS),
                    (uint64_t)((world->now - since) / OCTO_MS));
     if (cause.suffices)
-        world_break(world, OCTO_PROPERTY_LIVENESS,
-                    ABOUT_STALL SAY_CAUSE("%s") SAY_NOTE("; ") SAY_DETAIL("%s%s"), cause.text, seen,
-                    nodes);
+        world_break(world, OCTO_PROPERTY_LIVENESS, ABOUT_STALL "%s" SAY_NOTE("; %s%s"), cause.text,
+                    seen, nodes);
     else
-        world_break(world, OCTO_PROPERTY_LIVENESS, ABOUT_STALL "%s" SAY_CAUSE("%s%s") "%s", seen,
+        world_break(world, OCTO_PROPERTY_LIVENESS, ABOUT_STALL "%s%s%s%s", seen,
                     cause.text[0] != '\0' ? ": " : "", cause.text, nodes);
 }
 
@@ -76,8 +75,8 @@ void stall_endless(const struct octo_world *world, char *why, size_t size)
     if (node != 0)
         (void)snprintf(who, sizeof who, " of " SAY_NODE, node);
     (void)snprintf(why, size,
-                   ABOUT_STALL "the run does not end" SAY_CAUSE(": %s%s fill it")
-                       SAY_NOTE("; they are %u of the last %u events, %s %" PRIu64 " us"),
+                   ABOUT_STALL "the run does not end: %s%s fill it" SAY_NOTE(
+                       "; they are %u of the last %u events, %s %" PRIu64 " us"),
                    loads[load], who, tally->counts[node][load], tally->total,
                    still ? "and virtual time stands still at" : "which took",
                    (still ? world->now : world->now - tally->since) / 1000);

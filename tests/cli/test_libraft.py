@@ -50,6 +50,7 @@ class Short(unittest.TestCase):
                 done = run("--replay", f"tests/engines/libraft/{name}.plan", "--strict", "--json")
                 self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
                 self.assertIn(signature, json.loads(done.stdout)["signature"])
+                self.assertNotIn("the plan expects", done.stderr)
 
     def test_seeds_find_the_frequent_ones(self):
         found = " ".join(failures("--seeds", "1..300"))

@@ -3,13 +3,11 @@
 
 usage: test_verdicts.py FAILING_ENGINE OCTO_VIEW [unittest's arguments]
 """
-import contextlib
 import json
 import pathlib
 import re
 import shlex
 import signal
-import sqlite3
 import unittest
 
 from harness import FolderCase, execute, take_paths
@@ -88,34 +86,26 @@ class Signatures(Case):
                          {"machine: apply writes # bytes where # fit (command #)"})
 
 
-class FormerSignatures(Case):
-    def test_known_failures(self):
-        (self.home / "known").write_text(f"{NO_LEADER}, # ms after faults stopped and # ms after the last progress\n")
-        self.assertNotIn("unused", self.run_it("leader-refused", "--seeds 1..2 --known known", 0).stdout)
-        self.assertNotIn("unused", self.run_it("leader-refused", "farm --seeds 1..2 --jobs 1 --known known", 0).stdout)
-        (self.home / "plans").mkdir()
-        self.run_it("leader-refused", "--record plans/a.plan")
-        self.run_it("leader-refused", "--replay plans --known known", 0)
+class StoredSignatures(Case):
+    OLD = f"{NO_LEADER}, # ms after faults stopped and # ms after the last progress"
 
-    def test_a_plan_may_expect_one(self):
+    def test_a_known_failure_with_an_old_one_is_unused(self):
+        (self.home / "known").write_text(self.OLD)
+        for words in "--seeds 1..2 --keep-going", "farm --seeds 1..2 --jobs 1":
+            self.assertIn("unused", self.run_it("leader-refused", f"{words} --known known").stdout)
+
+    def test_a_plan_with_an_old_one_replays_and_names_that_of_today(self):
+        plan = self.home / "plan"
+        self.run_it("leader-refused", "--record plan")
+        plan.write_text(re.sub(r"(?m)^expect .*", f"expect {self.OLD}", plan.read_text()))
+        self.assertIn(f"expects '{self.OLD}'; this run: '{NO_LEADER}: votes are refused'",
+                      self.run_it("leader-refused", "--replay plan").stderr)
+
+    def test_a_plan_may_leave_out_the_site(self):
         plan = self.home / "plan"
         self.run_it("double-free", "--record plan")
         plan.write_text(re.sub(r"(?m)^(expect .*) at <.*", r"\1", plan.read_text()))
         self.assertNotIn("the plan expects", self.run_it("double-free", "--replay plan").stderr)
-
-    def test_a_baseline_of_an_earlier_release(self):
-        farm = f"farm {FORGETS} --jobs 1"
-        self.run_it("machine-forgets", farm + " --db old.db")
-        with contextlib.closing(sqlite3.connect(self.home / "old.db")) as old, old:
-            for seed, why in old.execute("SELECT seed, why FROM run WHERE why IS NOT NULL").fetchall():
-                first = re.search(r"gave n\d: (.*?), and the state", why)[1]
-                old.execute("UPDATE run SET signature=? WHERE seed=?", (
-                    f"machine: the machine is not deterministic: from one state, entry # gave #: {first}, and the state # (event #)", seed))
-            old.execute("DROP TABLE former")
-        self.assertIn("not deterministic", self.run_it("machine-forgets", "farm report old.db").stdout)
-        report = self.run_it("machine-forgets", farm + " --baseline old.db").stdout
-        self.assertEqual(re.findall(r" x machine: .* \[(\w+)\]", report), ["known"])
-        self.assertNotIn("did not recur", report)
 
 
 class Repetition(Case):

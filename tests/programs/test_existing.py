@@ -549,13 +549,13 @@ class Existing(Case):
         subtests = "FAIL: TestA (m.C) (i=1)\nFAIL: TestA (m.C) (i=2)\nRan 1 test in 0.001s\nFAILED (failures=2)"
         self.sim("--seeds", "2..2", *self.known("test: *TestA"), *self.suite(subtests), status=0)
 
-    def test_check_is_named_and_keeps_released_entries(self):
+    def test_check_is_named_by_its_test_unless_a_plan_expects_the_command(self):
         self.suite(GO)
         self.scenario(check="$OCTO_FILES/suite")
         self.assertEqual(self.run_seed("--record", self.home / "a.plan")["signature"], "test: TestExpiry2/short")
         old = "always: the command 'check' on # exits with status #: FAIL"
-        for entry in (old, old + "; scenario test", "test: TestExpiry2/*"):
-            self.sim("test.yaml", "--seeds", "1..1", *self.known(entry), status=0)
+        for entry, status in (old, 1), (old + "; scenario test", 1), ("test: TestExpiry2/*", 0):
+            self.sim("test.yaml", "--seeds", "1..1", *self.known(entry), status=status)
         plan = self.home / "a.plan"
         plan.write_text(re.sub("(?m)^expect .*", "expect " + old, plan.read_text()))
         self.assertEqual(json.loads(self.sim(plan, "--json", status=1).stdout)["signature"], old)

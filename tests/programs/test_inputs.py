@@ -193,7 +193,8 @@ class Farms(Case):
         self.tool("octo-farm", "merge", "mixed", "db", "out", status=2)
         self.rebuild()
         self.assertIn("server has changed", self.farm(status=2).stderr)
-        self.assertIn("[known]", self.farm("--baseline", "out", db="next", status=1).stdout)
+        # That release gave the exit another signature.
+        self.assertRegex(self.farm("--baseline", "out", db="next", status=1).stdout, r"(?s)\[new\].*\[unconfirmed\]")
 
     def is_stopped(self, change, message):
         self.run_seed()

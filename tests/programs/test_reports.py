@@ -172,13 +172,6 @@ class Causes(Reports):
         self.scenario(node="echo java.io.EOFException; sleep 6; echo full; exit 1", check="true", time="9s")
         self.assertEqual(self.run_seed()["why"], "the command 'node' on n1 exits with status 1; its last line: full")
 
-    def test_the_signature_of_an_earlier_release_is_still_known(self):
-        for output in "java.io.IOException: The epoch, f is old", "[ERROR] Bad header":
-            self.scenario(node=f"echo '{output}'; exit 1", check="true")
-            for command, status in ("node", 0), ("setup", 1):
-                (self.folder / "known").write_text(f"crash: the command '{command}' on # exits with status #\n")
-                self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..2", "--known", "known", status=status)
-
     def test_an_old_error_is_not_blamed(self):
         for rest, cause in ("sleep 2; echo full", " after full"), ("sleep 0.2; echo '[ERROR] Full'", " after [ERROR] Full"):
             self.scenario(node=f"echo '[ERROR] No peer'; {rest}; exit 1", check="true", time="9s")

@@ -62,37 +62,33 @@ class Signals(Case):
         self.crash("v1", "--record", "plan")
         plan = self.folder / "plan"
         text = plan.read_text()
-        for site, differs in (" at <apply_v1>", False), ("", False), (" at <apply_v2>", True):
+        for site, differs in (" at <apply_v1>", False), ("", True), (" at <apply_v2>", True):
             plan.write_text(text.replace(" at <apply_v1>", site))
             self.assertEqual("the plan expects" in self.tool("octo-sim", "--replay", plan, status=1).stderr, differs)
 
 
 class Exits(Case):
-    def test_signatures_of_earlier_releases_still_match(self):
+    def test_only_the_whole_signature_matches(self):
         self.scenario(node="echo a.RetryException: refused; sleep 0.5; echo '[FATAL] a gap'; exit 1", check="true")
-        self.assertEqual(self.run_seed("--record", "plan")["signature"], f"{EXITS} after [FATAL] a gap")
+        signature = f"{EXITS} after [FATAL] a gap"
+        self.assertEqual(self.run_seed("--record", "plan")["signature"], signature)
         self.tool("octo-farm", "--scenario", "test.yaml", "--seeds", "1..1", "--jobs", 1, "--db", "db", status=1)
         plan = self.folder / "plan"
-        for entry, status in (EXITS, 0), (f"{EXITS} after a.RetryException: refused", 0), (f"{EXITS} after no log", 1):
+        for entry, status in (signature, 0), (EXITS, 1), (f"{EXITS} after a.RetryException: refused", 1):
             (self.folder / "known").write_text(entry)
             self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..1", "--known", "known", status=status)
             self.tool("octo-farm", "report", "--known", "known", "db", status=status)
             plan.write_text(re.sub("(?m)^expect .*", f"expect {entry}", plan.read_text()))
-            self.assertEqual("the plan expects" in self.tool("octo-sim", "--replay", plan).stderr, status == 1)
+            self.assertEqual("the plan expects" in self.tool("octo-sim", "--replay", plan, status=1).stderr, status == 1)
+        self.assertNotIn("fixed", self.tool("octo-sim", "--verify", "plan", status=1).stdout)
 
     def test_the_panic_of_a_check_is_named_without_the_folder_of_cargo(self):
-        head, place = "always: the command 'check' on # exits with status #: ", "kv-#.#/a.rs:#:#: no page"
         for folder, note in (
                 ("/home/a/.cargo/registry/src/index/", "note: run with `RUST_BACKTRACE=1` environment variable to display a backtrace"),
                 ("/opt/git/checkouts/", "note: Some details are omitted, run with `RUST_BACKTRACE=full` for a verbose backtrace.")):
             self.scenario(check=f"echo thread main panicked at {folder}kv-4.1/a.rs:2:9:; echo no page; echo '{note}'; exit 101")
-            self.assertEqual(self.run_seed("--record", "plan")["signature"], f"{head}panicked at {place}")
-            plan = self.folder / "plan"
-            for entry, status in (f"panicked at {folder}{place}", 0), (note.replace("1", "#"), 0), (f"panicked at {folder}b.rs", 1):
-                (self.folder / "known").write_text(head + entry)
-                self.tool("octo-sim", "--scenario", "test.yaml", "--seeds", "1..1", "--known", "known", status=status)
-                plan.write_text(re.sub("(?m)^expect .*", f"expect {head}{entry}", plan.read_text()))
-                self.assertEqual("the plan expects" in self.tool("octo-sim", "--replay", plan).stderr, status == 1)
+            self.assertEqual(self.run_seed()["signature"],
+                             "always: the command 'check' on # exits with status #: panicked at kv-#.#/a.rs:#:#: no page")
 
     def test_a_silent_exit_does_not_stand_for_all(self):
         self.scenario(node="exit 1", check="true")
@@ -145,8 +141,8 @@ class Descriptions(Case):
         self.assertEqual(json.loads(self.tool("octo-sim", "--replay", "bug.plan", "--json").stdout)["signature"], signature)
         return signature
 
-    def assert_released_forms_match(self, bare, signature):
-        """`bare` is what release 0.6.0 has stored for the failure of bug.plan."""
+    def assert_bare_form_matches(self, bare, signature):
+        """`bare` is the signature of bug.plan without its description."""
         runs, plan = ("--scenario", "test.yaml", "--seeds", "1..1"), self.folder / "bug.plan"
         self.tool("octo-farm", *runs, "--jobs", 1, "--db", "db", status=1)
         plan.write_text(plan.read_text().replace(signature, bare))
@@ -167,7 +163,6 @@ class Descriptions(Case):
             shutil.copy(self.folder / "db", self.folder / "old")
             with contextlib.closing(sqlite3.connect(self.folder / "old")) as old, old:
                 old.execute("UPDATE run SET signature=?", (stored,))
-                old.execute("DELETE FROM former")
             text = self.tool("octo-farm", "report", "--baseline", "old", "db").stdout
             self.assertEqual(f"{signature} [new]" in text, is_new, text)
             self.assertEqual("did not recur" in text, is_new, text)
@@ -181,7 +176,7 @@ class Descriptions(Case):
         self.assertNotIn("still fails", text)
         self.assertIn(f"{self.BARE} {{no root at #}}", text)
         self.refuses("a torn page")
-        self.assert_released_forms_match(self.BARE, signature)
+        self.assert_bare_form_matches(self.BARE, signature)
 
     def test_the_uncaught_exception_of_a_stall(self):
         bare = "liveness: no operation succeeds after healing"
@@ -189,7 +184,7 @@ class Descriptions(Case):
         self.assertRegex(self.run_seed()["why"], r"; n1 has an uncaught exception at \d+ ms: a.LogException: entry \d+ is")
         signature = self.minimized()
         self.assertEqual(signature, f"{bare} {{a.LogException: entry # is missing}}")
-        self.assert_released_forms_match(bare, signature)
+        self.assert_bare_form_matches(bare, signature)
         self.stalls("java.lang.NullPointerException")
         self.assertEqual(self.run_seed()["signature"], f"{bare} {{java.lang.NullPointerException}}")
 

@@ -4,12 +4,14 @@
 usage: test_verify.py BUILD [CLASS]
 """
 # Reads: bench/wrong-fixes/
+import contextlib
 import json
 import lzma
 import random
 import re
 import shutil
 import signal
+import sqlite3
 import subprocess
 import unittest
 
@@ -354,6 +356,8 @@ class Verify(Plans):
     def test_a_database_of_an_earlier_release_is_a_baseline(self):
         """Release 0.4.0 made it from seeds 1 and 2 of a scenario `test`, whose node is `exit 1`."""
         (self.folder / "old.db").write_bytes(lzma.decompress((HERE / "farm-0.4.0.db.xz").read_bytes()))
+        with contextlib.closing(sqlite3.connect(self.folder / "old.db")) as old, old:
+            old.execute("UPDATE run SET signature=signature || ' without a message'")  # as it is named today
         self.scenario(node=". $OCTO_FILES/server", check=":", time="100ms")
         self.build("exit 1\n")
         self.minimize()

@@ -50,10 +50,9 @@ Test(verdict, long_path_keeps_its_end)
 
 Test(verdict, signature_has_the_cause_and_no_data)
 {
-    report("key " SAY_DATA("%s") " is lost" SAY_CAUSE(" after %s"), "apple", "a restore");
+    report("key " SAY_DATA("%s") " is lost after %s", "apple", "a restore");
     cr_assert_str_eq(verdict.why, "key apple is lost after a restore");
     cr_assert_str_eq(finding.signature, "backup: key # is lost after a restore");
-    cr_assert_str_eq(finding.former, "backup: key apple is lost");
 }
 
 Test(verdict, a_long_description_ends_with_a_hash)
@@ -64,7 +63,6 @@ Test(verdict, a_long_description_ends_with_a_hash)
     verdict_describe(&verdict, "a {torn} page");
     finding_read();
     cr_assert_str_eq(finding.signature, "backup: fails {a (torn} page}");
-    cr_assert_str_eq(finding.former, "backup: fails");
     cr_assert_str_eq(verdict.why, "fails; in detail");
     memset(text, 'a', sizeof text - 1);
     for (int round = 0; round < 2; round++) {

@@ -23,16 +23,12 @@ void farm_assertions_put(struct farm_store *store, const char *scenario,
 
 bool farm_assertions_merge(struct farm_store *store)
 {
-    if (!farm_store_has_table(store, "other", "assertion"))
-        return !store->failed;
     return farm_store_execute(
         store, "INSERT INTO main.assertion SELECT * FROM other.assertion WHERE true" COMBINE);
 }
 
 void farm_assertions_read(struct farm_store *store, struct assertion_sets *sets)
 {
-    if (!farm_store_has_table(store, "main", "assertion"))
-        return;
     sqlite3_stmt *const rows = farm_store_prepare(
         store, "SELECT ifnull(name, ''), max(held) FROM assertion GROUP BY name ORDER BY name");
     while (!store->failed && farm_store_step(store, rows)) {

@@ -60,18 +60,11 @@ static bool execute_on(struct farm_store *store, const char *database, const cha
     return good;
 }
 
-/* Databases of earlier releases lack the tables of this file. */
-static bool execute_if(struct farm_store *store, const char *database, const char *statements)
-{
-    return farm_store_has_table(store, database, "tried") ? execute_on(store, database, statements)
-                                                          : !store->failed;
-}
-
 static bool add(struct farm_store *store, const char *database)
 {
     store->has_baseline = true;
-    return execute_on(store, database, add_runs) && execute_if(store, database, add_tried) &&
-           execute_if(store, database, add_pending);
+    return execute_on(store, database, add_runs) && execute_on(store, database, add_tried) &&
+           execute_on(store, database, add_pending);
 }
 
 static bool check(const char *path, const char *machine)
@@ -102,7 +95,7 @@ bool farm_baseline_check(const struct farm_arguments *arguments, const char *mac
 
 bool farm_baseline_load(struct farm_store *store, const struct farm_arguments *arguments)
 {
-    bool good = execute_if(store, "main", add_tried);
+    bool good = execute_on(store, "main", add_tried);
 
     for (uint32_t i = 0; i < arguments->baseline_count && good; i++)
         good = farm_store_attach(store, arguments->baselines[i]) && add(store, "other") &&
@@ -131,7 +124,7 @@ bool farm_baseline_retire(struct farm_store *store)
                               "DELETE FROM run; DELETE FROM scenario; DELETE FROM kind;"
                               "DELETE FROM module; DELETE FROM reached; DELETE FROM covered;"
                               "DELETE FROM run_features; DELETE FROM pair; DELETE FROM observation;"
-                              "DELETE FROM pending; DELETE FROM warning; DELETE FROM former;"
+                              "DELETE FROM pending; DELETE FROM warning;"
                               "DELETE FROM assertion; DELETE FROM variable; DELETE FROM vary;"
                               "DELETE FROM input;"
                               "DELETE FROM meta WHERE key NOT IN ('format', 'machine')");
@@ -139,7 +132,7 @@ bool farm_baseline_retire(struct farm_store *store)
 
 bool farm_baseline_merge(struct farm_store *store)
 {
-    return execute_if(store, "other",
+    return execute_on(store, "other",
                       "INSERT OR IGNORE INTO main.tried SELECT * FROM @.tried;"
                       "INSERT OR IGNORE INTO main.pending SELECT * FROM @.pending");
 }
@@ -165,9 +158,6 @@ struct farm_range farm_baseline_tried(struct farm_store *store, const char *scen
 
 void farm_baseline_count(struct farm_store *store, uint64_t *earlier, uint64_t *fresh)
 {
-    /* A merge has no temporary tables, and prints no such count. */
-    if (!farm_store_has_table(store, "temp", "seen"))
-        return;
     *earlier = farm_store_count(store, "SELECT sum(high - low + 1) FROM temp.seen");
     *fresh = farm_store_count(
         store, "SELECT count(*) FROM run r WHERE seed < ifnull((SELECT low FROM temp.seen s"

@@ -29,9 +29,7 @@ bool farm_code_watch(const struct farm_arguments *arguments)
 
 static uint64_t runs_covered(struct farm_store *store)
 {
-    return farm_store_has_table(store, "main", "covered")
-               ? farm_store_count(store, "SELECT count(*) FROM covered")
-               : 0;
+    return farm_store_count(store, "SELECT count(*) FROM covered");
 }
 
 bool farm_code_check(struct farm_store *store, const struct farm_arguments *arguments)
@@ -100,10 +98,8 @@ void farm_code_put(struct farm_store *store, const struct octo_scenario *scenari
 
 bool farm_code_merge(struct farm_store *store)
 {
-    return !farm_store_has_table(store, "other", "covered") ||
-           farm_store_execute(
-               store,
-               "INSERT OR IGNORE INTO main.module SELECT * FROM other.module;"
+    return farm_store_execute(
+        store, "INSERT OR IGNORE INTO main.module SELECT * FROM other.module;"
                "INSERT OR IGNORE INTO main.covered SELECT * FROM other.covered;"
                "INSERT INTO main.reached SELECT * FROM other.reached WHERE true" KEEP_LOWEST);
 }

@@ -58,12 +58,8 @@ void farm_kinds_put(struct farm_store *store, const struct farm_result *result)
 
 bool farm_kinds_merge(struct farm_store *store)
 {
-    if (farm_store_has_table(store, "other", "warning"))
-        (void)farm_store_execute(store,
-                                 "INSERT OR IGNORE INTO main.warning SELECT * FROM other.warning");
-    if (store->failed || !farm_store_has_table(store, "other", "kind"))
-        return !store->failed;
     return farm_store_execute(store,
+                              "INSERT OR IGNORE INTO main.warning SELECT * FROM other.warning;"
                               "INSERT INTO main.kind SELECT * FROM other.kind WHERE true" COMBINE);
 }
 
@@ -96,11 +92,9 @@ void farm_never_read(struct farm_summary *summary, const struct farm_coverage *c
             name_add(never->probes, sizeof never->probes, ", ", probes->name[i]);
     }
     name_add(never->warnings, sizeof never->warnings, "", summary->risen);
-    if (farm_store_has_table(store, "main", "warning"))
-        names_read(store, "SELECT ifnull(text, '') FROM warning ORDER BY text", ". Also, ",
-                   never->warnings, sizeof never->warnings);
-    if (!farm_store_has_table(store, "main", "kind") ||
-        farm_store_count(store, "SELECT count(*) FROM kind WHERE name=''") != 0 ||
+    names_read(store, "SELECT ifnull(text, '') FROM warning ORDER BY text", ". Also, ",
+               never->warnings, sizeof never->warnings);
+    if (farm_store_count(store, "SELECT count(*) FROM kind WHERE name=''") != 0 ||
         farm_store_count(store, "SELECT count(*) FROM kind") > KINDS_MAX)
         return;
     names_read(store, "SELECT ifnull(name, '') FROM kind WHERE NOT succeeded ORDER BY name", ", ",

@@ -100,16 +100,14 @@ bool farm_inputs_date(const char *path, uint64_t *date_ns)
 /* Only scenarios of programs have no --ops. */
 static bool are_unknown(struct farm_store *store, const char *database)
 {
-    char known[128] = "", query[384];
+    char query[384];
 
-    if (farm_store_has_table(store, database, "input"))
-        (void)snprintf(known, sizeof known,
-                       "SELECT scenario FROM %s.input GROUP BY 1 HAVING min(aspect)>0", database);
     (void)snprintf(
         query, sizeof query,
-        "SELECT count(*) FROM %s.scenario WHERE NOT instr(options, ' --ops ') AND name NOT IN (%s)"
+        "SELECT count(*) FROM %s.scenario WHERE NOT instr(options, ' --ops ')"
+        " AND name NOT IN (SELECT scenario FROM %s.input GROUP BY 1 HAVING min(aspect)>0)"
         " AND name IN (SELECT scenario FROM %s.run WHERE hash IS NOT NULL)",
-        database, known, database);
+        database, database, database);
     return farm_store_count(store, query) != 0;
 }
 
@@ -268,21 +266,17 @@ static bool digests_conflict(struct farm_store *store, char path[FARM_CHANGE_BYT
 /* Shards of an earlier release can still be merged with each other. They keep their build. */
 bool farm_inputs_merge(struct farm_store *store, const char *from)
 {
-    const bool has_table = farm_store_has_table(store, "other", "input");
     char build[256], path[FARM_CHANGE_BYTES];
 
     farm_store_says(store, "build", build, sizeof build);
     if (are_unknown(store, "other")) {
-        const bool refused =
-            strcmp(build, farm_build_text()) == 0 ||
-            (has_table && farm_store_count(store, "SELECT count(*) FROM other.input") != 0);
+        const bool refused = strcmp(build, farm_build_text()) == 0 ||
+                             farm_store_count(store, "SELECT count(*) FROM other.input") != 0;
         farm_complain(refused ? "%s is of unknown inputs, so it can only be a baseline"
                               : "warning: %s does not say which programs gave its results",
                       from);
         return !refused && !store->failed;
     }
-    if (!has_table)
-        return !store->failed;
     if (digests_conflict(store, path) || farm_listings_conflict(store, path)) {
         farm_complain("%s is of other inputs than those before it: %s differs", from, path);
         return false;

@@ -126,8 +126,8 @@ static void risen_read(struct farm_summary *summary, struct farm_store *store)
         "WITH sample AS NOT MATERIALIZED (SELECT * FROM run WHERE " FARM_AVOIDS_NOTHING
         " AND (NOT ?1 OR (scenario, seed) NOT IN (SELECT scenario, seed FROM temp.baseline)))"
         "SELECT signature, scenario, failed, runs, (SELECT sum(b.runs) FROM temp.baseline_count b"
-        " WHERE b.scenario=g.scenario AND plain(b.signature) IN (SELECT plain(g.signature) UNION"
-        " SELECT plain(name) FROM former f WHERE f.signature=g.signature)),"
+        " WHERE b.scenario=g.scenario AND plain(b.signature) IN"
+        " (plain(g.signature), bare(g.signature))),"
         " (SELECT sum(b.runs) FROM temp.baseline_count b WHERE b.scenario=g.scenario)"
         " FROM (SELECT signature, scenario, count(*) AS failed FROM sample r"
         " WHERE signature IS NOT NULL AND " FARM_IS_KNOWN " GROUP BY 1, 2) g"
@@ -159,14 +159,11 @@ void farm_known_read(struct farm_summary *summary, struct farm_store *store)
     summary->known_path = store->known_of->known_path;
     summary->known = store->known_of->known;
     sqlite3_stmt *const rows = farm_store_prepare(
-        store, "SELECT signature, scenario, faults FROM run WHERE signature IS NOT NULL"
-               " UNION ALL SELECT name, NULL, NULL FROM former WHERE name IS NOT NULL");
+        store, "SELECT signature, scenario, faults FROM run WHERE signature IS NOT NULL");
     while (farm_store_step(store, rows)) {
-        const unsigned char *const scenario = sqlite3_column_text(rows, 1);
         const struct sim_known_run run =
-            farm_known_run(scenario, sqlite3_column_text(rows, 2), counts);
-        (void)sim_known_use(&summary->known, (const char *)sqlite3_column_text(rows, 0),
-                            scenario != NULL ? &run : NULL);
+            farm_known_run(sqlite3_column_text(rows, 1), sqlite3_column_text(rows, 2), counts);
+        (void)sim_known_use(&summary->known, (const char *)sqlite3_column_text(rows, 0), &run);
     }
     (void)sqlite3_finalize(rows);
     if (store->has_baseline)

@@ -9,7 +9,6 @@
 #include "sim/farm/database/inputs.h"
 #include "sim/farm/database/observations.h"
 #include "sim/farm/database/pairs.h"
-#include "sim/farm/database/signatures.h"
 #include "sim/farm/database/variation.h"
 
 #include <errno.h>
@@ -78,14 +77,12 @@ static bool join(struct farm_store *store, const char *from)
     return farm_store_execute(store, add_runs) && farm_store_execute(store, add_shards) &&
            farm_pairs_merge(store) && farm_baseline_merge(store) && farm_kinds_merge(store) &&
            farm_observations_merge(store) && farm_assertions_merge(store) &&
-           farm_variation_merge(store) && farm_signatures_merge(store) && farm_code_merge(store);
+           farm_variation_merge(store) && farm_code_merge(store);
 }
 
 static bool join_file(struct farm_store *store, const char *from)
 {
-    struct farm_store other;
-    if (!farm_store_read(&other, from) || !farm_store_close(&other) ||
-        !farm_store_attach(store, from))
+    if (!farm_store_attach(store, from))
         return false;
     /* Not IMMEDIATE, which would also wait for the write lock of a shard that is still running. */
     bool good = farm_store_execute(store, "BEGIN") && join(store, from);

@@ -28,8 +28,6 @@ void farm_observations_put(struct farm_store *store, const char *scenario,
 
 bool farm_observations_merge(struct farm_store *store)
 {
-    if (!farm_store_has_table(store, "other", "observation"))
-        return !store->failed;
     return farm_store_execute(
         store, "INSERT OR IGNORE INTO main.observation SELECT * FROM other.observation");
 }
@@ -39,8 +37,6 @@ void farm_observations_of(struct farm_store *store, const char *scenario, const 
 {
 #define SUMS "SELECT ifnull(name, ''), total(count) FROM observation WHERE scenario=?1 AND kind=?2"
     all->count = 0;
-    if (!farm_store_has_table(store, "main", "observation"))
-        return;
     sqlite3_stmt *const rows =
         farm_store_prepare(store, seed != NULL ? SUMS " AND seed=?3 GROUP BY name ORDER BY name"
                                                : SUMS " GROUP BY name ORDER BY name");

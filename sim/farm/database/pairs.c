@@ -41,8 +41,6 @@ void farm_pairs_put(struct farm_store *store, const char *scenario,
 
 bool farm_pairs_merge(struct farm_store *store)
 {
-    if (farm_store_count(store, "SELECT count(*) FROM other.meta WHERE key='features'") == 0)
-        return !store->failed;
     return farm_store_execute(
         store, "INSERT OR IGNORE INTO main.pair SELECT * FROM other.pair;"
                "INSERT OR IGNORE INTO main.run_features SELECT * FROM other.run_features");

@@ -2,7 +2,7 @@
  *
  * Traits are numbered through the lists `features`, `faults`, `marks` and `own_marks` of the table
  * meta. The table `pair` is a set with a < b, so overlapping shards merge to the same result as one
- * farm. A database without the list `features` has no pairs, and may lack both tables. */
+ * farm. A database without the list `features` has no pairs. */
 #ifndef OCTO_SIM_FARM_DATABASE_PAIRS_H
 #define OCTO_SIM_FARM_DATABASE_PAIRS_H
 

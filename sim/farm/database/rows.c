@@ -260,7 +260,8 @@ void farm_former_groups_open(struct farm_rows *rows, struct farm_store *store)
         " (SELECT scenario, seed FROM run WHERE verdict='ok' AND " FARM_AVOIDS_NOTHING
         ")), min(seed), status, answer"
         " FROM temp.baseline LEFT JOIN temp.verified USING(signature)"
-        " WHERE plain(signature) NOT IN (SELECT plain(name) FROM (" FARM_ALL_NAMES "))"
+        " WHERE plain(signature) NOT IN (SELECT plain(signature) FROM run WHERE signature NOTNULL"
+        " UNION SELECT bare(signature) FROM run WHERE signature NOTNULL)"
         " GROUP BY signature ORDER BY count(*) DESC, signature";
     *rows = (struct farm_rows){store, farm_store_prepare(store, query)};
 }

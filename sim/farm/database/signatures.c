@@ -1,16 +1,14 @@
 #include "sim/farm/database/signatures.h"
 
-#include "oracle/verdict/verdict.h"
 #include "sim/farm/database/known.h"
 #include "sim/farm/database/rows.h"
 #include "sim/main/run/confirm.h"
-#include "sim/run/isolation/isolate.h"
 
 /* A confirmation may take this many times --budget: a crash needs two runs, and the computer may be
  * busy. */
 #define BUDGETS 4u
 
-/* Its arguments are the columns signature, scenario and faults. A former name has no scenario. */
+/* Its arguments are the columns signature, scenario and faults. */
 static void is_known(sqlite3_context *context, int count, sqlite3_value **values)
 {
     const struct farm_store *const store = sqlite3_user_data(context);
@@ -22,11 +20,9 @@ static void is_known(sqlite3_context *context, int count, sqlite3_value **values
         sqlite3_result_int(context, false);
         return;
     }
-    const unsigned char *const scenario = sqlite3_value_text(values[1]);
     const struct sim_known_run run =
-        farm_known_run(scenario, sqlite3_value_text(values[2]), counts);
-    sqlite3_result_int(context, sim_known_lists(&store->known_of->known, signature,
-                                                scenario != NULL ? &run : NULL));
+        farm_known_run(sqlite3_value_text(values[1]), sqlite3_value_text(values[2]), counts);
+    sqlite3_result_int(context, sim_known_lists(&store->known_of->known, signature, &run));
 }
 
 static void plain(sqlite3_context *context, int count, sqlite3_value **values)
@@ -40,14 +36,28 @@ static void plain(sqlite3_context *context, int count, sqlite3_value **values)
     sqlite3_result_text(context, text, -1, SQLITE_TRANSIENT);
 }
 
+static void bare(sqlite3_context *context, int count, sqlite3_value **values)
+{
+    const char *const signature = (const char *)sqlite3_value_text(values[count - 1]);
+    char head[OCTO_SIGNATURE_BYTES], text[SIM_PLAIN_BYTES];
+
+    if (signature == NULL)
+        return;
+    sim_signature_bare(signature, head);
+    sim_signature_plain(head, text);
+    sqlite3_result_text(context, text, -1, SQLITE_TRANSIENT);
+}
+
 int farm_signatures_define(struct farm_store *store)
 {
-    const int code =
-        sqlite3_create_function(store->db, "is_known", 3, SQLITE_UTF8, store, is_known, NULL, NULL);
+    sqlite3 *const db = store->db;
+    int code = sqlite3_create_function(db, "is_known", 3, SQLITE_UTF8, store, is_known, NULL, NULL);
 
-    return code != SQLITE_OK ? code
-                             : sqlite3_create_function(store->db, "plain", 1, SQLITE_UTF8, NULL,
-                                                       plain, NULL, NULL);
+    if (code == SQLITE_OK)
+        code = sqlite3_create_function(db, "plain", 1, SQLITE_UTF8, NULL, plain, NULL, NULL);
+    if (code == SQLITE_OK)
+        code = sqlite3_create_function(db, "bare", 1, SQLITE_UTF8, NULL, bare, NULL, NULL);
+    return code;
 }
 
 static void execute(struct farm_store *store, char *statement)
@@ -59,40 +69,6 @@ static void execute(struct farm_store *store, char *statement)
         store->failed |= !farm_store_execute(store, statement);
     }
     sqlite3_free(statement);
-}
-
-static void former_put(struct farm_store *store, const char *signature, const char *name)
-{
-    if (strcmp(signature, name) != 0)
-        execute(store,
-                sqlite3_mprintf("INSERT OR IGNORE INTO former VALUES(%Q, %Q)", signature, name));
-}
-
-void farm_signatures_put(struct farm_store *store, const struct farm_result *result)
-{
-    struct verdict_finding finding = verdict_finding(&result->outcome.sim.verdict);
-    char name[SIM_SIGNAL_BYTES], oldest[OCTO_SIGNATURE_BYTES], bare[OCTO_SIGNATURE_BYTES];
-
-    /* Earlier releases explained only the signals that they caught. */
-    if (finding.signature[0] != '\0' && result->signal != 0 &&
-        sim_crash_cause_text(SIM_CAUSE_SIGNAL, result->signal) == NULL)
-        (void)snprintf(finding.former, sizeof finding.former, "crash: %s",
-                       sim_signal_text(result->signal, name));
-    sim_signature_bare(finding.signature, bare);
-    former_put(store, finding.signature, bare);
-    sim_signature_bare(finding.former, bare); /* That of a failed test may have a description. */
-    former_put(store, finding.signature, bare);
-    sim_signature_oldest(finding.former, oldest);
-    former_put(store, finding.signature, finding.former);
-    former_put(store, finding.signature, oldest);
-}
-
-bool farm_signatures_merge(struct farm_store *store)
-{
-    return farm_store_has_table(store, "other", "former")
-               ? farm_store_execute(store,
-                                    "INSERT OR IGNORE INTO main.former SELECT * FROM other.former")
-               : !store->failed;
 }
 
 /* Runs that exceeded a limit of the farm have no verdict to repeat. Neither does a crash that no

@@ -1,6 +1,5 @@
 #include "sim/farm/database/store.h"
 
-#include "sim/farm/database/assertions.h"
 #include "sim/farm/database/baseline.h"
 #include "sim/farm/database/code_coverage.h"
 #include "sim/farm/database/counts.h"
@@ -8,6 +7,7 @@
 #include "sim/farm/database/inputs.h"
 #include "sim/farm/database/observations.h"
 #include "sim/farm/database/pairs.h"
+#include "sim/farm/database/schema.h"
 #include "sim/farm/database/signatures.h"
 #include "sim/farm/database/summary.h"
 #include "sim/farm/database/variation.h"
@@ -23,37 +23,6 @@
 #define READER_WAIT_MS 100    /* for readers, in a commit that can be repeated later */
 #define LAST_WAIT_MS   600000 /* for readers, in a commit that cannot */
 
-/* The database uses a rollback journal, not a write-ahead log. A write-ahead log needs memory that
- * is shared between all users of the file, so it does not work on network file systems, and it
- * holds committed rows outside of the database file. With cache_spill off, only a commit writes to
- * the file. Between commits, the file alone is therefore a complete database. */
-static const char schema[] =
-    "PRAGMA journal_mode=DELETE; PRAGMA synchronous=FULL; PRAGMA cache_spill=OFF;"
-    "BEGIN IMMEDIATE;"
-    "CREATE TABLE IF NOT EXISTS meta(key TEXT PRIMARY KEY, value TEXT NOT NULL) STRICT;"
-    "CREATE TABLE IF NOT EXISTS scenario(name TEXT PRIMARY KEY, options TEXT NOT NULL,"
-    " summary TEXT NOT NULL, nodes INTEGER NOT NULL, ops INTEGER NOT NULL, fault_mix TEXT NOT NULL,"
-    " planned INTEGER NOT NULL, excused_max_ppm INTEGER NOT NULL,"
-    " undecided_max_ppm INTEGER NOT NULL) STRICT;"
-    "CREATE TABLE IF NOT EXISTS run(build TEXT NOT NULL, scenario TEXT NOT NULL,"
-    " seed INTEGER NOT NULL, verdict TEXT NOT NULL, property TEXT, signature TEXT, why TEXT,"
-    " replay TEXT NOT NULL, event INTEGER, hash TEXT, events INTEGER, deliveries INTEGER, acked "
-    "INTEGER,"
-    " failed INTEGER, unknown INTEGER, elections INTEGER, crashes INTEGER, restarts INTEGER,"
-    " impaired INTEGER, used_bytes INTEGER, lies_told INTEGER, lies_ended INTEGER,"
-    " faults TEXT, marks TEXT, excuses TEXT,"
-    " virtual_ns INTEGER, wall_ns INTEGER NOT NULL, ended_ms INTEGER NOT NULL,"
-    " PRIMARY KEY(build, scenario, seed)) STRICT, WITHOUT ROWID;" FARM_PAIRS_SCHEMA
-        FARM_BASELINE_SCHEMA FARM_KINDS_SCHEMA FARM_OBSERVATIONS_SCHEMA FARM_ASSERTIONS_SCHEMA
-            FARM_VARIATION_SCHEMA(
-                "") "CREATE TABLE IF NOT EXISTS " FARM_FORMER_TABLE FARM_INPUTS_SCHEMA;
-
-/* Tables that last for one invocation and are not part of the file. */
-static const char temporary_schema[] = FARM_BASELINE_TEMPORARY_SCHEMA
-    "CREATE TEMP TABLE picture(signature TEXT PRIMARY KEY, plan TEXT, page TEXT, reason TEXT,"
-    " kept TEXT, text TEXT, kept2 TEXT, text2 TEXT, kept3 TEXT, text3 TEXT);"
-    "CREATE TEMP TABLE verified(signature TEXT, status TEXT, answer TEXT);";
-
 /* Whether the file is still where the farm opened it. */
 static bool is_there(struct farm_store *store)
 {
@@ -68,7 +37,7 @@ static bool is_there(struct farm_store *store)
     return false;
 }
 
-static bool complain(struct farm_store *store)
+bool farm_store_fail(struct farm_store *store)
 {
     if (is_there(store) && !store->failed)
         farm_complain("%s: %s", store->path, sqlite3_errmsg(store->db));
@@ -78,14 +47,14 @@ static bool complain(struct farm_store *store)
 
 bool farm_store_execute(struct farm_store *store, const char *text)
 {
-    return sqlite3_exec(store->db, text, NULL, NULL, NULL) == SQLITE_OK || complain(store);
+    return sqlite3_exec(store->db, text, NULL, NULL, NULL) == SQLITE_OK || farm_store_fail(store);
 }
 
 sqlite3_stmt *farm_store_prepare(struct farm_store *store, const char *text)
 {
     sqlite3_stmt *statement = NULL;
     if (sqlite3_prepare_v2(store->db, text, -1, &statement, NULL) != SQLITE_OK)
-        (void)complain(store);
+        (void)farm_store_fail(store);
     return statement;
 }
 
@@ -93,7 +62,7 @@ bool farm_store_step(struct farm_store *store, sqlite3_stmt *statement)
 {
     const int code = statement == NULL ? SQLITE_MISUSE : sqlite3_step(statement);
     if (code != SQLITE_ROW && code != SQLITE_DONE)
-        (void)complain(store);
+        (void)farm_store_fail(store);
     return code == SQLITE_ROW;
 }
 
@@ -110,29 +79,9 @@ static char *file_name(const char *path)
     return sqlite3_mprintf("%s%s", path[0] == '/' ? "" : "./", path);
 }
 
-bool farm_store_attach(struct farm_store *store, const char *path)
-{
-    sqlite3_stmt *attach = farm_store_prepare(store, "ATTACH ?1 AS other");
-    if (attach == NULL)
-        return false;
-    (void)sqlite3_bind_text(attach, 1, file_name(path), -1, sqlite3_free);
-    (void)farm_store_step(store, attach);
-    (void)sqlite3_finalize(attach);
-    return !store->failed;
-}
-
 void farm_store_know(struct farm_store *store, const struct farm_arguments *arguments)
 {
     store->known_of = arguments->known_path != NULL ? arguments : NULL;
-}
-
-bool farm_store_has_table(struct farm_store *store, const char *database, const char *table)
-{
-    char query[128];
-
-    (void)snprintf(query, sizeof query, "SELECT count(*) FROM %s.sqlite_master WHERE name='%s'",
-                   database, table);
-    return farm_store_count(store, query) != 0;
 }
 
 /* A NULL path opens a database in memory. */
@@ -148,7 +97,7 @@ static bool open_file(struct farm_store *store, const char *path, int flags)
         (void)sqlite3_busy_timeout(store->db, LOCK_WAIT_MS);
         return true;
     }
-    (void)complain(store);
+    (void)farm_store_fail(store);
     (void)sqlite3_close(store->db);
     store->db = NULL;
     return false;
@@ -319,9 +268,8 @@ bool farm_store_create(struct farm_store *store, const struct farm_arguments *ar
     struct stat status;
     if (!open_file(store, arguments->db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE))
         return false;
-    if ((is_new(store) || is_readable(store)) && farm_store_execute(store, schema) &&
-        farm_store_execute(store, FARM_CODE_SCHEMA) &&
-        farm_store_execute(store, temporary_schema) && agree_all(store, arguments, machine) &&
+    if ((is_new(store) || is_readable(store)) && farm_schema_make(store) &&
+        agree_all(store, arguments, machine) &&
         farm_store_execute(store, "INSERT OR REPLACE INTO meta VALUES('ended', 'no')") &&
         farm_store_execute(store, "COMMIT")) {
         farm_pairs_prepare(store);
@@ -342,8 +290,7 @@ bool farm_store_create(struct farm_store *store, const struct farm_arguments *ar
 bool farm_store_create_empty(struct farm_store *store, const char *path)
 {
     return open_file(store, path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE) &&
-           farm_store_execute(store, schema) && farm_store_execute(store, FARM_CODE_SCHEMA) &&
-           farm_store_execute(store, "COMMIT");
+           farm_schema_make(store) && farm_store_execute(store, "COMMIT");
 }
 
 static void begin_writing(struct farm_store *store)
@@ -364,12 +311,27 @@ bool farm_store_read(struct farm_store *store, const char *path)
 {
     if (!open_file(store, path, SQLITE_OPEN_READWRITE))
         return false;
-    if (is_readable(store) && farm_store_execute(store, temporary_schema) &&
-        (farm_store_has_table(store, "main", "former") ||
-         farm_store_execute(store, "CREATE TEMP TABLE " FARM_FORMER_TABLE)))
+    if (is_readable(store) && farm_schema_read(store))
         return true;
     (void)farm_store_close(store);
     return false;
+}
+
+bool farm_store_attach(struct farm_store *store, const char *path)
+{
+    struct farm_store other;
+
+    if (!farm_store_read(&other, path))
+        return false;
+    /* A migrated copy has no name, and "" attaches a new temporary database. */
+    const char *const file = sqlite3_db_filename(other.db, "main");
+    const bool named = file != NULL && file[0] != '\0';
+    sqlite3_stmt *const attach = farm_store_prepare(store, "ATTACH ?1 AS other");
+    bind_text(attach, 1, named ? file : "");
+    (void)farm_store_step(store, attach);
+    (void)sqlite3_finalize(attach);
+    const bool good = !store->failed && (named || farm_schema_copy(store, "other", other.db));
+    return farm_store_close(&other) && good;
 }
 
 const char *farm_store_defect(const char *path)
@@ -519,7 +481,7 @@ void farm_store_put(struct farm_store *store, const struct farm_arguments *argum
         farm_complain("%s: another farm writes the same runs into it", store->path);
         store->failed = true;
     } else if (code != SQLITE_DONE) {
-        (void)complain(store);
+        (void)farm_store_fail(store);
     }
     (void)sqlite3_reset(put);
     farm_code_put(store, &arguments->scenarios[result->task.scenario], result->task.seed);
@@ -532,8 +494,6 @@ void farm_store_put(struct farm_store *store, const struct farm_arguments *argum
     if (!store->failed)
         farm_variation_put(store, arguments->scenarios[result->task.scenario].name,
                            &result->outcome.options);
-    if (!store->failed)
-        farm_signatures_put(store, result);
 }
 
 /* Readers block a commit. Returns false if they did so for wait_ms; the transaction is then still
@@ -546,7 +506,7 @@ static bool commit_within(struct farm_store *store, int wait_ms)
         if (code == SQLITE_BUSY)
             return false;
         if (code != SQLITE_OK)
-            (void)complain(store);
+            (void)farm_store_fail(store);
         (void)sqlite3_busy_timeout(store->db, LOCK_WAIT_MS);
     }
     store->open = false;
@@ -564,7 +524,7 @@ void farm_store_commit(struct farm_store *store)
         return;
     farm_complain("waiting for another process to stop reading %s", store->path);
     if (!commit_within(store, LAST_WAIT_MS))
-        (void)complain(store);
+        (void)farm_store_fail(store);
 }
 
 bool farm_store_close(struct farm_store *store)

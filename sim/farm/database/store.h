@@ -25,7 +25,8 @@ struct farm_store {
 
 /* farm_store_create opens or creates the database for a farm with these arguments. It refuses one
  * from another build, other inputs, another state machine or other flags. farm_store_read opens an
- * existing database. On failure, both print an error, close the store and return false. */
+ * existing database, or a migrated copy of an old one, which it leaves unchanged. On failure, both
+ * print an error, close the store and return false. */
 bool farm_store_create(struct farm_store *store, const struct farm_arguments *arguments,
                        const struct octo_machine *machine) OCTO_MUST_USE;
 bool farm_store_read(struct farm_store *store, const char *path) OCTO_MUST_USE;
@@ -42,10 +43,8 @@ const char *farm_store_defect(const char *path);
  * then it is false. The arguments must outlive the store. */
 void farm_store_know(struct farm_store *store, const struct farm_arguments *arguments);
 
-/* farm_store_has_table says whether "main" or "other" has a table. Earlier releases had fewer. */
-bool farm_store_has_table(struct farm_store *store, const char *database, const char *table);
-
-/* farm_store_attach attaches another database under the name `other`; detach it with SQL. */
+/* farm_store_attach attaches what farm_store_read would open, under the name `other`. Call it
+ * outside of a transaction, and detach it with SQL. */
 bool farm_store_attach(struct farm_store *store, const char *path) OCTO_MUST_USE;
 
 bool farm_store_has(struct farm_store *store, const char *scenario, uint64_t seed);
@@ -70,6 +69,9 @@ bool farm_store_close(struct farm_store *store);
 bool farm_store_execute(struct farm_store *store, const char *text);
 sqlite3_stmt *farm_store_prepare(struct farm_store *store, const char *text) OCTO_MUST_USE;
 bool farm_store_step(struct farm_store *store, sqlite3_stmt *statement);
+
+/* farm_store_fail treats SQLite's latest error in the same way, and returns false. */
+bool farm_store_fail(struct farm_store *store);
 
 /* farm_store_count returns the number that a query selects, or 0 after an error. */
 uint64_t farm_store_count(struct farm_store *store, const char *text);

@@ -40,8 +40,6 @@ void farm_variation_put(struct farm_store *store, const char *scenario,
 
 bool farm_variation_merge(struct farm_store *store)
 {
-    if (!farm_store_has_table(store, "other", "vary"))
-        return !store->failed;
     return farm_store_execute(store,
                               "INSERT OR IGNORE INTO main.variable SELECT * FROM other.variable;"
                               "INSERT OR IGNORE INTO main.vary SELECT * FROM other.vary");
@@ -49,8 +47,6 @@ bool farm_variation_merge(struct farm_store *store)
 
 void farm_variation_count(struct farm_store *store)
 {
-    if (!farm_store_has_table(store, "main", "vary"))
-        (void)farm_store_execute(store, FARM_VARIATION_SCHEMA("TEMP"));
     (void)farm_store_execute(
         store, "CREATE TEMP TABLE IF NOT EXISTS vary_count(scenario, name, value, signature, runs,"
                " UNIQUE(scenario, name, value, signature)); DELETE FROM vary_count;"

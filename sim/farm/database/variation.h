@@ -6,14 +6,14 @@
 #include "sim/farm/database/store.h"
 #include "sim/main/report/variation.h"
 
-/* With "TEMP", these stand in for the tables that a database of an earlier release lacks. The
- * columns of a key come first, or the integrity check of SQLite 3.40 finds NULLs that are none. */
-#define FARM_VARIATION_SCHEMA(kind)                                                           \
-    "CREATE " kind " TABLE IF NOT EXISTS variable(scenario TEXT NOT NULL,"                    \
-    " name TEXT NOT NULL, value TEXT NOT NULL, place INTEGER NOT NULL,"                       \
-    " PRIMARY KEY(scenario, name, value)) STRICT, WITHOUT ROWID;"                             \
-    "CREATE " kind " TABLE IF NOT EXISTS vary(scenario TEXT NOT NULL, seed INTEGER NOT NULL," \
-    " name TEXT NOT NULL, value TEXT NOT NULL, PRIMARY KEY(scenario, seed, name))"            \
+/* The columns of a key come first, or the integrity check of SQLite 3.40 finds NULLs that are none.
+ */
+#define FARM_VARIATION_SCHEMA                                                        \
+    "CREATE TABLE IF NOT EXISTS variable(scenario TEXT NOT NULL,"                    \
+    " name TEXT NOT NULL, value TEXT NOT NULL, place INTEGER NOT NULL,"              \
+    " PRIMARY KEY(scenario, name, value)) STRICT, WITHOUT ROWID;"                    \
+    "CREATE TABLE IF NOT EXISTS vary(scenario TEXT NOT NULL, seed INTEGER NOT NULL," \
+    " name TEXT NOT NULL, value TEXT NOT NULL, PRIMARY KEY(scenario, seed, name))"   \
     " STRICT, WITHOUT ROWID;"
 
 /* These add the values that a scenario lists, and those of one run, inside of a transaction.

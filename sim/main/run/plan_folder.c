@@ -83,7 +83,7 @@ static enum result result_of(const struct sim_program *program, const struct run
     case SIM_EXIT_OK:
         return program->arguments.fail_on_warning && run_warns(trial) ? FAILED : PASSED;
     case SIM_EXIT_BROKEN:
-        return trial->known || trial->known_formerly ? KNOWN : FAILED;
+        return trial->known ? KNOWN : FAILED;
     case SIM_EXIT_HARNESS:
         return FAILED;
     case SIM_EXIT_STALE:

@@ -229,8 +229,7 @@ static void failure_take(struct test_search *search, struct failed_seed *seed,
                          const char *signature, const char *why)
 {
     const struct run_result *const outcome = seed->outcome;
-    const bool known = (outcome->known || outcome->known_formerly) ||
-                       is_known(search->program, outcome, signature);
+    const bool known = outcome->known || is_known(search->program, outcome, signature);
     struct test_finding *const finding = finding_get(search, signature);
 
     search->has_more |= finding == NULL && !known;

@@ -285,16 +285,10 @@ static void conclude(struct verifier *verifier)
     }
 }
 
-/* The databases of earlier releases name an exit without its message. */
 static bool expects(const struct octo_plan *plan, const char *signature)
 {
-    const size_t size = strlen(signature);
-
     return sim_signature_covers(plan->expect, signature) ||
-           sim_signature_covers(signature, plan->expect) ||
-           (strncmp(signature, "crash: ", 7) == 0 && strncmp(plan->expect, signature, size) == 0 &&
-            (strncmp(plan->expect + size, " after ", 7) == 0 ||
-             strcmp(plan->expect + size, " without a message") == 0));
+           sim_signature_covers(signature, plan->expect);
 }
 
 static void child_verify(const void *context, void *data)

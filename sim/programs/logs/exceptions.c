@@ -4,7 +4,6 @@
 #include <string.h>
 
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.$"
-#define SERIES_NS    (100 * OCTO_MS) /* An error that follows another so soon is its consequence. */
 
 static bool begins(const char *text, const char *prefix)
 {
@@ -48,34 +47,6 @@ const char *panic_find(const char *line)
     return NULL;
 }
 
-/* The name of a panic is its message up to the details, which follow a colon or a bracket. */
-static size_t panic_name_size(const char *text)
-{
-    const size_t word = strcspn(text, ":;([");
-
-    return text[word] == ':' ? word + 1 + strcspn(text + word + 1, ":;([") : word;
-}
-
-/* Returns the size of the words before the first detail, such as a path, a quotation or a second
- * clause. They may begin with the name of a class or a component, and its colon. */
-static size_t message_size(const char *text)
-{
-    size_t size = strspn(text, NAME_LETTERS);
-
-    for (size += text[size] == ':'; strchr(":;,=([{</\"`", text[size]) == NULL; size++) {
-        if (begins(text + size, ". ") || begins(text + size, " '") || begins(text + size, " ."))
-            break;
-    }
-    return size;
-}
-
-static void name_set(struct exception *exception, size_t size)
-{
-    while (size > 1 && strchr(" :.", exception->text[size - 1]) != NULL)
-        size--;
-    exception->name_size = (int)size;
-}
-
 static bool is_frame(const char *line)
 {
     return line[0] == ' ' || begins(line, "Caused by: ") || begins(line, "note: run with ") ||
@@ -98,25 +69,7 @@ bool exception_follow(struct exception *exception, const char *line, octo_time_n
     if (found == NULL)
         return false;
     (void)snprintf(exception->text, sizeof exception->text, "%s", found);
-    name_set(exception, (panic != NULL ? panic_name_size : message_size)(exception->text));
     exception->continues = panic != NULL && ends(found, strlen(found), ":");
     exception->at = now;
     return true;
-}
-
-void logged_error_follow(struct exception *error, const char *line, octo_time_ns now)
-{
-    static const char *const levels[] = {"[ERROR] ", "[FATAL] ", "[ERR] ", "[FTL] ", "FATAL: "};
-
-    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
-        const char *const found = strstr(line, levels[i]);
-        if (found == NULL)
-            continue;
-        if (error->text[0] == '\0' || now > error->at + SERIES_NS) {
-            (void)snprintf(error->text, sizeof error->text, "%s", found);
-            name_set(error, strlen(levels[i]) + message_size(error->text + strlen(levels[i])));
-        }
-        error->at = now;
-        return;
-    }
 }

@@ -311,7 +311,6 @@ void fatal_line_follow(struct fatal_line *fatal, const char *text, octo_time_ns 
         line.level = LEVEL_INFO;
     else if (says_it_goes_on(&line))
         line.level = LEVEL_WARNING;
-    logged_error_follow(&fatal->logged_error, text, now);
     /* An exception that a warning mentions has been handled. */
     const bool is_exception = exception_follow(&fatal->exception, text, now) &&
                               (continues || (line.level >= LEVEL_PLAIN && text[0] != '{'));

@@ -23,7 +23,7 @@ struct fatal_line {
     bool wants_frame;  /* It is an error of Go's runtime, whose words are the same everywhere. */
     bool wants_cause;  /* The indented lines that come next belong to its message. */
     char function[64]; /* in which that has occurred, or "" */
-    struct exception exception, logged_error;
+    struct exception exception;
     char whole[768];      /* The message as it was printed, with the fields that follow it. */
     bool has_open_fields; /* Further fields follow on indented lines. */
 };

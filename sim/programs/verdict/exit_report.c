@@ -11,6 +11,9 @@
 #define REFUSED_NS   (500 * OCTO_MS) /* An exit may be due to a refusal this long before it. */
 #define ABORT_NS     (100 * OCTO_MS) /* The same holds for a crash and an error. */
 
+/* An exception explains the exit of a check for this long. */
+#define TRACE_NS (5 * OCTO_SECOND)
+
 static void status_describe(const struct linux_exit *exit, char how[STATUS_BYTES])
 {
     const bool signalled = WIFSIGNALED(exit->status);
@@ -117,25 +120,15 @@ static bool lack_find(const struct octo_world *world, const struct linux_exit *e
 
 /* ---- Reports --------------------------------------------------------------------------------- */
 
-/* Returns the exception or logged error by which release 0.4.0 named an exit, or NULL. */
-static const struct exception *exception_of(const struct fatal_line *fatal, octo_time_ns now)
-{
-    if (fatal->exception.text[0] != '\0' && now <= fatal->exception.at + 5 * OCTO_SECOND)
-        return &fatal->exception;
-    if (fatal->logged_error.text[0] != '\0' && now <= fatal->logged_error.at + OCTO_SECOND)
-        return &fatal->logged_error;
-    return NULL;
-}
-
 /* Returns whether it has named a function. */
 static bool site_explain(const struct linux_exit *exit, FILE *out)
 {
     if (exit->crash == NULL)
         return false;
     if (exit->crash->signal != WTERMSIG(exit->status))
-        fprintf(out, SAY_CAUSE(" on SIG%s"), sigabbrev_np(exit->crash->signal));
+        fprintf(out, " on SIG%s", sigabbrev_np(exit->crash->signal));
     if (exit->crash->site[0] != '\0')
-        fprintf(out, SAY_CAUSE(" at <%s>"), exit->crash->site);
+        fprintf(out, " at <%s>", exit->crash->site);
     return exit->crash->site[0] != '\0';
 }
 
@@ -149,8 +142,7 @@ static void name_explain(const struct fatal_line *fatal, FILE *out)
     fprintf(out, SAY_SIGNATURE(" after %s"), name);
 }
 
-/* A panic in a crate has two former signatures: one with Cargo's folder, and an older one with the
- * last line. sim_signature_oldest supplies that if it is one of Rust's notes. */
+/* Cargo's folder differs between users, so a signature leaves it out. */
 static void trace_explain(const char *text, const char *last_line, FILE *out)
 {
     const bool is_rust =
@@ -159,12 +151,12 @@ static void trace_explain(const char *text, const char *last_line, FILE *out)
     for (const char *at = text; is_rust && (at = strchr(at, ' ')) != NULL;) {
         const size_t size = cargo_folder_size(++at);
         if (size > 0) {
-            fprintf(out, ": %.*s" SAY_DETAIL("%.*s") "%s", (int)(at - text), text, (int)size, at,
+            fprintf(out, ": %.*s" SAY_NOTE("%.*s") "%s", (int)(at - text), text, (int)size, at,
                     at + size);
             return;
         }
     }
-    fprintf(out, SAY_CAUSE(": %s") SAY_FORMER(": %s"), text, last_line);
+    fprintf(out, ": %s", text);
 }
 
 /* A check says why it fails in its last line, unless that belongs to a stack trace, or it crashes.
@@ -173,9 +165,9 @@ static const struct fatal_line *check_explain(const struct octo_world *world,
                                               const struct linux_exit *exit, FILE *out)
 {
     const struct computer_state *const state = &run_of(world)->computers[exit->computer];
-    const struct exception *const exception = exception_of(&state->fatal, world->now);
+    const struct exception *const exception = &state->fatal.exception;
 
-    if (exception != NULL && exception->in_trace) {
+    if (exception->in_trace && world->now <= exception->at + TRACE_NS) {
         trace_explain(exception->text, state->last_line, out);
         return NULL;
     }
@@ -190,16 +182,12 @@ static const struct fatal_line *check_explain(const struct octo_world *world,
     return has_site ? fatal : NULL;
 }
 
-/* No signature ends with the status, because that is the oldest signature of every exit. */
 static const struct fatal_line *crash_explain(const struct octo_world *world,
                                               const struct linux_exit *exit, FILE *out)
 {
     const struct computer_state *const state = &run_of(world)->computers[exit->computer];
-    const struct exception *const former = exception_of(&state->fatal, world->now);
     const struct fatal_line *const fatal = fatal_of(world, exit);
 
-    if (former != NULL)
-        fprintf(out, SAY_FORMER(" after %.*s"), former->name_size, former->text);
     if (!site_explain(exit, out) && fatal == NULL)
         fputs(SAY_SIGNATURE(" without a message"), out);
     if (fatal != NULL) {

@@ -187,9 +187,8 @@ static void violation_report(struct octo_world *world, const struct history *his
     }
     answer_blame(world, conflict.cited[conflict.count - 1].source->answered);
     world_break(world, OCTO_PROPERTY_LINEARIZABLE,
-                SAY_NOTE("%s; ") "no order of the operations explains " SAY_CAUSE("%s")
-                    SAY_FORMER("%s"),
-                conflict.why, conflict.is_lost_append ? "a read" : blocked, blocked);
+                SAY_NOTE("%s; ") "no order of the operations explains %s", conflict.why,
+                conflict.is_lost_append ? "a read" : blocked);
 }
 
 /* Only an operation that observes a write can contradict another one. */

@@ -202,14 +202,12 @@ static void crash_text(const struct sim_crash_cause *death, const char *cause,
                        char why[TRAP_WHY_BYTES])
 {
     char detail[SIM_CRASH_CAUSE_DETAIL_BYTES + 2];
-    char site[SIM_SITE_BYTES], former[SIM_SITE_BYTES];
+    char site[SIM_SITE_BYTES];
 
     detail_text(death, detail);
     sim_site(death->frames, SIM_CRASH_CAUSE_FRAMES, SIM_SITE_CRASH, site);
-    sim_site(death->frames, SIM_CRASH_CAUSE_FRAMES, SIM_SITE_FORMER, former);
-    (void)snprintf(
-        why, TRAP_WHY_BYTES, "%scrashes (%.32s%s) in %.32s" SAY_CAUSE("%s") SAY_FORMER("%s"),
-        death->call.text ? ABOUT_TRACE : "", cause, detail, death->call.name, site, former);
+    (void)snprintf(why, TRAP_WHY_BYTES, "%scrashes (%.32s%s) in %.32s%s",
+                   death->call.text ? ABOUT_TRACE : "", cause, detail, death->call.name, site);
 }
 
 bool sim_isolate_learn(const struct sim_crash_cause *recorded, int status, struct traps *traps)

@@ -416,10 +416,6 @@ static bool alike(const char *a, const char *b)
 bool sim_crash_expected(const struct octo_verdict *verdict, const char *expect)
 {
     const struct verdict_finding finding = verdict_finding(verdict);
-    char oldest[OCTO_SIGNATURE_BYTES];
 
-    sim_signature_oldest(finding.former, oldest);
-    return alike(finding.signature, expect) || alike(finding.former, expect) ||
-           alike(oldest, expect) || sim_signature_covers(expect, oldest) ||
-           sim_signature_covers(expect, finding.signature);
+    return alike(finding.signature, expect) || sim_signature_covers(expect, finding.signature);
 }

@@ -42,8 +42,8 @@ bool sim_crash_needs_trace(void);
  * returned. It does nothing for 0. */
 void sim_crash_raise(int number);
 
-/* sim_crash_expected says whether a verdict has, or formerly had, the signature that a plan
- * expects. It ignores sites, which differ between builds. */
+/* sim_crash_expected says whether a verdict has the signature that a plan expects.
+ * It ignores sites, which differ between builds. */
 bool sim_crash_expected(const struct octo_verdict *verdict, const char *expect);
 
 #endif

@@ -348,12 +348,8 @@ static bool text_matches(const char *entry, const char *signature, const struct 
     const char *const limits = strchr(entry, ';');
     char text[SIM_PLAIN_BYTES];
 
-    if (limits == NULL && run != NULL)
+    if (limits == NULL)
         return pattern_matches(entry, signature);
-    if (limits == NULL) {
-        sim_signature_oldest(signature, text);
-        return pattern_matches(entry, signature) || pattern_matches(entry, text);
-    }
     return (size_t)snprintf(text, sizeof text, "%.*s", head_size(entry), entry) < sizeof text &&
            pattern_matches(text, signature) && limits_hold(limits, run);
 }

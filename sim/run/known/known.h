@@ -70,8 +70,8 @@ struct sim_known_run {
 };
 
 /* sim_known_lists says whether an entry matches the signature of a run. If `run` is NULL, only
- * entries without limits count, and the signature may be a former one. sim_known_use does the same,
- * and marks all entries that match as used. */
+ * entries without limits count. sim_known_use does the same, and marks all entries that match as
+ * used. */
 bool sim_known_lists(const struct sim_known *known, const char *signature,
                      const struct sim_known_run *run);
 bool sim_known_use(struct sim_known *known, const char *signature, const struct sim_known_run *run);
