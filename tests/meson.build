@@ -293,11 +293,11 @@ if shim_sources.length() > 0
   samples = {
     'd4d2257': {'bank': [], 'counter': [], 'lease': [], 'log': [], 'node': [], 'requests': [], 'ship': []},
     'f426765': {'bank': [], 'bank2': [], 'blocks': [], 'queue': [], 'engines/primary-backup': []} +
-      (has_raft ? {'engines/libraft': [farm, raft]} : {}) +
       (sqlite_engines.length() == 0 ? {} : {'engines/sqlite': [wrap, declare_dependency(sources: sqlite_object),
         sqlite.partial_dependency(compile_args: true), cc.find_library('m'), cc.find_library('dl')]}),
     '2c0fe5b': {'node': farm, 'engines/raft': farm, 'project/seats': farm},
     '8219142': {'bank': []},
+    '0d957e6': has_raft ? {'engines/libraft': [farm, raft]} : {},
   }
   foreach release, sources : samples
     foreach name, needs : sources

@@ -37,7 +37,7 @@ int main(void)
 FROM_CPP = """#include <sim/sim.h>
 int main(int argc, char **argv) { return octo_sim_main(argc, argv, &octo_machine_kv); }
 """
-FARM = """#include <tools/farm/farm.h>
+FARM = """#include <sim/farm/farm.h>
 int main(int argc, char **argv) { return octo_farm_main(argc, argv, &octo_machine_kv); }
 """
 

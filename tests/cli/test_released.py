@@ -7,12 +7,15 @@ The node directories of 1b6dbea are opened by test_octo_wal.py and tests/cluster
 test_backup.py. tests/programs/test_released.py has the scenarios and plans of unmodified programs.
 """
 # Reads: tests/released/
+import contextlib
 import importlib.util
 import json
 import lzma
+import os
 import pathlib
 import re
 import shutil
+import sqlite3
 import subprocess
 import sys
 import tarfile
@@ -25,7 +28,7 @@ from octo_cluster import Cluster
 SAMPLES = pathlib.Path(__file__).resolve().parent.parent / "released"
 PROGRAMS = SAMPLES / "f426765/programs"
 # These have the same kinds of samples; 1b6dbea has fewer.
-RELEASES = ("d4d2257", "f426765", "2c0fe5b", "caebf15", "8219142", "f15df81", "1d27f10")
+RELEASES = ("d4d2257", "f426765", "2c0fe5b", "caebf15", "8219142", "f15df81", "1d27f10", "0d957e6")
 BUILD = pathlib.Path()
 YEAR_2099_S = 129 * 365 * 86400
 
@@ -45,6 +48,11 @@ class Released(FolderCase):
 
 
 class Files(Released):
+    def unprivileged_farm(self, *words):
+        """Root would otherwise ignore the modes of files."""
+        setpriv = [shutil.which("setpriv"), "--bounding-set=-dac_override"] if os.geteuid() == 0 else []
+        return self.execute(*setpriv, BUILD / "tools/octo-farm", *words).stdout
+
     def test_scenario_of_1b6dbea(self):
         done = self.execute("tools/octo-sim", "--scenario", SAMPLES / "1b6dbea/scenario.yaml", "--seeds", "1..10")
         self.assertEqual(done.stderr, "")
@@ -53,7 +61,7 @@ class Files(Released):
     def test_scenarios(self):
         """Each is read, and its first events run. The scenarios that are built in run to their end elsewhere."""
         scenarios = {}  # Most have the same text in several releases.
-        for release, count in zip(RELEASES, (97, 122, 127, 128, 128, 128, 128), strict=True):
+        for release, count in zip(RELEASES, (97, 122, 127, 128, 128, 128, 128, 128), strict=True):
             with tarfile.open(SAMPLES / release / "scenarios.tar.xz") as archive:
                 archive.extractall(self.path / release)
             paths = sorted((self.path / release).glob("scenarios/*.yaml"))
@@ -71,11 +79,34 @@ class Files(Released):
                 self.assertIn(f"ok (3 nodes, {operations} operations)", done.stdout)
 
     def test_farms(self):
+        """Each is reported, merged and used as a baseline while nobody may write to it or to its folder."""
         for release in ("1b6dbea", *RELEASES):
             with self.subTest(release):
-                shutil.copyfile(SAMPLES / release / "farm.db", self.path / f"{release}.db")
-                self.assertEqual(self.execute("tools/octo-farm", "report", f"{release}.db").stdout,
-                                 (SAMPLES / release / "farm.report.txt").read_text())
+                sample, old = SAMPLES / release / "farm.db", self.path / release / "farm.db"
+                report = (SAMPLES / release / "farm.report.txt").read_text()
+                old.parent.mkdir()
+                shutil.copyfile(sample, old)
+                self.assertEqual(self.execute("tools/octo-farm", "report", old).stdout, report)
+                self.addCleanup(old.parent.chmod, 0o755)
+                old.chmod(0o444)
+                old.parent.chmod(0o555)
+                self.assertEqual(self.unprivileged_farm("report", old), report)
+                self.unprivileged_farm("merge", f"{release}.db", old)
+                self.assertIn(re.search(r"digest.*", report)[0],
+                              self.unprivileged_farm("report", "--baseline", old, f"{release}.db"))
+                self.assertEqual(old.read_bytes(), sample.read_bytes())
+
+    def test_a_farm_migrates_the_database_that_it_writes(self):
+        def tables(name):
+            with contextlib.closing(sqlite3.connect(self.path / name)) as database:
+                return sorted(database.execute("SELECT name FROM sqlite_master"))
+
+        farm = "tools/octo-farm", "--scenario", "basic-3", "--seeds", "1..1", "--jobs", "1", "--db"
+        self.execute(*farm, "new.db")
+        for release in "1b6dbea", "0d957e6":
+            shutil.copyfile(SAMPLES / release / "farm.db", self.path / f"{release}.db")
+            self.execute(*farm, f"{release}.db", "--mended")
+            self.assertEqual(tables(f"{release}.db"), tables("new.db"))
 
     def test_histories(self):
         for release in RELEASES:
@@ -117,8 +148,8 @@ class Programs(Released):
         self.assertEqual(self.execute("tests/released-d4d2257-log", text="a note\n").stdout, "1\n")
         self.assertEqual(self.execute("tests/released-d4d2257-log").stdout, "1: a note\n")
 
-    def engine(self, name, *words, status=0):
-        program = BUILD / f"tests/released-f426765-{name}"
+    def engine(self, name, *words, status=0, release="f426765"):
+        program = BUILD / f"tests/released-{release}-{name}"
         if not program.exists():
             self.skipTest(f"the static library of {name} is not installed in a suitable version")
         return self.execute(program, *words, status=status).stdout
@@ -131,11 +162,12 @@ class Programs(Released):
         self.assertIn("3 runs, 3 ok", self.engine("sqlite", "--scenario", scenario, "--seeds", "1..3"))
 
     def test_libraft_has_its_farm(self):
-        """It includes tools/farm/farm.h, which now forwards to another header."""
         (self.path / "calm.yaml").write_text("name: calm\nsummary: no faults\nmix: none\noperations: 40\n"
                                              "engine:\n  transfer: off\n  change-members: off\n")
-        self.assertRegex(self.engine("libraft", "farm", "--scenario", "./calm.yaml", "--seeds", "1..2"), r"\ncalm +2 +2 ")
-        self.engine("libraft", "--scenario", PROGRAMS / "engines/libraft-transfers.yaml", "--seed", "1", "--until", "200")
+        self.assertRegex(self.engine("libraft", "farm", "--scenario", "./calm.yaml", "--seeds", "1..2", release="0d957e6"),
+                         r"\ncalm +2 +2 ")
+        self.engine("libraft", "--scenario", PROGRAMS / "engines/libraft-transfers.yaml", "--seed", "1", "--until", "200",
+                    release="0d957e6")
 
 
 class Languages(Released):
@@ -224,6 +256,9 @@ class Nodes(Released):
     def test_directories_of_1d27f10(self):
         self.assert_starts("1d27f10")
 
+    def test_directories_of_0d957e6(self):
+        self.assert_starts("0d957e6")
+
     def test_backup_of_d4d2257(self):
         self.assert_restores("d4d2257")
 
@@ -244,6 +279,9 @@ class Nodes(Released):
 
     def test_backup_of_1d27f10(self):
         self.assert_restores("1d27f10")
+
+    def test_backup_of_0d957e6(self):
+        self.assert_restores("0d957e6")
 
     def test_backup_with_watched_keys(self):
         """A client was watching key:1 and an absent key, so the key-value snapshot has version 3."""

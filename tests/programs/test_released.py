@@ -21,7 +21,7 @@ from scenario import HERE, Case
 SAMPLES = HERE.parent / "released"
 # How many scenarios and plans the examples of each release have.
 COUNTS = {"2c0fe5b": (24, 12), "caebf15": (54, 41), "8219142": (61, 48), "f15df81": (67, 48),
-          "1d27f10": (72, 46)}
+          "1d27f10": (72, 46), "0d957e6": (76, 66)}
 WITHDRAWN = {("caebf15", "disks-3"), ("8219142", "disks-3")}  # A lone append leaves zeros on btrfs.
 TOLERANCE_MS = 10  # A fault at a file operation moves with the cost of the calls before it.
 
@@ -119,7 +119,7 @@ class Examples(Released, ImageCase):
     def test_each_file_of_known_failures_opens(self):
         """Their `avoid` lines name plans."""
         self.scenario(check="true")
-        for release in "8219142", "f15df81", "1d27f10":
+        for release in "8219142", "f15df81", "1d27f10", "0d957e6":
             files = sorted(self.unpack(release).glob("examples/**/*.known"))
             self.assertEqual(len(files), 8)
             for path in files:
@@ -130,7 +130,7 @@ class Examples(Released, ImageCase):
         """They have `edition: 2`, and the adapters of a server, a store and a client."""
         self.needs("python3")
         kinds = ["server", "store", "client"]
-        for release, names in ("f15df81", kinds), ("1d27f10", [*kinds, "cluster"]):
+        for release, names in ("f15df81", kinds), ("1d27f10", [*kinds, "cluster"]), ("0d957e6", [*kinds, "cluster"]):
             top = self.unpack(release) / "examples/programs/first"
             for kind in names:
                 with self.subTest(f"{release}: {kind}"):
@@ -143,6 +143,25 @@ class Examples(Released, ImageCase):
         server = self.folder / "server.py"
         server.write_text(server.read_text().replace("SYNC = False", "SYNC = True"))
         self.assertIn("saved.plan: fixed", self.tool("octo-sim", "--verify", "saved.plan", status=0, timeout=None).stdout)
+
+    def test_a_folder_of_findings_keeps_its_defects_and_verifies_a_fix(self):
+        def statuses(seeds):
+            done = self.tool("octo-sim", "octo.yaml", "--findings", "findings", "--seeds", seeds, "--jobs", 1, "--json",
+                             status=1, timeout=None)
+            self.assertEqual(plans(self.folder), plans(sample))
+            return [(one["number"], one["status"]) for one in json.loads(done.stdout)["defects"]]
+
+        def plans(top):
+            return {path.parent.name: path.read_text() for path in top.glob("findings/*/failure.plan")}
+
+        self.needs("python3")
+        sample = SAMPLES / "0d957e6/findings-test"
+        shutil.copytree(sample, self.folder, dirs_exist_ok=True)
+        self.assertEqual(len(plans(sample)), 2)
+        self.assertEqual(statuses("1..2"), [(1, "open"), (2, "open")])
+        server = self.folder / "server.py"
+        server.write_text(server.read_text().replace("SYNC = False", "SYNC = True"))
+        self.assertEqual(statuses("1..1"), [(1, "open"), (2, "fixed")])
 
     def test_the_example_of_ci_passes(self):
         self.needs("redis-server")

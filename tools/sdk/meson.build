@@ -12,7 +12,7 @@ public_headers = [
   'sim/files.h', 'vfs/files/requests.h',
   'sim/service_main.h',
   'sim/engine.h', 'sim/engine_checks.h', 'sim/engine_raft.h',
-  'sim/farm/farm.h', 'tools/farm/farm.h', 'vfs/vfs.h',
+  'sim/farm/farm.h', 'vfs/vfs.h',
 ]
 sdk = {
   'octo-kernel': [[kernel_lib, server_lib, vfs_lib], ['liblz4', 'libsodium'],
