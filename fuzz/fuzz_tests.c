@@ -19,29 +19,21 @@ static void lines_read(struct test_reader *reader, const uint8_t *data, size_t s
     }
 }
 
-/* The result must not depend on the pieces in which a report arrives. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static struct test_reader readers[2];
-    static struct test_report reports[2];
+    static struct test_reader reader;
+    const struct test_results *const results = &reader.results;
+    char *const text = calloc(1, size + 1);
 
-    memset(&readers[0], 0, sizeof readers[0]);
-    memset(reports, 0, sizeof reports);
-    readers[0].results.sought = test_name_digest("b.a");
-    lines_read(&readers[0], data, size);
-    readers[1] = readers[0];
-    test_reader_report(&readers[0], &reports[0], (const char *)data, size);
-    for (size_t i = 0; i < size; i++)
-        test_reader_report(&readers[1], &reports[1], (const char *)data + i, 1);
-    for (size_t i = 0; i < 2; i++)
-        test_reader_blame(&readers[i], "it exits", false);
-    const struct test_results *const results = &readers[0].results;
-    octo_assert(results->failed_count == readers[1].results.failed_count);
-    octo_assert(results->names_passes == readers[1].results.names_passes);
-    octo_assert(results->sought_passed == readers[1].results.sought_passed);
+    octo_assert(text != NULL);
+    memset(&reader, 0, sizeof reader);
+    reader.results.sought = test_name_digest("b.a");
+    lines_read(&reader, data, size);
+    test_reader_report(&reader, size > 0 ? memcpy(text, data, size) : text, size);
+    free(text);
+    test_reader_blame(&reader, "it exits", false);
     for (uint32_t i = 0; i < results->failed_count; i++) {
         const struct failed_test *const test = &results->failed[i];
-        octo_assert(strcmp(test->name, readers[1].results.failed[i].name) == 0);
         octo_assert(strlen(test->name) < sizeof test->name);
         octo_assert(strpbrk(test->name, ";\"\\\n") == NULL);
         octo_assert(strlen(test->message) < sizeof test->message);

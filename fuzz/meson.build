@@ -26,7 +26,7 @@ fuzzers = {
   'transport': files('fuzz_transport.c', 'replay.c'),
   'vote': files('fuzz_vote.c', 'replay.c') + wal_host,
 }
-fuzz_needs = [server, history, view, sim, dependency('jansson')]
+fuzz_needs = [server, history, view, sim, dependency('jansson'), dependency('expat')]
 if shim_sources.length() > 0
   fuzzers += {'settings': files('fuzz_settings.c', 'replay.c', '../tools/octod/settings.c'),
     'backup': files('fuzz_backup.c', 'replay.c')}

@@ -81,15 +81,17 @@ if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
     command: [python, files('tracer/names.py'), '@OUTPUT@', cc.cmd_array()])
   # Only --stacks and --coverage use it, for source lines.
   libdw = dependency('libdw').partial_dependency(link_args: true, links: true)
+  expat = dependency('expat')
   # The shared libarchive loads a dozen libraries for other formats than tar, gzip and zstd.
   archive = cc.find_library('archive', has_headers: 'archive.h', static: true, required: false)
   archive = archive.found() ? [archive, dependency('libzstd'), dependency('zlib')] : dependency('libarchive')
 else
   archive = []
+  expat = []
   libdw = []
   programs_sources = files('unsupported.c')
 endif
 programs_lib = static_library('octo-programs', programs_sources, include_directories: root,
-  dependencies: [dependency('jansson'), archive, lz4, sodium], c_args: strict + ['-D_GNU_SOURCE'])
+  dependencies: [dependency('jansson'), expat, archive, lz4, sodium], c_args: strict + ['-D_GNU_SOURCE'])
 programs_engine = declare_dependency(link_with: programs_lib,
   dependencies: [history, sim, libdw, cc.find_library('rt', required: false)])

@@ -31,7 +31,7 @@ class Files(unittest.TestCase):
     def test_licences(self):
         with tarfile.open(ARCHIVE) as archive:
             names = {name.partition("/licenses/")[2].removesuffix(".copyright") for name in archive.getnames()}
-        self.assertLessEqual({"elfutils", "glibc", "jansson", "libarchive", "libsodium", "libyaml", "libzstd",
+        self.assertLessEqual({"elfutils", "expat", "glibc", "jansson", "libarchive", "libsodium", "libyaml", "libzstd",
                               "lz4", "sqlite3", "xxhash", "LGPL-2.1"}, names)
 
 

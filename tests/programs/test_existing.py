@@ -433,6 +433,19 @@ class Existing(Case):
             fixed = self.reporting("BUILD SUCCESSFUL in 1s", re.sub("<failure m.*</failure>", element, REPORT), 0)
             self.sim("--verify", "../bug.plan", "--no-search", "--jobs", 1, *fixed, status=status)
 
+    def test_damaged_reports(self):
+        known = self.known("test: org.ex.ATest.joins")
+        start = REPORT[:REPORT.index("<testcase classname")]
+        raw = "\n" + REPORT.replace('"1.0"', '"1.0" encoding="utf8"').replace(">at<", ">\x1b[31mat<")
+        laughs = "".join(f'<!ENTITY e{i + 1} "{f"&e{i};" * 10}">' for i in range(12))
+        for report, status in ((raw, 0), (start, 1), (start + "<a>" * 1000 + "</a>" * 1000 + "</testsuite>", 1),
+                               (REPORT.replace("<!-- <a> -->", f'<!DOCTYPE a [<!ENTITY e0 "a">{laughs}]>')
+                                .replace(">at<", ">&e12;<"), 1)):
+            self.sim("--seeds", "2..2", *known, *self.reporting("no names", report, 1), status=status)
+        self.sim("--seed", 1, *self.reporting("no names", start, 0), status=0)
+        self.sim("--seeds", "2..2", *self.known("test: TestA"), *self.reporting("--- FAIL: TestA (0.00s)\nFAIL", start, 1),
+                 status=0)
+
     def test_launchers_name_passed_tests(self):
         for text, name in ((NODE, "store > sound"), (JEST, "a.test.js > store > sound"), (CTEST, "sound"),
                            (VITEST, "a.test.js > store > sound")):

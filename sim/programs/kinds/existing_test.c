@@ -113,34 +113,25 @@ static void test_line(struct octo_world *world, uint32_t computer, const char *t
 
 /* ---- The end --------------------------------------------------------------------------------- */
 
-struct reading {
-    struct test_reader *reader;
-    struct test_report report;
-};
-
-static void report_take(void *context, uint64_t offset, const char *bytes, size_t size)
+static void report_take(void *reader, char *text, size_t size)
 {
-    struct reading *const reading = context;
-
-    if (offset == 0)
-        reading->report = (struct test_report){.place = IN_TEXT};
-    test_reader_report(reading->reader, &reading->report, bytes, size);
+    test_reader_report(reader, text, size);
 }
 
 static bool test_exited(struct octo_world *world, const struct linux_exit *exit)
 {
     enum { NO_TESTS = 5 }; /* pytest and unittest exit with this if they find no test. */
-    struct reading reading = {.reader = &run_of(world)->judgement->tests};
+    struct test_reader *const reader = &run_of(world)->judgement->tests;
     struct existing_test *const test = run_of(world)->kind_state;
 
     if (world->over || !exit->first)
         return true;
-    known_runner_end(&test->runner, reading.reader, exit->status == 0);
+    known_runner_end(&test->runner, reader, exit->status == 0);
     linux_written_read(run_of(world)->model, TEST_NODE,
-                       &(struct linux_file_reader){".xml", report_take, &reading});
-    const bool objects = test_reader_objects(reading.reader);
-    const bool finds_none = WIFEXITED(exit->status) && (WEXITSTATUS(exit->status) == NO_TESTS ||
-                                                        reading.reader->fails_for_none);
+                       &(struct linux_file_reader){".xml", report_take, reader});
+    const bool objects = test_reader_objects(reader);
+    const bool finds_none = WIFEXITED(exit->status) &&
+                            (WEXITSTATUS(exit->status) == NO_TESTS || reader->fails_for_none);
     if ((exit->status == 0 || finds_none) && !objects && tests_none_ran(world, false))
         return true;
     case_judged(world, CHECK_EXIT);

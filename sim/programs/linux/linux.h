@@ -337,10 +337,10 @@ void linux_dump(const struct linux_model *model, uint32_t computer, const struct
 int linux_save(const struct linux_model *model, uint32_t computer, const char *path);
 int linux_save_cores(const struct linux_model *model, uint32_t computer, const char *prefix);
 /* linux_written_read gives a reader the files that a container has written, and does not change the
- * run. Each file arrives in pieces, in order, from offset 0. */
+ * run. Each file arrives as a terminated copy of at most its first 256 MiB. */
 struct linux_file_reader {
     const char *extension; /* of the files, with its dot */
-    void (*take)(void *context, uint64_t offset, const char *bytes, size_t size);
+    void (*take)(void *context, char *text, size_t size);
     void *context;
 };
 void linux_written_read(const struct linux_model *model, uint32_t computer,

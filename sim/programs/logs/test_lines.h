@@ -16,7 +16,6 @@
 #define TESTS_PENDING_MAX 16u
 #define TEST_FORMATS      14u
 #define TEST_TITLES_MAX   16u
-#define TEST_TAG_BYTES    2048u /* The rest of a tag of XML is ignored. */
 
 /* A zeroed one has read nothing. The caller may then set results.sought. */
 struct test_reader {
@@ -71,25 +70,14 @@ struct test_reader {
     uint32_t ctest_failed[TESTS_FAILED_MAX], ctest_failed_count; /* numbers of tests */
 };
 
-/* The place in one file of XML. A zeroed one is at its start. */
-struct test_report {
-    enum { IN_TEXT = 0, IN_TAG, IN_COMMENT, IN_CDATA, IN_OTHER_FILE } place;
-    char quote, last[2]; /* that encloses the value, or 0; the two latest bytes */
-    char tag[TEST_TAG_BYTES];
-    size_t tag_size;
-    bool has_root;
-    struct failed_test test; /* Its name is "" outside of a <testcase>. */
-    bool fails, is_skipped;
-};
-
 /* test_reader_line reads a line that has no control characters, and may be empty. It returns true
  * if one test has ended, or another has begun. */
 bool test_reader_line(struct test_reader *reader, const char *whole);
 
-/* test_reader_report reads the next piece of a file, after all lines. It ignores a file that is no
- * report in JUnit's XML. */
-void test_reader_report(struct test_reader *reader, struct test_report *report, const char *bytes,
-                        size_t size);
+/* test_reader_report reads a terminated file of `size` bytes, after all lines, and may change it.
+ * It ignores a file that is no report in JUnit's XML. The damaged rest of a report may hold a
+ * failure, so it counts as one without a name if the run fails. */
+void test_reader_report(struct test_reader *reader, char *text, size_t size);
 
 /* test_reader_objects returns true if the output reports a failure, whatever the status says. */
 bool test_reader_objects(const struct test_reader *reader);

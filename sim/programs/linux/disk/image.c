@@ -259,14 +259,13 @@ int linux_save(const struct linux_model *model, uint32_t computer, const char *p
 
 static void file_read(const struct inode *inode, const struct linux_file_reader *reader)
 {
-    char page[PAGE_BYTES];
-    int64_t size;
+    const size_t most = inode->handle != NO_HANDLE ? octo_min_u64(inode->size, READ_BYTES_MAX) : 0;
+    char *const text = calloc(1, most + 1);
 
-    for (uint64_t at = 0; inode->handle != NO_HANDLE && at < inode->size && at < READ_BYTES_MAX &&
-                          (size = storage_read(inode->handle, at, page,
-                                               octo_min_u64(sizeof page, inode->size - at))) > 0;
-         at += (uint64_t)size)
-        reader->take(reader->context, at, page, (size_t)size);
+    octo_assert(text != NULL);
+    const int64_t size = most > 0 ? storage_read(inode->handle, 0, text, most) : 0;
+    reader->take(reader->context, text, size > 0 ? (size_t)size : 0);
+    free(text);
 }
 
 static void folder_read(struct computer *computer, const struct inode *directory, uint32_t depth,
