@@ -348,12 +348,10 @@ sim_sources = elf_sources + files(
   'scenario/workloads.c',
   'workload/clients.c',
   'workload/commands.c',
-  'workload/generated/answer.c',
   'workload/generated/answer_edn.c',
   'workload/generated/callers.c',
   'workload/generated/final_reads.c',
   'workload/generated/generator.c',
-  'workload/generated/local_state.c',
   'workload/generated/op_lines.c',
   'workload/generated/store_load.c',
   'workload/generated/store_text.c',
@@ -446,6 +444,9 @@ foreach table, listing : {
   builtin_tables += configure_file(input: 'scenario/builtin.c.in', output: table + 's.c',
     configuration: {'TABLE': table, 'TEXTS': texts, 'ROWS': ',\n    '.join(rows)})
 endforeach
+# Only the engine for programs reads answers, so a program that links octo-sim needs no jansson.
+answer_sources = files('workload/generated/answer.c', 'workload/generated/exact_json.c',
+  'workload/generated/local_state.c')
 log_line_sources = files('base/log_lines.c')
 subdir('view')
 subdir('history')

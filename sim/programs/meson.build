@@ -4,7 +4,7 @@ test_reader_sources = files('logs/test_launchers.c', 'logs/test_lines.c', 'logs/
   'logs/test_runner.c', 'logs/test_table.c')
 stack_reader_sources = files('stacks/go.c', 'stacks/guest.c', 'stacks/python.c', 'stacks/summary.c')
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
-  programs_sources = fatal_line_sources + test_reader_sources + stack_reader_sources + files(
+  programs_sources = answer_sources + fatal_line_sources + test_reader_sources + stack_reader_sources + files(
     'copier.c', 'engine.c', 'output.c', 'repeat.c', 'state.c',
     'clients/adapter.c', 'clients/clients.c', 'clients/trial.c', 'clients/trial_actions.c',
     'compose/groups.c', 'compose/init.c', 'compose/keys.c', 'compose/load.c', 'compose/merge.c', 'compose/mounts.c',

@@ -6,7 +6,6 @@
 
 #define ANSWER_TEXT_BYTES    200u
 #define ANSWER_FOREIGN_BYTES 104u
-#define ANSWER_DEPTH_MAX     64u       /* A line that nests deeper does not count as JSON. */
 #define ANSWER_NULL          INT64_MIN /* in place of a balance */
 
 enum answer_type { ANSWER_OK = 1, ANSWER_FAIL, ANSWER_INFO };
@@ -24,7 +23,7 @@ struct answer {
     size_t count;
     size_t ends[GENERATED_PARTS_MAX];
     char foreign[ANSWER_FOREIGN_BYTES]; /* an excerpt and the size of the first such text */
-    char *state;                        /* what an `ok` to `local` returns, as JSON */
+    struct json_t *state;               /* what an `ok` to `local` returns; see exact_json.h */
     char error[ANSWER_TEXT_BYTES];      /* the client's, on one line, or "" */
 };
 

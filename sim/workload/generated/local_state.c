@@ -2,78 +2,19 @@
 #include "common/text/text.h"
 #include "sim/base/arrays.h"
 #include "sim/base/texts.h"
+#include "sim/workload/generated/exact_json.h"
 
 #include <stdio.h>
 
-#define BLANKS        " \t\r"
 #define ZEROS_MAX     24  /* A number that would need more zeros is written with an exponent. */
 #define EXPONENT_MAX  15u /* digits; a number with more stays as it was written */
 #define ITEM_BYTES    64u /* of a value within a sentence */
 #define CONTEXT_BYTES 20u /* of it, before a difference */
 #define ITEMS_SHOWN   3u
 
-/* These functions are recursive. answer_read has bounded the depth. */
+/* These functions are recursive. jansson has bounded the depth. */
 
 /* ---- Scalars --------------------------------------------------------------------------------- */
-
-static uint32_t code_unit(const char *digits)
-{
-    uint32_t unit = 0;
-
-    for (size_t i = 0; i < 4; i++)
-        unit = 16 * unit + (uint32_t)hex_digit(digits[i]);
-    return unit;
-}
-
-/* *at follows the backslash. */
-static uint32_t escape_take(const char **at)
-{
-    static const char letters[] = "\"\\/bfnrt", meanings[] = "\"\\/\b\f\n\r\t";
-
-    if (**at != 'u')
-        return (uint32_t)meanings[strchr(letters, *(*at)++) - letters];
-    const uint32_t high = code_unit(*at + 1);
-    *at += 5;
-    if (high >> 10 != 0xd800 >> 10 || !begins_with(*at, "\\u") ||
-        code_unit(*at + 2) >> 10 != 0xdc00 >> 10)
-        return high;
-    const uint32_t low = code_unit(*at + 2);
-    *at += 6;
-    return 0x10000 + ((high & 0x3ff) << 10) + (low & 0x3ff);
-}
-
-/* Control characters and lone surrogates stay escaped. */
-static char *character_put(char *out, uint32_t code)
-{
-    if (code < ' ' || code >> 11 == 0xd800 >> 11)
-        return out + sprintf(out, "\\u%04x", code);
-    if (code == '"' || code == '\\')
-        *out++ = '\\';
-    const uint32_t more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-    *out++ = (char)(more == 0 ? code : 0xff80u >> more | code >> 6 * more);
-    for (uint32_t i = more; i-- > 0;)
-        *out++ = (char)(0x80 | (code >> 6 * i & 0x3f));
-    return out;
-}
-
-static char *string_take(const char **at)
-{
-    const char *end = *at + 1;
-
-    while (*end != '"')
-        end += *end == '\\' ? 2 : 1;
-    char *const text = malloc(3 * (size_t)(end - *at) + 2), *out = text;
-    octo_assert(text != NULL);
-    while (*at <= end) {
-        const char byte = *(*at)++;
-        if (byte == '\\')
-            out = character_put(out, escape_take(at));
-        else
-            *out++ = byte;
-    }
-    *out = '\0';
-    return text;
-}
 
 /* Writes the number `digits` times ten to the power of `exponent`. */
 static void decimal_put(char *out, const char *digits, int count, long long exponent)
@@ -174,45 +115,41 @@ static void items_sort(struct local_state *state)
     state->count = kept;
 }
 
-/* The text is valid, so its separators need no check. */
-static char token_find(const char **at)
+static char *scalar_spell(const json_t *json)
 {
-    *at += strspn(*at, BLANKS ",:");
-    return **at;
+    const char *const number = exact_json_number(json);
+    char *const text =
+        number != NULL ? number_spell(text_copy(number)) : json_dumps(json, JSON_ENCODE_ANY);
+
+    octo_assert(text != NULL);
+    return text;
 }
 
-static struct local_state value_take(const char **at)
+static struct local_state *item_add(struct local_state *state, json_t *json)
 {
-    const char first = token_find(at);
-    struct local_state state = {.type = first == '{' ? STATE_OBJECT : STATE_LIST};
+    state->items = array_grown(state->items, state->count, sizeof *state->items);
+    state->items[state->count] = local_state_read(json);
+    return &state->items[state->count++];
+}
 
-    if (first == '"')
-        return (struct local_state){.type = STATE_SCALAR, .text = string_take(at)};
-    if (first != '[' && first != '{') {
-        const size_t size = strcspn(*at, BLANKS ",]}");
-        *at += size;
-        if (first == 'n')
-            return state;
-        char *const word = strndup(*at - size, size);
-        octo_assert(word != NULL);
-        return (struct local_state){
-            .type = STATE_SCALAR, .text = first == 't' || first == 'f' ? word : number_spell(word)};
+struct local_state local_state_read(json_t *json)
+{
+    struct local_state state = {.type = json_is_object(json) ? STATE_OBJECT : STATE_LIST};
+    const char *key;
+    json_t *value;
+
+    if (!json_is_object(json) && !json_is_array(json) && !json_is_null(json))
+        return (struct local_state){.type = STATE_SCALAR, .text = scalar_spell(json)};
+    for (size_t i = 0; i < json_array_size(json); i++)
+        (void)item_add(&state, json_array_get(json, i));
+    json_object_foreach (json, key, value) {
+        json_t *const name = json_string(key);
+        item_add(&state, value)->name = scalar_spell(name);
+        json_decref(name);
     }
-    for (++*at; token_find(at) != (first == '[' ? ']' : '}');) {
-        char *const name = first == '{' ? string_take(at) : NULL;
-        state.items = array_grown(state.items, state.count, sizeof *state.items);
-        state.items[state.count] = value_take(at);
-        state.items[state.count++].name = name;
-    }
-    ++*at;
     items_sort(&state);
-    state.text = first == '[' && state.count == 0 ? text_copy("[]") : NULL;
+    state.text = json_is_array(json) && state.count == 0 ? text_copy("[]") : NULL;
     return state;
-}
-
-struct local_state local_state_read(const char *json)
-{
-    return value_take(&json);
 }
 
 void local_state_free(struct local_state *state)

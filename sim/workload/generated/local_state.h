@@ -18,8 +18,9 @@ struct local_state {
     size_t count;
 };
 
-/* local_state_read takes one JSON value that answer_read has accepted. */
-struct local_state local_state_read(const char *json);
+/* local_state_read takes the `state` of an answer. */
+struct json_t;
+struct local_state local_state_read(struct json_t *json);
 void local_state_free(struct local_state *state);
 
 bool local_states_equal(const struct local_state *one, const struct local_state *other);
