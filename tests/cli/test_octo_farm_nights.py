@@ -141,7 +141,7 @@ class Known(Case):
         self.fail_seeds("a.db", "one [thing]", 1, 2)
         shutil.copy(self.home / "a.db", self.home / "earlier.db")
         self.fail_seeds("a.db", "another", 3)
-        self.write("known", "\ufeff  one [thing] \r\n# a comment\n\ngone*\nan*")
+        self.write("known", "\ufeff  one [thing] \r\n# a comment\r\rgone*\nan*")
         text, summary, junit = self.reports("--known known", 0)
         self.assertTrue(text.startswith("known:4: unused, because no run failed like this: gone*\n"), text)
         self.assertIn("2 x one [thing] [known]", text)

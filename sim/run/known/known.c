@@ -20,8 +20,8 @@
 static void lines_split(struct sim_known *known, const char *line)
 {
     for (bool last = false; !last;) {
-        line += strspn(line, BLANKS);
-        const size_t whole = strcspn(line, "\n");
+        line += strspn(line, " \t");
+        const size_t whole = strcspn(line, "\r\n");
         size_t size = whole;
         last = line[whole] == '\0';
         while (size > 0 && strchr(BLANKS, line[size - 1]) != NULL)
@@ -29,7 +29,7 @@ static void lines_split(struct sim_known *known, const char *line)
         memmove(known->text + known->size, line, size);
         known->text[known->size + size] = '\0';
         known->size += (uint32_t)size + 1;
-        line += whole + 1;
+        line += whole + 1 + (line[whole] == '\r' && line[whole + 1] == '\n');
     }
 }
 
