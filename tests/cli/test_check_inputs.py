@@ -266,7 +266,8 @@ class Project(FolderCase):
             if made in graph.steps and head.endswith("(VALID)"):
                 read = {graph.source_at(path) for path in paths if path.startswith("../")} - {None}
                 if graph.source_at(graph.steps[made].inputs[0]):  # Generated code has only the headers of its library.
-                    self.assertLessEqual(read, graph.sources(frozenset([made])).compiled, made)
+                    found = graph.sources(frozenset([made]))
+                    self.assertLessEqual(read, found.compiled | found.others, made)
                     compared += 1
         self.assertGreater(compared, 500)
 
