@@ -2,7 +2,7 @@
 
 #include "common/command/line.h"
 #include "common/signals/signals.h"
-#include "common/text/read.h"
+#include "common/text_file/text_file.h"
 
 #include <octo_version.h>
 #include <errno.h>

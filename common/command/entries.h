@@ -3,7 +3,7 @@
  * The format is a subset of YAML: mappings of scalars, nested at most one level, and optionally
  * lists of scalars in place of the inner mappings. Valid YAML that is usually a mistake is refused:
  * duplicate keys, tags, a second document, and multi-line values. The text is UTF-8,
- * as common/text/read.h gives it. Lines indented with tabs or unevenly still belong to
+ * as common/text_file/text_file.h gives it. Lines indented with tabs or unevenly still belong to
  * their section, although YAML rejects them. An unquoted IPv6 address, [::1]:7001, is a text value
  * wherever a list is not allowed. anchors.h describes aliases and merge keys. */
 #ifndef OCTO_COMMON_COMMAND_ENTRIES_H

@@ -1,6 +1,6 @@
 #include "sim/findings/folder.h"
 
-#include "common/text/read.h"
+#include "common/text_file/text_file.h"
 #include "common/text/text.h"
 #include "sim/base/save.h"
 #include "sim/base/texts.h"

@@ -1,7 +1,7 @@
 /* Loads a file, and normalizes its encoding and its line endings. */
 #include "sim/history/reader.h"
 
-#include "common/text/read.h"
+#include "common/text_file/text_file.h"
 #include "oracle/verdict/verdict.h"
 
 #include <errno.h>

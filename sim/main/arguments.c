@@ -1,6 +1,6 @@
 #include "sim/main/arguments.h"
 
-#include "common/text/read.h"
+#include "common/text_file/text_file.h"
 #include "sim/base/save.h"
 #include "sim/engine/registry.h"
 #include "sim/run/world_memory.h"

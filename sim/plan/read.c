@@ -1,5 +1,5 @@
 /* Reads plans from text: docs/plans.md. */
-#include "common/text/read.h"
+#include "common/text_file/text_file.h"
 #include "sim/plan/bundle.h"
 #include "sim/plan/folder.h"
 #include "sim/plan/parse.h"

@@ -1,5 +1,5 @@
 /* The public functions, which load built-in scenarios and files. */
-#include "common/text/read.h"
+#include "common/text_file/text_file.h"
 #include "sim/scenario.h"
 
 #include <errno.h>

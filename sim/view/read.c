@@ -1,5 +1,5 @@
 /* Reads a trace from a file, and recognizes common kinds of file that are not plain traces. */
-#include "common/text/read.h"
+#include "common/text_file/text_file.h"
 #include "sim/view/model.h"
 
 #include <errno.h>

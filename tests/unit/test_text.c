@@ -1,6 +1,6 @@
 /* The writer of JSON, the reader of text, and its buffer. */
 #include "common/json/json.h"
-#include "common/text/read.h"
+#include "common/text_file/text_file.h"
 #include "common/text/text.h"
 
 #include <criterion/criterion.h>

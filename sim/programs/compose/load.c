@@ -1,6 +1,6 @@
 /* This reads a project. Compose itself converts all but a single file of JSON, which needs no
  * engine. */
-#include "common/text/read.h"
+#include "common/text_file/text_file.h"
 #include "sim/base/child.h"
 #include "sim/programs/compose/compose.h"
 #include "sim/scenario/values.h"

@@ -1,6 +1,6 @@
 #include "sim/run/known/known.h"
 
-#include "common/text/read.h"
+#include "common/text_file/text_file.h"
 #include "common/text/text.h"
 #include "sim/base/host_memory.h"
 #include "sim/results/avoided.h"

@@ -1,7 +1,7 @@
 /* The value of an answer is read in the one shape that its operation allows. A NULL in place of a
  * value of JSON is an absent member. */
 #include "sim/workload/generated/answer.h"
-#include "common/text/read.h"
+#include "common/text_file/text_file.h"
 #include "sim/base/arrays.h"
 #include "sim/base/texts.h"
 #include "sim/workload/generated/exact_json.h"

@@ -2,8 +2,8 @@
  * of UTF-16. Callers get UTF-8 without a mark. All other bytes, and ends of lines, stay as they
  * are.
  */
-#ifndef OCTO_COMMON_TEXT_READ_H
-#define OCTO_COMMON_TEXT_READ_H
+#ifndef OCTO_COMMON_TEXT_FILE_TEXT_FILE_H
+#define OCTO_COMMON_TEXT_FILE_TEXT_FILE_H
 
 #include <stdio.h>
 

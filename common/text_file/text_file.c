@@ -1,4 +1,4 @@
-#include "common/text/read.h"
+#include "common/text_file/text_file.h"
 
 #include <errno.h>
 #include <stdlib.h>
