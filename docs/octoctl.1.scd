@@ -12,7 +12,7 @@ octoctl - set up, inspect and administer the nodes of an Octo cluster
 
 *octoctl status* [*--json*] [*--require-leader*] [*--require-ready*] _DIR_...
 
-*octoctl can-stop* _DIR_ [*--wait* _TIME_] [*--trust-old*]
+*octoctl can-stop* _DIR_ [*--wait* _TIME_]
 
 *octoctl stop* _DIR_...
 
@@ -68,7 +68,7 @@ directory, _DIR_.
 	Say whether the cluster would keep its majority without this node. The node
 	asks the other voters. Those that are ready and hold all that it knows to be
 	committed must contain a quorum whose nodes all reach each other, and of which
-	one may lead. Links that an earlier release cannot report cause a warning.
+	one may lead.
 	Otherwise the exit status is 1, and the message says what is missing.
 	Nothing is stopped or reserved, so ask about one node at a time.
 
@@ -210,11 +210,6 @@ directory, _DIR_.
 *--wait* _TIME_
 	For *can-stop*: ask again for up to this long, such as _10m_. The command does
 	not wait if the other voters are too few ever to form a majority.
-
-*--trust-old*
-	For *can-stop* during an upgrade: count a node whose release cannot tell
-	whether it is ready, provided that it answers. A node that hangs does not
-	count. If the node on _DIR_ is that old itself, this takes about five seconds.
 
 *-h*, *--help*
 	Show the description and flags of a command. *init* and *restore* accept the

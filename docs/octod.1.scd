@@ -208,8 +208,7 @@ follows as the next argument or after *=*.
 	Keep the state machine's version in force until *octoctl upgrade* raises it,
 	so that nodes can be rolled back until then. It is enough that one member
 	sets this. By default, the version rises as soon as every member runs the
-	newer release. Release 0.1.1 refuses this setting, so remove it from a node
-	before you roll that node back.
+	newer release.
 
 *--digest-check* _MODE_
 	The nodes compare digests of their states once in ten election timeouts, and

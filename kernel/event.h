@@ -184,9 +184,8 @@ struct octo_event {
             const uint8_t *command;
             uint32_t size;
             /* Set this if `client` was opened with OCTO_EVENT_SESSION. The command is then rejected
-             * with SESSION_GONE if the session has ended, and with OLD_RELEASE whenever that event
-             * would be. If this is not set, the first command opens a session that never
-             * expires. */
+             * with SESSION_GONE if the session has ended. If this is not set, the first command
+             * opens a session that never expires. */
             bool opened;
             /* The command only frees space, so it may use the reserve when the disk is full. */
             bool frees;
@@ -289,7 +288,6 @@ struct octo_effect {
             /* The status is one of the following:
              * - OK: the session was opened or closed.
              * - NOT_LEADER, NOT_READY, FULL: retry on another node or later.
-             * - OLD_RELEASE: not all members are known to be upgraded (docs/kernel/guarantees.md).
              * - SESSIONS_FULL: the session table is full.
              * - SESSION_GONE: the session was already closed or had expired.
              *

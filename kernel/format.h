@@ -37,7 +37,7 @@ static inline uint64_t octo_segment_place(uint32_t segment, uint64_t offset)
 
 #define OCTO_SNAPSHOT_MAGIC        0x5354434fu /* "OCTS" */
 #define OCTO_SNAPSHOT_VERSION      2u
-/* A snapshot has this version if it contains nothing that the first release cannot read. */
+/* This version is only read. Release 0.8.0 was the last to write it. */
 #define OCTO_SNAPSHOT_VERSION_MIN  1u
 #define OCTO_SNAPSHOT_MEMBERS      3u /* A snapshot that records the membership has this version. */
 /* This is added to version 2 or 3 if the header records the state machine's version in force. */

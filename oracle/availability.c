@@ -52,7 +52,7 @@ static int node_say(const struct octo_oracles *oracles, octo_node_id id,
 
     if (node == NULL)
         return snprintf(text, size, "; n%u is down", id);
-    oracles->nodes[id].release->look(node, &view);
+    octo_node_look(node, &view);
     switch (view.role) {
     case OCTO_ROLE_STARTING:
         return snprintf(text, size, "; n%u reads its log", id);

@@ -11,7 +11,7 @@ static octo_index log_differs(const struct octo_oracles *oracles, octo_node_id i
     const octo_index common = oracle_committed_common(oracles, &oracles->nodes[id].log);
     struct octo_node_view view;
 
-    oracles->nodes[id].release->look(node, &view);
+    octo_node_look(node, &view);
     if (common < committed)
         return common + 1;
     if (!oracle_committed_is(oracles, view.base, view.base_chain))
@@ -20,7 +20,7 @@ static octo_index log_differs(const struct octo_oracles *oracles, octo_node_id i
     for (octo_index index = view.base + 1; index <= committed && oracle_thorough(oracles, id);
          index++) {
         struct octo_entry entry;
-        if (!oracles->nodes[id].release->entry(node, index, &entry))
+        if (!octo_node_entry(node, index, &entry))
             return index;
         chain = oracle_chain(chain, &entry);
         if (chain != oracle_committed_at(oracles, index)->chain)
@@ -48,7 +48,7 @@ static bool position_converges(struct octo_oracles *oracles, octo_node_id id,
     const octo_index committed = oracles->committed_count;
     struct octo_node_view view;
 
-    oracles->nodes[id].release->look(node, &view);
+    octo_node_look(node, &view);
     if (view.commit == committed && view.applied == committed)
         return true;
     oracle_break(oracles, OCTO_PROPERTY_CONVERGENCE,
@@ -63,7 +63,7 @@ static bool time_converges(struct octo_oracles *oracles, octo_node_id id,
 {
     struct octo_node_view view;
 
-    oracles->nodes[id].release->look(node, &view);
+    octo_node_look(node, &view);
     if (view.time == oracles->time)
         return true;
     oracle_break(oracles, OCTO_PROPERTY_LOG_TIME,
@@ -106,8 +106,7 @@ void oracle_convergence(struct octo_oracles *oracles, const struct octo_node *co
         if (digest == NULL)
             continue;
         const struct octo_machine *code = oracles->nodes[id].machine;
-        const uint64_t own =
-            oracles->nodes[id].release->digest(node, code != NULL ? code : oracles->config.machine);
+        const uint64_t own = octo_node_digest(node, code != NULL ? code : oracles->config.machine);
         if (own != *digest)
             digest_broken(oracles, id, own);
     }

@@ -131,7 +131,7 @@ void oracle_time_runs(struct octo_oracles *oracles, const struct oracle_step *st
     struct oracle_log_clock *clock = &step->node->log_clock;
     const octo_time_ns now = step->seen->input->now;
 
-    if (step->node->release != &octo_release_present || step->view.clock == 0)
+    if (step->view.clock == 0)
         return;
     const octo_time_ns lead = step->view.clock - now;
     if (clock->term != step->view.term)

@@ -62,7 +62,7 @@ oracle_sources = files(
   'raft/replace.c',
   'raft/stable_leader.c',
   'reads.c',
-  'release.c',
+  'versions.c',
   'replay.c',
   'replies.c',
   'sessions.c',

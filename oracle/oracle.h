@@ -221,31 +221,6 @@ bool octo_oracles_crash(struct octo_oracles *oracles, octo_node_id node, uint64_
  */
 void octo_oracles_impaired(struct octo_oracles *oracles, octo_node_id node, bool impaired);
 
-/* This describes the kernel of one release, through the functions of kernel/node.h that all
- * releases provide. */
-struct octo_release {
-    enum octo_entry_kind entry_last; /* The release reads entry kinds up to this one. */
-    size_t (*bytes)(const struct octo_config *config);
-    enum octo_err (*init)(void *block, size_t size, const struct octo_config *config,
-                          struct octo_node **node);
-    void (*step)(struct octo_node *node, const struct octo_event *event,
-                 struct octo_effects *effects);
-    void (*look)(const struct octo_node *node, struct octo_node_view *view);
-    bool (*entry)(const struct octo_node *node, octo_index index, struct octo_entry *entry);
-    uint64_t (*digest)(const struct octo_node *node, const struct octo_machine *machine);
-    const uint32_t *(*marks)(const struct octo_node *node);
-    void (*check)(const struct octo_node *node);
-};
-
-/* This is the kernel of the current release. */
-extern const struct octo_release octo_release_present;
-
-/* octo_oracles_release declares the kernel with which a node starts from now on. The node must be
- * down, and `release` must stay valid while the program runs. The default is
- * octo_release_present. */
-void octo_oracles_release(struct octo_oracles *oracles, octo_node_id node,
-                          const struct octo_release *release);
-
 /* octo_oracles_machine declares the code of the state machine with which a node starts from now on.
  * It must stay valid. The default is that of the configuration. */
 void octo_oracles_machine(struct octo_oracles *oracles, octo_node_id node,

@@ -54,7 +54,6 @@ struct oracle_asked {
 /* ---- Nodes ----------------------------------------------------------------------------------- */
 
 struct oracle_node {
-    const struct octo_release *release;
     const struct octo_machine *machine; /* NULL: the configuration's state machine */
     octo_node_id id;                    /* its node number */
     octo_node_id name;                  /* the ID in its messages and files */
@@ -249,7 +248,6 @@ struct oracle_changes {
 #define ORACLE_UNJUDGED_MAX 64u
 
 struct octo_oracles {
-    bool mixed;   /* some node runs or has run an earlier release */
     bool leases;  /* Some node has asked for a lease. */
     bool renamed; /* The ID of some node differs from its number. */
     struct octo_arena *arena;
@@ -717,10 +715,5 @@ bool oracle_key_unjudged(const struct octo_oracles *oracles, uint64_t key);
  * `digest` is NULL, with the digest of its replay. */
 void oracle_convergence(struct octo_oracles *oracles, const struct octo_node *const *nodes,
                         const uint64_t *digest);
-
-/* release.c. oracle_release_reads checks that all members can read `entry`, the last one of the
- * node's log. */
-void oracle_release_reads(struct octo_oracles *oracles, const struct oracle_node *node,
-                          const struct octo_entry *entry);
 
 #endif

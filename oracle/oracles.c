@@ -38,7 +38,6 @@ static bool node_create(struct octo_oracles *oracles, octo_node_id id)
 
     node->id = id;
     node->name = id;
-    node->release = &octo_release_present;
     return oracle_table_init(oracles, &node->log.slots, sizeof(struct oracle_slot),
                              oracles->config.index_max) &&
            oracle_reads_init(oracles, node) && oracle_image_init(oracles, node);
@@ -425,7 +424,7 @@ bool octo_oracles_step(struct octo_oracles *oracles, const struct octo_observati
         node_stop(step.node);
     oracle_time_seen(oracles, &step);
     const struct findings found = effects_look(&step);
-    step.node->release->look(observation->node, &step.view);
+    octo_node_look(observation->node, &step.view);
     if (oracles->renamed) {
         step.view.vote = octo_oracles_node(oracles, step.view.vote);
         step.view.leader = octo_oracles_node(oracles, step.view.leader);

@@ -49,6 +49,7 @@ server_sources = files(
   'peers/names.c',
   'peers/port.c',
   'peers/quic.c',
+  'peers/releases.c',
   'peers/table.c',
   'process/commit_file.c',
   'process/config.c',

@@ -81,7 +81,7 @@ enum octo_err octo_shim_add(const char *directory, const struct octo_shim_node *
 
 /* octo_shim_change asks the leader, which must be running in `directory`, to make node `id` a voter
  * (OCTO_MEMBERS_PROMOTE), to make it a learner (DEMOTE), or to remove it permanently (REMOVE). It
- * waits until the change is committed. `why` is then empty, or warns of unchecked links.
+ * waits until the change is committed. `why` is then empty.
  *
  * After these errors, nothing has changed:
  * - NOT_LEADER: the node is not the leader.
@@ -107,8 +107,7 @@ enum octo_shim_flag {
      * so does octo_shim_move, where it suppresses NOT_CONNECTED. */
     OCTO_SHIM_FORCE = 1,
     /* A node that does not lead passes the request to the leader. The error is still NOT_LEADER if
-     * it cannot reach one, or if either node runs an earlier release. It is TIMED_OUT if the
-     * leader's answer is lost. */
+     * it cannot reach one. It is TIMED_OUT if the leader's answer is lost. */
     OCTO_SHIM_FORWARD = 2,
     OCTO_SHIM_LOCAL = 4, /* Only octo_shim_move takes this. */
 };

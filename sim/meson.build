@@ -155,7 +155,6 @@ sim_sources = elf_sources + files(
   'octo/kernel/rpc.c',
   'octo/kernel/shipping.c',
   'octo/kernel/streams.c',
-  'octo/kernel/upgrade.c',
   'octo/kv_workload.c',
   'octo/latency.c',
   'octo/leaders.c',
@@ -239,7 +238,7 @@ sim_sources = elf_sources + files(
   'octo/server/operator/steps.c',
   'octo/server/operator/stops.c',
   'octo/server/operator/stray.c',
-  'octo/server/operator/trust.c',
+  'octo/server/operator/silence.c',
   'octo/server/operator/strict_steps.c',
   'octo/server/settings.c',
   'octo/server/trace.c',
@@ -450,10 +449,9 @@ answer_sources = files('workload/generated/answer.c', 'workload/generated/exact_
 log_line_sources = files('base/log_lines.c')
 subdir('view')
 subdir('history')
-subdir('release')
 # One archive that a user's program links to become a simulator (octo_sim_main).
 sim_lib = static_library('octo-sim', sim_sources, min_sources, common_sources, view_sources, builtin_tables,
-  objects: first_objects, dependencies: [yaml, lz4], include_directories: root,
+  dependencies: [yaml, lz4], include_directories: root,
   c_args: simulation_args + ['-D_GNU_SOURCE', '-DOCTO_MANUAL="@0@"'.format(manual)])
 sim = declare_dependency(link_with: sim_lib, dependencies: [oracle, vfs, server, kernel, yaml, lz4])
 subdir('foreign')

@@ -227,7 +227,7 @@ enum octo_sim_action {
     OCTO_SIM_FAIL,    /* Every disk operation fails. */
     OCTO_SIM_SLOW,    /* Disk operations take many times as long. */
     OCTO_SIM_CLOCK,   /* The wall clock jumps by `clock_ns`. */
-    OCTO_SIM_UPGRADE, /* The node restarts with the current kernel; see OCTO_TUNE_RELEASE. */
+    OCTO_SIM_UPGRADE, /* A program restarts with its next release. A kernel only restarts. */
     /* The node restarts without its log. At most a minority of the nodes may lose data. */
     OCTO_SIM_ERASE_LOG,
     /* These are only for unmodified programs (docs/programs/clusters.md). */

@@ -320,18 +320,6 @@ endif
 test('blocks', blocks, args: ['--seeds', '1..3', '--scenario', 'snapshot-under-load', '-q'], suite: 'cli',
   kwargs: usual)
 
-# Nodes of the release and of this tree in one cluster.
-upgrade_new = shared_module('upgrade-new', 'upgrade/host.c', 'upgrade/directory.c', dependencies: kernel, name_prefix: '',
-  kwargs: plain, c_args: ['-D_GNU_SOURCE'])
-upgrade_old = custom_target('upgrade-1b6dbea.so', output: 'upgrade-1b6dbea.so',
-  depend_files: files('upgrade/host.c', 'upgrade/host.h', 'upgrade/directory.c', 'upgrade/directory.h'),
-  input: ['upgrade/build.py', first_archive],
-  command: [python, '@INPUT0@', '@INPUT1@', '@OUTPUT@', cc.cmd_array()])
-upgrade_node = executable('upgrade-node', 'upgrade/node.c', dependencies: cc.find_library('dl', required: false),
-  kwargs: plain, c_args: ['-D_GNU_SOURCE'])
-test('upgrade-processes', python, args: [runner, files('upgrade/test_processes.py'), upgrade_node, upgrade_old, upgrade_new],
-  suite: ['cluster', 'timed'], kwargs: usual)
-
 # The disks of users' engines, and foreign libraries in them.
 disk_engine = executable('disk-engine', 'cli/disk_engine.c', dependencies: sim, c_args: strict, kwargs: plain)
 foreign_library = custom_target('foreign.o', output: 'foreign.o', command: globals_command,

@@ -76,7 +76,7 @@ static void help_print(const struct command *command, FILE *out)
         const struct command_flag *flag = &command->flags[i];
         if (flag->kind == COMMAND_NO_FLAG)
             fprintf(out, "\n%s:\n", flag->help);
-        else
+        else if (flag->help != NULL)
             flag_print(out, flag->name, flag->letter, flag->value, flag->help);
     }
     if (command->flag_count > 0)

@@ -137,7 +137,6 @@ static void entry_apply(struct octo_node *node, struct octo_step *step,
     octo_node_time_apply(node, step, entry);
     if (node->machine.failure != OCTO_ERR_OK)
         return;
-    node->newer = node->newer || entry->kind > OCTO_ENTRY_COMMAND;
     /* A no-op has no time, and neither has a table that was just read from a snapshot. */
     step->probes[OCTO_MARK_SESSION_EXPIRED] +=
         octo_sessions_advance(node->sessions, node->machine.time);

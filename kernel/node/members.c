@@ -227,8 +227,6 @@ void octo_node_change(struct octo_node *node, struct octo_step *step,
                                   octo_config_slots(&node->config), &next);
     if (err == OCTO_ERR_OK && octo_raft_succeeded(&node->raft, &next))
         err = OCTO_ERR_CHANGING; /* it has removed itself, and keeps its slot until it hands over */
-    if (err == OCTO_ERR_OK && (octo_node_outdated(node) & (next.voters | next.learners)) != 0)
-        err = OCTO_ERR_OLD_RELEASE;
     if (err == OCTO_ERR_OK && event->members.change->kind == OCTO_MEMBERS_MOVE) {
         probe_begin(node, token, &next);
         node->probe.moved = octo_members_find(&next, event->members.change->id);

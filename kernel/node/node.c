@@ -91,7 +91,6 @@ enum octo_err octo_node_init(void *block, size_t size, const struct octo_config 
         .limits = &made->limits,
         .wanted = &made->wanted,
         .members = &made->members,
-        .newer = &made->newer,
         .version = &made->version,
     };
     made->snapshots = octo_snapshots_init(&made->config, &content, &arena);

@@ -199,8 +199,6 @@ OCTO_FLAT void octo_node_request(struct octo_node *node, struct octo_step *step,
         octo_node_refuse(step, outcome.status, OCTO_EVENT_REQUEST);
     else
         outcome.status = node_refusal(node);
-    if (outcome.status == OCTO_ERR_OK && event->request.opened && octo_node_outdated(node) != 0)
-        outcome.status = OCTO_ERR_OLD_RELEASE;
     if (outcome.status == OCTO_ERR_OK)
         outcome.status = size_refusal(node, event->request.size);
     if (outcome.status == OCTO_ERR_OK)
@@ -226,8 +224,6 @@ static enum octo_err session_judge(struct octo_node *node, struct octo_step *ste
         .client = opens ? event->session.token : event->session.close,
     };
 
-    if (octo_node_outdated(node) != 0)
-        return OCTO_ERR_OLD_RELEASE;
     if (opens && octo_sessions_full(node->sessions, octo_raft_time(&node->raft, node->now)))
         return OCTO_ERR_SESSIONS_FULL;
     return opens ? propose(node, step, &entry, event->session.frees)

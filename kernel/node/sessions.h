@@ -105,14 +105,12 @@ uint32_t octo_sessions_expired(const struct octo_sessions *sessions, octo_time_n
 uint64_t octo_sessions_digest(const struct octo_sessions *sessions);
 
 /* octo_sessions_image_bytes is the size of what octo_sessions_snapshot writes in all. */
-uint64_t octo_sessions_image_bytes(const struct octo_sessions *sessions, uint8_t version);
+uint64_t octo_sessions_image_bytes(const struct octo_sessions *sessions);
 
 /* octo_sessions_snapshot writes as much of the table as fits (docs/internals/formats.md, "Session
  * table"), from *cursor on, and advances *cursor. It returns true after the last byte. *cursor
- * starts at 0, and the table must not change between calls. Equal tables give equal bytes.
- * `version` is 2, or 1 for the first release if no session was opened and the limits have not risen
- * (asserted where detectable). */
-bool octo_sessions_snapshot(const struct octo_sessions *sessions, uint8_t version, uint64_t *cursor,
+ * starts at 0, and the table must not change between calls. Equal tables give equal bytes. */
+bool octo_sessions_snapshot(const struct octo_sessions *sessions, uint64_t *cursor,
                             struct octo_buffer *out);
 
 /* octo_sessions_restore reads the next chunk of such an image into an initially empty table. `last`

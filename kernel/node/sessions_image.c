@@ -31,9 +31,9 @@ static uint32_t session_bytes(uint8_t version)
     return version == 1 ? OLD_SESSION_BYTES : SESSION_BYTES;
 }
 
-uint64_t octo_sessions_image_bytes(const struct octo_sessions *sessions, uint8_t version)
+uint64_t octo_sessions_image_bytes(const struct octo_sessions *sessions)
 {
-    uint64_t bytes = HEADER_BYTES + (uint64_t)sessions->count * session_bytes(version);
+    uint64_t bytes = HEADER_BYTES + (uint64_t)sessions->count * SESSION_BYTES;
     uint32_t at = session_after(sessions, 0);
 
     for (; at != PART_END; at = session_after(sessions, at))
@@ -41,27 +41,8 @@ uint64_t octo_sessions_image_bytes(const struct octo_sessions *sessions, uint8_t
     return bytes;
 }
 
-/* Version 1 stores the limits in force instead of the values derived from them. */
-static void old_header_put(const struct octo_sessions *sessions, uint8_t *head)
+static void header_put(const struct octo_sessions *sessions, uint8_t *head)
 {
-    const uint32_t ring = session_ring_bytes(&sessions->limits);
-
-    octo_assert(sessions->lists[true].first == 0 && sessions->gone_before == 0);
-    octo_assert(sessions->kept_from == (sessions->stream > ring ? sessions->stream - ring : 0));
-    octo_put_u32(head, sessions->count);
-    octo_put_u32(head + 4, sessions->limits.sessions_max);
-    octo_put_u32(head + 8, ring);
-    octo_put_u32(head + 12, sessions->limits.result_bytes_max);
-    octo_put_u64(head + 16, sessions->stream);
-    octo_put_u64(head + 24, 0);
-}
-
-static void header_put(const struct octo_sessions *sessions, uint8_t version, uint8_t *head)
-{
-    if (version == 1) {
-        old_header_put(sessions, head);
-        return;
-    }
     octo_put_u32(head, sessions->count);
     octo_put_u32(head + 4, 0);
     octo_put_u64(head + 8, sessions->stream);
@@ -70,17 +51,12 @@ static void header_put(const struct octo_sessions *sessions, uint8_t version, ui
 }
 
 static void session_put(const struct octo_sessions *sessions, const struct session *session,
-                        uint8_t version, uint8_t *head)
+                        uint8_t *head)
 {
     octo_put_u64(head, session->client);
     octo_put_u64(head + 8, session->sequence);
     octo_put_u64(head + 16, session->hash);
     octo_put_u64(head + 24, session->position);
-    if (version == 1) {
-        octo_put_u32(head + 32, session->size);
-        octo_put_u32(head + 36, session_result_kept(sessions, session));
-        return;
-    }
     octo_put_u64(head + 32, session->used);
     octo_put_u32(head + 40, session->size);
     octo_put_u16(head + 44, session_result_kept(sessions, session));
@@ -101,7 +77,7 @@ static bool part_copy(const uint8_t *source, uint32_t size, uint32_t *at, struct
 
 /* The cursor's upper half is the part (0: the header, otherwise a session's number). Its lower half
  * is the number of bytes of that part already written. */
-bool octo_sessions_snapshot(const struct octo_sessions *sessions, uint8_t version, uint64_t *cursor,
+bool octo_sessions_snapshot(const struct octo_sessions *sessions, uint64_t *cursor,
                             struct octo_buffer *out)
 {
     uint32_t part = (uint32_t)(*cursor >> 32);
@@ -114,11 +90,11 @@ bool octo_sessions_snapshot(const struct octo_sessions *sessions, uint8_t versio
         uint32_t result_bytes = 0;
         const uint8_t *result = NULL;
         if (part == 0) {
-            header_put(sessions, version, head);
+            header_put(sessions, head);
         } else {
             struct session *session = session_at(sessions, part);
-            session_put(sessions, session, version, head);
-            head_bytes = session_bytes(version);
+            session_put(sessions, session, head);
+            head_bytes = SESSION_BYTES;
             result_bytes = kept_bytes(sessions, session);
             result = session_result(sessions, session);
         }

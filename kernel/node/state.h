@@ -69,7 +69,6 @@ struct octo_node {
     struct octo_limits wanted;   /* the limits that exceed this node's capacity, if `unfit` */
     bool unfit;                  /* the node halted for lack of capacity */
     struct octo_members members; /* as of `applied`; during a restore, the snapshot's */
-    bool newer; /* the state includes an entry that the first release cannot read */
     struct octo_raft raft;
     struct octo_wal *wal; /* these pointers stay within the block (K2) */
     struct octo_snapshots *snapshots;
@@ -234,12 +233,5 @@ void octo_node_reads_init(struct octo_node *node, struct octo_arena *arena);
 void octo_node_read(struct octo_node *node, struct octo_step *step, const struct octo_event *event);
 void octo_node_reads_follow(struct octo_node *node, struct octo_step *step);
 void octo_node_reads_check(const struct octo_node *node);
-
-/* Like octo_raft_outdated. Without wall clocks, only the applied entries show that all members have
- * been heard from. */
-static inline uint32_t octo_node_outdated(const struct octo_node *node)
-{
-    return node->newer ? 0 : octo_raft_outdated(&node->raft);
-}
 
 #endif

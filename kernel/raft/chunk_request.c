@@ -1,4 +1,4 @@
-/* CHUNK_REQUEST: sends a snapshot to a follower that accepts chunks in any order.
+/* CHUNK_REQUEST: sends a snapshot in chunks, which may arrive in any order.
  *
  * The leader first asks how much the follower has, because another leader may have begun the
  * transfer. It then sends the first chunk, which describes the file. Once that has arrived, it
@@ -86,10 +86,11 @@ static uint64_t chunk_next(const struct octo_raft *raft, const struct octo_peer_
 void octo_raft_chunks_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer)
 {
     struct octo_peer_snapshot *snapshot = &peer->snapshot;
-    const struct octo_snapshot_chunk *chunk = octo_raft_snapshot_chunk(raft, peer);
+    const struct octo_snapshot_chunk *chunk = octo_snapshots_chunk(raft->snapshots);
     uint64_t offset;
 
-    if (chunk != NULL && chunk_counts(raft, snapshot, chunk))
+    if (chunk != NULL && chunk->peer == octo_raft_slot(raft, peer) &&
+        chunk->position.index == snapshot->index && chunk_counts(raft, snapshot, chunk))
         request_send(raft, step, peer, chunk);
     else if (peer->heartbeat_due || !peer->probe_sent)
         request_send(raft, step, peer, NULL);

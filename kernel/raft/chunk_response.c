@@ -63,6 +63,31 @@ static void losses_look(const struct octo_raft *raft, struct octo_step *step,
     octo_step_probe(step, OCTO_MARK_CHUNK_RESENT);
 }
 
+/* Returns true if a later response of this peer has arrived already. Within a round, the one with
+ * the lower offset counts as older: a follower that has started over says so again in the next. */
+static bool overtaken(const struct octo_peer_snapshot *snapshot, uint64_t round, uint64_t offset)
+{
+    return round < snapshot->told_round ||
+           (round == snapshot->told_round && offset < snapshot->offset);
+}
+
+/* A follower that receives the whole file twice found it damaged the first time. The leader's own
+ * file may be the damaged one, and would then be refused forever. */
+static void had_note(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,
+                     uint64_t offset)
+{
+    const struct octo_snapshot_file *file =
+        octo_snapshots_of(raft->snapshots, peer->snapshot.index);
+
+    if (offset < file->bytes || peer->snapshot.offset >= file->bytes)
+        return;
+    peer->snapshot.had++;
+    if (peer->snapshot.had < 2)
+        return;
+    octo_snapshots_doubt(raft->snapshots, step, file->number);
+    peer->snapshot.had = 0;
+}
+
 enum octo_err octo_raft_chunk_response(struct octo_raft *raft, struct octo_step *step,
                                        const struct octo_message *message)
 {
@@ -82,17 +107,12 @@ enum octo_err octo_raft_chunk_response(struct octo_raft *raft, struct octo_step 
     const bool here =
         octo_snapshots_find(raft->snapshots, response->index, response->content) != NULL;
     const bool present = here && response->index == snapshot->index;
-    if (snapshot->told &&
-        octo_raft_snapshot_overtaken(snapshot, response->round, present ? response->offset : 0))
+    if (snapshot->told && overtaken(snapshot, response->round, present ? response->offset : 0))
         return OCTO_ERR_OK;
     if (here && !present) /* it has part of another snapshot, which this node also has */
         *snapshot = (struct octo_peer_snapshot){.index = response->index};
     const uint64_t offset = here ? response->offset : 0;
-    /* The transfer may have begun with snapshot requests. A follower that has got the file by those
-     * reports none of it here while it verifies it, and then all of it again. */
-    if (!snapshot->told)
-        snapshot->had = 0;
-    octo_raft_snapshot_had(raft, step, peer, offset);
+    had_note(raft, step, peer, offset);
     if (!snapshot->told && offset > 0)
         octo_step_probe(step, OCTO_MARK_SNAPSHOT_RESUMED);
     if (snapshot->told && offset < snapshot->offset && snapshot->setbacks < UINT8_MAX)

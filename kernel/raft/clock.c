@@ -73,8 +73,6 @@ void octo_raft_clock_learn(struct octo_raft *raft, const struct octo_step *step)
 
     if (raft->role != OCTO_ROLE_LEADER || raft->confirmed == 0 || step->wall == 0)
         return;
-    if (!raft->clock.runs && octo_raft_outdated(raft) != 0)
-        return; /* entries get no time until all members can read it */
     const octo_time_ns present =
         raft->clock.runs ? octo_raft_time(raft, step->now) : octo_log_time(log, log->last);
     octo_time_ns time = octo_max_u64(present, majority_time(raft, step));
@@ -90,7 +88,7 @@ void octo_raft_clock_learn(struct octo_raft *raft, const struct octo_step *step)
 
 bool octo_raft_clock_waits(const struct octo_raft *raft, const struct octo_step *step)
 {
-    return step->wall != 0 && raft->confirmed == 0 && octo_raft_outdated(raft) == 0;
+    return step->wall != 0 && raft->confirmed == 0;
 }
 
 void octo_raft_clock_stamp(const struct octo_raft *raft, const struct octo_step *step,

@@ -66,11 +66,8 @@ void octo_raft_confirm_heartbeat(struct octo_raft *raft, const struct octo_step 
         struct octo_peer *peer = &raft->peers[i];
         const bool outdated =
             octo_raft_disk_bad(peer) && !octo_raft_recent(raft, peer->told_at, step->now);
-        if (!peer->heard || (peer->told.formats != 0 && !outdated))
-            continue;
-        raft->confirm_due = true;
-        if (peer->told_at == 0)
-            peer->told_at = step->now;
+        if (peer->heard && (peer->told.formats == 0 || outdated))
+            raft->confirm_due = true;
     }
 }
 

@@ -59,22 +59,6 @@ void octo_raft_confirm_answer_due(struct octo_raft *raft, struct octo_step *step
     raft->confirm_asked = 0;
 }
 
-/* The first release does not answer confirm requests, so it looks like an unreachable node. We
- * allow for it only if that release created the cluster, and only until the log shows that a leader
- * has heard from all members. */
-uint32_t octo_raft_outdated(const struct octo_raft *raft)
-{
-    const struct octo_log *log = octo_raft_log(raft);
-    uint32_t silent = 0;
-
-    if (!octo_wal_migrated(raft->wal) || raft->config->limits_from_log ||
-        raft->members.index != 0 || octo_log_time(log, log->last) != 0)
-        return 0;
-    for (uint32_t slot = 1; slot <= octo_config_slots(raft->config); slot++)
-        silent |= raft->peers[slot - 1].told.formats == 0 ? octo_raft_bit(slot) : 0;
-    return silent & octo_raft_others(raft);
-}
-
 bool octo_raft_all_report(const struct octo_raft *raft, uint32_t formats, uint64_t round)
 {
     const uint32_t others = octo_raft_others(raft);

@@ -216,7 +216,6 @@ enum octo_err octo_raft_append_response(struct octo_raft *raft, struct octo_step
 /* snapshot_request.c:
  * - octo_raft_snapshot_send sends the leader's snapshot to a peer that needs entries which the log
  *   no longer has.
- * - octo_raft_snapshot_chunk returns the chunk that was read for a peer in this step, or NULL.
  * - octo_raft_snapshot_refuse sends our term to a leader of an older term. */
 enum octo_err octo_raft_snapshot_request(struct octo_raft *raft, struct octo_step *step,
                                          const struct octo_message *message) OCTO_MUST_USE;
@@ -225,8 +224,6 @@ enum octo_err octo_raft_snapshot_request(struct octo_raft *raft, struct octo_ste
 void octo_raft_snapshot_retain(struct octo_raft *raft, const struct octo_step *step);
 void octo_raft_snapshot_send(struct octo_raft *raft, struct octo_step *step,
                              struct octo_peer *peer);
-const struct octo_snapshot_chunk *octo_raft_snapshot_chunk(const struct octo_raft *raft,
-                                                           const struct octo_peer *peer);
 void octo_raft_snapshot_refuse(struct octo_raft *raft, struct octo_step *step,
                                const struct octo_message *request, octo_index index);
 
@@ -234,16 +231,6 @@ void octo_raft_snapshot_refuse(struct octo_raft *raft, struct octo_step *step,
 void octo_raft_snapshot_ack_due(struct octo_raft *raft, struct octo_step *step);
 enum octo_err octo_raft_snapshot_response(struct octo_raft *raft, struct octo_step *step,
                                           const struct octo_message *message) OCTO_MUST_USE;
-
-/* octo_raft_snapshot_overtaken returns true if a later response of this peer has arrived already.
- * Within a round, the one with the lower offset counts as older: a follower that has started over
- * says so again in the next round. */
-bool octo_raft_snapshot_overtaken(const struct octo_peer_snapshot *snapshot, uint64_t round,
-                                  uint64_t offset);
-
-/* octo_raft_snapshot_had handles a peer's report that it has the file up to `offset`. */
-void octo_raft_snapshot_had(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,
-                            uint64_t offset);
 
 /* chunk_request.c: octo_raft_chunks_send is octo_raft_snapshot_send for a peer that takes chunks in
  * any order. */

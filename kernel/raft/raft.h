@@ -22,12 +22,10 @@ enum octo_peer_mode {
 
 /* The snapshot transfer to one peer. */
 struct octo_peer_snapshot {
-    octo_index index;    /* 0: none yet */
-    uint64_t offset;     /* first byte that the peer lacks, as last reported */
-    uint64_t told_round; /* heartbeat round of that report */
-    uint32_t had;        /* how often the peer has received the whole file */
-
-    /* The rest is for a peer that takes chunks in any order (chunk_request.c). */
+    octo_index index;     /* 0: none yet */
+    uint64_t offset;      /* first byte that the peer lacks, as last reported */
+    uint64_t told_round;  /* heartbeat round of that report */
+    uint32_t had;         /* how often the peer has received the whole file */
     bool told;            /* it has reported its progress */
     bool refuses;         /* it closed its window and has stored nothing since */
     uint8_t setbacks;     /* how often it lost stored data; at most UINT8_MAX */
@@ -52,7 +50,7 @@ struct octo_peer {
     uint32_t inflight_first; /* ring with the last index of each message in flight */
     uint32_t inflight_count;
     struct octo_peer_snapshot snapshot; /* SNAPSHOT */
-    uint64_t probe_round;               /* round of the probe, or of the single chunk */
+    uint64_t probe_round;               /* round of the probe */
     octo_index probe_last;              /* PROBE: last index that the probe carried */
     bool probe_sent;    /* PROBE, SNAPSHOT: wait for the answer or for the next heartbeat */
     bool heard;         /* it has responded since the last heartbeat round */
@@ -61,8 +59,7 @@ struct octo_peer {
     /* Its response to the latest confirm round that it answered in this term. `formats` is 0 if
      * there is none yet. */
     struct octo_confirm_response told;
-    /* When that response arrived. Until there is one: when the peer was first heard and asked. */
-    octo_time_ns told_at;
+    octo_time_ns told_at;  /* when that response arrived */
     bool unable;           /* it says that it cannot lead */
     uint16_t standing_age; /* heartbeat rounds answered since its last STANDING */
     uint32_t priority;     /* its configured priority, as reported */
@@ -380,10 +377,6 @@ bool octo_raft_caught_up(const struct octo_raft *raft, uint32_t slot, octo_time_
  * that can lead, as far as this leader knows. */
 uint32_t octo_raft_responsive(const struct octo_raft *raft, octo_time_ns now, uint64_t round);
 uint32_t octo_raft_eligible(const struct octo_raft *raft);
-
-/* octo_raft_outdated returns the slots of the members that may run the first release, as far as
- * this leader knows. That release reads only NOOP and COMMAND entries. */
-uint32_t octo_raft_outdated(const struct octo_raft *raft);
 
 /* octo_raft_told_memory returns a peer's capacity for the state machine's memory, in bytes. */
 uint64_t octo_raft_told_memory(const struct octo_confirm_response *told);

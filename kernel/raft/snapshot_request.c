@@ -1,85 +1,26 @@
-/* SNAPSHOT_REQUEST: a leader sends its snapshot, one chunk at a time, to a follower that needs
- * entries which are no longer in the log (section 7). chunk_request.c serves followers that accept
- * several chunks at once. */
+/* A leader sends its snapshot to a follower that needs entries which are no longer in the log
+ * (section 7). The file goes in CHUNK_REQUESTs, once the follower has reported which formats it
+ * reads. Until then, SNAPSHOT_REQUEST is its heartbeat. */
 #include "kernel/raft/parts.h"
 
 #define NEEDED_TIMEOUTS 4u /* A follower may be silent for this many election timeouts. */
 
 /* ---- The leader ------------------------------------------------------------------------------ */
 
-/* Sends a chunk, or a heartbeat if `chunk` is NULL. */
-static void request_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,
-                         const struct octo_snapshot_chunk *chunk)
+static void heartbeat_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,
+                           const struct octo_position *position)
 {
-    const struct octo_config *config = raft->config;
-    const struct octo_position *position =
-        &octo_snapshots_of(raft->snapshots, peer->snapshot.index)->position;
-    const uint32_t capacity = chunk == NULL ? OCTO_RAFT_SMALL_BYTES : config->message_bytes_max;
-    uint8_t *out = octo_step_bytes(step, capacity);
     struct octo_message message = {
         .type = OCTO_MESSAGE_SNAPSHOT_REQUEST,
-        .from = config->node_id,
-        .to = peer->id,
         .term = octo_raft_term(raft),
         .snapshot_request = {.index = position->index,
                              .snapshot_term = position->term,
                              .chain = position->chain,
-                             .offset = peer->snapshot.offset,
                              .round = raft->round},
     };
 
-    if (chunk != NULL) {
-        octo_assert(chunk->position.index == position->index);
-        message.snapshot_request.last = chunk->last;
-        message.bytes = chunk->bytes;
-        message.bytes_size = chunk->size;
-        if (chunk->last)
-            octo_step_probe(step, OCTO_MARK_SNAPSHOT_SENT);
-    }
-    const uint32_t size = octo_message_encode(&message, config->cluster_id, out, capacity);
-    octo_assert(size > 0); /* octo_config_check: a chunk fits into a message */
-    octo_step_send(step, message.to, out, size);
+    octo_raft_reply(raft, step, &message, peer->id);
     peer->sent_at = step->now;
-}
-
-const struct octo_snapshot_chunk *octo_raft_snapshot_chunk(const struct octo_raft *raft,
-                                                           const struct octo_peer *peer)
-{
-    const struct octo_snapshot_chunk *chunk = octo_snapshots_chunk(raft->snapshots);
-
-    if (chunk == NULL || chunk->peer != octo_raft_slot(raft, peer) ||
-        chunk->position.index != peer->snapshot.index)
-        return NULL;
-    return chunk;
-}
-
-/* A peer's formats are unknown until it answers a confirm request. The first release never does, so
- * a responsive peer that has not answered for an election timeout is assumed to run it. */
-static bool unknown(const struct octo_raft *raft, const struct octo_step *step,
-                    const struct octo_peer *peer)
-{
-    return peer->told.formats == 0 &&
-           (peer->told_at == 0 || step->now - peer->told_at < raft->config->election_timeout_ns);
-}
-
-/* Sends one chunk at a time: the next is sent only when the follower has written the previous
- * one. */
-static void single_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer)
-{
-    const struct octo_snapshot_chunk *chunk = octo_raft_snapshot_chunk(raft, peer);
-
-    if (chunk != NULL && chunk->offset == peer->snapshot.offset) {
-        request_send(raft, step, peer, chunk);
-        peer->probe_round = raft->round;
-    } else if (peer->heartbeat_due) { /* its answer says whether the chunk was lost */
-        request_send(raft, step, peer, NULL);
-    }
-    if (peer->probe_sent || unknown(raft, step, peer))
-        return;
-    octo_snapshots_fetch(raft->snapshots, step, octo_raft_slot(raft, peer), peer->snapshot.index,
-                         peer->snapshot.offset, UINT32_MAX);
-    octo_wal_past_touch(raft->wal, step->now);
-    peer->probe_sent = true;
 }
 
 void octo_raft_snapshot_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer)
@@ -92,10 +33,10 @@ void octo_raft_snapshot_send(struct octo_raft *raft, struct octo_step *step, str
         peer->snapshot = (struct octo_peer_snapshot){.index = file->position.index};
         peer->probe_sent = false;
     }
-    if (peer->told.formats >= OCTO_FORMATS_CHUNKS)
+    if (peer->told.formats != 0)
         octo_raft_chunks_send(raft, step, peer);
-    else
-        single_send(raft, step, peer);
+    else if (peer->heartbeat_due)
+        heartbeat_send(raft, step, peer, &file->position);
     peer->heartbeat_due = false;
 }
 
@@ -157,23 +98,12 @@ enum octo_err octo_raft_snapshot_request(struct octo_raft *raft, struct octo_ste
     const enum octo_err err = octo_raft_leader_hear(raft, step, message->from, request->round);
     if (err != OCTO_ERR_OK)
         return err;
-    const bool another = !octo_position_equal(&raft->receiving, &position);
+    /* A leader of release 0.8.0 may attach bytes. It sends them again, as chunks, once it has this
+     * node's report. */
     raft->receiving = position;
     raft->receiving_content = 0;
-    raft->snapshot_ack_due = raft->snapshot_ack_due || another || message->bytes_size == 0;
-    if (position.index <= raft->commit || message->bytes_size == 0) {
-        raft->snapshot_ack_due = true;
-        return OCTO_ERR_OK;
-    }
-    const struct octo_snapshot_chunk chunk = {
-        .peer = message->from,
-        .position = position,
-        .offset = request->offset,
-        .bytes = message->bytes,
-        .size = message->bytes_size,
-        .last = request->last != 0,
-    };
-    return octo_snapshots_receive(raft->snapshots, step, &chunk);
+    raft->snapshot_ack_due = true;
+    return OCTO_ERR_OK;
 }
 
 void octo_raft_installed(struct octo_raft *raft, struct octo_step *step,

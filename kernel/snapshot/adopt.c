@@ -80,7 +80,6 @@ static bool header_give(struct adopt *adopt, const struct octo_snapshot_header *
     struct octo_snapshot_header header = *old;
     uint8_t bytes[OCTO_SNAPSHOT_HEADER_BYTES];
 
-    header.first = false;
     if (adopt->rewind != NULL)
         header.position.time = adopt->rewind->time;
     header.members = adopt->adoption->members != NULL;

@@ -48,11 +48,8 @@ void octo_snapshot_header_encode(uint8_t *at, uint64_t cluster,
     octo_assert(header->position.index > 0);
     memset(at, 0, HEADER_BYTES);
     octo_put_u32(at + HEADER_MAGIC, OCTO_SNAPSHOT_MAGIC);
-    at[HEADER_VERSION] = header->members ? OCTO_SNAPSHOT_MEMBERS
-                         : header->first ? OCTO_SNAPSHOT_VERSION_MIN
-                                         : OCTO_SNAPSHOT_VERSION;
+    at[HEADER_VERSION] = header->members ? OCTO_SNAPSHOT_MEMBERS : OCTO_SNAPSHOT_VERSION;
     if (header->versioned) {
-        octo_assert(!header->first);
         at[HEADER_VERSION] += OCTO_SNAPSHOT_VERSIONED;
         octo_put_u32(at + HEADER_IN_FORCE, header->in_force);
     }
@@ -106,7 +103,6 @@ enum octo_err octo_snapshot_header_decode(const uint8_t *at, uint64_t cluster,
     header->in_force = versioned ? in_force : machine_version;
     header->versioned = versioned;
     header->version = (uint8_t)(at[HEADER_VERSION] - (versioned ? OCTO_SNAPSHOT_VERSIONED : 0));
-    header->first = header->version == OCTO_SNAPSHOT_VERSION_MIN;
     header->members = header->version == OCTO_SNAPSHOT_MEMBERS;
     return OCTO_ERR_OK;
 }

@@ -16,7 +16,6 @@ struct octo_snapshot_header {
     uint32_t in_force;
     bool versioned;
     uint8_t version; /* version of the file's content, 1 to 3; set by decoding */
-    bool first;      /* the first release's format, version 1 */
     bool members;    /* the content includes the members: version 3 */
 };
 

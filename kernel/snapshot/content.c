@@ -63,8 +63,6 @@ static enum octo_err machine_write(struct octo_snapshots *snapshots, const struc
     content->machine->version = header->in_force;
     content->version->recorded = header->versioned;
     content->version->used = true;
-    /* The first release's format has no field for a second version. */
-    *content->newer = *content->newer || header->in_force < octo_machine_oldest(machine);
     if (last && header->machine_version < machine->version)
         step->probes[OCTO_MARK_SNAPSHOT_OLDER]++;
     return err;
@@ -99,10 +97,9 @@ static bool members_read(const struct octo_members *members, uint64_t *cursor,
 static uint64_t kernel_bytes(const struct octo_snapshots *snapshots)
 {
     uint8_t members[OCTO_SNAPSHOT_MEMBERS_BYTES_MAX];
-    const bool newer = *snapshots->content.newer;
 
-    return (newer ? OCTO_LIMITS_BYTES : 0) + members_bytes(snapshots->content.members, members) +
-           octo_sessions_image_bytes(snapshots->content.sessions, newer ? 2 : 1);
+    return OCTO_LIMITS_BYTES + members_bytes(snapshots->content.members, members) +
+           octo_sessions_image_bytes(snapshots->content.sessions);
 }
 
 /* Fills out from the present part; true when that part is at its end. */
@@ -111,7 +108,6 @@ static bool part_read(struct octo_snapshots *snapshots, const struct octo_step *
 {
     struct octo_snapshot_stream *stream = &snapshots->stream;
     const struct octo_sessions *sessions = snapshots->content.sessions;
-    const bool newer = *snapshots->content.newer;
 
     switch ((enum octo_snapshot_part)stream->part) {
     case OCTO_SNAPSHOT_PART_SIZE:
@@ -120,8 +116,6 @@ static bool part_read(struct octo_snapshots *snapshots, const struct octo_step *
         out->size = 8;
         return true;
     case OCTO_SNAPSHOT_PART_LIMITS:
-        if (!newer)
-            return true;
         octo_assert(out->capacity >= OCTO_LIMITS_BYTES);
         octo_limits_encode(out->bytes, octo_sessions_limits(sessions));
         out->size = OCTO_LIMITS_BYTES;
@@ -129,7 +123,7 @@ static bool part_read(struct octo_snapshots *snapshots, const struct octo_step *
     case OCTO_SNAPSHOT_PART_MEMBERS:
         return members_read(snapshots->content.members, &stream->cursor, out);
     case OCTO_SNAPSHOT_PART_SESSIONS:
-        return octo_sessions_snapshot(sessions, newer ? 2 : 1, &stream->cursor, out);
+        return octo_sessions_snapshot(sessions, &stream->cursor, out);
     case OCTO_SNAPSHOT_PART_MACHINE:
         return machine_read(snapshots, step, out);
     case OCTO_SNAPSHOT_PART_END:
@@ -191,7 +185,6 @@ static enum octo_err state_clear(struct octo_snapshots *snapshots, const struct 
         return err;
     }
     octo_members_first(content->members, snapshots->config->node_count);
-    *content->newer = false;
     octo_sessions_clear(content->sessions, limits);
     octo_snapshots_state_destroy(snapshots, step->effects->machine);
     content->machine->allocator =
@@ -285,7 +278,6 @@ static enum octo_err sessions_take(struct octo_snapshots *snapshots, const uint8
     const enum octo_err err =
         octo_sessions_restore(content->sessions, version, raw, size, snapshots->stream.left == 0);
 
-    *content->newer = version != 1;
     if (err == OCTO_ERR_ROOM_SESSIONS || err == OCTO_ERR_ROOM_RESULTS)
         *content->wanted = *octo_sessions_limits(content->sessions);
     return err;

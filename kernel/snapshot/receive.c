@@ -4,8 +4,7 @@
  * and any pieces after the first gap, up to one ring size past `offset`.
  *
  * A reception is identified by the file's content, not by its sender. So a later leader that has
- * the same file resumes where the previous one stopped. Leaders that do not send the content hash
- * send one chunk at a time, and start over. */
+ * the same file resumes where the previous one stopped. */
 #include "kernel/snapshot/state.h"
 
 static uint64_t ring_bytes(const struct octo_snapshots *snapshots)
@@ -148,8 +147,6 @@ static bool receives(const struct octo_snapshots *snapshots,
 
     if (!job->active || job->leader == 0 || !octo_position_equal(&job->position, &chunk->position))
         return false;
-    if (chunk->content == 0 || job->reception.content == 0)
-        return job->leader == chunk->peer && chunk->content == job->reception.content;
     return job->reception.content == chunk->content &&
            job->reception.file_bytes == chunk->file_bytes;
 }
@@ -159,7 +156,7 @@ enum octo_err octo_snapshots_receive(struct octo_snapshots *snapshots, struct oc
 {
     struct octo_snapshot_job *job = &snapshots->job;
 
-    if (chunk->peer == 0 || chunk->size == 0 || chunk->position.index == 0 ||
+    if (chunk->peer == 0 || chunk->size == 0 || chunk->position.index == 0 || chunk->content == 0 ||
         chunk->size > ring_bytes(snapshots))
         return OCTO_ERR_MALFORMED;
     if (step->effects->machine->restore == NULL)
@@ -183,26 +180,12 @@ enum octo_err octo_snapshots_receive(struct octo_snapshots *snapshots, struct oc
     job->reception.heard_at = step->now;
     if (job->complete)
         return OCTO_ERR_OK;
-    if (chunk->content == 0) { /* one chunk at a time: all earlier bytes must be written */
-        if (chunk->offset != job->offset || chunk->offset != job->reception.held)
-            return OCTO_ERR_OK;
-        if (chunk->last)
-            job->reception.file_bytes = chunk->offset + chunk->size;
-    }
     chunk_take(snapshots, chunk);
     return OCTO_ERR_OK;
 }
 
 /* ---- Questions --------------------------------------------------------------------------------
  */
-
-uint64_t octo_snapshots_wanted(const struct octo_snapshots *snapshots, octo_node_id peer,
-                               const struct octo_position *position)
-{
-    const struct octo_snapshot_chunk chunk = {.peer = peer, .position = *position};
-
-    return receives(snapshots, &chunk) ? snapshots->job.offset : 0;
-}
 
 struct octo_snapshot_progress octo_snapshots_progress(const struct octo_snapshots *snapshots,
                                                       octo_time_ns now, octo_index index,
@@ -212,7 +195,7 @@ struct octo_snapshot_progress octo_snapshots_progress(const struct octo_snapshot
     const struct octo_snapshot_reception *reception = &job->reception;
     const uint32_t ring = (uint32_t)ring_bytes(snapshots);
 
-    if (!job->active || job->leader == 0 || reception->content == 0)
+    if (!job->active || job->leader == 0)
         return (struct octo_snapshot_progress){
             .index = index, .content = content, .space = begins(snapshots, now) ? ring : 0};
     return (struct octo_snapshot_progress){

@@ -41,7 +41,6 @@ struct octo_snapshot_content {
     const struct octo_limits *limits; /* in force before the first entry */
     struct octo_limits *wanted;       /* receives the needed limits if they exceed the capacity */
     struct octo_members *members;     /* as of `applied`, like the state */
-    bool *newer; /* the state includes an entry that the first release cannot read */
     struct octo_version_state *version;
 };
 
@@ -146,8 +145,8 @@ struct octo_snapshot_chunk {
     const uint8_t *bytes;
     uint32_t size;
     bool last;
-    uint64_t content;    /* the file's hash; 0 if the leader sends one chunk at a time, in order */
-    uint64_t file_bytes; /* the file's size; 0 in the same case */
+    uint64_t content;    /* the file's hash, never 0 */
+    uint64_t file_bytes; /* the file's size */
 };
 
 /* octo_snapshots_receive writes a chunk to file 0, if it fits and no other work conflicts. A first
@@ -161,12 +160,6 @@ enum octo_err octo_snapshots_receive(struct octo_snapshots *snapshots, struct oc
 /* octo_snapshots_preload_drop makes the state empty again, if it was being loaded from a snapshot
  * that is still being received. The reception goes on. */
 void octo_snapshots_preload_drop(struct octo_snapshots *snapshots, struct octo_step *step);
-
-/* octo_snapshots_wanted returns the offset of this snapshot's next chunk, for a leader that sends
- * one at a time. All earlier bytes are written. It returns 0 if the snapshot is not being
- * received. */
-uint64_t octo_snapshots_wanted(const struct octo_snapshots *snapshots, octo_node_id peer,
-                               const struct octo_position *position);
 
 /* The progress of a reception. */
 struct octo_snapshot_progress {

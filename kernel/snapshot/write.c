@@ -70,7 +70,6 @@ static void header_make(struct octo_snapshots *snapshots, const struct octo_step
         .machine_version = written,
         .in_force = in_force,
         .versioned = snapshots->content.version->recorded || written != in_force,
-        .first = !*snapshots->content.newer,
         .members = snapshots->content.members->index != 0,
     };
 

@@ -436,11 +436,6 @@ const struct octo_limits *octo_wal_limits(const struct octo_wal *wal)
     return &wal->boot.own.limits;
 }
 
-bool octo_wal_migrated(const struct octo_wal *wal)
-{
-    return wal->boot.own.migrated;
-}
-
 void octo_wal_check(const struct octo_wal *wal)
 {
     octo_assert(wal->log.last - wal->log.base.index <= wal->log.entries_max);

@@ -43,9 +43,6 @@ enum octo_err octo_wal_reason(const struct octo_wal *wal);
  * returns the limits that exceed this node's capacity. */
 const struct octo_limits *octo_wal_limits(const struct octo_wal *wal);
 
-/* octo_wal_migrated: the first release has used this directory. WAITING and later. */
-bool octo_wal_migrated(const struct octo_wal *wal);
-
 /* octo_wal_found tells the log which snapshot it continues from (index 0: none). WAITING only.
  * Recovery then ends in FAILED, or in READY once the whole log in memory is durable in both copies
  * and covered by a commit marker. */

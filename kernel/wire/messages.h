@@ -108,9 +108,9 @@
     F(u64, round, 0, UINT64_MAX)                \
     F(u8, lost, 0, 1)
 
-/* A leader sends a SNAPSHOT_REQUEST in place of entries that it has compacted. The tail holds bytes
- * of the snapshot file for (index, snapshot_term, chain), starting at `offset`. `last` marks the
- * final bytes. A request without bytes is a heartbeat that asks for the follower's progress. */
+/* A leader sends a SNAPSHOT_REQUEST as the heartbeat for a follower that needs the snapshot (index,
+ * snapshot_term, chain), until it knows that follower's formats. `offset`, `last` and the tail are
+ * ignored. Release 0.8.0 may fill them with a part of the file. */
 #define OCTO_MESSAGE_SNAPSHOT_REQUEST_FIELDS(F)    \
     F(u64, index, 1, OCTO_WIRE_NUMBER_MAX)         \
     F(u64, snapshot_term, 1, OCTO_WIRE_NUMBER_MAX) \
@@ -119,19 +119,17 @@
     F(u64, round, 0, UINT64_MAX)                   \
     F(u8, last, 0, 1)
 
-/* In a SNAPSHOT_RESPONSE, `offset` is the next byte that the follower needs of the snapshot at
- * `index`. `installed` means that it needs no more, because everything up to `index` is committed
- * and durable on the follower. */
+/* In a SNAPSHOT_RESPONSE, `installed` means that everything up to `index` is committed and durable
+ * on the follower. `offset` is 0. */
 #define OCTO_MESSAGE_SNAPSHOT_RESPONSE_FIELDS(F) \
     F(u64, index, 0, OCTO_WIRE_NUMBER_MAX)       \
     F(u64, offset, 0, OCTO_WIRE_NUMBER_MAX)      \
     F(u64, round, 0, UINT64_MAX)                 \
     F(u8, installed, 0, 1)
 
-/* A CHUNK_REQUEST replaces SNAPSHOT_REQUEST for followers that accept chunks in any order
- * (OCTO_FORMATS_CHUNKS), so that several can be in flight. `content` and file_bytes identify the
- * file. Two files with the same index, content and length are identical, on whichever node they are
- * stored. */
+/* The tail of a CHUNK_REQUEST holds bytes of a snapshot file, from `offset` on. Without bytes, it
+ * is a heartbeat that asks for the follower's progress. `content` and file_bytes identify the file.
+ * Two files with the same index, content and length are identical, on whichever node they are. */
 #define OCTO_MESSAGE_CHUNK_REQUEST_FIELDS(F)       \
     F(u64, index, 1, OCTO_WIRE_NUMBER_MAX)         \
     F(u64, snapshot_term, 1, OCTO_WIRE_NUMBER_MAX) \

@@ -241,7 +241,7 @@ static bool committed_add(struct octo_oracles *oracles, const struct oracle_step
 
     if (!oracle_table_reserve(oracles, &oracles->committed, index))
         return false;
-    const bool found = step->node->release->entry(step->seen->node, index, &entry);
+    const bool found = octo_node_entry(step->seen->node, index, &entry);
     octo_assert(found); /* the log was read in this step, or has not changed since */
     const uint8_t *command = NULL;
     if (entry.size > 0) {

@@ -20,7 +20,7 @@ static void committed_removed(struct octo_oracles *oracles, const struct oracle_
      * read. */
     if (kept <= step->view.base)
         return; /* a snapshot covers the committed entries; oracle_log_base checks it */
-    if (step->node->release->entry(step->seen->node, kept, &entry) &&
+    if (octo_node_entry(step->seen->node, kept, &entry) &&
         entry.chain == oracle_log_chain(log, kept))
         return;
     const struct oracle_committed *committed = oracle_committed_at(oracles, kept);

@@ -131,7 +131,7 @@ static void leader_follow(struct octo_oracles *oracles, const struct oracle_step
 {
     struct oracle_node *node = step->node;
     struct oracle_lease *lease = &node->lease;
-    const uint32_t reads = node->release->marks(step->seen->node)[OCTO_MARK_READ_LEASED];
+    const uint32_t reads = octo_node_marks(step->seen->node)[OCTO_MARK_READ_LEASED];
 
     if (lease->term != step->view.term)
         *lease = (struct oracle_lease){.term = step->view.term, .reads = reads};
@@ -184,8 +184,6 @@ void oracle_lease_follow(struct octo_oracles *oracles, const struct oracle_step 
 {
     const struct octo_effects *effects = step->seen->effects;
 
-    if (step->node->release != &octo_release_present)
-        return; /* The first release has no leases. */
     promise_judge(oracles, step);
     if (step->view.role == OCTO_ROLE_LEADER)
         leader_follow(oracles, step);

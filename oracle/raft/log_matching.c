@@ -195,7 +195,7 @@ void oracle_log_read(struct octo_oracles *oracles, const struct oracle_step *ste
                                  .chain = oracle_log_chain(log, from - 1)};
     for (octo_index index = from; index <= last && !oracles->stopped; index++) {
         struct octo_entry entry;
-        if (!step->node->release->entry(step->seen->node, index, &entry)) {
+        if (!octo_node_entry(step->seen->node, index, &entry)) {
             oracle_break(oracles, OCTO_PROPERTY_LOG_MATCHING,
                          SAY_NODE " has no entry " SAY_ENTRY
                                   ", although its log ends at " SAY_ENTRY,
@@ -214,8 +214,6 @@ void oracle_log_read(struct octo_oracles *oracles, const struct oracle_step *ste
         position_match(oracles, step, index, slot);
         if (entry.kind == OCTO_ENTRY_MEMBERS && !oracles->stopped)
             oracle_members_read(oracles, &entry);
-        if (oracles->mixed)
-            oracle_release_reads(oracles, step->node, &entry);
         if (entry.time != 0 && entry.term == step->view.term && !oracles->stopped &&
             step->view.role == OCTO_ROLE_LEADER)
             oracle_time_stamped(oracles, step, &entry);

@@ -306,7 +306,7 @@ static void leaving_judge(struct octo_oracles *oracles, const struct oracle_step
     if (step->seen->input->kind != OCTO_EVENT_TIMER || members->index > step->view.applied ||
         oracles->config.election_ns == 0)
         return;
-    const uint32_t yields = node->release->marks(step->seen->node)[OCTO_MARK_VERSION_YIELDED];
+    const uint32_t yields = octo_node_marks(step->seen->node)[OCTO_MARK_VERSION_YIELDED];
     if (leaving->term != step->view.term || leaving->members != members->index ||
         leaving->yields != yields)
         *leaving = (struct oracle_leaving){step->view.term, members->index, yields, now};

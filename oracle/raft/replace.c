@@ -45,7 +45,6 @@ static void node_renew(struct oracle_node *node)
     const struct oracle_node former = *node;
 
     *node = (struct oracle_node){
-        .release = former.release,
         .machine = former.machine,
         .id = former.id,
         .log.slots = former.log.slots,

@@ -72,8 +72,7 @@ void oracle_lead_receiving(const struct octo_oracles *oracles, const struct orac
 static void lead_given_up(struct octo_oracles *oracles, const struct oracle_step *step)
 {
     struct oracle_node *node = step->node;
-    const uint32_t yields =
-        step->node->release->marks(step->seen->node)[OCTO_MARK_STEPPED_DOWN_DISK];
+    const uint32_t yields = octo_node_marks(step->seen->node)[OCTO_MARK_STEPPED_DOWN_DISK];
     const bool disk = yields != node->yields;
     const struct oracle_members *members = oracle_members_of(oracles, &node->log);
     const uint32_t voters = oracle_voters(members);

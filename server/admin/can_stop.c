@@ -3,25 +3,23 @@
  * count, because a node that has only just failed still looks sound to the leader. A leader makes
  * the same poll before it demotes or removes itself.
  *
- * The question is a forwarded command, which an earlier release refuses or ignores. The answer is:
+ * The question is a forwarded command. The answer is:
  *
  *      0  zero       u8   which no answer in JSON begins with
  *      1  condition  u8   an enum admin_condition
  *      2  may lead   u8
  *      3  held       u64  the last index that is committed and durable on the node
  *     11  members    u64  the index of its membership
- *     19  reports    u8   1: the node reports its links; earlier releases end before this byte
+ *     19  reports    u8   always 1; releases before 0.8.0 end before this byte
  */
 #include "server/base/text.h"
 #include "server/process/state.h"
 
 #define ROUNDS       4u /* Together, the rounds take one election timeout. */
-#define ANSWER_BYTES 20u
 #define AT_REPORTS   19u
 #define REASON_BYTES 80u /* This is enough for a node's ID and condition. */
 
 static const char question[] = ADMIN_QUESTION;
-static const char unknown[] = "{\"error\":\"requests are";
 
 bool admin_can_stop_asked(struct octo_server *server, octo_node_id from, uint64_t token,
                           const uint8_t *line, uint32_t size)
@@ -31,8 +29,8 @@ bool admin_can_stop_asked(struct octo_server *server, octo_node_id from, uint64_
 
     if (size != sizeof question - 1 || memcmp(line, question, size) != 0)
         return false;
-    uint8_t answer[ANSWER_BYTES] = {0, (uint8_t)admin_condition_of(server),
-                                    !server->options.never_leads, [AT_REPORTS] = 1};
+    uint8_t answer[ADMIN_CONDITION_BYTES] = {0, (uint8_t)admin_condition_of(server),
+                                             !server->options.never_leads, [AT_REPORTS] = 1};
     server_kernel_members(server, &members);
     octo_put_u64(answer + 3, octo_min_u64(view->commit, view->durable));
     octo_put_u64(answer + 11, members.index);
@@ -94,20 +92,6 @@ static void unverified_put(struct octo_buffer *out, const struct octo_members *m
         octo_put(out, "]");
 }
 
-void admin_unchecked_put(struct admin_connection *connection)
-{
-    const char *separator = "";
-
-    octo_put(&connection->answer, ",\"unchecked\":[");
-    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++) {
-        if (connection->poll.unchecked[i] == 0)
-            continue;
-        octo_put(&connection->answer, "%s%u", separator, connection->poll.unchecked[i]);
-        separator = ",";
-    }
-    octo_put(&connection->answer, "]");
-}
-
 static void links_refuse(struct octo_server *server, struct admin_connection *connection,
                          const struct octo_members *members, uint32_t counted)
 {
@@ -124,21 +108,14 @@ static void links_refuse(struct octo_server *server, struct admin_connection *co
 static void agree(struct octo_server *server, struct admin_connection *connection,
                   const struct octo_members *members, uint32_t counted)
 {
-    struct admin_poll *poll = &connection->poll;
-    const uint32_t trusted = counted & slots_in(poll, ADMIN_NODE_OLD);
-
-    for (uint32_t set = counted & ~poll->links.reporting; set != 0; set &= set - 1)
-        poll->unchecked[__builtin_ctz(set) - 1] = members->items[__builtin_ctz(set) - 1].id;
-    if (poll->leaves) {
+    if (connection->poll.leaves) {
         admin_change_begin(server, connection);
         return;
     }
-    octo_put(&connection->answer, "{\"ready\":%u,\"trusted\":%u",
-             octo_members_count(counted & ~trusted), octo_members_count(trusted));
+    octo_put(&connection->answer, "{\"ready\":%u", octo_members_count(counted));
     unverified_put(&connection->answer, members,
                    others_of(server, members) & server_quic_unverified(&server->peers.quic));
-    admin_unchecked_put(connection);
-    octo_put(&connection->answer, "}");
+    octo_put(&connection->answer, ADMIN_LINKS_CHECKED "}");
     admin_answer_send(server, connection);
 }
 
@@ -149,12 +126,11 @@ static bool answers_judge(struct octo_server *server, struct admin_connection *c
 {
     const struct admin_poll *poll = &connection->poll;
     const uint32_t others = others_of(server, members);
-    const uint32_t trusted = poll->trusts_old ? slots_in(poll, ADMIN_NODE_OLD) : 0;
     const uint32_t lagging =
         slots_in(poll, ADMIN_NODE_BEHIND) | slots_in(poll, ADMIN_NODE_OTHER_MEMBERS);
     const uint32_t counted =
-        (slots_in(poll, ADMIN_NODE_READY) | trusted | (poll->leaves ? lagging : 0)) & others;
-    const uint32_t candidates = counted & (poll->leading | trusted);
+        (slots_in(poll, ADMIN_NODE_READY) | (poll->leaves ? lagging : 0)) & others;
+    const uint32_t candidates = counted & poll->leading;
 
     if (poll->leaves)
         members->voters = others;
@@ -217,9 +193,6 @@ void admin_can_stop_round(struct octo_server *server, struct admin_connection *c
             *condition = ADMIN_NODE_DOWN;
         else if (*condition == ADMIN_NODE_DOWN)
             *condition = ADMIN_NODE_SILENT;
-        /* Release 0.1.1 ignores the question, but so does a node that hangs. */
-        if (*condition == ADMIN_NODE_SILENT && server_peers_old_alive(server, id, poll->began))
-            *condition = ADMIN_NODE_OLD;
         const uint64_t token = admin_links_question_token(&poll->links, connection->token, slot,
                                                           others_of(server, &members));
         if (poll->rounds < ROUNDS && *condition != ADMIN_NODE_DOWN)
@@ -251,13 +224,9 @@ void admin_can_stop_answered(struct octo_server *server, struct admin_connection
 
     server_kernel_members(server, &members);
     admin_links_note(&poll->links, &members, from, answer, size);
-    if (size >= AT_REPORTS && answer[0] == 0) {
+    if (size >= ADMIN_CONDITION_BYTES && answer[0] == 0) {
         poll->conditions[slot - 1] = (uint8_t)condition_decode(poll, answer);
         poll->leading |= answer[2] != 0 ? octo_members_bit(slot) : 0;
-        if (size > AT_REPORTS && answer[AT_REPORTS] != 0)
-            poll->links.reporting |= octo_members_bit(slot);
-    } else if (size >= sizeof unknown && memcmp(answer, unknown, sizeof unknown - 1) == 0) {
-        poll->conditions[slot - 1] = ADMIN_NODE_OLD;
     }
     (void)decide(server, connection, false);
 }
@@ -270,7 +239,6 @@ static void poll_begin(struct octo_server *server, struct admin_connection *conn
     server_kernel_members(server, &members);
     poll.commit = server->kernel.view.commit;
     poll.members_index = members.index;
-    poll.began = server->now;
     connection->state = ADMIN_AWAITS_POLL;
     connection->token = admin_links_token(server);
     connection->poll = poll;
@@ -279,16 +247,15 @@ static void poll_begin(struct octo_server *server, struct admin_connection *conn
 
 bool admin_can_stop_begin(struct octo_server *server, struct admin_connection *connection)
 {
-    const bool trusts_old = strcmp(connection->line, "can-stop trust-old") == 0;
-
-    if (!trusts_old && strcmp(connection->line, "can-stop") != 0)
+    /* `octoctl can-stop --trust-old` of release 0.8.0 sends the second form. */
+    if (strcmp(connection->line, "can-stop") != 0 &&
+        strcmp(connection->line, "can-stop trust-old") != 0)
         return false;
-    poll_begin(server, connection, (struct admin_poll){.trusts_old = trusts_old});
+    poll_begin(server, connection, (struct admin_poll){.leaves = false});
     return true;
 }
 
-/* The kernel's probe judges the nodes that cannot tell their condition. */
 void admin_can_leave_begin(struct octo_server *server, struct admin_connection *connection)
 {
-    poll_begin(server, connection, (struct admin_poll){.trusts_old = true, .leaves = true});
+    poll_begin(server, connection, (struct admin_poll){.leaves = true});
 }

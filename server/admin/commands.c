@@ -130,7 +130,7 @@ static void kernel_answer(struct octo_server *server, struct admin_connection *c
     else
         octo_put(&connection->answer, "{\"last\":%llu", (unsigned long long)members.id_last);
     if (!lead && octo_admin_change_polls(&connection->change))
-        admin_unchecked_put(connection);
+        octo_put(&connection->answer, ADMIN_LINKS_CHECKED);
     octo_put(&connection->answer, "}");
     admin_answer_send(server, connection);
 }

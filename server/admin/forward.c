@@ -3,7 +3,6 @@
  * A frame consists of its kind, a token of 8 bytes, and the text of the line or of the answer. */
 #include "server/process/state.h"
 
-#define HEADER_BYTES      9u
 #define REMOTE_MAX        (ADMIN_CONNECTIONS_MAX / 2) /* The other connections are for local commands. */
 /* The leader may need this many election timeouts in addition to the time of a request. */
 #define ELECTION_TIMEOUTS 4u
@@ -11,13 +10,13 @@
 bool admin_frame_send(struct octo_server *server, octo_node_id to, enum server_frame kind,
                       uint64_t token, const void *text, size_t size)
 {
-    uint8_t frame[HEADER_BYTES + ADMIN_SHORT_ANSWER_BYTES] = {(uint8_t)kind};
+    uint8_t frame[ADMIN_FRAME_HEADER_BYTES + ADMIN_SHORT_ANSWER_BYTES] = {(uint8_t)kind};
 
     octo_assert(size <= ADMIN_SHORT_ANSWER_BYTES);
     octo_put_u64(frame + 1, token);
-    memcpy(frame + HEADER_BYTES, text, size);
+    memcpy(frame + ADMIN_FRAME_HEADER_BYTES, text, size);
     return octo_server_send(server, server->now, to, OCTO_LANE_REQUEST, frame,
-                            HEADER_BYTES + (uint32_t)size) == OCTO_ERR_OK;
+                            ADMIN_FRAME_HEADER_BYTES + (uint32_t)size) == OCTO_ERR_OK;
 }
 
 /* ---- The node that was asked ----------------------------------------------------------------- */
@@ -163,8 +162,9 @@ static void command_take(struct octo_server *server, octo_node_id from, uint64_t
 void server_admin_frame(struct octo_server *server, octo_node_id from, const uint8_t *bytes,
                         uint32_t size)
 {
-    if (size <= HEADER_BYTES)
+    if (size <= ADMIN_FRAME_HEADER_BYTES)
         return;
     (bytes[0] == SERVER_FRAME_COMMAND ? command_take : answer_take)(
-        server, from, octo_get_u64(bytes + 1), bytes + HEADER_BYTES, size - HEADER_BYTES);
+        server, from, octo_get_u64(bytes + 1), bytes + ADMIN_FRAME_HEADER_BYTES,
+        size - ADMIN_FRAME_HEADER_BYTES);
 }

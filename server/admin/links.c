@@ -97,11 +97,9 @@ void admin_links_note(struct admin_links *links, const struct octo_members *memb
 /* Returns those of `nodes` in higher slots to which the node in a slot has no link. */
 static uint32_t unreached(const struct admin_links *links, uint32_t slot, uint32_t nodes)
 {
-    const uint32_t known = nodes & links->reporting;
-
-    if ((known & octo_members_bit(slot)) == 0)
-        return 0;
-    return known & slots_above(slot) & ~(uint32_t)links->reached[slot - 1];
+    return (nodes & octo_members_bit(slot)) != 0
+               ? nodes & slots_above(slot) & ~(uint32_t)links->reached[slot - 1]
+               : 0;
 }
 
 /* Each level leaves out a node, and a quorum can spare at most seven of each set of voters. */

@@ -9,8 +9,7 @@
  * A report shows that both directions have worked since the poll began. Its bytes are a 1, which no
  * answer begins with, and the peer's ID as a u32.
  *
- * Nodes keep no state for this, and earlier releases get no new message. The rest is in the token,
- * which every release returns as it is:
+ * Nodes keep no state for this. The rest is in the token, which an answer returns as it is:
  *
  *     bits  0 .. 43  the number of the poll
  *     bits 44 .. 59  a set of slots: the peers to ask, or with bit 63 the poller
@@ -22,11 +21,15 @@
 
 #include "server/server.h"
 
-#define ADMIN_QUESTION "condition"
+#define ADMIN_FRAME_HEADER_BYTES 9u /* the kind and the token (forward.c) */
+#define ADMIN_QUESTION           "condition"
+#define ADMIN_CONDITION_BYTES    20u /* The answer has at least this size (can_stop.c). */
+
+/* This field says that a poll has checked every link. Releases before 0.8.0 lack it. */
+#define ADMIN_LINKS_CHECKED ",\"unchecked\":[]"
 
 /* Sets of nodes have the bit 1 << slot. */
 struct admin_links {
-    uint32_t reporting; /* These pass the question on. The links of other nodes count as sound. */
     uint16_t reached[OCTO_NODES_MAX]; /* [slot - 1]: the nodes to which a link was reported */
 };
 

@@ -10,7 +10,7 @@
 #include "server/admin/links.h"
 
 /* The table lists the conditions of a node as (name, description). Nodes send these numbers to each
- * other, so new ones go before COUNT. SILENT and the last three apply only to peers. */
+ * other, so new ones go before COUNT. SILENT and the last two apply only to peers. */
 #define ADMIN_CONDITIONS(C)                                 \
     C(SILENT, "does not answer")                            \
     C(READY, "is ready")                                    \
@@ -23,8 +23,7 @@
     C(CUT_OFF, "cannot reach the leader")                   \
     C(BEHIND, "has not caught up with the leader")          \
     C(DOWN, "is not connected")                             \
-    C(OTHER_MEMBERS, "has another list of members")         \
-    C(OLD, "runs an earlier release, which cannot tell")
+    C(OTHER_MEMBERS, "has another list of members")
 
 enum admin_condition {
 #define CONDITION_ENUM(name, text) ADMIN_NODE_##name,
@@ -52,15 +51,11 @@ struct admin_readiness {
 struct admin_poll {
     octo_index commit;        /* The other nodes must hold the log up to this index. */
     octo_index members_index; /* They must have the membership of this index. */
-    octo_time_ns began;
     uint32_t rounds;
-    uint32_t leading; /* These slots have said that they may lead. */
-    bool trusts_old;  /* A connected node of an earlier release counts as ready. */
-    bool leaves;      /* The poll is for a change. */
+    uint32_t leading;                   /* These slots have said that they may lead. */
+    bool leaves;                        /* The poll is for a change. */
     uint8_t conditions[OCTO_NODES_MAX]; /* enum admin_condition, by slot - 1 */
     struct admin_links links;
-    /* The poll has agreed, and relies on these nodes of earlier releases. The others are 0. */
-    octo_node_id unchecked[OCTO_NODES_MAX];
 };
 
 struct admin_connection;
@@ -77,8 +72,6 @@ bool admin_can_stop_begin(struct octo_server *server,
 /* admin_can_leave_begin polls the other voters before the leader demotes or removes itself. It then
  * refuses the connection's change, or calls admin_change_begin again. */
 void admin_can_leave_begin(struct octo_server *server, struct admin_connection *connection);
-/* admin_unchecked_put appends the field "unchecked", whose absence marks an earlier release. */
-void admin_unchecked_put(struct admin_connection *connection);
 /* admin_can_stop_round is called at the connection's deadline. */
 void admin_can_stop_round(struct octo_server *server, struct admin_connection *connection);
 /* admin_can_stop_asked answers a peer's command, and returns false if that is not a poll.

@@ -76,8 +76,7 @@ static const char *after(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
 }
 
-bool octo_admin_change_done(const struct octo_admin_change *change, const char *answer,
-                            octo_node_id *last, char *warning, size_t size)
+bool octo_admin_change_done(const char *answer, octo_node_id *last)
 {
     const char *at = after(answer, "{\"last\":");
 
@@ -85,19 +84,6 @@ bool octo_admin_change_done(const struct octo_admin_change *change, const char *
         return false;
     for (*last = 0; *at >= '0' && *at <= '9'; at++)
         *last = *last * 10 + (octo_node_id)(*at - '0');
-    const char *nodes = after(at, ",\"unchecked\":[");
-    const char *end = nodes != NULL ? strchr(nodes, ']') : NULL;
-    if (!octo_admin_change_polls(change) || (end != NULL && end == nodes))
-        (void)snprintf(warning, size, "%s", "");
-    else if (end == NULL)
-        (void)snprintf(warning, size,
-                       "the leader runs an earlier release, so the links between the remaining "
-                       "voters were not checked");
-    else
-        (void)snprintf(warning, size,
-                       "the links of these nodes were not checked, because they run an earlier "
-                       "release: %.*s",
-                       (int)(end - nodes), nodes);
     return true;
 }
 

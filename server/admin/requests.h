@@ -19,6 +19,12 @@ struct octo_admin_change {
  * returns a static text, and sets *err to RANGE or NOT_FOUND. */
 const char *octo_admin_change_check(const struct octo_admin_change *change, enum octo_err *err);
 
+/* This follows "runs" in every message about such a node. */
+#define OCTO_ADMIN_TOO_OLD                                                                     \
+    "a release before 0.8.0. Upgrade the cluster to 0.8.0 first, or stop all nodes and start " \
+    "them "                                                                                    \
+    "with this release"
+
 /* octo_admin_change_write writes the line for a change that has passed that check. */
 void octo_admin_change_write(const struct octo_admin_change *change,
                              char line[OCTO_ADMIN_REQUEST_BYTES]);
@@ -28,9 +34,8 @@ void octo_admin_change_write(const struct octo_admin_change *change,
 bool octo_admin_change_polls(const struct octo_admin_change *change);
 
 /* octo_admin_change_done returns true if an answer reports success. It then sets *last to the
- * highest ID so far, and writes a warning or an empty text. */
-bool octo_admin_change_done(const struct octo_admin_change *change, const char *answer,
-                            octo_node_id *last, char *warning, size_t size) OCTO_MUST_USE;
+ * highest ID so far. */
+bool octo_admin_change_done(const char *answer, octo_node_id *last) OCTO_MUST_USE;
 
 /* octo_admin_change_reword replaces the text of a refusal if its code says more to an operator. */
 void octo_admin_change_reword(enum octo_err code, octo_node_id leader, char *text, size_t size);

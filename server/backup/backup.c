@@ -171,6 +171,9 @@ static enum octo_err attempt(struct stopped *stopped, struct octo_limits *limits
     stopped->log_doublings += stopped->log_full;
     if (!stopped->log_full)
         octo_node_limits(runner.node, limits);
+    /* What is left of a log that ends before the cluster's first limits holds no command. */
+    if (stopped->salvages && octo_limits_none(limits, &runner.config))
+        stopped->index = 0;
     octo_node_members(runner.node, &members);
     octo_runner_close(&runner);
     const uint32_t voters = members.outgoing != 0 ? 0 : members.voters;
@@ -335,18 +338,12 @@ static enum octo_err copy_salvage(struct stopped *stopped)
     return err == OCTO_ERR_OK ? copy_run(stopped) : err;
 }
 
-/* A log that ends before the cluster's first limits holds no command. Its snapshot has the format
- * of the first release, which no backup can hold. */
 static enum octo_err copy_save(const struct stopped *stopped, const char *file,
                                struct octo_shim_backup *told)
 {
     octo_assert(stopped->index != 0 || stopped->salvages); /* With 0, any snapshot would do. */
-    if (stopped->index != 0) {
-        const enum octo_err err =
-            octo_backup_file_write(stopped->storage, stopped->copy, stopped->index, file, told);
-        if (err != OCTO_ERR_VERSION || !stopped->salvages)
-            return err;
-    }
+    if (stopped->index != 0)
+        return octo_backup_file_write(stopped->storage, stopped->copy, stopped->index, file, told);
     *told =
         (struct octo_shim_backup){.cluster = stopped->owner.cluster, .node = stopped->owner.node};
     return OCTO_ERR_OK;

@@ -22,7 +22,7 @@ enum request_kind {
 };
 
 /* This bit of a token says that the session is for an ordinary command. Without it, the command
- * only frees space. Earlier releases always set the bit, and accept any token. */
+ * only frees space. */
 #define TOKEN_NEEDS_SPACE 1u
 
 struct request_frame {

@@ -133,8 +133,7 @@ static void hashes_add(struct hashes *hashes, uint32_t hash)
     hashes->items[hashes->count++] = hash;
 }
 
-/* Release 0.7.0 does not know HASH_ANY. For its sake, a full record keeps the addresses that
- * settings are most likely to list: the latest ones and the earliest ones. */
+/* The first of the hashes is HASH_ANY, which is needed only if the others do not fit. */
 static void hashes_append(struct octo_member *member, const struct hashes *hashes, bool overflowed)
 {
     const uint32_t capacity = (OCTO_MEMBER_ABOUT_MAX - member->about_size) / OCTO_MOVE_HASH_BYTES;
@@ -142,8 +141,7 @@ static void hashes_append(struct octo_member *member, const struct hashes *hashe
     const uint32_t kept = (uint32_t)octo_min_u64(hashes->count - first, capacity);
 
     for (uint32_t i = 0; i < kept; i++) {
-        const uint32_t at = i <= kept / 2 ? first + i : hashes->count - kept + i;
-        octo_put_u32(member->about + member->about_size, hashes->items[at]);
+        octo_put_u32(member->about + member->about_size, hashes->items[first + i]);
         member->about_size += OCTO_MOVE_HASH_BYTES;
     }
 }

@@ -3,9 +3,10 @@
 #define OCTO_SERVER_PEERS_CONNECTIONS_H
 
 #include "server/peers/quic.h"
+#include "server/peers/releases.h"
 
 /* The first byte of a frame in the REQUEST lane gives its kind. The lower values are the gateway's.
- * The kinds from REMOVED on go only to peers for which server_peers_current is true. */
+ */
 enum server_frame {
     SERVER_FRAME_INTRODUCTION = 3, /* The members follow, encoded as in a log entry. */
     SERVER_FRAME_REMOVED =
@@ -26,7 +27,8 @@ struct server_peers {
     uint32_t count;
     struct peer_connection *dirty; /* list of connections with bytes to write */
     bool lane_changed;
-    uint32_t current; /* slots whose messages show that they run this release */
+    uint32_t current; /* slots from which a message has come since they were last down */
+    struct server_releases releases;
     /* The transport knows nodes by their slots. These arrays are indexed by slot. */
     octo_node_id ids[OCTO_NODES_MAX + 1];
     octo_time_ns log_at[OCTO_NODES_MAX + 1]; /* earliest time to log a failed connect again */
@@ -68,11 +70,8 @@ static inline bool server_peers_know(const struct server_peers *peers, octo_node
 /* A node is up if the transport knows it, and its slot is in the set of server_peers_slots_up. */
 uint32_t server_peers_slots_up(const struct server_peers *peers);
 bool server_peers_up(const struct octo_server *server, octo_node_id node);
-/* server_peers_current returns true if a peer is up and has reported that it knows all frames. */
+/* server_peers_current returns true if a peer is up and has sent a message since. */
 bool server_peers_current(const struct octo_server *server, octo_node_id node);
-/* server_peers_old_alive returns true if a peer is of a release that knows none of the frames from
- * REMOVED on, and has answered after `since`. It asks such a peer for another sign of life. */
-bool server_peers_old_alive(struct octo_server *server, octo_node_id node, octo_time_ns since);
 /* server_peers_counts adds up the counters of both transports, and returns `sum`. There must be an
  * endpoint. */
 const struct octo_transport_counts *server_peers_counts(const struct octo_server *server,

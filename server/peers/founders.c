@@ -72,7 +72,7 @@ bool server_founders_admit(struct octo_server *server, const struct octo_transpo
     const uint32_t founders = message->tag & ~TAG_PRESENT;
     struct octo_members members;
 
-    if (message->tag == 0 || message->node == 0 || !disagrees(server, message->node, founders))
+    if (message->node == 0 || !disagrees(server, message->node, founders))
         return true;
     const uint32_t slot = octo_slot(message->node);
     struct server_dissenter *peer = &server->membership.founders.peers[slot - 1];

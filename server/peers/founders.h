@@ -1,8 +1,7 @@
 /* Keeps apart nodes that disagree about the founders of their cluster. Private to server/.
  *
  * Such nodes count different majorities, so each side can elect a leader and commit entries. Every
- * node therefore tells its peers in the handshake how many founders its identity file records. A
- * node of an earlier release tells nothing, and is believed to agree.
+ * node therefore tells its peers in the handshake how many founders its identity file records.
  */
 #ifndef OCTO_SERVER_PEERS_FOUNDERS_H
 #define OCTO_SERVER_PEERS_FOUNDERS_H

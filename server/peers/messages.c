@@ -19,6 +19,10 @@ void server_peers_refused(struct octo_server *server, const struct octo_transpor
     char key[OCTO_KEY_TEXT_BYTES], end[OCTO_END_BYTES];
     char detail[OCTO_KEY_TEXT_BYTES + 8] = "";
 
+    if (event->refusal == OCTO_REFUSAL_VERSION && event->detail == TRANSPORT_PEER_MAY_BE_OLD) {
+        server_releases_log(server, event->node);
+        return;
+    }
     if ((identity & TRANSPORT_PEER_IS_DUPLICATE) != 0) {
         server_membership_contested(server, event->node);
         server_duplicate_of_peer(server, event->node,
@@ -59,6 +63,7 @@ static void lane_changed(struct octo_server *server, const struct octo_transport
     else if (!over_quic(server, event->node)) /* Otherwise QUIC takes over from TCP. */
         server_log(server, OCTO_SHIM_WARNING, "node-down", "node=%u", event->node);
     if (up) {
+        server_releases_connected(server, event);
         server_membership_connected(server, event->node);
         return;
     }
@@ -72,8 +77,7 @@ static void deliver(struct octo_server *server, const struct octo_transport_even
     struct octo_event message = {.kind = OCTO_EVENT_MESSAGE,
                                  .message = {.bytes = event->bytes, .size = event->size}};
 
-    if (event->tag != 0)
-        server->peers.current |= octo_members_bit(octo_slot(event->node));
+    server->peers.current |= octo_members_bit(octo_slot(event->node));
     if (event->lane == OCTO_LANE_KERNEL || event->lane == OCTO_LANE_BULK) {
         server_kernel_step(server, &message);
         server_readiness_message(server, event->bytes, event->size);
@@ -101,7 +105,7 @@ void server_peers_report(struct octo_server *server, const struct octo_transport
                                                         .receiving = {.from = event->node}});
     else if (event->kind != OCTO_TRANSPORT_MESSAGE)
         lane_changed(server, event);
-    else if (server_founders_admit(server, event))
+    else if (server_releases_admit(server, event) && server_founders_admit(server, event))
         deliver(server, event);
 }
 
@@ -110,7 +114,8 @@ void server_peers_report(struct octo_server *server, const struct octo_transport
 void server_peers_send(struct octo_server *server, octo_node_id to, const uint8_t *message,
                        uint32_t size)
 {
-    if (!server_peers_know(&server->peers, to))
+    if (!server_peers_know(&server->peers, to) ||
+        (server->peers.releases.refused & octo_members_bit(octo_slot(to))) != 0)
         return;
     if (over_quic(server, to))
         (void)server->setup.quic->send(server->peers.quic.endpoint, server->now, octo_slot(to),
@@ -139,7 +144,9 @@ enum octo_err octo_server_send(struct octo_server *server, octo_time_ns now, oct
 
 uint32_t server_peers_slots_up(const struct server_peers *peers)
 {
-    return peers->endpoint != NULL ? peers->quic.carried | transport_connected(peers->endpoint) : 0;
+    if (peers->endpoint == NULL)
+        return 0;
+    return (peers->quic.carried | transport_connected(peers->endpoint)) & ~peers->releases.refused;
 }
 
 bool server_peers_up(const struct octo_server *server, octo_node_id node)
@@ -152,12 +159,6 @@ bool server_peers_current(const struct octo_server *server, octo_node_id node)
 {
     return server_peers_up(server, node) &&
            (server->peers.current & octo_members_bit(octo_slot(node))) != 0;
-}
-
-bool server_peers_old_alive(struct octo_server *server, octo_node_id node, octo_time_ns since)
-{
-    return server_peers_know(&server->peers, node) &&
-           transport_untagged_probe(server->peers.endpoint, octo_slot(node)) > since;
 }
 
 octo_time_ns server_peers_deadline(const struct octo_server *server)

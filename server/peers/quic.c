@@ -272,7 +272,7 @@ static void carrier_note(struct octo_server *server, uint32_t slot,
     struct server_quic *quic = &server->peers.quic;
     const octo_node_id node = octo_server_peer(server, slot);
     const bool suspect =
-        event->transport.detail != 0 || server->membership.table.moves[slot - 1].doubtful;
+        (event->transport.detail & 1) != 0 || server->membership.table.moves[slot - 1].doubtful;
     char remote[OCTO_END_BYTES];
 
     quic->carriers[slot] = (struct quic_carrier){.remote = event->remote, .foreign = suspect};

@@ -194,6 +194,8 @@ static bool next_of_peer(struct octo_quic_endpoint *endpoint, octo_node_id node,
     if (event->transport.kind == OCTO_TRANSPORT_UP) {
         event->remote = peer->links[QUIC_CONSENSUS].up->remote;
         event->transport.detail = quic_foreign(peer->links[QUIC_CONSENSUS].up);
+        if (!peer->links[QUIC_CONSENSUS].up->current)
+            event->transport.detail |= TRANSPORT_PEER_MAY_BE_OLD;
     }
     return true;
 }

@@ -80,6 +80,7 @@ struct quic_connection {
 
     /* The peer has reported these. */
     uint8_t tag;
+    bool current;     /* The peer has announced TRANSPORT_CURRENT. */
     uint8_t listener; /* See handshake.c. */
     uint32_t lanes, message_bytes_max;
 

@@ -9,12 +9,13 @@
  *     12   u32   the receiver's slot
  *     16   u8    the kind of connection in HELLO, and the verdict in WELCOME
  *     17   u8    the sender's tag
- *     18   u8    the sender's lanes, as bits
+ *     18   u8    the sender's lanes, as bits, and TRANSPORT_CURRENT
  *     19   u8    1 in a WELCOME to a duplicate; otherwise the sender's *listener*: a hash in
  *                2 .. 255 of the address at which it listens, or 0 if that is unknown
  *     20   u32   the size of the largest message that the sender accepts
  */
 #include "server/quic/endpoint.h"
+#include "server/transport/config.h"
 
 #include <sodium.h>
 
@@ -45,7 +46,7 @@ static void hello_encode(const struct quic_connection *connection, uint8_t what,
     octo_put_u32(hello + 12, connection->node);
     hello[16] = what;
     hello[17] = config->tag;
-    hello[18] = (uint8_t)config->lanes;
+    hello[18] = (uint8_t)(config->lanes | TRANSPORT_CURRENT);
     hello[19] = connection->endpoint->listener;
     octo_put_u32(hello + 20, config->message_bytes_max);
 }
@@ -53,6 +54,7 @@ static void hello_encode(const struct quic_connection *connection, uint8_t what,
 static void hello_take(struct quic_connection *connection, const uint8_t hello[HELLO_BYTES])
 {
     connection->tag = hello[17];
+    connection->current = (hello[18] & TRANSPORT_CURRENT) != 0;
     connection->listener = hello[19];
     connection->lanes = (hello[18] | 1u << OCTO_LANE_KERNEL) & connection->endpoint->config.lanes;
     connection->message_bytes_max = octo_get_u32(hello + 20);

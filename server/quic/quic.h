@@ -77,7 +77,7 @@ struct octo_quic_event {
     /* The kind is CONNECT, UP, DOWN, MESSAGE, REFUSED or RECEIVING, and `stream` is not used. The
      * host answers CONNECT with `dial`. Except for SENDER, REFUSED reports a closed connection. */
     struct octo_transport_event transport;
-    struct octo_udp_address remote; /* For REFUSED; and UP, whose `detail` is 1 if it is foreign. */
+    struct octo_udp_address remote; /* For REFUSED; and UP, whose `detail` is odd if foreign. */
 };
 
 struct octo_quic_endpoint;

@@ -24,9 +24,10 @@ void transport_message_admit(octo_node_id self, struct octo_transport_event *eve
  * octo_transport_noise or of its plain variant. */
 uint32_t transport_connected(const struct octo_endpoint *endpoint);
 
-/* transport_untagged_probe returns when a peer that is too old to have a tag last answered a PING,
- * and sends it another one. It returns 0 for any other peer, and for one that is not connected in
- * both directions. The endpoint is one of octo_transport_noise or of its plain variant. */
-octo_time_ns transport_untagged_probe(struct octo_endpoint *endpoint, octo_node_id node);
+/* Releases from 0.9.0 on set this bit among the lanes that their handshake announces. The event UP
+ * for another peer has TRANSPORT_PEER_MAY_BE_OLD in its `detail`. The refusal VERSION has that
+ * detail if the handshake alone shows that a peer is too old. */
+#define TRANSPORT_CURRENT         1u
+#define TRANSPORT_PEER_MAY_BE_OLD (1ull << 34)
 
 #endif

@@ -52,7 +52,8 @@ static const struct link *home_of(const struct octo_endpoint *endpoint, octo_nod
     return link->state == LINK_UP ? link : NULL;
 }
 
-bool duplicates_foreign(const struct octo_endpoint *endpoint, const struct link *link)
+/* Returns true if another process than that of the link answers at its node's address. */
+static bool foreign(const struct octo_endpoint *endpoint, const struct link *link)
 {
     const struct link *const home = home_of(endpoint, link->node);
 
@@ -65,8 +66,8 @@ static bool succeeds(const struct peer *peer, const struct link *link, const str
 {
     const struct process_name *const name = &link->process;
 
-    return name->incarnation != 0 && link->source == holder->source &&
-           name->host == holder->process.host && name->port == holder->process.port &&
+    return link->source == holder->source && name->host == holder->process.host &&
+           name->port == holder->process.port &&
            (name->incarnation != peer->displaced ||
             name->incarnation == holder->process.incarnation);
 }
@@ -79,7 +80,7 @@ enum transport_claim duplicates_claim(struct octo_endpoint *endpoint, const stru
     if (peer->accepted[link->kind] == OCTO_STREAM_NONE)
         return TRANSPORT_CLAIM_WINS;
     struct link *const holder = &endpoint->links[peer->accepted[link->kind]];
-    if (duplicates_foreign(endpoint, holder) && !duplicates_foreign(endpoint, link)) {
+    if (foreign(endpoint, holder) && !foreign(endpoint, link)) {
         peer->displaced = holder->process.incarnation;
         return TRANSPORT_CLAIM_WINS;
     }
@@ -92,13 +93,4 @@ enum transport_claim duplicates_claim(struct octo_endpoint *endpoint, const stru
         link_write(endpoint, holder);
     }
     return claim;
-}
-
-void duplicates_yield(struct octo_endpoint *endpoint, octo_time_ns now)
-{
-    endpoint->yields_until = now + endpoint->silence_ns;
-    for (octo_stream i = 0; i < endpoint->dialed_count; i++) {
-        if (endpoint->peers[endpoint->links[i].node].takes_newest)
-            link_refuse(endpoint, &endpoint->links[i], now, OCTO_REFUSAL_NONE, 0);
-    }
 }

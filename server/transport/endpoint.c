@@ -405,20 +405,6 @@ uint32_t transport_connected(const struct octo_endpoint *endpoint)
     return endpoint->up[lane_kind(OCTO_LANE_KERNEL)];
 }
 
-octo_time_ns transport_untagged_probe(struct octo_endpoint *endpoint, octo_node_id node)
-{
-    if (!noise_up(endpoint, node, OCTO_LANE_KERNEL))
-        return 0;
-    const struct peer *const peer = &endpoint->peers[node];
-    const octo_stream accepted = peer->accepted[LINK_MESSAGES];
-    if (accepted == OCTO_STREAM_NONE || endpoint->links[accepted].tag != 0)
-        return 0;
-    struct link *const link = &endpoint->links[peer->dialed[LINK_MESSAGES]];
-    link->ping = true;
-    link_write(endpoint, link);
-    return link->heard;
-}
-
 static enum octo_err noise_send(struct octo_endpoint *endpoint, octo_time_ns now, octo_node_id to,
                                 enum octo_lane lane, const uint8_t *bytes, uint32_t size)
 {
@@ -467,8 +453,12 @@ static bool next_change_of(uint16_t changed[LINK_KINDS], enum octo_transport_eve
 /* DOWN comes before UP, because a node that has reconnected was lost in between. */
 static bool next_change(struct octo_endpoint *endpoint, struct octo_transport_event *event)
 {
-    return next_change_of(endpoint->lost, OCTO_TRANSPORT_DOWN, event) ||
-           next_change_of(endpoint->gained, OCTO_TRANSPORT_UP, event);
+    if (next_change_of(endpoint->lost, OCTO_TRANSPORT_DOWN, event))
+        return true;
+    if (!next_change_of(endpoint->gained, OCTO_TRANSPORT_UP, event))
+        return false;
+    event->detail = endpoint->peers[event->node].current ? 0 : TRANSPORT_PEER_MAY_BE_OLD;
+    return true;
 }
 
 static bool shows_key(enum octo_refusal refusal)

@@ -73,7 +73,7 @@ enum link_state {
 #define TELL_WRITE     (1u << 2)
 #define TELL_RECEIVING (1u << 3)
 
-/* This tells the processes of one node apart. Releases up to 0.3.0 send zeros. */
+/* This tells the processes of one node apart. Releases up to 0.3.0 send zeros, and are refused. */
 struct process_name {
     uint32_t incarnation; /* These 24 bits are drawn at each start, and are not all 0. */
     uint16_t port;        /* The process listens at this port, */
@@ -130,7 +130,7 @@ struct peer {
     uint32_t message_bytes_max[LINK_KINDS]; /* the longest message that it accepts */
     uint8_t turn;  /* the lane that sent the last record: KERNEL, REQUEST */
     uint8_t takes; /* bit mask of the optional lanes that it accepts; 0 while it is not connected */
-    bool takes_newest;  /* Its release lets any new connection replace a node's present one. */
+    bool current;  /* Its last WELCOME had TRANSPORT_CURRENT. */
     uint32_t displaced; /* This incarnation had to give way to the one at the node's address. */
 };
 
@@ -141,7 +141,6 @@ struct octo_endpoint {
     octo_node_id node_id;
     uint8_t tag;
     struct process_name process;
-    octo_time_ns yields_until; /* Until then, no peer with `takes_newest` is dialled. */
     uint8_t secret[NOISE_KEY_BYTES];
     uint8_t random[32];
     struct octo_transport_peer keys[OCTO_TRANSPORT_PEERS_MAX];
@@ -231,14 +230,9 @@ void handshake_begin(struct octo_endpoint *endpoint, struct link *link);
 void handshake_record(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
                       const struct record *record);
 
-/* duplicates.c. duplicates_claim judges an accepted link whose HELLO is valid. duplicates_foreign
- * returns true if another process than that of the link answers at its node's address.
- * duplicates_yield follows the news that this process is such a one: for a while, it stays away
- * from the peers at which it would displace the real node. */
+/* duplicates.c. duplicates_claim judges an accepted link whose HELLO is valid. */
 enum transport_claim duplicates_claim(struct octo_endpoint *endpoint, const struct link *link,
                                       octo_time_ns now);
-bool duplicates_foreign(const struct octo_endpoint *endpoint, const struct link *link);
-void duplicates_yield(struct octo_endpoint *endpoint, octo_time_ns now);
 
 /* lanes.c. lanes_record takes a record of a link that is up, and may complete endpoint->message.
  * lanes_fill turns queued messages into as many records as fit. lanes_seal appends one record to a

@@ -32,12 +32,11 @@ enum {
     VERDICT_IDENTITY = 3,
 };
 
-/* The last field of WELCOME qualifies the verdict IDENTITY. Earlier releases ignore it. */
+/* The last field of WELCOME qualifies the verdict IDENTITY. */
 enum {
     RIVAL_NONE = 0,
     RIVAL_UNTESTED = 1, /* Another process has the connection, and may be dead. */
-    RIVAL_ALIVE = 2,
-    RIVAL_AT_ADDRESS = 3, /* It is alive, and the dialler is not what answers at the address. */
+    RIVAL_ALIVE = 2,    /* Any higher value means the same. */
 };
 
 /* Generates an ephemeral key. The random state that it came from is overwritten at once, so the key
@@ -151,7 +150,8 @@ static void part(struct octo_endpoint *endpoint, struct link *link, octo_time_ns
 /* The dialler is the node that it says it is, but another process may be that node too. */
 static void admit(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now)
 {
-    const uint32_t more = (endpoint->lanes & LANES_WANTED) | endpoint->process.incarnation << 8;
+    const uint32_t more =
+        (endpoint->lanes & LANES_WANTED) | TRANSPORT_CURRENT | endpoint->process.incarnation << 8;
 
     switch (duplicates_claim(endpoint, link, now)) {
     case TRANSPORT_CLAIM_WINS:
@@ -159,15 +159,11 @@ static void admit(struct octo_endpoint *endpoint, struct link *link, octo_time_n
             link_up(endpoint, link, now);
         return;
     case TRANSPORT_CLAIM_WAITS:
-        if (link->process.incarnation == 0) /* It would log the verdict as a wrong key. */
-            link_refuse(endpoint, link, now, OCTO_REFUSAL_NONE, 0);
-        else
-            part(endpoint, link, now, VERDICT_IDENTITY, RIVAL_UNTESTED, OCTO_REFUSAL_NONE, 0);
+        part(endpoint, link, now, VERDICT_IDENTITY, RIVAL_UNTESTED, OCTO_REFUSAL_NONE, 0);
         return;
     case TRANSPORT_CLAIM_DUPLICATE:
-        part(endpoint, link, now, VERDICT_IDENTITY,
-             duplicates_foreign(endpoint, link) ? RIVAL_AT_ADDRESS : RIVAL_ALIVE,
-             OCTO_REFUSAL_IDENTITY, TRANSPORT_PEER_IS_DUPLICATE | link->process.port);
+        part(endpoint, link, now, VERDICT_IDENTITY, RIVAL_ALIVE, OCTO_REFUSAL_IDENTITY,
+             TRANSPORT_PEER_IS_DUPLICATE | link->process.port);
         return;
     }
 }
@@ -207,6 +203,8 @@ static void third(struct octo_endpoint *endpoint, struct link *link, octo_time_n
         part(endpoint, link, now, VERDICT_CLUSTER, RIVAL_NONE, OCTO_REFUSAL_CLUSTER, cluster);
     else if (from != node || to != endpoint->node_id)
         part(endpoint, link, now, VERDICT_IDENTITY, RIVAL_NONE, OCTO_REFUSAL_IDENTITY, from);
+    else if (link->process.incarnation == 0)
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_VERSION, TRANSPORT_PEER_MAY_BE_OLD);
     else
         admit(endpoint, link, now);
 }
@@ -253,8 +251,6 @@ static void turned_away(struct octo_endpoint *endpoint, struct link *link, octo_
     else
         link_refuse(endpoint, link, now, OCTO_REFUSAL_IDENTITY,
                     rival == RIVAL_NONE ? responder : TRANSPORT_SELF_IS_DUPLICATE);
-    if (rival == RIVAL_AT_ADDRESS)
-        duplicates_yield(endpoint, now);
 }
 
 static void answer(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
@@ -272,7 +268,11 @@ static void answer(struct octo_endpoint *endpoint, struct link *link, octo_time_
     case VERDICT_WELCOME:
         endpoint->peers[link->node].message_bytes_max[link->kind] = octo_get_u32(text + 4);
         link->process.incarnation = octo_get_u32(text + 20) >> 8;
-        endpoint->peers[link->node].takes_newest = link->process.incarnation == 0;
+        if (link->process.incarnation == 0) {
+            link_refuse(endpoint, link, now, OCTO_REFUSAL_VERSION, TRANSPORT_PEER_MAY_BE_OLD);
+            return;
+        }
+        endpoint->peers[link->node].current = (text[20] & TRANSPORT_CURRENT) != 0;
         if (link->kind == LINK_MESSAGES)
             pool_takes(endpoint, link->node, now, octo_get_u32(text + 20));
         link_up(endpoint, link, now);

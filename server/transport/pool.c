@@ -54,13 +54,6 @@ static octo_time_ns patience(const struct octo_endpoint *endpoint, const struct 
     return bulk ? endpoint->silence_ns * BULK_PATIENCE : endpoint->silence_ns;
 }
 
-static octo_time_ns redial_at(const struct octo_endpoint *endpoint, const struct link *link)
-{
-    const struct peer *const peer = &endpoint->peers[link->node];
-    return octo_max_u64(peer->redial_at[link->kind],
-                        peer->takes_newest ? endpoint->yields_until : 0);
-}
-
 /* Returns the link's next deadline. */
 static octo_time_ns link_due(const struct octo_endpoint *endpoint, const struct link *link)
 {
@@ -68,7 +61,7 @@ static octo_time_ns link_due(const struct octo_endpoint *endpoint, const struct 
     case LINK_FREE:
         return link->dialed && endpoint->peers[link->node].known &&
                        (endpoint->standby >> link->node & 1) == 0
-                   ? redial_at(endpoint, link)
+                   ? endpoint->peers[link->node].redial_at[link->kind]
                    : OCTO_NEVER;
     case LINK_UP: {
         const octo_time_ns silent = link->heard + patience(endpoint, link);

@@ -28,9 +28,12 @@ static enum octo_err ask(const struct octo_complaint *complaint,
     octo_admin_change_write(change, request);
     err = octo_admin_ask(complaint->about, request, change->local ? 0 : flags, CHANGE_MS, &answer,
                          complaint->why, complaint->why_bytes);
-    if (err != OCTO_ERR_OK ||
-        octo_admin_change_done(change, text, last, complaint->why, complaint->why_bytes))
+    if (err != OCTO_ERR_OK)
         return err;
+    if (octo_admin_change_done(text, last)) {
+        (void)snprintf(complaint->why, complaint->why_bytes, "%s", "");
+        return OCTO_ERR_OK;
+    }
     if (sscanf(text, "{\"leader\":%u,\"code\":%d,\"error\":\"%511[^\"]", &leader, &code, said) != 3)
         return octo_complain(complaint, OCTO_ERR_OLD_RELEASE,
                              "the node does not know that request: upgrade it");

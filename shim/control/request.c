@@ -94,17 +94,9 @@ enum octo_err octo_admin_ask(const char *directory, const char *request, uint32_
                              uint32_t timeout_ms, struct octo_buffer *answer, char *why,
                              size_t why_bytes)
 {
-    static const char unknown[] = "{\"error\":\"requests are";
     char line[OCTO_ADMIN_REQUEST_BYTES];
 
-    if ((flags & OCTO_SHIM_FORWARD) != 0) {
-        (void)snprintf(line, sizeof line, "forward %s", request);
-        const enum octo_err err =
-            octo_shim_ask(directory, line, timeout_ms, answer, why, why_bytes);
-        /* A node of an earlier release does not know the prefix. */
-        if (err != OCTO_ERR_OK ||
-            strncmp((const char *)answer->bytes, unknown, sizeof unknown - 1) != 0)
-            return err;
-    }
-    return octo_shim_ask(directory, request, timeout_ms, answer, why, why_bytes);
+    (void)snprintf(line, sizeof line, "%s%s", (flags & OCTO_SHIM_FORWARD) != 0 ? "forward " : "",
+                   request);
+    return octo_shim_ask(directory, line, timeout_ms, answer, why, why_bytes);
 }

@@ -289,8 +289,7 @@ static bool possible(struct octo_world *world, uint32_t number, uint32_t whom)
         return world->engine->storage->erase_log != NULL &&
                (world->options.unbounded ||
                 2 * host_count(world->budget.impaired | whom) < world->swarm.founders);
-    return action != OCTO_SIM_UPGRADE || world->engine->can_upgrade == NULL ||
-           world->engine->can_upgrade(world, whom);
+    return true;
 }
 
 void steps_hold(struct octo_world *world, uint32_t number, uint16_t whom, uint16_t from)
@@ -311,8 +310,6 @@ static void step_begin(struct octo_world *world, uint32_t number, uint16_t whom,
     const struct octo_sim_step timed = step_of(world, number), *step = &timed;
     struct octo_steps *steps = &world->steps;
 
-    if (step->action == OCTO_SIM_UPGRADE && world->engine->upgrade != NULL)
-        world->engine->upgrade(world, whom);
     steps_hold(world, number, whom, from);
     for (octo_node_id id = 1; id <= world->options.node_count && !world->over; id++) {
         if ((whom >> id & 1) != 0)

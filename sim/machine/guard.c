@@ -352,11 +352,8 @@ static void guarded_apply(struct octo_machine_context *context, const uint8_t *c
 
     (void)enter(context, "apply", command, size);
     place.about = ABOUT_APPLY;
-    if (place.node != 0) {
+    if (place.node != 0)
         own_before(&guard->own, context);
-        if (replicas_of(world)->nodes[place.node].release != &octo_release_present)
-            context->index = entry_index(); /* The first release does not set it. */
-    }
     states_call(&guard->states, context);
     guard->machine->apply(context, command, size, result);
     states_returned(&guard->states, context);

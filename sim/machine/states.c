@@ -4,32 +4,25 @@
 #include "sim/machine/user_checks.h"
 #include "sim/octo/replicas.h"
 
-/* The kernel of the first release resets an allocator without calling `destroy`. */
-static bool has_first_release(const struct octo_sim_options *options)
-{
-    return tuning_has(&options->tuning, OCTO_TUNE_RELEASE);
-}
-
 /* Returns the size of each sparse region, or 0 if the states stay at home. */
-static size_t sparse_bytes(const struct octo_sim_options *options, const struct octo_config *config)
+static size_t sparse_bytes(const struct octo_config *config)
 {
     const struct octo_machine_tests *const tests = octo_machine_tests();
 
     if (config->machine_memory_bytes > OCTO_SPARSE_BYTES_MAX ||
-        (tests != NULL && tests->memory_dense) ||
-        (!octo_memory_checked() && !has_first_release(options)))
+        (tests != NULL && tests->memory_dense) || !octo_memory_checked())
         return 0;
     return (size_t)OCTO_SPARSE_FACTOR * config->machine_memory_bytes;
 }
 
 size_t states_bytes(const struct octo_sim_options *options, const struct octo_config *config)
 {
-    return (options->node_count + STATES_EXTRA) * sparse_bytes(options, config);
+    return (options->node_count + STATES_EXTRA) * sparse_bytes(config);
 }
 
 bool states_create(struct octo_world *world, struct states *states)
 {
-    const size_t bytes = sparse_bytes(&world->options, &replicas_of(world)->config);
+    const size_t bytes = sparse_bytes(&replicas_of(world)->config);
 
     states->count = world->options.node_count + STATES_EXTRA;
     for (uint32_t i = 0; i < states->count && bytes > 0; i++) {
@@ -93,13 +86,9 @@ void states_begin(struct octo_world *world, const struct octo_machine *machine,
     struct octo_allocator *const home = context->allocator;
 
     for (uint32_t i = 0; i < states->count; i++) {
-        struct machine_state *const old = &states->slots[i];
-        if (old->machine == NULL || old->home != home)
-            continue;
-        const bool state_is_destroyed_before_init = has_first_release(&world->options);
+        const struct machine_state *const old = &states->slots[i];
+        const bool state_is_destroyed_before_init = old->machine == NULL || old->home != home;
         octo_assert(state_is_destroyed_before_init);
-        old->busy = old->sparse == NULL; /* its allocator is gone */
-        state_destroy(states, old, &old->context);
     }
     struct machine_state *const state = slot_take(states);
     if (state->sparse != NULL)

@@ -141,7 +141,7 @@ static bool healed(struct octo_world *world, octo_node_id id, const struct octo_
         return true;
     const bool undisturbed =
         leader != 0 && view->term == contact->term && replica_look(world, leader, &leading) &&
-        replicas->outdated == 0 && harms->node_until[leader] < contact->since &&
+        harms->node_until[leader] < contact->since &&
         harms->link_until[leader][id] < contact->since && !host_is_paused(world, id);
     if (!undisturbed) {
         contact->term = view->term;

@@ -69,8 +69,6 @@ static bool replica_healed(const struct octo_world *world, octo_node_id id,
     const struct replica *const replica = &replicas_of(world)->nodes[id];
     struct octo_node_report report;
 
-    if (replica->release != &octo_release_present)
-        return true;
     octo_node_tell(replica->node, &(const struct octo_machine){.usage = NULL}, &report);
     if (view->floor_index == 0 && report.disk == OCTO_DISK_STATE_GOOD)
         return true;
@@ -152,7 +150,7 @@ static void probes(const struct octo_world *world, uint64_t counts[OCTO_MARK_COU
         const struct replica *const replica = &replicas->nodes[id];
         if (replica->node == NULL)
             continue;
-        const uint32_t *const now = replica->release->marks(replica->node);
+        const uint32_t *const now = octo_node_marks(replica->node);
         for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++)
             counts[i] += now[i];
     }

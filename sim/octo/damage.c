@@ -68,7 +68,7 @@ static bool reads_failed(const struct octo_world *world, octo_node_id id)
 
     return harmed(world, 1u << id, HARM_DISK_ERROR, replica->began) &&
            (world->options.unbounded || harmed(world, 1u << id, HARM_DATA_LOST, replica->began) ||
-            replica->release->marks(replica->node)[OCTO_MARK_SECTOR_UNREADABLE] != 0);
+            octo_node_marks(replica->node)[OCTO_MARK_SECTOR_UNREADABLE] != 0);
 }
 
 bool damage_disputed(struct octo_world *world, octo_node_id id, enum octo_err reason)
@@ -77,10 +77,7 @@ bool damage_disputed(struct octo_world *world, octo_node_id id, enum octo_err re
     struct octo_images images = replicas->images;
     struct octo_simdisk_rot rot;
 
-    /* The first release halts after a loss in more cases. */
-    if ((reason != OCTO_ERR_DAMAGED && reason != OCTO_ERR_VOTE_UNKNOWN &&
-         reason != OCTO_ERR_FULL) ||
-        replicas->nodes[id].release != &octo_release_present)
+    if (reason != OCTO_ERR_DAMAGED && reason != OCTO_ERR_VOTE_UNKNOWN && reason != OCTO_ERR_FULL)
         return false;
     images.sector = sector_as_read;
     images.files = files_as_listed;

@@ -114,7 +114,7 @@ void disk_rules_look(struct octo_world *world, octo_node_id id, const struct oct
     struct octo_node_view view;
     bool traced = false;
 
-    if (!rules_apply(world, id))
+    if (!rules_apply(world))
         return;
     if (event->kind == OCTO_EVENT_BOOT)
         replica->disk = (struct replica_disk){.failed = false};
@@ -139,5 +139,5 @@ void disk_rules_look(struct octo_world *world, octo_node_id id, const struct oct
         rule_break(world, id, "it does not report a disk error");
     /* Few steps are part of a boot or follow a failure, so a periodic check would miss them. */
     if (!replica->writes.ready || (result != OCTO_ERR_OK && event->disk.id % 4 == 0))
-        replica->release->check(replica->node);
+        octo_node_check(replica->node);
 }

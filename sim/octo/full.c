@@ -54,7 +54,7 @@ __attribute__((noinline)) static void full_judge(struct octo_world *world, octo_
 
     (void)replica_look(world, id, &after);
     /* The entries that the step has compacted cannot be measured any more. */
-    if (replica->release != &octo_release_present || after.base != before->base) {
+    if (after.base != before->base) {
         case_not_judged(world, CHECK_FULL);
         return;
     }

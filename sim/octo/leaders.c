@@ -69,7 +69,7 @@ static bool log_half_full(const struct octo_world *world, octo_node_id id)
     struct octo_entry entry;
 
     (void)replica_look(world, id, &view);
-    for (octo_index i = view.base + 1; replica->release->entry(replica->node, i, &entry); i++)
+    for (octo_index i = view.base + 1; octo_node_entry(replica->node, i, &entry); i++)
         bytes += entry.size;
     return 2 * segments >= config->segments_max || 2 * bytes >= config->log_bytes_max ||
            2 * (view.last - view.base) >= config->log_entries_max;

@@ -44,8 +44,6 @@ void space_draw(struct octo_world *world)
         replicas_of(world)->room_apart = swarm_bits(world, ITEM_ROOM_APART, 0);
         return;
     }
-    if (tuning_has(&world->options.tuning, OCTO_TUNE_RELEASE))
-        return; /* the first release decides by the room that it has: all must have the same */
     if (tuning_has(&world->options.tuning, OCTO_TUNE_SESSIONS))
         return; /* The table has the scenario's size from the start. */
     if (world->options.tuning.most_marks[OCTO_MARK_ELECTION_WON] != 0)

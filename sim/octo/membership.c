@@ -89,10 +89,7 @@ uint32_t churn_voters(const struct octo_world *world)
 
 void replica_members(const struct octo_world *world, octo_node_id id, struct octo_members *members)
 {
-    if (replicas_of(world)->nodes[id].release == &octo_release_present)
-        octo_node_members(replicas_of(world)->nodes[id].node, members);
-    else
-        octo_members_first(members, churn_voters(world));
+    octo_node_members(replicas_of(world)->nodes[id].node, members);
 }
 
 bool churn_outside(const struct octo_world *world, octo_node_id id)

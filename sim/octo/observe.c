@@ -9,27 +9,22 @@
 #define ELECTED_CRASH_NS   (10 * OCTO_MS)
 #define TRUNCATED_CRASH_NS (4 * OCTO_MS)
 
-static const uint32_t NO_PROBES[OCTO_MARK_COUNT];
-
 /* ---- The life of a kernel -------------------------------------------------------------------- */
 
-void replica_begin(struct octo_world *world, octo_node_id id, const struct octo_release *release,
-                   struct octo_node *node)
+void replica_begin(struct octo_world *world, octo_node_id id, struct octo_node *node)
 {
     struct octo_replicas *const replicas = replicas_of(world);
     struct replica *const replica = &replicas->nodes[id];
 
     octo_assert(!replica->booted);
-    replica->release = release;
     replica->node = node;
-    replica->probes = release == &octo_release_present ? octo_node_marks(node) : NO_PROBES;
+    replica->probes = octo_node_marks(node);
     replica->booted = true;
     replica->began = world->now;
     replica->asked_until = 0;
     replica->quorum.term = 0;
     replica->reads_waiting = 0;
     replica->lies_before = host_lies(&world->hosts[id]);
-    octo_oracles_release(replicas->oracles, id, release);
 }
 
 void replica_end(struct octo_world *world, octo_node_id id)
@@ -40,11 +35,11 @@ void replica_end(struct octo_world *world, octo_node_id id)
     if (replica->node == NULL)
         return;
     struct octo_node_view view;
-    replica->release->look(replica->node, &view);
+    octo_node_look(replica->node, &view);
     if (view.role != OCTO_ROLE_HALTED)
         case_judged(world, CHECK_HALT);
     repairs_follow(world, id);
-    const uint32_t *const probes = replica->release->marks(replica->node);
+    const uint32_t *const probes = octo_node_marks(replica->node);
     for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++)
         replicas->probes[i] += probes[i];
     replica->node = NULL;
@@ -146,8 +141,7 @@ void replica_traced(struct octo_world *world, octo_node_id id, const struct octo
         repairs_judge(world, id);
     } else if (trace->kind == OCTO_TRACE_ROLE && trace->words[1] == OCTO_ROLE_LEADER) {
         const struct replica *replica = &replicas_of(world)->nodes[id];
-        replica->release->check(
-            replica->node); /* What is left of an earlier term shows only now. */
+        octo_node_check(replica->node); /* What is left of an earlier term shows only now. */
         world->elections++;
         replicas_of(world)->elections.elected = replicas_of(world)->nodes[id].elected = world->now;
         crash_elected(world, id, trace->words[2]);
@@ -181,7 +175,7 @@ static uint32_t passing_causes(const struct octo_world *world, octo_node_id id,
                                enum octo_err reason)
 {
     const struct replica *const replica = &replicas_of(world)->nodes[id];
-    const bool given_up = replica->release->marks(replica->node)[OCTO_MARK_SECTOR_UNREADABLE] != 0;
+    const bool given_up = octo_node_marks(replica->node)[OCTO_MARK_SECTOR_UNREADABLE] != 0;
 
     if (reason == OCTO_ERR_APPLY)
         return HARM_STATE;
@@ -352,9 +346,8 @@ static uint64_t store_check(const struct octo_machine_context *context)
 /* A node shows the context of its state machine only to `digest`. */
 static void invariants_check(const struct octo_world *world, const struct replica *replica)
 {
-    replica->release->check(replica->node);
-    if (world->machine == &octo_machine_kv && world->guard == NULL &&
-        replica->release == &octo_release_present)
+    octo_node_check(replica->node);
+    if (world->machine == &octo_machine_kv && world->guard == NULL)
         (void)octo_node_digest(replica->node, &(const struct octo_machine){.digest = store_check});
 }
 
@@ -374,7 +367,7 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
     if (event->kind == OCTO_EVENT_MESSAGE && feature_on(world, FEATURE_HELD_ANSWERS))
         event = held_answer_exchange(world, host->id, event, &held);
     if (asked)
-        replica->release->look(replica->node, &before);
+        octo_node_look(replica->node, &before);
     world->events++;
     wall_note(&replicas->locks, event->wall - world->now);
     replicas->stepping = effects;
@@ -397,7 +390,7 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
         (seen->count == 0 &&
          (event->kind == OCTO_EVENT_REQUEST || event->kind == OCTO_EVENT_SESSION)))
         refusal_judge(world, host->id, event, seen);
-    else if (event->kind == OCTO_EVENT_MESSAGE && replica->probes != NO_PROBES)
+    else if (event->kind == OCTO_EVENT_MESSAGE)
         case_judged(world, CHECK_REFUSAL);
     leaders_follow(world, host->id, event, seen,
                    replica->probes[OCTO_MARK_STEPPED_DOWN_DISK] != yields);
@@ -421,7 +414,7 @@ void replica_kernel_step(void *context, struct octo_node *node, struct octo_even
     const octo_node_id guarded = guard_place()->node;
 
     if (host->up && event->kind == OCTO_EVENT_BOOT)
-        replica_begin(world, host->id, &octo_release_present, node);
+        replica_begin(world, host->id, node);
     /* The kernel has halted, or its process is finishing the step in which it lost power. */
     if (replicas_of(world)->nodes[host->id].node != node) {
         guard_node(0);

@@ -328,8 +328,6 @@ void promises_look(struct octo_world *world, octo_node_id id, const struct octo_
     struct replica *const replica = &replicas->nodes[id];
     const struct look look = {world, id, event, &replicas->config, replica->node, &replica->writes};
 
-    if (replica->release != &octo_release_present)
-        return;
     if (replicas->config.lease_drift_ppm != 0)
         leases_count(world);
     if (event->kind == OCTO_EVENT_BOOT)

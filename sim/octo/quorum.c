@@ -42,8 +42,7 @@ __attribute__((noinline)) static void role_follow(struct octo_world *world, octo
     quorum->term = 0;
     if (view.role != OCTO_ROLE_LEADER || !replicas->config.check_quorum)
         return;
-    if (replicas->nodes[id].release != &octo_release_present ||
-        (world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) != 0) {
+    if ((world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) != 0) {
         case_not_judged(world, CHECK_QUORUM);
         return;
     }

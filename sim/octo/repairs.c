@@ -76,10 +76,7 @@ void repairs_follow(struct octo_world *world, octo_node_id id)
         if (replica->probes[EPISODES[i].ends] > replica->probes[EPISODES[i].begins])
             unexplained_note(replicas, id, EPISODES[i].ends);
     }
-    if (replica->release != &octo_release_present)
-        case_not_judged(world, CHECK_REPAIR); /* Its coverage probes are not known. */
-    else
-        (explained ? case_exempted : case_judged)(world, CHECK_REPAIR);
+    (explained ? case_exempted : case_judged)(world, CHECK_REPAIR);
 }
 
 /* The verdict waits for the end of the run, because a lost write would be the more useful one. */

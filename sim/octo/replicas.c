@@ -27,7 +27,7 @@ static void config_make(const struct octo_sim_options *options, struct octo_conf
     /* A short log, so that snapshots matter. */
     config->log_entries_max = LOG_ENTRIES_MAX;
     config->log_bytes_max = LOG_BYTES_MAX;
-    config->all_upgraded = !tuning_has(&options->tuning, OCTO_TUNE_RELEASE);
+    config->all_upgraded = true;
     if (tuning_has(&options->tuning, OCTO_TUNE_SESSIONS))
         config->sessions_max = (uint32_t)options->tuning.values[OCTO_TUNE_SESSIONS];
     if (tuning_has(&options->tuning, OCTO_TUNE_MACHINE_MEMORY)) /* half of it at first: limits.c */
@@ -179,7 +179,7 @@ bool replica_look(const struct octo_world *world, octo_node_id id, struct octo_n
         *view = (struct octo_node_view){0};
         return false;
     }
-    replica->release->look(replica->node, view);
+    octo_node_look(replica->node, view);
     return true;
 }
 

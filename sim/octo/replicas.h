@@ -31,9 +31,8 @@ struct held_answer {
 
 /* A replica is the kernel on one host. */
 struct replica {
-    const struct octo_release *release; /* All calls of the kernel go through this. */
-    struct octo_node *node;             /* This is NULL while the host runs no kernel. */
-    const uint32_t *probes; /* These are its coverage probes, or zeros for an older release. */
+    struct octo_node *node; /* This is NULL while the host runs no kernel. */
+    const uint32_t *probes; /* These are its coverage probes. */
     bool booted;          /* A kernel has started in this incarnation. It may have halted since. */
     uint64_t lies_before; /* This is host_lies at the time of that start. */
     octo_time_ns began;   /* That start was at this time. */
@@ -263,7 +262,6 @@ struct octo_replicas {
     octo_time_ns space_from_ns; /* Nodes that start after this time have their full capacity. */
     uint64_t room_apart;        /* These bits select each node's capacity until then. */
 
-    uint32_t outdated;                /* Bit n is set while node n runs the first release. */
     uint32_t transfers;               /* Bit n is set while node n has a `transfer`. */
     uint32_t elections_asked;         /* This counts the requests for a transfer or a campaign. */
     octo_time_ns change_asked_at;     /* A request or setting last called for a leader or member. */
@@ -386,8 +384,7 @@ void replica_reopen(struct octo_world *world, octo_node_id id);
 /* These are the parts of replica_kernel_step, for an engine that executes effects in between.
  * replica_begin announces a new kernel. replica_step steps it, and returns its effects with host
  * numbers in place of node IDs. replica_traced and replica_halted handle TRACE and HALT. */
-void replica_begin(struct octo_world *world, octo_node_id id, const struct octo_release *release,
-                   struct octo_node *node);
+void replica_begin(struct octo_world *world, octo_node_id id, struct octo_node *node);
 const struct octo_effects *replica_step(struct octo_host_node *host, const struct octo_event *event,
                                         struct octo_effects *effects);
 void replica_traced(struct octo_world *world, octo_node_id id, const struct octo_trace *trace);
@@ -515,11 +512,9 @@ bool transfers_awaited(const struct octo_world *world, octo_node_id id);
 octo_node_id transfers_attract(const struct octo_world *world, uint32_t number);
 
 /* Among default seeds, only those with FEATURE_DRILLS pay for rules.c and disk_rules.c. */
-static inline bool rules_apply(const struct octo_world *world, octo_node_id id)
+static inline bool rules_apply(const struct octo_world *world)
 {
-    const struct octo_replicas *const replicas = replicas_of(world);
-
-    return !replicas->rules_skipped && replicas->nodes[id].release == &octo_release_present;
+    return !replicas_of(world)->rules_skipped;
 }
 
 /* rules_step steps a kernel, and may check that step. rule_break notes a broken rule, with a

@@ -24,9 +24,9 @@ void rules_step(struct octo_world *world, octo_node_id id, const struct octo_eve
     const struct replica *const replica = &replicas->nodes[id];
     const bool frequent = event->kind <= OCTO_EVENT_SESSION;
 
-    if (!rules_apply(world, id) ||
+    if (!rules_apply(world) ||
         (frequent && world->events > ALL_EVENTS && world->events % SAMPLE != 0)) {
-        replica->release->step(replica->node, event, effects);
+        octo_node_step(replica->node, event, effects);
         return;
     }
     const char *const broken = octo_node_step_checked(replica->node, event, effects);

@@ -273,7 +273,7 @@ static void dump_entries(struct dump *dump, const struct replica *replica, octo_
     const octo_index first = last > DUMP_ENTRIES ? last - DUMP_ENTRIES + 1 : 1;
     for (octo_index index = first; index <= last; index++) {
         struct octo_entry entry;
-        if (!replica->release->entry(replica->node, index, &entry))
+        if (!octo_node_entry(replica->node, index, &entry))
             continue;
         text_add(&dump->line, "  entry %" PRIu64 " term=%" PRIu64 " chain=%016" PRIx64, index,
                  entry.term, entry.chain);
@@ -329,7 +329,7 @@ static void dump_node(const struct octo_world *world, octo_node_id id,
             " commit=%" PRIu64 " applied=%" PRIu64 " digest=%016" PRIx64,
             octo_role_text(view.role), view.term, octo_oracles_node(replicas->oracles, view.vote),
             octo_oracles_node(replicas->oracles, view.leader), view.last, view.durable, view.commit,
-            view.applied, replica->release->digest(replica->node, unguarded_machine(world, id)));
+            view.applied, octo_node_digest(replica->node, unguarded_machine(world, id)));
         dump_line(&dump);
         dump_entries(&dump, replica, view.last);
     }

@@ -34,8 +34,6 @@ static bool whole_ok(const struct entries *entries, const struct octo_scenario *
         return entries_refuse(entries, 0,
                               "'crash-cycles' chooses the nodes to crash, so it cannot be combined "
                               "with 'crash-target'");
-    if (tuning_has(tuning, OCTO_TUNE_RELEASE) && tuning_has(tuning, OCTO_TUNE_ROOM_APART))
-        return entries_refuse(entries, 0, "nodes of 'release: 1' cannot have 'room-apart'");
     if (tuning_has(tuning, OCTO_TUNE_SUCCESSORS) &&
         (!tuning_has(tuning, OCTO_TUNE_VOTERS) || scenario->options.transport))
         return entries_refuse(

@@ -79,6 +79,9 @@ void contradictions_warn(const struct octo_sim_options *options, const char *com
 {
     const struct programs *const programs = programs_of(options);
 
+    if (tuning_has(&options->tuning, OCTO_TUNE_RELEASE))
+        octo_complain_as(command, "note: 'release: 1' has no effect any more: all nodes run "
+                                  "today's kernel, and a step 'upgrade' only restarts one");
     for (const char *line = programs != NULL ? programs->contradictions : NULL;
          line != NULL && *line != '\0'; line = strchr(line, '\n') + 1)
         octo_complain_as(command, "warning: %.*s", (int)strcspn(line, "\n"), line);

@@ -514,7 +514,7 @@ bool steps_read(const struct entries *entries, const struct entry *entry,
         if (step.action == OCTO_SIM_UPGRADE && !tuning_has(tuning, OCTO_TUNE_RELEASE) &&
             options->host != OCTO_SIM_HOST_PROGRAMS)
             return entries_refuse(entries, entry->line,
-                                  "'upgrade' needs older nodes: 'release: 1' under 'consensus'");
+                                  "'upgrade' is a step for programs; a kernel can 'restart'");
         if (tuning->step_count == OCTO_SIM_STEPS_MAX)
             return entries_refuse(entries, entry->line, "a scenario has at most %u steps",
                                   OCTO_SIM_STEPS_MAX);

@@ -99,7 +99,6 @@ struct octo_clients {
     struct octo_buffer answer;  /* scratch: what a node answers to a read */
     struct client_command commands[CLIENT_COMMANDS]; /* by operation */
     struct asking *asking;       /* user_commands.c; NULL: the machine's sample makes commands */
-    bool reads_off;              /* Every command has to take the write path. */
     bool generating;             /* the workload is making a command for a recording */
     struct malformed *malformed; /* malformed.c; NULL: the machine is not a user's */
     struct script *script;       /* commands.c; NULL: the plan has no `op` lines */

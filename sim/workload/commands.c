@@ -91,7 +91,7 @@ static bool command_reads(const struct octo_world *world, const struct octo_buff
 {
     const struct octo_machine *const machine = guard_machine(world);
 
-    return machine->query != NULL && machine->reads != NULL && !world->clients->reads_off &&
+    return machine->query != NULL && machine->reads != NULL &&
            machine->reads(command->bytes, command->size);
 }
 

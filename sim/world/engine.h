@@ -233,10 +233,6 @@ struct world_engine {
 
     /* ---- Scenarios. These members are optional. ---- */
 
-    /* upgrade makes the nodes of a set run the current release from their next start on. The step
-     * of a scenario waits until can_upgrade returns true. */
-    bool (*can_upgrade)(const struct octo_world *world, uint32_t nodes);
-    void (*upgrade)(struct octo_world *world, uint32_t nodes);
     /* unmet names something that the scenario asks of the engine and that did not happen in this
      * run, or returns NULL. */
     const char *(*unmet)(const struct octo_world *world);

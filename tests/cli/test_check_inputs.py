@@ -247,7 +247,7 @@ class Project(FolderCase):
     def test_data_selects_its_tests(self):
         for name, test in (("tests/released/8219142/farm.db", "released"), ("tests/histories/VERDICTS", "history"),
                            ("tests/golden/figure-8.trace", "golden"), ("scenarios/chaos.yaml", "world"),
-                           ("sim/release/1b6dbea-kernel.tar.xz", "upgrade-processes"), ("tools/sdk/meson.build", "headers"),
+                           ("tools/sdk/meson.build", "headers"),
                            ("tests/run.py", "octod"), ("sim/view/page/style.css", "view-page")):
             self.assertIn(test, self.selected(name))
 

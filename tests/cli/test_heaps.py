@@ -116,7 +116,6 @@ class Destroy(Case):
     def test_every_simulated_state_ends(self):
         for host in "kernel", "server":
             self.balanced(self.passes("heap", "--seeds", "1..6", "--ops", "400", "--faults", "all", "--host", host), 60)
-        self.balanced(self.passes("heap", "--scenario", "upgrade", "--seeds", "1..3"), 15)
         for words in ("--until", "2000"), ("--until", "2000", "--dump", "1"), ("--ops", "100", "--dump", "1"):
             self.balanced(self.passes("heap", "--seed", "1", *words), 5)
 

@@ -180,7 +180,7 @@ class Reports(FolderCase):
                     again = json.loads(run(*shlex.split(line["replay"])[1:], "--json", program=SIM).stdout)
                     self.assertEqual((again["host"], again["hash"]), (line["host"], line["hash"]))
                 self.assertIn("is of another farm", run(*words).stderr)
-        refused = run("--scenario", "upgrade", "--host", "server")
+        refused = run("--scenario", "shipments", "--host", "server")
         self.assertEqual(refused.returncode, 2)
         self.assertIn("needs 'host: kernel'", refused.stderr)
 

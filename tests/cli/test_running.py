@@ -235,7 +235,7 @@ class Running(FolderCase):
         self.wait(lambda: f"octo_memory_max_bytes {mib << 20}\n" in self.metrics(machines[0]), "the higher limit")
 
     def upgrade(self, machines):
-        """tests/cluster/test_previous_rolling.py runs these commands on earlier releases, and rolls back."""
+        """tests/cluster/test_previous_rolling.py runs these commands on release 0.8.0, and rolls back."""
         upgrade, defer, undefer, rise = (block("Upgrade", number) for number in range(4))
         machines[0].run(defer)
         for machine in machines:

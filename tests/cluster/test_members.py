@@ -261,7 +261,6 @@ class Members(FolderCase):
         cluster.octod, cluster.octoctl = PROGRAMS.path("octod"), PROGRAMS.path("octoctl")
         with self.load(1, 2, 3):
             for node in (1, 2, 3):
-                octoctl("transfer", self.place(node))  # an older node may not know how
                 cluster.restart(node)
                 commit = cluster.status(cluster.leader())["commit"]
                 cluster.wait(lambda: cluster.status(node)["applied"] > commit, f"node {node} has caught up")

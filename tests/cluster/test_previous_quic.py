@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Nodes with `transport: quic` use TCP with a node of release d4d2257, whichever of them leads.
+"""Nodes with `transport: quic` use TCP with a node of release 0.8.0 until that has the setting too.
 
 usage: OCTO_PREVIOUS=OLD-BUILD test_previous_quic.py BUILD [unittest arguments]
 """
@@ -27,6 +27,16 @@ class PreviousQuic(FolderCase):
                 cluster.lead(leader)
                 settle(cluster, over_quic)
             self.assertEqual(same_everywhere(cluster), "")
+
+    def test_upgrade_over_quic(self) -> None:
+        cluster = self.enterContext(Programs.previous().cluster(self.home))
+        cluster.start(flags=QUIC)
+        for node in cluster.nodes():
+            settle(cluster, {1, 2, 3})
+            cluster.restart(node, *QUIC, octod=PROGRAMS.path("octod"))
+        settle(cluster, {1, 2, 3})
+        self.assertEqual(same_everywhere(cluster), "")
+        self.assertNotIn("before 0.8.0", "".join(map(cluster.log, cluster.nodes())))
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A cluster of an earlier release is upgraded node by node under load, rolled back, and upgraded for good, with the
+"""A cluster of release 0.8.0 is upgraded node by node under load, rolled back, and upgraded for good, with the
 commands of docs/kernel/upgrading.md. Every history is linearizable.
 
 usage: OCTO_PREVIOUS=OLD-BUILD test_previous_rolling.py BUILD
@@ -9,10 +9,10 @@ import re
 import unittest
 
 import test_members
+from judge import same_everywhere
 from rig import ROOT, Programs, execute
 
 NEW, OLD = Programs.given(), Programs.previous()
-OLD_CAN_TELL = "can-stop" in OLD.octoctl("--help").stdout
 MANUAL = (ROOT / "docs/kernel/upgrading.md").read_text()
 SECTION = re.search(r"(?ms)^## Upgrade$.*?^## ", MANUAL)[0]
 UPGRADE, DEFER, UNDEFER, RAISE = re.findall(r"(?ms)^```sh\n(.*?)^```$", SECTION)
@@ -30,18 +30,13 @@ class Rolling(test_members.Members):
     def upgrade(self, defers):
         before, after = UPGRADE.removeprefix("meson install -C build-install\n").split("systemctl restart octod")
         for node in (1, 2, 3):
-            if not OLD_CAN_TELL:
-                self.assertIn("earlier release", NEW.octoctl("can-stop", self.place(node), "--wait", "1h").stderr)
             self.shell(node, DEFER if node == defers else "")
             self.succeeds(node, before + "true")
             self.cluster.restart(node, octod=NEW.path("octod"))
             self.shell(node, after)
-            if node == 1:  # The other two are old.
-                if OLD_CAN_TELL:
-                    self.shell(1, "octoctl can-stop n1 --wait 1m")
-                else:
-                    self.succeeds(1, "octoctl can-stop n1 2>&1 | grep 'earlier release'")
-                self.shell(1, "octoctl can-stop n1 --wait 1m --trust-old")
+            for octoctl in (NEW.path("octoctl"), OLD.path("octoctl")):  # This is the command of 0.8.0's manual.
+                done = execute(octoctl, "can-stop", self.place(node), "--wait", "1m", "--trust-old", status=0)
+                self.assertEqual(done.stderr, "")
 
     def roll_back(self):
         cluster = self.cluster
@@ -63,7 +58,26 @@ class Rolling(test_members.Members):
                 self.shell(node, f"octoctl can-stop n{node} --wait 1m")
         status = cluster.status(cluster.leader())
         self.assertEqual(status["machine_version"], status["machine_code_version"])
+        self.assertNotIn("node-refused reason=version", "".join(map(cluster.log, (1, 2, 3))))
+
+    def test_each_release_installs_the_snapshot_of_the_other(self):
+        """The leader is elected while the follower is down, so it begins without knowing its formats."""
+        cluster = self.begin(programs=OLD)
+        for leading, following in ((OLD, NEW), (NEW, OLD)):
+            cluster.end(3)
+            for turn in range(2):
+                for number in range(20):
+                    cluster.insist(1, "SET", f"k{number}", f"{leading.build} {turn}")
+                self.succeeds(1, "octoctl snapshot n1 n2")
+            for node in (1, 2):  # They start from their snapshots, without the log before.
+                cluster.restart(node, octod=leading.path("octod"))
+            cluster.insist(1, "SET", "last", leading.build)
+            seen = len(cluster.log(3))
+            cluster.octod = following.path("octod")
+            cluster.start(3)
+            cluster.wait(lambda: "snapshot-installed" in cluster.log(3)[seen:], "the snapshot")
+            self.assertEqual(same_everywhere(cluster), "")
 
 
 if __name__ == "__main__":
-    unittest.main(defaultTest="Rolling.test_there_back_and_there_again", verbosity=2)
+    unittest.main(defaultTest=[f"Rolling.{name}" for name in vars(Rolling) if name.startswith("test_")], verbosity=2)

@@ -60,7 +60,7 @@ class Ready(FolderCase):
         self.agrees(3)
         self.assertIn("too few to form a majority", octoctl("can-stop", self.place(1), "--wait", "1h").stderr)
 
-    def test_a_node_that_hangs_is_not_taken_for_an_earlier_release(self):
+    def test_a_node_that_hangs_does_not_count(self):
         """Node 3 has restarted, so it has sent no message to node 2, which is a follower too."""
         cluster = self.begin()
         cluster.restart(3, "--never-leads")

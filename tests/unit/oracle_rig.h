@@ -77,33 +77,6 @@ void octo_node_members(const struct octo_node *node, struct octo_members *member
     octo_members_first(members, OCTO_NODES_MAX);
 }
 
-/* octo_release_present names these; only a world calls them. */
-size_t octo_node_bytes(const struct octo_config *config)
-{
-    (void)config;
-    abort();
-}
-
-enum octo_err octo_node_init(void *block, size_t size, const struct octo_config *config,
-                             struct octo_node **node)
-{
-    (void)block, (void)size, (void)config, (void)node;
-    abort();
-}
-
-void octo_node_step(struct octo_node *node, const struct octo_event *event,
-                    struct octo_effects *effects)
-{
-    (void)node, (void)event, (void)effects;
-    abort();
-}
-
-void octo_node_check(const struct octo_node *node)
-{
-    (void)node;
-    abort();
-}
-
 const uint32_t *octo_node_marks(const struct octo_node *node)
 {
     return node->probes;

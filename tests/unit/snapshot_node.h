@@ -18,7 +18,6 @@ struct node {
     struct octo_limits limits;
     struct octo_limits wanted;
     struct octo_members members;
-    bool newer;
     struct octo_version_state version;
     struct octo_machine_context machine;
     uint8_t *memory;
@@ -81,7 +80,6 @@ static inline struct node *node_new(struct snapdisk *disk)
         .limits = &node->limits,
         .wanted = &node->wanted,
         .members = &node->members,
-        .newer = &node->newer,
         .version = &node->version,
     };
     node->limits = octo_limits_of(config);

@@ -173,7 +173,7 @@ Test(adopt, a_new_node_of_another_cluster_goes_on_from_it)
     bench_free(bench);
 }
 
-Test(adopt, without_log_time_there_are_no_limits_to_go_by)
+Test(adopt, a_snapshot_of_version_1_has_no_limits_to_go_by)
 {
     static struct file old;
     struct bench *bench = leader_with(5, 0);
@@ -183,6 +183,9 @@ Test(adopt, without_log_time_there_are_no_limits_to_go_by)
     snapshot_ask(bench);
     file_read(bench, &old);
     bench_free(bench);
+    cr_assert_eq(octo_snapshot_look(old.bytes, old.size, space, &facts), OCTO_ERR_OK);
+    old.bytes[4] = 1;
+    octo_put_u64(old.bytes + 8, octo_hash(old.bytes + 16, 48, octo_mix(facts.cluster)));
     cr_assert_eq(octo_snapshot_look(old.bytes, old.size, space, &facts), OCTO_ERR_VERSION);
     free(space);
 }

@@ -140,40 +140,31 @@ Test(left_behind, an_old_installation_does_not_restart_a_transfer)
 {
     struct bench *bench = compacted();
 
-    bench_formats(bench, 3, 1, 1);
+    bench_formats(bench, 3, 1, OCTO_FORMATS_CHUNKS);
     bench_settle(bench);
-    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_SNAPSHOT_REQUEST, 3), 1);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_CHUNK_REQUEST, 3), 1);
     bench_forget(bench);
     bench_tell(bench, (struct octo_message){.type = OCTO_MESSAGE_SNAPSHOT_RESPONSE,
                                             .from = 3,
                                             .term = 1,
                                             .snapshot_response = {.index = 5, .installed = 1}});
     bench_settle(bench);
-    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_SNAPSHOT_REQUEST, 3), 0);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_CHUNK_REQUEST, 3), 0);
     bench_free(bench);
 }
 
-/* Node 3 reports that it has the snapshot up to `offset`, as nodes of the first release do. */
-static void offset_report(struct bench *bench, uint64_t round, uint64_t offset)
-{
-    bench_tell(bench, (struct octo_message){
-                          .type = OCTO_MESSAGE_SNAPSHOT_RESPONSE,
-                          .from = 3,
-                          .term = 1,
-                          .snapshot_response = {.index = 10, .offset = offset, .round = round}});
-    bench_settle(bench);
-}
-
-/* Node 3 gets the whole file in one snapshot request, and reports it. */
+/* Node 3 gets the whole file in one chunk, and reports it. */
 static struct bench *file_sent(struct octo_message *request)
 {
     struct bench *bench = compacted();
 
-    bench_formats(bench, 3, 1, 1);
+    bench_formats(bench, 3, 1, OCTO_FORMATS_CHUNKS);
     bench_settle(bench);
-    cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_SNAPSHOT_REQUEST, 3, request), 1);
-    cr_assert(request->snapshot_request.last);
-    offset_report(bench, request->snapshot_request.round, request->bytes_size);
+    cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_CHUNK_REQUEST, 3, request), 1);
+    cr_assert_eq(chunks_after(bench, request, 0, 0), 1);
+    cr_assert_eq(request->bytes_size, request->chunk_request.file_bytes);
+    struct octo_message next = *request;
+    (void)chunks_after(bench, &next, request->bytes_size, request->bytes_size);
     return bench;
 }
 
@@ -183,27 +174,36 @@ Test(left_behind, only_a_later_round_shows_that_a_follower_has_rejected_the_file
         struct octo_message request;
         struct bench *bench = file_sent(&request);
 
-        offset_report(bench, request.snapshot_request.round + later, 0);
-        offset_report(bench, request.snapshot_request.round + later, request.bytes_size);
+        request.chunk_request.round += later;
+        struct octo_message next = request;
+        (void)chunks_after(bench, &next, 0, 0);
+        (void)chunks_after(bench, &request, request.bytes_size, request.bytes_size);
         cr_assert_eq(bench_probe(bench, OCTO_MARK_SNAPSHOT_DOUBTED), later);
         bench_free(bench);
     }
 }
 
-Test(left_behind, a_file_that_is_reported_in_both_protocols_was_received_once)
+/* A leader of release 0.8.0 attaches bytes if the follower's report is late. */
+Test(left_behind, a_snapshot_request_is_a_heartbeat_whatever_it_carries)
 {
-    struct octo_message request;
+    struct bench *bench = compacted();
+    struct octo_message response;
 
-    bench_free(file_sent(&request));
-    const uint64_t bytes = request.bytes_size;
-    struct bench *bench = compacted(); /* Node 3 has not reported its formats yet. */
-    offset_report(bench, request.snapshot_request.round, bytes);
-    bench_formats(bench, 3, 1, OCTO_FORMATS_VERSIONS);
-    bench_settle(bench);
-    cr_assert_gt(bench_sent(bench, OCTO_MESSAGE_CHUNK_REQUEST, 3, &request), 0);
-    (void)chunks_after(bench, &request, 0, 0);
-    (void)chunks_after(bench, &request, bytes, bytes);
-    cr_assert_eq(bench_probe(bench, OCTO_MARK_SNAPSHOT_DOUBTED), 0);
+    for (uint32_t size = 0; size <= 4; size += 4) {
+        bench_forget(bench);
+        bench_tell(bench, (struct octo_message){
+                              .type = OCTO_MESSAGE_SNAPSHOT_REQUEST,
+                              .from = 2,
+                              .term = 2,
+                              .snapshot_request = {.index = 50, .snapshot_term = 2, .round = size},
+                              .bytes = (const uint8_t *)"OCTS",
+                              .bytes_size = size});
+        bench_settle(bench);
+        cr_assert_eq(bench_view(bench).leader, 2);
+        cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_SNAPSHOT_RESPONSE, 2, &response), 1);
+        cr_assert_eq(response.snapshot_response.round, size);
+        cr_assert_eq(response.snapshot_response.offset + response.snapshot_response.installed, 0);
+    }
     bench_free(bench);
 }
 
@@ -252,7 +252,7 @@ Test(left_behind, the_log_after_a_snapshot_is_kept_whichever_response_comes_firs
         bench_forget(bench);
         bench_ack(bench, 3, 1, 10);
         command_commit(bench, sequence);
-        cr_assert_eq(bench_count(bench, OCTO_MESSAGE_SNAPSHOT_REQUEST, 3), 0);
+        cr_assert_eq(bench_count(bench, OCTO_MESSAGE_CHUNK_REQUEST, 3), 0);
     }
     cr_assert_gt(bench_view(bench).base, 40);
     bench_free(bench);

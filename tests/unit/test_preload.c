@@ -12,13 +12,16 @@ static void snapshot_begins(struct bench *bench)
     uint8_t bytes[OCTO_SNAPSHOT_HEADER_BYTES];
 
     octo_snapshot_header_encode(bytes, bench->config.cluster_id, &header);
-    bench_tell(bench, (struct octo_message){
-                          .type = OCTO_MESSAGE_SNAPSHOT_REQUEST,
-                          .from = 2,
-                          .term = 1,
-                          .snapshot_request = {.index = 50, .snapshot_term = 1, .chain = 7},
-                          .bytes = bytes,
-                          .bytes_size = sizeof bytes});
+    bench_tell(bench, (struct octo_message){.type = OCTO_MESSAGE_CHUNK_REQUEST,
+                                            .from = 2,
+                                            .term = 1,
+                                            .chunk_request = {.index = 50,
+                                                              .snapshot_term = 1,
+                                                              .chain = 7,
+                                                              .content = 1,
+                                                              .file_bytes = 4096},
+                                            .bytes = bytes,
+                                            .bytes_size = sizeof bytes});
     bench_settle(bench);
 }
 

@@ -128,15 +128,16 @@ Test(server, can_stop_says_what_is_missing)
         bool may_lead;
         const char *answer;
     } rows[] = {
-        {ADMIN_NODE_READY, true, "{\"ready\":2,\"trusted\":0,\"unchecked\":[1,2]}"},
+        {ADMIN_NODE_READY, true, "{\"ready\":2,\"unchecked\":[]}"},
         {ADMIN_NODE_READY, false, "\"without this node, no ready node may lead\""},
         {ADMIN_NODE_HALTED, true, "\"without this node, no majority is ready: node 2 has halted\""},
     };
 
     for (size_t i = 0; i < ROWS(rows); i++) {
-        const uint8_t answers[2][19] = {{0, ADMIN_NODE_READY, rows[i].may_lead},
-                                        {0, rows[i].second, rows[i].may_lead}};
+        const uint8_t answers[2][ADMIN_CONDITION_BYTES] = {{0, ADMIN_NODE_READY, rows[i].may_lead},
+                                                           {0, rows[i].second, rows[i].may_lead}};
         struct admin_connection *connection = command("can-stop");
+        admin_can_stop_answered(server, connection, 1, (const uint8_t[]){1, 2, 0, 0, 0}, 5);
         for (octo_node_id id = 1; id <= 2; id++)
             admin_can_stop_answered(server, connection, id, answers[id - 1], sizeof answers[0]);
         while (connection->state == ADMIN_AWAITS_POLL) {
@@ -154,7 +155,7 @@ Test(server, a_linked_quorum_is_found_if_there_is_one)
         {.voters = 0x3e}, {.voters = 0x3c}, {.voters = 0x0e, .outgoing = 0x38}};
 
     for (uint32_t graph = 0; graph < 1u << 10; graph++) {
-        struct admin_links links = {.reporting = 0x3e};
+        struct admin_links links = {};
         for (uint32_t a = 1, edge = 0; a <= 5; a++) {
             for (uint32_t b = a + 1; b <= 5; b++, edge++) {
                 links.reached[a - 1] |= (graph >> edge & 1) << b;
@@ -177,7 +178,7 @@ Test(server, a_linked_quorum_is_found_if_there_is_one)
 
 Test(server, a_long_list_of_missing_links_is_cut)
 {
-    const struct admin_links links = {.reporting = 0xfffe};
+    const struct admin_links links = {};
     struct octo_members members = {.voters = 0xfffe};
     struct octo_buffer out = {.bytes = (uint8_t *)text, .capacity = OCTO_SHIM_WHY_BYTES};
 
@@ -188,22 +189,59 @@ Test(server, a_long_list_of_missing_links_is_cut)
     cr_assert_not_null(strstr(text, "each other; ... (--force"), "%s", text);
 }
 
-Test(server, only_a_running_node_forwards_and_only_to_a_current_leader)
+Test(server, only_a_running_node_forwards_and_only_to_a_leader_that_it_has_heard)
 {
     static const struct {
-        bool halted, stopping, old, full;
-    } rows[] = {{0}, {.halted = true}, {.stopping = true}, {.old = true}, {.full = true}};
+        bool halted, stopping, unheard, full;
+    } rows[] = {{0}, {.halted = true}, {.stopping = true}, {.unheard = true}, {.full = true}};
 
     for (size_t i = 0; i < ROWS(rows); i++) {
         struct admin_connection connection = {.line = "transfer 2"};
         server->kernel.halted = rows[i].halted ? OCTO_ERR_IO : OCTO_ERR_OK;
         server->lifecycle.stopping = rows[i].stopping;
-        server->peers.current = rows[i].old ? 0 : BIT(1);
+        server->peers.current = rows[i].unheard ? 0 : BIT(1);
         send_result = rows[i].full ? OCTO_ERR_FULL : OCTO_ERR_OK;
         sent = 0;
         cr_assert_eq(admin_forward(server, &connection), i == 0, "row %zu", i);
         cr_assert_eq(sent, i == 0 ? BIT(1) : 0, "row %zu", i);
     }
+}
+
+/* Node 1 answers the question about its release with `size` bytes that begin with `first`. */
+static void release_answer(uint8_t first, uint32_t size)
+{
+    uint8_t frame[64] = {SERVER_FRAME_ANSWER, [8] = 0x20, [ADMIN_FRAME_HEADER_BYTES] = first};
+
+    server_peers_report(server,
+                        &(struct octo_transport_event){.kind = OCTO_TRANSPORT_MESSAGE,
+                                                       .node = 1,
+                                                       .lane = OCTO_LANE_REQUEST,
+                                                       .tag = server_founders_tag(server),
+                                                       .bytes = frame,
+                                                       .size = ADMIN_FRAME_HEADER_BYTES + size});
+}
+
+Test(server, a_peer_before_0_8_0_stays_refused_until_it_shows_a_later_release)
+{
+    struct octo_transport_event up = {.node = 1, .detail = TRANSPORT_PEER_MAY_BE_OLD};
+    const struct octo_transport_event message = {.node = 1, .lane = OCTO_LANE_KERNEL};
+
+    sent = 0;
+    server_releases_connected(server, &up);
+    cr_assert_eq(sent, BIT(1));
+    release_answer(0, ADMIN_CONDITION_BYTES - 1);
+    cr_assert_not(server_peers_up(server, 1) || server_releases_admit(server, &message));
+    server_releases_connected(server, &up);
+    cr_assert_not(server_releases_admit(server, &message));
+    release_answer(0, ADMIN_CONDITION_BYTES);
+    cr_assert(server_peers_up(server, 1) && server_releases_admit(server, &message));
+    release_answer('{', 40);
+    cr_assert_not(server_releases_admit(server, &message));
+
+    up.detail = sent = 0;
+    server_releases_connected(server, &up);
+    cr_assert(server_releases_admit(server, &message));
+    cr_assert_eq(sent, 0);
 }
 
 Test(server, metrics_list_each_peer_once_and_none_without_a_port)

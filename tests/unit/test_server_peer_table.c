@@ -296,20 +296,6 @@ Test(server_peer_table, a_moved_node_stays_while_it_is_being_removed)
     cr_assert_not(octo_peer_table_has(&peer_table, 3));
 }
 
-/* Returns true if release 0.7.0 finds the address in the record of moves. */
-static bool has_checksum(const struct octo_member *member, const char *address)
-{
-    uint8_t hash[OCTO_MOVE_HASH_BYTES];
-
-    octo_put_u32(hash, (uint32_t)octo_hash(address, strlen(address), 0));
-    for (uint32_t at = member->about_size - sizeof hash; at > OCTO_SHIM_KEY_BYTES;
-         at -= sizeof hash) {
-        if (memcmp(member->about + at, hash, sizeof hash) == 0)
-            return true;
-    }
-    return false;
-}
-
 Test(server_peer_table, a_record_that_has_overflowed_replaces_every_address)
 {
     struct octo_members members = described();
@@ -321,9 +307,8 @@ Test(server_peer_table, a_record_that_has_overflowed_replaces_every_address)
         (void)snprintf(address, sizeof address, "host:%u", port);
         members = moved(members, 3, address, 5);
         cr_assert_eq(octo_about_replaces(member, "other:1"), port >= 120, "%u", port);
-        cr_assert(octo_about_replaces(member, "three:3") && has_checksum(member, "three:3"));
+        cr_assert(octo_about_replaces(member, "three:3"));
     }
-    cr_assert(has_checksum(member, "host:128") && !has_checksum(member, "host:112"));
     members = moved(members, 3, "h:1", 5); /* A shorter address makes space. */
     cr_assert(octo_about_replaces(member, "host:112"));
     for (int size = OCTO_MOVE_ADDRESSES_MAX; size <= (int)OCTO_MOVE_ADDRESSES_MAX + 1; size++) {

@@ -275,11 +275,11 @@ static uint32_t image_take(const struct table *table, uint64_t *random, uint8_t 
 
     while (!ended) {
         struct octo_buffer out = {.bytes = image + size, .capacity = 1 + draw_below(random, 100)};
-        ended = octo_sessions_snapshot(table->sessions, 2, &cursor, &out);
+        ended = octo_sessions_snapshot(table->sessions, &cursor, &out);
         size += out.size;
         cr_assert_leq(size, capacity);
     }
-    cr_assert_eq(size, octo_sessions_image_bytes(table->sessions, 2));
+    cr_assert_eq(size, octo_sessions_image_bytes(table->sessions));
     return size;
 }
 
@@ -647,13 +647,6 @@ Test(sessions, a_table_of_version_1_brings_its_limits)
     cr_assert_eq(octo_sessions_restore(table.sessions, 1, image, sizeof image, true), OCTO_ERR_OK);
     octo_sessions_check(table.sessions);
     cr_assert_eq(look(&table, 77, 5), OCTO_SESSION_DUPLICATE);
-    uint8_t again[sizeof image];
-    struct octo_buffer out = {.bytes = again, .capacity = sizeof again};
-    uint64_t cursor = 0;
-    cr_assert_eq(octo_sessions_image_bytes(table.sessions, 1), sizeof image);
-    cr_assert(octo_sessions_snapshot(table.sessions, 1, &cursor, &out));
-    cr_assert_eq(out.size, sizeof image);
-    cr_assert_arr_eq(again, image, sizeof image);
     cr_assert_eq(octo_sessions_limits(table.sessions)->sessions_max, 3);
     cr_assert_eq(octo_sessions_limits(table.sessions)->result_bytes_max, 100);
 

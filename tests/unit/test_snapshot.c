@@ -231,40 +231,6 @@ Test(snapshot, blocks_that_share_a_write_make_the_same_file)
     free(bytes);
 }
 
-/* The node writes the format of the first release for as long as that can hold its state. */
-Test(snapshot, the_format_follows_the_state_that_was_loaded)
-{
-    for (uint32_t variant = 0; variant < 3; variant++) {
-        const bool damaged = variant == 1, upgraded = variant == 2;
-        struct octo_machine machine = octo_machine_kv;
-        struct snapdisk *disk = snapdisk_make();
-        struct node *node = node_new(disk);
-        node_boot(node);
-        cr_assert(node_ready(node));
-        node->newer = damaged;
-        node_work(node, NO_LIMIT);
-        while (node_turn(node))
-            ;
-        const struct octo_snapshot_file *newest = octo_snapshots_newest(node->snapshots);
-        const struct octo_file name = {OCTO_FILE_SNAPSHOT, newest->number};
-        struct snapdisk_file *file = snapdisk_find(disk, snapdisk_name(name));
-        file->cache[newest->bytes - 1] ^= damaged;
-        file->durable[newest->bytes - 1] ^= damaged;
-        node_free(node);
-        node = node_new(disk);
-        if (upgraded) /* The code no longer runs as the version that is in force. */
-            machine.version_oldest = ++machine.version;
-        node->config.versions = upgraded;
-        node->effects.machine = &machine;
-        node_boot(node);
-        cr_assert(node_ready(node), "variant %u", variant);
-        cr_assert_eq(node->applied == 0, damaged);
-        cr_assert_eq(node->newer, upgraded, "variant %u", variant);
-        node_free(node);
-        snapdisk_free(disk);
-    }
-}
-
 Test(snapshot, the_size_of_the_members_must_leave_space_for_the_sessions)
 {
     static const struct {

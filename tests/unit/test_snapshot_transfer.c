@@ -34,7 +34,7 @@ static void pair_free(struct pair *pair)
 
 /* How a leader sends. */
 enum sends {
-    SENDS_SINGLY = 0,  /* the chunk that is wanted, without a word on the file's content */
+    SENDS_SINGLY = 0,  /* the first chunk that is missing */
     SENDS_GARBLED = 1, /* likewise, and some of the first ones are damaged */
     SENDS_FREELY = 2,  /* any of those that there is room for */
 };
@@ -56,14 +56,12 @@ static void chunk_ask(struct node *leader, const struct node *follower, enum sen
 {
     const struct octo_snapshot_file *newest = octo_snapshots_newest(leader->snapshots);
 
-    if (sends != SENDS_FREELY) {
-        chunk_read(leader, octo_snapshots_wanted(follower->snapshots, 1, &newest->position),
-                   UINT32_MAX);
-        leader->chunk.content = leader->chunk.file_bytes = 0;
-        return;
-    }
     const struct octo_snapshot_progress progress = octo_snapshots_progress(
         follower->snapshots, follower->now, newest->position.index, newest->content);
+    if (sends != SENDS_FREELY) {
+        chunk_read(leader, progress.offset, UINT32_MAX);
+        return;
+    }
     const bool begun = progress.offset > 0;
     const uint64_t end = octo_min_u64(progress.offset + progress.space, newest->bytes);
     const uint64_t at =

@@ -1,6 +1,6 @@
 /* Two processes with one key. Endpoint 3 is a second process of node 2, which nobody dials. */
 #include "server/transport/config.h"
-#include "server/transport/duplicates.h"
+#include "server/transport/endpoint.h"
 #include "transport_rig.h"
 
 #define CLONE 3u
@@ -109,20 +109,16 @@ Test(transport_duplicates, a_restart_after_a_power_loss_is_no_duplicate)
     }
 }
 
-Test(transport_duplicates, only_a_peer_without_a_tag_is_probed)
+/* Releases up to 0.3.0 send no incarnation. Each side of a handshake has to notice that. */
+Test(transport_duplicates, a_peer_without_an_incarnation_is_refused)
 {
-    for (uint8_t tag = 0; tag < 2; tag++) {
-        struct rig *const rig = pair(false);
-        rig->configs[2].tag = tag;
-        start(rig, 2, OCTO_SECOND / 2);
-        const octo_time_ns asked = rig->now;
-        cr_assert_lt(transport_untagged_probe(rig->endpoints[1], 2), asked);
-        rig_settle(rig);
-        power_off(rig, 2);
-        for (int i = 0; i < 2; i++) {
-            cr_assert_eq(transport_untagged_probe(rig->endpoints[1], 2), tag == 0 ? asked : 0);
-            rig_pass(rig, OCTO_SECOND / 4);
-        }
-        rig_free(rig);
-    }
+    struct rig *const rig = pair(false);
+
+    rig_start(rig, 2);
+    rig->endpoints[2]->process.incarnation = 0;
+    rig_pass(rig, 3 * OCTO_SECOND);
+    cr_assert_eq(rig->up[1] + rig->up[2], 0);
+    cr_assert_eq(rig->last_refusal[1].refusal, OCTO_REFUSAL_VERSION);
+    cr_assert_eq(rig->last_refusal[1].detail, TRANSPORT_PEER_MAY_BE_OLD);
+    rig_free(rig);
 }

@@ -46,7 +46,7 @@ def copy_examples(scope: Scope) -> tuple[pathlib.Path, set[str]]:
     etcd, octod = folder / "etcd/features/old-etcd", folder / "octod/features/old-octod"
     if not install(scope, etcd, from_conda_forge(etcd, "etcd=3.3")):
         lacking |= {"etcd-upgrade", "etcd-rollback"}
-    if old := earlier(scope.report, "2c0fe5b", "tools/octod", "tools/octoctl"):
+    if old := earlier(scope.report, "0d957e6", "tools/octod", "tools/octoctl"):
         octod.mkdir(exist_ok=True)
         for name in "octod", "octoctl":
             shutil.copy(old / "tools" / name, octod)

@@ -33,11 +33,10 @@ LINTERS = "tools/checks/linters.txt"
 # Python that runs inside the simulator has Debian's interpreter and modules, so Debian's mypy checks it.
 GUESTS = "examples", "bench/real-bugs/"
 KNOWN_SEEDS = "tests/bugs/known-seeds.txt"
-# The releases from which a cluster is upgraded.
-PREVIOUS = ("d4d2257", "f426765", "2c0fe5b", "caebf15", "8219142", "f15df81", "1d27f10")
-# Each tests/cluster/test_previous_NAME.py runs beside all of them, except these, which test what one of them lacks.
-PREVIOUS_ONLY = dict.fromkeys(("commands", "digests", "sessions", "upgrade"), "d4d2257") | {
-    "moves": "8219142", "addresses": "f15df81"}
+# A cluster is upgraded node by node from this release only.
+PREVIOUS = "0d957e6"
+# Nodes of these are refused: the first in the handshake, and the second, which is 0.7.0, after a question.
+REFUSED = ("f426765", "1d27f10")
 # For each cluster size, the short suite runs the seeds up to the first, --full to the second, and repetitions to the third.
 DEFAULT_SEEDS = 20, 100, 300
 # With each of these, --full runs 10 seeds, the repetitions 50, and the stage `soak` 50 new ones.
@@ -400,22 +399,23 @@ def gigabytes(scope: Scope) -> None:
         sys.executable, "tests/run.py", "tests/cluster/gigabytes.py", RELEASE.folder]))
 
 
-def beside(scope: Scope, release: str) -> None:
-    folder = earlier(scope.report, release)
+def beside(scope: Scope, release: str, *runs: list[str]) -> None:
+    folder = earlier(scope.report, release, "tools/octod", "tools/octoctl")
     if folder is None:
         return
     RELEASE.make(scope.report, "all")
-    tests = [[str(path.relative_to(ROOT))] for path in sorted(ROOT.glob("tests/cluster/test_previous_*.py"))
-             if PREVIOUS_ONLY.get(path.stem.removeprefix("test_previous_"), release) == release]
-    for script, *cases in [*tests, ["tests/cluster/test_members.py", "Members.test_rolling_upgrade"]]:
+    for script, *cases in runs:
         scope.report.check(Check(f"beside {release}: {script}", [
-            "env", f"OCTO_PREVIOUS={folder}", sys.executable, "tests/run.py", script, RELEASE.folder, *cases]))
+            "env", f"OCTO_PREVIOUS={folder}", sys.executable, "tests/run.py", f"tests/cluster/{script}", RELEASE.folder,
+            *cases]))
 
 
 def previous(scope: Scope) -> None:
-    """real clusters with nodes of each previous release, which is built from the history"""
-    for release in PREVIOUS:
-        beside(scope, release)
+    """real clusters with nodes of earlier releases, which are built from the history"""
+    beside(scope, PREVIOUS, ["test_previous_rolling.py"], ["test_previous_quic.py"],
+           ["test_members.py", "Members.test_rolling_upgrade"])
+    for release in REFUSED:
+        beside(scope, release, ["test_previous_refused.py"])
 
 
 def quic(scope: Scope) -> None:

@@ -153,8 +153,7 @@ bool status_is_ready(const char *answer, char *why, size_t why_bytes)
     const char *reason = json_string_value(json_object_get(object, "not_ready"));
     const bool ready = json_is_true(json_object_get(object, "ready"));
 
-    (void)snprintf(why, why_bytes, "%s",
-                   reason != NULL ? reason : "the node runs an earlier release, which cannot tell");
+    (void)snprintf(why, why_bytes, "%s", reason != NULL ? reason : "the node does not tell");
     json_decref(object);
     return ready;
 }

@@ -392,12 +392,6 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
         session_begin(world, number);
         hears_refusal(world, number, only);
         break;
-    case OCTO_ERR_OLD_RELEASE:
-        if (client->opening)
-            opening_end(world, number);
-        else
-            hears_not_leader(world, number, 0);
-        break;
     case OCTO_ERR_RANGE:
     case OCTO_ERR_MALFORMED:
         hears_refusal(world, number, only);

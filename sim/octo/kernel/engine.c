@@ -32,8 +32,7 @@ static bool block_create(struct octo_world *world, octo_node_id id)
     struct octo_config config = replicas_of(world)->config;
 
     config.node_id = id;
-    host->block_bytes =
-        octo_max_u64(octo_node_bytes(&config), upgrade_release(world, id)->bytes(&config));
+    host->block_bytes = octo_node_bytes(&config);
     host->block = octo_arena_alloc(&world->arena, host->block_bytes);
     return host->block != NULL;
 }
@@ -57,7 +56,6 @@ static bool engine_create(struct octo_world *world)
     if (!streams_create(world) || !rpc_create(world) || !replicas_create(world) ||
         !shipping_create(world))
         return false;
-    upgrade_begin(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (!block_create(world, id))
             return false;
@@ -102,8 +100,7 @@ static void receiving_item(struct octo_world *world, octo_node_id from, octo_nod
 
     kernel_of(world)->hosts[to].receiving &= ~(1u << from);
     receiving_schedule(world, from, to);
-    if (world->hosts[to].up && !host_is_paused(world, to) && !network_is_cut(world, from, to) &&
-        replicas->nodes[to].release == &octo_release_present)
+    if (world->hosts[to].up && !host_is_paused(world, to) && !network_is_cut(world, from, to))
         kernel_step(world, to, &event);
 }
 
@@ -219,14 +216,13 @@ static void engine_start(struct octo_world *world, octo_node_id id)
     struct kernel_host *const own = &kernel_of(world)->hosts[id];
     struct octo_host_node *const host = &world->hosts[id];
     const struct octo_config config = capacity_config(world, id);
-    const struct octo_release *const release = upgrade_release(world, id);
     struct octo_node *node = NULL;
 
     own->disk_pending = 0;
     own->full_capacity = config.sessions_max == replicas_of(world)->config.sessions_max;
-    const enum octo_err err = release->init(own->block, own->block_bytes, &config, &node);
+    const enum octo_err err = octo_node_init(own->block, own->block_bytes, &config, &node);
     octo_assert(err == OCTO_ERR_OK);
-    replica_begin(world, id, release, node);
+    replica_begin(world, id, node);
     replicas_of(world)->nodes[id].reduced = capacity_reduced(world, &config);
     rpc_start(world, id);
     streams_start(world, id);
@@ -415,7 +411,5 @@ const struct world_engine octo_engine_kernel = {
     .clients_continue = clients_resume,
     .clients_waiting = clients_waiting,
     .at_rest = engine_at_rest,
-    .can_upgrade = upgrade_possible,
-    .upgrade = upgrade_nodes,
     .unmet = engine_unmet,
 };

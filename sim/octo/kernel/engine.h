@@ -82,12 +82,4 @@ void halts_follow(struct octo_world *world, octo_node_id id, enum octo_err reaso
 /* repair_begin enables membership changes if the strict phase may have to replace a member. */
 void repair_begin(struct octo_world *world);
 
-/* upgrade.c. upgrade_begin makes the founders outdated if the scenario says so. upgrade_release
- * returns the kernel with which a node starts now. upgrade_possible returns true if each node of
- * the set has a directory that can be upgraded. */
-void upgrade_begin(struct octo_world *world);
-const struct octo_release *upgrade_release(const struct octo_world *world, octo_node_id id);
-bool upgrade_possible(const struct octo_world *world, uint32_t nodes);
-void upgrade_nodes(struct octo_world *world, uint32_t nodes);
-
 #endif

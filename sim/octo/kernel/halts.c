@@ -18,8 +18,7 @@ static bool lacks_capacity(enum octo_err reason)
 static bool may_stay_down(const struct octo_world *world, octo_node_id id)
 {
     return host_excused(world, id) || world->options.unbounded ||
-           (world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) != 0 ||
-           replicas_of(world)->nodes[id].release != &octo_release_present;
+           (world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) != 0;
 }
 
 void halts_follow(struct octo_world *world, octo_node_id id, enum octo_err reason)

@@ -9,7 +9,7 @@
 enum { CHURN_PACE = 1, CHURN_CHANGE = 2 };
 
 /* Parts of the bits of a change. */
-enum { PART_ADDS = 1, PART_GOES = 3, PART_VOTERS = 4, PART_OUTDATED = 5 };
+enum { PART_ADDS = 1, PART_GOES = 3, PART_VOTERS = 4 };
 
 static uint64_t churn_bits(struct octo_world *world, uint8_t detail, uint64_t turn)
 {
@@ -44,8 +44,7 @@ static uint32_t slots_of(const struct octo_world *world, const struct octo_membe
 }
 
 /* Chooses some of the members in `left` as voters, and the others as learners. Sometimes it removes
- * one member, if there are more members than there were voters at first. Sometimes it removes those
- * that are not upgraded. */
+ * one member, if there are more members than there were voters at first. */
 static struct octo_members_change set_choose(const struct octo_world *world,
                                              const struct octo_members *members, uint32_t left,
                                              uint64_t bits)
@@ -60,8 +59,6 @@ static struct octo_members_change set_choose(const struct octo_world *world,
             rest &= rest - 1;
         left &= ~(rest & -rest);
     }
-    if (octo_strikes(schedule_part(bits, PART_OUTDATED), 200000))
-        left &= ~slots_of(world, members, replicas_of(world)->outdated);
     uint32_t voters = left & (uint32_t)schedule_part(bits, PART_VOTERS);
     if (octo_strikes(schedule_part(bits, PART_VOTERS + 16), 300000))
         voters = left;

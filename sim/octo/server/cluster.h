@@ -63,8 +63,7 @@ struct machine_settings {
     uint32_t founders; /* The identity file records this. It is 0 for a node that joins. */
 };
 
-/* settings_tag returns what server_founders_tag would for a process with these settings. A peer
- * without a tag passes for one of release 0.1.1. */
+/* settings_tag returns what server_founders_tag would for a process with these settings. */
 static inline uint8_t settings_tag(const struct machine_settings *settings)
 {
     return (uint8_t)(0x80u | settings->founders);

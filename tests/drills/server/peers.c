@@ -97,7 +97,7 @@ static void successor(struct bench *bench)
     EXPECT(wire_dialled(bench, node.id) != NULL && wire_dialled(bench, bench->peer) == NULL);
 }
 
-/* Only a peer that agrees about the founders, or is too old to tell, can report a removal. */
+/* Only a peer that agrees about the founders can report a removal. */
 static void removal(struct bench *bench)
 {
     static const uint8_t wrong[] = {0, BENCH_FOUNDERS - 1, BENCH_FOUNDERS + 1};
@@ -111,7 +111,7 @@ static void removal(struct bench *bench)
     say(bench, wire, OCTO_LANE_REQUEST, frame, 5);
     EXPECT(bench_saw(bench, "warning node-refused reason=founders node=%u says=%u own=%u ",
                      bench->peer, founders, BENCH_FOUNDERS));
-    wire = peer_enters(bench, drill_draw(bench->drill, 2) == 0 ? BENCH_TAG : 0);
+    wire = peer_enters(bench, BENCH_TAG);
     say(bench, wire, OCTO_LANE_REQUEST, other, sizeof other);
     say(bench, wire, OCTO_LANE_REQUEST, frame, sizeof frame);
     EXPECT(bench->line_count == 0);

@@ -271,7 +271,7 @@ struct wire *peer_comes_up(struct bench *bench, uint32_t last)
 {
     struct wire *const wire = peer_answers(bench, 0);
 
-    welcome_say(bench, wire, 1, last);
+    welcome_say(bench, wire, 1, last | 1); /* The bit says that its release is current. */
     EXPECT(bench_saw(bench, "info node-up node=%u", bench->peer));
     return wire;
 }

@@ -39,7 +39,7 @@ static struct wire *peer_enters(struct bench *bench, uint32_t host, const struct
     struct wire *const wire = peer_dials(bench, host, hello);
     const uint32_t last = welcome_hear(bench, wire, 1);
 
-    EXPECT((last & 0xff) == 1u << OCTO_LANE_RPC && last >> 8 != 0);
+    EXPECT((last & 0xff) == (1u << OCTO_LANE_RPC | 1) && last >> 8 != 0);
     return wire;
 }
 
@@ -239,7 +239,7 @@ static void duplicates(struct bench *bench)
     say(bench, holder, TYPE_PING, NULL, 0);
     EXPECT(hears(holder, TYPE_PONG));
     for (uint32_t i = 0; i < 2; i++) /* The second one is not logged. */
-        EXPECT(welcome_hear(bench, peer_dials(bench, host, &copy), 3) == (at_home ? 3 : 2));
+        EXPECT(welcome_hear(bench, peer_dials(bench, host, &copy), 3) == 2);
     EXPECT(bench_saw(bench, "error node-duplicate node=%u address=10.0.0.%u:%u serving=%s why=",
                      bench->peer, host, copy.port, bench->nodes[bench->peer - 1].address));
     bench->refusals[OCTO_REFUSAL_IDENTITY] += 2;

@@ -122,8 +122,7 @@ bool take_disk_exempt(const struct backups *backups, octo_node_id machine, enum 
     return false;
 }
 
-/* A log without entries has nothing to back up. Neither has one that ends before the first limits,
- * whose snapshot has the format of the first release. */
+/* A log without entries has nothing to back up. */
 bool take_finds_nothing(const struct backups *backups, octo_node_id machine, enum octo_err err)
 {
     const struct octo_world *world = backups->world;
@@ -132,8 +131,7 @@ bool take_finds_nothing(const struct backups *backups, octo_node_id machine, enu
     if (backups->snapshot != 0)
         return false;
     return !world->hosts[machine].formatted ||
-           (err == OCTO_ERR_NOT_FOUND && log->shared + log->count == 0) ||
-           (err == OCTO_ERR_VERSION && !octo_prefix_has_limits(replicas_of(world)->oracles, log));
+           (err == OCTO_ERR_NOT_FOUND && log->shared + log->count == 0);
 }
 
 /* ---- backup ---------------------------------------------------------------------------------- */

@@ -359,8 +359,6 @@ void answer_judge(struct octo_world *world, struct request *request, const char 
         snapshot_judge(world, request);
     else if (verb == VERB_UPGRADE)
         rollout_judge(world, request);
-    else if (request->command.trusts_old)
-        trust_judge(world, request, text);
     else if (verb == VERB_CAN_STOP)
         can_stop_judge(world, request);
     else if (verb == VERB_DIAL)

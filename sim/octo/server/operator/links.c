@@ -131,7 +131,7 @@ static void on_timer(struct octo_world *world, void *context)
         leave_begin(world, asked, bits);
     else if (operator_of(world)->processes[asked].requests == NULL)
         (void)request_send(
-            world, &(struct command){.verb = VERB_CAN_STOP, .machine = asked, .trusts_old = true});
+            world, &(struct command){.verb = VERB_CAN_STOP, .machine = asked, .aside = true});
 }
 
 void links_create(struct octo_world *world)
@@ -217,11 +217,8 @@ void links_judge(struct octo_world *world, const struct request *request, const 
     if (strstr(text, "cannot reach each other") != NULL)
         refusal_judge(world, request);
     if (request->answer.ok && command->verb == VERB_CAN_STOP) {
-        const uint32_t fit = command->trusts_old ? EVERY_NODE : request->fit;
+        const uint32_t fit = command->aside ? EVERY_NODE : request->fit;
         octo_node_members(machine_kernel(world, command->machine), &members);
         approval_judge(world, request, &members, fit & ~(1u << command->machine));
     }
-    if (request->answer.ok && !world->over && strstr(text, "\"unchecked\":[]") == NULL)
-        request_fail(world, request,
-                     "leaves links unchecked, although no node is of an earlier release");
 }

@@ -373,7 +373,7 @@ bool operator_create(struct octo_world *world)
     timer_init(&state->window_timer, on_window, state, TIMER_WINDOW);
     timer_init(&state->work_timer, on_work, state, TIMER_WORK);
     cluster_observe(world, &requests_observer);
-    trust_create(world);
+    silence_create(world);
     links_create(world);
     reloads_create(world);
     if (state->active)

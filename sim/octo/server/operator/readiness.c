@@ -102,7 +102,7 @@ void can_stop_judge(struct octo_world *world, struct request *request)
     struct octo_members members;
     uint32_t fit = 0;
 
-    if (!request->answer.ok)
+    if (!request->answer.ok || request->command.aside)
         return;
     octo_node_members(machine_kernel(world, asked), &members);
     for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {

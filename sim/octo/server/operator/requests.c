@@ -88,8 +88,7 @@ static void line_write(struct octo_world *world, const struct command *command, 
     if (command->verb != VERB_ADD && command->verb != VERB_MOVE && command->verb != VERB_DIAL &&
         command->verb != VERB_MALFORMED) {
         if (command->id == 0)
-            (void)snprintf(line, size, "%s%s", verbs[command->verb],
-                           command->trusts_old ? " trust-old" : "");
+            (void)snprintf(line, size, "%s", verbs[command->verb]);
         else
             (void)snprintf(line, size, "%s %u%s", verbs[command->verb], command->id,
                            command->force ? " force" : "");
@@ -168,7 +167,7 @@ bool request_send(struct octo_world *world, const struct command *command)
     *request = made;
     operator_of(world)->processes[machine].requests = request;
     results_expect(world, request);
-    if (command->verb == VERB_CAN_STOP && !command->trusts_old)
+    if (command->verb == VERB_CAN_STOP && !command->aside)
         can_stop_expect(world, request);
     request->socket =
         cluster_connect(world, OPERATOR_ACTOR, machine, OCTO_PORT_ADMIN, &handler, request);

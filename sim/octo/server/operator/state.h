@@ -14,7 +14,7 @@
  *     stops.c        judges orderly stops
  *     status.c       judges the answers to "status"
  *     readiness.c    judges the claims that a node is ready, or can be stopped
- *     trust.c        asks `can-stop --trust-old` while a member is silent
+ *     silence.c      asks `can-stop` while a member is silent
  *     links.c        asks a node that alone connects the voters to go, and judges such answers
  *     moves.c        gives members other addresses, and corrects wrong ones
  *     reloads.c      reloads settings, and rotates the keys of members
@@ -47,8 +47,8 @@ enum operator_decision {
     DECIDE_BACKUP = 5, /* A node is backed up before it restarts. */
     DECIDE_CAREFUL = 6,        /* A rolling restart asks whether each node can be stopped. */
     DECIDE_STAYS_DOWN = 7,     /* A node that has to be replaced is not started again. */
-    DECIDE_TRUSTS = 12,        /* The operator of this run uses `can-stop --trust-old`. */
-    DECIDE_TRUST_ASKS = 13,    /* It does so in this election timeout. */
+    DECIDE_SILENCE = 12,       /* The operator of this run asks beside silent members. */
+    DECIDE_SILENCE_ASKS = 13,  /* It does so in this election timeout. */
     DECIDE_MOVES = 14,         /* The restart in this window is that of a member that moves. */
     DECIDE_MOVES_AGAIN = 15,   /* That member, or another one, then takes the vacated address. */
     DECIDE_OLD_COMPUTER = 16,  /* The member's old computer boots again. */
@@ -97,11 +97,11 @@ struct command {
     struct newcomer newcomer; /* DIAL and MOVE use only its address. */
     const char *text; /* This is the line of MALFORMED, in which "@" stands for a public key. */
     bool force;
-    bool trusts_old; /* This CAN_STOP has that option, and goes beside the procedure. */
-    bool forward;    /* A follower has to pass the command on to the leader. */
-    bool of_step;    /* The current step of the procedure waits for the answer. */
-    bool inspects;   /* This status is asked of a cluster at rest. */
-    bool unsafe;     /* The resulting voters lack a running majority. */
+    bool aside;    /* This CAN_STOP goes beside the procedure. */
+    bool forward;  /* A follower has to pass the command on to the leader. */
+    bool of_step;  /* The current step of the procedure waits for the answer. */
+    bool inspects; /* This status is asked of a cluster at rest. */
+    bool unsafe;   /* The resulting voters lack a running majority. */
     /* If this is not 0, the operator hangs up after so many steps of the machine's kernel. */
     uint32_t patience;
     enum socket_ending ending;
@@ -292,7 +292,7 @@ struct link_watch {
 struct operator_state {
     struct link_watch links;
     struct stray stray;
-    struct timer window_timer, work_timer, trust_timer;
+    struct timer window_timer, work_timer, silence_timer;
     struct procedure procedure;
     struct backups *backups; /* This is NULL until the first command of backups.h. */
     struct process_watch processes[OCTO_SIM_NODES_MAX + 1];
@@ -564,10 +564,9 @@ void can_stop_expect(struct octo_world *world, struct request *request);
 void can_stop_stepped(struct octo_world *world, octo_node_id machine);
 void can_stop_judge(struct octo_world *world, struct request *request);
 
-/* ---- trust.c --------------------------------------------------------------------------------- */
+/* ---- silence.c ------------------------------------------------------------------------------- */
 
-void trust_create(struct octo_world *world);
-void trust_judge(struct octo_world *world, const struct request *request, const char *text);
+void silence_create(struct octo_world *world);
 
 /* ---- links.c --------------------------------------------------------------------------------- */
 

@@ -1,5 +1,4 @@
-/* The manual's upgrade asks `can-stop --trust-old`. The operator does so while a member is silent.
- * All simulated servers speak the protocol of this release, so none may pass for an earlier one. */
+/* The operator asks `can-stop` while a member is silent, which must then not count (links.c). */
 #include "sim/octo/server/operator/state.h"
 #include "sim/world/network.h"
 
@@ -30,7 +29,7 @@ static void on_timer(struct octo_world *world, void *context)
 {
     const octo_time_ns period = replicas_of(world)->config.election_timeout_ns;
     const struct octo_key key = {.purpose = OCTO_DECIDE_OPERATOR,
-                                 .detail = DECIDE_TRUST_ASKS,
+                                 .detail = DECIDE_SILENCE_ASKS,
                                  .identity = {world->now / period}};
     uint64_t bits;
 
@@ -44,13 +43,13 @@ static void on_timer(struct octo_world *world, void *context)
         (void)request_send(world,
                            &(struct command){.verb = VERB_CAN_STOP,
                                              .machine = machines_pick(machines, octo_mix(bits)),
-                                             .trusts_old = true});
+                                             .aside = true});
 }
 
-void trust_create(struct octo_world *world)
+void silence_create(struct octo_world *world)
 {
-    const struct octo_key key = {.purpose = OCTO_DECIDE_OPERATOR, .detail = DECIDE_TRUSTS};
-    struct timer *timer = &operator_of(world)->trust_timer;
+    const struct octo_key key = {.purpose = OCTO_DECIDE_OPERATOR, .detail = DECIDE_SILENCE};
+    struct timer *timer = &operator_of(world)->silence_timer;
     uint64_t bits;
 
     if (world->options.node_count < 3 || !churn_usual(&world->options) ||
@@ -58,10 +57,4 @@ void trust_create(struct octo_world *world)
         return;
     timer_init(timer, on_timer, timer, 0x6f700010);
     timer_set(world, timer, replicas_of(world)->config.election_timeout_ns);
-}
-
-void trust_judge(struct octo_world *world, const struct request *request, const char *text)
-{
-    if (answer_number(text, "trusted", 0) != 0 || strstr(text, "earlier release") != NULL)
-        request_fail(world, request, "takes a silent node for one of an earlier release");
 }
