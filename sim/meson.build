@@ -316,7 +316,7 @@ sim_sources = elf_sources + files(
   'scenario/date.c',
   'scenario/contradictions.c',
   'scenario/demands.c',
-  'scenario/edition.c',
+  'scenario/defaults.c',
   'scenario/expected.c',
   'scenario/host.c',
   'scenario/implied.c',

@@ -405,6 +405,7 @@ programs_tests = {
   'coverage': {'cases': ['Short']},
   'damage': {'cases': ['Steps', 'Random'], 'suites': ['short']},
   'debugging': {'cases': ['Until', 'Commands', 'Sources']},
+  'defaults': {},
   'disks': {'cases': ['Disks']},
   'dns': {'suites': ['short']},
   'ending': {},

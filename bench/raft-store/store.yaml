@@ -2,7 +2,6 @@
 name: raft-store
 summary: transactions on a Raft store are strictly serializable
 host: programs
-edition: 2
 
 programs:
   node: GOMAXPROCS=1 exec $OCTO_FILES/store -host n$OCTO_NODE -cluster n1,n2,n3 -joins=$OCTO_JOINS
@@ -15,6 +14,8 @@ programs:
   timeout: 3s
   recovery: 15s
   long-outage: off  # No timeout of the store exceeds a second.
+  ready-again: off
+  last-restart: off
 
 actions:
   transfer:

@@ -13,6 +13,7 @@ COMMAND = "command"  # the file with a flaky test's command
 CHECK_SCENARIO = """name: test
 summary: the test passes
 host: programs
+edition: 1
 nodes: 1
 mix: none
 programs:

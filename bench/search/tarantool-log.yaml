@@ -1,6 +1,7 @@
 name: tarantool-log
 summary: Tarantool cannot start after a power loss during a write to its log
 host: programs
+edition: 1
 nodes: 1
 mix: none
 faults:

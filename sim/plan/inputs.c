@@ -126,8 +126,6 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
     fprintf(file, "clients %" PRIu64 "\n", options->tuning.engine_values[PROGRAMS_CLIENTS]);
     if (options->tuning.engine_values[PROGRAMS_START] != PROGRAMS_START_OWN)
         fprintf(file, "start %s\n", starts[options->tuning.engine_values[PROGRAMS_START]]);
-    if (programs_rules(options) > 1)
-        fprintf(file, "rules %" PRIu64 "\n", programs_rules(options));
     if (options->tuning.file_system == OCTO_FS_DEFAULT && programs_have_disks(options) &&
         programs_profile(options) != OCTO_FS_ANY)
         fprintf(file, "file-system %s\n", octo_fs_profile_text(programs_profile(options)));
@@ -179,7 +177,7 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
         return 0;
     if (strncmp(text, "clients ", 8) == 0) {
         if (!plan_number(value, 10, PROGRAMS_CLIENTS_MAX, clients) || *clients == 0)
-            wants = "clients needs a whole number from 1 to 74";
+            wants = "clients needs a whole number from 1 to 64";
     } else if (strncmp(text, "vary ", 5) == 0) {
         if (!setting_pin(&plan->options, value))
             wants = "vary needs NAME=VALUE, with a variable and a value that the scenario lists";
@@ -193,7 +191,7 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
         if (value[0] >= '1' && value[0] <= '0' + PROGRAMS_NEWEST_RULES && value[1] == '\0')
             plan->options.tuning.engine_values[PROGRAMS_RULES] = (uint64_t)(value[0] - '1');
         else
-            wants = "rules needs a number from 1 to 6";
+            wants = "rules needs a number from 1 to 7";
     } else if (strncmp(text, "trace-hash ", 11) == 0) {
         if (!plan_number(value, 16, UINT64_MAX, &values[PROGRAMS_TRACE_HASH]))
             wants = "trace-hash needs a hexadecimal number";

@@ -14,6 +14,8 @@
 
 #define SETTLE_NS OCTO_SECOND /* from the last timed line to the default healing phase */
 
+constexpr uint64_t STRICT_RULES = 7; /* Since these, scenarios have the strict defaults. */
+
 /* The scenario that the plan names, and the lines of that scenario that the plan embeds. */
 struct named {
     bool waits;         /* more embedded lines may follow */
@@ -23,6 +25,7 @@ struct named {
     const char *name;   /* It replaces the headers `scenario` and `folder`; or NULL. */
     const char *here;   /* A relative path counts from this folder; NULL: from the current one. */
     bool prefers_here;  /* See plan_folders_find. */
+    uint64_t rules;     /* of a header that precedes `scenario`, as it does since 7; or 0 */
     struct scenario_origin *origin;
     char *text;
     size_t size;
@@ -105,6 +108,8 @@ static bool named_take(struct named *named, const char *next, struct octo_plan *
                                named->folder, strncmp(next, "folder ", 7) == 0 ? next + 7 : NULL)
             : NULL;
     named->origin->compose_folder = named->origin->bundle != NULL ? "" : folder;
+    named->origin->is_old =
+        named->rules < STRICT_RULES && named->text != NULL && named->file == NULL;
     const bool loaded = named_load(named, plan->scenario, &scenario, why);
     named->origin->compose_folder = NULL;
     free(folder);
@@ -113,6 +118,8 @@ static bool named_take(struct named *named, const char *next, struct octo_plan *
         return false;
     }
     plan->options = scenario.options;
+    if (named->rules != 0 && programs_of(&plan->options) != NULL)
+        plan->options.tuning.engine_values[PROGRAMS_RULES] = named->rules - 1;
     plan_programs_locate(plan, named->folder, named->text != NULL);
     /* The lines of a plan belong to one host, so the seed must not choose it. */
     if (plan->options.host == OCTO_SIM_HOST_DRAWN)
@@ -280,6 +287,11 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
         return plan->scenario[0] == '\0' && named->origin->bundle == NULL && text[6] == ' '
                    ? plan_bundle_open(named->origin, text + 7, named->folder, reason)
                    : plan_refuse(reason, text, "bundle needs a file, once, and before 'scenario'");
+    if (strncmp(text, "rules ", 6) == 0 && plan->scenario[0] == '\0' && plan->count == 0)
+        return (plan_number(text + 6, 10, PROGRAMS_NEWEST_RULES, &named->rules) &&
+                named->rules > 0) ||
+               plan_refuse(reason, text + 6,
+                           "rules needs the number of this release or an earlier one");
     if (plan_is_header(text, "project"))
         return (plan->scenario[0] == '\0' && text[7] == ' ' &&
                 plan_folders_find(&reading->folders, text + 8, named->folder,
@@ -298,6 +310,9 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
         named->line = *number;
     if (named->waits && named->name != nullptr)
         (void)snprintf(plan->scenario, sizeof plan->scenario, "%s", named->name);
+    if (header == 1 && named->origin->is_old && programs_of(&plan->options) != NULL &&
+        programs_rules(&plan->options) >= STRICT_RULES)
+        return plan_refuse(reason, text, "these rules have to precede an embedded scenario");
     if (header != 0)
         return header == 1;
     char start[64];

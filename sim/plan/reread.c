@@ -32,7 +32,7 @@ static bool has_line(const char *text, const char *line, size_t size)
  * only those. The headers that differ from it have come from flags, and stay too. */
 static void scenario_lines_keep(char *text, const char *bare)
 {
-    static const char *const kept[] = {"octo-plan", "scenario", "|", "folder", "env"};
+    static const char *const kept[] = {"octo-plan", "rules", "scenario", "|", "folder", "env"};
     static const char *const flags[] = {"nodes", "faults", "io-errors-ppm", "file-system"};
     char *out = text;
 

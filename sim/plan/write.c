@@ -139,6 +139,8 @@ static bool text_write(const struct octo_plan *plan, bool unbound, FILE *file, c
     fprintf(file, "octo-plan %u\n# made by %s\n", OCTO_PLAN_VERSION, build);
     if (plan->machine[0] != '\0' && !programs)
         fprintf(file, "machine %s\n", plan->machine);
+    if (programs)
+        fprintf(file, "rules %d\n", PROGRAMS_NEWEST_RULES);
     if (!unbound)
         plan_bundle_header(options, file);
     if (plan->scenario[0] != '\0')

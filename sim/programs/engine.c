@@ -57,7 +57,8 @@ static bool check_end(struct octo_world *world, bool rests)
         if (world->hosts[id].held)
             (world->hosts[id].up ? case_judged : case_exempted)(world, CHECK_RECOVERY);
     }
-    if (!operations_judge(world) || !assertions_judge(world) || !census_judge(world))
+    if (!operations_judge(world) || !assertions_judge(world) || !unstopped_judge(world) ||
+        !census_judge(world))
         return false;
     steps_judge(world);
     linux_loops_judge(run_of(world)->model, false);

@@ -64,9 +64,9 @@ bool requests_fit(const struct entries *entries, const struct octo_scenario *sce
 
     struct programs_request *const faults = programs->cluster.faults;
     faults[PROGRAMS_CLIENT_CRASH] =
-        (struct programs_request){options->tuning.kinds[OCTO_FAULT_CLIENT_CRASH],
-                                  programs_survive(options, OCTO_FAULT_CLIENT_CRASH),
-                                  options->tuning.rates_ppm[OCTO_FAULT_CLIENT_CRASH]};
+        (struct programs_request){.kind = options->tuning.kinds[OCTO_FAULT_CLIENT_CRASH],
+                                  .survived = programs_survive(options, OCTO_FAULT_CLIENT_CRASH),
+                                  .ppm = options->tuning.rates_ppm[OCTO_FAULT_CLIENT_CRASH]};
     for (enum programs_fault fault = 0; fault < PROGRAMS_UPGRADE; fault++) {
         if (is_wanted(&faults[fault]) && !test_kind_of(programs)->has_clients)
             return entries_refuse(entries, request_line(entries, programs_fault_text(fault)),

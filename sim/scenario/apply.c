@@ -96,7 +96,7 @@ bool entries_apply(const struct entries *entries, struct scenario_origin *origin
     if (programs != NULL)
         keys_default(&apply, "programs");
     if (!keys_fit_early(entries) || !roles_read(apply) || !actions_name(apply) ||
-        !edition_apply(apply))
+        !defaults_apply(apply))
         return false;
     for (uint32_t i = 0; i < entries->count; i++) {
         apply.entry = &entries->items[i];
@@ -111,7 +111,7 @@ bool entries_apply(const struct entries *entries, struct scenario_origin *origin
     if (programs != NULL &&
         (!workload_keys_fit(entries, scenario) || !damage_keys_fit(entries, scenario) ||
          (programs->checks_episodes && !check_action_add(entries, &scenario->options)) ||
-         !keys_fit_needs(entries, programs)))
+         !keys_fit_needs(entries, programs) || !defaults_fit(entries, apply.programs)))
         return false;
     if (programs != NULL)
         contradictions_find(entries, &scenario->options);

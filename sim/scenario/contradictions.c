@@ -18,7 +18,7 @@ __attribute__((format(printf, 2, 3))) static void contradiction_add(struct progr
     programs_add_line(&programs->contradictions, line);
 }
 
-/* An edition also sets these keys, but as defaults, which contradict nothing. */
+/* The defaults of these keys contradict nothing. */
 static void kind_check(const struct entries *entries, const struct octo_sim_options *options,
                        enum octo_fault kind)
 {
@@ -65,7 +65,8 @@ void contradictions_find(const struct entries *entries, const struct octo_sim_op
         !programs_enable(options, OCTO_FAULT_CRASH_AT_IO))
         contradiction_add(programs,
                           "'power-losses: on' brings none, because 'faults' has 'power-loss: off'");
-    if (programs->restarts_last && kinds[OCTO_FAULT_TERMINATE] == OCTO_SIM_KIND_OFF &&
+    if (programs->last_restart_is_stated && programs->restarts_last &&
+        kinds[OCTO_FAULT_TERMINATE] == OCTO_SIM_KIND_OFF &&
         kinds[OCTO_FAULT_KILL] == OCTO_SIM_KIND_OFF &&
         !programs_enable(options, OCTO_FAULT_POWER_LOSS))
         contradiction_add(programs, "'last-restart: on' has no effect, because 'faults' turns off "

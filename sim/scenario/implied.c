@@ -8,18 +8,24 @@
 
 /* ---- Keys at the top ------------------------------------------------------------------------- */
 
-static bool entry_imply(struct entries *entries, const char *key, const char *value)
+bool entry_insert(struct entries *entries, size_t at, struct entry entry)
 {
-    if (entry_find(entries, "", key) != NULL)
-        return true;
     if (entries->count == ENTRIES_MAX)
         return entries_refuse(entries, 0, "more than %u lines of settings, with its '%s'",
-                              ENTRIES_MAX, key);
-    memmove(entries->items + 1, entries->items, entries->count++ * sizeof *entries->items);
-    entries->items[0] = (struct entry){.line = 0};
-    (void)snprintf(entries->items[0].key, ENTRY_KEY_BYTES, "%s", key);
-    (void)snprintf(entries->items[0].value, ENTRY_VALUE_BYTES, "%s", value);
+                              ENTRIES_MAX, entry.key);
+    memmove(entries->items + at + 1, entries->items + at,
+            (entries->count++ - at) * sizeof *entries->items);
+    entries->items[at] = entry;
     return true;
+}
+
+static bool entry_imply(struct entries *entries, const char *key, const char *value)
+{
+    struct entry entry = {.line = 0};
+
+    (void)snprintf(entry.key, sizeof entry.key, "%s", key);
+    (void)snprintf(entry.value, sizeof entry.value, "%s", value);
+    return entry_find(entries, "", key) != NULL || entry_insert(entries, 0, entry);
 }
 
 static bool has_programs(const struct entries *entries)

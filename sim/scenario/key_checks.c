@@ -135,7 +135,9 @@ bool checks_plain_nodes(const struct programs *programs)
     bool checks = programs_any(programs, PROGRAMS_CHECK_NODE);
 
     for (uint32_t i = 0; i < programs->cluster.role_count; i++)
-        checks &= !programs->cluster.roles[i].service.container;
+        checks &= !programs->cluster.roles[i].service.container ||
+                  (programs->cluster.roles[i].texts[PROGRAMS_CHECK_NODE] == NULL &&
+                   programs->texts[PROGRAMS_CHECK_NODE] == NULL);
     return checks;
 }
 

@@ -150,7 +150,7 @@ static bool text_keep(const struct apply *apply, char **kept)
 {
     if (entry_is_blank(apply->entry))
         return value_refuse(apply, apply->key->type == KEY_COMMAND ? "a shell command" : "a text");
-    free(*kept); /* That was the default of an edition. */
+    free(*kept); /* That was the default. */
     if ((*kept = strdup(entry_text(apply->entry))) == NULL)
         return entries_refuse(apply->entries, 0, "no memory for a scenario");
     for (char *at = *kept; apply->key->type == KEY_WORD && *at != '\0'; at++)

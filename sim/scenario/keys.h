@@ -44,8 +44,8 @@ struct key {
      * mapping too, or an entry for each item. See struct entries. */
     enum key_list { LIST_NONE = 0, LIST_JOINED, LIST_ITEMS, LIST_PAIRS, LIST_ENTRIES } list;
 
-    uint64_t usual;        /* the default */
-    const char *edition_2; /* the value that this edition reads before the scenario's own */
+    uint64_t usual;     /* the default */
+    const char *strict; /* a default that `edition: 1` lacks; see defaults.c */
 
     struct key_member to;   /* gets the value */
     struct key_member kept; /* gets a copy of the text, which must not be blank */

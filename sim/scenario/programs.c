@@ -41,6 +41,19 @@ const char *programs_command(const struct programs *programs, uint32_t *at)
     return *at - texts < cluster->action_count ? cluster->actions[(*at)++ - texts].command : NULL;
 }
 
+bool has_several_lines(const char *command)
+{
+    static constexpr char blanks[] = " \t\r\n";
+    const char *const rest = strchr(command + strspn(command, blanks), '\n');
+
+    return rest != nullptr && rest[strspn(rest, blanks)] != '\0';
+}
+
+bool programs_errexit(const struct programs *programs, const char *command)
+{
+    return programs->errexit && command != nullptr && has_several_lines(command);
+}
+
 char *file_folder(const char *path)
 {
     const char *const slash = strrchr(path, '/');
@@ -128,11 +141,12 @@ bool programs_begin(const struct entries *entries, struct scenario_origin *origi
     scenario->options.node_count = 3;
     programs->time_is_stated = entry_line(entries, "time") != 0;
     programs->clients_are_stated = entry_line(entries, "clients") != 0;
+    programs->last_restart_is_stated = entry_line(entries, "last-restart") != 0;
     programs->recovery_is_stated = entry_line(entries, "recovery") != 0;
     return true;
 }
 
-/* Reads a list of fault kinds, separated by commas or spaces. It adds to that of an edition. */
+/* Reads a list of fault kinds, separated by commas or spaces. It adds to the default. */
 bool survives_key_read(const struct apply *apply)
 {
     const char *text = entry_text(apply->entry);
@@ -151,6 +165,8 @@ bool survives_key_read(const struct apply *apply)
                                 "clock-step");
         *(kind_is_on_request(fault) ? &apply->programs->survives[fault] : &request->survived) =
             true;
+        if (!kind_is_on_request(fault))
+            request->is_claimed = apply->entry->line != 0;
     }
     return true;
 }
@@ -278,6 +294,24 @@ static const char *claim_flaw(const struct octo_sim_options *options)
                : NULL;
 }
 
+/* Earlier releases have lowered the number, and their plans must open. */
+static const char *min_serving_flaw(const struct octo_sim_options *options)
+{
+    const struct programs *const programs = programs_of(options);
+    const uint32_t counts = options->tuning.node_counts;
+    struct octo_sim_options fewest = *options;
+
+    if (programs->min_serving == 0 || programs->use != USE_ALONE)
+        return nullptr;
+    if ((options->tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) != 0)
+        return "'min-serving' is checked by the oracle 'liveness', which is off";
+    if (counts != 0)
+        fewest.node_count = (uint32_t)__builtin_ctz(counts);
+    return programs->min_serving > host_count(programs_serving(&fewest) & ~programs_spares(&fewest))
+               ? "'min-serving' exceeds the number of nodes that serve, without the spares"
+               : nullptr;
+}
+
 static bool has_services(const struct programs *programs)
 {
     bool has = false;
@@ -321,7 +355,8 @@ static const char *flaw(const struct octo_sim_options *options)
         if (octo_max_u64(tuning->steps[i].at, tuning->steps[i].until) > time)
             return "every step has to end within the programs' 'time'";
     }
-    return claim_flaw(options);
+    const char *const why = min_serving_flaw(options);
+    return why != NULL ? why : claim_flaw(options);
 }
 
 bool programs_fit(const struct octo_sim_options *options, char error[OCTO_SCENARIO_ERROR_BYTES])

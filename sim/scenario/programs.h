@@ -135,6 +135,7 @@ struct programs_computers {
 struct programs_request {
     uint8_t kind; /* enum octo_sim_kind, from the section `faults` */
     bool survived;
+    bool is_claimed; /* The scenario's own `survives` has it, and not only the default. */
     uint32_t ppm; /* for each window; 0: the seed selects it */
 };
 
@@ -247,8 +248,7 @@ struct programs {
     uint64_t min_serving; /* 0: not given */
     uint64_t concurrency; /* 0: not given, so operations have no `id` */
     bool preempts, aims, power_losses, hangs_fail, has_long_outages; /* from their keys */
-    bool time_is_stated, recovery_is_stated, clients_are_stated;
-    bool states_edition; /* This is only for the note of a report. */
+    bool time_is_stated, recovery_is_stated, clients_are_stated, last_restart_is_stated;
     enum client_recovery client_recovery;
     octo_time_ns load_gap_ns;    /* between operations, on average; 0: `load` is not given */
     octo_time_ns long_outage_ns; /* the most that one adds; 0: the search decides */
@@ -325,6 +325,11 @@ enum fault_kind programs_fault_kind(enum programs_fault fault);
 const char *programs_fault_text(enum programs_fault fault);
 /* programs_command returns the next of all commands, or NULL. *at is 0 at first. */
 const char *programs_command(const struct programs *programs, uint32_t *at);
+
+/* has_several_lines ignores blank ones. programs_errexit says whether a check, `ready` or an action
+ * runs with `set -e`; its command may be NULL. */
+bool has_several_lines(const char *command);
+bool programs_errexit(const struct programs *programs, const char *command);
 
 /* These are in roots.c. programs_root returns the `root` of a node, or of all other computers if
  * `id` is 0; NULL is the host's. programs_root_path returns where the host has it, which the caller

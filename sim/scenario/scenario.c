@@ -111,6 +111,17 @@ static bool entries_take(const struct entries *entries, const char *untranslated
     return good;
 }
 
+/* Returns the migrated text in place of `text`, which it frees, or NULL if that is invalid. */
+static char *text_migrate(struct entries *entries, char *text)
+{
+    const bool good = entries_read(entries, text, strlen(text)) && entries_imply(entries) &&
+                      entries_migrate(entries);
+    char *const migrated = good ? source_text(entries, nullptr) : nullptr;
+
+    free(text);
+    return migrated;
+}
+
 /* A built-in scenario has no origin, and needs no entry in the table. */
 static bool text_load(const char *file, const char *text, size_t size,
                       struct scenario_origin *origin, struct octo_scenario *scenario, char *error)
@@ -134,12 +145,15 @@ static bool text_load(const char *file, const char *text, size_t size,
     entries->item_keys = list_keys(LIST_ITEMS, LIST_PAIRS, items);
     entries->pair_keys = list_keys(LIST_PAIRS, LIST_PAIRS, pairs);
     entries->name_section = "require";
-    char *const untranslated = source_untranslated(text, size);
+    const bool is_old = origin != NULL && origin->is_old;
+    char *untranslated = source_untranslated(text, size);
+    if (is_old && untranslated != NULL)
+        untranslated = text_migrate(entries, untranslated);
     const char *const folder = origin != NULL ? origin->compose_folder : NULL;
     bool good = untranslated != NULL && folder != NULL && folder[0] != '\0'
                     ? entries_read(entries, untranslated, strlen(untranslated))
                     : entries_read(entries, text, size);
-    good = good && entries_imply(entries) &&
+    good = good && entries_imply(entries) && (!is_old || entries_migrate(entries)) &&
            (origin != NULL ? entries_take(entries, untranslated, origin, scenario)
                            : entries_apply(entries, NULL, NULL, scenario));
     free(untranslated);

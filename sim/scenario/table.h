@@ -51,6 +51,7 @@ struct scenario_origin {
     const char *compose_folder;
     struct bundle *bundle; /* Its programs get their files from this. NULL: from the host */
     char *bundle_path;
+    bool is_old; /* It is inside a plan with rules up to 6; see entries_migrate. */
     bool packed; /* The plan is the bundle's own. */
     bool taken;  /* The scenario now owns the bundle and its path. */
 };

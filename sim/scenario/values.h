@@ -131,8 +131,16 @@ bool kind_is_asked(const struct octo_sim_tuning *tuning, enum octo_fault fault);
 const char *test_flaw(const struct octo_sim_options *options);
 bool test_folder_imply(struct entries *entries);
 
-/* edition.c. edition_apply gives a scenario the defaults of its edition, before its own entries. */
-bool edition_apply(struct apply apply);
+/* entry_insert (implied.c) puts an entry before the one at that index, unless there are too many.
+ */
+bool entry_insert(struct entries *entries, size_t at, struct entry entry);
+
+/* defaults.c. defaults_apply gives a scenario the strict defaults, before its own entries.
+ * defaults_fit follows those, and drops the defaults that do not apply. entries_migrate adds the
+ * keys with which the scenario of a plan with rules up to 6 means what it did. */
+bool defaults_apply(struct apply apply);
+bool defaults_fit(const struct entries *entries, struct programs *programs);
+bool entries_migrate(struct entries *entries);
 
 /* contradictions.c. contradictions_find fills in `contradictions`, once all keys have been read. */
 void contradictions_find(const struct entries *entries, const struct octo_sim_options *options);

@@ -116,7 +116,7 @@ class ImageCase(Case):
         def keys(values, indent):
             return "".join(f"{indent}{key}: {json.dumps(value)}\n" for key, value in values.items() if value is not None)
 
-        text = "name: test\nsummary: a test\nhost: programs\nmix: none\nprograms:\n"
+        text = "name: test\nsummary: a test\nedition: 1\nmix: none\nprograms:\n"
         text += keys({"check": "true", "time": "3s"} | programs, "  ") + "roles:\n"
         for name, role in roles.items():
             role = {"count": 1, "image": "./image", "init": "on"} | role

@@ -31,12 +31,14 @@ class Case(FolderCase):
     def setUp(self):
         self.folder = self.home
 
-    def scenario(self, nodes=1, more="", mix="none", **programs):
-        """Writes the scenario. JSON's strings are YAML's too."""
+    def scenario(self, nodes=1, more="", mix="none", strict=False, **programs):
+        """Writes the scenario. JSON's strings are YAML's too. It has `edition: 1`, so that a run has only the faults
+        and demands that its test names, unless `strict` or `more` asks for the defaults."""
+        head = "host: programs" if strict or "edition" in more else "edition: 1"
         keys = "".join(f"  {key}: {json.dumps(str(value))}\n"
                        for key, value in {"node": "exec sleep 1000", "time": "1s", **programs}.items())
         (self.folder / "test.yaml").write_text(
-            f"name: test\nsummary: a test\nhost: programs\nnodes: {nodes}\nmix: {mix}\nprograms:\n{keys}{more}")
+            f"name: test\nsummary: a test\n{head}\nnodes: {nodes}\nmix: {mix}\nprograms:\n{keys}{more}")
 
     def tool(self, name, *words, status=None, env={}, **how):
         done = execute(TOOLS / name, *words, errors="replace", variables=env, **{"cwd": self.folder, **how})

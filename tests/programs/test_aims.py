@@ -191,7 +191,7 @@ class Aims(Case):
 
     def test_a_role_without_faults_gets_none(self):
         (self.folder / "test.yaml").write_text(
-            "name: test\nsummary: a test\nhost: programs\nmix: none\n"
+            "name: test\nsummary: a test\nedition: 1\nmix: none\n"
             "faults:\n  kill: on\n  majority-crash: on\n  pause: on\n"
             "programs:\n  ready: 'true'\n  check: 'true'\n  time: 10s\nroles:\n"
             f"  safe:\n    count: 1\n    faults: off\n    node: {TICKS}\n  db:\n    count: 3\n    node: {TICKS}\n")

@@ -73,7 +73,7 @@ class Reading(Case):
             self.assertLessEqual(len(text.splitlines()), 20, text)
             self.assertNotRegex(text, self.TABLES)
             self.assertRegex(text, r"\n  injected  .*\n(?s:.*)  clients   operations: [1-9](?s:.*)linearizab")
-            self.assertEqual(text.count("'edition: 2'"), 1)
+            self.assertNotIn("edition", text)
             self.assertNotRegex(text, r"\n  (never|refused) ")
         for text in self.reports("--counters", status=0):
             self.assertRegex(text, r"linearizable +\d+  held")
@@ -97,9 +97,9 @@ class Reading(Case):
         for text in self.reports("--known", "known", status=0):
             self.assertNotIn("octo-min", text)
 
-    def test_a_failure_says_how_to_turn_off_what_the_edition_has_brought(self):
+    def test_a_failure_says_how_to_turn_off_what_the_defaults_have_brought(self):
         keys = {"node": "while :; do echo a >>log; sync log; sleep 0.2; done", "check": "false", "time": "3s"}
-        self.scenario(mix="swarm", more="edition: 2\n", **keys)
+        self.scenario(mix="swarm", strict=True, **keys)
         text = self.tool("octo-sim", "test.yaml", "--seeds", "1..2", status=1).stdout
         self.assertNotIn("edition", text)
         losses, errors = "power loss", "failed (write|sync|read|allocation)|full disk|to open a file"

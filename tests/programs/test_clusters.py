@@ -33,7 +33,7 @@ class Cluster(Case):
         usual = {"time": "2s", **({} if "roles" in sections else {"node": IDLES}),
                  **({} if {"client", "workload", "check-node"} & set(programs) else {"check": "true"})}
         (self.folder / "test.yaml").write_text(indented(
-            {"name": "test", "summary": "a test", "host": "programs", "mix": mix, "programs": usual | programs,
+            {"name": "test", "summary": "a test", "edition": 1, "mix": mix, "programs": usual | programs,
              **sections}))
 
     def served(self, workload, flaws="", programs={}, **sections):

@@ -171,9 +171,11 @@ class Recovery(Evidence):
         self.ends(self.run_seed(), "ok")
         # A spare that has joined counts, and an excuse for the stated number is reported.
         keys = {"workload": "set", "clients": 1, "load": "5/s", "recovery": "3s", "client-nodes": "any"}
-        self.scenario(nodes=4, spares=1, invoke="exec python3 -S $OCTO_FILES/adapter.py n4", **keys, **{"min-serving": 4},
-                      more="actions:\n  join: {run: 'true', before: start}\nsteps:\n  - at 500ms run join on n4\n")
-        self.assertIn("3 of 4, without n4", self.run_seed()["why"])
+        for unread, expected in ("n3", "ok"), ("n3 n4", FEWER):
+            self.scenario(nodes=4, spares=1, invoke=f"exec python3 -S $OCTO_FILES/adapter.py {unread}", **keys, **{"min-serving": 3},
+                          more="actions:\n  join: {run: 'true', before: start}\nsteps:\n  - at 500ms run join on n4\n")
+            self.ends(run := self.run_seed(), expected)
+        self.assertIn("2 of 3, without n3 n4", run["why"])
         self.scenario(nodes=3, setup="echo data >file", invoke="exec python3 -S $OCTO_FILES/adapter.py n2 n3", **keys,
                       **{"min-serving": 2}, more="steps:\n  - at 500ms corrupt file of n3\n")
         run = self.run_seed()

@@ -225,7 +225,7 @@ class Memory(Model):
 class Yaml(Model):
     def written(self, text):
         """Returns the scenario as a plan has it."""
-        (self.folder / "test.yaml").write_text("name: test\nsummary: a test\nhost: programs\nmix: none\n" + text)
+        (self.folder / "test.yaml").write_text("name: test\nsummary: a test\nedition: 1\nmix: none\n" + text)
         self.sim("--seed", 1, "--until", 1, "--record", "plan")
         return [line for line in (self.folder / "plan").read_text().splitlines() if line.startswith("|")]
 

@@ -56,7 +56,7 @@ class Scenario:
                     "require": [f"pause: ..{self.most_pauses}"] * bool(self.most_pauses),
                     "programs": [f"node: {NODE}", "check: 'true'", "time: 3s"] +
                     dice.choice([[], ["ready: 'true'"], ["ready: 'true'", "setup: echo 0 > data"]])}
-        self.text = f"name: test\nsummary: a test\nhost: programs\nnodes: {self.nodes}\nmix: {self.mix}\n" + "".join(
+        self.text = f"name: test\nsummary: a test\nedition: 1\nnodes: {self.nodes}\nmix: {self.mix}\n" + "".join(
             f"{name}:\n" + "".join(f"  {line}\n" for line in lines) for name, lines in sections.items() if lines)
 
     def fill(self, forms, *others):

@@ -12,7 +12,7 @@ class Services(Cluster):
         """JSON is YAML too."""
         programs = {"time": "1s", "check": "true"} | programs
         (self.folder / "test.yaml").write_text(json.dumps(
-            {"name": "test", "summary": "a test", "host": "programs", "mix": "none",
+            {"name": "test", "summary": "a test", "edition": 1, "mix": "none",
              "programs": {key: value for key, value in programs.items() if value is not None},
              **({"roles": roles} if roles else {}), **sections}, indent=2, ensure_ascii=False))
 

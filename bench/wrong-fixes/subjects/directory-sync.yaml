@@ -1,6 +1,7 @@
 name: directory-sync
 summary: a state that was saved survives a power loss
 host: programs
+edition: 1
 nodes: 1
 mix: none
 faults:

@@ -1,6 +1,7 @@
 name: duplicate
 summary: a log has each record once, although clients retry
 host: programs
+edition: 1
 nodes: 1
 mix: none
 faults:

@@ -1,6 +1,7 @@
 name: early-ack
 summary: acknowledged writes survive the loss of the primary
 host: programs
+edition: 1
 nodes: 2
 mix: none
 faults:

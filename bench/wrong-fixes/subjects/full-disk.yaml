@@ -1,6 +1,7 @@
 name: full-disk
 summary: acknowledged writes survive a full disk and a restart
 host: programs
+edition: 1
 nodes: 1
 mix: none
 faults:

@@ -1,6 +1,7 @@
 name: ignored-error
 summary: a state that was saved survives disk errors
 host: programs
+edition: 1
 nodes: 1
 mix: none
 faults:

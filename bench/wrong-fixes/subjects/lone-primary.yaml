@@ -1,6 +1,7 @@
 name: lone-primary
 summary: acknowledged writes survive a partition and the loss of the primary
 host: programs
+edition: 1
 nodes: 2
 mix: none
 faults:

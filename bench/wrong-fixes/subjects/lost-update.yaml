@@ -1,6 +1,7 @@
 name: lost-update
 summary: a counter has the increments of all processes
 host: programs
+edition: 1
 nodes: 1
 mix: none
 programs:

@@ -1,6 +1,7 @@
 name: missing-fsync
 summary: a log keeps the records that it has acknowledged
 host: programs
+edition: 1
 nodes: 1
 mix: none
 faults:

@@ -1,6 +1,7 @@
 name: replace
 summary: a power loss leaves the old state or the new one
 host: programs
+edition: 1
 nodes: 1
 mix: none
 faults:

@@ -1,6 +1,7 @@
 name: stale-read
 summary: reads from a cache see all acknowledged writes
 host: programs
+edition: 1
 nodes: 2
 mix: none
 faults:

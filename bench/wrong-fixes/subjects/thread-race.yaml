@@ -1,6 +1,7 @@
 name: thread-race
 summary: threads sell each seat once
 host: programs
+edition: 1
 nodes: 1
 mix: none
 programs:

@@ -1,6 +1,7 @@
 name: torn-record
 summary: recovery returns all saved records, and no damaged one
 host: programs
+edition: 1
 nodes: 1
 mix: none
 faults:

@@ -76,14 +76,6 @@ void farm_programs_summary(FILE *out, const struct farm_summary *summary,
     }
 }
 
-void farm_programs_edition(FILE *out, const struct farm_arguments *arguments)
-{
-    for (uint32_t i = 0; arguments->command == FARM_RUN && i < arguments->scenario_count; i++) {
-        if (sim_edition_print(out, &arguments->scenarios[i].options))
-            return;
-    }
-}
-
 /* Nothing has succeeded in any run of its scenario, and its first run has crashed or stalled
  * without a fault. Clocks differ from the start of a run. */
 static bool never_starts(struct farm_store *store, const struct farm_group *group)

@@ -12,9 +12,6 @@ void farm_programs_kinds(FILE *out, struct farm_store *store,
 void farm_programs_summary(FILE *out, const struct farm_summary *summary,
                            const struct farm_counts *counts, struct farm_store *store);
 
-/* farm_programs_edition says so if this farm has run a scenario that states no edition. */
-void farm_programs_edition(FILE *out, const struct farm_arguments *arguments);
-
 /* farm_programs_next suggests how to minimize the first failure that is not known, and has no plan.
  * If all of those are of tests that do not start, it suggests --try. */
 void farm_programs_next(FILE *out, struct farm_store *store);

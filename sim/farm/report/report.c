@@ -235,8 +235,6 @@ static void print_text(FILE *out, const struct farm_summary *summary,
         farm_programs_summary(out, summary, counts, store);
     else
         print_tables(out, summary, counts, store);
-    if (summary->programs)
-        farm_programs_edition(out, arguments);
     farm_code_print(out, store, arguments->coverage_only);
     if (!is_own)
         print_all_failures(out, store, NULL);

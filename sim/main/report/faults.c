@@ -158,8 +158,8 @@ static void remedies_print(FILE *out, const struct sim_faults *faults)
     bool losses = false, errors = false;
 
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
-        if (faults->counts[fault] == 0 || programs == NULL || !programs->states_edition ||
-            programs_claim(options, fault) || !programs_enable(options, fault))
+        if (faults->counts[fault] == 0 || programs == NULL || programs_claim(options, fault) ||
+            !programs_enable(options, fault))
             continue;
         losses |= programs->power_losses &&
                   (fault == OCTO_FAULT_POWER_LOSS || fault == OCTO_FAULT_CRASH_AT_IO);

@@ -16,7 +16,7 @@ struct sim_faults {
 };
 
 /* sim_faults_print names each kind of a run of programs, what the faults have hit, and the keys
- * that turn off those of an edition. sim_faults_sum_up prints only the families, each with its
+ * that turn off those of the defaults. sim_faults_sum_up prints only the families, each with its
  * count. */
 void sim_faults_print(FILE *out, const char *label, const struct sim_faults *faults);
 void sim_faults_sum_up(FILE *out, const char *label, const struct sim_faults *faults);

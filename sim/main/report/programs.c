@@ -47,17 +47,6 @@ void sim_news_print(FILE *out, const struct observations *all)
 
 /* ---- Advice ---------------------------------------------------------------------------------- */
 
-bool sim_edition_print(FILE *out, const struct octo_sim_options *options)
-{
-    if (programs_of(options) == NULL || programs_of(options)->states_edition ||
-        options_kind(options)->has_stalls)
-        return false;
-    fputs("  edition   none is stated; 'edition: 2' adds power losses, disk errors and network "
-          "faults\n",
-          out);
-    return true;
-}
-
 bool sim_minimize_print(FILE *out, const char *replay, const char *scenario, uint64_t seed)
 {
     static const char simulator[] = "octo-sim";

@@ -14,9 +14,6 @@ void sim_names_print(FILE *out, const char *label, const struct observations *al
 /* sim_news_print is the short form of sim_observations_tables. */
 void sim_news_print(FILE *out, const struct observations *all);
 
-/* sim_edition_print says so, and returns true, if a scenario of programs states no edition. */
-bool sim_edition_print(FILE *out, const struct octo_sim_options *options);
-
 /* sim_minimize_print suggests the command that minimizes the run of a replay command. It prints
  * nothing and returns false if that has flags which only octo-sim takes. */
 bool sim_minimize_print(FILE *out, const char *replay, const char *scenario, uint64_t seed);

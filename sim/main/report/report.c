@@ -574,7 +574,6 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
     if (arguments->known != NULL)
         row(program, "known failures", sums->known);
     (sim_report_is_short(program) ? sum_lines : sum_rows)(program, sums);
-    (void)sim_edition_print(program->out, &arguments->options);
     if (arguments->check_determinism)
         row(program, "runs that differed", sums->different);
     if (!machine_tested(program->machine))

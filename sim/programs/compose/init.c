@@ -18,7 +18,6 @@ static void scenario_write(const json_t *project, FILE *out)
     fputs("\n"
           "summary: every service is healthy again after the faults\n"
           "host: programs\n"
-          "edition: 2\n"
           "\n"
           "programs:\n"
           "  compose: .  # Compose finds its files here, and merges the override.\n"

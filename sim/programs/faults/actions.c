@@ -126,9 +126,11 @@ static char *command_of(const struct octo_world *world, const struct programs_ac
     command_members(world, target, out);
     if (action->effect == ACTION_CHECKS)
         fputs("export OCTO_HISTORY=/tmp/" HISTORY_NAME "; ", out);
-    fprintf(out, "export OCTO_TARGET=%s OCTO_TARGET_ADDRESS=10.0.%u.%u; %s",
+    fprintf(out, "export OCTO_TARGET=%s OCTO_TARGET_ADDRESS=10.0.%u.%u; %s%s",
             linux_name(run_of(world)->model, target),
-            linux_address(run_of(world)->model, target) >> 8 & 0xff, target, action->command);
+            linux_address(run_of(world)->model, target) >> 8 & 0xff, target,
+            programs_errexit(run_of(world)->programs, action->command) ? "set -e; " : "",
+            action->command);
     const bool written = fclose(out) == 0;
     octo_assert(written);
     return text;

@@ -77,7 +77,8 @@ static uint32_t ways_open(struct octo_world *world, const struct octo_key *key, 
     return open;
 }
 
-/* The run of --try has restarted each node already. */
+/* The run of --try has restarted each node already. With `mix: none`, only what is stated occurs.
+ */
 static void decide(struct octo_world *world, struct last_restart *restart)
 {
     const struct programs_run *const run = run_of(world);
@@ -86,7 +87,8 @@ static void decide(struct octo_world *world, struct last_restart *restart)
     uint64_t bits;
 
     restart->decided = true;
-    if (!run->programs->restarts_last || run->programs->is_trial || allowed == 0 || nodes == 0)
+    if (!run->programs->restarts_last || run->programs->is_trial || allowed == 0 || nodes == 0 ||
+        (world->options.faults == OCTO_SIM_FAULTS_NONE && !run->programs->last_restart_is_stated))
         return;
     const uint32_t open = ways_open(world, &key, allowed);
     if (!world_chance(world, &key, open != 0 ? restart_ppm(world) : 0, false, &bits))

@@ -81,6 +81,10 @@ static void shell_start(struct octo_world *world, uint32_t computer, enum progra
         fputs("export OCTO_HISTORY=/tmp/" HISTORY_NAME "; ", out);
         operations_offer(world, computer);
     }
+    if ((command == PROGRAMS_CHECK || command == PROGRAMS_CHECK_NODE ||
+         command == PROGRAMS_READY) &&
+        programs_errexit(run->programs, programs_text(run->programs, id, command)))
+        fputs("set -e; ", out);
     if (command == PROGRAMS_HANGS && node_has(world, id, PROGRAMS_SETUP))
         fprintf(out, "(%s\n) || exit\n", programs_text(run->programs, id, PROGRAMS_SETUP));
     fputs(programs_text(run->programs, id, command == PROGRAMS_HANGS ? PROGRAMS_NODE : command),

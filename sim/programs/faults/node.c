@@ -299,6 +299,25 @@ bool node_is_restarting(const struct octo_world *world, octo_node_id id)
                run_of(world)->computers[id].started + programs_value(world, PROGRAMS_SETTLE);
 }
 
+/* A node may wait for its disk, its peers or its clients while it stops. A peer that only has its
+ * own signal still runs. The last three kinds of fault leave no record of when their harm ends. */
+static bool stop_is_hindered(const struct octo_world *world, octo_node_id id)
+{
+    const struct programs_run *const run = run_of(world);
+    const octo_time_ns since = node_of(world, id)->stop_by - stop_ns(world, id);
+    bool hindered = harmed(world, EVERY_NODE, HARM_ANY & ~(uint32_t)HARM_STOP, since) ||
+                    harmed(world, 1u << id, HARM_LINK, since) ||
+                    harmed(world, 1u << id, HARM_DISK_ERROR, run->computers[id].started) ||
+                    is_rotten(world, id);
+
+    for (uint32_t rest = roles_in_service(world) & ~(1u << id); rest != 0; rest &= rest - 1) {
+        const octo_node_id peer = nodes_nth(rest, 0);
+        hindered |= !world->hosts[peer].up || run->computers[peer].started > since;
+    }
+    return hindered || run->cluster->counts[PROGRAMS_CONNECTION_LOST] > 0 ||
+           run->cluster->counts[PROGRAMS_CLIENT_PAUSE] > 0 || world->hosts[id].clock_steps_ns != 0;
+}
+
 void nodes_look(struct octo_world *world)
 {
     struct programs_run *const run = run_of(world);
@@ -313,6 +332,9 @@ void nodes_look(struct octo_world *world)
         if (node->state != NODE_STOPPING || world->now < node->stop_by)
             continue;
         observations_add(&run->reached, OBSERVED_KILLED_SHUTDOWN, linux_name(run->model, id), 1);
+        if (run->programs->hangs_fail && liveness_is_on(world) &&
+            run->computers[id].command == PROGRAMS_NODE && !stop_is_hindered(world, id))
+            unstopped_note(world, id);
         losses_fault(world, OCTO_FAULT_KILL, id);
         node_stopped(world, id, node->down_ns,
                      service_of(world, id)->stated
@@ -352,6 +374,8 @@ static void check_ended(struct octo_world *world, octo_node_id id)
     check_passed(world, PROGRAMS_CHECKED_NODE);
     run_of(world)->computers[id].command = PROGRAMS_NODE;
     node_of(world, id)->state = NODE_FINISHED;
+    if (run_of(world)->programs->checks_on_copy && !run_of(world)->cluster->last_check)
+        demand_note(world, DEMAND_CHECK_ON_COPY);
     if (!run_of(world)->cluster->last_check || has(world, PROGRAMS_CHECK) ||
         health_is_demanded(world) || ready_again_is_due(world))
         command_begin(world, id, NODE_RUNNING);

@@ -154,6 +154,7 @@ static void control_end(struct octo_world *world)
     linux_scratch_end(run->model, hang->node);
     run->computers[hang->node].command = PROGRAMS_NODE;
     if (hangs && run->programs->hangs_fail) {
+        demand_note(world, DEMAND_END);
         world_break(world, OCTO_PROPERTY_LIVENESS, "%s", hang->why);
         return;
     }

@@ -105,10 +105,13 @@ static void services_look(struct octo_world *world)
         (why[0] != '\0' ? timers_await(world, 0) : !nodes_are_back(world)))
         return;
     health_judge(world);
-    if (why[0] != '\0')
-        commands_stalled(world, why);
-    else
+    if (why[0] == '\0') {
         check_begin(world);
+        return;
+    }
+    commands_stalled(world, why);
+    if (run_of(world)->judgement->stall[0] != '\0')
+        demand_note(world, DEMAND_HEALTH);
 }
 
 static void check_look(struct octo_world *world, octo_time_ns lasted)

@@ -60,6 +60,11 @@ static void failure_report(struct octo_world *world, bool hangs)
                      nodes_name(world, off, names));
     check_judged(world, PROGRAMS_CHECKED_PROGRESS, 1);
     commands_stalled(world, why);
+    if (run->judgement->stall[0] != '\0') {
+        demand_note(world, DEMAND_READY_AGAIN);
+        if (!hangs && programs_errexit(run->programs, run->programs->texts[PROGRAMS_READY]))
+            demand_note(world, DEMAND_ERREXIT);
+    }
     linux_kill(run->model, FIRST_CLIENT);
 }
 

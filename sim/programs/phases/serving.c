@@ -197,6 +197,9 @@ static void serving_fail(struct octo_world *world)
                        seconds);
     else
         supervisor_explain(world, why + used, sizeof why - used);
+    if (serving_is_prepared(world) &&
+        programs_errexit(run_of(world)->programs, run_of(world)->programs->texts[PROGRAMS_READY]))
+        demand_note(world, DEMAND_ERREXIT);
     if (liveness_is_on(world))
         commands_stalled(world, why);
     else

@@ -140,7 +140,7 @@ static void erasures_observe(const struct octo_world *world, struct observations
     }
 }
 
-/* A search reports those that none of its runs has had. An edition alone claims no kind. */
+/* A search reports those that none of its runs has had. The default claims no kind. */
 static void claims_observe(const struct octo_world *world, struct observations *out)
 {
     const struct programs_run *const run = run_of(world);
@@ -153,10 +153,8 @@ static void claims_observe(const struct octo_world *world, struct observations *
     for (enum programs_fault fault = PROGRAMS_CLIENT_PAUSE;
          fault < PROGRAMS_FAULT_COUNT && !plan_calm(world); fault++) {
         const struct programs_request *const request = &run->programs->cluster.faults[fault];
-        if (request->survived && request->kind == OCTO_SIM_KIND_DRAWN &&
-            run->cluster->counts[fault] == 0 &&
-            (fault < PROGRAMS_FIRST_NETWORK_FAULT || fault >= PROGRAMS_ADDRESS_CHANGE ||
-             !run->programs->states_edition))
+        if (request->is_claimed && request->kind == OCTO_SIM_KIND_DRAWN &&
+            run->cluster->counts[fault] == 0)
             observations_add(out, OBSERVED_UNINJECTED, programs_fault_text(fault), 1);
     }
 }

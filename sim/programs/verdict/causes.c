@@ -424,12 +424,33 @@ void start_explain(const struct octo_world *world, FILE *out)
                     : "  remedy    --try shows each step, and what the programs print\n");
 }
 
+static void demands_write(const struct judgement *judgement, FILE *out)
+{
+    static const char *const notes[DEMAND_COUNT] = {
+        [DEMAND_READY_AGAIN] = "if 'ready' can pass only once, write 'ready-again: off'",
+        [DEMAND_ERREXIT] =
+            "the command ends at its first failing line; 'errexit: off' lets it go on",
+        [DEMAND_CHECK_ON_COPY] = "'check-node' had a copy of the files; if 'node' needs its "
+                                 "repairs, write 'check-on-copy: off'",
+        [DEMAND_STOP] = "'hangs: warn' makes this a warning, and a role's 'stop-timeout' gives it "
+                        "more time",
+        [DEMAND_END] = "'hangs: warn' makes this a warning",
+        [DEMAND_HEALTH] = "if services need not recover, write 'health-recovery: off'",
+        [DEMAND_MIN_SERVING] = "'min-serving' sets the number of nodes that have to serve"};
+
+    for (enum demand demand = 0; demand < DEMAND_COUNT; demand++) {
+        if ((judgement->demands >> demand & 1) != 0 && !judgement->verdict.undecided)
+            fprintf(out, "  note      %s\n", notes[demand]);
+    }
+}
+
 void notes_write(const struct octo_world *world, FILE *out)
 {
     const struct programs_run *const run = run_of(world);
     const enum octo_property property = run->judgement->verdict.property;
     char name[SERVICE_HOST_BYTES];
 
+    demands_write(run->judgement, out);
     if (run->judgement->restarted_at != 0)
         fprintf(out,
                 "  note      the nodes had passed the final reads before their last restart, at "

@@ -209,6 +209,12 @@ static void crash_keep(struct octo_world *world, const struct linux_crash *crash
     evidence_set(world, kept ? "%s  core      %s\n" : "%s", crash->stack, crash->core);
 }
 
+static const char *check_text(const struct programs_run *run, uint32_t computer)
+{
+    return computer <= LINUX_CLIENT ? programs_text(run->programs, computer, PROGRAMS_CHECK_NODE)
+                                    : run->programs->texts[PROGRAMS_CHECK];
+}
+
 void exit_break(struct octo_world *world, const struct linux_exit *exit,
                 enum octo_property property, const char *who)
 {
@@ -233,6 +239,8 @@ void exit_break(struct octo_world *world, const struct linux_exit *exit,
         world->engine->checks->undecided(world, why);
         return;
     }
+    if (check && !world->over && programs_errexit(run->programs, check_text(run, exit->computer)))
+        demand_note(world, DEMAND_ERREXIT);
     FILE *const out = fmemopen(why, sizeof why - 1, "w");
     octo_assert(out != NULL);
     const struct fatal_line *const named =

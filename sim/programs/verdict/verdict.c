@@ -3,6 +3,7 @@
 #include "common/text/text.h"
 #include "sim/workload/clients.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 
 /* Plans and JSON quote the reason, and it may hold the text of a program. */
@@ -82,6 +83,8 @@ void run_undecided(struct octo_world *world, const char *why)
 
     if (run_of(world)->judgement->stall[0] != '\0') /* That came before the limit. */
         run_violated(world, OCTO_PROPERTY_LIVENESS, run_of(world)->judgement->stall);
+    if (first->property == OCTO_PROPERTY_NONE && !first->undecided)
+        (void)unstopped_judge(world);
     world->over = true;
     if (first->property != OCTO_PROPERTY_NONE || first->undecided)
         return;
@@ -117,6 +120,41 @@ void check_passed(struct octo_world *world, enum programs_check check)
     check_judged(world, check, 1);
     world->clients->begun += !kind_of_run(world)->has_clients;
     world->clients->acked += !kind_of_run(world)->has_clients;
+}
+
+void demand_note(struct octo_world *world, enum demand demand)
+{
+    run_of(world)->judgement->demands |= 1u << demand;
+}
+
+void unstopped_note(struct octo_world *world, octo_node_id id)
+{
+    struct judgement *const judgement = run_of(world)->judgement;
+
+    if (judgement->unstopped != 0)
+        return;
+    judgement->unstopped = id;
+    judgement->unstopped_at = world->now;
+    stacks_keep(world, id);
+}
+
+bool unstopped_judge(struct octo_world *world)
+{
+    const struct judgement *const judgement = run_of(world)->judgement;
+    const octo_node_id id = judgement->unstopped;
+    char name[SERVICE_HOST_BYTES], why[OCTO_WHY_BYTES];
+
+    if (id == 0)
+        return true;
+    (void)snprintf(
+        why, sizeof why, "a node does not stop after %s; %s had to be killed at %" PRIu64 " ms",
+        service_of(world, id)->stated ? "its signal" : "SIGTERM",
+        computer_name(run_of(world), id, name), judgement->unstopped_at / (uint64_t)OCTO_MS);
+    stacks_recall(world, id);
+    demand_note(world, DEMAND_STOP);
+    check_judged(world, PROGRAMS_CHECKED_PROGRESS, 1);
+    run_violated(world, OCTO_PROPERTY_LIVENESS, why);
+    return false;
 }
 
 void evidence_set(struct octo_world *world, const char *format, ...)

@@ -71,11 +71,26 @@ struct sdk_state {
     } pieces[LINUX_COMPUTERS];
 };
 
+/* A failure may be due to one of these defaults. Its report names the key that relaxes it. */
+enum demand {
+    DEMAND_READY_AGAIN,
+    DEMAND_ERREXIT,
+    DEMAND_CHECK_ON_COPY,
+    DEMAND_STOP,
+    DEMAND_END,
+    DEMAND_HEALTH,
+    DEMAND_MIN_SERVING,
+    DEMAND_COUNT,
+};
+
 struct judgement {
     struct octo_verdict verdict;
     uint32_t checks;               /* bits of enum programs_check */
     char stall[OCTO_WHY_BYTES];    /* Liveness is violated for this reason, once `check` has run. */
     char withheld[OCTO_WHY_BYTES]; /* The run is undecided for this reason, unless it fails. */
+    uint32_t demands;              /* bits of enum demand */
+    octo_node_id unstopped;        /* the first node that was killed after its signal, or 0 */
+    octo_time_ns unstopped_at;     /* the time of that */
     octo_time_ns final_since;      /* The latest final reads of a workload began then, or 0. */
     octo_time_ns restarted_at;     /* `last-restart` has last taken a node down then, or 0. */
     struct printed_history history;
@@ -110,6 +125,13 @@ void check_passed(struct octo_world *world, enum programs_check check);
 /* stall_note keeps a violation of liveness in `stall`, with its cause or the clients' last error.
  * It returns false if a violation in the history, which says more, has ended the run. */
 bool stall_note(struct octo_world *world, const char *why);
+/* demand_note says that a failure of the run is, or may be, due to a demand. */
+void demand_note(struct octo_world *world, enum demand demand);
+/* unstopped_note precedes the kill of a node that has not stopped after its signal, although no
+ * fault has hindered it. The run goes on, because a loss that follows says more. unstopped_judge
+ * then ends it, and returns false. */
+void unstopped_note(struct octo_world *world, octo_node_id id);
+bool unstopped_judge(struct octo_world *world);
 /* evidence_set replaces the indented lines that follow the verdict in a report. */
 __attribute__((format(printf, 2, 3))) void evidence_set(struct octo_world *world,
                                                         const char *format, ...);

@@ -20,7 +20,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 HASHES = HERE / "hashes.txt"
 SIM = pathlib.Path(sys.argv[1]).resolve() / "tools/octo-sim"
 ADVICE = "If runs of programs have changed on purpose, run tools/check --update."
-HEAD = "summary: a kept bundle\nhost: programs\nmix: none\n"
+HEAD = "summary: a kept bundle\nhost: programs\nedition: 1\nmix: none\n"
 # The name of each scenario begins with the verdict that every release must give.
 SCENARIOS = {
     "broken-power-loss": "nodes: 1\nfaults:\n  power-loss: on\ndisk:\n  file-system: ext4\n"

@@ -2,6 +2,7 @@
 name: zookeeper
 summary: ZooKeeper keeps acknowledged nodes in kills, pauses and partitions
 host: programs
+edition: 1
 nodes: 3
 programs:
   setup: |

@@ -91,7 +91,7 @@ def run_simulated(folder, command, disk):
     # Only a node has a disk. But any crash of a process ends a run there, so the other runs use a client.
     keys = (f"  setup: {json.dumps(command)}\n  check: 'true'\ndisk:\n  file-system: ext4\n" if disk else
             f"  check: {json.dumps(command)}\n  recovery: {SECONDS}s\n")
-    (folder / "files/suite.yaml").write_text("name: suite\nsummary: an outside test suite\nhost: programs\nnodes: 1\n"
+    (folder / "files/suite.yaml").write_text("name: suite\nsummary: an outside test suite\nedition: 1\nnodes: 1\n"
                                              f"mix: none\nprograms:\n  node: exec sleep 100000\n  time: 100ms\n"
                                              f"  preemption: off\n{keys}")
     execute([OPTIONS.simulator, "--scenario", folder / "files/suite.yaml", "--seed", OPTIONS.seed, "--json", "--keep",

@@ -1,7 +1,6 @@
 name: asynq
 summary: Asynq processes every task that it has accepted
 host: programs
-edition: 2
 programs:
   power-losses: off
   disk-errors: off

@@ -1,7 +1,6 @@
 name: bullmq
 summary: BullMQ processes every job that it has accepted
 host: programs
-edition: 2
 programs:
   power-losses: off
   disk-errors: off

@@ -1,7 +1,6 @@
 name: dramatiq
 summary: Dramatiq processes every message that it has accepted
 host: programs
-edition: 2
 programs:
   power-losses: off
   disk-errors: off

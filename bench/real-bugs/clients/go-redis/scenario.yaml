@@ -1,7 +1,6 @@
 name: go-redis
 summary: goroutines that share a Client of go-redis get the results of their own commands
 host: programs
-edition: 2
 nodes: 1
 programs:
   client-recovery: on

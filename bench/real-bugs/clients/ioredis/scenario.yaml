@@ -1,7 +1,6 @@
 name: ioredis
 summary: ioredis answers every command, and a set keeps its elements
 host: programs
-edition: 2
 nodes: 1
 programs:
   client-recovery: on

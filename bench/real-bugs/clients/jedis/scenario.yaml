@@ -1,7 +1,6 @@
 name: jedis
 summary: threads that share a JedisPool get the results of their own commands
 host: programs
-edition: 2
 nodes: 1
 programs:
   client-recovery: on

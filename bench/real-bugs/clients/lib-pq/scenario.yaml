@@ -1,7 +1,6 @@
 name: lib-pq
 summary: a sql.DB with lib/pq recovers from faults, and returns no wrong result
 host: programs
-edition: 2
 nodes: 1
 programs:
   client-recovery: on

@@ -1,7 +1,6 @@
 name: psycopg-pool
 summary: threads that share a ConnectionPool of Psycopg get the results of their own queries
 host: programs
-edition: 2
 nodes: 1
 programs:
   client-recovery: on

@@ -1,7 +1,6 @@
 name: redis-py
 summary: tasks that share a client of redis.asyncio get the results of their own commands
 host: programs
-edition: 2
 nodes: 1
 programs:
   client-recovery: on

@@ -1,7 +1,6 @@
 name: redis-rs
 summary: a long-lived Connection of redis-rs returns the result of each command
 host: programs
-edition: 2
 nodes: 1
 programs:
   client-recovery: on

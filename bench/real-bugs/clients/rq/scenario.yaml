@@ -1,7 +1,6 @@
 name: rq
 summary: every job that RQ has accepted ends, with a status and a result that agree
 host: programs
-edition: 2
 programs:
   power-losses: off
   disk-errors: off

@@ -1,7 +1,6 @@
 name: jraft
 summary: SOFAJRaft loses no acknowledged write, is linearizable, and recovers on every node
 host: programs
-edition: 2
 nodes: 4
 programs:
   spares: 1
@@ -15,8 +14,6 @@ programs:
   client-nodes: any
   load: 40/s
   survives: clock-step
-  ready-again: on
-  last-restart: on
 actions:
   snapshot: python3 -S $OCTO_FILES/admin.py snapshot
   transfer: python3 -S $OCTO_FILES/admin.py transfer

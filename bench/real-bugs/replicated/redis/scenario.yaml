@@ -1,7 +1,6 @@
 name: redis
 summary: Redis Cluster keeps every write that a primary and its replica both have, and recovers on every node
 host: programs
-edition: 2
 nodes: 6
 programs:
   node: >
@@ -20,8 +19,6 @@ programs:
   client-nodes: any
   load: 40/s
   survives: clock-step
-  ready-again: on
-  last-restart: on
 actions:
   snapshot: $OCTO_FILES/conda/bin/redis-cli -e -h $OCTO_TARGET bgrewriteaof
   transfer: |  # A primary has nothing to do.

@@ -1,7 +1,6 @@
 name: sharedb
 summary: every replica of a ShareDB document gets each acknowledged edit, once
 host: programs
-edition: 2
 nodes: 3
 programs:
   node: exec node $OCTO_FILES/adapter.js
@@ -12,5 +11,3 @@ programs:
   client-nodes: any
   load: 40/s
   survives: clock-step
-  ready-again: on
-  last-restart: on

@@ -1,7 +1,6 @@
 name: etcd
 summary: etcd's keys are linearizable, and its members recover and agree
 host: programs
-edition: 2
 nodes: 4
 programs:
   spares: 1
@@ -14,8 +13,6 @@ programs:
   client-nodes: any
   load: 40/s
   survives: clock-step
-  ready-again: on
-  last-restart: on
 actions:
   snapshot: python3 -S $OCTO_FILES/admin.py snapshot
   transfer: python3 -S $OCTO_FILES/admin.py transfer

@@ -1,7 +1,6 @@
 name: garage
 summary: a bucket of Garage with three replicas lists what it has acknowledged, and recovers on every node
 host: programs
-edition: 2
 nodes: 3
 programs:
   setup-once: sh $OCTO_FILES/setup.sh
@@ -14,7 +13,5 @@ programs:
   client-nodes: any
   load: 40/s
   survives: clock-step
-  ready-again: on
-  last-restart: on
 actions:
   snapshot: python3 -S $OCTO_FILES/adapter.py snapshot

@@ -1,7 +1,6 @@
 name: nsq
 summary: nsqd delivers every message that it has acknowledged
 host: programs
-edition: 2
 nodes: 1
 programs:
   node: |
@@ -13,6 +12,5 @@ programs:
   client-nodes: any
   load: 40/s
   survives: clock-step
-  last-restart: on
   time: 5s
   recovery: 10s

@@ -1,7 +1,6 @@
 name: badger
 summary: Badger keeps its synced transactions while it collects garbage in the value log
 host: programs
-edition: 2
 programs:
   node: exec $OCTO_FILES/bin/adapter
   workload: store

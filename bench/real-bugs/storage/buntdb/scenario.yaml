@@ -1,7 +1,6 @@
 name: buntdb
 summary: BuntDB with SyncPolicy Always keeps its transactions
 host: programs
-edition: 2
 programs:
   node: exec $OCTO_FILES/bin/adapter
   workload: store

@@ -1,7 +1,6 @@
 name: fjall
 summary: Fjall keeps the batches that it commits with SyncAll
 host: programs
-edition: 2
 programs:
   node: exec $OCTO_FILES/bin/adapter
   workload: store

@@ -1,6 +1,7 @@
 name: jsonl-db
 summary: jsonl-db keeps what was in its file when that was closed and synced
 host: programs
+edition: 1
 nodes: 1
 faults:
   crash-at-io: on

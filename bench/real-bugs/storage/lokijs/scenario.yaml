@@ -1,6 +1,5 @@
 name: lokijs
 summary: LokiJS keeps what it has saved, once that is synced
-edition: 2
 programs:
   workload: store
   node: exec node $OCTO_FILES/adapter.js

@@ -1,6 +1,7 @@
 name: mapdb
 summary: MapDB keeps its commits
 host: programs
+edition: 1
 nodes: 1
 faults:
   crash-at-io: on

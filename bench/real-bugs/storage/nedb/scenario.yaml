@@ -1,7 +1,6 @@
 name: nedb
 summary: NeDB keeps what it has compacted
 host: programs
-edition: 2
 programs:
   node: exec node $OCTO_FILES/adapter.js
   workload: store

@@ -1,6 +1,5 @@
 name: pogreb
 summary: Pogreb keeps its synced writes while it compacts
-edition: 2
 programs:
   workload: store
   node: exec $OCTO_FILES/bin/adapter

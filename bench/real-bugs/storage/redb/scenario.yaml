@@ -1,6 +1,5 @@
 name: redb
 summary: redb keeps the transactions that it has committed
-edition: 2
 programs:
   workload: store
   node: exec $OCTO_FILES/bin/adapter

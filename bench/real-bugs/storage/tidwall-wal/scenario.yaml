@@ -1,6 +1,7 @@
 name: tidwall-wal
 summary: the log keeps its synced writes and truncations
 host: programs
+edition: 1
 nodes: 1
 faults:
   crash-at-io: on

@@ -1,6 +1,7 @@
 name: zodb
 summary: a FileStorage keeps the commits of several threads
 host: programs
+edition: 1
 nodes: 1
 faults:
   crash-at-io: on

@@ -1,7 +1,6 @@
 name: chitchat
 summary: every node of a Chitchat cluster learns the current keys of every other
 host: programs
-edition: 2
 nodes: 3
 programs:
   node: exec $OCTO_FILES/bin/adapter
@@ -12,8 +11,6 @@ programs:
   client-nodes: any
   load: 40/s
   survives: clock-step
-  ready-again: on
-  last-restart: on
   power-losses: off  # Chitchat has no storage, so faults of the disk would test only the adapter.
   disk-errors: off
 vary:

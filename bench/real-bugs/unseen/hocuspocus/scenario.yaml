@@ -1,7 +1,6 @@
 name: hocuspocus
 summary: a Hocuspocus server keeps the changes of a document that it has stored or unloaded
 host: programs
-edition: 2
 nodes: 1
 programs:
   node: exec node $OCTO_FILES/server.js
@@ -11,6 +10,5 @@ programs:
   client-nodes: any
   load: 40/s
   survives: clock-step
-  last-restart: on
   time: 5s
   recovery: 10s

@@ -1,6 +1,5 @@
 name: nats-cluster
 summary: a replicated JetStream stream keeps what it has acknowledged, and its replicas recover and agree
-edition: 2
 nodes: 4
 programs:
   spares: 1
@@ -14,8 +13,6 @@ programs:
   client-nodes: any
   load: 10/s
   survives: clock-step
-  ready-again: on
-  last-restart: on
 actions:
   transfer: python3 -S $OCTO_FILES/admin.py transfer
   join:

@@ -1,6 +1,5 @@
 name: nats-single
 summary: a JetStream stream keeps the messages and the deletions that it has acknowledged
-edition: 2
 nodes: 1
 programs:
   node: GOMAXPROCS=2 exec $OCTO_FILES/bin/adapter serve
@@ -11,7 +10,6 @@ programs:
   client-nodes: any
   load: 40/s
   survives: clock-step
-  last-restart: on
   time: 5s
   recovery: 10s
 vary:

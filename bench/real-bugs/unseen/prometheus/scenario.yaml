@@ -1,7 +1,6 @@
 name: prometheus
 summary: the storage of Prometheus keeps the samples that it has committed, and not those that it has deleted
 host: programs
-edition: 2
 nodes: 1
 programs:
   node: GOMAXPROCS=2 exec $OCTO_FILES/bin/adapter -block $BLOCK -memory-snapshot=$MEMORY_SNAPSHOT -compress=$COMPRESS
@@ -12,7 +11,6 @@ programs:
   load: 40/s
   survives: clock-step
   power-losses: off  # A commit is not synced, and the manual promises no durability in an outage of the node.
-  last-restart: on
   time: 5s
   recovery: 10s
 actions:

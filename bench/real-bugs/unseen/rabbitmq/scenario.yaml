@@ -1,7 +1,6 @@
 name: rabbitmq
 summary: a quorum queue delivers every message that the broker has confirmed
 host: programs
-edition: 2
 nodes: 1
 programs:
   node: exec sh $OCTO_FILES/broker.sh
@@ -13,6 +12,5 @@ programs:
   client-nodes: any
   load: 40/s
   survives: clock-step
-  last-restart: on
   time: 5s
   recovery: 20s

@@ -1,7 +1,6 @@
 name: zookeeper
 summary: ZooKeeper loses no acknowledged write, serves fresh reads after a write, and recovers on every node
 host: programs
-edition: 2
 nodes: 4
 programs:
   spares: 1
@@ -45,8 +44,6 @@ programs:
   load: 40/s
   survives: clock-step
   restart: on-failure:3  # The manual says that a server exits after an error, and needs a supervisor.
-  ready-again: on
-  last-restart: on
 actions:
   snapshot: python3 -S $OCTO_FILES/admin.py snapshot
   join:

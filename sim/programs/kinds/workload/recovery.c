@@ -63,7 +63,7 @@ void recovery_taken(struct octo_world *world)
 }
 
 /* Nodes are counted in the stages whose operations are the workload's probe. A stated number needs
- * no earlier reads, so it is that of the readers even if the load only writes. */
+ * no earlier reads, so it is that of the readers even if the load only writes or only reads. */
 static bool counts_nodes(const struct octo_world *world)
 {
     const struct recovery *const recovery = recovery_of(world);
@@ -72,8 +72,9 @@ static bool counts_nodes(const struct octo_world *world)
         (!census_is_stated(world) || recovery->reads.kind == GENERATED_QUEUE ||
          recovery->reads.kind == GENERATED_LOCK);
 
-    return generator_writes(generator_of(world)) && liveness_is_on(world) &&
-           counts_writers == (recovery->stage == STAGE_WRITE);
+    if (!generator_writes(generator_of(world)))
+        return liveness_is_on(world) && run_of(world)->programs->min_serving != 0;
+    return liveness_is_on(world) && counts_writers == (recovery->stage == STAGE_WRITE);
 }
 
 static bool enough_serve(const struct octo_world *world, uint32_t nodes)
@@ -347,8 +348,11 @@ static bool nodes_demand(struct octo_world *world, uint32_t nodes, char why[OCTO
 {
     char failure[OCTO_WHY_BYTES];
 
-    return !counts_nodes(world) ||
-           demand(world, census_suffices(world, nodes, failure), failure, why);
+    if (!counts_nodes(world) || demand(world, census_suffices(world, nodes, failure), failure, why))
+        return true;
+    if (why[0] != '\0' && !timers_are_pending(world))
+        demand_note(world, DEMAND_MIN_SERVING);
+    return false;
 }
 
 /* Each of these three returns whether another stage follows. */
@@ -366,9 +370,10 @@ static bool reads_judge(struct octo_world *world, char why[OCTO_WHY_BYTES])
             operations_gap_set(world, HISTORY_LACKS_FINAL_READS);
         return false;
     }
-    return generator_writes(generator_of(world)) &&
-           (liveness_is_on(world) || !run->census->wrote) && !operations_show_anomaly(world) &&
-           nodes_demand(world, recovery->answered, why);
+    const bool writes =
+        generator_writes(generator_of(world)) && (liveness_is_on(world) || !run->census->wrote);
+    return (writes || counts_nodes(world)) && !operations_show_anomaly(world) &&
+           nodes_demand(world, recovery->answered, why) && writes;
 }
 
 /* If no write has ever succeeded, the faults are not to blame: the run is vacuous. */

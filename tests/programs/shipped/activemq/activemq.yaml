@@ -2,6 +2,7 @@
 name: activemq
 summary: a persistent queue of ActiveMQ loses no message in kills and partitions
 host: programs
+edition: 1
 nodes: 1
 mix: none
 faults:

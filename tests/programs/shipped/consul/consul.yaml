@@ -2,6 +2,7 @@
 name: consul
 summary: Consul's consistent reads and its writes are linearizable in kills and partitions
 host: programs
+edition: 1
 nodes: 3
 mix: none
 faults:

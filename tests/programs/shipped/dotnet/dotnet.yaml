@@ -2,6 +2,7 @@
 name: dotnet
 summary: a set on ASP.NET Core, which a majority stores, loses no element in kills and partitions
 host: programs
+edition: 1
 nodes: 3
 mix: none
 faults:

@@ -2,6 +2,7 @@
 name: meilisearch
 summary: Meilisearch indexes every document that it has accepted, in kills and partitions
 host: programs
+edition: 1
 nodes: 1
 mix: none
 faults:

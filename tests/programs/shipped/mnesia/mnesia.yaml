@@ -3,6 +3,7 @@
 name: mnesia
 summary: Mnesia's transactions on a majority are serializable in kills and short partitions
 host: programs
+edition: 1
 nodes: 3
 mix: none
 faults:

@@ -2,6 +2,7 @@
 name: rabbitmq
 summary: a quorum queue of RabbitMQ loses no confirmed message in kills and partitions
 host: programs
+edition: 1
 nodes: 3
 mix: none
 faults:

@@ -2,6 +2,7 @@
 name: tarantool
 summary: Tarantool with one master and two replicas loses no row in kills and partitions
 host: programs
+edition: 1
 nodes: 3
 mix: none
 faults:
