@@ -136,7 +136,7 @@ struct programs_request {
     uint8_t kind; /* enum octo_sim_kind, from the section `faults` */
     bool survived;
     bool is_claimed; /* The scenario's own `survives` has it, and not only the default. */
-    uint32_t ppm; /* for each window; 0: the seed selects it */
+    uint32_t ppm;    /* for each window; 0: the seed selects it */
 };
 
 /* A scenario can request these kinds of sim/base/fault_kinds.def. Trace hashes have the numbers. */

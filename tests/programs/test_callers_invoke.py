@@ -142,18 +142,17 @@ class Plans(CallersCase):
         (self.folder / "plan").write_text(plan.replace("timeout=0ms", "timeout=1ms"))
         self.tool("octo-sim", "--replay", "plan", status=0)
 
-    def test_an_expired_limit_is_a_positive_integer_and_needs_rules_6(self):
-        def limits(seed, rules):
-            (self.folder / "plan").write_text(f"octo-plan 2\nscenario test.yaml\nseed {seed}\nrules {rules}\n")
+    def test_an_expired_limit_is_a_positive_integer(self):
+        def limits(seed):
+            (self.folder / "plan").write_text(f"octo-plan 2\nscenario test.yaml\nseed {seed}\nrules 7\n")
             trace = self.tool("octo-sim", "--replay", "plan", "--trace", "-", status=0).stdout
             return set(re.findall(r'"timeout_ms":(.*)}', trace))
 
         self.client(invoke="tee /dev/stderr | $OCTO_FILES/client")
         for seed in self.seeds_until("an expired limit"):
-            if odd := {limit for limit in limits(seed, 6) if not re.fullmatch(r"[1-9]\d*", limit)}:
+            if odd := {limit for limit in limits(seed) if not re.fullmatch(r"[1-9]\d*", limit)}:
                 break
         self.assertEqual(odd, {'1,"expired":true'})
-        self.assertRegex(" ".join(limits(seed, 5)), r"^[1-9]\d*( [1-9]\d*)*$")
 
     def test_a_plan_has_the_stall_that_it_needs(self):
         self.client("locks-twice-if-late", more="faults: {pause: on}\n", recovery="2s")

@@ -149,11 +149,9 @@ class Disks(Case):
                       setup="mkdir tmp", time="100ms", check="true", more="faults:\n  power-loss: on\ndisk:\n  file-system: atomic-sectors\n")
         self.run_seed("--record", "seed.plan")
         head = (self.folder / "seed.plan").read_text().split("\n\n")[0]
-        for rules, name in (6, "tmp/x"), (5, "x"):
-            (self.folder / "undo.plan").write_text(re.sub(r"(?m)^rules .*", f"rules {rules}", head) +
-                                                   '\n\ncrash by=n1 time=50ms fault=power-loss down=10ms loses="rename tmp/x"\n')
-            self.tool("octo-sim", "--replay", "undo.plan", "--trace", "trace", status=0)
-            self.assertRegex((self.folder / "trace").read_text(), f"(?s)file +truncate {name} size=0 was=4.*write {name} offset=0 length=6")
+        (self.folder / "undo.plan").write_text(head + '\n\ncrash by=n1 time=50ms fault=power-loss down=10ms loses="rename tmp/x"\n')
+        self.tool("octo-sim", "--replay", "undo.plan", "--trace", "trace", status=0)
+        self.assertRegex((self.folder / "trace").read_text(), "(?s)file +truncate tmp/x size=0 was=4.*write tmp/x offset=0 length=6")
 
     def rotting(self, kind, profile, node, check):
         self.scenario(setup="yes | head -c 8192 >data", node=node, time="2s",

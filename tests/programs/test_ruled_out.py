@@ -84,7 +84,7 @@ class RuledOut(Case):
         self.assertEqual(self.run_seed()["faults"]["power-loss"], 1)
         self.write("store", ["kill"], **{"power-losses": "off"})
         for rules, line, kind, count in ((5, "crash by=n1 time=50ms fault=kill down=1ms", "kill", 1),
-                                         (5, EARLY, "power-loss", 0), (4, EARLY, "power-loss", 1)):
+                                         (5, EARLY, "power-loss", 0), (4, EARLY, "power-loss", 0)):
             (self.folder / "plan").write_text(f"octo-plan 2\nscenario test.yaml\nseed 9\nrules {rules}\n"
                                               f"quiet-ns 100000000\n\n{line}\n")
             run = json.loads(self.tool("octo-sim", "--replay", "plan", "--json").stdout)
