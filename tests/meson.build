@@ -463,7 +463,7 @@ programs_tests = {
   'verify-search': {'script': 'verify', 'cases': ['Refusals', 'Search', 'Minimizing']},
   'waits': {'suites': ['short']},
   'workloads': {},
-  'wrong-fixes': {'script': 'verify', 'cases': ['WrongFixes'], 'suites': ['slow']},
+  'wrong-fixes': {'script': 'verify', 'cases': ['WrongFixes', 'Replacements'], 'suites': ['slow']},
 }
 foreach name, row : programs_tests
   suites = row.get('suites', [])

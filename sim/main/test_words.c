@@ -31,21 +31,24 @@ static bool has_flag(char *const *words, const char *flag)
     return place != 0 && !test_word_silences(words, place);
 }
 
-/* pytest obeys only its last -r, so the flag follows that of the user and repeats its letters. */
+/* pytest obeys only its last -r, so the flag follows that of the user and repeats its letters.
+ * Only with -v does it name a test that hangs, but the user's choice of that stays. */
 static const char *pytest_flag(char *const *words, size_t *after)
 {
     static char flag[64] = "";
     const char *letters = "";
+    bool has_verbosity = false;
 
     for (size_t i = *after + 1; words[i] != NULL && strcmp(words[i], "--") != 0; i++) {
         const char *const at =
             words[i][0] == '-' ? words[i] + 1 + strspn(words[i] + 1, "lqsvx") : "";
+        has_verbosity |= fnmatch("-@(*([lsx])[qv]*|-quiet|-verbos*)", words[i], FNM_EXTMATCH) == 0;
         if (*at != 'r' || (at[1] == '\0' && words[i + 1] == NULL))
             continue;
         letters = at[1] != '\0' ? at + 1 : words[++i];
         *after = i;
     }
-    (void)snprintf(flag, sizeof flag, "-r%.40sfEp", letters);
+    (void)snprintf(flag, sizeof flag, "-%sr%.40sfEp", has_verbosity ? "" : "v", letters);
     return flag;
 }
 

@@ -167,6 +167,10 @@ void plan_rate_write(const struct octo_plan *plan, FILE *file)
     fprintf(file, "rate %u/%u", rate->failed, rate->tries);
     if (rate->succeeded != 0)
         fprintf(file, " succeeded=%u", rate->succeeded);
+    if (rate->hangs != 0)
+        fprintf(file, " hangs=%u", rate->hangs);
+    if (rate->skips != 0)
+        fprintf(file, " skips=%u", rate->skips);
     if (rate->assertion != 0)
         fprintf(file, " assertion=%016" PRIx64, rate->assertion);
     if (rate->hung_test != 0)
@@ -220,6 +224,10 @@ static bool rate_read(char *rest, struct octo_plan *plan)
         const char *const name = strsep(&rest, "=");
         if (strcmp(name, "succeeded") == 0)
             read = count_read(&rest, " ", UINT32_MAX, &rate.succeeded);
+        else if (strcmp(name, "hangs") == 0)
+            read = count_read(&rest, " ", UINT32_MAX, &rate.hangs);
+        else if (strcmp(name, "skips") == 0)
+            read = count_read(&rest, " ", UINT32_MAX, &rate.skips);
         else if (strcmp(name, "assertion") == 0)
             read = hash_read(&rest, &rate.assertion);
         else if (strcmp(name, "test") == 0)

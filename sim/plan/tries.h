@@ -57,6 +57,8 @@ void plan_outage_limit(const struct octo_plan *plan, struct octo_plan_line *line
 struct plan_rate {
     uint32_t failed, tries;
     uint32_t succeeded; /* Each try that failed had at least so many successful operations. */
+    uint32_t hangs;     /* None had more nodes that hung, */
+    uint32_t skips;     /* or more reports of skipped tests. */
     uint64_t assertion; /* the hash of the name of an SDK's assertion that was false, or 0 */
     uint64_t hung_test; /* test_name_digest of the test that did not end, or 0 */
     uint64_t digest;    /* of the plan that was measured */

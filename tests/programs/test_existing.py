@@ -505,7 +505,8 @@ class Existing(Case):
         self.sim("--seeds", "2..2", *self.known(start + "is wrong"), *self.suite("is wrong"), status=0)
 
     def test_added_flags(self):
-        for name, given, passed in (("pytest", "-x", "-rfEp -x"), ("pytest", "-rs a", "-rs -rsfEp a"),
+        for name, given, passed in (("pytest", "-x", "-vrfEp -x"), ("pytest", "-rs a", "-rs -vrsfEp a"),
+                                    ("pytest", "-xq", "-rfEp -xq"),
                                     ("pytest", "-ra -vr N -- -rb", "-ra -vr N -rNfEp -- -rb"), ("jest", "a", "--verbose a"),
                                     ("vitest", "run", "--reporter=verbose run"), ("vitest", "--reporter=tap", "--reporter=tap")):
             (self.folder / name).write_text('#!/bin/sh\necho "$@"\n')
@@ -630,13 +631,21 @@ class Existing(Case):
                     (self.folder / "rest").write_text(f'echo "{rest}"')
                     self.assertEqual(self.answer(), answer)
 
+    def test_a_test_that_hung_without_a_name_may_not_be_skipped(self):
+        begins = "1..3\nok 1 - a # SKIP\nok 2 - b"
+        self.sim("--seed", 2, "-q", "--limit", "1s", "-o", "../bug.plan", *self.suite(begins, "$(sleep 1000)"), name="octo-min", status=0)
+        for ending, answer in (("ok 3 - c", "fixed"), ("ok 3 - c # SKIP", "cannot_tell"),
+                               ("ok 3 - c\n2 passed, 1 deselected in 0.1s", "cannot_tell")):
+            self.suite(f"{begins}\n{ending}", 0)
+            self.assertEqual(self.answer(), answer)
+
     def test_quiet_flags_are_left_out(self):
         for folder in "deps", "build/a/1f/out", "build/out":
             (self.folder / folder).mkdir(parents=True)
         for name, given, passed in (("deps/a-1f", "b --quiet", "b"), ("deps/a-1f", "--format terse terse", "terse"),
                                     ("build/a/1f/out/a-1f", "b --quiet", "b"), ("build/out/a-1f", "-q", "-q"),
                                     ("deps/a-1f", "--list --format terse", "--list --format terse"), ("ctest", "-Q -j2", "-j2"),
-                                    ("a", "-q --gtest_brief=1", "-q"), ("pytest", "--no-summary", "-rfEp"),
+                                    ("a", "-q --gtest_brief=1", "-q"), ("pytest", "--no-summary", "-vrfEp"),
                                     ("vitest", "--reporter dot", "--reporter=verbose"), ("jest", "--verbose=false", "--verbose")):
             (self.folder / name).write_text('#!/bin/sh\necho "$@"\n')
             (self.folder / name).chmod(0o755)

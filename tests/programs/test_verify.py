@@ -278,7 +278,7 @@ class Verify(Plans):
         self.verify(1, "still fails: in a try of the plan with today's scenario", search=True)
         self.tool("octo-sim", "--replay", "a.plan.failed", status=1)
 
-    def test_warnings_are_shown(self):
+    def test_a_node_that_hangs_now_is_not_fixed(self):
         """The wrong fix never gets to the code that fails."""
         self.scenario(node=". $OCTO_FILES/server", check=":", time="100ms", more="steps:\n  - at 50ms terminate n1\n")
         server = "trap '%s' TERM; sleep 1000 & wait\n"
@@ -287,8 +287,9 @@ class Verify(Plans):
         self.build(server % "exit")
         self.verify(0, r"^a.plan: fixed: .*\n$", "--fail-on-warning")
         self.build(server % "trap : TERM; while :; do sleep 1000; done")
-        self.verify(0, r"fixed: .*\n  warning .* did not stop after SIGTERM: n1 in \d+ of \d+ runs\n$")
-        self.verify(1, "warning", "--fail-on-warning", "-q")
+        self.verify(4, r"cannot tell: n1 did not stop after SIGTERM.*\n  warning .* SIGTERM: n1 in \d+ of \d+ runs\n$")
+        self.edit("^rate .*? ", r"\g<0>hangs=1 ")
+        self.verify(1, "fixed: .*\n  warning", "--fail-on-warning", "-q")
         result = json.loads(self.verify(4, "cannot_tell", "--json", "--tries", 1))
         self.assertEqual(list(result["warnings"]), ["killed_shutdowns"])
         self.assertTrue(2 <= result["warnings"]["killed_shutdowns"]["n1"] <= result["runs"], result)
@@ -563,6 +564,65 @@ class Minimizing(Plans):
         self.assertRegex(self.tool("octo-min", "a.plan", status=0).stdout, "cannot show a fix.*no other schedule. Minimize")
 
 
+class Replacements(Plans):
+    """The bug writes `data` in place, and the fixes write `new` and rename it. The plans name only `data`."""
+    SAVES = "[ -e ran ] && exit; : >ran; exec 2>/dev/null; sync; sleep 0.002; for n in 1 2; do %s; echo $n; sleep 0.005; done"
+    CHECK = "last=0; while read n; do last=$n; done; [ $last = 0 ] || { [ -s data ] && read n <data && [ $n -ge $last ]; }"
+    FIX = "echo $n >new; sync new; mv new data; sync ."
+    AIMED = "in a try that aims the fault at the file's replacement"
+
+    def prepare(self, lines, faults, save="echo $n >data; sync data ."):
+        self.scenario(node=". $OCTO_FILES/server", time="100ms", more=f"faults:\n  {faults}: on\nschedule:\n  from: 1ms\n",
+                      **{"check-node": self.CHECK})
+        self.build(self.SAVES % save)
+        self.plan("rules 4\n" + lines, "given")
+        self.tool("octo-sim", "--replay", "given", "--record", "a.plan", status=1)
+
+    def answer(self, save, status, pattern, *words):
+        self.build(self.SAVES % save)
+        self.verify(status, pattern, *words)
+
+    def test_a_power_loss(self):
+        self.prepare("""wait by=n1 time=9ms trigger="before any node syncs data for the 2nd time"\n"""
+                     'crash by=n1 time=9ms fault=power-loss down=10ms loses="write data"\n', "crash-at-io")
+        self.answer(self.FIX, 4, "survived 1 of 1 tries, but the plan has no rate", "--tries", 1)
+        for step in "sync new", "sync .":
+            self.answer(self.FIX.replace(step, ":"), 1, "still fails", "--tries", 1)
+        for late in "echo $n >new; mv new data; sync .; sync", "echo $n >new; sync new; mv new data; echo $n; sync .":
+            self.answer(late, 1, "still fails: " + self.AIMED, "--tries", 1)
+            self.tool("octo-sim", "--replay", "a.plan.failed", "--strict", status=1)
+        self.answer("[ $n = 1 ] && echo 2 >data; sync; " + self.FIX.replace("data", "other"), 4, "no node reached", "--tries", 1)
+
+    def test_a_kill(self):
+        self.prepare("""wait by=n1 time=9ms trigger="when any node writes data for the 2nd time"\n"""
+                     "crash by=n1 time=9ms fault=kill down=10ms\n", "kill",
+                     save=": >data; sleep 0.001; echo $n >>data; sync data .")
+        self.answer(self.FIX, 4, "survived 1 of 1 tries, but the plan has no rate", "--tries", 1)
+        self.answer(self.FIX.replace("mv", "rm -f data; mv"), 1, "still fails: " + self.AIMED, "--tries", 1)
+
+    def test_a_disk_error(self):
+        self.prepare("io-fault by=n1 life=1 what=write path=data nth=2 how=write-failed\n", "disk-write-error",
+                     save="echo $n >data || exit 0; sync data .")
+        self.answer(self.FIX.replace(">new", ">new || exit 0").replace("new data", "new data || exit 0"), 4,
+                    "survived 1 of 1 tries, but the plan has no rate", "--tries", 1)
+        self.answer(self.FIX, 1, "still fails: " + self.AIMED, "--tries", 1)
+        self.answer(self.FIX.replace(">new", ">new || exit 0"), 1, "still fails: " + self.AIMED, "--tries", 1)
+
+    def test_the_fix_is_confirmed_and_a_new_failure_is_saved(self):
+        self.scenario(node=". $OCTO_FILES/server", check=":", time="100ms", more="schedule:\n  from: 1ms\n")
+        server = "[ -e id ] || { %s; }\n[ -s id ] || { echo FATAL: empty; exit 1; }\nexec sleep 1000\n"
+        save = "sleep 0.01; { sleep 0.03; echo 7; } >"
+        self.build(server % (save + "id"))
+        plan = self.minimize("""wait by=n1 time=11ms trigger="when any node creates id"\ncrash by=n1 time=11ms fault=kill down=10ms\n""")
+        self.assertRegex(plan, r"\nwait .* creates '?id")
+        self.build(server % (save + "new; mv new id"))
+        self.verify(0, "fixed: .* aimed at the file's replacement")
+        self.build(server % ("[ -e new ] && echo FATAL: leftover && exit 1; " + save + "new; mv new id"))
+        self.verify(1, f"fails differently: {self.AIMED}\n.*leftover")
+        self.assertIn("leftover", self.tool("octo-sim", "--replay", "a.plan.failed", "--strict", status=1).stdout)
+        self.assertNotIn("\nrate ", (self.folder / "a.plan.failed").read_text())
+
+
 class WrongFixes(Plans):
     def store(self, server, lines, system="posix", more="faults:\n  crash-at-io: on\n", **keys):
         """Records a failure of a store that runs once, and prints the names of the files that it has saved."""
@@ -628,6 +688,23 @@ class WrongFixes(Plans):
         self.store(server + DONE, LOSS + ' loses="write data"\n'
                    'crash by=n2 time=5ms fault=power-loss down=10ms loses="write data"\n', nodes=2)
         self.still_fails(f"{server} sync data .; {DONE}")
+
+    def test_a_node_that_promises_nothing_now_is_not_fixed(self):
+        self.scenario(node=". $OCTO_FILES/server", time="100ms", **{"check-node": "! read name || [ -s data ]"})
+        self.build("echo data")
+        self.minimize()
+        self.build("sleep 1000; echo data")
+        self.verify(4, "cannot tell: a node promised nothing")
+        self.build(SAVE)
+        self.verify(0, "fixed")
+
+    def test_a_node_may_hang_if_it_did_when_the_plan_failed(self):
+        self.scenario(node="[ -e ran ] && . $OCTO_FILES/server; : >ran; trap '' TERM; while :; do sleep 1000; done", check=":",
+                      time="100ms", more="steps:\n  - at 50ms terminate n1\n")
+        self.build("echo octo: violated tidy")
+        self.assertRegex(self.minimize("step of=1\n"), r"\nrate .* hangs=1 ")
+        self.build(":")
+        self.verify(0, "fixed")
 
     def test_a_change_of_the_setup_does_not_count(self):
         self.store(": >data; sync;" + SAVE + DONE, LOSS + ' loses="write data"\n', setup="echo 0 >data")

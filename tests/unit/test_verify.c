@@ -17,7 +17,7 @@
  *     s  S, but known      d  D, but known        g  is given up by a search */
 struct script {
     const char *own, *tries, *variants, *steps, *loads, *own_seed, *seeds;
-    bool released, unrated, no_search, short_runs;
+    bool released, unrated, no_search, short_runs, races;
     uint32_t fixed_tries;
     enum verify_stage hands_over;
 };
@@ -27,7 +27,7 @@ static void run_add(struct verify_evidence *evidence, const struct script *scrip
 {
     const struct verify_run run = {stage,
                                    number,
-                                   "that varies",
+                                   stage != STAGE_OWN_RUN ? "that varies" : nullptr,
                                    letter == '.'                  ? TRY_SURVIVES
                                    : strchr("?g", letter) != NULL ? TRY_MISSES
                                    : letter == '!'                ? TRY_NOT_MADE
@@ -64,6 +64,7 @@ static struct verify_evidence evidence_of(const struct script *script)
                                        .unrated = "it has no rate",
                                        .fixed_tries = script->fixed_tries,
                                        .searches = !script->no_search && script->fixed_tries == 0,
+                                       .races = script->races,
                                        .binding = !script->released,
                                        .is_today = true,
                                        .hands_over = script->hands_over};
@@ -95,6 +96,8 @@ Test(verify, the_answer)
          VERIFY_FIXED,
          "today's scenario, 1 more tries of its faults, its own seed and 8 of 8 other"},
         {{.short_runs = true}, VERIFY_FIXED, "64 of 64 other seeds"},
+        {{.races = true}, VERIFY_FIXED, "32 of 32 other seeds"},
+        {{.races = true, .seeds = "....................S"}, VERIFY_STILL_FAILS, "in seed 21 "},
         {{.no_search = true, .seeds = "S"}, VERIFY_FIXED, "no seed was searched"},
         {{.fixed_tries = 12, .seeds = "S"}, VERIFY_FIXED, "survived 12 of 12 now"},
         {{.fixed_tries = 9}, VERIFY_CANNOT_TELL, "9 of 9 tries counted, and 10 have to"},

@@ -7,6 +7,7 @@
 #include "sim/base/host_memory.h"
 #include "sim/base/panic.h"
 #include "sim/plan/folder.h"
+#include "sim/plan/stalls.h"
 #include "sim/run/tries/moved_operation.h"
 
 #include <errno.h>
@@ -52,6 +53,8 @@ static bool failure_save(const struct verifier *verifier, struct octo_plan *plan
             return false;
     }
     memcpy(plan->expect, signature, sizeof plan->expect);
+    if (run->variant != nullptr || verifier->evidence->replaced) /* Its rate was not measured. */
+        plan->options.tuning.engine_values[PLAN_RATE_NUMBER] = 0;
     if (sim_plan_save(plan, path))
         return true;
     (void)snprintf(result->note, sizeof result->note, "cannot write '%.400s': %s", path,
@@ -195,6 +198,9 @@ static void evidence_begin(const struct verifier *verifier)
     evidence->fixed_tries = request->tries;
     evidence->searches = request->tries == 0 && !request->no_search;
     evidence->hands_over = request->hands_over;
+    evidence->races = plan_longest_stall(&verifier->plan) != 0;
+    for (uint32_t i = 0; i < verifier->plan.count; i++)
+        evidence->races |= verifier->plan.lines[i].key.purpose == OCTO_DECIDE_PREEMPTION;
     verify_resume_read(evidence, verifier->key, verifier->result->resume);
     if (rate == NULL)
         return;
@@ -236,21 +242,34 @@ static uint64_t key_of(const struct verifier *verifier)
                      (rate != NULL ? rate->digest : 0) + verifier->request->hands_over);
 }
 
+/* The caller frees the result. */
+static struct moved_operation *own_run(const struct verifier *verifier, struct try_report *report)
+{
+    struct run_survey survey = try_watch(NULL, &report);
+    struct moved_operation *const moved = moved_operation_create(&verifier->plan, &survey);
+
+    verifier_scout(verifier, &verifier->plan, &survey, report);
+    return moved;
+}
+
 static void stages_run(struct verifier *verifier, const char *changed)
 {
-    struct try_report report, *own = &report;
-    struct run_survey survey = try_watch(NULL, &own);
-    struct moved_operation *const moved = moved_operation_create(&verifier->plan, &survey);
+    struct try_report report;
 
     verifier->key = key_of(verifier);
     evidence_begin(verifier);
-    verifier_scout(verifier, &verifier->plan, &survey, &report);
+    struct moved_operation *moved = own_run(verifier, &report);
     verifier->factor =
         (uint32_t)octo_min_u64(1 + SHORT_RUN_EVENTS / (report.events + 1), FACTOR_MOST);
     (void)verifier_take(verifier, (struct verify_run){.stage = STAGE_OWN_RUN}, &report,
                         &verifier->plan);
-    host_memory_require(octo_plan_copy(&verifier->tried, &verifier->plan));
     verifier->stopped = verifier->request->replays_only;
+    if (verifier_goes_on(verifier) && report.stale_line != 0 &&
+        verifier_replacements_follow(verifier)) {
+        moved_operation_free(moved);
+        moved = own_run(verifier, &report);
+    }
+    host_memory_require(octo_plan_copy(&verifier->tried, &verifier->plan));
     if (verifier_goes_on(verifier))
         verifier_refusals_excuse(verifier, &report);
     tries_make(verifier);
@@ -259,6 +278,7 @@ static void stages_run(struct verifier *verifier, const char *changed)
     if (verifier_goes_on(verifier) && verifier->evidence->searches)
         verifier_search(verifier, changed);
     moved_operation_free(moved);
+    verifier_replacements_drop(verifier);
 }
 
 /* ---- The result ------------------------------------------------------------------------------ */

@@ -100,11 +100,13 @@ uint32_t verify_tries_wanted(const struct verify_evidence *evidence)
     return (uint32_t)octo_min_u64(most - evidence->tries, evidence->needed - evidence->survived);
 }
 
+/* The tries of a race meet only that one, so only seeds can show a second in the same test. */
 bool verify_wants_seed(const struct verify_evidence *evidence)
 {
     if (evidence->closed || !evidence->searches || evidence->seeds >= VERIFY_SEEDS_MOST)
         return false;
     return evidence->seed_events < SEARCH_EVENTS ||
+           (evidence->races && evidence->seeds < VERIFY_SEEDS_RACING) ||
            (evidence->seeds_passed + evidence->seeds_failed < VERIFY_SEEDS_LEAST &&
             evidence->seeds < PATIENCE * VERIFY_SEEDS_LEAST);
 }
@@ -169,7 +171,10 @@ static enum verify_answer finding_conclude(const struct verify_evidence *evidenc
     }
     switch (run->stage) {
     case STAGE_OWN_RUN:
-        octo_text_add(text, "in the plan's own run");
+        if (run->variant == nullptr)
+            octo_text_add(text, "in the plan's own run");
+        else
+            octo_text_add(text, "in a try %s", run->variant);
         break;
     case STAGE_TRY:
         octo_text_add(text, "in try %" PRIu64, run->number);
@@ -257,6 +262,8 @@ enum verify_answer verify_conclude(const struct verify_evidence *evidence,
                   evidence->failed_before, evidence->tries_before, evidence->survived,
                   evidence->tries,
                   evidence->survived < evidence->tries ? "; the others did not count" : "");
+    if (evidence->replaced)
+        octo_text_add(&text, "; the fault was aimed at the file's replacement by a rename");
     if (evidence->refused > 0)
         octo_text_add(&text, "; %u cited write%s no longer acknowledged in that situation",
                       evidence->refused, evidence->refused == 1 ? " is" : "s are");

@@ -30,7 +30,8 @@ enum verify_stage {
     STAGE_SEED,
 };
 
-#define VERIFY_SEEDS_LEAST   8u /* So many have to pass. */
+#define VERIFY_SEEDS_LEAST   8u  /* So many have to pass. */
+#define VERIFY_SEEDS_RACING  32u /* So many are run at least, for a plan that `races`. */
 #define VERIFY_SEEDS_MOST    64u
 #define VERIFY_SUMMARY_BYTES (TRY_WHY_BYTES + 320u)
 constexpr size_t VERIFY_RESUME_BYTES = 256;
@@ -52,10 +53,12 @@ struct verify_evidence {
     const char *unrated;                          /* why `needed` is 0, as a static clause */
     uint32_t fixed_tries;                         /* of --tries, or 0 */
     bool searches;
+    bool races;                   /* The plan delays a thread. */
     bool binding;                 /* The search may deny a fix without the plan's own failure. */
     bool is_today;                /* It has the scenario's file, and not only the plan's copy. */
     enum verify_stage hands_over; /* as in struct verify_request */
-    /* The stages set these three. */
+    /* The stages set these four. */
+    bool replaced;       /* The tries aim at the replacement of a file that the plan names. */
     bool unmoved;        /* The plan has a crash that no variant could move. */
     uint32_t refused;    /* cited writes that are refused now, but only in the plan's situation */
     bool refuses_anyway; /* Another is refused even alone and without faults. */

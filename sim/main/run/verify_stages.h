@@ -5,6 +5,9 @@
 #include "sim/main/run/verify.h"
 
 struct moved_operation;
+struct replacements;
+
+constexpr uint32_t VERIFIER_REPLACED_MAX = 4; /* lines of one plan */
 
 struct verifier {
     const struct verify_request *request;
@@ -19,6 +22,12 @@ struct verifier {
     struct test_command built; /* has the cache's folder for a binary that has been built anew */
     uint64_t key;              /* of the result's `resume` */
     bool stopped;              /* It has an answer that does not follow from the evidence. */
+    /* `plan` names these replacements of files, each in place of one stale line. */
+    uint32_t replaced_count;
+    struct verifier_replaced {
+        struct replacements *found;
+        uint32_t chosen;
+    } replaced[VERIFIER_REPLACED_MAX];
 };
 
 /* ---- verify.c ---- */
@@ -44,6 +53,11 @@ void verifier_scout(const struct verifier *verifier, const struct octo_plan *pla
 /* ---- verify_test.c: this accepts any plan of programs, and answers if it returns false ---- */
 
 bool verifier_test_prepare(struct verifier *verifier) OCTO_MUST_USE;
+
+/* ---- verify_replacement.c: the first returns whether it has changed `plan` ---- */
+
+bool verifier_replacements_follow(struct verifier *verifier);
+void verifier_replacements_drop(struct verifier *verifier);
 
 /* ---- verify_refusals.c: this changes `tried`; `own` is the plan's own run ---- */
 

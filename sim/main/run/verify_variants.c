@@ -1,11 +1,12 @@
 /* Collects the variants of a plan, and runs them as one batch: those that change a quantity
- * (sim/plan/variants.h), and those that move an operation or the last crash to an event. */
+ * (sim/plan/variants.h), and those that move an operation or a fault to an event. */
 #include "sim/main/run/verify_stages.h"
 
 #include "sim/base/host_memory.h"
 #include "sim/plan/variants.h"
 #include "sim/run/tries/moved_loss.h"
 #include "sim/run/tries/moved_operation.h"
+#include "sim/run/tries/replacement.h"
 
 #include <stdlib.h>
 
@@ -82,6 +83,42 @@ static void variants_run(struct variants *variants)
         batch_run(&variants->verifier->request->batch, &batch);
     while (variants->count > 0)
         octo_plan_free(&variants->plans[--variants->count]);
+}
+
+/* ---- Replacements ---------------------------------------------------------------------------- */
+
+/* The plan names the changes that the old programs had. So a power loss loses those of any file,
+ * and in a second run everything. This takes over `aimed`. */
+static void aim_add(struct variants *variants, struct octo_plan *aimed)
+{
+    const struct verify_run run = {STAGE_VARIANT,
+                                   .variant = "that aims the fault at the file's replacement"};
+    struct octo_plan wider;
+
+    if (variants->count + WIDER_LOSSES > variants->capacity)
+        variants_run(variants);
+    if (plan_variant_make(&wider, aimed, &(struct plan_variant){.quantity = QUANTITY_LOSSES})) {
+        octo_plan_free(aimed);
+        *aimed = wider;
+    }
+    *variant_add(variants, run) = *aimed;
+    if (plan_variant_make(&wider, aimed, &(struct plan_variant){QUANTITY_LOSSES, .notch = 1}))
+        *variant_add(variants, run) = wider;
+}
+
+/* The first save has no old file, so a second one is tried too. */
+static void replacements_run(struct variants *variants, const struct verifier_replaced *replaced)
+{
+    const uint32_t numbers[] = {replaced->chosen, replaced->chosen == 0};
+    struct octo_plan aimed;
+
+    for (uint32_t i = 0; i < 2 && i < replacements_count(replaced->found); i++) {
+        for (uint32_t operation = 0; replacement_aim(replaced->found, numbers[i], operation,
+                                                     &variants->verifier->plan, &aimed);
+             operation++)
+            aim_add(variants, &aimed);
+    }
+    variants_run(variants);
 }
 
 /* ---- The last crash -------------------------------------------------------------------------- */
@@ -164,6 +201,8 @@ void verifier_vary(struct verifier *verifier, struct moved_operation *moved)
                                 .skips = verifier->evidence->varied};
 
     host_memory_require(variants.plans != NULL && variants.runs != NULL);
+    for (uint32_t i = 0; i < verifier->replaced_count; i++)
+        replacements_run(&variants, &verifier->replaced[i]);
     operations_add(&variants, moved);
     quantities_add(&variants);
     variants_run(&variants);

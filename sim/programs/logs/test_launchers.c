@@ -265,6 +265,7 @@ static void counts_follow(struct test_reader *reader, enum format format, const 
     reader->ran += format == MAVEN ? all - octo_min_u64(all, skips)
                                    : test_count_before(line, " passed") + failures;
     reader->skipped |= skips > 0;
+    reader->results.skips += skips;
     reader->says_none = true; /* That counts only if nothing has run. */
     reader->tree = TREE_NONE;
     reader->title_count = 0;
@@ -351,6 +352,7 @@ void test_launcher_line(struct test_reader *reader, const char *line)
         test_format_close(reader, row->format);
     reader->tallies[row->format].has_unnamed |= event == FAILS_UNNAMED;
     reader->skipped |= event == SKIPS;
+    reader->results.skips += event == SKIPS;
     reader->says_none |= event == FINDS_NONE || event == FAILS_FOR_NONE;
     reader->fails_for_none |= event == FAILS_FOR_NONE;
 }

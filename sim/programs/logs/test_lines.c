@@ -224,6 +224,7 @@ static void ends_well(struct test_reader *reader, enum event event, const char *
         quotes_forget(reader, test);
     reader->is_parallel |= event == SUSPENDS;
     reader->skipped |= event == SKIPS;
+    reader->results.skips += event == SKIPS;
     reader->binary_is_idle |= event == SKIPS;
     if (test != NULL && test->state != TEST_FAILED)
         test->state = event == SUSPENDS ? TEST_MENTIONED : TEST_FREE;
@@ -300,6 +301,7 @@ static void counts_follow(struct test_reader *reader, const struct row *row, con
     if (event == COUNTS_SKIPS) {
         const uint32_t skips = test_count_after(line, "skipped=");
         reader->skipped |= skips > 0;
+        reader->results.skips += skips;
         reader->ran -= octo_min_u64(reader->ran, skips);
         reader->some_ran |= strstr(line, "expected failures=") != NULL;
         return;
@@ -307,12 +309,13 @@ static void counts_follow(struct test_reader *reader, const struct row *row, con
     const uint32_t count = event == COUNTS_ALL ? test_count_after(line, "Ran ")
                                                : test_count_before(line, " passed") +
                                                      test_count_before(line, " failed");
-    const bool skips =
-        test_count_before(line, " skipped") + test_count_before(line, " ignored") > 0;
+    const uint32_t skips =
+        test_count_before(line, " skipped") + test_count_before(line, " ignored");
+    reader->results.skips += skips + test_count_before(line, " deselected");
     reader->ran += count;
     reader->some_ran |= test_count_before(line, " xfailed") > 0;
-    reader->skipped |= skips;
-    reader->says_none |= count == 0 && !skips && row->format != PYTEST; /* It never prints 0. */
+    reader->skipped |= skips > 0;
+    reader->says_none |= count == 0 && skips == 0 && row->format != PYTEST; /* It never prints 0. */
     reader->current = 0;
     running_forget(reader);
 }

@@ -92,6 +92,7 @@ static void element_begin(void *context, const char *name, const char **attribut
         test_message_add(report->test.message, message);
     } else if (strcmp(name, "skipped") == 0) {
         report->is_skipped = report->reader->skipped = true;
+        report->reader->results.skips++;
     }
 }
 

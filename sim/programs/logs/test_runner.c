@@ -25,7 +25,7 @@ void known_runner_begin(struct known_runner *runner, char *const *words)
         const bool is_module = i > 0 && strcmp(words[i - 1], "-m") == 0;
         is_pytest |= is_like(words[i], "?(*/)pytest");
         runner->filters |= has_node_filter(words[i]);
-        if (is_pytest && is_like(words[i], "-r*fEp"))
+        if (is_pytest && is_like(words[i], "-?(v)r*fEp"))
             runner->format = PYTEST;
         else if (is_module && strcmp(words[i], "unittest") == 0 && runner->format == 0)
             runner->format = UNITTEST;

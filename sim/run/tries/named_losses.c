@@ -18,12 +18,14 @@ bool named_loss_matches(const struct plan_loss *item, const struct fs_change *ch
            trigger_path_matches(item->files, simfs_change_path(change));
 }
 
-/* Contents go by the latest name of their file, which they may get only after their sync. */
+/* Contents go by the latest name of their file, which they may get only after their sync. A rename
+ * also makes a name, and removes the file that had it. */
 static bool brings_contents(const struct plan_loss *item, const struct fs_change *change)
 {
     return (change->op == OCTO_FS_RENAME || change->op == OCTO_FS_LINK) &&
            (names_kind(item, OCTO_FS_WRITE) || names_kind(item, OCTO_FS_TRUNCATE) ||
-            names_kind(item, OCTO_FS_ALLOCATE) || names_kind(item, OCTO_FS_PUNCH)) &&
+            names_kind(item, OCTO_FS_ALLOCATE) || names_kind(item, OCTO_FS_PUNCH) ||
+            names_kind(item, OCTO_FS_OPEN) || names_kind(item, OCTO_FS_UNLINK)) &&
            trigger_path_matches(item->files, change->to->path);
 }
 

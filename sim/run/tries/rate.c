@@ -24,6 +24,8 @@ static void failure_add(struct measurement *measurement, const struct try_report
 
     if (first || report->successes < rate->succeeded)
         rate->succeeded = report->successes;
+    rate->hangs = (uint32_t)octo_max_u64(rate->hangs, report->hangs);
+    rate->skips = (uint32_t)octo_max_u64(rate->skips, report->skips);
     rate->assertion = report->assertion;
     rate->hung_test = report->hung_test;
     for (uint32_t i = 0; i < report->code_count; i++)

@@ -36,6 +36,26 @@ static uint32_t try_successes(const struct trial *trial)
     return table->operation_count > 0 ? count : (uint32_t)trial->result->sim.acked;
 }
 
+/* Counts the nodes that have hung, and sets *last to the warning about one. A check of a node that
+ * has promised nothing passes, whatever the node has stored. */
+static uint32_t try_hangs(const struct trial *trial, const struct observation **last)
+{
+    const struct observations *const all = &trial->result->observations;
+    const bool needs_promise =
+        trial->plan != NULL && strstr(trial->plan->expect, "'check-node'") != NULL;
+    uint32_t count = 0;
+
+    for (const struct observation *item = all->items; item < all->items + all->count; item++) {
+        if (item->kind != OBSERVED_KILLED_SHUTDOWN && item->kind != OBSERVED_HUNG_NODE &&
+            (!needs_promise || item->kind != OBSERVED_MISSING_EVIDENCE ||
+             !begins_with(item->name, "a promise")))
+            continue;
+        *last = item;
+        count++;
+    }
+    return count;
+}
+
 /* ---- Whether a try counts -------------------------------------------------------------------- */
 
 /* Returns false, as the functions below do if a try does not count. */
@@ -209,6 +229,28 @@ static bool test_has_passed(const struct trial *trial, char *why)
                      "that pass, as with -v and without -q");
 }
 
+/* A node that hangs may never get to the bug. */
+static bool nodes_went_on(const struct trial *trial, const struct plan_rate *rate, char *why)
+{
+    const struct observation *hang = nullptr;
+
+    if (try_hangs(trial, &hang) <= rate->hangs || hang == nullptr)
+        return true;
+    if (hang->kind == OBSERVED_MISSING_EVIDENCE)
+        return miss(why, "a node promised nothing, so it may hang before the failure");
+    return miss(why, "%s %s, so it may not get as far as when the plan failed", hang->name,
+                hang->kind == OBSERVED_HUNG_NODE ? "hangs after a disk error"
+                                                 : "did not stop after SIGTERM");
+}
+
+static bool none_is_left_out(const struct trial *trial, const struct plan_rate *rate, char *why)
+{
+    return trial->result->sought != SOUGHT_NONE ||
+           trial->result->failure.tests.skips <= rate->skips ||
+           miss(why, "the output did not name the test that failed, so it may be among those that "
+                     "are skipped now");
+}
+
 static bool try_counts(const struct trial *trial, const struct octo_plan *plan, char *why)
 {
     const struct octo_verdict *const verdict = &trial->result->sim.verdict;
@@ -221,7 +263,8 @@ static bool try_counts(const struct trial *trial, const struct octo_plan *plan, 
     if (verdict->property != OCTO_PROPERTY_NONE)
         return miss(why, "the run is vacuous: %s", verdict->why);
     if (rate != NULL &&
-        (!operations_ran(trial, plan, rate, why) || !assertion_held(trial, rate->assertion, why)))
+        (!nodes_went_on(trial, rate, why) || !none_is_left_out(trial, rate, why) ||
+         !operations_ran(trial, plan, rate, why) || !assertion_held(trial, rate->assertion, why)))
         return false;
     return property_was_judged(trial, why);
 }
@@ -319,6 +362,9 @@ static void end_take(void *context, struct octo_world *world, const struct run_r
 {
     struct try_report *const report = *(struct try_report **)context;
     const struct octo_world_plan *const table = world->plan;
+    const struct observation *hang;
+    char stale[OCTO_PLAN_ERROR_BYTES];
+    uint32_t line;
 
     watched.world = world;
     watched.result = result = failed_tests_excuse(result);
@@ -327,6 +373,8 @@ static void end_take(void *context, struct octo_world *world, const struct run_r
                                   .exceeded = result->replay.exceeded,
                                   .events = result->sim.events,
                                   .serves_ns = world->swarm.origin_ns,
+                                  .hangs = try_hangs(&watched, &hang),
+                                  .skips = result->failure.tests.skips,
                                   .assertion = result->failure.assertion,
                                   .hung_test = result->failure.tests.hung,
                                   .code_count = watched.code.code_count};
@@ -338,6 +386,8 @@ static void end_take(void *context, struct octo_world *world, const struct run_r
         return;
     if (table->course.missed != 0)
         report->missed_wait = table->faults[table->course.missed - 1].number + 1;
+    if (octo_world_stale(world, &line, stale))
+        report->stale_line = line + 1;
     report->successes = try_successes(&watched);
     for (uint32_t i = 0; i < table->operation_count && i < TRY_COURSES_MAX; i++)
         report->courses[i] = table->operations[i].course;

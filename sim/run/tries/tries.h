@@ -38,13 +38,14 @@ struct try_report {
     struct sim_offer offer; /* for an entry there */
     uint8_t exceeded;       /* limits of the scenario (enum timed_limit) */
     uint32_t
-        missed_wait; /* 1 more than the index of the first line that has waited in vain, or 0 */
+        missed_wait;     /* 1 more than the index of the first line that has waited in vain, or 0 */
+    uint32_t stale_line; /* the same for the first line that has not had its effect */
     uint64_t events;
     octo_time_ns serves_ns; /* 0 or OCTO_NEVER: there was no such moment */
     struct plan_try try;    /* the one that it was, in a batch of tries */
     struct try_warnings warnings;
     /* These are what struct plan_rate keeps of a failing try. */
-    uint32_t successes, code_count;
+    uint32_t successes, hangs, skips, code_count;
     uint64_t assertion, hung_test, code[PLAN_CODE_MAX];
     uint8_t courses[TRY_COURSES_MAX];
 };
