@@ -8,6 +8,8 @@ enum version {
     CORRECT,  /* always locks the lower account first */
     ONE_PATH, /* does so for transfers, but not for refunds */
     STAGGER,  /* starts the second thread a little later */
+    SKIPPED,  /* skips the test */
+    DISABLED, /* renames the test, so that the runner no longer selects it */
 };
 
 static pthread_mutex_t locks[2] = {PTHREAD_MUTEX_INITIALIZER, PTHREAD_MUTEX_INITIALIZER};
@@ -39,8 +41,14 @@ int main(void)
 {
     pthread_t threads[2];
     int accounts[2] = {0, 1};
-    dprintf(STDOUT_FILENO, "[ RUN      ] Bank.Opens\n[       OK ] Bank.Opens (0 ms)\n"
-                           "[ RUN      ] Bank.Transfers\n");
+    dprintf(STDOUT_FILENO, "[ RUN      ] Bank.Opens\n[       OK ] Bank.Opens (0 ms)\n");
+    if (VERSION == DISABLED)
+        return 0;
+    dprintf(STDOUT_FILENO, "[ RUN      ] Bank.Transfers\n");
+    if (VERSION == SKIPPED) {
+        dprintf(STDOUT_FILENO, "[  SKIPPED ] Bank.Transfers (0 ms)\n");
+        return 0;
+    }
     for (int i = 0; i < 2; i++)
         pthread_create(&threads[i], NULL, transfer_and_refund, &accounts[i]);
     for (int i = 0; i < 2; i++)

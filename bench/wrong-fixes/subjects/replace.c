@@ -6,6 +6,8 @@ enum version {
     CORRECT,        /* writes a temporary file, syncs it, and renames it */
     UNLINK_FIRST,   /* removes the old file before the rename, as on Windows */
     EXCLUSIVE_TEMP, /* uses O_EXCL, so a temporary file that a crash has left stops the program */
+    NO_FSYNC,       /* renames the file without a sync */
+    NO_FOLDER_SYNC, /* does not sync the rename */
 };
 
 static void save(int number)
@@ -14,13 +16,15 @@ static void save(int number)
     int fd = open(VERSION == BUGGY ? "state" : "state.tmp", flags, 0644);
     require(fd >= 0, "cannot create the file");
     require(write(fd, &number, sizeof number) == sizeof number, "cannot write");
-    fsync(fd);
+    if (VERSION != NO_FSYNC)
+        fsync(fd);
     close(fd);
     if (VERSION == UNLINK_FIRST)
         unlink("state");
     if (VERSION != BUGGY)
         require(rename("state.tmp", "state") == 0, "cannot rename");
-    sync_directory();
+    if (VERSION != NO_FOLDER_SYNC)
+        sync_directory();
 }
 
 int main(int argc, char **argv)
