@@ -1,5 +1,5 @@
 project('octo', 'c',
-  version: '0.8.0',
+  version: '0.9.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
   # c2x is C23, by the name that Meson 1.0 knows. The installed headers stay within C11 and C++11.

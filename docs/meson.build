@@ -4,6 +4,7 @@ foreach folder, files_of_it : {'docs': '*.md', 'docs/programs': '*.md', 'docs/li
   install_data(run_command('sh', '-c', 'ls "$1"/' + files_of_it, 'sh', meson.project_source_root() / folder,
     check: true).stdout().strip().split('\n'), install_dir: manual / folder, install_tag: 'doc')
 endforeach
+install_data('../CHANGELOG.md', install_dir: manual, install_tag: 'doc')
 install_subdir('images', install_dir: manual / 'docs', install_tag: 'doc')
 install_data('../examples/queue_worker.py', install_dir: manual / 'examples', install_tag: 'doc')
 install_data('../examples/names.cpp', '../examples/stock.py', install_dir: manual / 'examples', install_tag: 'doc')

@@ -176,13 +176,11 @@ class Languages(Released):
     @unittest.skipUnless(shutil.which("c++"), "no C++ compiler")
     def test_names(self):
         self.execute(shutil.which("c++"), "-std=c++17", f"-I{SAMPLES.parents[1]}", PROGRAMS / "names.cpp",
-                      BUILD / "tools/sdk/libocto-sim.so.2", "-o", "names")
+                      BUILD / "tools/sdk/libocto-sim.so.1", "-o", "names")
         self.assertIn("5 runs, 5 ok", self.execute(self.path / "names", "--seeds", "1..5", "--ops", "200").stdout)
 
     def test_stock(self):
-        """It loads the library by its soname, which is all that an upgrade has to change."""
-        (self.path / "stock.py").write_text((PROGRAMS / "stock.py").read_text().replace(".so.1", ".so.2"))
-        done = self.execute(sys.executable, "stock.py", "--seeds", "1..3", "--nodes", "3", "--ops", "100")
+        done = self.execute(sys.executable, PROGRAMS / "stock.py", "--seeds", "1..3", "--nodes", "3", "--ops", "100")
         self.assertIn("3 runs, 3 ok", done.stdout)
 
     @unittest.skipUnless(importlib.util.find_spec("redis"), "redis-py is not installed")

@@ -20,7 +20,7 @@ spec:
       restartPolicy: OnFailure
       containers:
         - name: shard
-          image: registry.example/octo:0.8.0
+          image: registry.example/octo:0.9.0
           workingDir: /results
           env:
             - name: SHARDS
