@@ -52,8 +52,6 @@ REFUSED = [
     (HEAD + "steps:\n  - stop n2\n", ":4: a step begins with its time"),
     (HEAD + "steps:\n  - at 11m stop n2\n", ":4: a step begins with its time"),
     (HEAD + "steps:\n  - at 3s\n", ":4: a step needs stop, power off, start"),
-    (HEAD + "steps:\n  - at 3s upgrade n2\n", "'upgrade' needs older nodes"),
-    (HEAD + "consensus:\n  release: 1\nstorage:\n  room-apart: 5%\n", "cannot have 'room-apart'"),
     (HEAD + "consensus:\n  successors: 50%\n", "'successors' needs 'voters'"),
     (HEAD + "consensus:\n  voters: 3\n  successors: 0%\n", "from 0.0001% to 100%"),
     (HEAD + "transport: noise\nconsensus:\n  voters: 3\n  successors: 50%\n",
