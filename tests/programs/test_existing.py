@@ -437,6 +437,7 @@ class Existing(Case):
         known = self.known("test: org.ex.ATest.joins")
         start = REPORT[:REPORT.index("<testcase classname")]
         raw = "\n" + REPORT.replace('"1.0"', '"1.0" encoding="utf8"').replace(">at<", ">\x1b[31mat<")
+        raw = raw.replace("<skipped/>", "<skipped>&#27;[0m &#x1B; &#0; &#55357;&#56832; \uffff</skipped>")
         laughs = "".join(f'<!ENTITY e{i + 1} "{f"&e{i};" * 10}">' for i in range(12))
         for report, status in ((raw, 0), (start, 1), (start + "<a>" * 1000 + "</a>" * 1000 + "</testsuite>", 1),
                                (REPORT.replace("<!-- <a> -->", f'<!DOCTYPE a [<!ENTITY e0 "a">{laughs}]>')

@@ -11,6 +11,7 @@
 #include <expat.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 constexpr uint32_t DEPTH_MAX = 256; /* Each open element takes memory. */
 
@@ -117,17 +118,42 @@ static void doctype_begin(void *context, const char *, const char *, const char 
         (void)XML_StopParser(((struct report *)context)->parser, XML_FALSE);
 }
 
+/* `text` follows "&#". A reference to a character that XML forbids becomes one to a tab. */
+static void reference_mend(char *text)
+{
+    const bool is_hex = *text == 'x';
+    char *const digits = text + is_hex;
+    const size_t count = strspn(digits, is_hex ? "0123456789abcdefABCDEF" : "0123456789");
+
+    if (count == 0)
+        return;
+    const unsigned long code = strtoul(digits, nullptr, is_hex ? 16 : 10);
+    if (code < ' ' || code >> 11 == 0xd800 >> 11 || code >> 1 == 0xfffe >> 1) {
+        memset(digits, '0', count - 1);
+        digits[count - 1] = '9';
+    }
+}
+
+/* Some runners copy a test's output into the report, with characters that XML forbids. */
+static void forbidden_replace(char *text, size_t size)
+{
+    for (size_t at = 0, step; at < size; at += step > 0 ? step : 1) {
+        step = (uint8_t)text[at] < 0x80 ? 1 : octo_utf8_size(text + at);
+        if (step == 3 && memcmp(text + at, "\xef\xbf", 2) == 0 && (uint8_t)text[at + 2] >= 0xbe)
+            step = 0; /* U+FFFE or U+FFFF */
+        if (step == 0 || (uint8_t)text[at] < ' ')
+            text[at] = (char)(step == 0 ? '?' : ' ');
+        else if (text[at] == '&' && text[at + 1] == '#')
+            reference_mend(text + at + 2);
+    }
+}
+
 void test_reader_report(struct test_reader *reader, char *text, size_t size)
 {
     struct report report = {.reader = reader, .parser = XML_ParserCreate("UTF-8")};
 
     octo_assert(report.parser != nullptr && size <= INT_MAX);
-    /* Some runners copy a test's output into the report, with bytes that XML forbids. */
-    for (size_t at = 0, step; at < size; at += step > 0 ? step : 1) {
-        step = (uint8_t)text[at] < 0x80 ? 1 : octo_utf8_size(text + at);
-        if (step == 0 || (uint8_t)text[at] < ' ')
-            text[at] = (char)(step == 0 ? '?' : ' ');
-    }
+    forbidden_replace(text, size);
     XML_SetUserData(report.parser, &report);
     XML_SetElementHandler(report.parser, element_begin, element_end);
     XML_SetStartDoctypeDeclHandler(report.parser, doctype_begin);
