@@ -8,6 +8,7 @@
 #include "sim/farm/database/inputs.h"
 #include "sim/farm/report/formats.h"
 #include "sim/farm/database/merge.h"
+#include "sim/machine/host_reads.h"
 #include "sim/main/report/progress.h"
 #include "sim/results/patience.h"
 #include "sim/run/checkpoints.h"
@@ -132,6 +133,7 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
         (void)farm_store_close(&farm.store);
         return SIM_EXIT_USAGE;
     }
+    host_calls_warn(machine);
     farm_store_know(&farm.store, arguments);
     farm_schedule_init(&farm.schedule, arguments, &farm.store);
     (void)sigaction(SIGINT, &action, NULL);

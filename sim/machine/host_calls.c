@@ -1,5 +1,6 @@
 /* These replace the functions through which a state machine reads the host (host_reads.h). Outside
  * a callback they call the real function. docs/linked/machines.md lists them. */
+#include "sim/engine/registry.h"
 #include "sim/foreign/imports.h"
 #include "sim/machine/host_reads.h"
 
@@ -382,9 +383,9 @@ bool host_calls_replace(void)
     return imports_redirect(imports, sizeof imports / sizeof *imports);
 }
 
-void host_calls_warn(void)
+void host_calls_warn(const struct octo_machine *machine)
 {
-    if (!imports_reach("clock_gettime"))
+    if (machine != &octo_machine_kv && user_engine() == nullptr && !imports_reach("clock_gettime"))
         (void)fputs("warning: a state machine that reads the host's clock or random numbers may "
                     "pass, because this program is linked with -static or a static sanitizer; "
                     "link it dynamically (clang: -shared-libsan)\n",

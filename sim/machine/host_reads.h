@@ -42,9 +42,10 @@ struct host_reads {
 extern thread_local const struct octo_machine_context *host_reader;
 
 /* host_calls_replace makes the process call host_calls.c from now on. It returns false if the
- * system refuses that. host_calls_warn says on standard error if the program is out of reach. */
+ * system refuses that. host_calls_warn says on standard error if a user's machine is out of reach.
+ */
 [[nodiscard]] bool host_calls_replace(void);
-void host_calls_warn(void);
+void host_calls_warn(const struct octo_machine *machine);
 
 /* host_reads_simulated says whether this thread is in a callback. The functions below need that. */
 bool host_reads_simulated(void);

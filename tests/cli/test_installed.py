@@ -259,8 +259,9 @@ class Installed(unittest.TestCase):
 
     @unittest.skipIf(SANITIZERS, "sanitizers need dynamic linking")
     def test_static_program_says_that_reads_of_the_host_are_not_seen(self):
-        program = self.build((ROOT / "examples/counter.c").read_text(), "--static", "octo-sim", libraries=["-static"])
-        self.assertIn("linked with -static", execute(program, "--seed", "1", "--ops", "50", status=0).stderr)
+        program = self.build((ROOT / "examples/counter.c").read_text(), "--static", "octo-farm", libraries=["-static"])
+        for words in ("--seed", "1", "--ops", "50"), ("farm", "--scenario", "swarm", "--seeds", "1..1", "--jobs", "1"):
+            self.assertEqual(execute(program, *words, status=0).stderr.count("linked with -static"), 1)
 
     # ---- Shared libraries
 

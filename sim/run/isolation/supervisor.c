@@ -1,6 +1,5 @@
 #include "sim/run/isolation/supervisor.h"
 
-#include "sim/machine/host_reads.h"
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -11,6 +10,7 @@
 #include "common/text/text.h"
 #include "sim/engine/registry.h"
 #include "sim/machine/guard.h"
+#include "sim/machine/host_reads.h"
 #include "sim/run/isolation/isolate.h"
 #include "sim/run/known/known.h"
 #include "sim/base/host_limits.h"
@@ -320,8 +320,7 @@ enum sim_exit sim_crash_supervise(const struct octo_machine *machine,
         octo_complain_as(name, "%s", error);
         return SIM_EXIT_USAGE;
     }
-    if (machine != &octo_machine_kv && user_engine() == NULL)
-        host_calls_warn();
+    host_calls_warn(machine);
     if (!isolation.wanted && isolation.limit_ns == 0)
         return body(context);
     struct work work = {.body = body, .context = context, .limit_ns = isolation.limit_ns};
