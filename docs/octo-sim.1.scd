@@ -83,7 +83,8 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 *--findings* _FOLDER_
 	For programs, with *--for* or *--seeds*: search on all cores, tell the failures apart, minimize each, and
 	keep a plan, a diagram and a bug report for each defect in _FOLDER_. The same command continues, and first
-	verifies the defects if the programs have changed. The status is 1 while one is open and not known.
+	verifies the defects if the programs have changed. The status is 1 while one is open, and 4 while
+	one is not verified as fixed, unless it is known.
 	In JSON, only the summary is printed, with the list in _defects_. See docs/programs/defects.md.
 
 *--keep-going*

@@ -1,9 +1,12 @@
 /* The file state.txt of --findings. What is read can be written and read again, and can be put into
  * words. */
 #include "fuzz/replay.h"
-#include "sim/findings/list.h"
+#include "sim/defects/state.h"
+#include "sim/defects/steering.h"
+#include "sim/defects/tasks.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 static char *text_of(const struct defect_list *list)
 {
@@ -22,8 +25,9 @@ static void list_use(struct defect_list *list)
 {
     char words[CAUSE_TEXT_BYTES], symptom[OCTO_SIGNATURE_BYTES];
 
+    list_begin(list);
     list_settle(list);
-    (void)list_next(list);
+    (void)schedule_minimizing(list);
     (void)list_steer(list, list->next_seed);
     for (size_t i = 0; i < list->count; i++) {
         cause_symptom(list->defects[i]->signature, symptom);

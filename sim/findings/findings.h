@@ -1,9 +1,9 @@
 /* --findings: a search of programs that tells its failures apart, minimizes each, and keeps a
  * folder for each defect (docs/programs/defects.md). Private to sim/main/.
  *
- * - cause.h says what a defect is, and list.h makes all decisions about the list.
- * - findings.c divides the time among the tasks of task.h.
- * - entries.c applies what those have found, and folder.h stores it.
+ * - sim/defects/ makes all decisions: what a defect is, its state, and which task comes next.
+ * - findings.c is the command, and loop.c gives those tasks to the workers of task.h.
+ * - entries.c and folder.c read and write the folder.
  * - report.c and page.c put the list into words. */
 #ifndef OCTO_SIM_FINDINGS_FINDINGS_H
 #define OCTO_SIM_FINDINGS_FINDINGS_H

@@ -4,6 +4,7 @@
 #include "common/text/text.h"
 #include "sim/base/save.h"
 #include "sim/base/texts.h"
+#include "sim/defects/state.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -14,16 +15,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define STATE "state.txt"
-#define LOCK  ".lock"
-#define WORK  ".work"
+#define STATE   "state.txt"
+#define LOCK    ".lock"
+#define WORK    ".work"
+#define WAITING "waiting"
 
 #define UNFINISHED                                                                                \
     "@(" STATE "|" FOLDER_PAGE "|" DEFECT_PLAN "|" DEFECT_REPORT "|" DEFECT_DIAGRAM ").+([0-9])." \
     "new"
 
 #define FILE_BYTES_MAX (1u << 30)
-#define PATH_BYTES_MAX (PATH_MAX - 256u)
+#define PATH_BYTES_MAX (PATH_MAX - 512u)
 #define STAMP_BYTES    96u
 
 static const char *const defect_files[] = {DEFECT_PLAN, DEFECT_REPORT, DEFECT_DIAGRAM};
@@ -45,6 +47,23 @@ const char *folder_work_path(const struct findings_folder *folder, uint32_t work
 {
     (void)snprintf(path, PATH_MAX, "%s/" WORK "/%u-%s", folder->path, worker, name);
     return path;
+}
+
+const char *folder_waiting_path(const struct findings_folder *folder, uint64_t plan,
+                                char path[PATH_MAX])
+{
+    (void)snprintf(path, PATH_MAX, "%s/" WAITING "/%016" PRIx64 ".plan", folder->path, plan);
+    return path;
+}
+
+uint64_t folder_waiting_add(const struct findings_folder *folder, const char *from)
+{
+    char *const text = folder_read(from), path[PATH_MAX];
+    const uint64_t plan = text != nullptr ? octo_hash(text, strlen(text), 0) | 1 : 0;
+
+    free(text);
+    (void)mkdir(folder_path(folder, nullptr, WAITING, path), 0777);
+    return plan != 0 && rename(from, folder_waiting_path(folder, plan, path)) == 0 ? plan : 0;
 }
 
 char *folder_read(const char *path)
@@ -181,6 +200,118 @@ void folder_defect_remove(const struct findings_folder *folder, const struct def
     (void)rmdir(folder_path(folder, defect, "", path));
 }
 
+static void waiting_prune(const struct findings_folder *folder, const struct defect_list *list)
+{
+    char path[PATH_MAX], name[32];
+    DIR *const names = opendir(folder_path(folder, nullptr, WAITING, path));
+
+    for (const struct dirent *entry; names != nullptr && (entry = readdir(names)) != nullptr;) {
+        const uint64_t plan = strtoull(entry->d_name, nullptr, 16);
+        (void)snprintf(name, sizeof name, "%016" PRIx64 ".plan", plan);
+        bool stays = strcmp(name, entry->d_name) != 0;
+        for (size_t i = 0; i < list->waiting_count; i++)
+            stays |= list->waiting[i].plan == plan;
+        if (!stays)
+            (void)unlinkat(dirfd(names), name, 0);
+    }
+    if (names != nullptr)
+        (void)closedir(names);
+    (void)rmdir(path);
+}
+
+/* ---- What the user has done to the folders of defects -----------------------------------------
+ */
+
+static bool is_missing(const struct findings_folder *folder, const struct defect *defect)
+{
+    char path[PATH_MAX];
+
+    return (defect->has_plan || defect->state != DEFECT_OPEN) &&
+           access(folder_path(folder, defect, "", path), F_OK) != 0;
+}
+
+static bool has_line(const char *text, const char *key, const char *value)
+{
+    char line[OCTO_SIGNATURE_BYTES + 16];
+    const int size = snprintf(line, sizeof line, "\n%s %s", key, value);
+    const char *const at = strstr(text, line);
+
+    return at != nullptr && strchr("\r\n", at[size]) != nullptr;
+}
+
+/* A folder is known by the seed and the signature of its plan, or else by its number. */
+static struct defect *owner_find(const struct findings_folder *folder,
+                                 const struct defect_list *list, const char *name, const char *plan)
+{
+    struct defect *best = nullptr;
+    uint32_t highest = 0;
+
+    for (size_t i = 0; i < list->count; i++) {
+        struct defect *const defect = list->defects[i];
+        char seed[24];
+        (void)snprintf(seed, sizeof seed, "%" PRIu64, defect->seed);
+        const bool has_plan = plan != nullptr && has_line(plan, "seed", seed) &&
+                              has_line(plan, "expect", defect->signature);
+        const uint32_t score =
+            (has_plan ? 2u : 0) + (strtoull(name, nullptr, 10) == defect->number);
+        if (score > highest && is_missing(folder, defect)) {
+            best = defect;
+            highest = score;
+        }
+    }
+    return best;
+}
+
+static void rename_follow(const struct findings_folder *folder, const struct defect_list *list,
+                          const char *name)
+{
+    char path[PATH_MAX], file[NAME_MAX + sizeof "/" DEFECT_PLAN];
+
+    for (size_t i = 0; i < list->count; i++) {
+        if (strcmp(list->defects[i]->folder, name) == 0)
+            return;
+    }
+    (void)snprintf(file, sizeof file, "%s/", name);
+    if (name[0] == '.' || access(folder_path(folder, nullptr, file, path), F_OK) != 0)
+        return;
+    char *const plan = folder_read(
+        folder_path(folder, nullptr, octo_append(file, sizeof file, DEFECT_PLAN), path));
+    struct defect *const owner = owner_find(folder, list, name, plan);
+    if (owner != nullptr) {
+        (void)snprintf(owner->folder, sizeof owner->folder, "%s", name);
+        octo_complain_as(folder->teller, "note: the folder of defect %" PRIu64 " is now '%s'",
+                         owner->number, name);
+    } else if (plan != nullptr) {
+        octo_complain_as(folder->teller, "note: '%s' is no plan of the list, and is not verified",
+                         path);
+    }
+    free(plan);
+}
+
+/* The user dismisses a defect by deleting its folder. */
+static void folders_follow(const struct findings_folder *folder, struct defect_list *list)
+{
+    struct dirent **names = nullptr;
+    const int count = scandir(folder->path, &names, nullptr, alphasort);
+    char title[CAUSE_TEXT_BYTES];
+
+    for (int i = 0; i < count; i++) {
+        rename_follow(folder, list, names[i]->d_name);
+        free(names[i]);
+    }
+    free(names);
+    for (size_t i = list->count; i-- > 0;) {
+        struct defect *const defect = list->defects[i];
+        if (!is_missing(folder, defect))
+            continue;
+        octo_complain_as(folder->teller,
+                         "note: defect %" PRIu64 " (%s) is dismissed, because its folder '%s' "
+                         "was deleted",
+                         defect->number, cause_title(&defect->cause, title), defect->folder);
+        list_dismiss(list, defect);
+    }
+}
+
 /* ---- Opening and closing --------------------------------------------------------------------- */
 
 static bool refuse(struct findings_folder *folder, const char *why, const char *detail)
@@ -240,20 +371,14 @@ static bool has_state(const struct findings_folder *folder)
     return has;
 }
 
-/* The user dismisses a defect by deleting its folder. */
-static void leftovers_remove(const struct findings_folder *folder, struct defect_list *list)
+static void leftovers_remove(const struct findings_folder *folder, const struct defect_list *list)
 {
     char path[PATH_MAX];
 
     (void)files_remove(folder_path(folder, NULL, ".", path), UNFINISHED);
     (void)files_remove(folder_path(folder, NULL, WORK, path), "*");
-    for (size_t i = list->count; i-- > 0;) {
-        if ((list->defects[i]->has_plan || list->defects[i]->status != DEFECT_OPEN) &&
-            access(folder_path(folder, list->defects[i], "", path), F_OK) != 0)
-            list_dismiss(list, list->defects[i]);
-        else
-            (void)files_remove(folder_path(folder, list->defects[i], "", path), UNFINISHED);
-    }
+    for (size_t i = 0; i < list->count; i++)
+        (void)files_remove(folder_path(folder, list->defects[i], "", path), UNFINISHED);
 }
 
 bool folder_open(struct findings_folder *folder, const char *scenario, struct defect_list *list)
@@ -270,6 +395,7 @@ bool folder_open(struct findings_folder *folder, const char *scenario, struct de
         return refuse(folder, "it has other files; name a new or empty folder", "");
     if (!lock_take(folder) || !state_load(folder, scenario, list))
         return false;
+    folders_follow(folder, list);
     leftovers_remove(folder, list);
     folder_state_put(folder, list);
     if (mkdir(folder_path(folder, NULL, WORK, path), 0777) != 0 && errno != EEXIST)
@@ -277,10 +403,12 @@ bool folder_open(struct findings_folder *folder, const char *scenario, struct de
     return true;
 }
 
-void folder_close(struct findings_folder *folder)
+void folder_close(struct findings_folder *folder, const struct defect_list *list)
 {
     char path[PATH_MAX];
 
+    if (!folder->has_failed)
+        waiting_prune(folder, list);
     (void)files_remove(folder_path(folder, NULL, WORK, path), "*");
     (void)rmdir(path);
     (void)close(folder->lock);

@@ -3,6 +3,7 @@
  *     state.txt                            the list, from which the next command continues
  *     index.html
  *     N-NAME/failure.plan, report.md, run.html
+ *     waiting/DIGEST.plan                  failures of the verifier that wait to be examined
  *     .lock, .work/                        .work has the files of the tasks in progress
  *
  * Each file for the user ends with a *stamp*, which is a digest of the rest. A file without a valid
@@ -10,7 +11,7 @@
 #ifndef OCTO_SIM_FINDINGS_FOLDER_H
 #define OCTO_SIM_FINDINGS_FOLDER_H
 
-#include "sim/findings/list.h"
+#include "sim/defects/list.h"
 
 #include <limits.h>
 
@@ -29,10 +30,11 @@ struct findings_folder {
 
 /* folder_open needs `path` and `teller`. It creates or locks the folder, and fills an empty list.
  * It complains and returns false if the folder is in use, damaged, or not for this `scenario`.
- * Call folder_close only after it has succeeded. */
+ * It follows the folders of defects that were renamed, and dismisses those that were deleted, with
+ * a note. Call folder_close only after it has succeeded. */
 bool folder_open(struct findings_folder *folder, const char *scenario,
                  struct defect_list *list) OCTO_MUST_USE;
-void folder_close(struct findings_folder *folder);
+void folder_close(struct findings_folder *folder, const struct defect_list *list);
 
 /* folder_path writes the path of a defect's file, or of the folder's own if `defect` is NULL.
  * folder_work_path does so for the file of a worker. Both return `path`. */
@@ -40,6 +42,12 @@ const char *folder_path(const struct findings_folder *folder, const struct defec
                         const char *name, char path[PATH_MAX]);
 const char *folder_work_path(const struct findings_folder *folder, uint32_t worker,
                              const char *name, char path[PATH_MAX]);
+
+/* folder_waiting_path returns the path of a struct failure's plan. folder_waiting_add moves a file
+ * there, and returns its digest, or 0 after an error. */
+const char *folder_waiting_path(const struct findings_folder *folder, uint64_t plan,
+                                char path[PATH_MAX]);
+uint64_t folder_waiting_add(const struct findings_folder *folder, const char *from);
 
 /* folder_read returns the contents of a file, which the caller frees, or NULL with errno set. */
 char *folder_read(const char *path);

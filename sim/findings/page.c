@@ -4,6 +4,7 @@
 #include "sim/base/host_memory.h"
 #include "sim/main/report/markup.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -67,6 +68,16 @@ static const char *likeness_of(const struct cause *a, const struct cause *b)
                                                           : NULL;
 }
 
+/* The user may have given the folder any name. */
+static void link_write(const char *before, const struct defect *defect, const char *file,
+                       const char *text, FILE *out)
+{
+    fprintf(out, "%s<a href=\"", before);
+    for (const char *at = defect->folder; *at != '\0'; at++)
+        fprintf(out, (isascii(*at) && isalnum(*at)) || *at == '-' ? "%c" : "%%%02X", (uint8_t)*at);
+    fprintf(out, "/%s\">%s</a>", file, text);
+}
+
 static void section_write(const struct defect_list *list, const struct defect *defect, FILE *out)
 {
     const char *before = "<p class=soft>It may share a cause with ";
@@ -77,7 +88,8 @@ static void section_write(const struct defect_list *list, const struct defect *d
             defect->number);
     element_write(out, "", words.title, "</h2>\n");
     element_write(out, "<p>It needs ", words.faults, ".");
-    element_write(out, "<p>Status: ", defect->note, ".");
+    element_write(out, "<p>Status: ", words.note, ".");
+    element_write(out, "<p>Warning: ", defect->proof.warnings, ".");
     element_write(out, "<p class=soft>So that it hides no other defect, ", words.left_out, ".");
     for (size_t i = 0; i < list->count; i++) {
         const struct defect *const other = list->defects[i];
@@ -92,12 +104,11 @@ static void section_write(const struct defect_list *list, const struct defect *d
     story_write(defect, ~(uint32_t)STORY_STEPS, "<pre class=lead>", "</pre>", out);
     story_write(defect, STORY_STEPS, "<details><summary>Steps</summary><pre>", "</pre></details>",
                 out);
-    fprintf(out, "<p><a href=\"%s/" DEFECT_REPORT "\">Bug report</a>", defect->folder);
+    link_write("<p>", defect, DEFECT_REPORT, "Bug report", out);
     if (defect->has_plan)
-        fprintf(out, " &middot; <a href=\"%s/" DEFECT_PLAN "\">Plan</a>", defect->folder);
+        link_write(" &middot; ", defect, DEFECT_PLAN, "Plan", out);
     if (defect->has_story || defect->stage != DEFECT_WAITING)
-        fprintf(out, " &middot; <a href=\"%s/" DEFECT_DIAGRAM "\">Diagram and logs</a>",
-                defect->folder);
+        link_write(" &middot; ", defect, DEFECT_DIAGRAM, "Diagram and logs", out);
     fputs("</section>\n", out);
 }
 
@@ -109,7 +120,7 @@ static void defects_write(const struct defect_list *list,
     for (int open = 1; open >= 0; open--) {
         for (size_t i = 0; i < list->count; i++) {
             const struct defect *const defect = list->defects[i];
-            if (!defect->is_foreign && (defect->status == DEFECT_OPEN && !defect->is_known) == open)
+            if (!defect->is_foreign && (defect_status(defect) == STATUS_OPEN) == open)
                 write(list, defect, out);
         }
     }

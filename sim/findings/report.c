@@ -1,7 +1,9 @@
 /* The list of --findings as text and as JSON, and the bug report of a defect. */
 #include "sim/findings/session.h"
 
+#include "common/text/text.h"
 #include "sim/base/texts.h"
+#include "sim/defects/steering.h"
 #include "sim/main/report/report.h"
 
 #include <octo_version.h>
@@ -17,10 +19,34 @@ static const char *plural(uint64_t count)
 
 static const char *status_text(const struct defect *defect)
 {
-    return defect->status == DEFECT_FIXED       ? "fixed"
-           : defect->status == DEFECT_UNDECIDED ? "undecided"
-           : defect->is_known                   ? "known"
-                                                : "open";
+    return defect_statuses[defect_status(defect)];
+}
+
+/* A defect on its way to `fixed` has the verifier's latest words as its note. */
+static void note_write(const struct defect *defect, struct octo_text *out)
+{
+    if (defect->state == DEFECT_UNTRIED)
+        octo_text_add(out, "its plan has not been replayed yet; the next command goes on");
+    else if (defect->state == DEFECT_PASSED && defect->note[0] == '\0')
+        octo_text_add(out, "its plan has passed once; the next command goes on");
+    else if (defect_owes_seeds(defect))
+        octo_text_add(out,
+                      "its plan passes, but may have reached it only through defect %" PRIu64
+                      "; %" PRIu64 " of %u seeds have aimed at it, and the next command goes on",
+                      defect->through, defect->proof.aimed, DEFECT_AIMED_SEEDS);
+    else if (defect->state == DEFECT_VERIFIED)
+        octo_text_add(out, "its plan passes, but another failure may have its cause");
+    else
+        octo_text_add(out, "%s", defect->note);
+}
+
+bool report_warns(const struct defect_list *list)
+{
+    bool warns = false;
+
+    for (size_t i = 0; i < list->count; i++)
+        warns |= list->defects[i]->proof.warnings[0] != '\0';
+    return warns;
 }
 
 void defect_words(const struct defect_list *list, const struct defect *defect,
@@ -35,7 +61,8 @@ void defect_words(const struct defect_list *list, const struct defect *defect,
         (void)snprintf(words->faults, sizeof words->faults, "%s%.750s", is_bound ? "at most " : "",
                        cause_text(&defect->cause, faults));
     (void)list_left_out(list, defect, words->left_out);
-    if (defect->status != DEFECT_OPEN || defect->is_known)
+    note_write(defect, &(struct octo_text){words->note, sizeof words->note, 0});
+    if (defect->state != DEFECT_OPEN || defect->is_known)
         (void)snprintf(words->state, sizeof words->state, "%s", status_text(defect));
     else if (defect->tries > 0)
         (void)snprintf(words->state, sizeof words->state, "fails %" PRIu64 " of %" PRIu64,
@@ -49,17 +76,15 @@ void defect_words(const struct defect_list *list, const struct defect *defect,
 
 void report_headline(const struct defect_list *list, FILE *out)
 {
-    static const char *const others[] = {"known", "undecided", "fixed"};
-    uint64_t open = 0, waiting = 0, counts[3] = {0};
+    uint64_t open = 0, waiting = 0, others = 0;
 
     for (size_t i = 0; i < list->count; i++) {
         const struct defect *const defect = list->defects[i];
-        const bool is_open = strcmp(status_text(defect), "open") == 0;
+        const bool is_open = defect_status(defect) == STATUS_OPEN;
         *(defect->stage == DEFECT_WAITING ? &waiting : &open) += is_open;
-        for (size_t k = 0; k < 3; k++)
-            counts[k] += !defect->is_foreign && strcmp(status_text(defect), others[k]) == 0;
+        others += !is_open && !defect->is_foreign;
     }
-    const char *const kind = counts[0] + counts[1] + counts[2] > 0 ? "open defect" : "defect";
+    const char *const kind = others > 0 ? "open defect" : "defect";
     if (open > 0)
         fprintf(out, "%" PRIu64 " %s%s%s", open, kind, plural(open), waiting > 0 ? " and " : "");
     if (waiting > 0)
@@ -69,10 +94,13 @@ void report_headline(const struct defect_list *list, FILE *out)
     fprintf(out, " in %" PRIu64 " run%s", list->runs, plural(list->runs));
     if (list->undecided > 0)
         fprintf(out, ", %" PRIu64 " of them without a verdict", list->undecided);
-    for (size_t k = 0; k < 3; k++) {
-        if (counts[k] > 0)
-            fprintf(out, "; %" PRIu64 " %s", counts[k], others[k]);
+    for (enum defect_status status = STATUS_OPEN + 1; status < DEFECT_STATUSES; status++) {
+        if (list_count(list, status) > 0)
+            fprintf(out, "; %zu %s", list_count(list, status), defect_statuses[status]);
     }
+    if (list->tests_left_out > 0)
+        fprintf(out, "; about %u more failed test%s without an entry", list->tests_left_out,
+                plural(list->tests_left_out));
 }
 
 void report_row(const struct defect_list *list, const struct defect *defect, FILE *out)
@@ -86,8 +114,10 @@ void report_row(const struct defect_list *list, const struct defect *defect, FIL
         fprintf(out, "       needs %s\n", words.faults);
     if (words.left_out[0] != '\0')
         fprintf(out, "       %s\n", words.left_out);
-    if (defect->note[0] != '\0')
-        fprintf(out, "       %s\n", defect->note);
+    if (words.note[0] != '\0')
+        fprintf(out, "       %s\n", words.note);
+    if (defect->proof.warnings[0] != '\0')
+        fprintf(out, "       warning: %s\n", defect->proof.warnings);
 }
 
 void report_search(const struct findings *findings, FILE *out)
@@ -102,8 +132,9 @@ void report_search(const struct findings *findings, FILE *out)
     sums.complete = true;
     sums.wall_ns = sim_clock_ns() - program.began_ns;
     sim_report_sums(&program, &sums);
-    fprintf(out, "  workers   %.0f s searching, %.0f s minimizing\n",
-            (double)findings->searched_ns / 1e9, (double)findings->minimized_ns / 1e9);
+    fprintf(out, "  workers   %.0f s searching, %.0f s minimizing, %.0f s verifying\n",
+            (double)findings->searched_ns / 1e9, (double)findings->minimized_ns / 1e9,
+            (double)findings->verified_ns / 1e9);
     for (uint32_t i = 0; i < findings->doubt_count; i++) {
         const struct doubt *const doubt = &findings->doubts[i];
         fprintf(out, "  undecided %" PRIu64 " run%s", doubt->runs, plural(doubt->runs));
@@ -131,8 +162,8 @@ void report_list(const struct findings *findings, FILE *out)
         fputc('\n', out);
     if (!arguments->quiet || is_bad)
         report_search(findings, out);
-    for (size_t i = 0; i < list->count; i++)
-        is_bad |= list->defects[i]->status != DEFECT_FIXED && !list->defects[i]->is_known;
+    is_bad |= list_count(list, STATUS_OPEN) + list_count(list, STATUS_UNVERIFIED) > 0 ||
+              (arguments->fail_on_warning && report_warns(list));
     if (arguments->quiet && !is_bad)
         return;
     fputs(arguments->quiet ? "" : "\n", out);
@@ -179,7 +210,8 @@ void findings_json(struct octo_json *object, const struct findings *findings)
         octo_json_number(&item, "runs", defect->runs);
         octo_json_number(&item, "failed", defect->failed);
         octo_json_number(&item, "tries", defect->tries);
-        octo_json_text(&item, "note", or_null(defect->note));
+        octo_json_text(&item, "note", or_null(words.note));
+        octo_json_text(&item, "warnings", or_null(defect->proof.warnings));
         octo_json_text(&item, "plan",
                        defect->has_plan ? folder_path(&findings->folder, defect, DEFECT_PLAN, path)
                                         : NULL);
@@ -188,6 +220,8 @@ void findings_json(struct octo_json *object, const struct findings *findings)
     octo_json_close(&list);
     octo_json_number(object, "searched_ns", findings->searched_ns);
     octo_json_number(object, "minimized_ns", findings->minimized_ns);
+    octo_json_number(object, "verified_ns", findings->verified_ns);
+    octo_json_number(object, "tests_left_out", findings->list.tests_left_out);
 }
 
 /* ---- The bug report -------------------------------------------------------------------------- */
@@ -230,7 +264,7 @@ static bool block_write(const struct defect *defect, uint32_t parts, FILE *out)
     return any;
 }
 
-static void evidence_write(const struct defect *defect, FILE *out)
+static void evidence_write(const struct defect *defect, const char *note, FILE *out)
 {
     fprintf(out,
             "## Evidence\n\nSeen only in Octo " OCTO_VERSION
@@ -240,9 +274,9 @@ static void evidence_write(const struct defect *defect, FILE *out)
     if (defect->tries > 0)
         fprintf(out, "The steps above failed under %" PRIu64 " of %" PRIu64 " other schedules.\n",
                 defect->failed, defect->tries);
-    if (defect->note[0] != '\0') {
+    if (note[0] != '\0') {
         fprintf(out, "Its status is %s (", status_text(defect));
-        plain_write(defect->note, out);
+        plain_write(note, out);
         fputs(").\n", out);
     }
     const bool has_diagram = defect->has_story || defect->stage != DEFECT_WAITING;
@@ -285,5 +319,5 @@ void report_markdown(const struct findings *findings, const struct defect *defec
               ? TO_ADD "why that code, or a caller, is wrong; say if that is a guess.\n\n"
               : TO_ADD "the function, and why it is wrong; say if that is a guess.\n\n",
           out);
-    evidence_write(defect, out);
+    evidence_write(defect, words.note, out);
 }

@@ -9,6 +9,8 @@
 #include "sim/main/run/seed_range.h"
 #include "sim/run/known/known.h"
 
+#include <signal.h>
+
 #define DOUBTS_MAX 8u
 
 struct findings {
@@ -26,22 +28,26 @@ struct findings {
         bool repeats; /* That seed left nothing out, so --seed repeats its run. */
     } doubts[DOUBTS_MAX];
     uint32_t doubt_count;
-    bool has_other_failure; /* A plan has failed in a new way, which --known does not list. */
-    uint64_t searched_ns, minimized_ns; /* the time of the workers' tasks that have ended */
+    /* the time of the workers' tasks that have ended */
+    uint64_t searched_ns, minimized_ns, verified_ns;
+    uint32_t worker;        /* whose task has just ended */
+    bool cannot_start;      /* The test of `-- COMMAND` does not run. */
+    struct run_result last; /* is that run */
 };
+
+/* ---- loop.c ---------------------------------------------------------------------------------- */
+
+/* loop_run works until the seeds or the time are used up, or until *stop is set. `known` has the
+ * lines `avoid`. */
+void loop_run(struct findings *findings, const struct sim_known *known,
+              const volatile sig_atomic_t *stop);
 
 /* ---- entries.c ------------------------------------------------------------------------------- */
 
-/* entries_seed_take counts a run, and lists its failures. `had` has its places. */
-void entries_seed_take(struct findings *findings, const struct run_result *run,
-                       const struct cause *had, struct steering steering);
-
-/* entries_report_take applies the report of any other task. */
-void entries_report_take(struct findings *findings, const struct task *task,
-                         const struct task_report *report);
+struct defect_store entries_store(struct findings *findings);
 
 /* entries_progress_take keeps the plan that a task has saved so far, if that is the shortest. */
-void entries_progress_take(struct findings *findings, const struct task *task);
+void entries_progress_take(struct findings *findings, const struct assignment *assignment);
 
 /* entries_publish saves and shows what has changed. With `all`, it saves even if nothing has. */
 void entries_publish(struct findings *findings, bool all);
@@ -61,7 +67,8 @@ uint64_t order_group(const struct defect_list *list, uint64_t place);
 /* The words about a defect that all reports share. Each is "" if there is nothing to say. */
 struct defect_words {
     char title[CAUSE_TEXT_BYTES], faults[CAUSE_TEXT_BYTES], left_out[CAUSE_TEXT_BYTES];
-    char state[64]; /* "fails 8 of 10", "fixed", "not minimized yet" ... */
+    char note[DEFECT_NOTE_BYTES]; /* the grounds of its status, or an obstacle */
+    char state[64];               /* "fails 8 of 10", "fixed", "not minimized yet" ... */
 };
 void defect_words(const struct defect_list *list, const struct defect *defect,
                   struct defect_words *words);
@@ -75,6 +82,9 @@ enum story_part {
     STORY_STEPS = 16,
 };
 enum story_part story_part_of(const char *line);
+
+/* report_warns says whether the runs that have verified a defect had warnings. */
+bool report_warns(const struct defect_list *list);
 
 /* report_headline writes "3 defects in 412 runs". report_row prints the lines of one defect, and
  * report_list all of them. report_search sums up the runs of this command. */

@@ -2,66 +2,54 @@
 #ifndef OCTO_SIM_FINDINGS_TASK_H
 #define OCTO_SIM_FINDINGS_TASK_H
 
+#include "sim/defects/tasks.h"
 #include "sim/findings/folder.h"
-#include "sim/main/run/outcome.h"
+#include "sim/main/run/verify.h"
 #include "sim/run/search/search.h"
 
-enum task_kind {
-    TASK_SEED = 1,
-    /* These leave a plan with its story, and a diagram, in the worker's files. */
-    TASK_RECORD,  /* a failure as it is */
-    TASK_EXAMINE, /* finds the classes of fault that it needs */
-    TASK_SHRINK,  /* minimizes the plan of a defect */
-    TASK_RETRY,   /* minimizes another run of it */
-    /* These precede the search. */
-    TASK_VERIFY, /* reads the plan of a defect, and verifies it unless nothing has changed */
-    TASK_KNOWN,  /* finds the cause of a plan that --known avoids */
-};
-
-/* Neither struct has pointers. */
-struct task {
-    enum task_kind kind;
+/* A task as a worker gets it. Neither this nor its result has pointers. */
+struct assignment {
+    struct task task;
     uint32_t worker;
-    uint64_t defect; /* its number */
-    /* The run is that of `plan` or, if that is "", that of the seed. */
-    char plan[PATH_MAX];
-    uint64_t seed;
-    struct omission omission;
-    char signature[OCTO_SIGNATURE_BYTES]; /* that it has to fail with */
-    fault_set suspects;
-    char places[CAUSE_PLACES_BYTES]; /* that the minimizer has to keep, or "" */
-    uint64_t for_ns;                 /* for the minimizer; 0: no limit */
-    bool is_turn;                    /* That limit leaves time for another turn. */
-    uint64_t ends_ns; /* The task is killed at this time of sim_clock_ns, unless that is 0. */
-    bool verifies;    /* even if nothing has changed */
-    uint32_t jobs;    /* for that */
-};
-
-struct task_report {
-    enum task_ending {
-        TASK_FAILED = 0, /* `why` says why. */
-        TASK_DONE,
-        TASK_PASSES, /* The run does not have the failure. */
-        TASK_OUT_OF_TIME,
-    } ending;
-    char why[DEFECT_NOTE_BYTES];      /* also the grounds of `status` */
-    char other[OCTO_SIGNATURE_BYTES]; /* the failure that a run had instead of the task's, or "" */
-    struct cause cause;               /* of the plan, or what the run of a seed had */
-    bool finished;                    /* The minimizer had enough time. */
-    uint32_t failed, tries;           /* the plan's rate, or 0 */
-    struct avoidance rule;            /* as in struct defect */
-    bool verified;
-    enum defect_status status; /* if it was */
+    char plan[PATH_MAX];      /* of its run; "": that is its seed's */
+    struct omission omission; /* of its steering */
+    uint64_t ends_ns;         /* It ends at this time of sim_clock_ns, unless that is 0. */
+    uint32_t jobs;            /* of the verifier */
 };
 
 struct task_result {
     struct task_report report;
-    struct run_result run; /* of TASK_SEED */
+    struct run_result run; /* of TASK_SEED and TASK_AIM */
 };
 
+struct errand {
+    const struct sim_program *program;
+    const struct findings_folder *folder;
+    const struct defect_list *list; /* as it was when the worker started */
+    struct verify_seeds *verified;  /* may be NULL */
+    const struct assignment *assignment;
+};
+
+/* ---- task.c ---------------------------------------------------------------------------------- */
+
 /* task_perform is `work` of a search. All but a seed run in a child. */
-bool task_perform(const struct sim_program *program, const struct findings_folder *folder,
-                  const struct defect_list *list, const struct search_worker *worker,
-                  const struct task *task, struct task_result *result);
+bool task_perform(const struct errand *errand, const struct search_worker *worker,
+                  struct task_result *result);
+
+/* task_plan_load loads a plan with the scenario and the programs that the command names, and gives
+ * the report its rate, its rule and `is_unchanged`. False: the report says why it cannot. Call
+ * octo_plan_free in either case. */
+[[nodiscard]] bool task_plan_load(const struct errand *errand, const char *path,
+                                  struct octo_plan *plan, struct task_report *report);
+
+/* task_scenario returns the file of the scenario that task_plan_load gives a plan, or NULL if that
+ * keeps its own. */
+const char *task_scenario(const struct errand *errand);
+
+/* ---- task_checks.c: TASK_REPLAY, TASK_VERIFY and TASK_KNOWN ---------------------------------- */
+
+void task_replay(const struct errand *errand, struct task_report *report);
+void task_verify(const struct errand *errand, struct task_report *report);
+void task_known(const struct errand *errand, struct task_report *report);
 
 #endif

@@ -3,7 +3,7 @@
 #ifndef OCTO_SIM_MIN_JOB_H
 #define OCTO_SIM_MIN_JOB_H
 
-#include "sim/min/cause.h"
+#include "sim/min/cause_survey.h"
 
 enum min_depth {
     MIN_WHOLE = 0,
@@ -20,8 +20,8 @@ struct min_job {
     const char *scenario;                   /* and this is the name that its plan gets */
     const char *expect; /* the signature of the failure among those of a seed; NULL: any */
     fault_set suspects; /* Unless this is 0, it first tries the faults of only these classes. */
-    /* Unless this is NULL, each better plan has these places of a cause. That costs a run each. */
-    const char *places;
+    /* Unless this is NULL, each better plan has the places of this cause. That costs a run each. */
+    const struct cause *places;
     uint64_t for_ns; /* 0: only the usual limit of work applies */
     bool no_checkpoints;
     bool all_cores;            /* The tries that measure its rate use all cores, not one. */

@@ -151,15 +151,14 @@ bool min_effort_is_spent(struct min_search *search)
 
 static bool keeps_places(const struct min_search *search, const struct octo_plan *plan)
 {
-    struct cause kept = {.classes = 0}, had;
+    struct cause had;
     const struct run_survey survey = cause_survey(&had);
     struct octo_sim_result result;
 
     if (search->job == NULL || search->job->places == NULL)
         return true;
-    (void)snprintf(kept.places, sizeof kept.places, "%s", search->job->places);
     return min_run(plan, search->machine, UINT64_MAX, &survey, &result) &&
-           cause_explains(&kept, &had, false);
+           cause_has_places(search->job->places, &had);
 }
 
 uint32_t min_take_first(struct min_search *search, min_candidate candidate, void *context,

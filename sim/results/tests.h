@@ -18,9 +18,10 @@ struct failed_test {
 /* This has no pointers. It is empty if the members before `failed` are zero. */
 struct test_results {
     uint32_t failed_count; /* 0 unless the end of the command has given the verdict */
-    uint32_t skips;  /* tests that were skipped or deselected, once for each line that says so */
-    uint64_t sought; /* test_name_digest of the test that the run was asked about, or 0 */
-    uint64_t hung;   /* that of the test that was running when the time was over, or 0 */
+    uint32_t skips;    /* tests that were skipped or deselected, once for each line that says so */
+    uint32_t left_out; /* About so many more have failed, for which `failed` has no space. */
+    uint64_t sought;   /* test_name_digest of the test that the run was asked about, or 0 */
+    uint64_t hung;     /* that of the test that was running when the time was over, or 0 */
     bool sought_passed, names_passes; /* The output names that test as passed; any test. */
     bool has_unnamed;                 /* Something has failed besides the tests in `failed`. */
     bool none_ran;  /* The output says that no test ran, so the run is undecided. */

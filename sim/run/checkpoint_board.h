@@ -14,7 +14,7 @@
 
 #define BOARD_LINES_MAX     (1u << 18) /* A longer plan runs from the start. */
 #define BOARD_DATA_MAX      (1u << 26)
-#define BOARD_CONTEXT_BYTES 1024u /* of a survey */
+#define BOARD_CONTEXT_BYTES 4096u /* of a survey, such as a struct cause */
 
 struct holder {
     pid_t pid;     /* 0: the slot is free. */

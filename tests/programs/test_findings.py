@@ -40,7 +40,7 @@ class Findings(Case):
         """Returns the list, and keeps the whole summary."""
         done = self.tool("octo-sim", "test.yaml", "--findings", folder, "--seeds", seeds, "--jobs", 1, "--json", *words,
                          status=status, **how)
-        self.summary = json.loads(done.stdout)
+        self.summary, self.notes = json.loads(done.stdout), done.stderr
         return self.summary["defects"]
 
     def entries(self, defects, mistake):
@@ -66,10 +66,7 @@ class Mistakes(Findings):
         self.assertEqual({one["stage"] for one in defects}, {"minimized"})
         self.mistakes(*kept)
         defects = self.find(f"{seeds + 1}..{seeds + 4}")
-        # A plan may reach `flag` only through `ignores`. Then the search has to reopen it.
-        for first in range(seeds + 5, seeds + 3 * batch, batch):
-            if "ignores" in fixed and any(one["status"] != "open" for one in self.entries(defects, "flag")):
-                defects = self.find(f"{first}..{first + batch - 1}")
+        # A plan may reach `flag` only through `ignores`, which must not close it.
         for mistake in kept + fixed:
             self.assertEqual({one["status"] for one in self.entries(defects, mistake)},
                              {"fixed" if mistake in fixed else "open"}, f"{mistake}: {defects}")
@@ -137,6 +134,7 @@ class Folders(Findings):
         self.assertEqual({path: path.read_text() for path in edited}, edited)
         shutil.rmtree(home)
         self.assertEqual(self.find("11..12", status=0), [])
+        self.assertRegex(self.notes, "defect 1 .* is dismissed")
 
     def test_wrapped_errors_share_an_entry_and_markup_stays_text(self):
         self.scenario(check="true", node="n=$(($(od -An -N1 -tu1 /dev/urandom) % 2)); sleep 0.2; [ $n = 0 ] && a='cannot start' || "
@@ -183,7 +181,7 @@ class Folders(Findings):
         self.assertTrue(b"A plan that is not fully minimized" in base64.b64decode(drawn))
         self.tool("octo-sim", next(self.folder.glob("found/1-*/failure.plan")), status=1)
         self.scenario(check="true")
-        self.assertEqual([(one["number"], one["status"]) for one in self.find("99..99", status=0)], [(1, "undecided")])
+        self.assertEqual([(one["number"], one["status"]) for one in self.find("99..99", status=4)], [(1, "unverified")])
 
     def test_undecided_runs_are_summed_up(self):
         self.scenario(node="exec sleep 1000", workload="set", invoke="while read line; do echo '{\"type\":\"ok\",\"value\":\"x\"}'; done")
@@ -224,7 +222,7 @@ class Folders(Findings):
         self.exits("the log is gone")
         old, new = self.find("2..2")
         self.assertRegex(old["note"], "it fails differently: .*the log is gone")
-        self.assertEqual((old["status"], new["status"], new["runs"]), ("undecided", "open", 2))
+        self.assertEqual((old["status"], new["status"], new["runs"]), ("unverified", "open", 2))
         shutil.rmtree(next(self.folder.glob("found/1-*")))
         self.assertEqual([one["number"] for one in self.find("3..3")], [2])
 
@@ -258,9 +256,10 @@ class Folders(Findings):
         # Only the plan has one node, so the seeds pass.
         self.scenario(2, check="true", node="exec sh $OCTO_FILES/node")
         fails("the log is gone", '[ $OCTO_NODES = 1 ] &&')
-        (defect,) = self.find("3..3")
-        self.assertEqual((defect["status"], self.summary["broken"]), ("undecided", 0))
-        self.find("4..4", "--known", "known.txt", status=0)
+        old, new = self.find("3..3")
+        self.assertEqual((old["status"], self.summary["broken"]), ("unverified", 0))
+        self.assertEqual((new["status"], new["title"]), ("open", "a node exits: the log is gone"))
+        self.assertEqual([one["status"] for one in self.find("4..4", "--known", "known.txt", status=4)], ["unverified", "known"])
 
     def test_a_crash_test_keeps_two_causes_of_one_signature(self):
         # A plan that loses one of the files may shrink to one that loses the other.
@@ -287,7 +286,7 @@ class Folders(Findings):
         self.assertRegex(defect["note"], "^it cannot be minimized: cannot write")
         self.assertLess((self.folder / "found/state.txt").read_text().count("\nwaiting "), 10)
         self.scenario(check="true")
-        self.assertEqual([one["status"] for one in self.find("21..21", status=0)], ["undecided"])
+        self.assertEqual([one["status"] for one in self.find("21..21", status=4)], ["unverified"])
 
     def test_a_value_of_env_is_a_fix(self):
         self.scenario(check="test $MODE = good")
@@ -336,7 +335,7 @@ class Folders(Findings):
         state = self.folder / "found/state.txt"
         good = state.read_text()
         for text, message in [(good.replace("scenario test", "scenario else"), "another test"), (good[:-5], "too early"),
-                              (good.replace("findings 1", "findings 2"), "release"),
+                              (good.replace("findings 2", "findings 3"), "release"),
                               (good.replace("\nend", "defect 1\nfolder ../x\nend"), "bad name"),
                               (good.replace("\nend", "defect 1\nfolder 1\ndefect 2\nfolder 2\nend"), "one symptom")]:
             state.write_text(text)

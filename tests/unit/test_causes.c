@@ -1,7 +1,10 @@
 /* What tells defects apart, and the decisions of the list of --findings. */
 #include <criterion/criterion.h>
 
-#include "sim/findings/list.h"
+#include "sim/defects/steering.h"
+#include "sim/defects/tasks.h"
+
+#include <string.h>
 
 #define COUNT(rows) (sizeof(rows) / sizeof(rows)[0])
 #define LOST        "consistency: lost"
@@ -84,14 +87,18 @@ Test(causes, a_run_is_explained_only_with_all_needs)
         {{LOST, .classes = FAULT_SET(KILL) | FAULT_SET(CLOCK_STEP)},
          {LOST, .classes = FAULT_SET(SIGTERM) | FAULT_SET(CLOCK_STEP)},
          true},
-        {{LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost write of log,"},
-         {LOST, .classes = FAULT_SET(POWER_LOSS),
-          .places = "lost write of log.*,lost rename of log,"},
+        {{LOST, .classes = FAULT_SET(POWER_LOSS), .place_count = 1,
+          .places = {{PLACE_LOST, "write", "log"}}},
+         {LOST, .classes = FAULT_SET(POWER_LOSS), .place_count = 2,
+          .places = {{PLACE_LOST, "write", "log.*"}, {PLACE_LOST, "rename", "log"}}},
          false},
-        {{LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost write of log,"},
-         {LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost rename of a,lost write of log,"},
+        {{LOST, .classes = FAULT_SET(POWER_LOSS), .place_count = 1,
+          .places = {{PLACE_LOST, "write", "log"}}},
+         {LOST, .classes = FAULT_SET(POWER_LOSS), .place_count = 2,
+          .places = {{PLACE_LOST, "rename", "a"}, {PLACE_LOST, "write", "log"}}},
          true},
-        {{LOST, .classes = FAULT_SET(FAILED_WRITE), .places = "failed write of log,"},
+        {{LOST, .classes = FAULT_SET(FAILED_WRITE), .place_count = 1,
+          .places = {{PLACE_FAILED, "write", "log"}}},
          {LOST, .classes = FAULT_SET(FULL_DISK)},
          true},
     };
@@ -117,7 +124,8 @@ Test(causes, only_crashes_with_a_message_are_one_despite_other_faults)
 
 Test(causes, a_step_of_a_clock_tells_two_losses_of_one_write_apart)
 {
-    struct cause plain = {LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost write of log,"};
+    struct cause plain = {LOST, .classes = FAULT_SET(POWER_LOSS), .place_count = 1,
+                          .places = {{PLACE_LOST, "write", "log"}}};
     struct cause cut = plain, stepped = plain;
 
     cut.classes |= FAULT_SET(PARTITION);
@@ -132,8 +140,10 @@ Test(causes, a_step_of_a_clock_tells_two_losses_of_one_write_apart)
 
 Test(causes, a_lost_file_is_a_lost_write_only_for_a_crash_with_a_message)
 {
-    struct cause write = {LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost write of log,"};
-    struct cause file = {LOST, .classes = FAULT_SET(POWER_LOSS), .places = "lost create of log,"};
+    struct cause write = {LOST, .classes = FAULT_SET(POWER_LOSS), .place_count = 1,
+                          .places = {{PLACE_LOST, "write", "log"}}};
+    struct cause file = {LOST, .classes = FAULT_SET(POWER_LOSS), .place_count = 1,
+                         .places = {{PLACE_LOST, "create", "log"}}};
 
     cr_assert_not(cause_is_same(&write, &file));
     cause_symptom(EXITS "the log has no header", write.symptom);
@@ -141,7 +151,7 @@ Test(causes, a_lost_file_is_a_lost_write_only_for_a_crash_with_a_message)
     cr_assert(cause_explains(&write, &file, false) && !cause_explains(&file, &write, false));
     cr_assert(cause_shares_file(&write, &file));
     cr_assert(cause_loses_names(&file) && !cause_loses_names(&write));
-    (void)snprintf(file.places, sizeof file.places, "lost create of log.*,");
+    (void)snprintf(file.places[0].files, sizeof file.places[0].files, "log.*");
     cr_assert_not(cause_is_same(&write, &file) || cause_shares_file(&write, &file));
 }
 
@@ -152,6 +162,7 @@ static struct defect *defect_add(struct defect_list *list, fault_set classes)
     defect->stage = DEFECT_MINIMIZED;
     defect->cause.classes = classes;
     defect->runs = 100;
+    defect->samples = 7;
     return defect;
 }
 
@@ -165,16 +176,68 @@ Test(causes, failures_wait_until_a_defect_explains_them)
     list_take(&list, &harsh);
     list_take(&list, &mild);
     cr_assert_eq(list.count, 1);
-    cr_assert_eq(list_next(&list)->runs, 2);
+    cr_assert_eq(schedule_minimizing(&list)->runs, 2);
     cr_assert_eq(list_mildest(&list, list.defects[0], false)->seed, 2);
     cr_assert_eq(list_shared(&list, list.defects[0]), FAULT_SET(PAUSE));
     struct defect *const defect = defect_add(&list, FAULT_SET(KILL));
     list_settle(&list);
     cr_assert_eq(defect->runs, 101);
     cr_assert_eq(list.waiting_count, 1);
-    defect->status = DEFECT_FIXED;
+    defect->state = DEFECT_FIXED;
     list_take(&list, &harsh);
     cr_assert_eq(list.waiting_count, 2);
+    list_free(&list);
+}
+
+Test(causes, a_kill_explains_no_power_loss_that_has_lost_something)
+{
+    struct defect_list list = {};
+    struct defect *const defect = defect_add(&list, FAULT_SET(KILL));
+    struct failure run = {1, .run = {LOST, .classes = FAULT_SET(POWER_LOSS), 9}};
+
+    list_take(&list, &run);
+    cr_assert_eq(list.waiting_count, 0);
+    cause_place_add(&run.run, &(struct place){PLACE_LOST, "write", "log"});
+    list_take(&list, &run);
+    cr_assert_eq(list.waiting_count, 1);
+    cr_assert_eq(list_suspect(&list, &run), defect);
+    cr_assert_not(cause_is_same(&defect->cause, &run.run));
+    run.run = (struct cause){LOST, .classes = FAULT_SET(SIGTERM), 9};
+    cr_assert_not(cause_is_same(&defect->cause, &run.run));
+    list_free(&list);
+}
+
+Test(causes, a_sample_of_the_explained_runs_is_examined)
+{
+    struct defect_list list = {};
+    struct defect *const defect = defect_add(&list, FAULT_SET(KILL));
+    const struct schedule schedule = {.left_ns = UINT64_MAX};
+    static struct task task;
+
+    defect->runs = defect->samples = 0;
+    defect->work.is_replayed = true;
+    for (uint64_t seed = 1; seed <= 100; seed++) {
+        list_take(&list, &(struct failure){seed, .run = {LOST, .classes = FAULT_SET(KILL), 1}});
+        if (schedule_next(&list, nullptr, &schedule, &task) == SCHEDULE_TASK)
+            cr_assert(task.kind == TASK_SAMPLE && task.seed == UINT64_C(1) << defect->samples);
+        defect->work.is_busy = false;
+    }
+    cr_assert_eq(defect->samples, 6);
+    list_free(&list);
+}
+
+Test(causes, a_verification_leaves_out_nothing_that_its_defect_needs)
+{
+    struct defect_list list = {};
+    struct defect *const subject = defect_add(&list, FAULT_SET(POWER_LOSS));
+
+    subject->state = DEFECT_PASSED;
+    (void)defect_add(&list, FAULT_SET(KILL));
+    (void)defect_add(&list, FAULT_SET(PAUSE));
+    cr_assert_eq(list_steer_around(&list, subject).classes, FAULT_SET(PAUSE));
+    const fault_set aimed = list_steer_at(&list, subject).classes;
+    cr_assert_eq(aimed & cause_needs(&subject->cause), 0);
+    cr_assert(fault_set_has(aimed, FAULT_CLASS_PARTITION));
     list_free(&list);
 }
 
@@ -253,9 +316,9 @@ Test(causes, plans_are_shrunk_in_turn)
     struct defect *const second = defect_add(&list, FAULT_SET(PAUSE));
 
     first->stage = second->stage = DEFECT_EXAMINED;
-    cr_assert_eq(list_next(&list), first);
-    first->turns++;
-    cr_assert_eq(list_next(&list), second);
+    cr_assert_eq(schedule_minimizing(&list), first);
+    first->work.turns++;
+    cr_assert_eq(schedule_minimizing(&list), second);
     list_free(&list);
 }
 
@@ -266,15 +329,15 @@ Test(causes, a_low_rate_wants_another_run_twice)
 
     defect->failed = 4;
     defect->tries = 20;
-    cr_assert_null(list_next(&list));
+    cr_assert_null(schedule_minimizing(&list));
     list_take(&list,
               &(struct failure){1, .run = {LOST, .classes = FAULT_SET(KILL) | FAULT_SET(RESET) |
                                                             FAULT_SET(PAUSE)}});
     list_take(&list,
               &(struct failure){2, .run = {LOST, .classes = FAULT_SET(KILL) | FAULT_SET(RESET)}});
-    cr_assert_eq(list_next(&list), defect);
-    cr_assert_eq(defect->shared, FAULT_SET(KILL) | FAULT_SET(RESET));
+    cr_assert_eq(schedule_minimizing(&list), defect);
+    cr_assert_eq(defect->work.shared, FAULT_SET(KILL) | FAULT_SET(RESET));
     defect->retries = 2;
-    cr_assert_null(list_next(&list));
+    cr_assert_null(schedule_minimizing(&list));
     list_free(&list);
 }

@@ -58,7 +58,7 @@ def copy_examples(scope: Scope) -> tuple[pathlib.Path, set[str]]:
 def programs(scope: Scope) -> None:
     """new seeds of etcd, octod and PostgreSQL pass; workloads, minimizing, power losses"""
     RELEASE.make(scope.report, "tools/octo-sim", "tools/octo-min", "tools/octod", "tools/octoctl", "tests/store",
-                 "tests/client")
+                 "tests/client", "tests/snapshots", "tests/workloads")
     count, parts = (2, 1) if scope.quick else (16, 12)
     examples = [("Minimized", "1..1"), ("Findings", "1..1"),
                 *((case, scope.new_seeds(count)) for case in ["Power", "Workloads", *["Serializable"] * parts])]
@@ -67,6 +67,7 @@ def programs(scope: Scope) -> None:
          Check("programs: a correct store, with many seeds", test("stores", "Long")),
          Check("programs: the tests of --init, with many seeds", test("first", "Long")),
          Check("programs: a correct replicated store, with many seeds", test("replicas", "Long")),
+         Check("programs: seven mistakes are listed, and their fixes verified", test("findings_gate", "Seven")),
          Check("programs: a correct client, with many seeds", test("recovery", "Long")),
          Check("programs: a correct pool with concurrent callers, with many seeds", test("callers_invoke", "Long")),
          Check("programs: PostgreSQL from an image", test("entries", "PostgreSQL")),

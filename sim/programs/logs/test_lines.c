@@ -186,6 +186,7 @@ static void fails(struct test_reader *reader, const struct row *row, struct trac
     reader->some_ran = true;
     reader->has_tap_failure |= format == TAP;
     reader->tallies[format].has_unnamed |= test == NULL;
+    reader->untracked += test == NULL;
     current_set(reader, format == GO || format == UNITTEST || format == TAP ? test : NULL);
     if (test == NULL)
         return;

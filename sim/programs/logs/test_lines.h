@@ -31,6 +31,7 @@ struct test_reader {
         uint64_t order;        /* of its failure, or else of its latest mention */
     } tests[TESTS_TRACKED_MAX];
     uint64_t order;
+    uint32_t untracked; /* failures for which `tests` has had no space */
     /* The digests of tests that are known to be under way, but get no output or blame; or 0. */
     uint64_t pending[TESTS_PENDING_MAX];
     uint32_t current; /* 1 more than the index of the test that messages belong to, or 0 */

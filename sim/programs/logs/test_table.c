@@ -148,6 +148,7 @@ struct tracked_test *test_fails(struct test_reader *reader, enum format format, 
 
     reader->some_ran = true;
     reader->tallies[format].has_unnamed |= test == NULL;
+    reader->untracked += test == NULL;
     if (test != NULL && test->state != TEST_FAILED) {
         reader->tallies[format].named++;
         test->state = TEST_FAILED;
@@ -286,8 +287,9 @@ static void failures_list(struct test_reader *reader, bool parents)
         if (results->failed_count < TESTS_FAILED_MAX)
             results->failed[results->failed_count++] = test->test;
         else
-            results->has_unnamed = true;
+            results->left_out++;
     }
+    results->has_unnamed |= results->left_out > 0;
 }
 
 bool test_reader_cut(struct test_reader *reader)
@@ -297,6 +299,8 @@ bool test_reader_cut(struct test_reader *reader)
     qsort(reader->tests, TESTS_TRACKED_MAX, sizeof *reader->tests, order_compare);
     failures_list(reader, false);
     failures_list(reader, true);
+    if (reader->results.failed_count == TESTS_FAILED_MAX)
+        reader->results.left_out += reader->untracked;
     return reader->results.failed_count > 0;
 }
 

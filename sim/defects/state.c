@@ -2,20 +2,26 @@
  *
  * After the head, each line has a key, a space and a value. The keys `defect` and `waiting` begin a
  * record, and the lines before the first one describe the list. */
-#include "sim/findings/list.h"
+#include "sim/defects/state.h"
 
 #include "common/command/command.h"
 #include "oracle/verdict/verdict.h"
 #include "sim/base/texts.h"
 
-#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define STATE_VERSION "1"
+#define STATE_VERSION "2"
 #define DEFECTS_MAX   10000u
 
-enum field_type { FIELD_NUMBER = 1, FIELD_WORD, FIELD_TEXT, FIELD_CLASSES };
+enum field_type {
+    FIELD_NUMBER = 1,
+    FIELD_FLAG,
+    FIELD_WORD,
+    FIELD_TEXT,
+    FIELD_CLASSES,
+    FIELD_PLACES
+};
 
 struct field {
     const char *key;
@@ -25,7 +31,7 @@ struct field {
 };
 
 const char *const defect_stages[] = {"waiting", "examined", "minimized", NULL};
-static const char *const statuses[] = {"open", "fixed", "undecided", NULL};
+static const char *const answers[] = {"none", "fails", "cannot-tell", "fixed", NULL};
 
 #define AT(record, member) offsetof(struct record, member), sizeof((struct record *)NULL)->member
 
@@ -42,12 +48,12 @@ static const struct field list_fields[] = {
 static const struct field defect_fields[] = {
     {"folder", FIELD_TEXT, AT(defect, folder), NULL},
     {"stage", FIELD_WORD, AT(defect, stage), defect_stages},
-    {"status", FIELD_WORD, AT(defect, status), statuses},
+    {"status", FIELD_WORD, AT(defect, state), defect_states},
     {"signature", FIELD_TEXT, AT(defect, signature), NULL},
     {"symptom", FIELD_TEXT, AT(defect, cause.symptom), NULL},
     {"faults", FIELD_CLASSES, AT(defect, cause.classes), NULL},
     {"fault-count", FIELD_NUMBER, AT(defect, cause.fault_count), NULL},
-    {"places", FIELD_TEXT, AT(defect, cause.places), NULL},
+    {"place", FIELD_PLACES, AT(defect, cause), NULL},
     {"seed", FIELD_NUMBER, AT(defect, seed), NULL},
     {"runs", FIELD_NUMBER, AT(defect, runs), NULL},
     {"unkept", FIELD_NUMBER, AT(defect, unkept), NULL},
@@ -55,14 +61,25 @@ static const struct field defect_fields[] = {
     {"tries", FIELD_NUMBER, AT(defect, tries), NULL},
     {"strays", FIELD_NUMBER, AT(defect, strays), NULL},
     {"retries", FIELD_NUMBER, AT(defect, retries), NULL},
-    {"has-plan", FIELD_NUMBER, AT(defect, has_plan), NULL},
-    {"has-story", FIELD_NUMBER, AT(defect, has_story), NULL},
+    {"samples", FIELD_NUMBER, AT(defect, samples), NULL},
+    {"has-plan", FIELD_FLAG, AT(defect, has_plan), NULL},
+    {"has-story", FIELD_FLAG, AT(defect, has_story), NULL},
+    {"has-passed", FIELD_FLAG, AT(defect, has_passed), NULL},
+    {"has-stopped", FIELD_FLAG, AT(defect, has_stopped), NULL},
+    {"former", FIELD_FLAG, AT(defect, is_former), NULL},
+    {"through", FIELD_NUMBER, AT(defect, through), NULL},
+    {"programs", FIELD_NUMBER, AT(defect, proof.programs), NULL},
+    {"answer", FIELD_WORD, AT(defect, proof.answer), answers},
+    {"resume", FIELD_TEXT, AT(defect, proof.resume), NULL},
+    {"aimed", FIELD_NUMBER, AT(defect, proof.aimed), NULL},
+    {"warnings", FIELD_TEXT, AT(defect, proof.warnings), NULL},
     {"note", FIELD_TEXT, AT(defect, note), NULL},
     {"settings", FIELD_TEXT, AT(defect, settings), NULL},
     {.key = NULL},
 };
 
 static const struct field failure_fields[] = {
+    {"plan", FIELD_NUMBER, AT(failure, plan), NULL},
     {"left-out", FIELD_CLASSES, AT(failure, steering.classes), NULL},
     {"rules", FIELD_NUMBER, AT(failure, steering.rules), NULL},
     {"signature", FIELD_TEXT, AT(failure, signature), NULL},
@@ -70,42 +87,52 @@ static const struct field failure_fields[] = {
     {"symptom", FIELD_TEXT, AT(failure, run.symptom), NULL},
     {"faults", FIELD_CLASSES, AT(failure, run.classes), NULL},
     {"fault-count", FIELD_NUMBER, AT(failure, run.fault_count), NULL},
-    {"places", FIELD_TEXT, AT(failure, run.places), NULL},
+    {"place", FIELD_PLACES, AT(failure, run), NULL},
     {.key = NULL},
 };
 
 /* ---- Writing --------------------------------------------------------------------------------- */
 
-static void value_write(const struct field *field, const void *value, FILE *out)
+static void text_write(const char *key, const char *text, FILE *out)
 {
-    const uint64_t *const number = value;
+    fprintf(out, "%s%s", key, *text != '\0' ? " " : "");
+    for (; *text != '\0'; text++)
+        fputc(*text == '\n' || *text == '\r' ? ' ' : *text, out);
+    fputc('\n', out);
+}
+
+static void field_write(const struct field *field, const void *value, FILE *out)
+{
+    const struct cause *const cause = field->type == FIELD_PLACES ? value : nullptr;
     char text[FAULT_SET_BYTES];
 
     switch (field->type) {
     case FIELD_NUMBER:
-        fprintf(out, " %" PRIu64, *number);
+        fprintf(out, "%s %" PRIu64 "\n", field->key, *(const uint64_t *)value);
+        break;
+    case FIELD_FLAG:
+        text_write(field->key, *(const bool *)value ? "1" : "0", out);
         break;
     case FIELD_WORD:
-        fprintf(out, " %s", field->words[*number]);
+        text_write(field->key, field->words[*(const uint8_t *)value], out);
         break;
     case FIELD_TEXT:
-        fputs(*(const char *)value != '\0' ? " " : "", out);
-        for (const char *at = value; *at != '\0'; at++)
-            fputc(*at == '\n' || *at == '\r' ? ' ' : *at, out);
+        text_write(field->key, value, out);
         break;
     case FIELD_CLASSES:
-        fprintf(out, "%s%s", *number != 0 ? " " : "", fault_set_text(*number, text));
+        text_write(field->key, fault_set_text(*(const fault_set *)value, text), out);
+        break;
+    case FIELD_PLACES:
+        for (uint32_t i = 0; i < cause->place_count; i++)
+            text_write(field->key, place_text(&cause->places[i], text), out);
         break;
     }
 }
 
 static void record_write(const struct field *fields, const void *record, FILE *out)
 {
-    for (const struct field *field = fields; field->key != NULL; field++) {
-        fputs(field->key, out);
-        value_write(field, (const char *)record + field->offset, out);
-        fputc('\n', out);
-    }
+    for (const struct field *field = fields; field->key != NULL; field++)
+        field_write(field, (const char *)record + field->offset, out);
 }
 
 void state_write(const struct defect_list *list, FILE *out)
@@ -131,7 +158,7 @@ void state_write(const struct defect_list *list, FILE *out)
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
-static bool word_read(const char *const *words, const char *text, uint64_t *index)
+static bool word_read(const char *const *words, const char *text, uint8_t *index)
 {
     for (*index = 0; words[*index] != NULL && strcmp(words[*index], text) != 0;)
         ++*index;
@@ -140,7 +167,17 @@ static bool word_read(const char *const *words, const char *text, uint64_t *inde
 
 static bool value_read(const struct field *field, char *text, void *value)
 {
+    struct place place;
+
     switch (field->type) {
+    case FIELD_FLAG:
+        *(bool *)value = strcmp(text, "1") == 0;
+        return *(bool *)value || strcmp(text, "0") == 0;
+    case FIELD_PLACES:
+        if (!place_read(text, &place))
+            return false;
+        cause_place_add(value, &place);
+        return true;
     case FIELD_NUMBER:
         return command_number(text, 0, UINT64_MAX, value);
     case FIELD_WORD:
@@ -172,13 +209,29 @@ static void record_begin(struct reader *reader, const struct field *fields, void
     octo_assert(reader->story != NULL);
 }
 
+static bool field_read(const struct reader *reader, const char *key, char *value)
+{
+    const struct field *field = reader->fields;
+
+    while (field->key != NULL && strcmp(field->key, key) != 0)
+        field++;
+    return field->key != NULL && value_read(field, value, (char *)reader->record + field->offset);
+}
+
+/* Version 1 has one line with all places, each before a comma. What follows a comma within the name
+ * of a file is no place. */
+static void former_places_read(const struct reader *reader, char *places)
+{
+    while (places != nullptr)
+        (void)field_read(reader, "place", strsep(&places, ","));
+}
+
 static bool line_read(struct reader *reader, const char *key, char *value)
 {
     struct defect_list *const list = reader->list;
-    const struct field *field = reader->fields;
     uint64_t number;
 
-    if (field == NULL)
+    if (reader->fields == NULL)
         return false;
     if (strcmp(key, "|") == 0 && reader->story != NULL) {
         fprintf(reader->story, "%s\n", value);
@@ -191,11 +244,10 @@ static bool line_read(struct reader *reader, const char *key, char *value)
         record_begin(reader, failure_fields, &list->waiting[list->waiting_count - 1]);
     } else if (strcmp(key, "end") == 0) {
         record_begin(reader, NULL, NULL);
+    } else if (strcmp(key, "places") == 0) {
+        former_places_read(reader, value);
     } else {
-        while (field->key != NULL && strcmp(field->key, key) != 0)
-            field++;
-        return field->key != NULL &&
-               value_read(field, value, (char *)reader->record + field->offset);
+        return field_read(reader, key, value);
     }
     return true;
 }
@@ -204,12 +256,13 @@ static bool line_read(struct reader *reader, const char *key, char *value)
 static bool folders_check(const struct defect_list *list, char error[STATE_ERROR_BYTES])
 {
     for (size_t i = 0; i < list->count; i++) {
-        char pattern[64];
-        (void)snprintf(pattern, sizeof pattern, "%" PRIu64 "?(-*([a-z0-9-]))",
-                       list->defects[i]->number);
+        const char *const name = list->defects[i]->folder;
+        bool is_bad = name[0] == '\0' || name[0] == '.' || strchr(name, '/') != nullptr;
+        for (size_t k = 0; k < i; k++)
+            is_bad |= strcmp(name, list->defects[k]->folder) == 0;
         (void)snprintf(error, STATE_ERROR_BYTES, "the folder of defect %" PRIu64 " has a bad name",
                        list->defects[i]->number);
-        if (fnmatch(pattern, list->defects[i]->folder, FNM_EXTMATCH) != 0)
+        if (is_bad)
             return false;
     }
     return true;
@@ -239,6 +292,7 @@ bool state_read(struct defect_list *list, char *text, char error[STATE_ERROR_BYT
     struct reader reader = {.list = list, .fields = list_fields, .record = list};
     const char *flaw = NULL;
     size_t number = 0;
+    bool is_former = false;
 
     while (text != NULL && flaw == NULL) {
         char *const line = strsep(&text, "\n");
@@ -246,7 +300,8 @@ bool state_read(struct defect_list *list, char *text, char error[STATE_ERROR_BYT
         verdict_text_clean(line);
         char *const blank = strchr(line, ' '), *const end = line + strlen(line);
         if (++number == 1) {
-            flaw = strcmp(line, STATE_HEAD STATE_VERSION) != 0
+            is_former = strcmp(line, STATE_HEAD "1") == 0;
+            flaw = !is_former && strcmp(line, STATE_HEAD STATE_VERSION) != 0
                        ? "is not the head of a list that this release can read"
                        : NULL;
             continue;
@@ -260,5 +315,10 @@ bool state_read(struct defect_list *list, char *text, char error[STATE_ERROR_BYT
         flaw = "ends the file too early";
     record_begin(&reader, NULL, NULL);
     (void)snprintf(error, STATE_ERROR_BYTES, "line %zu %s", number, flaw != NULL ? flaw : "");
+    for (size_t i = 0; i < list->count && is_former; i++) {
+        list->defects[i]->is_former = true;
+        list->defects[i]->has_passed =
+            list->defects[i]->state != DEFECT_OPEN && list->defects[i]->stage != DEFECT_WAITING;
+    }
     return flaw == NULL && folders_check(list, error) && entries_check(list, error);
 }

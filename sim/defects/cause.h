@@ -3,34 +3,42 @@
  * A signature names a symptom, and one symptom may have several causes. A *cause* adds the classes
  * of fault that a plan needs, and the file operations that those faults hit. The same struct
  * describes all that a run had, so that a cause can *explain* a run without minimizing it. */
-#ifndef OCTO_SIM_MIN_CAUSE_H
-#define OCTO_SIM_MIN_CAUSE_H
+#ifndef OCTO_SIM_DEFECTS_CAUSE_H
+#define OCTO_SIM_DEFECTS_CAUSE_H
 
 #include "sim/base/fault_sets.h"
-#include "sim/run/run.h"
-#include "sim/world/survey.h"
+#include "sim/scenario/trigger.h"
 
-#define CAUSE_PLACES_BYTES 512u
-#define CAUSE_TEXT_BYTES   768u
+constexpr uint32_t CAUSE_PLACES_MAX = 24;
+constexpr uint32_t CAUSE_TEXT_BYTES = 768;
+constexpr uint32_t PLACE_TEXT_BYTES = TRIGGER_TEXT_BYTES + 40;
 
 /* These mostly change the timing, so a plan often keeps one by chance. */
 #define FAULT_SET_TIMING \
     (FAULT_SET(MESSAGE) | FAULT_SET(CLOCK_SKEW) | FAULT_SET(SLOW_DISK) | FAULT_SET(THREAD))
+
+/* A file operation that a fault has hit. */
+struct place {
+    enum place_harm { PLACE_LOST = 1, PLACE_FAILED } harm;
+    char operation[24];             /* "write", "rename" ... */
+    char files[TRIGGER_TEXT_BYTES]; /* a pattern, or "the directory" */
+};
 
 /* This has no pointers, so processes can exchange it. */
 struct cause {
     char symptom[OCTO_SIGNATURE_BYTES];
     fault_set classes;
     uint64_t fault_count; /* without those that only change the timing */
-    /* Each item ends with a comma, as in "failed write of log,lost rename of *.tmp,". Those that do
-     * not fit are left out. */
-    char places[CAUSE_PLACES_BYTES];
+    uint32_t place_count;
+    struct place places[CAUSE_PLACES_MAX];
 };
 
-/* cause_survey clears *cause, and returns a survey that collects its places during one run, also
- * from a checkpoint. cause_take then adds the rest of that run, which has this signature. */
-struct run_survey cause_survey(struct cause *cause);
-void cause_take(struct cause *cause, const struct run_result *result, const char *signature);
+/* cause_place_add ignores a place that the cause has already, or has no space for. */
+void cause_place_add(struct cause *cause, const struct place *place);
+
+/* place_text writes and returns "lost rename of *.tmp". place_read takes such a text. */
+const char *place_text(const struct place *place, char text[PLACE_TEXT_BYTES]);
+[[nodiscard]] bool place_read(const char *text, struct place *place);
 
 /* cause_reduce turns the description of a minimized plan's run into a cause. `needs_losses` says
  * whether the failure needs what the power loss of a final check has lost. */
@@ -50,15 +58,27 @@ bool cause_is_specific(const struct cause *cause);
  * own message any fault of the network stands for any other. */
 bool cause_explains(const struct cause *cause, const struct cause *run, bool wide);
 
+/* cause_is_met says the same of the faults and places alone, and cause_has_places of the places. */
+bool cause_is_met(const struct cause *cause, const struct cause *run, bool wide);
+bool cause_has_places(const struct cause *cause, const struct cause *run);
+
+/* cause_is_harsher says whether a run or a plan has faults that can show a mistake which those of
+ * the cause cannot, as a power loss shows a missing sync and a kill does not. A failed test and a
+ * crash with its own message name their mistake, so nothing is harsher than their causes. */
+bool cause_is_harsher(const struct cause *run, const struct cause *cause);
+
 /* cause_is_same says whether two causes are one defect. They have one symptom, and one of these:
  * - They need the same faults, at the same places.
  * - They have lost or failed the same file operation.
  * - One explains the other, and that is a crash with its own message, or has a *rough* plan: one
- *   that has kept many more faults than it has needs.
- * cause_clocks_differ overrides these. It says whether, without such a message, both have places
- * and only one needs a step of a clock. */
+ *   that has kept many more faults than it has needs, but no harsher ones.
+ * cause_clocks_differ overrides these. It says whether, without such a message, only one needs a
+ * step of a clock. The relation is not transitive. */
 bool cause_is_same(const struct cause *a, const struct cause *b);
 bool cause_clocks_differ(const struct cause *a, const struct cause *b);
+
+/* cause_needs returns all classes that meet a need, and cause_need_count the number of needs. */
+fault_set cause_needs(const struct cause *cause);
 uint32_t cause_need_count(const struct cause *cause);
 
 /* cause_shares_file says whether both have a place at one file, and cause_loses_names whether a

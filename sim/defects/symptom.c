@@ -1,9 +1,11 @@
 /* The symptom of a signature, and its title (cause.h). */
-#include "sim/min/cause.h"
+#include "sim/defects/cause.h"
 
 #include "sim/base/texts.h"
 #include "sim/results/signatures.h"
+#include "sim/results/tests.h"
 
+#include <stdio.h>
 #include <strings.h>
 
 #define LIVENESS    "liveness: "

@@ -1,0 +1,47 @@
+#include "sim/defects/life.h"
+
+#include "kernel/kernel.h"
+
+const char *const defect_states[] = {"open",      "untried", "passed", "verified",
+                                     "undecided", "recurs",  "fixed",  nullptr};
+const char *const defect_statuses[] = {"open", "unverified", "known", "fixed"};
+
+/* clang-format off */
+#define ROW(state, status, ...) [DEFECT_##state] = {STATUS_##status, {__VA_ARGS__}}
+#define ON(event, next)         [DEFECT_##event] = {true, DEFECT_##next}
+static const struct {
+    enum defect_status status;
+    struct {
+        bool exists;
+        enum defect_state next;
+    } on[DEFECT_EVENTS];
+} life[DEFECT_STATES] = {
+    ROW(OPEN,      OPEN,       ON(COMMAND_BEGINS, OPEN),    ON(FAILS, OPEN), ON(PASSES, PASSED),
+                               ON(CANNOT_TELL, UNDECIDED)),
+    ROW(UNTRIED,   UNVERIFIED, ON(COMMAND_BEGINS, UNTRIED), ON(FAILS, OPEN), ON(PASSES, PASSED),
+                               ON(CANNOT_TELL, UNDECIDED)),
+    ROW(PASSED,    UNVERIFIED, ON(COMMAND_BEGINS, UNTRIED), ON(FAILS, OPEN), ON(IS_VERIFIED, VERIFIED),
+                               ON(CANNOT_TELL, UNDECIDED),  ON(TWIN_FAILS, RECURS)),
+    ROW(VERIFIED,  UNVERIFIED, ON(COMMAND_BEGINS, UNTRIED), ON(IS_CLEARED, FIXED),
+                               ON(CANNOT_TELL, UNDECIDED),  ON(TWIN_FAILS, RECURS)),
+    ROW(UNDECIDED, UNVERIFIED, ON(COMMAND_BEGINS, UNTRIED), ON(FAILS, OPEN)),
+    ROW(RECURS,    OPEN,       ON(COMMAND_BEGINS, UNTRIED), ON(TWIN_GOES, PASSED)),
+    ROW(FIXED,     FIXED,      ON(COMMAND_BEGINS, UNTRIED), ON(TWIN_FAILS, RECURS)),
+};
+/* clang-format on */
+
+bool defect_may(enum defect_state state, enum defect_event event)
+{
+    return life[state].on[event].exists;
+}
+
+void defect_step(enum defect_state *state, enum defect_event event)
+{
+    octo_assert(defect_may(*state, event));
+    *state = life[*state].on[event].next;
+}
+
+enum defect_status defect_state_status(enum defect_state state, bool is_known)
+{
+    return is_known && state != DEFECT_FIXED ? STATUS_KNOWN : life[state].status;
+}

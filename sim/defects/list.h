@@ -1,0 +1,182 @@
+/* A list of defects, and which failure belongs to which. This is pure, apart from its heap. Private
+ * to sim/.
+ *
+ *     failing run ──► explained? ──yes──► counted for that defect ──► a sample is examined
+ *                         │no
+ *                      waiting ──► examined ──► minimized
+ *
+ * All failures that wait with one symptom share an entry. Examining the mildest of them finds the
+ * classes of fault that it needs, and the entry becomes that defect, or joins an open one. */
+#ifndef OCTO_SIM_DEFECTS_LIST_H
+#define OCTO_SIM_DEFECTS_LIST_H
+
+#include "sim/defects/cause.h"
+#include "sim/defects/life.h"
+#include "sim/plan/avoidance.h"
+
+#include <stdio.h>
+
+constexpr uint32_t DEFECT_FOLDER_BYTES = 256;
+constexpr uint32_t DEFECT_NOTE_BYTES = 1024;
+constexpr uint32_t DEFECT_RESUME_BYTES = 256;
+constexpr uint32_t DEFECT_RULES_MAX = 64;   /* Only defects with a lower number have a rule. */
+constexpr uint32_t DEFECT_AIMED_SEEDS = 64; /* See `through`. */
+
+/* What a seed leaves out. Bit n of `rules` stands for the rule of the defect with that number. */
+struct steering {
+    fault_set classes;
+    uint64_t rules;
+};
+
+struct failure {
+    uint64_t seed;
+    struct steering steering;
+    uint64_t plan; /* Unless this is 0, the run is that of the saved plan with this digest. */
+    char signature[OCTO_SIGNATURE_BYTES], why[OCTO_WHY_BYTES];
+    struct cause run;
+    /* The rest is not stored. */
+    bool is_old;     /* An earlier command has found it, perhaps with other programs. */
+    bool from_entry; /* Its seed no longer fails, so the plan of its entry stands for it. */
+    bool is_refused; /* The minimizer could not take it. */
+    bool is_taken;   /* It is the subject of its entry's task. */
+};
+
+enum defect_stage : uint8_t { DEFECT_WAITING, DEFECT_EXAMINED, DEFECT_MINIMIZED };
+extern const char *const defect_stages[]; /* their names in state.txt and JSON */
+
+/* What the verifier has found with one version of the programs. A later command goes on from here
+ * if its replay of the plan gives the same digest. */
+struct proof {
+    uint64_t programs; /* a digest of all that the latest replay has depended on; 0: none */
+    enum proof_answer : uint8_t { PROOF_NONE, PROOF_FAILS, PROOF_CANNOT_TELL, PROOF_FIXED } answer;
+    char resume[DEFECT_RESUME_BYTES]; /* the verifier's own record of how far it has come */
+    uint64_t aimed;                   /* So many aimed seeds have had a verdict. */
+    char warnings[DEFECT_NOTE_BYTES];
+};
+
+/* What one command knows about its work on a defect. */
+struct defect_work {
+    bool is_busy;                   /* A worker has a task for it. */
+    bool is_replayed;               /* This command has run its plan. */
+    bool is_spent;                  /* It is not minimized any further. */
+    bool has_slipped;               /* Shrinking its plan has led to another cause. */
+    bool is_unrecorded;             /* Recording it has failed. */
+    bool is_unlisted;               /* It has a run that --known did not list. */
+    uint64_t turns;                 /* Shrinking its plan has begun so often. */
+    uint64_t doubts;                /* So many harsher runs were examined, and were its own. */
+    uint64_t aiming, aimed_in_vain; /* aimed seeds that are running; that had no verdict */
+    struct failure spare, sample;   /* of the runs that it explains: the mildest; one to examine */
+    bool has_spare, has_sample;
+    fault_set shared; /* by all those runs */
+    char *told_plan;  /* that of the story, once a shorter one has replaced it; the list owns it */
+};
+
+struct defect {
+    uint64_t number; /* from 1 */
+    char folder[DEFECT_FOLDER_BYTES];
+    enum defect_stage stage;
+    enum defect_state state;
+    struct cause cause; /* While it waits, this has only the symptom. */
+    char signature[OCTO_SIGNATURE_BYTES];
+    uint64_t seed, runs;
+    uint64_t unkept; /* of those runs: they were only counted, because the minimizer has given up */
+    uint64_t failed, tries;   /* the rate of its plan; 0 tries: none */
+    uint64_t strays;          /* It has failed to explain or prevent so many runs of its own. */
+    uint64_t retries;         /* Other runs have been minimized so often, for a better rate. */
+    uint64_t samples;         /* So many of the runs that it explains have been examined. */
+    bool has_plan, has_story; /* The story and the diagram are those of the plan. */
+    bool has_passed;          /* Its plan is a regression test now, so nothing replaces it. */
+    bool is_former;           /* It is from a list of version 1, and has not been replayed. */
+    bool has_stopped; /* Its plan has just stopped failing, and others have yet to be replayed. */
+    /* Its plan may have reached it only through the defect with this number, which the same change
+     * has fixed. So it also has to survive DEFECT_AIMED_SEEDS seeds that aim at it. Or 0. */
+    uint64_t through;
+    struct proof proof;
+    char note[DEFECT_NOTE_BYTES];     /* the grounds of its state, or an obstacle; or "" */
+    char settings[DEFECT_NOTE_BYTES]; /* the headers of its plan that a bug report needs */
+    char *story;                      /* The list owns it. Each line ends with a newline. */
+    /* The rest is not stored. */
+    bool is_known;         /* --known lists it. */
+    bool is_foreign;       /* It is only a line `avoid` there, and has no folder. */
+    bool is_news;          /* It has changed since it was last shown. */
+    struct avoidance rule; /* if that is narrower than leaving out a class; otherwise zeroed */
+    struct defect_work work;
+};
+
+/* A zeroed one is empty. A pointer to a defect is valid until that is removed. */
+struct defect_list {
+    char scenario[OCTO_SIGNATURE_BYTES]; /* tells this test from others */
+    uint64_t first_seed, next_seed;      /* These have been searched, */
+    uint64_t mixed;                      /* so many first ones in another order. */
+    uint64_t runs, undecided;            /* of all commands */
+    struct defect **defects;             /* by number */
+    size_t count;
+    struct failure *waiting;
+    size_t waiting_count;
+    /* The rest is about this command, and is not stored. */
+    uint64_t runs_with[FAULT_CLASS_COUNT]; /* the runs that left nothing out and had each class */
+    uint32_t tests_left_out;               /* the most failed tests that one run did not name */
+    bool has_other_failure;                /* A plan has failed in a new way, which has no entry. */
+};
+
+/* Only such a defect explains runs, and is left out by seeds. */
+static inline bool defect_is_understood(const struct defect *defect)
+{
+    return defect->stage != DEFECT_WAITING && defect->state == DEFECT_OPEN;
+}
+
+/* Its runs keep coming with other faults than those of its plan; see cause_explains. */
+static inline bool defect_is_wide(const struct defect *defect)
+{
+    return defect->strays >= 2;
+}
+
+enum defect_status defect_status(const struct defect *defect);
+bool defect_awaits_replay(const struct defect *defect);
+bool defect_owes_seeds(const struct defect *defect);
+
+/* list_add inserts a zeroed defect. If `number` is 0, it takes the lowest that is free. It and
+ * list_wait end the process if memory is exhausted. */
+struct defect *list_add(struct defect_list *list, uint64_t number);
+/* list_open adds an entry that waits, with a folder's name for its symptom. list_last_free returns
+ * a high number that is free, for a defect that is never shown. */
+struct defect *list_open(struct defect_list *list, const char *symptom);
+uint64_t list_last_free(const struct defect_list *list);
+struct defect *list_find(const struct defect_list *list, uint64_t number); /* or NULL */
+size_t list_count(const struct defect_list *list, enum defect_status status);
+void list_remove(struct defect_list *list, struct defect *defect);
+void list_free(struct defect_list *list);
+
+/* list_begin starts a command on a list that has been read. */
+void list_begin(struct defect_list *list);
+
+/* list_dismiss removes a defect, and the failures that wait with it. Those may have stood against
+ * the fix of another defect, which is therefore verified again. */
+void list_dismiss(struct defect_list *list, struct defect *defect);
+
+/* list_wait appends a failure to those that wait, and list_unwait removes one. */
+void list_wait(struct defect_list *list, const struct failure *failure);
+void list_unwait(struct defect_list *list, struct failure *failure);
+
+/* list_take counts a failure for the defect that explains it, or lets it wait. list_settle does the
+ * same for those that wait, and decides which verified defects are fixed. Both may add entries. */
+void list_take(struct defect_list *list, const struct failure *failure);
+void list_settle(struct defect_list *list);
+
+/* list_suspect returns the open defect that seems to explain a failure, or NULL. The failure still
+ * waits if its faults are harsher, or if it is *contested*: it may also have the cause of a defect
+ * whose plan passes. */
+struct defect *list_suspect(const struct defect_list *list, const struct failure *failure);
+bool list_is_contested(const struct defect_list *list, const struct failure *failure);
+
+/* For an entry that waits, list_mildest returns the failure to examine, or NULL. With `any`, that
+ * may be one that the minimizer has refused. list_shared returns the classes that all its failures
+ * have. */
+struct failure *list_mildest(const struct defect_list *list, const struct defect *entry, bool any);
+fault_set list_shared(const struct defect_list *list, const struct defect *entry);
+
+/* list_twin returns another open defect with this cause, or NULL. */
+struct defect *list_twin(const struct defect_list *list, const struct defect *defect,
+                         const struct cause *cause);
+
+#endif

@@ -1,0 +1,315 @@
+/* The order of the work: each plan is replayed, then those that pass are verified one by one, and
+ * then minimizing and searching share the time. */
+#include "sim/defects/steering.h"
+#include "sim/defects/tasks.h"
+
+#include <string.h>
+
+/* A task begins only while minimizing has had less than this percentage of the time of searching.
+ * The difference leaves time to examine a new failure while a plan is being shrunk. */
+constexpr uint64_t EXAMINE_PERCENT = 110;
+constexpr uint64_t SHRINK_PERCENT = 90;
+
+constexpr uint64_t ADVANCE_RUNS = 10; /* A task counts for so many, to have failures to choose. */
+constexpr uint64_t EXAMINE_RUNS = 20; /* With less time left, a failure is only recorded. */
+constexpr uint64_t EXAMINE_RUNS_MOST = 80;     /* One very long run must not take all the time. */
+constexpr uint64_t SHRINK_RUNS = 30;           /* With less, no plan is shrunk. */
+constexpr uint64_t TURN_RUNS = 150;            /* A turn of shrinking gets at least so many, */
+constexpr uint64_t TURN_NS = 60 * OCTO_SECOND; /* so much time, */
+constexpr uint64_t TURN_PERCENT = 25;          /* and so much of the time of searching. */
+constexpr uint64_t FINISH_PERCENT = 20; /* of the time that is left, for a task's last runs */
+constexpr uint64_t RETRIES_MOST = 2;
+
+static void task_begin(struct task *task, enum task_kind kind, struct defect *defect)
+{
+    *task = (struct task){kind, defect->number, .seed = defect->seed, .cause = defect->cause,
+                          .of_own_plan =
+                              kind == TASK_SHRINK || kind == TASK_REPLAY || kind == TASK_VERIFY};
+    memcpy(task->signature, defect->signature, sizeof task->signature);
+    defect->work.is_busy = true;
+}
+
+static void run_name(struct task *task, struct failure *failure)
+{
+    failure->is_taken = true;
+    task->of_own_plan = failure->from_entry;
+    task->plan = failure->plan;
+    task->seed = failure->seed;
+    task->steering = failure->steering;
+    memcpy(task->signature, failure->signature, sizeof task->signature);
+}
+
+/* ---- Fixes ----------------------------------------------------------------------------------- */
+
+/* A defect that was not open may be back, which matters more than one that may be gone. The plan of
+ * a verification that has begun comes first, so that a short command still goes on with it. */
+static uint32_t check_rank(const struct defect *defect)
+{
+    return defect->proof.resume[0] != '\0' ? 3 : defect->state != DEFECT_OPEN ? 2 : 1;
+}
+
+static bool awaits_verifier(const struct defect *defect)
+{
+    return defect->state == DEFECT_PASSED;
+}
+
+/* Returns whether a defect still awaits this step, and sets *next to an idle one, or to NULL. */
+static bool step_find(const struct defect_list *list, bool (*awaits)(const struct defect *),
+                      bool one_at_a_time, struct defect **next)
+{
+    bool any = false, runs = false;
+
+    *next = nullptr;
+    for (size_t i = 0; i < list->count; i++) {
+        struct defect *const defect = list->defects[i];
+        if (!awaits(defect))
+            continue;
+        any = true;
+        runs |= defect->work.is_busy;
+        if (!defect->work.is_busy && (*next == nullptr || check_rank(defect) > check_rank(*next)))
+            *next = defect;
+    }
+    if (runs && one_at_a_time)
+        *next = nullptr;
+    return any;
+}
+
+static bool aimed_choose(const struct defect_list *list, struct task *task)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        struct defect *const defect = list->defects[i];
+        const uint64_t begun = defect->proof.aimed + defect->work.aiming;
+        if (!defect_owes_seeds(defect) || begun >= DEFECT_AIMED_SEEDS)
+            continue;
+        *task =
+            (struct task){TASK_AIM, defect->number, .seed = 1 + begun + defect->work.aimed_in_vain,
+                          .steering = list_steer_at(list, defect)};
+        defect->work.aiming++;
+        return true;
+    }
+    return false;
+}
+
+/* ---- Minimizing ------------------------------------------------------------------------------ */
+
+/* The command would fail because of such an entry, although a known defect may explain it. */
+static bool is_urgent(const struct defect_list *list, const struct defect *entry)
+{
+    const struct failure *const failure =
+        entry->stage == DEFECT_WAITING ? list_mildest(list, entry, false) : nullptr;
+    const struct defect *const suspect = failure != nullptr ? list_suspect(list, failure) : nullptr;
+
+    return suspect != nullptr && suspect->is_known;
+}
+
+/* A higher rank goes first. */
+enum rank {
+    RANK_NONE,
+    RANK_RETRY,
+    RANK_DOUBT, /* An open defect seems to explain the run. */
+    RANK_SHRINK,
+    RANK_INCLUDING, /* Its cause includes another one, so shrinking may show a duplicate. */
+    RANK_NEW,       /* It grows with the runs. */
+};
+
+/* A frequent failure hides the most, and a new symptom tells the most. Another run with a known
+ * crash message tells the least. */
+static uint64_t entry_rank(const struct defect_list *list, const struct defect *entry)
+{
+    bool has_kin = false, is_new = false;
+
+    if (list_mildest(list, entry, false) == nullptr)
+        return RANK_NONE;
+    if (is_urgent(list, entry))
+        return UINT64_MAX;
+    for (size_t i = 0; i < list->count; i++)
+        has_kin |= defect_is_understood(list->defects[i]) &&
+                   strcmp(list->defects[i]->cause.symptom, entry->cause.symptom) == 0;
+    for (size_t i = 0; i < list->waiting_count && !is_new; i++) {
+        const struct failure *const failure = &list->waiting[i];
+        is_new = strcmp(failure->run.symptom, entry->cause.symptom) == 0 &&
+                 (list_suspect(list, failure) == nullptr || list_is_contested(list, failure));
+    }
+    const uint64_t weight = !has_kin ? 8 : cause_is_specific(&entry->cause) ? 1 : 4;
+    return is_new ? RANK_NEW + entry->runs * weight : RANK_DOUBT;
+}
+
+static uint64_t plan_rank(const struct defect_list *list, const struct defect *defect)
+{
+    bool includes = false;
+
+    if (defect->work.is_spent || defect->is_known || (defect->has_passed && defect->tries > 0))
+        return RANK_NONE;
+    for (size_t i = 0; i < list->count; i++) {
+        const struct defect *const other = list->defects[i];
+        includes |= other != defect && defect_is_understood(other) &&
+                    cause_explains(&other->cause, &defect->cause, true);
+    }
+    if (defect->stage == DEFECT_EXAMINED)
+        return includes ? RANK_INCLUDING : RANK_SHRINK;
+    if (2 * defect->failed >= defect->tries || !defect->work.has_spare)
+        return RANK_NONE;
+    if (defect->failed == 0) /* Such a plan can show no fix. */
+        return defect->retries < 2 * RETRIES_MOST ? RANK_SHRINK : RANK_NONE;
+    return defect->retries < RETRIES_MOST ? RANK_RETRY : RANK_NONE;
+}
+
+static uint64_t rank_of(const struct defect_list *list, const struct defect *defect)
+{
+    if (defect->work.is_busy || defect->state != DEFECT_OPEN)
+        return RANK_NONE;
+    if (defect->stage == DEFECT_WAITING)
+        return defect->work.is_spent || defect->is_known ? RANK_NONE : entry_rank(list, defect);
+    return octo_max_u64(plan_rank(list, defect), defect->work.has_sample ? RANK_DOUBT : RANK_NONE);
+}
+
+struct defect *schedule_minimizing(const struct defect_list *list)
+{
+    struct defect *best = nullptr;
+    uint64_t highest = RANK_NONE;
+
+    for (size_t i = 0; i < list->count; i++) {
+        const uint64_t rank = rank_of(list, list->defects[i]);
+        if (rank > highest || (best != nullptr && rank == highest &&
+                               list->defects[i]->work.turns < best->work.turns)) {
+            highest = rank;
+            best = list->defects[i];
+        }
+    }
+    return best;
+}
+
+static enum task_kind kind_of(const struct defect_list *list, const struct defect *defect)
+{
+    if (defect->stage == DEFECT_WAITING)
+        return TASK_EXAMINE;
+    if (plan_rank(list, defect) > RANK_DOUBT)
+        return defect->stage == DEFECT_EXAMINED ? TASK_SHRINK : TASK_RETRY;
+    return defect->work.has_sample ? TASK_SAMPLE : TASK_RETRY;
+}
+
+/* Returns the time that a task of the minimizer may have now, or 0 if it has to wait. Without a
+ * limit it never waits, so that the list of a single worker does not depend on the clock. */
+static uint64_t allowance_ns(const struct schedule *schedule, bool examines)
+{
+    const uint64_t minimized = schedule->minimized_ns + ADVANCE_RUNS * schedule->run_ns;
+    const bool shares = schedule->for_ns != 0 && schedule->seeds_remain;
+    uint64_t left_ns = schedule->left_ns;
+
+    if (shares &&
+        minimized / (examines ? EXAMINE_PERCENT : SHRINK_PERCENT) > schedule->searched_ns / 100)
+        return 0;
+    if (shares && !examines) {
+        const uint64_t half_ns = schedule->for_ns / 2 * schedule->jobs;
+        left_ns = octo_min_u64(left_ns, half_ns - octo_min_u64(half_ns, minimized));
+    }
+    return left_ns / (examines ? EXAMINE_RUNS : SHRINK_RUNS) >= schedule->run_ns ? left_ns : 0;
+}
+
+/* A long command may be ended early, so one plan must not take all its share at once. */
+static void turn_limit(const struct schedule *schedule, struct task *task)
+{
+    const uint64_t turn_ns = octo_max_u64(octo_max_u64(TURN_NS, TURN_RUNS * schedule->run_ns),
+                                          schedule->searched_ns / 100 * TURN_PERCENT);
+
+    task->is_turn = schedule->seeds_remain && task->for_ns > turn_ns;
+    if (task->is_turn)
+        task->for_ns = turn_ns;
+}
+
+static void subject_name(const struct defect_list *list, const struct schedule *schedule,
+                         struct defect *defect, struct task *task)
+{
+    struct defect_work *const work = &defect->work;
+
+    task->keeps_places = work->has_slipped && task->kind != TASK_SAMPLE;
+    if (task->kind == TASK_EXAMINE) {
+        run_name(task, list_mildest(list, defect, false));
+        task->suspects = list_shared(list, defect);
+    } else if (task->kind == TASK_SAMPLE) {
+        run_name(task, &work->sample);
+        work->has_sample = false;
+        defect->samples++;
+    } else if (task->kind == TASK_RETRY) {
+        run_name(task, &work->spare);
+        task->suspects = work->shared;
+        work->has_spare = false;
+        defect->retries++;
+    } else {
+        turn_limit(schedule, task);
+        work->turns++;
+    }
+}
+
+static bool minimizing_choose(const struct defect_list *list, const struct defect_store *store,
+                              const struct schedule *schedule, struct task *task)
+{
+    struct defect *defect;
+
+    while ((defect = schedule_minimizing(list)) != nullptr) {
+        const enum task_kind kind = kind_of(list, defect);
+        const bool examines = kind == TASK_EXAMINE || kind == TASK_SAMPLE;
+        const bool urges = is_urgent(list, defect);
+        const uint64_t left_ns = allowance_ns(schedule, examines);
+        if (left_ns == 0 && !urges)
+            return false;
+        if (kind != TASK_SAMPLE && store->is_edited(store->context, defect, true)) {
+            defect->work.is_spent = true;
+            continue;
+        }
+        task_begin(task, kind, defect);
+        task->is_urgent = urges;
+        if (schedule->for_ns != 0)
+            task->for_ns = examines ? EXAMINE_RUNS_MOST * schedule->run_ns
+                                    : left_ns / 100 * (100 - FINISH_PERCENT);
+        subject_name(list, schedule, defect, task);
+        return true;
+    }
+    return false;
+}
+
+/* A failure that has to wait gets its plan at once, even if the time is over. */
+static bool recording_choose(const struct defect_list *list, struct task *task)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        struct defect *const entry = list->defects[i];
+        struct failure *const failure = entry->stage == DEFECT_WAITING && !entry->has_story &&
+                                                !entry->work.is_busy && !entry->work.is_unrecorded
+                                            ? list_mildest(list, entry, true)
+                                            : nullptr;
+        if (failure == nullptr)
+            continue;
+        task_begin(task, TASK_RECORD, entry);
+        run_name(task, failure);
+        task->is_urgent = true;
+        task->of_own_plan |= entry->has_plan && strcmp(entry->signature, failure->signature) == 0;
+        return true;
+    }
+    return false;
+}
+
+/* ---- The whole ------------------------------------------------------------------------------- */
+
+/* The verifier uses all workers' cores, so that it finishes one plan before it begins the next. The
+ * first seed runs in any case, because no verdict is possible without it. */
+enum schedule_answer schedule_next(struct defect_list *list, const struct defect_store *store,
+                                   const struct schedule *schedule, struct task *task)
+{
+    const bool has_time = schedule->left_ns != 0;
+    struct defect *defect;
+
+    if (has_time && (step_find(list, defect_awaits_replay, false, &defect) ||
+                     step_find(list, awaits_verifier, true, &defect))) {
+        if (defect == nullptr)
+            return SCHEDULE_WAIT;
+        task_begin(task, defect_awaits_replay(defect) ? TASK_REPLAY : TASK_VERIFY, defect);
+        task->steering = list_steer_around(list, defect);
+        memcpy(task->resume, defect->proof.resume, sizeof task->resume);
+        return SCHEDULE_TASK;
+    }
+    if (minimizing_choose(list, store, schedule, task) || recording_choose(list, task) ||
+        (has_time && aimed_choose(list, task)))
+        return SCHEDULE_TASK;
+    return schedule->seeds_remain && (has_time || schedule->searched_ns == 0) ? SCHEDULE_SEED
+                                                                              : SCHEDULE_WAIT;
+}

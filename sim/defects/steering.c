@@ -1,0 +1,122 @@
+#include "sim/defects/steering.h"
+
+#include "sim/base/texts.h"
+
+constexpr uint32_t PLAIN_EVERY = 16; /* One seed in so many leaves out nothing. */
+constexpr uint32_t FREQUENT_RUNS = 3;
+
+static fault_set preventer_of(const struct defect_list *list, const struct defect *defect,
+                              bool *is_broad)
+{
+    return cause_preventer(&defect->cause, defect_is_wide(defect), list->runs_with, is_broad);
+}
+
+/* A rule that has let its own defect through is too narrow. */
+static bool follows_rule(const struct defect *defect)
+{
+    return defect->rule.rule != 0 && defect->strays == 0 && defect->number < DEFECT_RULES_MAX;
+}
+
+static bool rule_add(struct steering *steering, const struct defect *defect)
+{
+    const bool fits = __builtin_popcountll(steering->rules) < (int)OMISSION_RULES_MAX;
+
+    steering->rules |= (uint64_t)fits << defect->number;
+    return fits;
+}
+
+/* The last restart follows all other checks, so a seed gains nothing from having none. */
+static struct steering with_last_restart(struct steering steering)
+{
+    if ((steering.classes & FAULT_SET_LAST) == FAULT_SET_LAST)
+        steering.classes &= ~FAULT_SET(LAST_KILL);
+    return steering;
+}
+
+/* Each rule and each set of classes draws by itself, so that some seeds allow one but not the
+ * others. A draw for each defect would hardly ever allow what several need. */
+struct steering list_steer(const struct defect_list *list, uint64_t seed)
+{
+    struct steering steering = {0, 0};
+
+    for (size_t i = 0; i < list->count && octo_mix(seed) % PLAIN_EVERY != 0; i++) {
+        const struct defect *const defect = list->defects[i];
+        bool is_broad;
+        const fault_set classes = preventer_of(list, defect, &is_broad);
+        const uint64_t eighths = follows_rule(defect)           ? 7
+                                 : defect->runs < FREQUENT_RUNS ? 5
+                                 : is_broad                     ? 6
+                                                                : 7;
+        const uint64_t key = follows_rule(defect) ? defect->number : octo_mix(classes);
+        if (!defect_is_understood(defect) || octo_mix(octo_mix(seed) + key) % 8 >= eighths)
+            continue;
+        if (!follows_rule(defect) || !rule_add(&steering, defect))
+            steering.classes |= classes;
+    }
+    return with_last_restart(steering);
+}
+
+/* Only a rule about losses at other files is sure to leave the way to the subject open. */
+struct steering list_steer_around(const struct defect_list *list, const struct defect *subject)
+{
+    struct steering steering = {0, 0};
+
+    for (size_t i = 0; i < list->count; i++) {
+        const struct defect *const defect = list->defects[i];
+        bool is_broad;
+        const fault_set classes = preventer_of(list, defect, &is_broad);
+        const bool is_apart = follows_rule(defect) && defect->rule.rule == AVOID_LOSS &&
+                              defect->cause.place_count > 0 &&
+                              !cause_shares_file(&defect->cause, &subject->cause);
+        if (defect_is_understood(defect) && !(is_apart && rule_add(&steering, defect)) &&
+            (classes & cause_needs(&subject->cause)) == 0)
+            steering.classes |= classes;
+    }
+    return with_last_restart(steering);
+}
+
+/* Another way to the subject may need a restart that its plan got from the other defect. */
+struct steering list_steer_at(const struct defect_list *list, const struct defect *subject)
+{
+    const fault_set kept =
+        cause_needs(&subject->cause) | FAULT_SET_TIMING | fault_set_whole(FAULT_SET(KILL));
+    struct steering steering = list_steer_around(list, subject);
+
+    for (enum fault_class which = 0; which < FAULT_CLASS_COUNT; which++)
+        steering.classes |= fault_set_of(which) & ~kept;
+    return with_last_restart(steering);
+}
+
+const char *list_left_out(const struct defect_list *list, const struct defect *defect,
+                          char text[CAUSE_TEXT_BYTES])
+{
+    char words[FAULT_SET_BYTES + AVOIDANCE_TEXT_BYTES];
+    bool is_broad;
+    const fault_set classes = preventer_of(list, defect, &is_broad);
+
+    if (!defect_is_understood(defect) || (classes == 0 && !follows_rule(defect)))
+        return NULL;
+    if (follows_rule(defect) && defect->rule.rule == AVOID_LOSS)
+        (void)snprintf(text, CAUSE_TEXT_BYTES, "most seeds now leave out %s",
+                       begins_with(defect->rule.files, "any ") ? "every loss at its files"
+                                                               : "that loss");
+    else if (follows_rule(defect))
+        (void)snprintf(text, CAUSE_TEXT_BYTES, "most seeds now keep to a rule: %.700s",
+                       avoidance_text(&defect->rule, words));
+    else
+        (void)snprintf(text, CAUSE_TEXT_BYTES, "most seeds now leave out %.700s",
+                       cause_preventer_words(classes, words));
+    return text;
+}
+
+void list_omission(const struct defect_list *list, struct steering steering, struct omission *out)
+{
+    out->classes = steering.classes;
+    out->rule_count = 0;
+    for (size_t i = 0; i < list->count && out->rule_count < OMISSION_RULES_MAX; i++) {
+        const struct defect *const defect = list->defects[i];
+        if (defect->number < DEFECT_RULES_MAX && (steering.rules >> defect->number & 1) != 0 &&
+            defect->rule.rule != 0)
+            out->rules[out->rule_count++] = defect->rule;
+    }
+}

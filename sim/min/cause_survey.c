@@ -1,0 +1,58 @@
+#include "sim/min/cause_survey.h"
+
+#include "sim/base/texts.h"
+#include "sim/files/volume.h"
+#include "sim/min/follow.h"
+
+static void place_add(struct cause *cause, enum place_harm harm, const char *operation,
+                      const char *path)
+{
+    struct place place = {.harm = harm};
+
+    (void)snprintf(place.operation, sizeof place.operation, "%.20s", operation);
+    min_files_of(path != nullptr ? path : "", place.files);
+    if (place.files[0] == '\0')
+        (void)snprintf(place.files, sizeof place.files, "the directory");
+    cause_place_add(cause, &place);
+}
+
+/* A write that is torn and one that is lost lack the same sync. */
+static void loss_take(void *context, octo_time_ns, octo_node_id, const char *word, const char *path)
+{
+    const bool damaged =
+        begins_with(word, "torn") || begins_with(word, "zeros") || begins_with(word, "garbage");
+
+    place_add(context, PLACE_LOST, damaged ? "write" : word, path);
+}
+
+static void failure_take(void *context, uint32_t detail, const char *path)
+{
+    const char *const operation = simfs_detail_text(detail);
+
+    place_add(context, PLACE_FAILED, operation != nullptr ? operation : "use", path);
+}
+
+struct run_survey cause_survey(struct cause *cause)
+{
+    *cause = (struct cause){};
+    return (struct run_survey){.context = cause,
+                               .context_bytes = sizeof *cause,
+                               .lost = loss_take,
+                               .failed = failure_take};
+}
+
+/* The minimizer turns the stall of a test into a pause. */
+void cause_take(struct cause *cause, const struct run_result *result, const char *signature)
+{
+    const bool has_stalls = options_kind(&result->options)->has_stalls;
+
+    cause_symptom(signature, cause->symptom);
+    cause->classes = 0;
+    cause->fault_count = 0;
+    for (enum fault_class which = FAULT_CLASS_NONE + 1; which < FAULT_CLASS_COUNT; which++) {
+        const fault_set bit =
+            has_stalls && which == FAULT_CLASS_PAUSE ? FAULT_SET(THREAD) : fault_set_of(which);
+        cause->classes |= result->faults.of[which] > 0 ? bit : 0;
+        cause->fault_count += (bit & FAULT_SET_TIMING) == 0 ? result->faults.of[which] : 0;
+    }
+}

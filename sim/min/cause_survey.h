@@ -1,0 +1,14 @@
+/* Describes a run of programs as a struct cause. Private to sim/. */
+#ifndef OCTO_SIM_MIN_CAUSE_SURVEY_H
+#define OCTO_SIM_MIN_CAUSE_SURVEY_H
+
+#include "sim/defects/cause.h"
+#include "sim/run/run.h"
+#include "sim/world/survey.h"
+
+/* cause_survey clears *cause, and returns a survey that collects its places during one run, also
+ * from a checkpoint. cause_take then adds the rest of that run, which has this signature. */
+struct run_survey cause_survey(struct cause *cause);
+void cause_take(struct cause *cause, const struct run_result *result, const char *signature);
+
+#endif
