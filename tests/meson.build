@@ -178,10 +178,10 @@ endif
 
 if host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
   unit_tests += {'policies': [programs_engine], 'episodes': [programs_engine]}
-  unit_tests += {'sites': [hook, kernel, declare_dependency(sources: files('../sim/programs/tracer/decode.c',
+  unit_tests += {'sites': [hook, kernel, common, declare_dependency(sources: files('../sim/programs/tracer/decode.c',
     '../sim/programs/tracer/sites.c', '../sim/programs/tracer/atomics.c') + elf_sources)]}
 endif
-unit_tests += {'fatal_line': [hook, kernel, declare_dependency(sources: fatal_line_sources + log_line_sources)]}
+unit_tests += {'fatal_line': [hook, kernel, common, declare_dependency(sources: fatal_line_sources + log_line_sources)]}
 
 if has_quic and shim_sources.length() > 0
   unit_tests += {'quic': [hook, quic_network], 'quic_service': [sim, shim]}

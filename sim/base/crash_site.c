@@ -32,15 +32,6 @@ struct location {
     bool last;        /* it is the last byte of the function: a call that does not return */
 };
 
-static bool starts_with_any(const char *text, const char *const *prefixes, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (strncmp(text, prefixes[i], strlen(prefixes[i])) == 0)
-            return true;
-    }
-    return false;
-}
-
 static bool is_runtime_file(const char *path)
 {
     static const char *const prefixes[] = {
@@ -49,7 +40,7 @@ static bool is_runtime_file(const char *path)
         "libtsan", "liblsan", "libstd-", "libclang",   "vgpreload_",
     };
 
-    return starts_with_any(last_name(path), prefixes, COUNT(prefixes));
+    return begins_with_any(last_name(path), prefixes, COUNT(prefixes));
 }
 
 /* Runtimes may also be linked into the program. */
@@ -58,7 +49,7 @@ static bool is_runtime_function(const char *name)
     static const char *const prefixes[] = {"__", "_ZN6__asan", "_ZN7__ubsan", "_ZN11__sanitizer",
                                            "_ZN10__cxxabi"};
 
-    return starts_with_any(name, prefixes, COUNT(prefixes));
+    return begins_with_any(name, prefixes, COUNT(prefixes));
 }
 
 /* A panic or an exception passes through the standard library, parts of which are compiled into the
@@ -71,7 +62,7 @@ static bool is_library_name(const char *name)
         "rust_oom",       "_Unwind_",  "octo_heap_", "__gnu_cxx::",
     };
 
-    return starts_with_any(name, prefixes, COUNT(prefixes));
+    return begins_with_any(name, prefixes, COUNT(prefixes));
 }
 
 static bool is_heap_wrapper(const char *name)

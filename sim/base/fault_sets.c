@@ -1,5 +1,7 @@
 #include "sim/base/fault_sets.h"
 
+#include "common/text/text.h"
+
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -29,10 +31,9 @@ const char *fault_set_words(fault_set set, char text[FAULT_SET_BYTES])
 {
     (void)snprintf(text, FAULT_SET_BYTES, "%s", set == 0 ? "no fault" : "");
     for (; set != 0; set &= set - 1) {
-        const size_t used = strlen(text);
         const char *const separator = (set & (set - 1)) != 0 ? ", " : ", and ";
-        (void)snprintf(text + used, FAULT_SET_BYTES - used, "%s%s", used > 0 ? separator : "",
-                       fault_class_words((enum fault_class)__builtin_ctzll(set)));
+        octo_append(text, FAULT_SET_BYTES, "%s%s", text[0] != '\0' ? separator : "",
+                    fault_class_words((enum fault_class)__builtin_ctzll(set)));
     }
     return text;
 }

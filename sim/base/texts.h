@@ -11,6 +11,15 @@ static inline bool begins_with(const char *text, const char *start)
     return strncmp(text, start, strlen(start)) == 0;
 }
 
+static inline bool begins_with_any(const char *text, const char *const *starts, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (begins_with(text, starts[i]))
+            return true;
+    }
+    return false;
+}
+
 /* last_name returns what follows the last slash of a path, or the whole path. */
 static inline const char *last_name(const char *path)
 {

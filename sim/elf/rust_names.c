@@ -1,5 +1,7 @@
 #include "sim/elf/rust_names.h"
 
+#include "common/text/text.h"
+
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,11 +19,9 @@ struct reader {
 
 static void name_add(const struct reader *reader, const char *text, size_t size)
 {
-    const size_t used = strlen(reader->name);
-
     if (size > 0)
-        (void)snprintf(reader->name + used, reader->capacity - used, "%s%.*s", used > 0 ? "::" : "",
-                       (int)size, text);
+        octo_append(reader->name, reader->capacity, "%s%.*s", reader->name[0] != '\0' ? "::" : "",
+                    (int)size, text);
 }
 
 static bool takes(struct reader *reader, char letter)

@@ -1,4 +1,5 @@
 /* This finds out why the nodes of a user's engine do not come to rest. */
+#include "common/text/text.h"
 #include "sim/engine/node.h"
 
 #include <stdio.h>
@@ -83,11 +84,10 @@ static void pending_explain(struct octo_world *world, struct stall_cause *cause)
     }
     qsort(all, count, sizeof all[0], by_text);
     for (uint32_t i = 0; i < count; i++) {
-        const size_t used = strlen(cause->text);
         if (i == 0 || strcmp(all[i].text, all[i - 1].text) != 0)
-            (void)snprintf(cause->text + used, sizeof cause->text - used,
-                           "%s%s%.*s" SAY_NOTE(" (" SAY_NODE ")"), used > 0 ? ", " : "",
-                           i == 0 ? "pending: " : "", (int)PENDING_BYTES, all[i].text, all[i].id);
+            octo_append(cause->text, sizeof cause->text, "%s%s%.*s" SAY_NOTE(" (" SAY_NODE ")"),
+                        cause->text[0] != '\0' ? ", " : "", i == 0 ? "pending: " : "",
+                        (int)PENDING_BYTES, all[i].text, all[i].id);
     }
 }
 

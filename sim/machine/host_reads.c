@@ -1,5 +1,6 @@
 #include "sim/machine/host_reads.h"
 
+#include "common/text/text.h"
 #include "sim/machine/guard_state.h"
 #include "sim/world/trace.h"
 #include "sim/world/trap.h"
@@ -116,8 +117,8 @@ void host_reads_explain(const struct host_reads *reads, struct octo_verdict *ver
         trap_get()->call.number != 0)
         return;
     for (uint32_t i = 0; i < HOST_READS_NOTED && reads->noted[i].function != nullptr; i++)
-        (void)snprintf(list + strlen(list), sizeof list - strlen(list), "%s%s in %s",
-                       i > 0 ? ", " : "", reads->noted[i].function, reads->noted[i].callback);
+        octo_append(list, sizeof list, "%s%s in %s", i > 0 ? ", " : "", reads->noted[i].function,
+                    reads->noted[i].callback);
     (void)snprintf(
         report, sizeof report,
         SAY_NOTE("the machine has read the host, which differs between nodes (%s), and "), list);

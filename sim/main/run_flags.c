@@ -1,5 +1,7 @@
 #include "sim/main/run_flags.h"
 
+#include "common/text/text.h"
+
 #include <stdio.h>
 
 static_assert(OCTO_SIM_NODES_MAX == 15, "the row of --nodes names the limit");
@@ -63,10 +65,7 @@ bool sim_file_system_take(void *profile, const char *value)
 
 static void note_add(char note[SIM_FAULTS_NOTE_BYTES], uint32_t *count, const char *what)
 {
-    const size_t used = strlen(note);
-
-    (void)snprintf(note + used, SIM_FAULTS_NOTE_BYTES - used, "%s%s", (*count)++ > 0 ? ", " : "",
-                   what);
+    octo_append(note, SIM_FAULTS_NOTE_BYTES, "%s%s", (*count)++ > 0 ? ", " : "", what);
 }
 
 bool sim_faults_note(const struct octo_sim_options *options, uint32_t given,

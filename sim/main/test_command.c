@@ -5,6 +5,7 @@
 #include "common/text/text.h"
 #include "sim/base/cache.h"
 #include "sim/base/save.h"
+#include "sim/base/texts.h"
 #include "sim/main/test_build.h"
 #include "sim/main/test_environment.h"
 #include "sim/main/test_inputs.h"
@@ -136,11 +137,6 @@ static void program_map(struct program_file *program)
         (void)close(file);
 }
 
-static const char *file_name(const char *path)
-{
-    return strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
-}
-
 static void word_write(const char *word, FILE *out)
 {
     char quoted[PATH_MAX];
@@ -161,8 +157,8 @@ static void runner_write(const struct test_command *test, FILE *out)
                                                      strcmp(word[-1], "--known") == 0;
         const char *const text = is_path && realpath(*word, path) != NULL ? path : *word;
         const char *const quote = strchr(text, ' ') != NULL ? "\"" : "";
-        (void)snprintf(words + strlen(words), sizeof words - strlen(words), "%s%s%.1000s%s",
-                       word > test->own ? " " : "", quote, text, quote);
+        octo_append(words, sizeof words, "%s%s%.1000s%s", word > test->own ? " " : "", quote, text,
+                    quote);
     }
     sim_shell_word(words, quoted, sizeof quoted);
     fputs(quoted, out);
@@ -214,7 +210,7 @@ enum test_runner test_runner_of(char *const *words, char *const *variables)
         return RUNNER_GO;
     for (; variables != NULL && *variables != NULL; variables++) {
         if (strncmp(*variables, "CARGO_MANIFEST_DIR=", strlen("CARGO_MANIFEST_DIR=")) == 0 &&
-            (is_of_cargo(words[0]) || strcmp(file_name(words[0]), "rust_out") == 0))
+            (is_of_cargo(words[0]) || strcmp(last_name(words[0]), "rust_out") == 0))
             return RUNNER_CARGO;
     }
     return RUNNER_NONE;
@@ -279,7 +275,7 @@ static char *scenario_text(const struct draft *draft, const char *program)
     FILE *const out = open_memstream(&text, &size);
 
     octo_assert(out != NULL);
-    slug_make(file_name(words[0]), name, sizeof name);
+    slug_make(last_name(words[0]), name, sizeof name);
     char *const dash = strrchr(name, '-');
     if (dash != NULL && is_of_cargo(words[0]))
         *dash = '\0';
@@ -356,7 +352,7 @@ static bool files_save(struct test_command *test, const struct draft *draft,
                        const struct program_file *program, char *error)
 {
     const bool copies = program->bytes != NULL && is_temporary(test->words[0]);
-    const char *const name = file_name(test->words[0]);
+    const char *const name = last_name(test->words[0]);
     char folder[PATH_MAX], copy[PATH_MAX + NAME_MAX + 1];
     char *text = scenario_text(draft, copies ? name : test->words[0]);
     const uint64_t digest =
@@ -445,7 +441,7 @@ bool test_command_build(struct test_command *built, const struct programs *progr
 
     if (strncmp(build, "go ", 3) != 0)
         return test_build_run(build, service->folder, program, error);
-    (void)snprintf(built->copy, sizeof built->copy, "%s", file_name(service->command[0]));
+    (void)snprintf(built->copy, sizeof built->copy, "%s", last_name(service->command[0]));
     (void)snprintf(name, sizeof name, "tests/new-%ld", (long)getpid());
     if (!cache_path(name, output.path, sizeof output.path) || !cache_folders_make(output.path))
         return refuse(error, CACHE_REFUSAL, strerror(errno));
@@ -463,7 +459,7 @@ void test_command_drop(const struct test_command *test)
 
     if (!test->owns_copy || flock(test->lock, LOCK_EX | LOCK_NB) != 0)
         return;
-    (void)snprintf(folder, sizeof folder, "%.*s", (int)(file_name(test->scenario) - test->scenario),
+    (void)snprintf(folder, sizeof folder, "%.*s", (int)(last_name(test->scenario) - test->scenario),
                    test->scenario);
     DIR *const listing = opendir(folder);
     while (listing != NULL && readdir(listing) != NULL)
@@ -489,7 +485,7 @@ bool test_plan_path(const struct octo_sim_options *options, const char *signatur
     if (!cache_path("tests/", path, PATH_MAX - 128))
         return false;
     if (strncmp(entry->file, path, strlen(path)) == 0)
-        (void)snprintf(path, PATH_MAX, "%.*s", (int)(file_name(entry->file) - entry->file),
+        (void)snprintf(path, PATH_MAX, "%.*s", (int)(last_name(entry->file) - entry->file),
                        entry->file);
     else if (!folder_name(octo_hash(entry->text, strlen(entry->text), 0), path))
         return false;

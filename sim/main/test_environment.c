@@ -1,5 +1,6 @@
 #include "sim/main/test_environment.h"
 
+#include "sim/base/texts.h"
 #include "sim/scenario/environment.h"
 
 #include <fnmatch.h>
@@ -49,11 +50,6 @@ static bool is_text(const char *value)
     return strlen(value) < VALUE_BYTES_MAX;
 }
 
-static int text_compare(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 char **test_environment_list(void)
 {
     size_t count = 0, used = 0;
@@ -66,8 +62,7 @@ char **test_environment_list(void)
         const size_t size = environment_name_size(environ[i]);
         if (size == 0 || environ[i][size] != '=' || environment_is_reserved(environ[i]))
             continue;
-        char *const item = strdup(environ[i]);
-        octo_assert(item != NULL);
+        char *const item = text_copy(environ[i]);
         item[size] = '\0';
         if (fnmatch(left_out, item, FNM_EXTMATCH) == 0) {
             free(item);
@@ -103,8 +98,7 @@ char **test_environment_renew(char *const *planned)
     for (size_t i = 0; i < count; i++) {
         if (fnmatch(of_computer, planned[i], FNM_EXTMATCH) == 0)
             continue;
-        list[used] = strdup(planned[i]);
-        octo_assert(list[used] != NULL);
+        list[used] = text_copy(planned[i]);
         used++;
     }
     qsort(list, used, sizeof *list, text_compare);

@@ -178,11 +178,6 @@ static void use_write(struct writer *writer, const struct programs *programs, co
     }
 }
 
-static int line_compare(const void *left, const void *right)
-{
-    return strcmp(*(char *const *)left, *(char *const *)right);
-}
-
 /* Returns the first of the sorted lines that is not less than a text, or "". */
 static const char *line_seek(char *const *lines, size_t count, const char *text)
 {
@@ -216,7 +211,7 @@ void plan_host_files_write(const struct programs *programs, FILE *file)
         lines[line_count++] = strsep(&rest, "\n");
     }
     if (line_count > 0)
-        qsort(lines, line_count, sizeof *lines, line_compare);
+        qsort(lines, line_count, sizeof *lines, text_compare);
     for (size_t i = 0; i < line_count; i++) {
         const char *const line = lines[i];
         if (strlen(line) >= PATH_MAX || line[0] == '/' || line[0] == '\0' ||

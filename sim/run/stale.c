@@ -1,5 +1,6 @@
 #include "sim/run/stale.h"
 
+#include "common/text/text.h"
 #include "oracle/verdict/verdict.h"
 #include "sim/decisions/decide.h"
 #include "sim/plan/bundle.h"
@@ -49,7 +50,7 @@ static void changes_add(const struct octo_plan *plan, const char *otherwise, cha
             left++;
     }
     if (left > 0)
-        (void)snprintf(text + strlen(text), bytes - strlen(text), "; and %u more", left);
+        octo_append(text, bytes, "; and %u more", left);
 }
 
 static void variables_compare(const struct run_request *request, struct run_result *result)

@@ -54,6 +54,7 @@ static_assert(OCTO_SIM_TARGET_TURN == 4 && OCTO_SIM_ROT_SNAPSHOT == 4 &&
 
 /* The tuned values come last. Their table is in sim/sim.h, because linked code can set them. */
 const struct key scenario_keys[] = {
+#include "common/text/text.h"
 #include "sim/scenario/keys.def"
     OCTO_TUNES(TUNE){.name = NULL},
 };
@@ -196,8 +197,7 @@ bool key_refuse(const struct apply *apply)
         }
         const bool fits = strlen(all) + strlen(name) + sizeof ", , ..." <= sizeof all;
         if (strchr(all, '.') == NULL)
-            (void)snprintf(all + strlen(all), sizeof all - strlen(all), "%s%s", i > 0 ? ", " : "",
-                           fits ? name : "...");
+            octo_append(all, sizeof all, "%s%s", i > 0 ? ", " : "", fits ? name : "...");
     }
     if (least == 0 && strcmp(entry->section, "faults") == 0)
         return ENTRY_REFUSE(apply, "the fault '%s' needs 'host: programs'", entry->key);

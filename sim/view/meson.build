@@ -12,5 +12,5 @@ view_sources = files('base64.c', 'clients.c', 'faults.c', 'history.c', 'line.c',
   'story_old_verdict.c', 'story_rounds.c', 'story_words.c', 'story_words_raft.c',
   'story_words_server.c', 'story_words_storage.c', 'tables.c', 'template.c') + log_line_sources + files('../base/fault_kinds.c', '../base/save.c')
 view_lib = static_library('octo-view-model', view_sources, include_directories: root,
-  dependencies: lz4, c_args: strict + ['-D_GNU_SOURCE'])
-view = declare_dependency(link_with: view_lib, include_directories: root, dependencies: [lz4, common])
+  dependencies: [lz4, sodium], c_args: strict + ['-D_GNU_SOURCE'])
+view = declare_dependency(link_with: view_lib, include_directories: root, dependencies: [lz4, sodium, common])

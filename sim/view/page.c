@@ -141,20 +141,14 @@ static void column_write(const struct view *view, const struct column *column,
                          struct base64 *base64)
 {
     const struct table *const table = table_of(view, column);
-    uint8_t piece[3 * 1024 * sizeof(double)];
+    uint8_t cell[sizeof(double)];
     static const uint8_t zeros[8];
-    size_t used = 0;
 
     for (uint32_t row = 0; row < table->count; row++) {
         const char *const cells = (const char *)table->rows + (size_t)row * table->row_bytes;
-        cell_put(piece + used, cells + column->member, column->type);
-        used += column->type;
-        if (used == sizeof piece) {
-            base64_add(base64, piece, used);
-            used = 0;
-        }
+        cell_put(cell, cells + column->member, column->type);
+        base64_add(base64, cell, column->type);
     }
-    base64_add(base64, piece, used);
     base64_add(base64, zeros, column_bytes(view, column) - (size_t)table->count * column->type);
 }
 

@@ -11,9 +11,8 @@ void view_page_end(FILE *out);
 /* A base64 encoder that accepts its input in pieces of any size. */
 struct base64 {
     FILE *out;
-    size_t bytes; /* input bytes so far */
-    uint32_t kept_count;
-    uint8_t kept[3];
+    size_t kept_count;
+    uint8_t kept[3 * 1024]; /* A multiple of three bytes is encoded without padding. */
 };
 
 void base64_add(struct base64 *base64, const void *data, size_t bytes);

@@ -1,8 +1,10 @@
 /* Hosts: they run the nodes, execute their effects, and inject disk faults. */
+#include "common/text/text.h"
 #include "tools/sweep/sweep.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define NETWORK_NS    (200 * 1000ull)
 #define RESTART_NS    (20 * OCTO_MS)
@@ -48,36 +50,33 @@ void sweep_say(const struct sweep_world *world, octo_node_id node, const char *f
 const char *sweep_op_text(const struct octo_disk_op *op)
 {
     static char text[128];
-    int used = snprintf(text, sizeof text, "%s", octo_disk_kind_text(op->kind));
 
+    (void)snprintf(text, sizeof text, "%s", octo_disk_kind_text(op->kind));
     if (op->kind == OCTO_DISK_DIR_SYNC)
         return text;
-    used += snprintf(text + used, sizeof text - (size_t)used, " %s-%u",
-                     octo_file_kind_text(op->file.kind), op->file.number);
+    octo_append(text, sizeof text, " %s-%u", octo_file_kind_text(op->file.kind), op->file.number);
     if (op->kind == OCTO_DISK_RENAME)
-        (void)snprintf(text + used, sizeof text - (size_t)used, " to %s-%u",
-                       octo_file_kind_text(op->target.kind), op->target.number);
+        octo_append(text, sizeof text, " to %s-%u", octo_file_kind_text(op->target.kind),
+                    op->target.number);
     else if (op->kind == OCTO_DISK_READ || op->kind == OCTO_DISK_WRITE ||
              op->kind == OCTO_DISK_ALLOCATE)
-        (void)snprintf(text + used, sizeof text - (size_t)used, " [%llu, %llu)",
-                       (unsigned long long)op->offset, (unsigned long long)op->offset + op->length);
+        octo_append(text, sizeof text, " [%llu, %llu)", (unsigned long long)op->offset,
+                    (unsigned long long)op->offset + op->length);
     return text;
 }
 
 static void say_trace(const struct sweep_world *world, octo_node_id id,
                       const struct octo_trace *trace)
 {
-    char text[160];
-    int used = 0;
+    char text[160] = "";
 
     if (sweep_trace == NULL)
         return;
-    text[0] = '\0';
     for (uint32_t word = 0; word < 4; word++) {
         const char *name = octo_trace_word_text(trace->kind, word);
-        if (name[0] != '\0' && used < (int)sizeof text - 48)
-            used += snprintf(text + used, sizeof text - (size_t)used, " %s=%llu", name,
-                             (unsigned long long)trace->words[word]);
+        if (name[0] != '\0' && strlen(text) < sizeof text - 48)
+            octo_append(text, sizeof text, " %s=%llu", name,
+                        (unsigned long long)trace->words[word]);
     }
     sweep_say(world, id, "%s%s", octo_trace_text(trace->kind), text);
 }

@@ -1,5 +1,6 @@
 #include "sim/farm/database/counts.h"
 
+#include "common/text/text.h"
 #include "sim/main/report/json.h"
 #include "sim/scenario/expected.h"
 
@@ -53,8 +54,7 @@ static bool possible_faults_agree(struct farm_store *store, const struct farm_ar
     }
     for (size_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
         if (possible[fault])
-            (void)snprintf(text + strlen(text), sizeof text - strlen(text), "%s ",
-                           sim_fault_name(fault));
+            octo_append(text, sizeof text, "%s ", sim_fault_name(fault));
     }
     return farm_store_agree(store, "possible faults", text);
 }

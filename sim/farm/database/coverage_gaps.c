@@ -1,5 +1,6 @@
 #include "sim/farm/database/coverage_gaps.h"
 
+#include "common/text/text.h"
 #include "sim/engine/registry.h"
 
 #define WARNING "warning: "
@@ -65,9 +66,7 @@ bool farm_kinds_merge(struct farm_store *store)
 
 static void name_add(char *list, size_t capacity, const char *separator, const char *name)
 {
-    const size_t used = strlen(list);
-
-    (void)snprintf(list + used, capacity - used, "%s%s", used == 0 ? "" : separator, name);
+    octo_append(list, capacity, "%s%s", list[0] == '\0' ? "" : separator, name);
 }
 
 /* Joins the texts that the query selects, with `separator` between them. */

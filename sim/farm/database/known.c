@@ -1,5 +1,6 @@
 #include "sim/farm/database/known.h"
 
+#include "common/text/text.h"
 #include "sim/farm/database/rows.h"
 #include "sim/farm/database/signatures.h"
 
@@ -138,14 +139,13 @@ static void risen_read(struct farm_summary *summary, struct farm_store *store)
     while (farm_store_step(store, rows)) {
         const struct sample now = {sqlite3_column_int64(rows, 2), sqlite3_column_int64(rows, 3)};
         const struct sample before = {sqlite3_column_int64(rows, 4), sqlite3_column_int64(rows, 5)};
-        const size_t used = strlen(summary->risen);
         if (has_risen(now, before))
-            (void)snprintf(summary->risen + used, sizeof summary->risen - used,
-                           "%sa known failure is far more frequent than in the baseline, with %lld "
-                           "of %lld runs of %s against %lld of %lld: %s",
-                           used > 0 ? ". Also, " : "", (long long)now.failed, (long long)now.runs,
-                           sqlite3_column_text(rows, 1), (long long)before.failed,
-                           (long long)before.runs, sqlite3_column_text(rows, 0));
+            octo_append(summary->risen, sizeof summary->risen,
+                        "%sa known failure is far more frequent than in the baseline, with %lld "
+                        "of %lld runs of %s against %lld of %lld: %s",
+                        summary->risen[0] != '\0' ? ". Also, " : "", (long long)now.failed,
+                        (long long)now.runs, sqlite3_column_text(rows, 1), (long long)before.failed,
+                        (long long)before.runs, sqlite3_column_text(rows, 0));
     }
     (void)sqlite3_finalize(rows);
 }

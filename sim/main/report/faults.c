@@ -1,6 +1,7 @@
 #include "sim/main/report/faults.h"
 
 #include "sim/base/fault_kinds.h"
+#include "sim/base/texts.h"
 #include "sim/main/report/list.h"
 
 #include <inttypes.h>
@@ -10,11 +11,6 @@
 #define ROWS_END     (fault_rows + FAULT_KINDS_COUNTED)
 
 /* ---- Counts ---------------------------------------------------------------------------------- */
-
-static bool begins_with(const char *name, const char *start)
-{
-    return strncmp(name, start, strlen(start)) == 0;
-}
 
 static const struct observation *probes_of(const struct sim_faults *faults, uint32_t *count)
 {

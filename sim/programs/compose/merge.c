@@ -1,5 +1,6 @@
 /* This turns the translated roles into entries of the scenario. A role of the scenario that has the
  * name of a service, of its role or of its fault group *amends* that, and any other is added. */
+#include "common/text/text.h"
 #include "sim/programs/compose/compose.h"
 #include "sim/scenario/values.h"
 
@@ -289,8 +290,7 @@ static char *keys_join(json_t *object)
     json_t *value;
 
     json_object_foreach (object, key, value) {
-        (void)snprintf(text + strlen(text), sizeof text - strlen(text), "%s%s",
-                       text[0] != '\0' ? ", " : "", key);
+        octo_append(text, sizeof text, "%s%s", text[0] != '\0' ? ", " : "", key);
     }
     return text[0] != '\0' ? strdup(text) : NULL;
 }

@@ -1,5 +1,6 @@
 /* This reads debug information with libdw: from a program's own file, or from the one that its
  * build ID names. */
+#include "common/text/text.h"
 #include "sim/programs/debug/build_id.h"
 #include "sim/programs/debug/debug.h"
 
@@ -29,8 +30,8 @@ bool build_id_path(Elf *elf, char path[BUILD_ID_PATH_BYTES])
         return false;
     (void)snprintf(path, BUILD_ID_PATH_BYTES, "/usr/lib/debug/.build-id/");
     for (ssize_t i = 0; i < size; i++)
-        (void)snprintf(path + strlen(path), BUILD_ID_PATH_BYTES - strlen(path), "%02x%s%s",
-                       ((const uint8_t *)id)[i], i == 0 ? "/" : "", i == size - 1 ? ".debug" : "");
+        octo_append(path, BUILD_ID_PATH_BYTES, "%02x%s%s", ((const uint8_t *)id)[i],
+                    i == 0 ? "/" : "", i == size - 1 ? ".debug" : "");
     return true;
 }
 

@@ -1,5 +1,6 @@
 /* This judges how the processes of a node end. The report of a sanitizer is a crash by itself. */
 #include "common/command/command.h"
+#include "sim/base/texts.h"
 #include "sim/programs/faults/faults.h"
 
 #include <signal.h>
@@ -44,11 +45,7 @@ static bool reports_signal(const char *line)
     static const char *const starts[] = {
         "SIGSEGV: ", "SIGABRT: ", "SIGBUS: ", "SIGILL: ", "SIGFPE: ", "SIGTRAP: "};
 
-    for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++) {
-        if (strncmp(line, starts[i], strlen(starts[i])) == 0)
-            return true;
-    }
-    return false;
+    return begins_with_any(line, starts, sizeof starts / sizeof starts[0]);
 }
 
 void exits_listen(struct octo_world *world, octo_node_id id, const char *line)

@@ -1,4 +1,5 @@
 /* The keys of a role replace the settings of its image, as those of a compose file do. */
+#include "common/text/text.h"
 #include "sim/programs/faults/faults.h"
 #include "sim/programs/linux/meter.h"
 #include "sim/programs/inputs/image_config.h"
@@ -72,9 +73,8 @@ static void hosts_add(const struct octo_world *world, struct words *words, const
     char hosts[OCTO_SIM_NODES_MAX * SERVICE_HOST_BYTES] = "";
 
     for (uint32_t rest = nodes; rest != 0; rest &= rest - 1)
-        (void)snprintf(hosts + strlen(hosts), sizeof hosts - strlen(hosts), "%s%s",
-                       rest != nodes ? " " : "",
-                       linux_name(run_of(world)->model, nodes_nth(rest, 0)));
+        octo_append(hosts, sizeof hosts, "%s%s", rest != nodes ? " " : "",
+                    linux_name(run_of(world)->model, nodes_nth(rest, 0)));
     word_add(words, "OCTO_%s=%s", name, hosts);
     for (char *at = words->items[words->count - 1]; *at != '='; at++)
         *at = (char)(*at == '-' ? '_' : toupper(*at));

@@ -1,18 +1,15 @@
 #include "sim/programs/logs/exceptions.h"
 
+#include "sim/base/texts.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.$"
 
-static bool begins(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 static bool ends(const char *word, size_t size, const char *suffix)
 {
-    return size >= strlen(suffix) && begins(word + size - strlen(suffix), suffix);
+    return size >= strlen(suffix) && begins_with(word + size - strlen(suffix), suffix);
 }
 
 /* Java, .NET, Python and Node.js print the name of a class, and then a colon or nothing. A name
@@ -22,7 +19,7 @@ static const char *class_find(const char *line)
     for (const char *at = line; *at != '\0';) {
         const size_t size = strspn(at, NAME_LETTERS);
         if ((ends(at, size, "Exception") || ends(at, size, "Error")) &&
-            (at[size] == ':' || at[size] == '\0' || begins(at + size, " (")) &&
+            (at[size] == ':' || at[size] == '\0' || begins_with(at + size, " (")) &&
             (at == line || memchr(at, '.', size) != NULL))
             return at;
         at += size > 0 ? size : 1;
@@ -37,7 +34,7 @@ const char *panic_find(const char *line)
     static const char *const words[] = {"panicked at ", "PANIC: "};
 
     for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++) {
-        if (begins(line, starts[i]))
+        if (begins_with(line, starts[i]))
             return line + strspn(line, "# ");
     }
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
@@ -49,9 +46,9 @@ const char *panic_find(const char *line)
 
 static bool is_frame(const char *line)
 {
-    return line[0] == ' ' || begins(line, "Caused by: ") || begins(line, "note: run with ") ||
-           begins(line, "note: Some details ") || begins(line, "exit status ") ||
-           begins(line, "Node.js v");
+    return line[0] == ' ' || begins_with(line, "Caused by: ") ||
+           begins_with(line, "note: run with ") || begins_with(line, "note: Some details ") ||
+           begins_with(line, "exit status ") || begins_with(line, "Node.js v");
 }
 
 bool exception_follow(struct exception *exception, const char *line, octo_time_ns now)

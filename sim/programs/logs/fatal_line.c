@@ -1,5 +1,6 @@
 #include "sim/programs/logs/fatal_line.h"
 
+#include "common/text/text.h"
 #include "sim/programs/logs/descriptions.h"
 
 #include <ctype.h>
@@ -162,14 +163,13 @@ static void descriptions_append(char description[FATAL_DESCRIPTION_BYTES], const
         message += strlen(RUST_PANIC "'");
     for (struct descriptions reader = {.start = message, .at = message};
          descriptions_next(&reader);) {
-        const size_t used = strlen(description);
         char text[LOG_TEXT_BYTES], part[FATAL_NAME_BYTES] = "";
         (void)snprintf(text, sizeof text, "%.*s", (int)reader.size, reader.text);
         message_append(part, text);
         if (strpbrk(part, LETTERS) != NULL && strstr(name, part) == NULL &&
             strstr(description, part) == NULL)
-            (void)snprintf(description + used, FATAL_DESCRIPTION_BYTES - used, "%s%s",
-                           used > 0 ? ": " : "", part);
+            octo_append(description, FATAL_DESCRIPTION_BYTES, "%s%s",
+                        description[0] != '\0' ? ": " : "", part);
     }
 }
 
@@ -262,13 +262,6 @@ static void go_frame_follow(struct fatal_line *fatal, const char *text)
     fatal->wants_frame = false;
 }
 
-static void whole_append(struct fatal_line *fatal, const char *separator, const char *text)
-{
-    const size_t used = strlen(fatal->whole);
-
-    (void)snprintf(fatal->whole + used, sizeof fatal->whole - used, "%s%s", separator, text);
-}
-
 /* The held line lacks the fields after its message, and the end of a long one. The logger's prefix
  * stays out, because it may name a thread. */
 static void whole_set(struct fatal_line *fatal, const char *text, bool continues)
@@ -278,7 +271,8 @@ static void whole_set(struct fatal_line *fatal, const char *text, bool continues
         continues ? text : memmem(text, strlen(text), message, strnlen(message, LOCATED_BYTES));
 
     fatal->whole[0] = '\0';
-    whole_append(fatal, "", start == NULL ? message : start - (start > text && start[-1] == '"'));
+    octo_append(fatal->whole, sizeof fatal->whole, "%s",
+                start == NULL ? message : start - (start > text && start[-1] == '"'));
     fatal->has_open_fields = strchr("{(", text[strlen(text) - 1]) != NULL;
 }
 
@@ -297,7 +291,7 @@ static bool cause_follow(struct fatal_line *fatal, const char *text)
         return false;
     text += strspn(text, " 0123456789:");
     (void)snprintf(fatal->line.text + used, sizeof fatal->line.text - used, ": %s", text);
-    whole_append(fatal, ": ", text);
+    octo_append(fatal->whole, sizeof fatal->whole, ": %s", text);
     return true;
 }
 
@@ -318,7 +312,7 @@ void fatal_line_follow(struct fatal_line *fatal, const char *text, octo_time_ns 
         return;
     fatal->has_open_fields &= text[0] == ' ';
     if (fatal->has_open_fields)
-        whole_append(fatal, " ", text + strspn(text, " "));
+        octo_append(fatal->whole, sizeof fatal->whole, " %s", text + strspn(text, " "));
     if (is_exception) {
         line.level = line.level == LEVEL_FATAL ? LEVEL_FATAL : LEVEL_ERROR;
         line.message = 0;

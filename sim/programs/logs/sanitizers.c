@@ -2,17 +2,14 @@
  * function outside the runtimes. Most tools let the program go on, so its exit does not show it. */
 #include "sim/programs/logs/sanitizers.h"
 
+#include "sim/base/texts.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #define DIGITS    "0123456789"
 #define TOOL_END  "Sanitizer: "
 #define UNDEFINED ": runtime error: "
-
-static bool begins(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
 
 static void words_set(char words[SANITIZER_WORDS_BYTES], const char *text, size_t size)
 {
@@ -48,13 +45,13 @@ static bool heading_read(struct sanitizer_report *report, const char *line)
         return true;
     }
     line += strspn(line, "=" DIGITS);
-    if (!begins(line, "ERROR: ") && !begins(line, "WARNING: "))
+    if (!begins_with(line, "ERROR: ") && !begins_with(line, "WARNING: "))
         return false;
     const char *const tool = strchr(line, ' ') + 1, *const end = strstr(tool, TOOL_END);
     if (end == NULL || end > tool + strcspn(tool, " "))
         return false;
     const char *kind = end + strlen(TOOL_END);
-    kind += begins(kind, "detected ") ? strlen("detected ") : 0; /* "memory leaks" */
+    kind += begins_with(kind, "detected ") ? strlen("detected ") : 0; /* "memory leaks" */
     const char *const on = strstr(kind, " on ");
     const size_t size = strcspn(kind, "(:;");
     *report = (struct sanitizer_report){.of_go = false};
@@ -97,10 +94,8 @@ static bool is_runtime(const char *function)
     static const char *const places[] = {"libsanitizer/", "compiler-rt/", "/sysdeps/", "san.so",
                                          "libc.so"};
 
-    for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
-        if (begins(function, prefixes[i]))
-            return true;
-    }
+    if (begins_with_any(function, prefixes, sizeof prefixes / sizeof prefixes[0]))
+        return true;
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
         if (strstr(function, places[i]) != NULL)
             return true;
@@ -124,9 +119,9 @@ static void frame_read(struct sanitizer_report *report, const char *frame)
 
     frame += 1 + strspn(frame + 1, DIGITS);
     frame += strspn(frame, " ");
-    if (begins(frame, "0x")) {
+    if (begins_with(frame, "0x")) {
         frame += strcspn(frame, " ");
-        frame += begins(frame, " in ") ? strlen(" in ") : strspn(frame, " ");
+        frame += begins_with(frame, " in ") ? strlen(" in ") : strspn(frame, " ");
     }
     if (function[0] != '\0' || is_runtime(frame))
         return;
@@ -136,7 +131,7 @@ static void frame_read(struct sanitizer_report *report, const char *frame)
     if (word > 0 && frame[word] == '(')
         word = last_word(frame, size = word - 1);
     const bool is_place =
-        word > 0 && (begins(frame + word, "<null>") || memchr(frame + word, '.', size - word));
+        word > 0 && (begins_with(frame + word, "<null>") || memchr(frame + word, '.', size - word));
     if (is_place && !report->in_second_stack && frame[word] != '<')
         place_set(report, frame + word, size - word);
     words_set(function, frame, is_place ? word : size);
@@ -177,12 +172,12 @@ bool sanitizer_follow(struct sanitizer_report *report, const char *line,
         return false;
     if (report->tool[0] == '\0')
         return undefined_read(report, line, cause);
-    if (begins(line, report->of_go ? "==================" : "SUMMARY: ")) {
+    if (begins_with(line, report->of_go ? "==================" : "SUMMARY: ")) {
         cause_write(report, cause);
         report->tool[0] = '\0';
         return true;
     }
-    if (begins(text, "Previous "))
+    if (begins_with(text, "Previous "))
         report->in_second_stack = true;
     else if (report->of_go)
         go_frame_read(report, line);

@@ -1,5 +1,7 @@
 #include "sim/programs/logs/uncaught.h"
 
+#include "sim/base/texts.h"
+
 #include <ctype.h>
 #include <stdio.h>
 
@@ -9,11 +11,6 @@
 #define CAUSED_BY     "Caused by: "
 
 enum rank { RANK_NONE, RANK_CONNECTION, RANK_SURVIVED, RANK_FRESH };
-
-static bool begins(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
 
 /* `words` ends with NULL. */
 static bool has_any(const char *text, const char *const *words)
@@ -36,9 +33,9 @@ static bool is_heading(const struct uncaught *uncaught, const char *line, octo_t
                                            "panicked at ",
                                            NULL};
 
-    if (begins(line, TRACEBACK))
+    if (begins_with(line, TRACEBACK))
         return now != uncaught->line_at;
-    return line[0] != ' ' && (has_any(line, headings) || begins(line, "panic: "));
+    return line[0] != ' ' && (has_any(line, headings) || begins_with(line, "panic: "));
 }
 
 /* A logger's "Warning: unhandled option" looks like a class and its message. */
@@ -48,7 +45,7 @@ static bool is_level(const char *word, size_t size)
                                          "Notice", "Warn",  "Warning"};
 
     for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
-        if (size == strlen(levels[i]) && begins(word, levels[i]))
+        if (size == strlen(levels[i]) && begins_with(word, levels[i]))
             return true;
     }
     return false;
@@ -127,10 +124,11 @@ static void trace_follow(struct uncaught *uncaught, const char *line, octo_time_
         /* The line belongs to the message. */
     } else if (line[0] == ' ') {
         return;
-    } else if (begins(line, "During handling of ") || begins(line, "The above exception ")) {
+    } else if (begins_with(line, "During handling of ") ||
+               begins_with(line, "The above exception ")) {
         uncaught->awaited = LINES_AWAITED;
         return;
-    } else if ((uncaught->awaited > 0 || begins(line, CAUSED_BY)) &&
+    } else if ((uncaught->awaited > 0 || begins_with(line, CAUSED_BY)) &&
                (text = exception_find(line)) != NULL) {
         uncaught->cause = (struct fatal_line){.at = 0};
         uncaught->awaited = 0;
@@ -147,10 +145,10 @@ static void trace_follow(struct uncaught *uncaught, const char *line, octo_time_
 
 void uncaught_follow(struct uncaught *uncaught, const char *line, octo_time_ns now)
 {
-    const bool is_awaited =
-        (uncaught->awaited > 0 && begins(line, TRACEBACK)) || uncaught->cause.exception.continues;
+    const bool is_awaited = (uncaught->awaited > 0 && begins_with(line, TRACEBACK)) ||
+                            uncaught->cause.exception.continues;
 
-    if (!is_awaited && !begins(line, CAUSED_BY) && is_heading(uncaught, line, now)) {
+    if (!is_awaited && !begins_with(line, CAUSED_BY) && is_heading(uncaught, line, now)) {
         trace_end(uncaught);
         uncaught->in_trace = true;
         uncaught->awaited = LINES_AWAITED + 1;

@@ -1,5 +1,6 @@
 /* This starts commands, with an environment that is the same wherever the simulator runs. */
 #include "sim/programs/linux/processes/launch.h"
+#include "common/text/text.h"
 #include "sim/programs/linux/files/files.h"
 #include "sim/programs/linux/disk/disk_calls.h"
 
@@ -97,8 +98,8 @@ static void octo_variables_set(const struct computer *computer, struct variables
     char all[32 + 12 * OCTO_SIM_NODES_MAX] = "";
 
     for (uint32_t id = 1; id <= nodes; id++)
-        (void)snprintf(all + strlen(all), sizeof all - strlen(all), "%s10.0.%u.%u",
-                       id > 1 ? " " : "", linux_address(computer->model, id) >> 8 & 0xff, id);
+        octo_append(all, sizeof all, "%s10.0.%u.%u", id > 1 ? " " : "",
+                    linux_address(computer->model, id) >> 8 & 0xff, id);
     variable_set(variables, "OCTO_FILES=" INPUTS_FILES);
     variable_set(variables, "OCTO_%s=%s", computer->node != 0 ? "NODE" : other,
                  computer->label + 1);

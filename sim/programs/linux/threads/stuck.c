@@ -1,5 +1,6 @@
 /* This finds the language of a process, and gives its stacks to sim/programs/stacks/. It only reads
  * the process's memory and files, so it changes no run. */
+#include "sim/base/texts.h"
 #include "sim/programs/linux/threads/threads.h"
 
 #include <stdlib.h>
@@ -12,15 +13,6 @@
 static_assert(LINUX_COMPUTERS <= SUMMARY_COMPUTERS, "a summary knows all computers");
 static_assert(PLACE_BYTES == sizeof((struct source_frame *)NULL)->function, "a place fits");
 
-static bool starts_with_any(const char *text, const char *const *starts, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (strncmp(text, starts[i], strlen(starts[i])) == 0)
-            return true;
-    }
-    return false;
-}
-
 /* ---- The runtime of a language --------------------------------------------------------------- */
 
 /* Says whether a map is the start of the program, or of a library that is a language's runtime. */
@@ -32,7 +24,7 @@ static bool may_be_runtime(const struct process *process, const struct map *map)
     return map->kind == KIND_FILE && map->offset == 0 &&
            (map->inode == process->program ||
             (inode_path(map->inode, path) &&
-             starts_with_any(strrchr(path, '/') + 1, libraries, COUNT(libraries))));
+             begins_with_any(strrchr(path, '/') + 1, libraries, COUNT(libraries))));
 }
 
 /* Returns the address of what one of those files exports, or 0. */
@@ -194,7 +186,7 @@ static bool place_is_own(const char *place)
                                          "background_work_sleep", "background_thread_entry"};
     const char *const name = place + (place[0] == '<');
 
-    return !place_is_library(name) && !starts_with_any(name, starts, COUNT(starts)) &&
+    return !place_is_library(name) && !begins_with_any(name, starts, COUNT(starts)) &&
            strstr(place, "(ld-") == NULL;
 }
 
@@ -243,7 +235,7 @@ static bool has_event_loop(const struct process *process)
 
     for (const struct thread *thread = process->threads; thread != NULL; thread = thread->next) {
         const struct thread_activity activity = thread_activity(thread);
-        if (activity.call != NULL ? starts_with_any(activity.call, calls, COUNT(calls))
+        if (activity.call != NULL ? begins_with_any(activity.call, calls, COUNT(calls))
                                   : activity.is_stuck)
             return true;
     }
