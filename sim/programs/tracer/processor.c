@@ -341,8 +341,3 @@ uint64_t processor_random(struct traced_process *process)
 {
     return octo_mix(++process->random);
 }
-
-void tracer_reseed(struct tracee *tracee, uint64_t seed)
-{
-    tracee->process->random = seed;
-}

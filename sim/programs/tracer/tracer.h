@@ -108,8 +108,6 @@ void tracer_repeat(struct tracee *tracee, uint64_t number);
  * tracer_counter_count may count the stop, and says whether its site is hot. The code must be at
  * this offset of a file of storage.h, in a read-only private map that no other process shares. */
 void tracer_counter(struct tracee *tracee);
-/* tracer_reseed lets `seed` decide what rdrand gives a process from now on. */
-void tracer_reseed(struct tracee *tracee, uint64_t seed);
 bool tracer_counter_count(struct tracee *tracee, int handle, uint64_t offset);
 
 /* These return false if any part of the range is not mapped suitably. */

@@ -78,7 +78,6 @@ struct file_kind {
     uint32_t (*ready)(struct file *file, const struct thread *thread);
     size_t (*unread)(const struct file *file);
     void (*release)(struct file *file);
-    bool is_local; /* Without a name, it connects only the processes of one computer. */
 };
 
 /* This is an open file description. A kind with more state has it as its first member. */

@@ -132,8 +132,8 @@ static void pipe_release(struct file *file)
     model_free(file->computer->model, pipe);
 }
 
-static const struct file_kind pipe_kind = {"pipe",     S_IFIFO,     pipe_read,    pipe_write,
-                                           pipe_ready, pipe_unread, pipe_release, .is_local = true};
+static const struct file_kind pipe_kind = {"pipe",     S_IFIFO,     pipe_read,   pipe_write,
+                                           pipe_ready, pipe_unread, pipe_release};
 
 /* If *at is NULL, this makes the pipe. */
 static struct file *pipe_join(struct computer *computer, struct pipe **at, int flags)
@@ -306,11 +306,8 @@ static uint32_t counter_ready(struct file *file, const struct thread *thread)
     return (count > 0 ? POLLIN : 0u) | (count < UINT64_MAX - 1 ? POLLOUT : 0u);
 }
 
-const struct file_kind counter_kind = {.name = "eventfd",
-                                       .read = counter_read,
-                                       .write = counter_write,
-                                       .ready = counter_ready,
-                                       .is_local = true};
+const struct file_kind counter_kind = {
+    .name = "eventfd", .read = counter_read, .write = counter_write, .ready = counter_ready};
 
 int64_t call_eventfd2(struct thread *thread, uint32_t count, int flags)
 {

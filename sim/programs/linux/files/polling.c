@@ -110,7 +110,7 @@ static void epoll_release(struct file *file)
 }
 
 static const struct file_kind epoll_kind = {
-    .name = "epoll", .ready = epoll_ready, .release = epoll_release, .is_local = true};
+    .name = "epoll", .ready = epoll_ready, .release = epoll_release};
 
 void epoll_forget(struct file *file)
 {

@@ -302,9 +302,9 @@ static void end_release(struct file *file)
 }
 
 const struct file_kind pty_master_kind = {"ptmx",    S_IFCHR,    master_read, master_write,
-                                          end_ready, end_unread, end_release, NULL};
-static const struct file_kind slave_kind = {"pts",     S_IFCHR,    slave_read,  slave_write,
-                                            end_ready, end_unread, end_release, NULL};
+                                          end_ready, end_unread, end_release};
+static const struct file_kind slave_kind = {"pts",     S_IFCHR,    slave_read, slave_write,
+                                            end_ready, end_unread, end_release};
 
 /* ---- Opening --------------------------------------------------------------------------------- */
 
