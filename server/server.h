@@ -30,6 +30,11 @@
 #include "server/process/options.h"
 #include "server/quic/quic.h"
 
+/* This follows "runs" in every message about a peer that is too old. */
+#define OCTO_PEER_TOO_OLD                                                                      \
+    "a release before 0.8.0. Upgrade the cluster to 0.8.0 first, or stop all nodes and start " \
+    "them with this release"
+
 struct octo_server;
 
 /* ---- Connections ----------------------------------------------------------------------------- */

@@ -19,12 +19,6 @@ struct octo_admin_change {
  * returns a static text, and sets *err to RANGE or NOT_FOUND. */
 const char *octo_admin_change_check(const struct octo_admin_change *change, enum octo_err *err);
 
-/* This follows "runs" in every message about such a node. */
-#define OCTO_ADMIN_TOO_OLD                                                                     \
-    "a release before 0.8.0. Upgrade the cluster to 0.8.0 first, or stop all nodes and start " \
-    "them "                                                                                    \
-    "with this release"
-
 /* octo_admin_change_write writes the line for a change that has passed that check. */
 void octo_admin_change_write(const struct octo_admin_change *change,
                              char line[OCTO_ADMIN_REQUEST_BYTES]);

@@ -13,7 +13,7 @@ void server_releases_log(struct octo_server *server, octo_node_id node)
         return;
     *log_at = server->now + LOG_PAUSE_NS;
     server_log(server, OCTO_SHIM_WARNING, "node-refused",
-               "reason=version node=%u why=\"it runs " OCTO_ADMIN_TOO_OLD "\"", node);
+               "reason=version node=%u why=\"it runs " OCTO_PEER_TOO_OLD "\"", node);
 }
 
 static void ask(struct octo_server *server, octo_node_id node)

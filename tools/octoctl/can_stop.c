@@ -1,5 +1,5 @@
 /* octoctl can-stop. */
-#include "server/admin/requests.h"
+#include "server/server.h"
 #include "tools/octoctl/commands.h"
 #include "tools/octod/settings.h"
 
@@ -97,7 +97,7 @@ static void judge(const char *directory, struct verdict *verdict)
     const char *error = json_string_value(json_object_get(answer, "error"));
 
     if (involves_old(answer)) {
-        verdict_set(verdict, false, directory, "a node runs " OCTO_ADMIN_TOO_OLD);
+        verdict_set(verdict, false, directory, "a node runs " OCTO_PEER_TOO_OLD);
     } else if (error != NULL) {
         verdict_set(verdict, number(answer, "code") != OCTO_ERR_LAST_VOTER, directory, error);
     } else if (json_is_integer(json_object_get(answer, "ready"))) {
