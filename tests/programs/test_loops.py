@@ -56,6 +56,12 @@ class Short(Loops):
             with self.subTest(way):
                 self.assertLess(self.ends(f"{LOOPS} {way}")["events"], 15000)
 
+    def test_a_loop_with_phases_is_stopped_in_the_same_one_wherever_it_was_found(self):
+        """The first phase is so short that a sample hardly ever meets it."""
+        self.scenario(check=f"TURNS=10000 {LOOPS} phased", time="100ms", recovery="10s")
+        first, second = divmod(int(self.output(env=IMPATIENT).split()[2]), 10 ** 6)
+        self.assertTrue(0 < first < 10000 and second == 0, (first, second))
+
     def test_a_long_computation_is_not_interrupted(self):
         self.ends(f"{LOOPS} computing")
 
@@ -297,6 +303,11 @@ class Long(Loops):
         for way in ("counting", "irregular", "lengthy"):
             with self.subTest(way):
                 self.ends(f"{LOOPS} {way}", limit={})
+
+    def test_phases_do_not_let_real_time_decide(self):
+        for way, turns in ("alternating", 700), ("alternating", 60000000), ("phased", 700), ("phased", 50000):
+            with self.subTest(way=way, turns=turns):
+                self.ends(f"TURNS={turns} {LOOPS} {way}")
 
     def test_other_work_in_the_code_of_a_known_loop_is_no_wait(self):
         self.scenario(check=f"{LOOPS} ambiguous; TURNS=1000000 {LOOPS} ambiguous", time="100ms")

@@ -106,6 +106,10 @@ struct computer {
     char **environment;        /* of linux_environment, or NULL */
     char label[8];             /* "n2" or "c1", even if it has a role */
     octo_time_ns paused_until; /* of a client; the world pauses nodes */
+    struct {
+        uint64_t hash, event;
+    } sends[16]; /* for the trace: a ring of what a client has sent lately, and when first */
+    uint32_t send_count;
     uint32_t address;
     uint32_t incarnation; /* This counts the calls of linux_start. */
     uint64_t draws;
@@ -276,6 +280,7 @@ struct thread {
     uint64_t clear_id_at;  /* set_tid_address */
     guest_ptr robust_list;
     const struct loop *loop; /* Its latest stop was in this loop, or NULL. */
+    bool is_examined;        /* That stop was an examination of loops.c. */
     uint64_t spins;          /* its latest stops in a row that were in a loop */
     uint64_t held_at;        /* It has been preempted at this site, whose hit is counted; or 0. */
     uint64_t late_ns;        /* With a low priority, it wakes this much later, */

@@ -17,6 +17,8 @@
 #define LONG_PROBE_NS   OCTO_SECOND /* The first long probe comes then, and others ever later. */
 #define MEMORY_TICKS    8u          /* of the watchdog, between two looks at a process's size */
 
+constexpr uint32_t PHASES_PART = 4; /* A loop's phases are followed for this part of its limit. */
+
 static bool is_too_slow(struct traced_process *process, struct stop *stop)
 {
     const uint64_t cpu_ns = process_cpu_ns(process->pid), now = clock_of(process)->monotonic_ns;
@@ -74,39 +76,59 @@ static uint64_t run_watched(struct tracee *tracee, uint64_t limit_ns, struct sto
 
 enum stopped_loops { LOOPS_ALL = 1, LOOPS_WAITING = 2, LOOPS_KNOWN = 4 };
 
-/* The registers are left out, because they also hold what the callers had in them. */
 static uint64_t loop_hash(const struct loop *loop)
 {
     return octo_hash(loop->code, sizeof loop->code, octo_mix(loop->address) ^ loop->path);
 }
 
-/* The thread may still reach another stop between two samples. Returns false if it is to compute
- * on. `reasons` says which loops it is stopped in, as bits of enum stopped_loops. */
-static bool run_sampled(struct tracee *tracee, unsigned reasons, struct stop *stop)
+/* Lets the thread go through the other phases of its loop, so that the result is the same from
+ * whichever of them the samples were. Returns false if it has reached another stop. */
+static bool phases_follow(struct tracee *tracee, struct loop_samples *samples, struct loop *loop,
+                          struct stop *stop)
 {
-    struct loop_samples *samples = NULL;
-    uint32_t count = 0;
+    uint64_t left_ns = tracer_endless_seconds() * OCTO_SECOND / PHASES_PART;
 
-    for (uint32_t tries = 0; tries < 2 * LOOP_SAMPLES && count < LOOP_SAMPLES; tries++) {
-        if (run_watched(tracee, watchdog_first_limit(), stop) == 0) {
-            free(samples);
-            return true;
-        }
-        count = loop_sample(tracee, &samples);
+    for (bool goes_on = true; goes_on && left_ns > 0;) {
+        loop_exits_arm(tracee, samples);
+        const uint64_t before_ns = process_cpu_ns(tracee->process->pid);
+        const bool stays = run_watched(tracee, left_ns, stop) != 0;
+        left_ns -= octo_min_u64(left_ns, process_cpu_ns(tracee->process->pid) - before_ns);
+        if (!loop_exits_disarm(tracee, samples,
+                               !stays && stop->kind == STOP_FAULT &&
+                                   stop->signal.si_signo == SIGTRAP &&
+                                   stop->signal.si_code == SI_KERNEL))
+            return stays;
+        goes_on = loop_phase_add(tracee, samples, loop);
     }
-    stop->kind = STOP_ENDLESS;
-    stop->loop = (struct loop){.address = 0};
-    if (count == LOOP_SAMPLES)
-        loop_describe(tracee, samples, &stop->loop);
-    const bool stops =
-        (reasons & LOOPS_ALL) != 0 || ((reasons & LOOPS_WAITING) != 0 && stop->loop.only_waits &&
-                                       loop_only_counts(tracee, samples));
-    free(samples);
+    return true;
+}
+
+/* The thread may still reach another stop meanwhile. Returns false if it is to compute on.
+ * `reasons` says which loops it is stopped in, as bits of enum stopped_loops. */
+static bool run_sampled(struct tracee *tracee, unsigned reasons, struct loop_samples **samples,
+                        struct stop *stop)
+{
+    struct loop loop = {};
+    bool suffice = false;
+
+    for (uint32_t tries = 0; tries < 2 * LOOP_SAMPLES && !suffice; tries++) {
+        if (run_watched(tracee, watchdog_first_limit(), stop) == 0)
+            return true;
+        suffice = loop_sample(tracee, samples);
+    }
+    if (suffice)
+        loop_locate(tracee, *samples, &loop);
+    const bool waits = tracer_loop_only_counts(tracee, &loop);
+    const bool stops = (reasons & LOOPS_ALL) != 0 || ((reasons & LOOPS_WAITING) != 0 && waits);
+    if (stops && !waits && loop.period != 0 && !phases_follow(tracee, *samples, &loop, stop))
+        return true;
     if ((reasons & LOOPS_ALL) != 0)
-        patience_reached(PATIENCE_LOOP, loop_hash(&stop->loop));
-    stop->loop.is_early = !stops && (reasons & LOOPS_KNOWN) != 0 &&
-                          patience_knows(PATIENCE_LOOP, loop_hash(&stop->loop));
-    return stops || stop->loop.is_early;
+        patience_reached(PATIENCE_LOOP, loop_hash(&loop));
+    loop.is_early =
+        !stops && (reasons & LOOPS_KNOWN) != 0 && patience_knows(PATIENCE_LOOP, loop_hash(&loop));
+    stop->kind = STOP_ENDLESS;
+    stop->loop = loop;
+    return stops || loop.is_early;
 }
 
 uint32_t tracer_endless_seconds(void)
@@ -141,7 +163,10 @@ static bool run_probed(struct tracee *tracee, bool may_wait, struct stop *stop)
         tracee->has_long_turns = is_long && spin_probe(tracee, PROBE_LONG);
         if (tracee->has_long_turns)
             return true;
-        if (reasons != 0 && run_sampled(tracee, reasons, stop))
+        struct loop_samples *samples = nullptr;
+        const bool stops = reasons != 0 && run_sampled(tracee, reasons, &samples, stop);
+        free(samples);
+        if (stops)
             break;
         probed_ns = is_long ? computed_ns : probed_ns;
         sampled_ns = reasons != 0 ? octo_max_u64(sampled_ns, computed_ns) : sampled_ns;

@@ -1,8 +1,12 @@
 /* This describes the loop of a thread that computes without end, from samples of its steps.
  *
- * Real time chooses when a sample begins, so the description uses only what all samples of a loop
- * have in common: an instruction that runs regularly in the outermost function, and the registers
- * that are the same whenever it does. In an interpreter, those tell one loop from another. */
+ * Real time chooses when those samples begin, so they only *locate* the loop: they give an
+ * instruction that runs regularly in its outermost function. A loop may
+ * have phases, each with an inner loop of its own, and all samples may be of one phase. So the
+ * others are sought behind the jumps that no sample has taken, and the lowest address counts.
+ *
+ * All that affects a run comes from a later sample that begins at a breakpoint. That includes the
+ * registers that are the same in each turn, which tell the loops of an interpreter apart. */
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/decode.h"
 #include "sim/programs/tracer/state.h"
@@ -10,28 +14,43 @@
 #include <stdlib.h>
 #include <sys/ptrace.h>
 
-/* A sample is long if a short one has no period, and no earlier one has had any. */
+/* A sample ends when SHORT_STEPS have had a period, or else after LONG_STEPS. */
 #define SHORT_STEPS   2400u
 #define LONG_STEPS    24000u
 #define REPEATS_LEAST 3u  /* of a period in one sample */
 #define RARE_MOST     30u /* visits of an instruction in a long sample */
 #define OFTEN_PERCENT 71u /* of the most frequent instruction; it is no simple fraction */
 
+constexpr uint32_t PERIOD_MOST = LONG_STEPS / REPEATS_LEAST;
+constexpr uint32_t TARGETS_MOST = 1024;
+constexpr uint32_t PHASE_STEPS_MOST = 2 * LONG_STEPS; /* These suffice for 20 tight loops. */
+
 struct loop_step {
     uint64_t address, stack;
     uint64_t registers[LOOP_REGISTERS];
-    uint64_t condition; /* the status flags, if it is a conditional jump */
+    uint64_t condition;  /* the status flags, if it is a conditional jump */
+    uint64_t targets[2]; /* of such a jump, or 0 */
+    uint32_t gap;        /* the steps since the last one at its address, or 0 */
 };
 
 struct sample {
     uint32_t count, period; /* 0: it has none */
+    uint32_t from;          /* The steps from this one on have that period. */
     struct loop_step steps[LONG_STEPS];
+};
+
+struct jump_target {
+    uint64_t address;
+    bool is_seen, is_armed;
+    uint8_t before; /* the byte under its breakpoint */
 };
 
 struct loop_samples {
     uint32_t count;
-    const struct sample *periodic; /* the first with a period, or NULL */
+    const struct sample *periodic; /* the latest with a period, or NULL */
     struct sample items[LOOP_SAMPLES];
+    uint32_t target_count, phase_steps;
+    struct jump_target targets[TARGETS_MOST];
 };
 
 /* Only the registers that a call preserves hold the state of a loop. */
@@ -56,59 +75,92 @@ bool tracer_in_loop(const struct tracee *tracee, const struct loop *loop)
     return tracee->registers.rip == loop->address;
 }
 
-/* Returns the number of steps after which a sample repeats its instructions, or 0. */
-static uint32_t period_of(const struct sample *sample)
+/* So many steps in a row, up to `end`, have had the address of the step one period earlier. */
+struct streak {
+    uint16_t length, end;
+};
+
+/* Sets the period if the latest step completes one. Each step can, so an inner loop is found
+ * wherever in the sample it begins. */
+static void period_follow(struct sample *sample, struct streak streaks[PERIOD_MOST + 1])
 {
-    for (uint32_t period = 1; period <= sample->count / REPEATS_LEAST; period++) {
-        uint32_t at = period;
-        while (at < sample->count &&
-               sample->steps[at].address == sample->steps[at - period].address)
-            at++;
-        if (at == sample->count)
-            return period;
+    const uint32_t at = sample->count - 1;
+    struct loop_step *const step = &sample->steps[at];
+
+    for (uint32_t gap = 1; step->gap == 0 && gap <= at && gap <= PERIOD_MOST; gap++)
+        step->gap = (step - gap)->address == step->address ? gap : 0;
+    for (uint32_t period = 0; (step - period)->gap != 0;) {
+        if ((period += (step - period)->gap) > PERIOD_MOST)
+            return;
+        struct streak *const streak = &streaks[period];
+        *streak = (struct streak){(uint16_t)(streak->end == at ? streak->length + 1 : 1),
+                                  (uint16_t)(at + 1)};
+        if (streak->length + period >= octo_max_u64(SHORT_STEPS, REPEATS_LEAST * period)) {
+            sample->period = period;
+            sample->from = sample->count - streak->length - period;
+            return;
+        }
     }
-    return 0;
 }
 
 /* False: the thread is about to stop. */
-static bool sample_extend(struct tracee *tracee, struct sample *sample, uint32_t count,
-                          bool (*advance)(struct tracee *))
+static bool sample_take(struct tracee *tracee, struct sample *sample, uint64_t most,
+                        bool (*advance)(struct tracee *))
 {
-    while (sample->count < count) {
+    struct streak streaks[PERIOD_MOST + 1] = {};
+
+    sample->count = sample->period = sample->from = 0;
+    while (sample->period == 0 && sample->count < octo_min_u64(most, LONG_STEPS)) {
         struct loop_step *const step = &sample->steps[sample->count++];
         struct instruction instruction;
         uint8_t opcode;
-        const bool branches =
-            processor_fetch(tracee, &instruction, &opcode) && instruction.flow == FLOW_BRANCH;
         *step =
-            (struct loop_step){.address = tracee->registers.rip,
-                               .stack = tracee->registers.rsp,
-                               .condition = branches ? tracee->registers.eflags & STATUS_FLAGS : 0};
+            (struct loop_step){.address = tracee->registers.rip, .stack = tracee->registers.rsp};
+        if (processor_fetch(tracee, &instruction, &opcode) && instruction.flow == FLOW_BRANCH) {
+            step->condition = tracee->registers.eflags & STATUS_FLAGS;
+            step->targets[0] = step->address + instruction.length;
+            step->targets[1] = step->targets[0] + (uint64_t)(int64_t)instruction.distance;
+        }
         registers_take(tracee, step->registers);
         if (!advance(tracee))
             return false;
+        period_follow(sample, streaks);
     }
-    sample->period = period_of(sample);
     return true;
 }
 
-uint32_t loop_sample(struct tracee *tracee, struct loop_samples **samples)
+static void targets_note(struct loop_samples *samples, const struct sample *sample)
 {
-    if (*samples == NULL)
+    struct jump_target *const targets = samples->targets;
+
+    for (uint32_t i = 0; i < sample->count; i++) {
+        for (uint32_t k = 0; k < 2 && sample->steps[i].targets[k] != 0; k++) {
+            uint32_t at = 0;
+            while (at < samples->target_count && targets[at].address != sample->steps[i].targets[k])
+                at++;
+            if (at == samples->target_count && at < TARGETS_MOST)
+                targets[samples->target_count++].address = sample->steps[i].targets[k];
+        }
+    }
+    for (uint32_t at = 0; at < samples->target_count; at++) {
+        for (uint32_t i = 0; !targets[at].is_seen && i < sample->count; i++)
+            targets[at].is_seen = sample->steps[i].address == targets[at].address;
+    }
+}
+
+bool loop_sample(struct tracee *tracee, struct loop_samples **samples)
+{
+    if (*samples == nullptr)
         *samples = calloc(1, sizeof **samples);
     struct loop_samples *const all = *samples;
-    octo_assert(all != NULL && all->count < LOOP_SAMPLES);
+    octo_assert(all != nullptr && all->count < LOOP_SAMPLES);
     struct sample *const sample = &all->items[all->count];
-    const uint32_t turn = all->periodic != NULL ? all->periodic->period : 0;
 
-    sample->count = 0;
-    if (!sample_extend(tracee, sample, (uint32_t)octo_max_u64(SHORT_STEPS, turn), tracee_step) ||
-        (sample->period == 0 && turn == 0 &&
-         !sample_extend(tracee, sample, LONG_STEPS, tracee_step)))
-        return all->count;
-    if (sample->period != 0 && turn == 0)
+    if (!sample_take(tracee, sample, LONG_STEPS, tracee_step))
+        return false;
+    if (sample->period != 0)
         all->periodic = sample;
-    return ++all->count;
+    return ++all->count == LOOP_SAMPLES || (sample->period != 0 && sample->from == 0);
 }
 
 static uint32_t count_of(const struct loop_step *steps, uint32_t count, uint64_t address)
@@ -203,57 +255,84 @@ static uint64_t address_of_samples(const struct loop_samples *samples)
     return address;
 }
 
-/* A rare path, such as V8's call for its budget, may leave another value in a register. Real time
- * decides whether a sample has that path, so only a step that follows a usual turn counts. A sample
- * with less than two turns cannot show that, and one that begins at a breakpoint need not. */
-static bool follows_usual_turn(const struct loop_samples *samples, const struct sample *sample,
-                               const struct loop_step *step)
+static struct loop loop_of_period(const struct sample *sample)
 {
-    const uint32_t period = samples->periodic != NULL ? samples->periodic->period : 0;
+    const struct loop_step *const steps = sample->steps + sample->from;
+    struct loop loop = {.address = address_of_period(steps, sample->period),
+                        .only_waits = true,
+                        .period = sample->period};
 
-    if (samples->count < LOOP_SAMPLES || sample->count < 2 * period)
-        return true;
-    return step - sample->steps >= period && (step - period)->address == step->address;
+    for (uint32_t i = 0; sample->from + i + loop.period < sample->count; i++)
+        loop.only_waits &= steps[i].condition == steps[i + loop.period].condition;
+    for (uint32_t i = 0; i < loop.period; i++)
+        loop.path += octo_mix(steps[i].address);
+    return loop;
 }
 
-static void registers_describe(const struct loop_samples *samples, struct loop *loop)
+static void code_take(const struct tracee *tracee, struct loop *loop)
 {
-    bool first = true;
-
-    for (const struct sample *sample = samples->items; sample < samples->items + LOOP_SAMPLES;
-         sample++) {
-        for (const struct loop_step *step = sample->steps; step < sample->steps + sample->count;
-             step++) {
-            if (step->address != loop->address || !follows_usual_turn(samples, sample, step))
-                continue;
-            if (first)
-                memcpy(loop->registers, step->registers, sizeof loop->registers);
-            for (uint32_t i = 0; i < LOOP_REGISTERS; i++)
-                loop->varying |= (uint32_t)(step->registers[i] != loop->registers[i]) << i;
-            first = false;
-        }
-    }
-}
-
-void loop_describe(const struct tracee *tracee, const struct loop_samples *samples,
-                   struct loop *loop)
-{
-    const struct sample *const sample = samples->periodic;
-
-    octo_assert(samples->count == LOOP_SAMPLES || sample != NULL);
-    *loop =
-        (struct loop){.address = sample != NULL ? address_of_period(sample->steps, sample->period)
-                                                : address_of_samples(samples),
-                      .only_waits = sample != NULL};
-    for (uint32_t i = 0; sample != NULL && i + sample->period < sample->count; i++)
-        loop->only_waits &=
-            sample->steps[i].condition == sample->steps[i + sample->period].condition;
-    for (; sample != NULL && loop->period < sample->period; loop->period++)
-        loop->path += octo_mix(sample->steps[loop->period].address);
-    registers_describe(samples, loop);
     if (!tracer_read(tracee, loop->address, loop->code, sizeof loop->code))
         loop->address = 0;
 }
+
+/* A sample that has met a loop only on its way shows that the thread does other work too. */
+void loop_locate(const struct tracee *tracee, struct loop_samples *samples, struct loop *loop)
+{
+    const struct sample *const sample = samples->periodic;
+
+    octo_assert(samples->count == LOOP_SAMPLES || sample != nullptr);
+    if (sample == nullptr) {
+        *loop = (struct loop){.address = address_of_samples(samples)};
+    } else {
+        *loop = loop_of_period(sample);
+        loop->only_waits &= sample->from == 0;
+        targets_note(samples, sample);
+    }
+    code_take(tracee, loop);
+}
+
+/* ---- Phases ---------------------------------------------------------------------------------- */
+
+void loop_exits_arm(const struct tracee *tracee, struct loop_samples *samples)
+{
+    for (uint32_t i = 0; i < samples->target_count; i++) {
+        struct jump_target *const target = &samples->targets[i];
+        target->is_armed =
+            !target->is_seen && tracer_breakpoint_set(tracee, target->address, &target->before);
+    }
+}
+
+bool loop_exits_disarm(struct tracee *tracee, struct loop_samples *samples, bool has_trapped)
+{
+    bool has_left = false;
+
+    for (uint32_t i = 0; i < samples->target_count; i++) {
+        const struct jump_target *const target = &samples->targets[i];
+        if (!target->is_armed)
+            continue;
+        tracer_breakpoint_clear(tracee, target->address, target->before);
+        has_left |= has_trapped && tracee->registers.rip == target->address + 1;
+    }
+    if (has_left)
+        tracer_jump(tracee, tracee->registers.rip - 1);
+    return has_left;
+}
+
+bool loop_phase_add(struct tracee *tracee, struct loop_samples *samples, struct loop *loop)
+{
+    struct sample *const sample = &samples->items[0];
+
+    (void)sample_take(tracee, sample, LONG_STEPS, tracee_step);
+    targets_note(samples, sample);
+    const struct loop other = sample->period != 0 ? loop_of_period(sample) : *loop;
+    if (other.address < loop->address) {
+        *loop = other;
+        code_take(tracee, loop);
+    }
+    return (samples->phase_steps += sample->count) < PHASE_STEPS_MOST;
+}
+
+/* ---- Loops that wait ------------------------------------------------------------------------- */
 
 struct turn_state {
     uint64_t words[offsetof(struct user_regs_struct, orig_rax) / sizeof(uint64_t)];
@@ -269,20 +348,19 @@ static bool turn_state_read(const struct tracee *tracee, struct turn_state *stat
 
 /* The flags do not show the progress of a floating-point counter, a wide stride or a scan. A
  * register may hold that in only a part of the turn, so real time must not choose the place. */
-bool loop_only_counts(struct tracee *tracee, const struct loop_samples *samples)
+bool tracer_loop_only_counts(struct tracee *tracee, const struct loop *loop)
 {
     struct turn_state before, after;
 
-    if (samples == NULL || samples->periodic == NULL)
+    if (!loop->only_waits)
         return false;
-    const uint64_t address = address_of_period(samples->periodic->steps, samples->periodic->period);
-    for (uint32_t i = 0; tracee->registers.rip != address; i++) {
-        if (i == samples->periodic->period || !tracee_step(tracee))
+    for (uint32_t i = 0; tracee->registers.rip != loop->address; i++) {
+        if (i == loop->period || !tracee_step(tracee))
             return false;
     }
     if (!turn_state_read(tracee, &before))
         return false;
-    for (uint32_t i = 0; i < samples->periodic->period; i++) {
+    for (uint32_t i = 0; i < loop->period; i++) {
         if (!tracee_step(tracee))
             return false;
     }
@@ -295,23 +373,45 @@ bool loop_only_counts(struct tracee *tracee, const struct loop_samples *samples)
     return memcmp(&before.floats, &after.floats, sizeof before.floats) == 0;
 }
 
-/* This sample begins at a breakpoint, not at a moment of real time, so one is enough. */
+/* ---- At a breakpoint ------------------------------------------------------------------------- */
+
+/* Too few turns cannot show that a register is constant. */
+static void registers_describe(const struct sample *sample, struct loop *loop)
+{
+    uint32_t turns = 0;
+
+    for (const struct loop_step *step = sample->steps + sample->from;
+         step < sample->steps + sample->count; step++) {
+        if (step->address != loop->address)
+            continue;
+        if (turns++ == 0)
+            memcpy(loop->registers, step->registers, sizeof loop->registers);
+        for (uint32_t i = 0; i < LOOP_REGISTERS; i++)
+            loop->varying |= (uint32_t)(step->registers[i] != loop->registers[i]) << i;
+    }
+    loop->varying |= turns < REPEATS_LEAST ? UINT32_MAX : 0;
+}
+
+/* There is room for a second start of the period, in case a phase has just ended. */
 bool tracer_loop_recognize(struct tracee *tracee, const struct loop *known, struct loop *loop)
 {
-    struct loop_samples *const samples = calloc(1, sizeof *samples);
+    struct sample *const sample = malloc(sizeof *sample);
+    const uint64_t most = known->path == 0
+                              ? LONG_STEPS
+                              : 3 * octo_max_u64(SHORT_STEPS, REPEATS_LEAST * known->period);
 
-    octo_assert(samples != NULL);
-    octo_assert(known->only_waits);
-    struct sample *const sample = &samples->items[0];
-    const uint32_t turns = (uint32_t)octo_max_u64(REPEATS_LEAST, SHORT_STEPS / known->period);
-    bool same = sample_extend(tracee, sample, turns * known->period, tracer_step) &&
-                sample->period == known->period;
+    octo_assert(sample != nullptr);
+    bool same = sample_take(tracee, sample, most, tracer_step) &&
+                (sample->period != 0
+                     ? count_of(sample->steps + sample->from, sample->period, known->address) > 0
+                     : known->period == 0);
     if (same) {
-        samples->periodic = sample;
-        loop_describe(tracee, samples, loop);
-        same = loop->only_waits && loop->address == known->address && loop->path == known->path &&
-               loop_only_counts(tracee, samples);
+        *loop = sample->period != 0 ? loop_of_period(sample) : (struct loop){};
+        loop->address = known->address;
+        loop->is_early = known->is_early;
+        registers_describe(sample, loop);
+        same = known->path == 0 || loop->path == known->path;
     }
-    free(samples);
+    free(sample);
     return same;
 }

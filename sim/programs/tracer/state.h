@@ -358,14 +358,17 @@ bool tracee_is_observed(const struct tracee *tracee);
 #define LOOP_SAMPLES 4u
 struct loop_samples;
 
-/* loop_sample steps a thread for a while, and returns how many samples are complete. They are NULL
- * at first, and the caller frees them. loop_describe needs LOOP_SAMPLES of them. */
-uint32_t loop_sample(struct tracee *tracee, struct loop_samples **samples);
-void loop_describe(const struct tracee *tracee, const struct loop_samples *samples,
-                   struct loop *loop);
-/* loop_only_counts steps through one more turn of a loop that only waits, and says whether that
- * changes no register by more than 1. */
-bool loop_only_counts(struct tracee *tracee, const struct loop_samples *samples);
+/* loop_sample steps a thread for a while, and returns whether the samples suffice for loop_locate.
+ * They are NULL at first, and the caller frees them. */
+bool loop_sample(struct tracee *tracee, struct loop_samples **samples);
+void loop_locate(const struct tracee *tracee, struct loop_samples *samples, struct loop *loop);
+/* These follow loop_locate of a loop with a period. The first two set and remove a breakpoint
+ * behind each jump that no sample has taken. If the thread has trapped at one, loop_exits_disarm
+ * returns true, and loop_phase_add takes a sample there, which may change *loop. It returns false
+ * when it has taken enough. */
+void loop_exits_arm(const struct tracee *tracee, struct loop_samples *samples);
+bool loop_exits_disarm(struct tracee *tracee, struct loop_samples *samples, bool has_trapped);
+bool loop_phase_add(struct tracee *tracee, struct loop_samples *samples, struct loop *loop);
 
 /* ---- inspect.c ---- */
 

@@ -70,14 +70,15 @@ enum stop_kind {
 
 #define LOOP_REGISTERS 6u
 
-/* This describes a loop in a way that does not depend on when it was looked at. */
+/* A stop only locates a loop: it gives `address`, `code` and whether there is a period. The rest
+ * may depend on when it was looked at, unless tracer_loop_recognize has described it. */
 struct loop {
     uint64_t address; /* of an instruction that it runs in every turn; 0: none was found */
     uint8_t code[8];  /* that is there */
     uint64_t registers[LOOP_REGISTERS];
     uint32_t varying; /* These of the registers, as bits, differ between turns. */
     bool only_waits;  /* None of its jumps tests anything that it changes. */
-    uint32_t period;  /* the instructions of one turn, if it only waits */
+    uint32_t period;  /* the instructions of one turn; 0: turns differ */
     uint64_t path;    /* a hash of their addresses */
     bool is_early;    /* It has had less than the full limit (sim/results/patience.h). */
 };
@@ -139,9 +140,12 @@ bool tracer_step(struct tracee *tracee);
 bool tracer_stores(const struct tracee *tracee);
 /* tracer_in_loop says whether a thread is at the address of a loop, with its registers. */
 bool tracer_in_loop(const struct tracee *tracee, const struct loop *loop);
-/* tracer_loop_recognize steps a thread from the address of a loop that only waits. If the thread
- * waits in the same way, with any registers, this describes that loop and returns true. */
+/* tracer_loop_recognize steps a thread from the address of a loop. If the thread loops there, with
+ * any registers, and on the same path unless that is 0, this describes the loop and returns true.
+ * tracer_loop_only_counts steps through one more turn, and says whether the loop only waits, and
+ * changes no register by more than 1. */
 bool tracer_loop_recognize(struct tracee *tracee, const struct loop *known, struct loop *loop);
+bool tracer_loop_only_counts(struct tracee *tracee, const struct loop *loop);
 
 /* tracer_rewind undoes what a thread has computed since its last stop. It calls `repeat` in a copy
  * of this process, which must make the same run up to that stop, and call tracer_hand_over there.

@@ -199,16 +199,58 @@ static unsigned long ambiguous(int round)
     return (unsigned long)made;
 }
 
+/* This polls two queues in turn, with the same code. A register says which. */
+static volatile unsigned long polls[2];
+
+static unsigned long alternating(int round)
+{
+    const long turns = atol(getenv("TURNS"));
+
+    for (register long queue __asm__("rbx") = 0; round == 1 && round_ended < round; queue ^= 1) {
+        for (long i = 0; i < turns && round_ended < round; i++) {
+            __asm__ volatile("" : "+r"(queue));
+            polls[queue]++;
+        }
+    }
+    return polls[0] * 1000000 + polls[1];
+}
+
+/* Here each queue has a loop of its own, and the second takes nearly all the time. */
+static unsigned long phased(int round)
+{
+    const long turns = atol(getenv("TURNS"));
+
+    while (round == 1 && round_ended < round) {
+        for (long i = 0; i < turns && round_ended < round; i++)
+            polls[0]++;
+        for (long i = 0; i < 1000 * turns && round_ended < round; i++)
+            polls[1] += 3;
+    }
+    return polls[0] * 1000000 + polls[1];
+}
+
 int main(int count, char **words)
 {
     static const struct {
         const char *name;
         unsigned long (*wait)(int round);
-    } ways[] = {{"counting", counting},   {"lengthy", lengthy},         {"irregular", irregular},
-                {"spinning", spinning},   {"reading", reading},         {"stamping", stamping},
-                {"yielding", yielding},   {"calibrating", calibrating}, {"measuring", measuring},
-                {"computing", computing}, {"overworking", overworking}, {"floating", floating},
-                {"striding", striding},   {"ambiguous", ambiguous},     {"hiding", hiding}};
+    } ways[] = {{"counting", counting},
+                {"lengthy", lengthy},
+                {"irregular", irregular},
+                {"spinning", spinning},
+                {"reading", reading},
+                {"stamping", stamping},
+                {"yielding", yielding},
+                {"calibrating", calibrating},
+                {"measuring", measuring},
+                {"computing", computing},
+                {"overworking", overworking},
+                {"floating", floating},
+                {"striding", striding},
+                {"ambiguous", ambiguous},
+                {"hiding", hiding},
+                {"alternating", alternating},
+                {"phased", phased}};
     pthread_t other;
 
     for (size_t i = 0; count == 2 && i < sizeof ways / sizeof ways[0]; i++) {

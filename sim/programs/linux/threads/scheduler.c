@@ -207,7 +207,7 @@ static bool still_spins(const struct thread *thread, bool is_latest)
 {
     const struct linux_model *const model = model_of(thread);
 
-    if (thread->call.kind != STOP_SPIN || thread->loop != NULL ||
+    if (thread->call.kind != STOP_SPIN || thread->loop != NULL || thread->is_examined ||
         thread->call.address != tracer_address(thread->tracee))
         return false;
     if (is_latest && test_kind_of(model->settings.inputs)->ends_with_command)
