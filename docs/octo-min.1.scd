@@ -72,6 +72,9 @@ Flags cannot be abbreviated. A value follows as the next word or after *=*.
 	Programs: also write the minimized plan as a bundle, with the files that it
 	needs (@manual@/docs/failures.md).
 
+*--pack-secrets*
+	Let the bundle hold secrets, such as _.env_ or a private key.
+
 *--html* _FILE_
 	Write the run of the minimized plan as an HTML page (see *octo-view*(1)).
 

@@ -212,6 +212,10 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	has read. The files from outside the system's folders are listed
 	(@manual@/docs/failures.md).
 
+*--pack-secrets*
+	Let the bundle hold secrets, such as _.env_, a private key, or a password in a
+	service's variables. Without this flag, *--pack* then fails with status 2.
+
 *--replay* _PLAN_
 	Run a plan or a bundle instead of a seed. A bundle runs the programs in it, so
 	replay only those that you trust. The plan defines the cluster, the operations
@@ -330,7 +334,8 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	It takes *--seed* or *--seeds*, *--for*, *--keep-going*, *--known* and *--fail-on-warning*.
 
 *--calls*
-	For programs: add a line to the trace for each system call.
+	For programs: add a line to the trace for each system call, and quote the first
+	bytes that clients send and receive, which may be passwords.
 
 *--fail-on-warning*
 	Exit with status 1 instead of 0 if a run has a warning, such as a node that served no
@@ -342,7 +347,8 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 
 *--env* _NAME_=_VALUE_
 	For programs: set this variable for all of them, for example to turn on debug logs in
-	a replay. It may be given for up to 8 names, and a recorded plan keeps them.
+	a replay. It may be given for up to 8 names, and a recorded plan keeps them,
+	except for the values of secrets.
 
 *--cost*
 	For programs: report where the CPU time went, and how to save some.

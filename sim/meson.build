@@ -342,6 +342,8 @@ sim_sources = elf_sources + files(
   'scenario/scenario.c',
   'scenario/schema.c',
   'scenario/sentence.c',
+  'scenario/masks.c',
+  'scenario/secrets.c',
   'scenario/service.c',
   'scenario/settings.c',
   'scenario/source.c',

@@ -435,6 +435,7 @@ programs_tests = {
   'outputs': {},
   'overlaps': {'suites': ['slow']},
   'proc': {},
+  'secrets': {},
   'processor': {},
   'random-faults': {},
   'recovery': {'cases': ['Clients', 'Workloads', 'Backlogs']},

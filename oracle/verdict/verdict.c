@@ -138,6 +138,10 @@ static void signature_make(enum octo_property property, const char *reason,
         at += named;
         for (; word_letter(at[length]); length++)
             digit = digit || (at[length] >= '0' && at[length] <= '9');
+        if (strncmp(at, VERDICT_SECRET, strlen(VERDICT_SECRET)) == 0) {
+            length = sizeof VERDICT_SECRET - 1;
+            digit = true;
+        }
         length += length == 0;
         digit = digit && !named && (site == NULL || at < site);
         const uint32_t size = digit ? 1 : length;
@@ -154,7 +158,7 @@ static void signature_make(enum octo_property property, const char *reason,
 
 /* ---- Verdicts -------------------------------------------------------------------------------- */
 
-/* Returns the size of a UTF-8 sequence that is no control, not even as an overlong form, or 0. */
+/* Returns the size of a UTF-8 sequence that is valid and no control, or 0. */
 static size_t sequence_size(const unsigned char *at)
 {
     const size_t size = 2u + (at[0] >= 0xe0) + (at[0] >= 0xf0);
@@ -167,7 +171,8 @@ static size_t sequence_size(const unsigned char *at)
             return 0;
         code = code << 6 | (at[i] & 0x3fu);
     }
-    return code >= 0xa0 ? size : 0;
+    const uint32_t least = size == 2 ? 0xa0 : size == 3 ? 0x800 : 0x10000;
+    return code >= least && code <= 0x10ffff && (code < 0xd800 || code > 0xdfff) ? size : 0;
 }
 
 void verdict_text_clean(char *text)
@@ -178,8 +183,8 @@ void verdict_text_clean(char *text)
         const size_t size = sequence_size(at);
         if (size > 0)
             at += size - 1;
-        else if (*at < 0xa0 || *at == 0xc2)
-            *at = ' ';
+        else
+            *at = *at < 0xa0 || *at == 0xc2 ? ' ' : '?';
     }
 }
 

@@ -71,6 +71,9 @@
 /* This prints nothing. It ends the signature. */
 #define SAY_SIGNATURE_ENDS SAY_SIGNATURE(";")
 
+/* This stands for a secret in a program's text. A signature has '#' for it, as for most tokens. */
+#define VERDICT_SECRET "[secret]"
+
 /* ---- Findings -------------------------------------------------------------------------------- */
 
 #define VERDICT_LIST_MAX   4u
@@ -125,7 +128,8 @@ bool verdict_is_internal_error(const struct octo_verdict *verdict);
 struct verdict_finding verdict_finding(const struct octo_verdict *verdict);
 
 /* verdict_text_clean makes a user's text safe for a terminal. It puts spaces in place of the
- * control characters but tab and newline: C0, DEL, and C1 both in UTF-8 and as single bytes. */
+ * control characters but tab and newline: C0, DEL, and C1 both in UTF-8 and as single bytes. It
+ * puts '?' in place of each other byte that is not UTF-8. */
 void verdict_text_clean(char *text);
 
 /* verdict_is_about says whether a subject has a topic, which is one of the ABOUT_ macros. */

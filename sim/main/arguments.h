@@ -31,6 +31,7 @@ struct sim_arguments {
     const char *trace, *html;             /* NULL: none; "-": standard output */
     const char *record, *replay;          /* NULL: none */
     const char *pack;                     /* NULL: none */
+    bool pack_secrets;
     const char *coverage, *coverage_only; /* NULL: none */
     uint32_t near;                        /* the number of tries; 0: one replay */
     const char *verify;                   /* a plan or a folder; NULL: none */

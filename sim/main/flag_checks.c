@@ -58,6 +58,8 @@ static const char *bundle_flaw(const struct sim_arguments *arguments)
 {
     const bool folder = sim_is_folder(arguments->replay);
 
+    if (arguments->pack_secrets && arguments->pack == nullptr)
+        return "--pack-secrets needs --pack";
     if (arguments->pack != NULL && (arguments->many || arguments->sweep != NULL || folder))
         return "--pack is for one run: give --seed or --replay PLAN";
     if (arguments->pack != NULL && (sim_stops(arguments) || arguments->check_determinism))

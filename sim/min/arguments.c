@@ -53,6 +53,8 @@ static const struct command_flag flags[] = {
      "programs: also write a bundle; if the input is a bundle, -o does so too, unless its name "
      "ends in .plan",
      COMMAND_TEXT, INTO(pack)},
+    {"pack-secrets", 0, "", "let a bundle hold secrets, such as .env and private keys",
+     COMMAND_SWITCH, INTO(pack_secrets)},
     {"html", 0, "FILE", "write a diagram of the minimized run as an HTML page", COMMAND_TEXT,
      INTO(html)},
     {"json", 0, "", "print the result as JSON, instead of the report", COMMAND_SWITCH, INTO(json)},

@@ -522,12 +522,12 @@ static bool bundle_begin(struct arguments *arguments, const struct octo_sim_opti
     return begun;
 }
 
-static bool bundle_end(const struct min_search *search, struct save *bundle)
+static bool bundle_end(const struct min_search *search, bool with_secrets, struct save *bundle)
 {
     struct octo_sim_result result;
 
     if (plan_watch(true) && min_run(&search->best, search->machine, UINT64_MAX, NULL, &result))
-        return sim_pack_end(min_called, &search->best, result.hash, bundle, stderr);
+        return sim_pack_end(min_called, &search->best, result.hash, with_secrets, bundle, stderr);
     min_complain("no memory for another replay: there is no bundle");
     return false;
 }
@@ -571,7 +571,7 @@ static int minimize(struct arguments *arguments, const struct octo_machine *mach
         status = search_and_finish(&program, &search, &summary, &output);
     if (status == EXIT_OK) {
         status = min_result_write(arguments, &output, &search, &summary);
-        if (arguments->pack != NULL && !bundle_end(&search, &bundle))
+        if (arguments->pack != NULL && !bundle_end(&search, arguments->pack_secrets, &bundle))
             status = status == EXIT_OK ? EXIT_USAGE : status;
         if (arguments->html != NULL && !min_picture(&search, summary.view, &page))
             status = status == EXIT_OK ? min_cannot_write(&page) : status;

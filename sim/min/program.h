@@ -19,7 +19,7 @@ struct arguments {
     const char *html;     /* a diagram of the shortest plan; NULL: none */
     uint32_t jobs;        /* 0: not given */
     uint64_t for_ns;      /* 0: no limit; OCTO_NEVER: not given */
-    bool no_checkpoints, same_seed, quiet, json;
+    bool no_checkpoints, same_seed, quiet, json, pack_secrets;
     struct test_command test;              /* Its scenario is then `scenario`. */
     const struct sim_known *known_entries; /* of `known`, or NULL */
     const struct min_job *job;             /* NULL: they come from a command line */

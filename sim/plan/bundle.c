@@ -141,8 +141,8 @@ bool plan_watch(bool on)
     return support() != NULL && support()->watch(on);
 }
 
-bool plan_pack(const struct octo_plan *plan, uint64_t hash, FILE *file, FILE *listing,
-               char error[BUNDLE_ERROR_BYTES])
+bool plan_pack(const struct octo_plan *plan, uint64_t hash, bool with_secrets, FILE *file,
+               FILE *listing, char error[BUNDLE_ERROR_BYTES])
 {
     const struct programs *const programs = programs_of(&plan->options);
     char release[] = OCTO_VERSION;
@@ -154,7 +154,8 @@ bool plan_pack(const struct octo_plan *plan, uint64_t hash, FILE *file, FILE *li
     if (text == NULL)
         return false;
     bool packed = plan_write_unbound(plan, text, "Octo " OCTO_VERSION);
-    packed = fclose(text) == 0 && packed && support()->pack(programs, &run, file, listing, error);
+    packed = fclose(text) == 0 && packed &&
+             support()->pack(programs, &run, with_secrets, file, listing, error);
     free(run.plan);
     return packed;
 }

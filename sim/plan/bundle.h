@@ -27,9 +27,10 @@ const char *plan_bundle_doubt(const struct packed_run *run);
 
 /* plan_watch starts or stops logging the inputs of runs. False: programs cannot run here, or the
  * host lacks resources. plan_pack writes those inputs with a plan, whose run has this trace hash,
- * and lists the private ones on `listing`. False: `error` says why it has failed. */
+ * and lists the private ones on `listing`. False: `error` says why it has failed, as for a secret
+ * without `with_secrets`. */
 bool plan_watch(bool on);
-bool plan_pack(const struct octo_plan *plan, uint64_t hash, FILE *file, FILE *listing,
-               char error[BUNDLE_ERROR_BYTES]) OCTO_MUST_USE;
+bool plan_pack(const struct octo_plan *plan, uint64_t hash, bool with_secrets, FILE *file,
+               FILE *listing, char error[BUNDLE_ERROR_BYTES]) OCTO_MUST_USE;
 
 #endif

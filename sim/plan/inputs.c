@@ -5,6 +5,7 @@
 #include "sim/plan/tries.h"
 #include "sim/scenario/programs.h"
 
+#include <fnmatch.h>
 #include <limits.h>
 
 #define NOTE_BYTES (PATH_MAX + 64)
@@ -59,10 +60,33 @@ bool plan_unescape(const char *text, char *out, size_t bytes)
     return true;
 }
 
+/* A plan has only the name of a secret. Its value comes from --env, or from this process. */
+static bool secret_inherit(struct programs *programs, const char *name)
+{
+    const struct environment *const environment = &programs->environment;
+    const char *const value = getenv(name);
+    char text[VARY_SETTING_BYTES + 64];
+
+    for (uint32_t i = 0; i < environment->count; i++) {
+        if (environment_name_size(environment->settings[i]) == strlen(name) &&
+            strncmp(environment->settings[i], name, strlen(name)) == 0)
+            return true;
+    }
+    if (value != nullptr) {
+        (void)snprintf(text, sizeof text, "%s=%s", name, value);
+        return environment_inherit(&programs->environment, text);
+    }
+    (void)snprintf(text, sizeof text, "the variable %.200s is not set", name);
+    programs_add_line(&programs->changes, text);
+    return true;
+}
+
 static bool setting_inherit(struct programs *programs, const char *text)
 {
     char setting[VARY_SETTING_BYTES];
 
+    if (text[0] != '\0' && text[environment_name_size(text)] == '\0')
+        return !environment_is_reserved(text) && secret_inherit(programs, text);
     return plan_unescape(text, setting, sizeof setting) &&
            environment_inherit(&programs->environment, setting);
 }
@@ -104,7 +128,8 @@ static void inputs_write(const struct programs *programs, FILE *file)
          line = strchr(line, '\n') + 1) {
         (void)snprintf(path, sizeof path, "%.*s", (int)strcspn(line, "\n"), line);
         source_name(path);
-        if (path[0] == '/')
+        /* A digest would help to guess the password in such a file. */
+        if (path[0] == '/' && fnmatch("*.env?(.+([!/]))", path, FNM_EXTMATCH) != 0)
             programs_add_line(&paths, path);
     }
     for (char *rest = paths; rest != NULL && *rest != '\0';) {

@@ -6,12 +6,15 @@
 #include "sim/base/project.h"
 #include "sim/plan/parse.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/masks.h"
+#include "sim/base/texts.h"
 
 #include <fnmatch.h>
 #include <unistd.h>
 
 #define PROJECT_MARK   "<project>"
 #define CACHE_MARK     "<cache>"
+#define HOME_MARK      "<home>"
 #define COMMAND_FOLDER "*/tests/????????????????" /* in the cache; see sim/main/test_command.c */
 
 static uint64_t path_digest(const char *path)
@@ -66,6 +69,16 @@ static void cache_find(const char *folder, char cache[PATH_MAX])
         cache[0] = '\0';
     }
     folder_leave(cache);
+}
+
+/* Writes "" if the user has none. */
+static void home_find(char home[PATH_MAX])
+{
+    const char *const given = getenv("HOME");
+
+    (void)snprintf(home, PATH_MAX, "%s", given != nullptr && given[0] == '/' ? given : "");
+    for (size_t size = strlen(home); size > 0 && home[size - 1] == '/';)
+        home[--size] = '\0';
 }
 
 /* ---- Lines ----------------------------------------------------------------------------------- */
@@ -128,13 +141,15 @@ static bool folder_is_at(const char *line, const char *at, const char *folder)
 static void line_hide(const struct plan_folders *folders, const char *line, FILE *file)
 {
     const char *const scalar = scalar_find(line);
-    char project[3 * PATH_MAX], cache[3 * PATH_MAX];
+    char project[3 * PATH_MAX], cache[3 * PATH_MAX], home[3 * PATH_MAX];
+    const char *const spelled[] = {project, cache, home};
+    bool quotes = false;
 
     folder_spell(folders->project, line, project);
     folder_spell(folders->cache, line, cache);
-    const bool quotes =
-        scalar != NULL && strchr("'\"", *scalar) == NULL &&
-        (strstr(scalar, project) != NULL || (cache[0] != '\0' && strstr(scalar, cache) != NULL));
+    folder_spell(folders->home, line, home);
+    for (size_t i = 0; i < 3 && scalar != NULL && strchr("'\"", *scalar) == NULL; i++)
+        quotes |= spelled[i][0] != '\0' && strstr(scalar, spelled[i]) != NULL;
     for (const char *at = line; *at != '\0';) {
         fputs(quotes && at == scalar ? "'" : "", file);
         if (folder_is_at(line, at, cache) && strncmp(at + strlen(cache), "/tests/", 7) == 0) {
@@ -143,6 +158,9 @@ static void line_hide(const struct plan_folders *folders, const char *line, FILE
         } else if (folder_is_at(line, at, project)) {
             fputs(PROJECT_MARK, file);
             at += strlen(project);
+        } else if (folder_is_at(line, at, home)) {
+            fputs(HOME_MARK, file);
+            at += strlen(home);
         } else {
             fputc(*at++, file);
         }
@@ -152,7 +170,7 @@ static void line_hide(const struct plan_folders *folders, const char *line, FILE
 
 char *plan_folders_expand(const struct plan_folders *folders, const char *line)
 {
-    char project[3 * PATH_MAX], cache[3 * PATH_MAX], *text = NULL;
+    char project[3 * PATH_MAX], cache[3 * PATH_MAX], home[3 * PATH_MAX], *text = NULL;
     size_t size = 0;
 
     if (folders->project[0] == '\0' || !may_have_folder(line))
@@ -161,6 +179,7 @@ char *plan_folders_expand(const struct plan_folders *folders, const char *line)
     host_memory_require(out != NULL);
     folder_spell(folders->project, line, project);
     folder_spell(folders->cache, line, cache);
+    folder_spell(folders->home, line, home);
     if (plan_is_header(line, "scenario") &&
         strlen(cache) + strlen(line) >= OCTO_PLAN_SCENARIO_BYTES + strlen("scenario " CACHE_MARK))
         cache[0] = '\0'; /* The plan has the scenario's text, so the path is only a name. */
@@ -171,6 +190,9 @@ char *plan_folders_expand(const struct plan_folders *folders, const char *line)
         } else if (strncmp(at, PROJECT_MARK, strlen(PROJECT_MARK)) == 0) {
             fputs(project, out);
             at += strlen(PROJECT_MARK);
+        } else if (begins_with(at, HOME_MARK)) {
+            fputs(home, out);
+            at += strlen(HOME_MARK);
         } else {
             fputc(*at++, out);
         }
@@ -197,27 +219,66 @@ static bool folders_of(const struct octo_plan *plan, struct plan_folders *folder
     return true;
 }
 
-void plan_portable_write(const struct octo_plan *plan, const char *text, FILE *file)
+/* Without a project in `folders`, this adds no header. `folder` says whether to keep that one. */
+static void lines_hide(const struct plan_folders *folders, const char *text, bool keeps_folder,
+                       FILE *file)
 {
-    struct plan_folders folders;
+    char setting[VARY_SETTING_BYTES];
 
-    if (!folders_of(plan, &folders) || strstr(text, PROJECT_MARK) != NULL ||
-        strstr(text, CACHE_MARK) != NULL) {
-        fputs(text, file);
-        return;
-    }
-    origin_note(&folders);
-    for (; *text != '\0'; text += strcspn(text, "\n") + 1) {
+    if (folders->project[0] != '\0')
+        origin_note(folders);
+    while (*text != '\0') {
         char *const line = strndup(text, strcspn(text, "\n"));
         host_memory_require(line != NULL);
-        if (plan_is_header(line, "scenario"))
-            fprintf(file, "project %016" PRIx64 "\n", path_digest(folders.project));
-        if (!may_have_folder(line))
+        text += strlen(line);
+        text += *text == '\n';
+        if (plan_is_header(line, "scenario") && folders->project[0] != '\0')
+            fprintf(file, "project %016" PRIx64 "\n", path_digest(folders->project));
+        if (begins_with(line, "env ") && plan_unescape(line + 4, setting, sizeof setting) &&
+            setting_secrets(setting, nullptr, nullptr))
+            fprintf(file, "%.*s\n", (int)strcspn(line, "="), line);
+        else if (!may_have_folder(line))
             fprintf(file, "%s\n", line);
-        else if (!plan_is_header(line, "folder") || !plan_is_of_command(plan))
-            line_hide(&folders, line, file);
+        else if (!plan_is_header(line, "folder") || keeps_folder)
+            line_hide(folders, line, file);
         free(line);
     }
+}
+
+static bool has_mark(const char *text)
+{
+    return strstr(text, PROJECT_MARK) != NULL || strstr(text, CACHE_MARK) != NULL ||
+           strstr(text, HOME_MARK) != NULL;
+}
+
+void plan_portable_write(const struct octo_plan *plan, const char *text, FILE *file)
+{
+    struct plan_folders folders = {};
+    const bool hides = !has_mark(text) && folders_of(plan, &folders);
+
+    lines_hide(&folders, text, !hides || !plan_is_of_command(plan), file);
+}
+
+char *plan_text_portable(const char *text)
+{
+    const char *const recorded = strstr(text, "\nfolder /");
+    struct plan_folders folders = {};
+    char folder[PATH_MAX], *portable = nullptr;
+    size_t size = 0;
+
+    if (strstr(text, "\nproject ") == nullptr) {
+        if (recorded == nullptr || has_mark(text))
+            return text_copy(text);
+        const char *const path = strchr(recorded, '/');
+        (void)snprintf(folder, sizeof folder, "%.*s", (int)strcspn(path, "\n"), path);
+        project_find(folder, folders.project);
+    }
+    home_find(folders.home);
+    FILE *const out = open_memstream(&portable, &size);
+    host_memory_require(out != nullptr);
+    lines_hide(&folders, text, true, out);
+    host_memory_require(fclose(out) == 0);
+    return portable;
 }
 
 /* ---- Finding the project --------------------------------------------------------------------- */
@@ -244,6 +305,7 @@ bool plan_folders_find(struct plan_folders *folders, const char *value, const ch
     if (getcwd(here, sizeof here) == NULL)
         memcpy(here, "/", sizeof "/");
     cache_find("", folders->cache);
+    home_find(folders->home);
     if (fnmatch(COMMAND_FOLDER, plan, 0) == 0) { /* It is not with its project. */
         if (realpath(folders->cache, origin) == NULL || !folder_contains(origin, plan))
             cache_find(plan, folders->cache);
@@ -277,6 +339,6 @@ void plan_folders_note(const struct plan_folders *folders, const struct octo_pla
         programs->cache->project = strdup(folders->project);
     }
     (void)snprintf(note, sizeof note, "the project's path has changed to %s", folders->project);
-    if (folders->moved)
+    if (folders->moved && programs->test.service.folder != NULL) /* Only a test sees it. */
         programs_add_line(&programs->changes, note);
 }

@@ -8,9 +8,9 @@
 
 #include <limits.h>
 
-/* What the two names stand for. A zeroed one is for a plan without the header. */
+/* What the names stand for. A zeroed one is for a plan without the header. */
 struct plan_folders {
-    char project[PATH_MAX], cache[PATH_MAX];
+    char project[PATH_MAX], cache[PATH_MAX], home[PATH_MAX];
     bool moved; /* The plan was made in another folder. */
 };
 
@@ -18,8 +18,13 @@ struct plan_folders {
 bool plan_is_of_command(const struct octo_plan *plan);
 
 /* plan_portable_write copies the text of a plan, and replaces the folders if it has a project. It
- * notes in the cache which folder the digest stands for, so that plans outside of it find that. */
+ * notes in the cache which folder the digest stands for, so that plans outside of it find that. It
+ * leaves out the value of a header `env` that may be a secret. */
 void plan_portable_write(const struct octo_plan *plan, const char *text, FILE *file);
+
+/* plan_text_portable is for the text of any plan that is to be committed. It returns a copy that
+ * has `<project>` even without an existing test, and also `<home>`. The caller frees it. */
+[[nodiscard]] char *plan_text_portable(const char *text);
 
 /* plan_folders_find takes the value of the header. `folder` is that of the plan, or "". If nothing
  * ties the plan to a project, it chooses the one where the plan was made or, with `prefers_here`,

@@ -14,6 +14,7 @@
 #include "sim/workload/clients.h"
 #include "sim/world/socket.h"
 #include "sim/scenario/date.h"
+#include "sim/scenario/masks.h"
 
 #include <inttypes.h>
 
@@ -105,6 +106,10 @@ static void failure(const struct octo_world *world, struct programs_failure *out
     out->missing = run->judgement->missing;
     out->assertion = run->reached.assertions.first_false;
     out->tests = run->judgement->tests.results;
+    for (uint32_t i = 0; i < out->tests.failed_count; i++) { /* They may be from a file of XML. */
+        text_mask(run->programs, out->tests.failed[i].name, TEST_NAME_BYTES);
+        text_mask(run->programs, out->tests.failed[i].message, TEST_MESSAGE_BYTES);
+    }
     (void)snprintf(out->evidence, sizeof out->evidence, "%s", stacks_text(world));
     if (run->judgement->verdict.property == OCTO_PROPERTY_NONE &&
         !run->judgement->verdict.undecided)
@@ -121,6 +126,7 @@ static void failure(const struct octo_world *world, struct programs_failure *out
     if (strnlen(out->evidence, sizeof out->evidence - 1) >=
         sizeof out->evidence - 2) /* It has been cut off. */
         memcpy(out->evidence + sizeof out->evidence - sizeof "...\n", "...\n", sizeof "...\n");
+    text_mask_secrets(run->programs, out->evidence, sizeof out->evidence);
 }
 
 /* ---- The world's calls ----------------------------------------------------------------------- */
@@ -163,6 +169,15 @@ static void clue(struct octo_world *world, const struct linux_clue *told)
     clues_take(world, told);
 }
 
+static void sdk_line(struct octo_world *world, uint32_t computer, const char *text, size_t size,
+                     bool ended)
+{
+    char *const masked = text_masked(run_of(world)->programs, MASK_SECRETS, text, &size);
+
+    assertions_line(world, computer, masked != nullptr ? masked : text, size, ended);
+    free(masked);
+}
+
 static void spins(struct octo_world *world, const char *text)
 {
     observations_add(&run_of(world)->reached, OBSERVED_SPIN, text, 1);
@@ -177,7 +192,7 @@ static bool create(struct octo_world *world)
                                                    .received = received,
                                                    .refused = service_refused,
                                                    .unwatched = service_unwatched,
-                                                   .sdk_line = assertions_line,
+                                                   .sdk_line = sdk_line,
                                                    .repeat = run_repeat,
                                                    .heard = events_heard,
                                                    .event = event_tell,

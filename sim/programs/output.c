@@ -1,9 +1,13 @@
-/* This reads the lines that programs print, and keeps their output and files for the user. */
+/* This reads the lines that programs print, and keeps their output and files for the user.
+ *
+ * Whatever decides about the run gets a line as it was printed. Reports get it masked. */
 #include "sim/programs/logs/clean_line.h"
 #include "sim/programs/phases/phases.h"
+#include "sim/scenario/masks.h"
 
 #include <errno.h>
 #include <limits.h>
+#include <stdlib.h>
 
 #define OUTPUT_MIB_MAX 256u /* in a run */
 
@@ -27,7 +31,9 @@ static void line_keep(struct octo_world *world, uint32_t computer, const char *t
         inspection_fail(world, path, errno);
         return;
     }
-    (void)fwrite(text, 1, size, computer_state->log);
+    char *const masked = text_masked(run_of(world)->programs, MASK_SECRETS, text, &size);
+    (void)fwrite(masked != nullptr ? masked : text, 1, size, computer_state->log);
+    free(masked);
     (void)fputc('\n', computer_state->log);
 }
 
@@ -85,26 +91,58 @@ static void sanitizer_judge(struct octo_world *world, uint32_t computer, const c
 
 /* Returns false if the line is neither an answer nor a client's own operation. */
 static bool operation_follow(struct octo_world *world, uint32_t computer, const char *text,
-                             size_t size, bool errors)
+                             const char *shown, bool errors)
 {
     if (command_answers(world, run_of(world)->computers[computer].command)) {
-        const bool answers = !errors && KIND_ASK(answer, world, computer, text, size);
-        clues_line(world, computer, text, errors, answers);
+        const bool answers = !errors && KIND_ASK(answer, world, computer, text, strlen(text));
+        clues_line(world, computer, shown, errors, answers);
         if (answers)
             return true;
     }
     if (kind_of_run(world)->generates_operations || kind_of_run(world)->reports_tests ||
         !operations_take(world, computer, 0, text))
         return false;
-    trial_printed(world, computer, text);
+    trial_printed(world, computer, shown);
     return true;
+}
+
+static void line_follow(struct octo_world *world, uint32_t computer, const char *text,
+                        const char *shown, bool errors)
+{
+    struct programs_run *const run = run_of(world);
+
+    trial_line(world, computer, shown);
+    clues_printed(world, computer, shown);
+    if (run->computers[computer].command == PROGRAMS_CHECK)
+        (void)tests_line(world, shown);
+    KIND_CALL(line, world, computer, shown);
+    if (text[0] == '\0' || operation_follow(world, computer, text, shown, errors)) {
+        assertions_printed(world, computer, shown);
+        return;
+    }
+    (void)snprintf(run->computers[computer].last_line, LAST_LINE_BYTES, "%.*s",
+                   (int)LAST_LINE_BYTES - 1, shown);
+    run->computers[computer].last_line_at = world->now;
+    fatal_line_follow(&run->computers[computer].fatal, shown, world->now);
+    if (computer <= LINUX_CLIENT && run->judgement->stall[0] == '\0')
+        uncaught_follow(&run->computers[computer].uncaught, shown, world->now);
+    output_trace(world, computer, "log", "%s", shown);
+    leader_follow(world, computer, text);
+    event_tell(world, &(struct node_event){.kind = EVENT_LINE,
+                                           .node = computer,
+                                           .text = text,
+                                           .masked = shown != text ? shown : nullptr});
+    sanitizer_judge(world, computer, shown);
+    assertions_printed(world, computer, shown);
 }
 
 void output_line(struct octo_world *world, uint32_t computer, char *text, size_t size, bool errors)
 {
     if (computer > LINUX_HEALTH) {
-        (void)line_clean(text, size);
-        health_line(world, computer, text);
+        size = line_clean(text, size);
+        char *const masked = text_masked(run_of(world)->programs, MASK_SECRETS, text, &size);
+        health_line(world, computer, masked != nullptr ? masked : text);
+        free(masked);
         return;
     }
     struct programs_run *const run = run_of(world);
@@ -125,24 +163,7 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
         (void)fputc('\n', world->hooks.diagnostics.output);
     }
     size = line_clean(text, size);
-    trial_line(world, computer, text);
-    clues_printed(world, computer, text);
-    if (run->computers[computer].command == PROGRAMS_CHECK)
-        (void)tests_line(world, text);
-    KIND_CALL(line, world, computer, text);
-    if (size == 0 || operation_follow(world, computer, text, size, errors)) {
-        assertions_printed(world, computer, text);
-        return;
-    }
-    (void)snprintf(run->computers[computer].last_line, LAST_LINE_BYTES, "%.*s",
-                   (int)LAST_LINE_BYTES - 1, text);
-    run->computers[computer].last_line_at = world->now;
-    fatal_line_follow(&run->computers[computer].fatal, text, world->now);
-    if (computer <= LINUX_CLIENT && run->judgement->stall[0] == '\0')
-        uncaught_follow(&run->computers[computer].uncaught, text, world->now);
-    output_trace(world, computer, "log", "%s", text);
-    leader_follow(world, computer, text);
-    event_tell(world, &(struct node_event){.kind = EVENT_LINE, .node = computer, .text = text});
-    sanitizer_judge(world, computer, text);
-    assertions_printed(world, computer, text);
+    char *const masked = text_masked(run->programs, MASK_SECRETS_AND_FOLDERS, text, &size);
+    line_follow(world, computer, text, masked != nullptr ? masked : text, errors);
+    free(masked);
 }

@@ -27,8 +27,8 @@ struct bundle_support {
     bool (*watch)(bool on);
     /* This writes those inputs with the plan, release and hash of `run`, and lists the private ones
      * on `listing`. False: `error` says why it has failed. */
-    bool (*pack)(const struct programs *programs, const struct packed_run *run, FILE *file,
-                 FILE *listing, char error[BUNDLE_ERROR_BYTES]);
+    bool (*pack)(const struct programs *programs, const struct packed_run *run, bool with_secrets,
+                 FILE *file, FILE *listing, char error[BUNDLE_ERROR_BYTES]);
     /* This returns NULL, and says why, unless the file is an undamaged bundle. */
     struct bundle *(*unpack)(FILE *file, char error[BUNDLE_ERROR_BYTES]);
     const struct packed_run *(*run_of)(const struct bundle *bundle);

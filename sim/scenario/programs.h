@@ -213,6 +213,7 @@ struct programs_place {
 struct programs_cache {
     char *inputs;             /* the paths that its runs have depended on, one per line, or NULL */
     char *project;            /* See programs_project. */
+    struct masks *masks;      /* See masks.h; or NULL. */
     int images;               /* an in-memory file for the output of `setup-once` */
     uint64_t region;          /* of `images`, for the world of this process */
     struct plan_rate **rates; /* see sim/plan/rate.c */

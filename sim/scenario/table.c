@@ -3,6 +3,7 @@
 #include "sim/base/host_memory.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/user_code.h"
+#include "sim/scenario/masks.h"
 
 #include <stdlib.h>
 
@@ -171,6 +172,7 @@ static void programs_free(struct programs *programs)
         free(programs->cache->rates[i]);
     free(programs->cache->rates);
     free(programs->cache->project);
+    masks_free(programs->cache->masks);
     free(programs->cache);
     free(programs);
 }

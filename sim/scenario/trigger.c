@@ -167,7 +167,8 @@ bool trigger_matches(const struct trigger *trigger, const struct node_event *eve
         return false;
     switch (KINDS[event->kind].object) {
     case OBJECT_PHRASE:
-        return strstr(event->text, trigger->text) != NULL;
+        return strstr(event->text, trigger->text) != NULL ||
+               (event->masked != nullptr && strstr(event->masked, trigger->text) != nullptr);
     case OBJECT_PATH:
         return trigger_path_matches(trigger->text, event->text) ||
                trigger_path_matches(trigger->text, event->target);
@@ -225,7 +226,7 @@ void event_describe(const struct node_event *event, char text[TRIGGER_TEXT_BYTES
         return;
     }
     if (object == OBJECT_PHRASE)
-        phrase_write(event->text, shown);
+        phrase_write(event->masked != nullptr ? event->masked : event->text, shown);
     else if (object == OBJECT_PATH)
         file_write(event->text, shown);
     else if (object == OBJECT_NAME)

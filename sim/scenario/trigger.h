@@ -42,6 +42,7 @@ struct node_event {
     const char *target; /* the new path of a rename, or NULL */
     octo_node_id peer;  /* This node has connected, */
     uint16_t port;      /* to this port. */
+    const char *masked; /* the line as plans quote it (masks.h); NULL: it is the same */
 };
 
 struct trigger {

@@ -262,7 +262,7 @@ static void callers_add(struct story *story, uint32_t line, char *text)
         story_add(text, " (%s in %s)", caller.call, caller.functions);
 }
 
-/* The line of a socket is "c1 port=40002 sends to n1 'bytes'". */
+/* The line of a socket is "c1 port=40002 sends to n1 5 bytes first=812", or ends with a quote. */
 void step_write(const struct choice *choice, uint32_t line, char *text)
 {
     struct parts parts = story_read(choice->story, line);
@@ -278,6 +278,9 @@ void step_write(const struct choice *choice, uint32_t line, char *text)
     const struct text who = text_word(&parts.detail);
     (void)text_number(text_word(&parts.detail), "port", &port);
     const char *const quote = memchr(parts.detail.at, '\'', parts.detail.size);
+    const char *const first = memmem(parts.detail.at, parts.detail.size, " first=", 7);
+    if (quote == nullptr && first != nullptr)
+        parts.detail.size = (size_t)(first - parts.detail.at);
     const size_t size = quote != NULL ? (size_t)(quote - parts.detail.at) : parts.detail.size;
     story_add(text, "%.*s (port %u)%.*s", (int)who.size, who.at, (unsigned)port, (int)size,
               parts.detail.at);

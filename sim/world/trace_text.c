@@ -4,6 +4,8 @@
 #include "sim/plan/vocabulary.h"
 #include "sim/world/network.h"
 #include "sim/world/survey.h"
+#include "sim/scenario/masks.h"
+#include "sim/scenario/programs.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -66,6 +68,7 @@ void text_begin(const struct octo_world *world, octo_node_id id, const char *wha
 
 void text_end(const struct octo_world *world, struct text_line *line)
 {
+    text_mask(programs_of(&world->options), line->text, sizeof line->text);
     verdict_text_clean(line->text);
     octo_wrap_suspended = true;
     if (watcher.line != NULL)

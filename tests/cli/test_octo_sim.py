@@ -169,7 +169,7 @@ class Usage(unittest.TestCase):
             "--no-checkpoints", "--counters", "--jobs", "--schema", "--init", "--findings",
             "--seed", "--seeds", "--for", "--keep-going", "--known", "--fail-on-warning", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
             "--io-errors", "--crash-cycles", "--machine-memory", "--file-system", "--unbounded", "--trace", "--try", "--html", "--record", "--replay", "--strict",
-            "--pack", "--near", "--verify", "--tries", "--no-search", "--stall", "--limit", "--date", "--print-scenario", "--exec", "--stacks", "--gdb",
+            "--pack", "--pack-secrets", "--near", "--verify", "--tries", "--no-search", "--stall", "--limit", "--date", "--print-scenario", "--exec", "--stacks", "--gdb",
             "--known", "--fail-on-warning", "--branch", "--until", "--dump", "--check-determinism", "--json", "--quiet", "--help", "--version"})
 
     def test_version(self):

@@ -856,10 +856,9 @@ class Existing(Case):
         secret = {"API_TOKEN": "hunter2-4711"}
         (self.folder / ".env").write_text("A=1\n")
         words = "--", "sh", "-c", '. ./.env; test -e "/etc/$API_TOKEN"; echo "${#API_TOKEN}$OTHER"; exit 1'
-        packed = self.sim("--seed", 1, "--record", "../a.plan", "--pack", "../a.bundle", "--calls", "--trace", "../trace",
+        packed = self.sim("--seed", 1, "--record", "../a.plan", "--pack", "../a.bundle", "--pack-secrets", "--calls", "--trace", "../trace",
                           *words, env=secret, status=1)
-        self.assertIn("hunter2", (self.home / "trace").read_text())
-        (self.home / "trace").unlink()
+        self.assertIn("/etc/[secret]", (self.home / "trace").read_text())
         self.sim("../a.plan", "-o", "../short.plan", name="octo-min", env=secret, status=0)
         self.assertRegex(packed.stderr, r"bytes .*/project/\.env\n(.|\n)*leaves out .*API_TOKEN")
         self.sim("--seeds", "1..1", "--jobs", 1, "--db", "../farm.db", *words, name="octo-farm", env=secret, status=1)

@@ -108,7 +108,7 @@ class Stories(Case):
         shutil.copy(BUILD / "tests/reset-calls", self.folder)
         self.scenario(node="exec $OCTO_FILES/reset-calls sink",
                       check=r"""bash -c 'exec 3>/dev/tcp/n1/7000; printf "a\0\1b\r\n" >&3; exec 3>&-'""")
-        self.run_seed("--trace", "trace")
+        self.run_seed("--trace", "trace", "--calls")
         self.assertEqual(re.findall(r"socket c1 port=\d+ (.*)", (self.folder / "trace").read_text()),
                          ["connects to n1", "sends to n1 'a.b '", "closes its connection to n1"])
 

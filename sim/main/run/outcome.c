@@ -4,6 +4,7 @@
 #include "common/text/text.h"
 #include "sim/plan/avoidance.h"
 #include "sim/results/cost.h"
+#include "sim/scenario/masks.h"
 
 struct run_request sim_request(const struct sim_program *program)
 {
@@ -182,7 +183,12 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
     }
     for (uint32_t i = 0; i < arguments->environment.count; i++) {
         char setting[4 * VARY_SETTING_BYTES + 8];
-        sim_shell_word(arguments->environment.settings[i], setting, sizeof setting);
+        const char *const given = arguments->environment.settings[i];
+        const int name = (int)environment_name_size(given);
+        if (setting_secrets(given, nullptr, nullptr))
+            (void)snprintf(setting, sizeof setting, "%.*s=\"$%.*s\"", name, given, name, given);
+        else
+            sim_shell_word(given, setting, sizeof setting);
         octo_text_add(&line, " --env %s", setting);
     }
     if (arguments->replay != NULL) {

@@ -27,14 +27,14 @@ bool sim_pack_begin(const char *name, const struct octo_sim_options *options, co
     return true;
 }
 
-bool sim_pack_end(const char *name, const struct octo_plan *plan, uint64_t hash,
+bool sim_pack_end(const char *name, const struct octo_plan *plan, uint64_t hash, bool with_secrets,
                   struct save *output, FILE *listing)
 {
     char error[BUNDLE_ERROR_BYTES];
 
     if (!save_resume(output))
         return cannot_write(name, output->path, strerror(errno));
-    const bool packed = plan_pack(plan, hash, output->file, listing, error);
+    const bool packed = plan_pack(plan, hash, with_secrets, output->file, listing, error);
     return save_end(output, packed) ||
            cannot_write(name, output->path, packed ? strerror(errno) : error);
 }

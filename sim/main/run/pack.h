@@ -9,7 +9,7 @@
  * return false, they have complained as the program `name`, and have dropped the output. */
 bool sim_pack_begin(const char *name, const struct octo_sim_options *options, const char *path,
                     struct save *output) OCTO_MUST_USE;
-bool sim_pack_end(const char *name, const struct octo_plan *plan, uint64_t hash,
+bool sim_pack_end(const char *name, const struct octo_plan *plan, uint64_t hash, bool with_secrets,
                   struct save *output, FILE *listing) OCTO_MUST_USE;
 
 #endif

@@ -255,8 +255,8 @@ static int run(void *context)
     if (overshot && !stop_revisit(single, &until))
         return SIM_EXIT_HARNESS;
     if (arguments->pack != NULL &&
-        !sim_pack_end(program->name, single->recording, outcome.sim.hash, single->bundle,
-                      arguments->json ? stderr : program->out))
+        !sim_pack_end(program->name, single->recording, outcome.sim.hash, arguments->pack_secrets,
+                      single->bundle, arguments->json ? stderr : program->out))
         return SIM_EXIT_USAGE;
     if (single->unwritten[0] != '\0') {
         sim_complain(program, "%s", single->unwritten);

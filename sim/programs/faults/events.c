@@ -41,7 +41,10 @@ static void triggers_tell(struct octo_world *world, const struct node_event *eve
 
     if (world_healed(world) || !follows_setup(world, event))
         return;
-    SURVEY_TELL(world, event, world->now, event, leader, world->events);
+    struct node_event shown = *event;
+    shown.text = event->masked != nullptr ? event->masked : event->text;
+    shown.masked = nullptr;
+    SURVEY_TELL(world, event, world->now, &shown, leader, world->events);
     steps_listen(world, event, rank);
     if (timed_listen(world, event, rank) && timed_is_due(world))
         linux_interrupt(run_of(world)->model);

@@ -257,8 +257,8 @@ static bool table_make(const struct programs *programs, struct bundle *bundle, c
 
 /* ---- The engine's functions ------------------------------------------------------------------ */
 
-static bool pack(const struct programs *programs, const struct packed_run *run, FILE *file,
-                 FILE *listing, char error[BUNDLE_ERROR_BYTES])
+static bool pack(const struct programs *programs, const struct packed_run *run, bool with_secrets,
+                 FILE *file, FILE *listing, char error[BUNDLE_ERROR_BYTES])
 {
     struct bundle *const bundle = calloc(1, sizeof *bundle);
     char shown[INPUTS_SHOWN_BYTES];
@@ -273,7 +273,9 @@ static bool pack(const struct programs *programs, const struct packed_run *run, 
                                       .shown = text_copy(shown),
                                       .hash = run->hash,
                                       .traps_cpuid = tracer_traps_cpuid()};
-    const bool packed = table_make(programs, bundle, error) && bundle_write(bundle, file, error);
+    const bool packed = table_make(programs, bundle, error) &&
+                        (with_secrets || !secret_find(programs, bundle, error)) &&
+                        bundle_write(bundle, file, error);
     if (packed)
         private_files_print(programs, bundle, listing);
     bundle_free(bundle);

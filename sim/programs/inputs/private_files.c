@@ -1,6 +1,11 @@
-/* A bundle is made to be given away, so the user is told what it holds of their own. */
+/* A bundle is made to be given away, so it takes in secrets only with consent, and the user is
+ * told what else it holds of their own. */
 #include "sim/programs/inputs/sources.h"
+#include "sim/base/texts.h"
+#include "sim/programs/tracer/storage.h"
+#include "sim/scenario/masks.h"
 
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -17,6 +22,78 @@ static char *origin_of(const struct programs *programs, const struct bundle_entr
     free(path);
     return origin;
 }
+
+/* ---- Secrets --------------------------------------------------------------------------------- */
+
+static bool path_is_of_secret(const char *path)
+{
+    static const char names[] =
+        "@(?(*).env|.env.!(example|sample|template|dist)|.envrc|?(.|_)netrc|.pgpass|.my.cnf|.npmrc|"
+        ".pypirc|.git-credentials|.htpasswd|.vault-token|id_@(rsa|dsa|ecdsa|ed25519)|"
+        "?(.)@(credentials|secrets)?(.@(json|toml|yaml|yml))|*.@(p12|pfx|jks|keystore|tfvars))";
+    static const char folders[] = "*/@(.ssh|.aws|.gnupg|.kube|.docker|.config/gcloud)/*";
+
+    return fnmatch(names, last_name(path), FNM_EXTMATCH) == 0 ||
+           fnmatch(folders, path, FNM_EXTMATCH) == 0;
+}
+
+/* A key in PEM may follow its certificates. Source code only quotes such a line. */
+static bool has_private_key(int handle)
+{
+    char head[16384] = "\n";
+
+    if (storage_read(handle, 0, head + 1, sizeof head - 2) <= 0)
+        return false;
+    for (const char *at = head; (at = strstr(at, "\n-----BEGIN ")) != nullptr; at++) {
+        if (memmem(at + 1, strcspn(at + 1, "\n"), "PRIVATE KEY", strlen("PRIVATE KEY")) != nullptr)
+            return true;
+    }
+    return false;
+}
+
+/* The files of images and of the system are not the user's own. A link may hide a file's name. */
+static bool entry_is_secret(const struct programs *programs, const struct bundle *bundle,
+                            const struct bundle_entry *entry)
+{
+    const char *within, *root = nullptr;
+
+    if (!S_ISREG(entry->mode) || entry->result < 0 || entry->size == 0 ||
+        image_split(programs, entry->path, &within) != nullptr)
+        return false;
+    char *const origin = origin_of(programs, entry);
+    within = host_split(programs, entry->path, &root);
+    const bool is_secret = fnmatch("*/.env", entry->path, 0) == 0 ||
+                           (!path_is_of_system(root != nullptr ? within : origin) &&
+                            (path_is_of_secret(entry->path) || path_is_of_secret(origin) ||
+                             has_private_key(bundle->contents[entry->result])));
+    free(origin);
+    return is_secret;
+}
+
+/* What comes from another bundle has been given away already. */
+bool secret_find(const struct programs *programs, const struct bundle *bundle,
+                 char error[BUNDLE_ERROR_BYTES])
+{
+    if (programs->bundle != nullptr)
+        return false;
+    const char *found = stated_secrets(programs, nullptr, nullptr);
+    const char *const what = found != nullptr ? "the value of " : "";
+    for (uint32_t i = 0; found == nullptr && i < bundle->entry_count; i++) {
+        const struct bundle_entry *const entry = &bundle->entries[i];
+        if (entry_is_secret(programs, bundle, entry) ||
+            (S_ISLNK(entry->mode) && path_is_of_secret(entry->path)))
+            found = entry->path;
+    }
+    if (found == nullptr)
+        return false;
+    (void)snprintf(error, BUNDLE_ERROR_BYTES,
+                   "it would hold %s%.*s, which may be a secret; --pack-secrets allows that", what,
+                   (int)octo_min_u64(strcspn(found, "="), 130), found);
+    (void)name_clean(error);
+    return true;
+}
+
+/* ---- The list -------------------------------------------------------------------------------- */
 
 static void text_print(const char *text, size_t size, FILE *out)
 {

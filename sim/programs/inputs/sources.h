@@ -53,6 +53,10 @@ extern const struct bundle_support bundle_support;
 
 /* ---- private_files.c ---- */
 
+/* secret_find says whether a bundle would give a secret away, and then names it in `error`. */
+bool secret_find(const struct programs *programs, const struct bundle *bundle,
+                 char error[BUNDLE_ERROR_BYTES]);
+
 /* private_files_print lists what a bundle holds from outside the system's folders. */
 void private_files_print(const struct programs *programs, const struct bundle *bundle, FILE *out);
 

@@ -3,6 +3,7 @@
 #include "sim/programs/clients/clients.h"
 #include "sim/programs/logs/clean_line.h"
 #include "sim/programs/logs/test_runner.h"
+#include "sim/scenario/masks.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -158,10 +159,14 @@ static void test_item(struct octo_world *world, const struct octo_item *item)
         schedule_end(world);
 }
 
-static void unfinished_take(void *reader, char *text)
+static void unfinished_take(void *world, char *text)
 {
-    (void)line_clean(text, strlen(text));
-    test_reader_unfinished(reader, text);
+    size_t size = line_clean(text, strlen(text));
+    char *const masked =
+        text_masked(run_of(world)->programs, MASK_SECRETS_AND_FOLDERS, text, &size);
+
+    test_reader_unfinished(&run_of(world)->judgement->tests, masked != nullptr ? masked : text);
+    free(masked);
 }
 
 static void test_look(struct octo_world *world)
@@ -170,8 +175,7 @@ static void test_look(struct octo_world *world)
 
     if (run_of(world)->phase == PHASE_DONE || world->now < programs_value(world, PROGRAMS_TIME))
         return;
-    linux_unfinished_lines(run_of(world)->model, TEST_NODE, unfinished_take,
-                           &run_of(world)->judgement->tests);
+    linux_unfinished_lines(run_of(world)->model, TEST_NODE, unfinished_take, world);
     test_reader_hang(&run_of(world)->judgement->tests);
     world_break(world, OCTO_PROPERTY_LIVENESS,
                 "the test does not end; it has run for %" PRIu64

@@ -3,8 +3,11 @@
 #include "sim/programs/linux/network/sockets.h"
 #include "sim/programs/linux/threads/threads.h"
 #include "sim/world/survey.h"
+#include "sim/scenario/masks.h"
 
 #include <ctype.h>
+#include <inttypes.h>
+#include <stdlib.h>
 
 #define FRAMES_READ   24u
 #define FRAMES_SHOWN  6u
@@ -215,10 +218,43 @@ static void excerpt_add(struct text_line *text, const uint8_t *bytes, size_t siz
     text_add(text, "'%s", at < size ? "..." : "");
 }
 
+/* A story tells when a client sends the same bytes again. Even a hash of them would help to guess a
+ * password, so the trace names them by the event that has sent them first. */
+static uint64_t first_send_find(struct computer *computer, const uint8_t *bytes, size_t size)
+{
+    constexpr size_t KEPT = sizeof computer->sends / sizeof computer->sends[0];
+    const uint64_t hash = octo_hash(bytes, size, 0);
+
+    for (size_t i = 0; i < KEPT; i++) {
+        if (computer->sends[i].hash == hash)
+            return computer->sends[i].event;
+    }
+    const size_t at = computer->send_count++ % KEPT;
+    computer->sends[at].hash = hash;
+    return computer->sends[at].event = computer->model->world->events;
+}
+
+/* The bytes may be a password that no program prints, so only --calls quotes them. */
+static void transfer_add(struct text_line *text, struct computer *computer, const uint8_t *bytes,
+                         size_t size, bool reads)
+{
+    if (!computer->model->settings.traces_calls) {
+        text_add(text, " %zu byte%s", size, size == 1 ? "" : "s");
+        if (!reads)
+            text_add(text, " first=%" PRIu64, first_send_find(computer, bytes, size));
+        return;
+    }
+    char *const masked =
+        text_masked(computer->model->settings.inputs, MASK_SECRETS, (const char *)bytes, &size);
+    text_add(text, " '");
+    excerpt_add(text, masked != nullptr ? (const uint8_t *)masked : bytes, size);
+    free(masked);
+}
+
 void socket_transfer_trace(const struct endpoint *socket, const struct transfer *transfer,
                            bool reads, int64_t result)
 {
-    const struct computer *const computer = socket->file.computer;
+    struct computer *const computer = socket->file.computer;
     const bool fails = result == -ECONNRESET || result == -EPIPE || result == -ETIMEDOUT;
 
     if (!is_wanted(computer) || (!fails && (result < 0 || computer->node != 0)))
@@ -228,8 +264,7 @@ void socket_transfer_trace(const struct endpoint *socket, const struct transfer 
         text_add(&rest, " (%s)", strerrorname_np((int)-result));
         socket_trace(socket, reads ? "fails to read from" : "fails to send to", rest.text);
     } else if (result > 0) {
-        text_add(&rest, " '");
-        excerpt_add(&rest, transfer->bytes, (size_t)result);
+        transfer_add(&rest, computer, transfer->bytes, (size_t)result, reads);
         socket_trace(socket, reads ? "reads from" : "sends to", rest.text);
     } else if (reads && transfer->size > 0 && transfer->thread->progress == 0) {
         socket_trace(socket, "reads the end of the stream from", "");

@@ -2,6 +2,7 @@
 #include "sim/programs/verdict/verdict.h"
 #include "common/text/text.h"
 #include "sim/workload/clients.h"
+#include "sim/scenario/masks.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -72,7 +73,10 @@ void run_violated(struct octo_world *world, enum octo_property property, const c
     if (first->property != OCTO_PROPERTY_NONE || first->undecided)
         return;
     first->event = world->events;
-    verdict_set(first, property, why, true);
+    char report[VERDICT_REPORT_BYTES];
+    (void)snprintf(report, sizeof report, "%s", why);
+    text_mask(run_of(world)->programs, report, sizeof report);
+    verdict_set(first, property, report, true);
     if (property == OCTO_PROPERTY_LIVENESS || property == OCTO_PROPERTY_AVAILABILITY)
         stall_describe(world, first);
 }
@@ -90,6 +94,7 @@ void run_undecided(struct octo_world *world, const char *why)
         return;
     first->undecided = true;
     reason_copy(first->undecided_why, why);
+    text_mask_secrets(run_of(world)->programs, first->undecided_why, sizeof first->undecided_why);
 }
 
 void run_give_up(struct octo_world *world, uint32_t computer, const char *why)
