@@ -2,6 +2,9 @@
 
 #include "common/text_file/text_file.h"
 #include "common/text/text.h"
+#include "oracle/verdict/verdict.h"
+#include "sim/plan/portable.h"
+#include "sim/base/host_memory.h"
 #include "sim/base/save.h"
 #include "sim/base/texts.h"
 #include "sim/defects/state.h"
@@ -139,8 +142,8 @@ static void save_finish(struct findings_folder *folder, struct save *save, const
 }
 
 /* A file that is current stays as it is, because an editor may have it open. */
-void folder_put(struct findings_folder *folder, const struct defect *defect, const char *name,
-                const char *text)
+static void file_put(struct findings_folder *folder, const struct defect *defect, const char *name,
+                     const char *text)
 {
     char path[PATH_MAX], stamp[STAMP_BYTES];
     struct save save;
@@ -157,6 +160,18 @@ void folder_put(struct findings_folder *folder, const struct defect *defect, con
     save_finish(folder, &save, path);
 }
 
+/* The folder is committed. A text may have been cut in the middle of a character. */
+void folder_put(struct findings_folder *folder, const struct defect *defect, const char *name,
+                const char *text)
+{
+    char *const own = strcmp(name, DEFECT_PLAN) == 0 ? plan_text_portable(text) : text_copy(text);
+
+    if (strcmp(name, DEFECT_DIAGRAM) != 0)
+        verdict_text_clean(own);
+    file_put(folder, defect, name, own);
+    free(own);
+}
+
 /* A defect whose folder could not be written would look dismissed to the next command. */
 void folder_state_put(struct findings_folder *folder, const struct defect_list *list)
 {
@@ -165,8 +180,16 @@ void folder_state_put(struct findings_folder *folder, const struct defect_list *
 
     if (folder->has_failed)
         return;
+    char *text = nullptr;
+    size_t size = 0;
+    FILE *const out = open_memstream(&text, &size);
+    host_memory_require(out != nullptr);
+    state_write(list, out);
+    host_memory_require(fclose(out) == 0);
+    verdict_text_clean(text);
     if (save_begin(&save, folder_path(folder, NULL, STATE, path)))
-        state_write(list, save.file);
+        fputs(text, save.file);
+    free(text);
     save_finish(folder, &save, path);
 }
 

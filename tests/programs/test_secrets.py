@@ -107,6 +107,22 @@ class Secrets(Case):
         self.assertIn("[secret] in ./a", texts["report.md"])
         self.assertEqual([name for name, text in texts.items() if str(self.folder) in text], [])
 
+    def test_a_list_of_defects_has_no_path_of_the_computer_and_works_in_a_copy(self):
+        home, first, second = self.home / "user", self.home / "user/first", self.home / "second"
+        (first / ".git").mkdir(parents=True)
+        (first / "t.sh").write_text('echo "error in $0 of $HOME/a"; exit 1')
+        self.folder, env = first, {"HOME": str(home), "PATH": f"{home}/bin:/usr/bin:/bin"}
+        self.scenario(check="sh $OCTO_FILES/t.sh", time="100ms")
+        for name, words in ("a", [first / "test.yaml"]), ("b", ["--", "sh", first / "t.sh"]):
+            self.sim("--findings", name, "--seeds", "1..1", "--jobs", 1, *words, env=env)
+            for path in (first / name).rglob("*.*"):
+                self.assertNotIn(str(self.home), path.read_text(), path)
+        shutil.copytree(first, second)
+        (first / "t.sh").write_text("exit 0")
+        for name in "a", "b":
+            plan, = (second / name).glob("*/failure.plan")
+            self.sim(plan, cwd=second, env=env)
+
 
 if __name__ == "__main__":
     unittest.main()
