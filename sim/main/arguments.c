@@ -13,6 +13,7 @@
 #include "sim/plan/folder.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/schema.h"
+#include "sim/scenario/masks.h"
 
 #include <octo_version.h>
 #include <errno.h>
@@ -65,7 +66,10 @@ static bool branch_take(void *values, const char *value)
 
 static bool env_take(void *values, const char *value)
 {
-    return environment_set(&((struct sim_program *)values)->arguments.environment, value);
+    if (!environment_set(&((struct sim_program *)values)->arguments.environment, value))
+        return false;
+    secret_keep(value);
+    return true;
 }
 
 static bool command_take(void *values, const char *value)

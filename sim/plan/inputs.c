@@ -4,6 +4,7 @@
 #include "sim/plan/parse.h"
 #include "sim/plan/tries.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/masks.h"
 
 #include <fnmatch.h>
 #include <limits.h>
@@ -60,25 +61,16 @@ bool plan_unescape(const char *text, char *out, size_t bytes)
     return true;
 }
 
-/* A plan has only the name of a secret. Its value comes from --env, or from this process. */
+/* A plan has only the name of a secret. A run without its value would show nothing. */
 static bool secret_inherit(struct programs *programs, const char *name)
 {
-    const struct environment *const environment = &programs->environment;
-    const char *const value = getenv(name);
-    char text[VARY_SETTING_BYTES + 64];
+    const char *const value = secret_value(name);
+    char setting[VARY_SETTING_BYTES];
 
-    for (uint32_t i = 0; i < environment->count; i++) {
-        if (environment_name_size(environment->settings[i]) == strlen(name) &&
-            strncmp(environment->settings[i], name, strlen(name)) == 0)
-            return true;
-    }
-    if (value != nullptr) {
-        (void)snprintf(text, sizeof text, "%s=%s", name, value);
-        return environment_inherit(&programs->environment, text);
-    }
-    (void)snprintf(text, sizeof text, "the variable %.200s is not set", name);
-    programs_add_line(&programs->changes, text);
-    return true;
+    if (value == nullptr)
+        return programs->use == USE_SKIMMED;
+    return (size_t)snprintf(setting, sizeof setting, "%s=%s", name, value) < sizeof setting &&
+           environment_inherit(&programs->environment, setting);
 }
 
 static bool setting_inherit(struct programs *programs, const char *text)
@@ -86,7 +78,7 @@ static bool setting_inherit(struct programs *programs, const char *text)
     char setting[VARY_SETTING_BYTES];
 
     if (text[0] != '\0' && text[environment_name_size(text)] == '\0')
-        return !environment_is_reserved(text) && secret_inherit(programs, text);
+        return secret_inherit(programs, text);
     return plan_unescape(text, setting, sizeof setting) &&
            environment_inherit(&programs->environment, setting);
 }
@@ -208,7 +200,10 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
             wants = "vary needs NAME=VALUE, with a variable and a value that the scenario lists";
     } else if (strncmp(text, "env ", 4) == 0) {
         if (!setting_inherit(programs, value))
-            wants = "env needs " ENVIRONMENT_WANTS;
+            wants =
+                strchr(value, '=') != nullptr
+                    ? "env needs " ENVIRONMENT_WANTS
+                    : "env needs the value of a secret, from the environment or --env NAME=VALUE";
     } else if (strncmp(text, "start ", 6) == 0) {
         if (!start_read(&plan->options, value))
             wants = "start needs own, shared or faulty";

@@ -34,6 +34,11 @@ bool setting_secrets(const char *setting, secret_taker *take, void *context);
  * *offset to its start. */
 size_t url_password(const char *at, size_t size, size_t *offset);
 
+/* secret_keep notes a setting of --env, if it has a secret, for this process and its children. A
+ * plan has only the name. secret_value returns that value, or else the variable's, or NULL. */
+void secret_keep(const char *setting);
+const char *secret_value(const char *name);
+
 /* stated_secrets is setting_secrets for --env, and for the variables and secrets of a scenario's
  * services. It returns the first setting that has one, or NULL. */
 const char *stated_secrets(const struct programs *programs, secret_taker *take, void *context);

@@ -1,5 +1,6 @@
 /* Which values of variables may be secrets. A mask in the wrong place hides evidence, and makes a
  * signature depend on the computer, so words, numbers and paths never count. */
+#include "sim/base/host_memory.h"
 #include "sim/base/texts.h"
 #include "sim/scenario/masks.h"
 #include "sim/scenario/programs.h"
@@ -145,6 +146,28 @@ bool setting_secrets(const char *setting, secret_taker *take, void *context)
     value_examine(&finder, value, name_is_of_secret(name));
     free(copy);
     return finder.has_found;
+}
+
+/* No program gets a variable with this prefix. */
+#define KEPT_NAME "OCTO_ENV_%.*s"
+
+void secret_keep(const char *setting)
+{
+    const size_t size = environment_name_size(setting);
+    char kept[sizeof KEPT_NAME + VARY_SETTING_BYTES];
+
+    (void)snprintf(kept, sizeof kept, KEPT_NAME, (int)size, setting);
+    if (setting_secrets(setting, nullptr, nullptr))
+        host_memory_require(setenv(kept, setting + size + 1, 1) == 0);
+}
+
+const char *secret_value(const char *name)
+{
+    char kept[sizeof KEPT_NAME + VARY_SETTING_BYTES];
+
+    (void)snprintf(kept, sizeof kept, KEPT_NAME, (int)VARY_SETTING_BYTES, name);
+    const char *const value = getenv(kept);
+    return value != nullptr ? value : getenv(name);
 }
 
 const char *stated_secrets(const struct programs *programs, secret_taker *take, void *context)

@@ -73,7 +73,9 @@ class Secrets(Case):
         self.assert_nowhere("made-up")
         self.sim("plan", *given)
         self.sim("plan", env={"API_TOKEN": "made-up-token"})
-        self.assertIn("the variable API_TOKEN is not set", self.sim("plan", status=0).stdout)
+        self.assertRegex(self.sim("plan", status=2).stderr, "needs the value of a secret.*API_TOKEN")
+        self.assertIn("fails 10 of 10", self.sim("test.yaml", *given, "--findings", "list", "--seeds", "1..1", "--jobs", 1).stdout)
+        self.assert_nowhere("made-up")
 
     def test_bytes_on_sockets_are_quoted_only_on_request(self):
         shutil.copy(BUILD / "tests/reset-calls", self.folder)
