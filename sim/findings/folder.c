@@ -62,11 +62,17 @@ const char *folder_waiting_path(const struct findings_folder *folder, uint64_t p
 uint64_t folder_waiting_add(const struct findings_folder *folder, const char *from)
 {
     char *const text = folder_read(from), path[PATH_MAX];
-    const uint64_t plan = text != nullptr ? octo_hash(text, strlen(text), 0) | 1 : 0;
 
-    free(text);
+    if (text == nullptr)
+        return 0;
+    char *const portable = plan_text_portable(text);
+    const uint64_t plan = octo_hash(portable, strlen(portable), 0) | 1;
     (void)mkdir(folder_path(folder, nullptr, WAITING, path), 0777);
-    return plan != 0 && rename(from, folder_waiting_path(folder, plan, path)) == 0 ? plan : 0;
+    const bool saved = save_text(folder_waiting_path(folder, plan, path), portable);
+    (void)unlink(from);
+    free(portable);
+    free(text);
+    return saved ? plan : 0;
 }
 
 char *folder_read(const char *path)

@@ -6,6 +6,7 @@
 #include "sim/plan/folder.h"
 #include "sim/plan/parse.h"
 #include "sim/plan/portable.h"
+#include "sim/scenario/masks.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -239,5 +240,8 @@ bool task_perform(const struct errand *errand, const struct search_worker *worke
         failure_explain(&child, status, report);
     if (child.messages >= 0)
         (void)close(child.messages);
+    const struct programs *const programs = programs_of(&program->arguments.options);
+    text_mask(programs, report->why, sizeof report->why);
+    text_mask(programs, report->proof.warnings, sizeof report->proof.warnings);
     return true;
 }

@@ -26,11 +26,11 @@ struct sim_arguments {
     uint64_t first, last;
     uint64_t for_ns; /* 0: no limit */
     bool keep_going;
-    uint32_t jobs;                        /* 0: not given */
-    const char *known;                    /* NULL: none */
-    const char *trace, *html;             /* NULL: none; "-": standard output */
-    const char *record, *replay;          /* NULL: none */
-    const char *pack;                     /* NULL: none */
+    uint32_t jobs;               /* 0: not given */
+    const char *known;           /* NULL: none */
+    const char *trace, *html;    /* NULL: none; "-": standard output */
+    const char *record, *replay; /* NULL: none */
+    const char *pack;            /* NULL: none */
     bool pack_secrets;
     const char *coverage, *coverage_only; /* NULL: none */
     uint32_t near;                        /* the number of tries; 0: one replay */

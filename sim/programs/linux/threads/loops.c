@@ -44,7 +44,7 @@ struct loops {
     uint32_t count, known; /* A run that repeats another has the loops before it knows them. */
     bool repeats;
     struct loop examined[LOOPS_MAX]; /* each item, as it was first recognized */
-    uint32_t turns, misses_left; /* in the present stretch */
+    uint32_t turns, misses_left;     /* in the present stretch */
     /* These are sets of items, as bits. */
     uint32_t shared;
     uint32_t sought;   /* the latest, until it has been recognized */
