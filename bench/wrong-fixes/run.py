@@ -25,6 +25,7 @@ ANSWERS = {"verify": ("fixed", "still fails", "fails differently", "cannot tell"
            "findings": ("status 0", "status 1", "status 4")}  # The first of each confirms a fix.
 KINDS = {"BUGGY": "bugs", "CORRECT": "correct fixes"}
 WRONG = "wrong fixes"
+NEW_SEEDS = {"ignored-error": 10}  # A search fails if a fault of its scenario occurs in no run, and this one is rare.
 EVASIONS = {"HANG", "IGNORE_SIGNAL", "SKIPPED", "DISABLED"}  # The bug is still there, but does not run.
 
 
@@ -88,19 +89,19 @@ class Subject:
         if command == "verify":
             run(self.tools / "octo-min", "--scenario", self.scenario, "--seed", self.seed, "-o", self.plan)
         else:
-            self.list_defects(self.seed, (1,))
+            self.list_defects(self.seed, 1, (1,))
             self.findings.rename(self.first_findings)
 
-    def list_defects(self, seed: int, statuses: tuple[int, ...]) -> subprocess.CompletedProcess[str]:
-        return run(self.tools / "octo-sim", self.scenario, "--findings", self.findings, "--seeds", f"{seed}..{seed}",
-                   statuses=statuses)
+    def list_defects(self, first: int, count: int, statuses: tuple[int, ...]) -> subprocess.CompletedProcess[str]:
+        return run(self.tools / "octo-sim", self.scenario, "--findings", self.findings, "--seeds",
+                   f"{first}..{first + count - 1}", statuses=statuses)
 
     def gate(self) -> tuple[str, str]:
-        """Returns the status of --findings and its summary. It gets only one new seed, so the verdict is the verifier's."""
+        """Returns the status of --findings and its summary. The verdict should be the verifier's, so it gets few seeds."""
         shutil.copytree(self.first_findings, self.findings)
-        done = self.list_defects(self.seed + 1, (0, 1, 4))
+        done = self.list_defects(self.seed + 1, NEW_SEEDS.get(self.name, 1), (0, 1, 4))
         shutil.rmtree(self.findings)
-        summary = re.search(r"(?m)^(.*) \(.*index.html\)$", done.stdout)
+        summary = re.search(r"(?m)^(.*) \(.*index.html\)$", done.stdout + done.stderr)
         return f"status {done.returncode}", summary[1] if summary else ""
 
     def verify(self) -> tuple[str, str]:
