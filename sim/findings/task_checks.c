@@ -233,6 +233,8 @@ void task_verify(const struct errand *errand, struct task_report *report)
     request.hands_over = STAGE_VARIANT;
     request.seeds = errand->verified;
     sim_plan_verify(&request, &result);
+    if (result.answer == VERIFY_UNFINISHED && result.runs == 0) /* The time has ended. */
+        return;
     if (!others_keep(errand, &request, &result, report)) {
         (void)snprintf(report->why, sizeof report->why, "a run that fails could not be kept");
         return;

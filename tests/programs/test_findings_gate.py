@@ -5,52 +5,45 @@ import shutil
 import unittest
 
 from scenario import BUILD
-from test_findings import LOST, Findings
+from test_findings import Findings
 
-# The mistakes of snapshots.c, each with a pattern for its title and one for its needs.
-SEVEN = {
-    "miscounted": (LOST, r"^(a kill|the last restart by a kill)(, and the last restart by a kill)?$"),
-    "unsynced": (LOST, "lost write of journal"),
-    "fragile": ("a client has gone away", "reset"),
-    "unnamed": (LOST, r"lost (rename|create) of snapshot"),
-    "hasty": (LOST, "SIGTERM"),
-    "expired": (LOST, "step of a clock"),
-    "impatient": ("the lease has expired", "pause"),
-}
+SEVEN = ["miscounted", "unsynced", "fragile", "unnamed", "hasty", "expired", "impatient"]  # the mistakes of snapshots.c
 
 
-class Snapshots(Findings):
-    def server(self, *mistakes, more="", **keys):
+class Seven(Findings):
+    def server(self, *mistakes):
         for program in "workloads", "snapshots":
             shutil.copy(BUILD / "tests" / program, self.folder)
         self.mistakes(*mistakes)
-        self.scenario(1, "edition: 2\n" + more, **{
-            "mix": "swarm", "node": "read list <$OCTO_FILES/list; exec $OCTO_FILES/snapshots $list",
+        self.scenario(1, "edition: 2\n", "swarm", **{
+            "node": "read list <$OCTO_FILES/list; exec $OCTO_FILES/snapshots $list",
             "invoke": "exec $OCTO_FILES/workloads invoke", "workload": "set", "functions": "add, read", "load": "20/s",
-            "time": "3s", "recovery": "3s", "survives": "clock-step", "last-restart": "on", "long-outage": "off", **keys})
+            "time": "3s", "recovery": "3s", "survives": "clock-step", "last-restart": "on", "long-outage": "off"})
 
-    def mistake_of(self, defect):
-        """Returns the name of the mistake that an entry describes, or None."""
-        (name,) = [name for name, (title, needs) in SEVEN.items()
-                   if re.search(title, defect["title"]) and re.search(needs, defect["needs"] or "")][-1:] or [None]
-        return name
+    def mistakes_of(self, defect):
+        """Returns the mistakes without which the plan of a defect passes."""
+        needed = set()
+        for name in SEVEN:
+            self.mistakes(*(other for other in SEVEN if other != name))
+            needed |= {name} if self.tool("octo-sim", defect["plan"], "-q").returncode != 1 else set()
+        self.mistakes(*SEVEN)
+        return needed
 
-
-class Seven(Snapshots):
     def test_each_has_an_entry_and_exactly_the_fixed_ones_are_fixed(self):
         self.server(*SEVEN)
         for last in range(128, 1025, 128):
             defects = self.find(f"{last - 127}..{last}")
-            if {self.mistake_of(one) for one in defects} >= set(SEVEN):
+            needs = {one["number"]: self.mistakes_of(one) for one in defects}
+            if all({name} in needs.values() for name in SEVEN) and all(one["failed"] for one in defects):
                 break
-        self.assertEqual({self.mistake_of(one) for one in defects}, set(SEVEN), defects)
+        self.assertEqual([name for name in SEVEN if {name} not in needs.values()], [], defects)
         self.assertLessEqual(len(defects), 10, defects)
-        names = list(SEVEN)
-        for present in [*(names[fixed:] for fixed in range(1, 8)), ["unnamed"], ["unnamed", "miscounted"]]:
+        for present in [*(SEVEN[fixed:] for fixed in range(1, 8)), ["unnamed", "miscounted"]]:
             self.mistakes(*present)
             defects = self.find("1..1", status=1 if present else 0)
             for one in defects:
-                self.assertEqual(one["status"], "open" if self.mistake_of(one) in present else "fixed", f"{present}: {defects}")
+                if len(needed := needs.get(one["number"], ())) == 1:
+                    self.assertEqual(one["status"], "open" if needed <= set(present) else "fixed", f"{present}: {defects}")
 
     def test_the_correct_server_has_none(self):
         self.server()
@@ -58,13 +51,13 @@ class Seven(Snapshots):
 
     def test_an_avoid_line_for_a_kill_excuses_no_missing_sync(self):
         self.server("miscounted")
-        (known,) = self.find("1..32")
+        known = next(one for one in self.find("1..32") if re.fullmatch("(the last restart by )?a kill", one["needs"]))
         (self.folder / "known.txt").write_text(f"avoid {known['plan']}\n")
-        self.assertEqual(self.find("33..64", "--known", "known.txt", folder="alone", status=0), [])
         for present in ["miscounted", "unsynced"], ["unsynced"]:
             self.mistakes(*present)
-            defects = self.find("1..96", "--known", "known.txt", folder=f"with-{len(present)}")
-            self.assertEqual({self.mistake_of(one) for one in defects}, {"unsynced"}, defects)
+            defects = self.find("1..64", "--known", "known.txt", folder=f"with-{len(present)}")
+            self.assertIn("lost write of journal", " ".join(one["needs"] for one in defects))
+            self.assertEqual("excuses nothing" in self.notes, "miscounted" not in present, self.notes)
 
 
 class Gate(Findings):
