@@ -133,7 +133,7 @@ static void cell_put(uint8_t *out, const char *cell, enum column_type type)
         memcpy(&value, cell, sizeof value);
         break;
     }
-    for (uint32_t i = 0; i < (uint32_t)type; i++)
+    for (uint32_t i = 0; i < sizeof value; i++)
         out[i] = (uint8_t)(value >> 8 * i);
 }
 
