@@ -24,6 +24,7 @@ enum pass {
     PASS_GUESS, /* The loosest form of one line replaces all preemptions. */
     PASS_ALONE, /* Any form for every hit does. */
     PASS_EACH,  /* Any form replaces its own line. */
+    PASS_NEXT,  /* A line for the next lock that the thread takes or releases replaces all. */
 };
 
 struct form {
@@ -40,6 +41,7 @@ struct naming {
     uint32_t place_count;
     struct code_place ahead[AHEAD_MOST];
     uint32_t ahead_count;
+    struct code_place next; /* the first site ahead in a library that the program has called */
     struct octo_plan best, candidate;
     uint32_t failures, failing; /* of `best`; the number of a try that fails */
     uint32_t number;            /* of the candidate's next try */
@@ -60,6 +62,11 @@ static void ahead_take(void *context, const struct octo_key *key, const struct c
     uint32_t alike = 0;
 
     (void)key;
+    if (place->caller[0] != '\0') {
+        if (naming->next.function[0] == '\0')
+            naming->next = *place;
+        return;
+    }
     for (uint32_t i = 0; i < naming->ahead_count; i++) {
         if (strcmp(naming->ahead[i].function, place->function) == 0)
             return;
@@ -219,14 +226,19 @@ static bool is_named(const struct naming *naming)
     return 2 * naming->failures > SCHEDULES;
 }
 
+static void ahead_survey(struct naming *naming)
+{
+    (void)min_survey(
+        naming->search,
+        (struct run_survey){.context = naming, .place = ahead_take, .followed = &naming->line.key});
+}
+
 /* A function that the thread calls comes before one that it returns to. */
 static void ahead_try(struct naming *naming, bool alone)
 {
     if (is_named(naming) || min_stop || min_effort_is_spent(naming->search))
         return;
-    (void)min_survey(
-        naming->search,
-        (struct run_survey){.context = naming, .place = ahead_take, .followed = &naming->line.key});
+    ahead_survey(naming);
     for (uint32_t i = 0; i < 2 * naming->ahead_count; i++) {
         const struct code_place *const place = &naming->ahead[i % naming->ahead_count];
         const struct form form = {.place = place,
@@ -237,25 +249,42 @@ static void ahead_try(struct naming *naming, bool alone)
     }
 }
 
+static void places_try(struct naming *naming, enum pass pass)
+{
+    const struct form loosest = {.place = naming->places, .detail = PLAN_PREEMPTION_IN_FUNCTION};
+
+    (void)min_survey(naming->search, (struct run_survey){.context = naming, .place = place_take});
+    memcpy(naming->places[2].function, naming->places[1].caller, PLAN_FUNCTION_BYTES);
+    const bool is_own = naming->places[0].is_own;
+    const bool in_library = !is_own && naming->places[0].function[0] != '\0';
+    if (!is_own)
+        ahead_try(naming, pass != PASS_EACH);
+    if (pass == PASS_GUESS && naming->line.key.detail == PLAN_PREEMPTION_AT_SITE && !in_library)
+        form_try(naming, &loosest, true);
+    for (uint64_t nth = 0;
+         pass >= PASS_ALONE && nth <= (pass == PASS_EACH ? NTH_MOST : 0) && !is_named(naming);
+         nth++)
+        forms_try(naming, nth, pass == PASS_ALONE);
+    if (pass >= PASS_ALONE && is_own)
+        ahead_try(naming, pass == PASS_ALONE);
+}
+
+/* A thread that was stopped between two sites mostly harms as one that waits at the second. */
+static void next_try(struct naming *naming)
+{
+    ahead_survey(naming);
+    form_try(naming, &(struct form){.place = &naming->next, .detail = PLAN_PREEMPTION_IN_FUNCTION},
+             true);
+}
+
 static void line_name(struct min_search *search, const struct octo_plan_line *line, enum pass pass)
 {
     struct naming naming = {.search = search, .line = *line};
-    const struct form loosest = {.place = naming.places, .detail = PLAN_PREEMPTION_IN_FUNCTION};
 
-    (void)min_survey(search, (struct run_survey){.context = &naming, .place = place_take});
-    memcpy(naming.places[2].function, naming.places[1].caller, PLAN_FUNCTION_BYTES);
-    const bool is_own = naming.places[0].is_own;
-    const bool in_library = !is_own && naming.places[0].function[0] != '\0';
-    if (!is_own)
-        ahead_try(&naming, pass != PASS_EACH);
-    if (pass == PASS_GUESS && line->key.detail == PLAN_PREEMPTION_AT_SITE && !in_library)
-        form_try(&naming, &loosest, true);
-    for (uint64_t nth = 0;
-         pass >= PASS_ALONE && nth <= (pass == PASS_EACH ? NTH_MOST : 0) && !is_named(&naming);
-         nth++)
-        forms_try(&naming, nth, pass == PASS_ALONE);
-    if (pass >= PASS_ALONE && is_own)
-        ahead_try(&naming, pass == PASS_ALONE);
+    if (pass == PASS_NEXT)
+        next_try(&naming);
+    else
+        places_try(&naming, pass);
     const uint64_t effort_ends = search->effort_ends;
     search->effort_ends = 0;
     naming.candidate = naming.best;
@@ -349,4 +378,5 @@ void min_preemptions_name(struct min_search *search)
         return;
     pass_make(search, PASS_ALONE);
     pass_make(search, PASS_EACH);
+    pass_make(search, PASS_NEXT);
 }

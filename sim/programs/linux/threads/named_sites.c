@@ -114,6 +114,17 @@ bool named_follow_begins(const struct thread *thread, const struct octo_key *key
     return true;
 }
 
+static bool is_site(const struct process *process, uint64_t address)
+{
+    const struct map *const map = maps_find(process->space, address);
+
+    if (!is_file_code(map))
+        return false;
+    const uint64_t offset = map->offset + (address - map->start);
+    return tracer_sites(map->inode->handle, offset, offset + 1).count > 0;
+}
+
+/* Besides own functions, this tells of the sites in the libraries that they call. */
 void named_follow(struct thread *thread)
 {
     struct followed_thread *const followed = &model_of(thread)->followed;
@@ -125,11 +136,14 @@ void named_follow(struct thread *thread)
         if (!thread_execute(thread))
             return;
         const uint64_t address = tracer_address(thread->tracee);
-        if (address - before <= INSTRUCTION_BYTES || !is_own_code(thread->process, address))
+        const bool has_jumped =
+            address - before > INSTRUCTION_BYTES && is_own_code(thread->process, address);
+        if (!has_jumped && !is_site(thread->process, address))
             continue;
         const struct code_place place = place_of(thread);
         const struct run_survey *const survey = model_of(thread)->world->hooks.survey;
-        survey->place(survey->context, survey->followed, &place);
+        if (has_jumped || (place.is_own && place.caller[0] != '\0'))
+            survey->place(survey->context, survey->followed, &place);
     }
 }
 
