@@ -58,7 +58,7 @@ struct task_report {
      * finished, unless `is_undecided` says that it cannot tell for now. */
     struct proof proof;
     bool is_undecided;
-    bool is_unchanged; /* The plan was made with the programs that the replay has had. */
+    bool is_unchanged; /* An earlier release has made the plan, with the replay's programs. */
     uint32_t failure_count;
     struct failure failures[TASK_FAILURES_MAX]; /* that the verifier has met, and not judged */
 };

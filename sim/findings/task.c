@@ -102,7 +102,9 @@ bool task_plan_load(const struct errand *errand, const char *path, struct octo_p
         return false;
     }
     plan_describe(plan, report);
-    report->is_unchanged = programs->changes == nullptr && arguments->environment.count == 0;
+    /* If this release has made the plan, another run shows a change that no header records. */
+    report->is_unchanged = programs_rules(&plan->options) < PROGRAMS_NEWEST_RULES &&
+                           programs->changes == nullptr && arguments->environment.count == 0;
     if (is_command) {
         const char *const own = scenario_entry_of(&plan->options)->text;
         const char *const given = scenario_entry_of(&arguments->options)->text;

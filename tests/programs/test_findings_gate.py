@@ -143,6 +143,12 @@ class Gate(Findings):
                          [("fixed", "a node exits: the lock is stale"), ("open", "a node exits: the index is stale")])
         self.assertEqual(self.summary["broken"], 0)
 
+    def test_a_new_file_is_a_fix(self):
+        self.scenario(check="test -e $OCTO_FILES/settings", time="100ms")
+        self.assertEqual(self.statuses(status=1), ["open"])
+        (self.folder / "settings").touch()
+        self.assertEqual(self.statuses(status=0), ["fixed"])
+
     def test_a_signature_of_an_earlier_release_is_renewed(self):
         self.stale("lock")
         state = self.folder / "found/state.txt"
