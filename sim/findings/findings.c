@@ -21,6 +21,8 @@ static enum sim_exit conclude(struct findings *findings)
     const struct defect_list *const list = &findings->list;
     struct sim_sums *const sums = &findings->sums;
     struct judge_search search = sim_sums_judge(program, sums);
+    const bool has_unverified =
+        list_count(list, STATUS_UNVERIFIED) > 0 || findings->folder.has_stray;
 
     sums->wall_ns = sim_clock_ns() - program->began_ns;
     sums->interrupted = interruption != 0;
@@ -32,12 +34,12 @@ static enum sim_exit conclude(struct findings *findings)
     else
         report_list(findings, program->out);
     search.found[FOUND_FAILURE] = list->has_other_failure || list_count(list, STATUS_OPEN) > 0;
-    search.found[FOUND_UNDECIDED] |= sums->runs == 0 || list_count(list, STATUS_UNVERIFIED) > 0;
+    search.found[FOUND_UNDECIDED] |= sums->runs == 0 || has_unverified;
     search.found[FOUND_WARNING] |= report_warns(list);
     if (findings->folder.has_failed)
         return SIM_EXIT_USAGE;
     /* A program in which no test runs passes under a runner, but not if that hides a defect. */
-    findings->last.failure.tests.none_ran &= list_count(list, STATUS_UNVERIFIED) == 0;
+    findings->last.failure.tests.none_ran &= !has_unverified;
     return test_status(program, &findings->last, sim_judge(program, &search));
 }
 

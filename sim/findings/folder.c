@@ -291,7 +291,7 @@ static struct defect *owner_find(const struct findings_folder *folder,
     return best;
 }
 
-static void rename_follow(const struct findings_folder *folder, const struct defect_list *list,
+static void rename_follow(struct findings_folder *folder, const struct defect_list *list,
                           const char *name)
 {
     char path[PATH_MAX], file[NAME_MAX + sizeof "/" DEFECT_PLAN];
@@ -311,14 +311,17 @@ static void rename_follow(const struct findings_folder *folder, const struct def
         octo_complain_as(folder->teller, "note: the folder of defect %" PRIu64 " is now '%s'",
                          owner->number, name);
     } else if (plan != nullptr) {
-        octo_complain_as(folder->teller, "note: '%s' is no plan of the list, and is not verified",
+        folder->has_stray = true;
+        octo_complain_as(folder->teller,
+                         "'%s' is no plan of the list, so it is not verified; move its folder "
+                         "elsewhere, and check it with --verify",
                          path);
     }
     free(plan);
 }
 
 /* The user dismisses a defect by deleting its folder. */
-static void folders_follow(const struct findings_folder *folder, struct defect_list *list)
+static void folders_follow(struct findings_folder *folder, struct defect_list *list)
 {
     struct dirent **names = nullptr;
     const int count = scandir(folder->path, &names, nullptr, alphasort);

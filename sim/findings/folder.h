@@ -26,6 +26,7 @@ struct findings_folder {
     const char *teller; /* the program's name, for messages */
     int lock;
     bool has_failed; /* A file could not be written, which has been reported. */
+    bool has_stray;  /* It has a plan that the list lacks, which has been reported. */
 };
 
 /* folder_open needs `path` and `teller`. It creates or locks the folder, and fills an empty list.

@@ -116,6 +116,15 @@ class Gate(Findings):
         quiet = self.tool("octo-sim", "test.yaml", "--findings", "found", "--seeds", "1..1", "-q", status=4)
         self.assertRegex(quiet.stdout, "(?s)1 unverified.*cannot be verified")
 
+    def test_a_plan_that_the_state_lacks_gives_4(self):
+        """A merge of two branches may keep the folders of both, and the state of one."""
+        self.scenario(check="test $MODE = good", time="100ms")
+        self.find("1..1", "--env", "MODE=good", status=0)
+        (defect,) = self.find("1..1", "--env", "MODE=bad", folder="branch")
+        (self.folder / defect["plan"]).parent.move_into(self.folder / "found")
+        self.assertEqual(self.statuses("--env", "MODE=good", status=4), [])
+        self.assertIn("is no plan of the list", self.notes)
+
     def test_the_programs_are_those_of_the_named_scenario(self):
         self.stale("lock")
         (self.folder / "stable").mkdir()
