@@ -35,6 +35,8 @@ static enum sim_exit conclude(struct findings *findings)
         report_list(findings, program->out);
     search.found[FOUND_FAILURE] = list->has_other_failure || list_count(list, STATUS_OPEN) > 0;
     search.found[FOUND_UNDECIDED] |= sums->runs == 0 || has_unverified;
+    /* The checks of the defects may have left the search no time for a rare fault. */
+    search.found[FOUND_UNMET] &= !has_unverified;
     search.found[FOUND_WARNING] |= report_warns(list);
     if (findings->folder.has_failed)
         return SIM_EXIT_USAGE;

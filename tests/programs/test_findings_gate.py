@@ -125,6 +125,14 @@ class Gate(Findings):
         self.assertEqual(self.statuses("--env", "MODE=good", status=4), [])
         self.assertIn("is no plan of the list", self.notes)
 
+    def test_a_fault_that_never_came_does_not_hide_status_4(self):
+        self.scenario(more="faults:\n  disk-sync-error: on\n", check="test $MODE = good", time="100ms")
+        (defect,) = self.find("1..1", "--env", "MODE=bad")
+        self.assertEqual(self.statuses("--env", "MODE=good", status=1), ["fixed"])
+        self.assertIn("never occurred", self.summary["unmet"])
+        (self.folder / defect["plan"]).unlink()
+        self.assertEqual(self.statuses("--env", "MODE=good", status=4), ["unverified"])
+
     def test_the_programs_are_those_of_the_named_scenario(self):
         self.stale("lock")
         (self.folder / "stable").mkdir()
