@@ -103,16 +103,18 @@ void task_replay(const struct errand *errand, struct task_report *report)
 /* Each other test that fails has its own entry or known line, and says nothing about this one. */
 static const struct sim_known *known_of(const struct errand *errand)
 {
+    const char *const own = errand->assignment->task.signature;
     static struct sim_known known;
 
-    if (test_of_signature(errand->assignment->task.signature) == NULL)
+    if (test_of_signature(own) == NULL)
         return errand->program->known;
     if (errand->program->known != NULL)
         known = *errand->program->known;
     for (size_t i = 0; i < errand->list->count; i++) {
         const char *const signature = errand->list->defects[i]->signature;
         const size_t size = strlen(signature) + 1;
-        if (test_of_signature(signature) == NULL || size > sizeof known.text - known.size)
+        if (test_of_signature(signature) == NULL || strcmp(signature, own) == 0 ||
+            size > sizeof known.text - known.size)
             continue;
         memcpy(known.text + known.size, signature, size);
         known.size += (uint32_t)size;

@@ -178,6 +178,19 @@ class Gate(Findings):
         return self.tool("octo-sim", "--findings", "found", "--seeds", "1..1", "--jobs", 1, *words, "--", "sh", "run",
                          status=status, env={"OCTO_CACHE": str(self.folder / "cache")}).stderr
 
+    def test_a_second_way_to_fail_one_test_is_no_fix(self):
+        self.scenario(more="vary:\n  PART: [lock, index]\n", time="100ms", check="""
+            read bugs <$OCTO_FILES/bugs; echo '=== RUN   TestParts'
+            case "$bugs" in *$PART*) echo '--- FAIL: TestParts (0.00s)'; exit 1; esac
+            echo '--- PASS: TestParts (0.00s)'""")
+        self.parts("lock")
+        (defect,) = self.find("16..17")
+        self.assertEqual(defect["title"], "TestParts fails")
+        self.parts("index")
+        own = re.search(r"(?m)^seed (\d+)", (self.folder / defect["plan"]).read_text())[1]
+        self.assertEqual({one["status"] for one in self.find(f"{own}..{own}")}, {"open"})
+        self.assertEqual(self.summary["broken"], 0)
+
     def test_a_skipped_test_is_not_verified(self):
         self.tap("ok 1 - other", "not ok 2 - init", status=1)
         self.assertRegex(self.tap("ok 1 - other", "ok 2 - init # SKIP", status=4, words=["-q"]), "(?s)1 unverified.*cannot tell")
