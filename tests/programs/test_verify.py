@@ -638,6 +638,21 @@ class WrongFixes(Plans):
         self.verify(1, "still fails: in a try that moves the last crash", "--tries", 1)
         self.tool("octo-sim", "--replay", "a.plan.failed", "--strict", status=1)
 
+    def test_the_plan_of_a_listed_race_names_a_function(self):
+        """Its threads are mostly stopped between two locks, where their own functions have no site."""
+        self.needs("cc")
+        bench = Refusals.BENCH
+        done = execute("cc", "-D_GNU_SOURCE", "-O1", "-pthread", f"-I{HERE.parent.parent}", "-DVERSION=BUGGY", "-o", "subject",
+                       bench / "subjects/two-races.c", bench / "common.c", cwd=self.folder)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        shutil.copy(bench / "subjects/two-races.yaml", self.folder / "test.yaml")
+        runs = self.tool("octo-sim", "test.yaml", "--seeds", "1..500", "--jobs", 1, "--json", status=1).stdout
+        seed = next(run["seed"] for run in map(json.loads, runs.splitlines()) if run["verdict"] == "broken")
+        self.tool("octo-sim", "test.yaml", "--findings", "found", "--seeds", f"{seed}..{seed}", "--jobs", 1, status=1)
+        (plan,) = self.folder.glob("found/*/failure.plan")
+        self.assertRegex(plan.read_text(), r'(?m)^preemption .*"(count_visit|take_ticket)"')
+        self.assertNotIn("cannot show a fix", plan.read_text())
+
     def test_a_late_sync_is_found_among_harmless_moments(self):
         self.store(SAVE + DONE, LOSS + ' loses="write data*"\n')
         with self.subTest("rare moments come first"):
