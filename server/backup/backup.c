@@ -31,6 +31,7 @@ struct stopped {
     bool log_full;          /* The last attempt showed that. */
     struct octo_loss loss;  /* The first copy has shown this. */
     bool salvages;          /* This is the second copy. */
+    bool had_snapshot;      /* A copy has started from one. */
 
     /* These results are as of the last entry in the log. */
     octo_index index;
@@ -122,6 +123,7 @@ static enum octo_err snapshot_log(struct stopped *stopped, struct octo_runner *r
             return octo_storage_fail(storage, OCTO_ERR_IO,
                                      "%s: it takes too long: does the disk answer?",
                                      stopped->directory);
+        stopped->had_snapshot |= urge_at == 0 && view->snapshot != 0;
         if (view->role == OCTO_ROLE_STARTING) {
             octo_runner_advance(runner, end);
         } else if (view->floor_index != 0 && !stopped->salvages) {
@@ -171,8 +173,9 @@ static enum octo_err attempt(struct stopped *stopped, struct octo_limits *limits
     stopped->log_doublings += stopped->log_full;
     if (!stopped->log_full)
         octo_node_limits(runner.node, limits);
-    /* What is left of a log that ends before the cluster's first limits holds no command. */
-    if (stopped->salvages && octo_limits_none(limits, &runner.config))
+    /* A log that ends before the cluster's first limits holds no command. An older cluster's
+     * snapshot may lack limits too, but has data. */
+    if (stopped->salvages && !stopped->had_snapshot && octo_limits_none(limits, &runner.config))
         stopped->index = 0;
     octo_node_members(runner.node, &members);
     octo_runner_close(&runner);
