@@ -51,6 +51,7 @@ disk:
 programs:
   node: test -e saved || { . $OCTO_FILES/conda/store && echo saved; }
   check-node: . $OCTO_FILES/check.sh
+  disk-errors: off  # The check would take the message of an error for a promise.
   time: 100ms
 """
 CHECK = """read -r promise || exit 0

@@ -70,7 +70,7 @@ class Overlaps(Case):
             with self.subTest(more):
                 self.cluster(more, nodes=4, spares=1)
                 self.find(lambda seed: wanted in self.plan(seed), OVERLAPPING[:1])
-        self.cluster("steps:\n  - at 3s restart n2\n")
+        self.cluster("steps:\n  - at 3s restart n2\n", **{"last-restart": "off"})
         self.plan(OVERLAPPING[0])
         self.assertEqual(self.latest["faults"]["kill"], 1)
 
