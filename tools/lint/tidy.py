@@ -53,6 +53,10 @@ def main() -> int:
         print(f"this checkout lacks the commit {BEFORE_NEW_CHECKS}, which tells new files from older ones")
         return 77
     older = {ROOT / name for name in history.stdout.splitlines()}
+    # An older header gets the other checks through the older files that include it.
+    headers = subprocess.check_output(["git", "-C", ROOT, "ls-files", "-co", "--exclude-standard", "*.h"], text=True)
+    new_headers = "|".join(name for name in headers.splitlines() if ROOT / name not in older)
+    new_flags = [f'--config={{InheritParentConfig: true, Checks: "{NEW_CHECKS}"}}', f"--header-filter=/({new_headers})$"]
     # A file that is compiled for several programs has several commands, and clang-tidy would analyze it for each.
     commands: dict[pathlib.Path, dict[str, str]] = {}
     for command in json.loads((build / "compile_commands.json").read_text()):
@@ -71,7 +75,7 @@ def main() -> int:
         pathlib.Path(folder, "compile_commands.json").write_text(json.dumps(list(commands.values())))
 
         def findings(source: pathlib.Path) -> str:
-            more = [] if source in older else [f'--config={{InheritParentConfig: true, Checks: "{NEW_CHECKS}"}}']
+            more = [] if source in older else new_flags
             done = subprocess.run([program, "-quiet", "-p", folder, *more, *flags, source], text=True,
                                   capture_output=True, env=ENVIRONMENT)
             return "" if done.returncode == 0 else f"{source}:\n{done.stdout}{done.stderr}"
