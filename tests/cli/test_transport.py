@@ -34,6 +34,7 @@ GREETING = b"octonet\x01"
 REQUEST, MORE, WELCOME, PING, PONG = 2, 0x80, 0x10, 0x11, 0x12
 REKEY = 65536
 MESSAGE_MAX = 200000
+CURRENT, INCARNATION = 1, b"\x01\x02\x03"
 
 
 def handshake(initiator, static):
@@ -112,7 +113,7 @@ def accept(peer):
     return Cipher(ciphers[1]), Cipher(ciphers[0])
 
 
-def dial(peer, cluster=CLUSTER):
+def dial(peer, cluster=CLUSTER, incarnation=INCARNATION):
     """We dial it; returns our ciphers, its welcome being the first record."""
     state = handshake(True, peer.ours)
     first, payload, third = bytearray(), bytearray(), bytearray()
@@ -120,7 +121,7 @@ def dial(peer, cluster=CLUSTER):
     peer.write(GREETING + bytes(first))
     state.read_message(peer.read(), payload)
     assert payload == b"" and state.rs.data == peer.their_public
-    ciphers = state.write_message(struct.pack("<QIIB7x", cluster, 2, 1, 0), third)
+    ciphers = state.write_message(struct.pack("<QIIB4x", cluster, 2, 1, 0) + incarnation, third)
     peer.write(bytes(third))
     return Cipher(ciphers[0]), Cipher(ciphers[1])
 
@@ -128,7 +129,7 @@ def dial(peer, cluster=CLUSTER):
 def test_it_dials():
     peer = Peer("dial")
     sending, receiving = accept(peer)
-    peer.write(sending.seal(bytes([WELCOME]) + struct.pack("<IIQQ", 1, MESSAGE_MAX, CLUSTER, 2)))
+    peer.write(sending.seal(bytes([WELCOME]) + struct.pack("<IIQIB", 1, MESSAGE_MAX, CLUSTER, 2, CURRENT) + INCARNATION))
     for number, size in enumerate([1, 100, 65518, 65519, MESSAGE_MAX]):
         message = b""
         while True:
@@ -149,7 +150,7 @@ def test_it_accepts():
     peer = Peer("accept")
     sending, receiving = dial(peer)
     welcome = receiving.open(peer.read())
-    assert welcome[:-3] == bytes([WELCOME]) + struct.pack("<IIQIx", 1, MESSAGE_MAX, CLUSTER, 1), welcome
+    assert welcome[:-3] == bytes([WELCOME]) + struct.pack("<IIQIB", 1, MESSAGE_MAX, CLUSTER, 1, CURRENT), welcome
     assert any(welcome[-3:]), "no incarnation"
     long = os.urandom(150000)
     wanted = []
@@ -177,6 +178,13 @@ def test_another_cluster_is_told():
     assert welcome == bytes([WELCOME]) + struct.pack("<IIQQ", 2, MESSAGE_MAX, CLUSTER, 1), welcome
     assert peer.read() is None
     assert peer.end() == (1, ["closed cluster"])
+
+
+def test_a_peer_without_an_incarnation_is_too_old():
+    peer = Peer("accept")
+    dial(peer, incarnation=bytes(3))
+    assert peer.read() is None
+    assert peer.end() == (1, ["closed version"])
 
 
 def test_a_stranger_is_told_nothing():
