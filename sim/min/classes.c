@@ -2,6 +2,7 @@
  * classes instead of single faults, and leaves the operations and the times as they are. */
 #include "sim/min/follow.h"
 
+#include "sim/base/texts.h"
 #include "sim/plan/fault_classes.h"
 #include "sim/plan/file_words.h"
 
@@ -80,6 +81,66 @@ static void classes_kill(struct min_search *search, fault_set classes)
     (void)min_try(search, &plan, any ? MIN_ORDERS : 0, "deleting");
 }
 
+static bool changes_file(const struct node_event *event, const char *path)
+{
+    return (event->kind == EVENT_WRITE || event->kind == EVENT_CREATE ||
+            event->kind == EVENT_RENAME || event->kind == EVENT_DELETE) &&
+           (strcmp(last_name(event->text), last_name(path)) == 0 ||
+            (event->target != nullptr && strcmp(last_name(event->target), last_name(path)) == 0));
+}
+
+/* Returns the latest change that the power loss at this time has lost, or NULL. The line of a power
+ * loss may be a nanosecond late: see min_crash_time. */
+static const struct min_event *change_lost_at(const struct min_events *events, octo_time_ns at)
+{
+    const struct min_event *const first = events->items, *latest = nullptr;
+
+    for (const struct min_event *lost = first; lost < first + events->count; lost++) {
+        if (lost->event.kind != EVENT_NONE || lost->event.target == nullptr || at - lost->at > 1)
+            continue;
+        for (const struct min_event *one = lost; one > (latest != nullptr ? latest : first);) {
+            one--;
+            if (one->event.node == lost->event.node &&
+                changes_file(&one->event, lost->event.target))
+                latest = one;
+        }
+    }
+    return latest;
+}
+
+/* A power loss that only loses the change in progress leaves the same files as a kill just before
+ * that change. If such a kill fails too, the failure does not show a missing sync. */
+static void power_losses_precede(struct min_search *search)
+{
+    const fault_set losses = FAULT_SET(POWER_LOSS);
+    bool any = false;
+
+    if ((classes_of(&search->best) & losses) == 0 || !min_events_update(search))
+        return;
+    struct octo_plan plan = min_plan_copy(&search->best);
+    (void)min_lines_drop(&plan, plan_is_outcome);
+    for (uint32_t i = 0; i < plan.count; i++) {
+        if ((class_of(&plan, i) & losses) == 0)
+            continue;
+        const struct min_event *const change = change_lost_at(search->events, plan.lines[i].at_ns);
+        line_kill(&plan.lines[i]);
+        if (change == nullptr || change->at == 0)
+            continue;
+        struct octo_plan_line kill =
+            plan_timed_line(OCTO_DECIDE_CRASH, OCTO_FAULT_KILL, (uint8_t)change->event.node);
+        kill.at_ns = change->at - 1;
+        plan_line_set(&kill, VALUE_DOWN,
+                      plan_line_has(&plan.lines[i], VALUE_DOWN)
+                          ? plan_line_value(&plan.lines[i], VALUE_DOWN)
+                          : DOWN_NS);
+        min_lines_remove(&plan, i, i + 1);
+        min_line_insert(&plan, &kill);
+        any = true;
+    }
+    min_anchors_set(&plan, search->events, ANCHOR_RARE | ANCHOR_EARLIER | ANCHOR_FOR_CUTS);
+    (void)min_try(search, &plan, any ? MIN_ORDERS : 0, "deleting");
+}
+
 /* The last of the disk errors becomes a kill, if no other is of its class. */
 static void last_error_kill(struct min_search *search, fault_set errors)
 {
@@ -116,6 +177,7 @@ void min_restarts_kill(struct min_search *search)
     if (search->best.options.tuning.kinds[OCTO_FAULT_KILL] == OCTO_SIM_KIND_OFF)
         return;
     classes_kill(search, fault_set_whole(FAULT_SET(POWER_LOSS)));
+    power_losses_precede(search);
     classes_kill(search, fault_set_whole(FAULT_SET(SIGTERM)));
     const fault_set others = classes_of(&search->best) & ~errors & ~FAULT_SET_TIMING;
     if (others != 0 && (others & stops) == 0)

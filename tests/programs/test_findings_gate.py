@@ -49,6 +49,14 @@ class Seven(Findings):
         self.server()
         self.assertEqual(self.find("1..256", status=0), [])
 
+    def test_a_power_loss_that_an_earlier_kill_replaces_is_no_cause(self):
+        """The loss of the sixth record, which was not acknowledged, leaves the five that a start miscounts."""
+        self.server("miscounted")
+        scenario = self.folder / "test.yaml"
+        scenario.write_text(scenario.read_text().replace("mix: swarm", "mix: none") + "faults:\n  power-loss: on\n"
+                            "steps:\n  - when n1 writes journal for the 6th time power off it for 100ms\n")
+        self.assertEqual([one["needs"] for one in self.find("1..16")], ["a kill"])
+
     def test_an_avoid_line_for_a_kill_excuses_no_missing_sync(self):
         self.server("miscounted")
         known = next(one for one in self.find("1..32") if re.fullmatch("(the last restart by )?a kill", one["needs"]))
