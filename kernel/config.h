@@ -164,9 +164,9 @@ struct octo_config {
      * host should make both halts permanent (struct octo_commit_record). */
     bool detects_rollback;
 
-    /* If this is set, the node reports OCTO_FORMATS_MOVES, and uses the messages and entries up to
-     * that level with nodes that report it too. It requires members_max. Without it, the state
-     * machine always runs as its oldest version. */
+    /* If this is set, the node reports OCTO_FORMATS_SAFEGUARDS, and uses the messages and entries
+     * up to that level with nodes that report it too. It requires members_max. Without it, the
+     * state machine always runs as its oldest version. */
     bool versions;
     /* If any member sets this, the state machine's version rises only after an UPGRADE event. */
     bool defers_upgrade;

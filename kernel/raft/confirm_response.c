@@ -5,7 +5,7 @@ static uint32_t own_formats(const struct octo_config *config)
 {
     if (config->members_max == 0)
         return OCTO_FORMATS_CHUNKS;
-    return config->versions ? OCTO_FORMATS_MOVES : OCTO_FORMATS_MEMBERS;
+    return config->versions ? OCTO_FORMATS_SAFEGUARDS : OCTO_FORMATS_MEMBERS;
 }
 
 /* An older leader takes the field for bytes, and so sees at least the 1 GiB that it can use. */

@@ -200,6 +200,7 @@
  *   OCTO_FORMATS_VERSIONS adds the messages above code 22 and the entries above kind 9.
  *   OCTO_FORMATS_PILES adds no format, but the rules for a log that is full of no-ops.
  *   OCTO_FORMATS_MOVES adds changes of a member's metadata.
+ *   OCTO_FORMATS_SAFEGUARDS adds the formats that no release up to 0.8.0 reads.
  * - The next four fields are its configured capacity, or 0 if it does not report it. The memory
  *   above 1 GiB counts in units of 64 bytes.
  * - `disk` is an enum octo_disk_state. */
@@ -232,11 +233,12 @@
     F(u32, priority, 0, UINT32_MAX)     \
     F(u8, able, 0, 1)
 
-#define OCTO_FORMATS_CHUNKS   2u
-#define OCTO_FORMATS_MEMBERS  3u
-#define OCTO_FORMATS_VERSIONS 4u
-#define OCTO_FORMATS_PILES    5u
-#define OCTO_FORMATS_MOVES    6u
+#define OCTO_FORMATS_CHUNKS     2u
+#define OCTO_FORMATS_MEMBERS    3u
+#define OCTO_FORMATS_VERSIONS   4u
+#define OCTO_FORMATS_PILES      5u
+#define OCTO_FORMATS_MOVES      6u
+#define OCTO_FORMATS_SAFEGUARDS 7u
 
 /* With a VERSION_REQUEST, the leader tells the version of its state machine's code, and asks for
  * the receiver's. `round` is the confirm round in which the receiver reported
