@@ -1,5 +1,6 @@
-/* The loop of --findings: it gives each idle worker a seed, or the task that the list needs. */
-#include "sim/findings/session.h"
+/* The loop of --findings and of a farm: it gives each idle worker a seed, or the task that a list
+ * needs. */
+#include "sim/findings/loop.h"
 
 #include "common/text/text.h"
 #include "oracle/verdict/verdict.h"
@@ -15,11 +16,21 @@
 #include <unistd.h>
 
 constexpr uint64_t PUBLISH_NS = 2 * OCTO_SECOND;
+constexpr uint64_t LOOK_NS = 20 * OCTO_MS; /* A run of linked code may be far shorter. */
+
+/* What a worker gets. Without lists, it ends before the assignment. */
+struct ticket {
+    uint32_t list;
+    bool is_fed; /* It is a seed of the feed, which needs no seat. */
+    alignas(uint64_t) unsigned char fed[LOOP_TASK_BYTES];
+    struct assignment assignment;
+};
 
 /* A worker takes the seeds of one group, because they share their start. Seats, the loop and the
  * list count the seeds by their places, which order_seed maps. */
 struct seat {
     struct assignment assignment; /* The kind of its task is 0 while the worker is idle. */
+    uint32_t list;
     uint64_t began_ns;
     uint64_t place; /* of the task's seed */
     uint64_t next_seed, seeds_left;
@@ -27,17 +38,28 @@ struct seat {
 };
 
 struct loop {
-    struct findings *findings;
+    const struct loop_feed *feed;
+    struct findings *findings; /* the list at hand; see list_select */
     struct defect_store store;
-    const volatile sig_atomic_t *stop;
+    uint32_t list;
     struct search *search;
     struct verify_seeds *verified; /* The verifications share their search. */
     struct seat *seats;
     uint32_t jobs;
     uint64_t ends_ns;               /* 0: there is no limit */
     uint64_t next_seed, seeds_left; /* that no worker has taken */
-    uint64_t published_ns;
+    bool is_feeding;                /* The feed may have more seeds. */
+    uint64_t looked_ns, published_ns;
+    uint32_t published; /* the list that was saved last */
 };
+
+static struct findings *list_select(struct loop *loop, uint32_t list)
+{
+    loop->list = list;
+    loop->findings = loop->feed->lists[list];
+    loop->store = entries_store(loop->findings);
+    return loop->findings;
+}
 
 /* ---- Time ------------------------------------------------------------------------------------ */
 
@@ -49,13 +71,17 @@ static uint64_t *account_of(struct findings *findings, enum task_kind kind)
                                                    : &findings->minimized_ns;
 }
 
-static uint64_t spent_ns(const struct loop *loop, const uint64_t *account)
+/* All lists share the time. */
+static uint64_t spent_ns(const struct loop *loop, enum task_kind like)
 {
-    uint64_t spent = *account;
+    struct findings *const any = loop->findings;
+    uint64_t spent = 0;
 
+    for (uint32_t i = 0; i < loop->feed->list_count; i++)
+        spent += *account_of(loop->feed->lists[i], like);
     for (const struct seat *seat = loop->seats; seat < loop->seats + loop->jobs; seat++) {
         const enum task_kind kind = seat->assignment.task.kind;
-        if (kind != 0 && account_of(loop->findings, kind) == account)
+        if (kind != 0 && account_of(any, kind) == account_of(any, like))
             spent += sim_clock_ns() - seat->began_ns;
     }
     return spent;
@@ -65,7 +91,7 @@ static uint64_t spent_ns(const struct loop *loop, const uint64_t *account)
 
 static bool seeds_remain(const struct loop *loop)
 {
-    bool remain = loop->seeds_left > 0;
+    bool remain = loop->seeds_left > 0 || loop->is_feeding;
 
     for (uint32_t i = 0; i < loop->jobs; i++)
         remain |= loop->seats[i].seeds_left > 0;
@@ -191,11 +217,27 @@ static void seed_count(struct findings *findings, const struct run_result *run,
 
 /* ---- The callbacks of the search ------------------------------------------------------------- */
 
+static const struct omission *omission_of(const struct loop *loop, const struct ticket *ticket)
+{
+    const struct omission *const omission =
+        loop->feed->list_count > 0 ? &ticket->assignment.omission : nullptr;
+
+    return omission != nullptr && (omission->classes != 0 || omission->rule_count > 0) ? omission
+                                                                                       : nullptr;
+}
+
 static bool work(void *context, const struct search_worker *worker, const void *task, void *result)
 {
     const struct loop *const loop = context;
-    const struct errand errand = {loop->findings->program, &loop->findings->folder,
-                                  &loop->findings->list, loop->verified, task};
+    const struct loop_feed *const feed = loop->feed;
+    const struct ticket *const ticket = task;
+
+    if (ticket->is_fed)
+        return feed->work(feed->search.context, worker, ticket->fed, omission_of(loop, ticket),
+                          result);
+    const struct findings *const findings = feed->lists[ticket->list];
+    const struct errand errand = {findings->program, &findings->folder, &findings->list,
+                                  loop->verified, &ticket->assignment};
 
     return task_perform(&errand, worker, result);
 }
@@ -204,10 +246,14 @@ static bool work(void *context, const struct search_worker *worker, const void *
 static const struct task_result *result_of(const struct loop *loop, const struct search_run *run)
 {
     static struct task_result lost;
-    const struct task *const task = &((const struct assignment *)run->task)->task;
+    const struct task *const task = &((const struct ticket *)run->task)->assignment.task;
 
-    if (run->ending == SEARCH_DONE)
+    if (run->ending == SEARCH_DONE) {
+        struct task_report *const report = &((struct task_result *)run->result)->report;
+        if (loop->feed->minimizer_ns != 0 && report->ending == TASK_OUT_OF_TIME)
+            *report = (struct task_report){.why = "it took too long"};
         return run->result;
+    }
     lost.report = (struct task_report){.why = PANIC_INTERNAL_ERROR ": a worker has died"};
     run_result_clear(&lost.run);
     lost.run.options = loop->findings->program->arguments.options;
@@ -216,16 +262,57 @@ static const struct task_result *result_of(const struct loop *loop, const struct
     return &lost;
 }
 
+/* A seed that passes changes only the counts. */
+static void changes_settle(struct loop *loop, const struct task *task, const struct run_result *run)
+{
+    if (task->kind == TASK_SEED && run_status(run) == SIM_EXIT_OK)
+        return;
+    results_settle(&loop->findings->list, &loop->store);
+    entries_publish(loop->findings, false);
+}
+
+/* The list decides about the lines `avoid`, whatever the feed has told the run. */
+static enum search_answer fed_take(struct loop *loop, const struct search_run *run)
+{
+    const struct loop_feed *const feed = loop->feed;
+    struct ticket *const ticket = run->task;
+    struct search_run own = *run;
+    struct loop_outcome outcome = {};
+    static struct task_result result;
+
+    own.task = ticket->fed;
+    const enum search_answer answer =
+        feed->take(feed->search.context, &own, omission_of(loop, ticket), &outcome);
+    if (feed->list_count == 0 || outcome.run == nullptr)
+        return answer;
+    struct findings *const findings = list_select(loop, ticket->list);
+    const struct task *const task = &ticket->assignment.task;
+    findings->searched_ns += outcome.run->wall_ns;
+    if (run_status(outcome.run) == SIM_EXIT_BROKEN) {
+        result.run = *outcome.run;
+        result.run.known = false;
+        result.report.cause = *outcome.cause;
+        failures_take(findings, task, &result);
+    }
+    seed_count(findings, outcome.run, task->steering);
+    changes_settle(loop, task, outcome.run);
+    return answer;
+}
+
 static enum search_answer take(void *context, const struct search_run *run)
 {
     struct loop *const loop = context;
-    struct findings *const findings = loop->findings;
-    const struct assignment *const assignment = run->task;
+    const struct ticket *const ticket = run->task;
+
+    if (ticket->is_fed)
+        return fed_take(loop, run);
+    struct findings *const findings = list_select(loop, ticket->list);
+    const struct assignment *const assignment = &ticket->assignment;
     const struct task *const task = &assignment->task;
     const struct task_result *const result = result_of(loop, run);
     struct seat *const seat = &loop->seats[assignment->worker];
 
-    if (*loop->stop != 0) /* The signal may have reached the task too. */
+    if (*loop->feed->stop != 0) /* The signal may have reached the task too. */
         return SEARCH_STOP;
     *account_of(findings, task->kind) += sim_clock_ns() - seat->began_ns;
     findings->worker = assignment->worker;
@@ -243,9 +330,9 @@ static enum search_answer take(void *context, const struct search_run *run)
         sim_complain(findings->program, "note: %s excuses nothing: %s", assignment->plan,
                      result->report.why);
     seat->assignment.task.kind = 0;
-    seeds_note(loop);
-    results_settle(&findings->list, &loop->store);
-    entries_publish(findings, false);
+    if (task->kind == TASK_SEED)
+        seeds_note(loop);
+    changes_settle(loop, task, &result->run);
     return run->ending == SEARCH_NOT_MADE ? SEARCH_STOP : SEARCH_GO_ON;
 }
 
@@ -255,14 +342,15 @@ static void plans_follow(struct loop *loop)
     struct stat status;
 
     for (struct seat *seat = loop->seats; seat < loop->seats + loop->jobs; seat++) {
-        if (seat->assignment.task.kind <= TASK_AIM ||
-            stat(folder_work_path(&loop->findings->folder, seat->assignment.worker, DEFECT_PLAN,
-                                  path),
+        if (seat->assignment.task.kind <= TASK_AIM)
+            continue;
+        struct findings *const findings = loop->feed->lists[seat->list];
+        if (stat(folder_work_path(&findings->folder, seat->assignment.worker, DEFECT_PLAN, path),
                  &status) != 0 ||
             memcmp(&status.st_mtim, &seat->saved, sizeof seat->saved) == 0)
             continue;
         seat->saved = status.st_mtim;
-        entries_progress_take(loop->findings, &seat->assignment);
+        entries_progress_take(findings, &seat->assignment);
     }
 }
 
@@ -288,17 +376,40 @@ static void progress_show(struct loop *loop)
     (void)sim_progress_show(&findings->progress, "%s", text);
 }
 
+/* The lists take turns in being saved. */
+static void lists_follow(struct loop *loop)
+{
+    const struct loop_feed *const feed = loop->feed;
+
+    loop->looked_ns = sim_clock_ns();
+    plans_follow(loop);
+    if (feed->search.goes_on == nullptr)
+        progress_show(loop);
+    if (loop->looked_ns - loop->published_ns >= PUBLISH_NS) {
+        loop->published_ns = loop->looked_ns;
+        loop->published = (loop->published + 1) % feed->list_count;
+        entries_publish(feed->lists[loop->published], true);
+    }
+}
+
 static bool goes_on(void *context)
 {
     struct loop *const loop = context;
+    const struct loop_feed *const feed = loop->feed;
+    bool goes = feed->search.goes_on == nullptr || feed->search.goes_on(feed->search.context);
 
-    plans_follow(loop);
-    progress_show(loop);
-    if (sim_clock_ns() - loop->published_ns >= PUBLISH_NS) {
-        loop->published_ns = sim_clock_ns();
-        entries_publish(loop->findings, true);
-    }
-    return *loop->stop == 0 && !loop->findings->folder.has_failed;
+    if (feed->list_count > 0 && sim_clock_ns() - loop->looked_ns >= LOOK_NS)
+        lists_follow(loop);
+    for (uint32_t i = 0; i < feed->list_count; i++)
+        goes &= !feed->lists[i]->folder.has_failed;
+    return goes && *feed->stop == 0;
+}
+
+static bool excuses(void *context, uint32_t worker, int status, bool exceeded)
+{
+    const struct search_settings *const own = &((const struct loop *)context)->feed->search;
+
+    return own->excuses != nullptr && own->excuses(own->context, worker, status, exceeded);
 }
 
 /* ---- The stages ------------------------------------------------------------------------------ */
@@ -319,18 +430,26 @@ static struct seat *seat_await(struct loop *loop)
 
 static void seat_start(struct loop *loop, struct seat *seat)
 {
+    static struct ticket ticket;
+
     seat->began_ns = sim_clock_ns();
-    search_add(loop->search, &seat->assignment, (struct search_order){.group = 0});
+    seat->list = ticket.list = loop->list;
+    ticket.assignment = seat->assignment;
+    search_add(loop->search, &ticket, (struct search_order){.group = 0});
 }
 
 /* Adds what a worker needs to know of the list and the command. */
 static void assignment_complete(const struct loop *loop, struct assignment *assignment)
 {
     const struct findings *const findings = loop->findings;
-    const struct task *const task = &assignment->task;
+    struct task *const task = &assignment->task;
     char path[PATH_MAX];
 
     assignment->ends_ns = task->is_urgent ? 0 : loop->ends_ns;
+    if (loop->feed->minimizer_ns != 0) {
+        task->for_ns = loop->feed->minimizer_ns;
+        assignment->ends_ns = sim_clock_ns() + loop->feed->task_ns;
+    }
     assignment->jobs = loop->jobs;
     list_omission(&findings->list, task->steering, &assignment->omission);
     assignment->plan[0] = '\0';
@@ -343,26 +462,63 @@ static void assignment_complete(const struct loop *loop, struct assignment *assi
         (void)unlink(folder_work_path(&findings->folder, assignment->worker, DEFECT_PLAN, path));
 }
 
-static bool task_choose(struct loop *loop, struct seat *seat)
+static bool feed_start(struct loop *loop)
 {
-    struct findings *const findings = loop->findings;
-    const struct schedule schedule = {.for_ns = findings->program->arguments.for_ns,
-                                      .left_ns = sim_time_left_ns(findings->program),
-                                      .searched_ns = spent_ns(loop, &findings->searched_ns),
-                                      .minimized_ns = spent_ns(loop, &findings->minimized_ns),
-                                      .run_ns = findings->searched_ns /
-                                                octo_max_u64(findings->sums.runs, 1),
-                                      .jobs = loop->jobs,
-                                      .seeds_remain = seeds_remain(loop)};
-    const enum schedule_answer answer =
-        schedule_next(&findings->list, &loop->store, &schedule, &seat->assignment.task);
+    const struct loop_feed *const feed = loop->feed;
+    static struct ticket ticket = {.is_fed = true};
+    struct loop_seed seed = {};
 
-    if (answer == SCHEDULE_WAIT)
+    loop->is_feeding = loop->is_feeding && feed->next(feed->search.context, ticket.fed, &seed);
+    if (!loop->is_feeding)
         return false;
-    if (answer == SCHEDULE_SEED)
-        seed_choose(loop, seat);
-    assignment_complete(loop, &seat->assignment);
+    if (feed->list_count > 0) {
+        const struct defect_list *const list = &feed->lists[ticket.list = seed.list]->list;
+        struct task *const task = &ticket.assignment.task;
+        task->kind = TASK_SEED;
+        task->seed = seed.seed;
+        task->steering = seed.is_plain ? (struct steering){} : list_steer(list, seed.seed);
+        list_omission(list, task->steering, &ticket.assignment.omission);
+    }
+    search_add(loop->search, &ticket, seed.order);
     return true;
+}
+
+static struct schedule schedule_of(const struct loop *loop)
+{
+    const struct findings *const findings = loop->findings;
+
+    return (struct schedule){.for_ns = findings->program->arguments.for_ns,
+                             .left_ns = sim_time_left_ns(findings->program),
+                             .searched_ns = spent_ns(loop, TASK_SEED),
+                             .minimized_ns = spent_ns(loop, TASK_SHRINK),
+                             .run_ns = findings->searched_ns / octo_max_u64(findings->sums.runs, 1),
+                             .jobs = loop->jobs,
+                             .seeds_remain = seeds_remain(loop)};
+}
+
+/* A list that lets the seeds wait is verifying, which takes all cores. A feed keeps its own time.
+ */
+static bool task_start(struct loop *loop, struct seat *seat)
+{
+    const struct loop_feed *const feed = loop->feed;
+    const bool is_over = feed->minimizer_ns != 0 && sim_clock_ns() >= feed->last_ns;
+
+    for (uint32_t i = 0; i < feed->list_count && !is_over; i++) {
+        struct defect_list *const list = &list_select(loop, i)->list;
+        const struct schedule schedule = schedule_of(loop);
+        const enum schedule_answer answer =
+            schedule_next(list, &loop->store, &schedule, &seat->assignment.task);
+        if (answer == SCHEDULE_WAIT && schedule.seeds_remain && schedule.left_ns != 0)
+            return false;
+        if (answer == SCHEDULE_WAIT || (answer == SCHEDULE_SEED && loop->is_feeding))
+            continue;
+        if (answer == SCHEDULE_SEED)
+            seed_choose(loop, seat);
+        assignment_complete(loop, &seat->assignment);
+        seat_start(loop, seat);
+        return true;
+    }
+    return feed_start(loop);
 }
 
 static bool known_read(struct loop *loop, const struct sim_known *known)
@@ -383,15 +539,69 @@ static bool known_read(struct loop *loop, const struct sim_known *known)
     return search_finish(loop->search);
 }
 
-/* A task that ends may leave new work for the idle workers. */
+static bool lists_begin(struct loop *loop)
+{
+    for (uint32_t i = 0; i < loop->feed->list_count; i++) {
+        list_begin(&list_select(loop, i)->list);
+        results_settle(&loop->findings->list, &loop->store);
+    }
+    for (uint32_t i = 0; i < loop->feed->list_count; i++) {
+        (void)list_select(loop, i);
+        if (!known_read(loop, loop->feed->known))
+            return false;
+    }
+    return true;
+}
+
+/* A task that ends may leave new work for the idle workers, and so may the end of the feed. */
 static void tasks_run(struct loop *loop)
 {
     for (struct seat *seat; (seat = seat_await(loop)) != NULL;) {
-        if (task_choose(loop, seat))
-            seat_start(loop, seat);
-        else if (!search_await(loop->search))
+        const bool was_feeding = loop->is_feeding;
+        if (!task_start(loop, seat) && was_feeding == loop->is_feeding &&
+            !search_await(loop->search))
             return;
     }
+}
+
+static bool loop_work(struct loop *loop)
+{
+    const struct loop_feed *const feed = loop->feed;
+    struct search_settings settings = feed->search;
+
+    octo_assert(settings.task_bytes <= LOOP_TASK_BYTES);
+    settings.context = loop;
+    settings.task_bytes = offsetof(struct ticket, assignment);
+    settings.work = work;
+    settings.take = take;
+    settings.goes_on = goes_on;
+    settings.excuses = excuses;
+    if (feed->list_count > 0) {
+        const struct sim_program *const program = feed->lists[0]->program;
+        const uint64_t for_ns = program->arguments.for_ns;
+        settings.task_bytes = sizeof(struct ticket);
+        settings.result_bytes = octo_max_u64(settings.result_bytes, sizeof(struct task_result));
+        settings.queue = 1;
+        loop->ends_ns = for_ns != 0 ? program->began_ns + for_ns : 0;
+    }
+    if ((loop->search = search_open(&settings)) == nullptr)
+        return false;
+    loop->jobs = settings.jobs;
+    loop->is_feeding = feed->next != nullptr;
+    loop->verified = verify_seeds_create();
+    host_memory_require((loop->seats = calloc(loop->jobs, sizeof *loop->seats)) != nullptr);
+    if (lists_begin(loop))
+        tasks_run(loop);
+    search_close(loop->search);
+    plans_follow(loop);
+    verify_seeds_destroy(loop->verified);
+    free(loop->seats);
+    return true;
+}
+
+bool loop_feed_run(const struct loop_feed *feed)
+{
+    return loop_work(&(struct loop){.feed = feed});
 }
 
 void loop_run(struct findings *findings, const struct sim_known *known,
@@ -399,35 +609,17 @@ void loop_run(struct findings *findings, const struct sim_known *known,
 {
     const struct sim_program *const program = findings->program;
     const struct sim_arguments *const arguments = &program->arguments;
-    struct loop loop = {
-        findings,
-        entries_store(findings),
-        stop,
-        .verified = verify_seeds_create(),
-        .jobs = arguments->jobs != 0 ? arguments->jobs
-                                     : (uint32_t)octo_min_u64(cpus_usable(), SIM_JOBS_MAX),
-        .ends_ns = arguments->for_ns != 0 ? program->began_ns + arguments->for_ns : 0,
-        .next_seed = arguments->first,
-        .seeds_left = octo_min_u64(arguments->last - arguments->first, UINT64_MAX - 1) + 1};
-    const struct search_settings settings = {.context = &loop,
-                                             .task_bytes = sizeof(struct assignment),
-                                             .result_bytes = sizeof(struct task_result),
-                                             .work = work,
-                                             .take = take,
-                                             .goes_on = goes_on,
-                                             .jobs = loop.jobs,
-                                             .name = program->name,
-                                             .largest = &arguments->options,
-                                             .no_checkpoints = arguments->no_checkpoints};
+    const struct loop_feed feed = {
+        &findings, 1, known, stop,
+        .search = {.jobs = arguments->jobs != 0
+                               ? arguments->jobs
+                               : (uint32_t)octo_min_u64(cpus_usable(), SIM_JOBS_MAX),
+                   .name = program->name,
+                   .largest = &arguments->options,
+                   .no_checkpoints = arguments->no_checkpoints}};
+    struct loop loop = {&feed, .next_seed = arguments->first,
+                        .seeds_left =
+                            octo_min_u64(arguments->last - arguments->first, UINT64_MAX - 1) + 1};
 
-    host_memory_require((loop.seats = calloc(loop.jobs, sizeof *loop.seats)) != nullptr);
-    host_memory_require((loop.search = search_open(&settings)) != nullptr);
-    list_begin(&findings->list);
-    results_settle(&findings->list, &loop.store);
-    if (known_read(&loop, known))
-        tasks_run(&loop);
-    search_close(loop.search);
-    plans_follow(&loop);
-    verify_seeds_destroy(loop.verified);
-    free(loop.seats);
+    host_memory_require(loop_work(&loop));
 }
