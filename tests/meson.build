@@ -125,7 +125,7 @@ unit_tests = {
   'search': sim,
   'sessions': [hook, kernel],
   'install': [hook, kernel],
-  'shard': [sim, declare_dependency(sources: files('../sim/farm/shard.c'))],
+  'shard': sim,
   'ship': [hook, kernel],
   'snapshot': [hook, kernel],
   'snapshot_due': [hook, kernel],

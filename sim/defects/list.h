@@ -13,12 +13,14 @@
 #include "sim/defects/cause.h"
 #include "sim/defects/life.h"
 #include "sim/plan/avoidance.h"
+#include "sim/scenario/shard.h"
 
 #include <stdio.h>
 
 constexpr uint32_t DEFECT_FOLDER_BYTES = 256;
 constexpr uint32_t DEFECT_NOTE_BYTES = 1024;
 constexpr uint32_t DEFECT_RESUME_BYTES = 256;
+constexpr uint32_t DEFECT_WHY_BYTES = 512;
 constexpr uint32_t DEFECT_RULES_MAX = 64;   /* Only defects with a lower number have a rule. */
 constexpr uint32_t DEFECT_AIMED_SEEDS = 64; /* See `through`. */
 
@@ -34,6 +36,7 @@ struct failure {
     uint64_t plan; /* Unless this is 0, the run is that of the saved plan with this digest. */
     char signature[OCTO_SIGNATURE_BYTES], why[OCTO_WHY_BYTES];
     struct cause run;
+    bool is_inherited; /* The baseline has it too. */
     /* The rest is not stored. */
     bool is_old;     /* An earlier command has found it, perhaps with other programs. */
     bool from_entry; /* Its seed no longer fails, so the plan of its entry stands for it. */
@@ -52,6 +55,30 @@ struct proof {
     char resume[DEFECT_RESUME_BYTES]; /* the verifier's own record of how far it has come */
     uint64_t aimed;                   /* So many aimed seeds have had a verdict. */
     char warnings[DEFECT_NOTE_BYTES];
+};
+
+/* A member is "" if it is not known. */
+struct sighting {
+    char date[sizeof "2027-01-31"]; /* in UTC */
+    char commit[64 + 1];            /* Git's full hash */
+};
+
+enum defect_mark : uint8_t { MARK_NONE, MARK_KNOWN, MARK_FIXED, MARK_OPEN, MARK_DUPLICATE };
+extern const char *const defect_marks[]; /* their names in state.txt and JSON, up to NULL */
+
+/* What the user has said of a defect, with --mark. */
+struct triage {
+    enum defect_mark mark;
+    uint64_t original; /* the number of the defect that a duplicate repeats */
+    uint64_t revision; /* It grows with each change, so a merge keeps the latest. */
+    char why[DEFECT_WHY_BYTES];
+};
+
+/* What a defect was when its list was copied from a baseline. It is zeroed for a new one. */
+struct origin {
+    uint64_t id, runs, programs;
+    enum defect_state state;
+    bool is_tried; /* Since then, its plan has been replayed, or a run has shown it. */
 };
 
 /* What one command knows about its work on a defect. */
@@ -73,6 +100,7 @@ struct defect_work {
 
 struct defect {
     uint64_t number; /* from 1 */
+    uint64_t id;     /* It is the same in each copy of the list, and never 0. */
     char folder[DEFECT_FOLDER_BYTES];
     enum defect_stage stage;
     enum defect_state state;
@@ -92,15 +120,28 @@ struct defect {
      * has fixed. So it also has to survive DEFECT_AIMED_SEEDS seeds that aim at it. Or 0. */
     uint64_t through;
     struct proof proof;
+    struct triage triage;
+    struct sighting first_seen, last_seen;
+    struct origin origin;
+    /* It is open, and was neither open nor known in the baseline, or else before the latest search
+     * or merge. */
+    bool is_new;
+    bool is_listed;                   /* --known lists it. */
     char note[DEFECT_NOTE_BYTES];     /* the grounds of its state, or an obstacle; or "" */
     char settings[DEFECT_NOTE_BYTES]; /* the headers of its plan that a bug report needs */
     char *story;                      /* The list owns it. Each line ends with a newline. */
     /* The rest is not stored. */
-    bool is_known;         /* --known lists it. */
+    bool is_known;         /* It is listed, or its mark excuses it. */
     bool is_foreign;       /* It is only a line `avoid` there, and has no folder. */
     bool is_news;          /* It has changed since it was last shown. */
     struct avoidance rule; /* if that is narrower than leaving out a class; otherwise zeroed */
     struct defect_work work;
+};
+
+/* A set of ids and digests. A zeroed one is empty. */
+struct keys {
+    uint64_t *at;
+    size_t count;
 };
 
 /* A zeroed one is empty. A pointer to a defect is valid until that is removed. */
@@ -113,7 +154,21 @@ struct defect_list {
     size_t count;
     struct failure *waiting;
     size_t waiting_count;
+    uint64_t seed_end;     /* No seed from this one on has run. */
+    struct keys dismissed; /* the defects and failures that a merge must not bring back */
+    struct keys merged;    /* the lists that the latest merges have taken */
+    /* A list that has begun as a copy of another is a *fork*. */
+    struct fork {
+        bool exists;
+        uint64_t baseline;        /* its digest; 0: the list has forked from its own past */
+        uint64_t runs, undecided; /* at that time */
+        struct keys inherited;    /* its defects and failures */
+    } fork;
+    struct shard shard; /* Its `count` is 0 if the list has all seeds. */
     /* The rest is about this command, and is not stored. */
+    struct defect_list *baseline; /* to which "new" refers, or NULL; the list owns it */
+    bool only_new;
+    struct sighting today;
     uint64_t runs_with[FAULT_CLASS_COUNT]; /* the runs that left nothing out and had each class */
     uint32_t tests_left_out;               /* the most failed tests that one run did not name */
     bool has_other_failure;                /* A plan has failed in a new way, which has no entry. */
@@ -178,5 +233,19 @@ fault_set list_shared(const struct defect_list *list, const struct defect *entry
 /* list_twin returns another open defect with this cause, or NULL. */
 struct defect *list_twin(const struct defect_list *list, const struct defect *defect,
                          const struct cause *cause);
+
+/* ---- gate.c ---------------------------------------------------------------------------------- */
+
+/* defect_gate says what a defect means for the command's exit status: 0, 4 or 1. list_gate counts
+ * those with one meaning. */
+enum gate { GATE_PASSES, GATE_UNVERIFIED, GATE_FAILS };
+enum gate defect_gate(const struct defect_list *list, const struct defect *defect);
+size_t list_gate(const struct defect_list *list, enum gate gate);
+
+/* defect_is_old says whether the baseline has the defect as open or known. */
+bool defect_is_old(const struct defect_list *list, const struct defect *defect);
+
+/* list_shares says whether another shard verifies and minimizes the defect. */
+bool list_shares(const struct defect_list *list, const struct defect *defect);
 
 #endif

@@ -31,6 +31,7 @@ struct field {
 };
 
 const char *const defect_stages[] = {"waiting", "examined", "minimized", NULL};
+const char *const defect_marks[] = {"none", "known", "fixed", "open", "duplicate", nullptr};
 static const char *const answers[] = {"none", "fails", "cannot-tell", "fixed", NULL};
 
 #define AT(record, member) offsetof(struct record, member), sizeof((struct record *)NULL)->member

@@ -3,15 +3,15 @@
 #include "sim/run/search/cpus.h"
 #include "sim/farm/database/inputs.h"
 #include "sim/main/run_flags.h"
+#include "sim/scenario/shard.h"
 #include "sim/scenario/programs.h"
 
 #include <limits.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#define SHARDS_MAX 1000000u
-#define FILE_NAME  "the name of a file"
-#define OUTPUT     FILE_NAME ", or - for standard output"
+#define FILE_NAME "the name of a file"
+#define OUTPUT    FILE_NAME ", or - for standard output"
 
 const char *farm_called = "octo-farm";
 
@@ -51,15 +51,8 @@ static bool seeds_take(void *values, const char *word)
 static bool shard_take(void *values, const char *word)
 {
     struct farm_arguments *arguments = values;
-    uint64_t number, count;
-    const char *rest = command_digits(word, &number);
 
-    if (rest == NULL || *rest != '/' || number == 0 ||
-        !command_number(rest + 1, number, SHARDS_MAX, &count))
-        return false;
-    arguments->shard = (uint32_t)number;
-    arguments->shards = (uint32_t)count;
-    return true;
+    return shard_parse(word, &arguments->shard, &arguments->shards);
 }
 
 static bool scenario_add(struct farm_arguments *arguments, const struct octo_scenario *scenario,
@@ -156,7 +149,7 @@ static const struct command_flag flags[] = {
     {"for", 0, "TIME", "run for this time (90s, 10m, 2h), which the scenarios share",
      COMMAND_CUSTOM, INTO(for_ns), .take = sim_duration_take, .wants = "a time as 90s, 10m or 2h"},
     {"shard", 0, "I/N", "run only the Ith of N shares of the seeds", COMMAND_CUSTOM,
-     .take = shard_take, .wants = "I/N with 1 <= I <= N, as in 2/4"},
+     .take = shard_take, .wants = SHARD_WANTS},
 
     SIM_TEST_FLAGS,
 

@@ -21,8 +21,7 @@ static enum sim_exit conclude(struct findings *findings)
     const struct defect_list *const list = &findings->list;
     struct sim_sums *const sums = &findings->sums;
     struct judge_search search = sim_sums_judge(program, sums);
-    const bool has_unverified =
-        list_count(list, STATUS_UNVERIFIED) > 0 || findings->folder.has_stray;
+    const bool has_unverified = list_gate(list, GATE_UNVERIFIED) > 0 || findings->folder.has_stray;
 
     sums->wall_ns = sim_clock_ns() - program->began_ns;
     sums->interrupted = interruption != 0;
@@ -33,7 +32,7 @@ static enum sim_exit conclude(struct findings *findings)
         sim_json_sums(program, sums, NULL);
     else
         report_list(findings, program->out);
-    search.found[FOUND_FAILURE] = list->has_other_failure || list_count(list, STATUS_OPEN) > 0;
+    search.found[FOUND_FAILURE] = list->has_other_failure || list_gate(list, GATE_FAILS) > 0;
     search.found[FOUND_UNDECIDED] |= sums->runs == 0 || has_unverified;
     /* The checks of the defects may have left the search no time for a rare fault. */
     search.found[FOUND_UNMET] &= !has_unverified;

@@ -203,6 +203,7 @@ static void seed_count(struct findings *findings, const struct run_result *run,
     findings->sums.last = octo_max_u64(last, run->options.seed);
     findings->sums.known += run_status(run) == SIM_EXIT_BROKEN && run->known;
     list->runs++;
+    list->seed_end = octo_max_u64(list->seed_end, run->options.seed + 1);
     for (enum fault_class which = 0; which < FAULT_CLASS_COUNT && is_plain; which++)
         list->runs_with[which] += run->faults.of[which] > 0;
     if (run_status(run) == SIM_EXIT_UNDECIDED) {

@@ -37,8 +37,14 @@ struct sim_arguments {
     const char *verify;                   /* a plan or a folder; NULL: none */
     uint32_t tries;                       /* of each of its plans; 0: as many as needed */
     bool no_search;
-    const char *sweep;                      /* the folder for its plans; NULL: no sweep */
-    const char *findings;                   /* its folder; NULL: none */
+    const char *sweep;      /* the folder for its plans; NULL: no sweep */
+    const char *findings;   /* its folder; NULL: none */
+    const char *baseline;   /* its folder; NULL: none */
+    uint32_t shard, shards; /* 0: not given */
+    bool only_new, merge;
+    const char **merged; /* the folders of --merge */
+    uint32_t merged_count;
+    const char *mark, *why;                 /* NULL: none */
     const char *until, *gdb;                /* NULL: none */
     char *const *gdb_words;                 /* those after "--", up to NULL; or NULL */
     const char *commands[SIM_COMMANDS_MAX]; /* of --exec */

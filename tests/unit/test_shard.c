@@ -1,12 +1,12 @@
 /* The shards of a farm share its seeds. */
 #include <criterion/criterion.h>
 
-#include "sim/farm/shard.h"
+#include "sim/scenario/shard.h"
 
 #define SEEDS      200u
 #define SHARDS_MAX 5u
 
-static bool shares_hold(struct farm_shard shard)
+static bool shares_hold(struct shard shard)
 {
     uint64_t taken[SHARDS_MAX + 1] = {0};
     uint32_t previous = 0;
@@ -16,10 +16,10 @@ static bool shares_hold(struct farm_shard shard)
         const uint64_t seed = shard.first + i;
         uint32_t owner = 0;
         for (shard.number = 1; shard.number <= shard.count; shard.number++) {
-            good &= farm_shard_share(&shard, i) == taken[shard.number];
-            if (!farm_shard_owns(&shard, seed))
+            good &= shard_share(&shard, i) == taken[shard.number];
+            if (!shard_owns(&shard, seed))
                 continue;
-            good &= owner == 0 && farm_shard_seed(&shard, taken[shard.number]++) == seed;
+            good &= owner == 0 && shard_seed(&shard, taken[shard.number]++) == seed;
             owner = shard.number;
         }
         if (i == 0)
@@ -39,8 +39,8 @@ Test(shard, each_block_has_one_owner_and_they_take_turns)
     for (size_t i = 0; i < sizeof firsts / sizeof firsts[0]; i++) {
         for (uint32_t count = 1; count <= SHARDS_MAX; count++) {
             for (uint32_t scenario = 0; scenario < 3; scenario++) {
-                cr_assert(shares_hold((struct farm_shard){1, count, scenario, 1, firsts[i]}));
-                cr_assert(shares_hold((struct farm_shard){1, count, scenario, 16, firsts[i]}));
+                cr_assert(shares_hold((struct shard){1, count, scenario, 1, firsts[i]}));
+                cr_assert(shares_hold((struct shard){1, count, scenario, 16, firsts[i]}));
             }
         }
     }
@@ -51,7 +51,7 @@ Test(shard, scenarios_of_one_group_are_spread)
     for (uint32_t number = 1; number <= 3; number++) {
         uint64_t seeds = 0;
         for (uint32_t scenario = 0; scenario < 3; scenario++)
-            seeds += farm_shard_share(&(struct farm_shard){number, 3, scenario, 16, 1}, 16);
+            seeds += shard_share(&(struct shard){number, 3, scenario, 16, 1}, 16);
         cr_assert_eq(seeds, 16);
     }
 }

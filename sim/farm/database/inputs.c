@@ -1,7 +1,7 @@
 #include "sim/farm/database/inputs.h"
 
 #include "sim/farm/database/listings.h"
-#include "sim/farm/shard.h"
+#include "sim/scenario/shard.h"
 
 #include <errno.h>
 #include <link.h>
@@ -69,7 +69,7 @@ bool farm_inputs_keep(struct farm_store *store, const struct octo_scenario *scen
         return true;
     const struct setting avoided = avoided_of(scenario);
     (void)snprintf(block.key, sizeof block.key, FARM_BLOCK_KEY, scenario->name);
-    (void)snprintf(block.value, sizeof block.value, "%u", farm_shard_block(&scenario->options));
+    (void)snprintf(block.value, sizeof block.value, "%u", shard_block(&scenario->options));
     const char *const stated = programs_of(&scenario->options)->texts[PROGRAMS_DATE];
     (void)snprintf(date_key, sizeof date_key, "date %s", scenario->name);
     return farm_store_agree(store, avoided.key, avoided.value) &&

@@ -4,7 +4,7 @@
 
 #include "common/text/text.h"
 #include "sim/farm/database/summary.h"
-#include "sim/farm/shard.h"
+#include "sim/scenario/shard.h"
 
 #define RANGES_SHOWN 4u
 
@@ -88,7 +88,7 @@ static void judge_time(struct farm_summary *summary, struct farm_store *store, u
 
 /* Earlier releases dealt out single seeds, and have no key for that. */
 static uint64_t share_of(const struct farm_summary *summary, struct farm_store *store,
-                         struct farm_shard shard)
+                         struct shard shard)
 {
     const struct farm_scenario *const scenario = &summary->scenarios[shard.scenario];
     char key[OCTO_SCENARIO_NAME_BYTES + 16], block[8];
@@ -97,7 +97,7 @@ static uint64_t share_of(const struct farm_summary *summary, struct farm_store *
     farm_store_says(store, key, block, sizeof block);
     shard.block = (uint32_t)octo_max_u64(strtoul(block, NULL, 10), 1);
     shard.first = strstr(summary->seeds, "..") != NULL ? strtoull(summary->seeds, NULL, 10) : 1;
-    return farm_shard_share(&shard, scenario->planned);
+    return shard_share(&shard, scenario->planned);
 }
 
 static void judge_seeds(struct farm_summary *summary, struct farm_store *store, uint32_t shard,
@@ -107,7 +107,7 @@ static void judge_seeds(struct farm_summary *summary, struct farm_store *store, 
     uint64_t share = 0;
     for (uint32_t i = 0; i < summary->scenario_count && shards != 0; i++)
         share += share_of(summary, store,
-                          (struct farm_shard){.number = shard, .count = shards, .scenario = i});
+                          (struct shard){.number = shard, .count = shards, .scenario = i});
     summary->finished = runs >= summary->planned;
     summary->lacking = runs < (shards == 0 ? summary->planned : share);
     if (summary->finished) {

@@ -7,6 +7,9 @@
 #include <sqlite3.h>
 #include <sys/types.h>
 
+/* With a scenario's name, this is the key of its shards' `block` in the table meta. */
+#define FARM_BLOCK_KEY "shard block %s"
+
 /* In SQL, this says of a row with a column `replay` that its seed has avoided no known defect. */
 #define FARM_AVOIDS_NOTHING "(replay NOT GLOB '" SIM_REPLAY_AVOIDS "')"
 

@@ -74,7 +74,7 @@ static bool is_planned(const struct farm_schedule *schedule, const struct farm_t
     const struct farm_arguments *arguments = schedule->arguments;
 
     if (task->scenario == NONE || task->seed > FARM_SEED_MAX ||
-        !farm_shard_owns(&schedule->lanes[task->scenario].shard, task->seed))
+        !shard_owns(&schedule->lanes[task->scenario].shard, task->seed))
         return false;
     return arguments->for_ns != 0 ||
            (task->seed >= arguments->first &&
@@ -124,10 +124,10 @@ void farm_schedule_init(struct farm_schedule *schedule, const struct farm_argume
     for (uint32_t i = 0; i < arguments->scenario_count; i++) {
         const uint64_t last = arguments->ranged ? arguments->last : FARM_SEED_MAX;
         const uint64_t whole = timed ? last - arguments->first + 1 : farm_seeds_whole(arguments, i);
-        schedule->lanes[i].shard = (struct farm_shard){
-            arguments->shard, arguments->shards, i,
-            farm_shard_block(&arguments->scenarios[i].options), arguments->first};
-        schedule->lanes[i].seeds = farm_shard_share(&schedule->lanes[i].shard, whole);
+        schedule->lanes[i].shard =
+            (struct shard){arguments->shard, arguments->shards, i,
+                           shard_block(&arguments->scenarios[i].options), arguments->first};
+        schedule->lanes[i].seeds = shard_share(&schedule->lanes[i].shard, whole);
         schedule->lanes[i].favour = favour_of(schedule, i);
         schedule->total += timed ? 0 : schedule->lanes[i].seeds;
     }
@@ -205,7 +205,7 @@ static bool seed_take(struct farm_schedule *schedule, struct farm_task *task)
     const struct farm_arguments *arguments = schedule->arguments;
     struct farm_lane *lane = &schedule->lanes[task->scenario];
 
-    task->seed = farm_shard_seed(&lane->shard, lane->taken++);
+    task->seed = shard_seed(&lane->shard, lane->taken++);
     if (arguments->for_ns == 0 || task->seed < lane->untried_end)
         return true;
     const struct farm_range tried =
@@ -213,8 +213,8 @@ static bool seed_take(struct farm_schedule *schedule, struct farm_task *task)
     lane->untried_end = tried.low;
     if (task->seed < tried.low)
         return true;
-    lane->taken = octo_min_u64(farm_shard_share(&lane->shard, tried.high - arguments->first + 1),
-                               lane->seeds);
+    lane->taken =
+        octo_min_u64(shard_share(&lane->shard, tried.high - arguments->first + 1), lane->seeds);
     return false;
 }
 

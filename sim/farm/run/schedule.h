@@ -11,13 +11,13 @@
 #define OCTO_SIM_FARM_RUN_SCHEDULE_H
 
 #include "sim/farm/database/store.h"
-#include "sim/farm/shard.h"
+#include "sim/scenario/shard.h"
 
 #define FARM_RETESTS_MAX 4096u /* further failures of the baseline get no priority */
 
 /* The progress of one scenario. */
 struct farm_lane {
-    struct farm_shard shard;
+    struct shard shard;
     uint32_t favour;      /* The favoured scenarios share most of the time by this weight. */
     uint64_t seeds;       /* in this shard */
     uint64_t taken;       /* how many of those have been taken */
