@@ -158,7 +158,7 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	minimizes the mildest run, repeats up to 32 runs, and minimizes up to five that no
 	plan explains. This time is not a part of *--for*.
 
-*--ndjson* _FILE_, *--junit* _FILE_, *--html* _FILE_, *--markdown* _FILE_, *--pairs* _FILE_
+*--ndjson* _FILE_, *--junit* _FILE_, *--html* _FILE_, *--markdown* _FILE_, *--sarif* _FILE_, *--pairs* _FILE_
 	Also write the report in this format. Each format needs its own file. The name -
 	means standard output; the summary then goes to standard error. A file that cannot
 	be opened is refused before the first run.
@@ -251,6 +251,9 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 *--markdown*
 	The summary of a CI job. New failures come first, each with its story and its replay
 	command, for which the farm minimizes it.
+
+*--sarif*
+	SARIF 2.1.0 for code scanning, with one result for each group of failures.
 
 *--pairs*
 	A text table of the pairs of features, faults and coverage probes that never occurred

@@ -87,6 +87,10 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	one is not verified as fixed, unless it is known.
 	In JSON, only the summary is printed, with the list in _defects_. See docs/programs/defects.md.
 
+*--junit* _FILE_, *--markdown* _FILE_, *--sarif* _FILE_
+	With *--findings*, also write the list for a CI service, with one result for each defect. The name -
+	means standard output.
+
 *--keep-going*
 	With *--seeds*, *--for* or *--sweep*, continue after a failure. For programs and engines of your own, the
 	report groups the failures by signature and by the harshest sort of fault in their runs, and shows the

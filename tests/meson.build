@@ -40,6 +40,7 @@ unit_tests = {
   'command': common,
   'text': common,
   'calls_history': [hook, oracle],
+  'listing': sim,
   'causes': sim,
   'defects': sim,
   'config': [hook, kernel],

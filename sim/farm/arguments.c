@@ -196,6 +196,8 @@ static const struct command_flag flags[] = {
      INTO(outputs[FARM_NDJSON]), .wants = OUTPUT},
     {"junit", 0, "FILE", "write the runs as tests in JUnit XML", COMMAND_TEXT,
      INTO(outputs[FARM_JUNIT]), .wants = OUTPUT},
+    {"sarif", 0, "FILE", "write the failures as SARIF, for code scanning", COMMAND_TEXT,
+     INTO(outputs[FARM_SARIF]), .wants = OUTPUT},
     {"html", 0, "FILE", "write a self-contained page with plots", COMMAND_TEXT,
      INTO(outputs[FARM_HTML]), .wants = OUTPUT},
     {"pictures", 0, "",

@@ -21,6 +21,7 @@ enum farm_form {
     FARM_HTML,
     FARM_PAIRS,
     FARM_MARKDOWN,
+    FARM_SARIF,
     FARM_LCOV,
     FARM_FORM_COUNT,
 };

@@ -99,7 +99,8 @@ enum sim_exit sim_findings(struct sim_program *program)
         program->known = arguments->known != NULL ? &findings->known : NULL;
         findings->progress = sim_progress_begin(arguments->quiet, arguments->json);
         sim_progress_follow(&findings->progress);
-        status = search_and_conclude(findings, &known);
+        if (outputs_begin(findings))
+            status = outputs_end(findings, search_and_conclude(findings, &known));
         sim_progress_unfollow(&findings->progress);
         folder_close(&findings->folder, &findings->list);
     }

@@ -1,12 +1,19 @@
-/* index.html of --findings. It has no scripts, and loads nothing. */
+/* index.html of --findings. It has no scripts, and loads nothing.
+ *
+ * The page is committed. All that changes with each search is therefore on the line of the heading,
+ * on each defect's line of the table, and on the last line. The sections keep their order when a
+ * defect is no longer new. */
 #include "sim/findings/session.h"
 
-#include "sim/base/host_memory.h"
-#include "sim/main/report/markup.h"
+#include "sim/defects/rank.h"
+#include "sim/formats/buffer.h"
+#include "sim/formats/markup.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
+
+constexpr uint32_t LIKENESSES_MAX = 8;
+constexpr size_t NEIGHBOURS_MAX = 256; /* A section looks at so many, so a long list stays fast. */
 
 static const char style[] =
     ":root{color-scheme:light dark;--soft:light-dark(#5a6270,#9ba5b3);--line:#8884}"
@@ -37,7 +44,11 @@ static void row_write(const struct defect_list *list, const struct defect *defec
     defect_words(list, defect, &words);
     fprintf(out, "<tr><td class=short>%" PRIu64 "<td><a href=\"#defect-%" PRIu64 "\">",
             defect->number, defect->number);
-    element_write(out, "", words.title, "</a><td>");
+    markup_write(out, words.title);
+    fputs(defect->is_new ? "</a> <strong>new</strong>" : "</a>", out);
+    element_write(out, "<br>", words.mark, "");
+    element_write(out, "<br><small class=soft>", words.seen, "</small>");
+    fputs("<td>", out);
     markup_write(out, words.faults);
     fprintf(out, "<td class=short>%s<td class=short>%" PRIu64 "\n", words.state, defect->runs);
 }
@@ -68,19 +79,32 @@ static const char *likeness_of(const struct cause *a, const struct cause *b)
                                                           : NULL;
 }
 
+static void likenesses_write(const struct defect_list *list, const struct defect *defect, FILE *out)
+{
+    uint32_t count = 0;
+
+    for (size_t i = 0; i < list->count && i < NEIGHBOURS_MAX && count < LIKENESSES_MAX; i++) {
+        const struct defect *const other = list->defects[i];
+        const char *const likeness = likeness_of(&defect->cause, &other->cause);
+        if (other != defect && !other->is_foreign && likeness != NULL)
+            fprintf(out, "%s<a href=\"#defect-%" PRIu64 "\">%" PRIu64 "</a> (%s)",
+                    count++ == 0 ? "<p class=soft>It may share a cause with " : ", ", other->number,
+                    other->number, likeness);
+    }
+    fputs(count > 0 ? ".\n" : "\n", out);
+}
+
 /* The user may have given the folder any name. */
 static void link_write(const char *before, const struct defect *defect, const char *file,
                        const char *text, FILE *out)
 {
     fprintf(out, "%s<a href=\"", before);
-    for (const char *at = defect->folder; *at != '\0'; at++)
-        fprintf(out, (isascii(*at) && isalnum(*at)) || *at == '-' ? "%c" : "%%%02X", (uint8_t)*at);
+    markup_path(out, defect->folder);
     fprintf(out, "/%s\">%s</a>", file, text);
 }
 
 static void section_write(const struct defect_list *list, const struct defect *defect, FILE *out)
 {
-    const char *before = "<p class=soft>It may share a cause with ";
     struct defect_words words;
 
     defect_words(list, defect, &words);
@@ -91,16 +115,7 @@ static void section_write(const struct defect_list *list, const struct defect *d
     element_write(out, "<p>Status: ", words.note, ".");
     element_write(out, "<p>Warning: ", defect->proof.warnings, ".");
     element_write(out, "<p class=soft>So that it hides no other defect, ", words.left_out, ".");
-    for (size_t i = 0; i < list->count; i++) {
-        const struct defect *const other = list->defects[i];
-        const char *const likeness = likeness_of(&defect->cause, &other->cause);
-        if (other == defect || other->is_foreign || likeness == NULL)
-            continue;
-        fprintf(out, "%s<a href=\"#defect-%" PRIu64 "\">%" PRIu64 "</a> (%s)", before,
-                other->number, other->number, likeness);
-        before = ", ";
-    }
-    fputs(before[0] == ',' ? ".\n" : "\n", out);
+    likenesses_write(list, defect, out);
     story_write(defect, ~(uint32_t)STORY_STEPS, "<pre class=lead>", "</pre>", out);
     story_write(defect, STORY_STEPS, "<details><summary>Steps</summary><pre>", "</pre></details>",
                 out);
@@ -112,30 +127,24 @@ static void section_write(const struct defect_list *list, const struct defect *d
     fputs("</section>\n", out);
 }
 
-/* Open defects come first. */
-static void defects_write(const struct defect_list *list,
+static void defects_write(const struct defect_list *list, bool new_first,
                           void (*write)(const struct defect_list *, const struct defect *, FILE *),
                           FILE *out)
 {
-    for (int open = 1; open >= 0; open--) {
-        for (size_t i = 0; i < list->count; i++) {
-            const struct defect *const defect = list->defects[i];
-            if (!defect->is_foreign && (defect_status(defect) == STATUS_OPEN) == open)
-                write(list, defect, out);
-        }
-    }
+    const struct defect **const ranked = list_ranked(list, new_first);
+
+    for (size_t i = 0; ranked[i] != nullptr; i++)
+        write(list, ranked[i], out);
+    free(ranked);
 }
 
 void page_write(const struct findings *findings, FILE *out)
 {
     const struct defect_list *const list = &findings->list;
-    char *summary = NULL;
-    size_t size = 0;
-    FILE *const text = open_memstream(&summary, &size);
+    struct buffer buffer = {};
 
-    host_memory_require(text != NULL);
-    report_search(findings, text);
-    host_memory_require(fclose(text) == 0);
+    report_search(findings, buffer_file(&buffer));
+    char *const summary = buffer_take(&buffer);
     fputs("<!doctype html>\n<html lang=en><meta charset=utf-8>"
           "<meta name=viewport content=\"width=device-width,initial-scale=1\">\n<title>Octo: ",
           out);
@@ -147,10 +156,10 @@ void page_write(const struct findings *findings, FILE *out)
     fputs("</h1>\n", out);
     if (list->count > 0 && !list->defects[0]->is_foreign) {
         fputs("<table><tr><th><th>Defect<th>It needs<th>Its plan<th>Runs\n", out);
-        defects_write(list, row_write, out);
+        defects_write(list, true, row_write, out);
         fputs("</table>\n", out);
     }
-    defects_write(list, section_write, out);
+    defects_write(list, false, section_write, out);
     element_write(out, "<section><h2>What the latest search covered</h2><pre>", summary,
                   "</pre></section>\n");
     free(summary);

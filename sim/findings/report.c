@@ -3,12 +3,16 @@
 
 #include "common/text/text.h"
 #include "sim/base/texts.h"
+#include "sim/defects/rank.h"
 #include "sim/defects/steering.h"
+#include "sim/findings/source.h"
+#include "sim/formats/markdown.h"
 #include "sim/main/report/report.h"
 
 #include <octo_version.h>
 #include <ctype.h>
 #include <inttypes.h>
+#include <stdlib.h>
 
 #define TO_ADD "**TO ADD:** "
 
@@ -40,6 +44,23 @@ static void note_write(const struct defect *defect, struct octo_text *out)
         octo_text_add(out, "%s", defect->note);
 }
 
+static void mark_write(const struct triage *triage, struct octo_text *out)
+{
+    if (triage->mark == MARK_DUPLICATE)
+        octo_text_add(out, "marked as a duplicate of %" PRIu64, triage->original);
+    else if (triage->mark != MARK_NONE)
+        octo_text_add(out, "marked %s", defect_marks[triage->mark]);
+    if (triage->mark != MARK_NONE && triage->why[0] != '\0')
+        octo_text_add(out, ": %s", triage->why);
+}
+
+static void sighting_write(const char *which, const struct sighting *seen, struct octo_text *out)
+{
+    if (seen->date[0] != '\0')
+        octo_text_add(out, "%s%s seen %s%s%.12s", out->used > 0 ? ", " : "", which, seen->date,
+                      seen->commit[0] != '\0' ? " at " : "", seen->commit);
+}
+
 bool report_warns(const struct defect_list *list)
 {
     bool warns = false;
@@ -53,6 +74,7 @@ void defect_words(const struct defect_list *list, const struct defect *defect,
                   struct defect_words *words)
 {
     char faults[CAUSE_TEXT_BYTES];
+    struct octo_text seen = {words->seen, sizeof words->seen, 0};
     const bool is_bound = defect->stage == DEFECT_EXAMINED && cause_need_count(&defect->cause) > 1;
 
     *words = (struct defect_words){.title = ""};
@@ -62,6 +84,9 @@ void defect_words(const struct defect_list *list, const struct defect *defect,
                        cause_text(&defect->cause, faults));
     (void)list_left_out(list, defect, words->left_out);
     note_write(defect, &(struct octo_text){words->note, sizeof words->note, 0});
+    mark_write(&defect->triage, &(struct octo_text){words->mark, sizeof words->mark, 0});
+    sighting_write("first", &defect->first_seen, &seen);
+    sighting_write("last", &defect->last_seen, &seen);
     if (defect->state != DEFECT_OPEN || defect->is_known)
         (void)snprintf(words->state, sizeof words->state, "%s", status_text(defect));
     else if (defect->tries > 0)
@@ -76,13 +101,14 @@ void defect_words(const struct defect_list *list, const struct defect *defect,
 
 void report_headline(const struct defect_list *list, FILE *out)
 {
-    uint64_t open = 0, waiting = 0, others = 0;
+    uint64_t open = 0, waiting = 0, others = 0, added = 0;
 
     for (size_t i = 0; i < list->count; i++) {
         const struct defect *const defect = list->defects[i];
         const bool is_open = defect_status(defect) == STATUS_OPEN;
         *(defect->stage == DEFECT_WAITING ? &waiting : &open) += is_open;
         others += !is_open && !defect->is_foreign;
+        added += defect->is_new;
     }
     const char *const kind = others > 0 ? "open defect" : "defect";
     if (open > 0)
@@ -94,6 +120,8 @@ void report_headline(const struct defect_list *list, FILE *out)
     fprintf(out, " in %" PRIu64 " run%s", list->runs, plural(list->runs));
     if (list->undecided > 0)
         fprintf(out, ", %" PRIu64 " of them without a verdict", list->undecided);
+    if (list->only_new || (added > 0 && added < open + waiting))
+        fprintf(out, "; %" PRIu64 " new", added);
     for (enum defect_status status = STATUS_OPEN + 1; status < DEFECT_STATUSES; status++) {
         if (list_count(list, status) > 0)
             fprintf(out, "; %zu %s", list_count(list, status), defect_statuses[status]);
@@ -114,10 +142,14 @@ void report_row(const struct defect_list *list, const struct defect *defect, FIL
         fprintf(out, "       needs %s\n", words.faults);
     if (words.left_out[0] != '\0')
         fprintf(out, "       %s\n", words.left_out);
+    if (words.mark[0] != '\0')
+        fprintf(out, "       %s\n", words.mark);
     if (words.note[0] != '\0')
         fprintf(out, "       %s\n", words.note);
     if (defect->proof.warnings[0] != '\0')
         fprintf(out, "       warning: %s\n", defect->proof.warnings);
+    if (words.seen[0] != '\0')
+        fprintf(out, "       %s%s\n", defect->is_new ? "new: " : "", words.seen);
 }
 
 void report_search(const struct findings *findings, FILE *out)
@@ -162,7 +194,7 @@ void report_list(const struct findings *findings, FILE *out)
         fputc('\n', out);
     if (!arguments->quiet || is_bad)
         report_search(findings, out);
-    is_bad |= list_count(list, STATUS_OPEN) + list_count(list, STATUS_UNVERIFIED) > 0 ||
+    is_bad |= list_gate(list, GATE_FAILS) + list_gate(list, GATE_UNVERIFIED) > 0 ||
               (arguments->fail_on_warning && report_warns(list));
     if (arguments->quiet && !is_bad)
         return;
@@ -172,10 +204,10 @@ void report_list(const struct findings *findings, FILE *out)
             folder_is_edited(&findings->folder, NULL, FOLDER_PAGE)
                 ? " was edited, so it is not up to date"
                 : "");
-    for (size_t i = 0; i < list->count; i++) {
-        if (!list->defects[i]->is_foreign)
-            report_row(list, list->defects[i], out);
-    }
+    const struct defect **const ranked = list_ranked(list, true);
+    for (size_t i = 0; ranked[i] != nullptr; i++)
+        report_row(list, ranked[i], out);
+    free(ranked);
 }
 
 static const char *or_null(const char *text)
@@ -183,22 +215,58 @@ static const char *or_null(const char *text)
     return text[0] != '\0' ? text : NULL;
 }
 
+static void sighting_json(struct octo_json *item, const char *name, const struct sighting *seen)
+{
+    struct octo_json object = octo_json_open(item, name);
+
+    octo_json_text(&object, "date", or_null(seen->date));
+    octo_json_text(&object, "commit", or_null(seen->commit));
+    octo_json_close(&object);
+}
+
+static void history_json(struct octo_json *item, const struct defect *defect)
+{
+    const struct triage *const triage = &defect->triage;
+
+    octo_json_bool(item, "new", defect->is_new);
+    octo_json_text(item, "mark", triage->mark != MARK_NONE ? defect_marks[triage->mark] : nullptr);
+    octo_json_text(item, "why", or_null(triage->why));
+    if (triage->mark == MARK_DUPLICATE)
+        octo_json_number(item, "duplicate_of", triage->original);
+    sighting_json(item, "first_seen", &defect->first_seen);
+    sighting_json(item, "last_seen", &defect->last_seen);
+}
+
+static void source_json(struct octo_json *item, const struct defect *defect,
+                        struct source_tree *tree)
+{
+    struct source_line source;
+
+    if (!source_find(defect->story, tree, &source))
+        return;
+    struct octo_json object = octo_json_open(item, "source");
+    octo_json_text(&object, "file", source.file);
+    octo_json_number(&object, "line", source.line);
+    octo_json_close(&object);
+}
+
 void findings_json(struct octo_json *object, const struct findings *findings)
 {
     struct octo_json list = octo_json_open_list(object, "defects");
     char path[PATH_MAX], classes[FAULT_SET_BYTES];
     struct defect_words words;
+    struct source_tree tree = {};
+    const struct defect **const ranked = list_ranked(&findings->list, true);
 
-    for (size_t i = 0; i < findings->list.count; i++) {
-        const struct defect *const defect = findings->list.defects[i];
-        if (defect->is_foreign)
-            continue;
+    for (size_t i = 0; ranked[i] != nullptr; i++) {
+        const struct defect *const defect = ranked[i];
         struct octo_json item = octo_json_open(&list, NULL);
         defect_words(&findings->list, defect, &words);
         octo_json_number(&item, "number", defect->number);
         octo_json_text(&item, "title", words.title);
         octo_json_text(&item, "status", status_text(defect));
         octo_json_text(&item, "stage", defect_stages[defect->stage]);
+        octo_json_text(&item, "harm", harm_names[harm_of(defect->cause.symptom)]);
         octo_json_text(&item, "signature", defect->signature);
         octo_json_text(&item, "needs", or_null(words.faults));
         struct octo_json faults = octo_json_open_list(&item, "faults");
@@ -215,8 +283,12 @@ void findings_json(struct octo_json *object, const struct findings *findings)
         octo_json_text(&item, "plan",
                        defect->has_plan ? folder_path(&findings->folder, defect, DEFECT_PLAN, path)
                                         : NULL);
+        history_json(&item, defect);
+        source_json(&item, defect, &tree);
         octo_json_close(&item);
     }
+    free(ranked);
+    source_tree_free(&tree);
     octo_json_close(&list);
     octo_json_number(object, "searched_ns", findings->searched_ns);
     octo_json_number(object, "minimized_ns", findings->minimized_ns);
@@ -264,13 +336,14 @@ static bool block_write(const struct defect *defect, uint32_t parts, FILE *out)
     return any;
 }
 
-static void evidence_write(const struct defect *defect, const char *note, FILE *out)
+/* This has nothing that changes with each search, because the report is committed. */
+static void evidence_write(const struct defect *defect, const struct defect_words *words, FILE *out)
 {
-    fprintf(out,
-            "## Evidence\n\nSeen only in Octo " OCTO_VERSION
-            ", a deterministic simulator that runs "
-            "the unmodified programs on a model of Linux, in %" PRIu64 " run%s.\n",
-            defect->runs, plural(defect->runs));
+    const char *const note = words->note;
+
+    fputs("## Evidence\n\nSeen only in Octo " OCTO_VERSION ", a deterministic simulator that runs "
+          "the unmodified programs on a model of Linux.\n",
+          out);
     if (defect->tries > 0)
         fprintf(out, "The steps above failed under %" PRIu64 " of %" PRIu64 " other schedules.\n",
                 defect->failed, defect->tries);
@@ -279,6 +352,8 @@ static void evidence_write(const struct defect *defect, const char *note, FILE *
         plain_write(note, out);
         fputs(").\n", out);
     }
+    if (words->mark[0] != '\0')
+        markdown_span(out, "It is ", words->mark, ".\n");
     const bool has_diagram = defect->has_story || defect->stage != DEFECT_WAITING;
     if (defect->has_plan)
         fprintf(out, "`octo-sim " DEFECT_PLAN "` repeats the failure%s.\n",
@@ -319,5 +394,5 @@ void report_markdown(const struct findings *findings, const struct defect *defec
               ? TO_ADD "why that code, or a caller, is wrong; say if that is a guess.\n\n"
               : TO_ADD "the function, and why it is wrong; say if that is a guess.\n\n",
           out);
-    evidence_write(defect, words.note, out);
+    evidence_write(defect, &words, out);
 }

@@ -62,13 +62,22 @@ void order_begin(struct defect_list *list, struct sim_arguments *arguments);
 uint64_t order_seed(const struct defect_list *list, uint64_t place);
 uint64_t order_group(const struct defect_list *list, uint64_t place);
 
+/* ---- outputs.c ------------------------------------------------------------------------------- */
+
+/* outputs_begin prepares the files of --junit, --markdown and --sarif, and complains if it cannot.
+ * outputs_end writes them, and returns `status` unless that fails. */
+[[nodiscard]] bool outputs_begin(struct findings *findings);
+[[nodiscard]] enum sim_exit outputs_end(const struct findings *findings, enum sim_exit status);
+
 /* ---- report.c and page.c --------------------------------------------------------------------- */
 
 /* The words about a defect that all reports share. Each is "" if there is nothing to say. */
 struct defect_words {
     char title[CAUSE_TEXT_BYTES], faults[CAUSE_TEXT_BYTES], left_out[CAUSE_TEXT_BYTES];
-    char note[DEFECT_NOTE_BYTES]; /* the grounds of its status, or an obstacle */
-    char state[64];               /* "fails 8 of 10", "fixed", "not minimized yet" ... */
+    char note[DEFECT_NOTE_BYTES];     /* the grounds of its status, or an obstacle */
+    char state[64];                   /* "fails 8 of 10", "fixed", "not minimized yet" ... */
+    char mark[DEFECT_WHY_BYTES + 64]; /* "marked known: by design" */
+    char seen[128];                   /* "first seen 2027-01-31 at 0123456789ab, last seen ..." */
 };
 void defect_words(const struct defect_list *list, const struct defect *defect,
                   struct defect_words *words);

@@ -111,6 +111,12 @@ static const struct command_flag flags[] = {
      "programs: with --for or --seeds, tell the failures apart, minimize each, and keep a plan and "
      "a bug report for each defect in FOLDER; the same command continues, and checks fixes",
      COMMAND_TEXT, INTO(findings), .wants = "the name of a folder"},
+    {"junit", 0, "FILE", "with --findings: write each defect as a test in JUnit XML", COMMAND_TEXT,
+     INTO(junit), .wants = "the name of a file, or -"},
+    {"markdown", 0, "FILE", "with --findings: write the list as the summary of a CI job",
+     COMMAND_TEXT, INTO(markdown), .wants = "the name of a file, or -"},
+    {"sarif", 0, "FILE", "with --findings: write the list as SARIF, for code scanning",
+     COMMAND_TEXT, INTO(sarif), .wants = "the name of a file, or -"},
     {"keep-going", 0, "", "with --seeds or --for, continue after a failure", COMMAND_SWITCH,
      INTO(keep_going)},
     {"jobs", 0, "N",

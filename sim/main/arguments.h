@@ -58,6 +58,7 @@ struct sim_arguments {
     octo_node_id dump; /* 0: none */
     bool strict, fail_on_warning, no_checkpoints, check_determinism, counters, json, quiet;
     const char *history, *keep;
+    const char *junit, *markdown, *sarif; /* reports of the list of --findings; NULL: none */
     bool calls, memory_hash, cost;
     bool shown; /* --help, --version or --schema is answered: nothing is left to do. */
 };

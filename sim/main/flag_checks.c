@@ -125,7 +125,9 @@ static const char *findings_flaw(const struct sim_arguments *arguments)
     struct octo_plan plan;
 
     if (arguments->findings == NULL)
-        return NULL;
+        return arguments->junit != NULL || arguments->markdown != NULL || arguments->sarif != NULL
+                   ? "--junit, --markdown and --sarif report a list of defects: give --findings"
+                   : NULL;
     if (arguments->options.host != OCTO_SIM_HOST_PROGRAMS)
         return "--findings needs a scenario of programs, or a command after --";
     if (arguments->sweep != NULL || arguments->check_determinism || arguments->coverage != NULL ||

@@ -3,14 +3,28 @@
 #include "sim/base/texts.h"
 #include "sim/files/volume.h"
 #include "sim/min/follow.h"
+#include "sim/scenario/masks.h"
+#include "sim/scenario/programs.h"
 
+/* A cause has no pointers, so this is beside it. A process surveys one run at a time. */
+static const struct programs *surveyed;
+
+static void world_take(void *, struct octo_world *world)
+{
+    surveyed = programs_of(&world->options);
+}
+
+/* The mask comes first, because it would not find what a pattern has kept of a secret. */
 static void place_add(struct cause *cause, enum place_harm harm, const char *operation,
                       const char *path)
 {
     struct place place = {.harm = harm};
+    char masked[PATH_MAX];
 
     (void)snprintf(place.operation, sizeof place.operation, "%.20s", operation);
-    min_files_of(path != nullptr ? path : "", place.files);
+    (void)snprintf(masked, sizeof masked, "%s", path != nullptr ? path : "");
+    text_mask_secrets(surveyed, masked, sizeof masked);
+    min_files_of(masked, place.files);
     if (place.files[0] == '\0')
         (void)snprintf(place.files, sizeof place.files, "the directory");
     cause_place_add(cause, &place);
@@ -37,6 +51,7 @@ struct run_survey cause_survey(struct cause *cause)
     *cause = (struct cause){};
     return (struct run_survey){.context = cause,
                                .context_bytes = sizeof *cause,
+                               .begins = world_take,
                                .lost = loss_take,
                                .failed = failure_take};
 }

@@ -19,7 +19,7 @@ from harness import ROOT, WAIT_SECONDS, FolderCase, execute, take_paths, wait_fo
 
 PROGRAM, TRAPPED = take_paths(2)
 FLAGS = ["scenario", "seeds", "for", "shard", "jobs", "budget", "memory", "db", "mended", "ndjson", "junit",
-         "pairs", "html", "pictures", "baseline", "known", "plans", "markdown", "relative-paths", "counters",
+         "pairs", "html", "pictures", "baseline", "known", "plans", "markdown", "sarif", "relative-paths", "counters",
          "require-complete", "list-scenarios", "quiet", "help", "version"]
 BAD_USAGE = [
     (["--frobnicate"], "--frobnicate"),

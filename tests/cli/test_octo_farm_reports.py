@@ -124,7 +124,10 @@ class Reports(FolderCase):
         for outer in [root, *root.findall("testsuite")]:
             for name, tag in [("tests", "testcase"), ("failures", "failure"), ("errors", "error"),
                               ("skipped", "skipped")]:
-                self.assertEqual(int(outer.get(name)), len(list(outer.iter(tag))), name)
+                if outer is root and name == "skipped":  # Jenkins's schema forbids it there.
+                    self.assertIsNone(root.get(name))
+                else:
+                    self.assertEqual(int(outer.get(name)), len(list(outer.iter(tag))), name)
             self.assertGreaterEqual(float(outer.get("time")), 0)
         names = [(case.get("classname"), case.get("name")) for case in root.iter("testcase")]
         self.assertEqual(len(names), len(set(names)))

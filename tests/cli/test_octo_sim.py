@@ -170,7 +170,7 @@ class Usage(unittest.TestCase):
             "--seed", "--seeds", "--for", "--keep-going", "--known", "--fail-on-warning", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
             "--io-errors", "--crash-cycles", "--machine-memory", "--file-system", "--unbounded", "--trace", "--try", "--html", "--record", "--replay", "--strict",
             "--pack", "--pack-secrets", "--near", "--verify", "--tries", "--no-search", "--stall", "--limit", "--date", "--print-scenario", "--exec", "--stacks", "--gdb",
-            "--known", "--fail-on-warning", "--branch", "--until", "--dump", "--check-determinism", "--json", "--quiet", "--help", "--version"})
+            "--junit", "--markdown", "--sarif", "--branch", "--until", "--dump", "--check-determinism", "--json", "--quiet", "--help", "--version"})
 
     def test_version(self):
         done = sim("--version")

@@ -109,6 +109,14 @@ class Secrets(Case):
         self.assertIn("[secret] in ./a", texts["report.md"])
         self.assertEqual([name for name, text in texts.items() if str(self.folder) in text], [])
 
+    def test_a_list_of_defects_has_no_secret_from_the_name_of_a_file(self):
+        self.scenario(more="steps:\n  - at 50ms power off n1 for 10ms\nfaults:\n  power-loss: on\n", time="200ms", check="true", node="""
+            [ -e started ] && [ ! -s "key-$API_TOKEN" ] && echo "fatal: the key is gone" && exit 3
+            echo 1 >"key-$API_TOKEN"; : >started; sync started; exec sleep 1000""")
+        done = self.sim("test.yaml", "--env", "API_TOKEN=made-up-token-4f9K", "--findings", "list", "--seeds", "1..8", "--jobs", 1)
+        self.assertRegex(done.stdout, r"needs a power loss \(lost \w+ of key-\*secret\*")
+        self.assert_nowhere("made-up")
+
     def test_a_list_of_defects_has_no_path_of_the_computer_and_works_in_a_copy(self):
         home, first, second = self.home / "user", self.home / "user/first", self.home / "second"
         (first / ".git").mkdir(parents=True)

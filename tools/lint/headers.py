@@ -43,7 +43,7 @@ LAYERS = {
 # The layers inside sim/, from the lowest up, with their folders.
 SIM_LAYERS = {
     "base": ["base", "elf"],
-    "data": ["scenario", "plan", "history", "results", "coverage", "view", "defects"],
+    "data": ["scenario", "plan", "history", "results", "coverage", "view", "defects", "formats"],
     "world": ["world", "decisions", "faults", "workload", "files"],
     "engines": ["octo", "release", "programs", "engine", "foreign", "machine"],
     "run": ["run"],

@@ -36,6 +36,9 @@ static void write_form(FILE *out, enum farm_form form, const struct farm_summary
     case FARM_MARKDOWN:
         farm_markdown_write(out, summary, store, arguments);
         return;
+    case FARM_SARIF:
+        farm_sarif_write(out, summary, store);
+        return;
     case FARM_LCOV:
         farm_code_write(out, store, arguments->coverage_only);
         return;

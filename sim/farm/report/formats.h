@@ -1,5 +1,5 @@
-/* The formats of a report besides the text: NDJSON, JUnit XML, HTML, pairs, Markdown. Private to
- * sim/farm/. */
+/* The formats of a report besides the text: NDJSON, JUnit XML, HTML, pairs, Markdown, SARIF.
+ * Private to sim/farm/. */
 #ifndef OCTO_SIM_FARM_REPORT_FORMATS_H
 #define OCTO_SIM_FARM_REPORT_FORMATS_H
 
@@ -20,6 +20,7 @@ void farm_html_write(FILE *out, const struct farm_summary *summary, struct farm_
                      const struct farm_arguments *arguments);
 void farm_markdown_write(FILE *out, const struct farm_summary *summary, struct farm_store *store,
                          const struct farm_arguments *arguments);
+void farm_sarif_write(FILE *out, const struct farm_summary *summary, struct farm_store *store);
 void farm_pairs_write(FILE *out, const struct farm_summary *summary, struct farm_store *store);
 
 #endif

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <time.h>
 
-#include "sim/main/report/markup.h"
+#include "sim/formats/markup.h"
 #include "sim/farm/database/coverage_gaps.h"
 #include "sim/farm/report/page.h"
 

@@ -1,81 +1,22 @@
-/* The summary of a CI job. All text from the user or the database goes into a code block or a code
- * span that it cannot terminate, so it is never read as Markdown or HTML. */
+/* The summary of a CI job. All text from the user or the database is written as code. */
 #include "sim/farm/report/formats.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "common/json/json.h"
 #include "sim/farm/database/known.h"
 #include "sim/farm/database/coverage_gaps.h"
 #include "sim/farm/run/plans.h"
 #include "sim/farm/report/report.h"
 #include "sim/farm/database/rows.h"
 #include "sim/farm/database/variation.h"
+#include "sim/formats/buffer.h"
+#include "sim/formats/markdown.h"
 
 /* These keep a summary below 1 MiB, which is the most that GitHub shows. */
-#define GROUPS_TOLD 10u   /* most groups that are shown with their stories */
-#define LINES_SHOWN 50u   /* of each list */
-#define BLOCK_BYTES 8192u /* of a code block */
-#define SPAN_BYTES  512u
+#define GROUPS_TOLD 10u  /* most groups that are shown with their stories */
+#define LINES_SHOWN 50u  /* of each list */
 #define NAMES_SHOWN 500u /* of assertions */
-
-/* ---- Text ------------------------------------------------------------------------------------ */
-
-static void put_fence(FILE *out, const char *text, size_t size, size_t least)
-{
-    size_t length = least, run = 0;
-
-    for (size_t i = 0; i < size; i++) {
-        run = text[i] == '`' ? run + 1 : 0;
-        length = run >= length ? run + 1 : length;
-    }
-    while (length-- > 0)
-        fputc('`', out);
-}
-
-static void put_letters(FILE *out, const char *text, size_t size, bool lines)
-{
-    for (size_t at = 0, letter; at < size; at += letter == 0 ? 1 : letter) {
-        letter = octo_utf8_size(text + at);
-        if (letter == 0 || ((unsigned char)text[at] < ' ' && (text[at] != '\n' || !lines)))
-            fputs(text[at] == '\n' || text[at] == '\t' ? " " : "\xef\xbf\xbd", out);
-        else
-            (void)fwrite(text + at, 1, letter, out);
-    }
-}
-
-/* A span never begins a line, where three backticks would begin a block. */
-static void put_span(FILE *out, const char *before, const char *text, const char *after)
-{
-    const size_t size = strnlen(text, SPAN_BYTES);
-    const char *const space = size == 0 || memchr(text, '`', size) != NULL ? " " : "";
-
-    octo_assert(before[0] != '\0');
-    fputs(before, out);
-    put_fence(out, text, size, 1);
-    fputs(space, out);
-    put_letters(out, text, size, false);
-    fprintf(out, "%s%s", text[size] != '\0' ? "..." : "", space);
-    put_fence(out, text, size, 1);
-    fputs(after, out);
-}
-
-/* A long text is shortened to its end, because that is where a story reaches its failure. */
-static void put_block(FILE *out, const char *text)
-{
-    const size_t whole = strlen(text);
-    const size_t size = whole < BLOCK_BYTES ? whole : BLOCK_BYTES;
-
-    text += whole - size;
-    put_fence(out, text, size, 3);
-    fputs(size < whole ? "text\n..." : "text\n", out);
-    put_letters(out, text, size, true);
-    if (size == 0 || text[size - 1] != '\n')
-        fputc('\n', out);
-    put_fence(out, text, size, 3);
-    fputs("\n\n", out);
-}
 
 /* ---- Failures -------------------------------------------------------------------------------- */
 
@@ -84,7 +25,7 @@ static void put_story(FILE *out, const struct farm_plan *plan)
     char *const story = farm_plan_story(plan->text);
 
     if (story != NULL)
-        put_block(out, story);
+        markdown_block(out, story);
     sqlite3_free(story);
 }
 
@@ -92,8 +33,8 @@ static void put_test(FILE *out, const char *path, const struct farm_arguments *a
 {
     char replay[SIM_REPLAY_BYTES];
 
-    put_span(out, "Its regression test is ", path, ". Commit it, and replay it with:\n\n");
-    put_block(out, farm_plan_replay(arguments, path, replay));
+    markdown_span(out, "Its regression test is ", path, ". Commit it, and replay it with:\n\n");
+    markdown_block(out, farm_plan_replay(arguments, path, replay));
 }
 
 static void put_plans(FILE *out, const struct farm_plan plans[FARM_PLANS_MAX],
@@ -101,9 +42,9 @@ static void put_plans(FILE *out, const struct farm_plan plans[FARM_PLANS_MAX],
 {
     if (plans->kept != NULL)
         put_test(out, plans->kept, arguments);
-    if (plans->text != NULL && strlen(plans->text) < BLOCK_BYTES) {
+    if (plans->text != NULL && strlen(plans->text) < MARKDOWN_BLOCK_BYTES) {
         fputs("<details><summary>The plan</summary>\n\n", out);
-        put_block(out, plans->text);
+        markdown_block(out, plans->text);
         fputs("</details>\n\n", out);
     }
     for (uint32_t i = 1; i < FARM_PLANS_MAX && plans[i].kept != NULL; i++) {
@@ -120,7 +61,7 @@ static void put_variation(FILE *out, struct farm_store *store, const char *signa
 
     if (text != NULL) {
         fputs(heading, out);
-        put_block(out, text);
+        markdown_block(out, text);
     }
     free(text);
 }
@@ -128,21 +69,21 @@ static void put_variation(FILE *out, struct farm_store *store, const char *signa
 static void put_failure(FILE *out, struct farm_store *store, const struct farm_group *group,
                         const struct farm_arguments *arguments)
 {
-    put_span(out, "#### ", group->signature, "\n\n");
+    markdown_span(out, "#### ", group->signature, "\n\n");
     fprintf(out, "%" PRIu64 " run%s failed, first seed %" PRIu64, group->runs,
             group->runs == 1 ? "" : "s", group->seed);
-    put_span(out, " of ", group->scenario, ":\n\n");
-    put_block(out, group->why);
+    markdown_span(out, " of ", group->scenario, ":\n\n");
+    markdown_block(out, group->why);
     put_variation(out, store, group->signature, "By the values of `vary`:\n\n");
     put_story(out, group->notes.plans);
     if (group->notes.no_plan != NULL)
-        put_span(out, "It has no plan: ", group->notes.no_plan, "\n\n");
+        markdown_span(out, "It has no plan: ", group->notes.no_plan, "\n\n");
     fputs("Replay the seed with:\n\n", out);
-    put_block(out, group->replay);
+    markdown_block(out, group->replay);
     put_plans(out, group->notes.plans, arguments);
     char *const entry = farm_known_offer(store, group->signature);
     if (entry != NULL)
-        put_span(out, "Its entry for `--known` is ", entry, ".\n\n");
+        markdown_span(out, "Its entry for `--known` is ", entry, ".\n\n");
     free(entry);
 }
 
@@ -189,9 +130,9 @@ static void put_section(FILE *out, struct farm_store *store, enum section sectio
         if (section != KNOWN && count <= GROUPS_TOLD) {
             put_failure(out, store, &group, arguments);
         } else if (listed++ < LINES_SHOWN) {
-            put_span(out, "- ", group.signature, "");
+            markdown_span(out, "- ", group.signature, "");
             fprintf(out, " in %" PRIu64 " run%s", group.runs, group.runs == 1 ? "" : "s");
-            put_span(out, ": ", group.replay, "\n");
+            markdown_span(out, ": ", group.replay, "\n");
         }
     }
     put_rest(out, listed);
@@ -208,11 +149,11 @@ static void put_former(FILE *out, struct farm_store *store)
             fputs("### Failures of the baseline that did not recur\n\n", out);
         if (count >= LINES_SHOWN)
             continue;
-        put_span(out, "- ", group.signature, "");
+        markdown_span(out, "- ", group.signature, "");
         fprintf(out, " is %s: %" PRIu64 " of its %" PRIu64 " runs were repeated and passed\n",
                 group.status, group.passed, group.runs);
         if (group.answer != NULL)
-            put_span(out, "  - ", group.answer, "\n");
+            markdown_span(out, "  - ", group.answer, "\n");
     }
     put_rest(out, count);
 }
@@ -224,12 +165,12 @@ static void put_unused(FILE *out, const struct farm_summary *summary)
     for (struct sim_known_entry entry = {0}; sim_known_next_unused(&summary->known, &entry);
          count++) {
         if (count == 0)
-            put_span(out, "### Unused known failures\n\nNo run failed like these entries of ",
-                     summary->known_path, ". Remove them if their bugs are fixed.\n\n");
+            markdown_span(out, "### Unused known failures\n\nNo run failed like these entries of ",
+                          summary->known_path, ". Remove them if their bugs are fixed.\n\n");
         if (count >= LINES_SHOWN)
             continue;
         fprintf(out, "- line %u", entry.line);
-        put_span(out, ": ", entry.text, "\n");
+        markdown_span(out, ": ", entry.text, "\n");
     }
     put_rest(out, count);
 }
@@ -242,7 +183,7 @@ static void put_assertions(FILE *out, const struct farm_summary *summary)
         return;
     fprintf(out, "### Assertions\n\n%u of %u never held.\n\n", list->unheld, list->count);
     for (uint32_t i = 0; i < list->unheld && i < NAMES_SHOWN; i++)
-        put_span(out, "- ", list->names[i], "\n");
+        markdown_span(out, "- ", list->names[i], "\n");
     if (list->unheld > NAMES_SHOWN)
         fprintf(out, "- and %u more\n", list->unheld - NAMES_SHOWN);
     if (list->unheld > 0)
@@ -253,7 +194,7 @@ static void put_assertions(FILE *out, const struct farm_summary *summary)
 
 static void put_reason(FILE *out, const char *text)
 {
-    put_span(out, "- **failed:** ", text, "\n");
+    markdown_span(out, "- **failed:** ", text, "\n");
 }
 
 static void put_head(FILE *out, const struct farm_summary *summary,
@@ -267,20 +208,20 @@ static void put_head(FILE *out, const struct farm_summary *summary,
     if (summary->programs || strcmp(summary->machine, octo_machine_kv.name) == 0)
         fprintf(out, "## Seed farm%s", verdict);
     else
-        put_span(out, "## Seed farm of ", summary->machine, verdict);
+        markdown_span(out, "## Seed farm of ", summary->machine, verdict);
     farm_cases_tell_failures(out, &summary->cases, put_reason);
     if (summary->never.probes[0] != '\0')
-        put_span(out, "- **" FARM_NEVER_PROBES ":** ", summary->never.probes, "\n");
+        markdown_span(out, "- **" FARM_NEVER_PROBES ":** ", summary->never.probes, "\n");
     if (summary->never.commands[0] != '\0')
-        put_span(out, "- **" FARM_NEVER_COMMANDS ":** ", summary->never.commands, "\n");
+        markdown_span(out, "- **" FARM_NEVER_COMMANDS ":** ", summary->never.commands, "\n");
     if (summary->never.warnings[0] != '\0')
-        put_span(out, "- **warning:** ", summary->never.warnings, "\n");
+        markdown_span(out, "- **warning:** ", summary->never.warnings, "\n");
     fprintf(out, "- failures: %" PRIu64 " new, %" PRIu64 " still open, %" PRIu64 " known\n",
             counts[NEW], counts[OPEN], counts[KNOWN]);
     if (summary->complete)
         fprintf(out, "- %" PRIu64 " runs\n", summary->total.runs);
     else
-        put_span(out, "- not the whole farm: ", summary->progress, "\n");
+        markdown_span(out, "- not the whole farm: ", summary->progress, "\n");
     fprintf(out, "- %s\n\n", farm_seeds_text(summary, seeds));
 }
 
@@ -288,17 +229,12 @@ static void put_head(FILE *out, const struct farm_summary *summary,
 static void put_table(FILE *out, const char *heading, const struct farm_summary *summary,
                       void (*print)(FILE *out, const struct farm_summary *summary))
 {
-    char *text = NULL;
-    size_t size = 0;
-    FILE *const table = open_memstream(&text, &size);
+    struct buffer table = {};
 
-    if (table == NULL)
-        return;
-    print(table, summary);
-    if (fclose(table) == 0) {
-        fprintf(out, "### %s\n\n", heading);
-        put_block(out, text);
-    }
+    print(buffer_file(&table), summary);
+    char *const text = buffer_take(&table);
+    fprintf(out, "### %s\n\n", heading);
+    markdown_block(out, text);
     free(text);
 }
 

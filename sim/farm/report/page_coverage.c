@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "sim/farm/database/variation.h"
-#include "sim/main/report/markup.h"
+#include "sim/formats/markup.h"
 
 #define CELL 16u
 #define LEFT 170u

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "sim/main/report/markup.h"
+#include "sim/formats/markup.h"
 
 #define WIDTH        1080u
 #define LEFT         56.0

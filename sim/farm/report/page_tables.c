@@ -7,7 +7,7 @@
 #include "sim/base/texts.h"
 #include "sim/farm/database/known.h"
 #include "sim/farm/database/variation.h"
-#include "sim/main/report/markup.h"
+#include "sim/formats/markup.h"
 #include "sim/main/report/observations.h"
 #include "sim/farm/run/minimize.h"
 #include "sim/farm/run/plans.h"

@@ -1,6 +1,6 @@
 /* Text in XML and HTML. Private to sim/. */
-#ifndef OCTO_SIM_MAIN_REPORT_MARKUP_H
-#define OCTO_SIM_MAIN_REPORT_MARKUP_H
+#ifndef OCTO_SIM_FORMATS_MARKUP_H
+#define OCTO_SIM_FORMATS_MARKUP_H
 
 #include <stddef.h>
 #include <stdint.h>
@@ -16,6 +16,9 @@ void markup_short(FILE *out, const char *text, size_t letters);
 
 /* markup_attribute writes " name="text"", with a blank before it. */
 void markup_attribute(FILE *out, const char *name, const char *text);
+
+/* markup_path writes a path as a part of a URI, with percent signs for all that is not plain. */
+void markup_path(FILE *out, const char *path);
 
 /* markup_seconds writes nanoseconds as seconds with three decimals. */
 void markup_seconds(FILE *out, uint64_t ns);

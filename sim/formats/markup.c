@@ -1,5 +1,6 @@
-#include "sim/main/report/markup.h"
+#include "sim/formats/markup.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -58,6 +59,15 @@ void markup_attribute(FILE *out, const char *name, const char *text)
     fprintf(out, " %s=\"", name);
     markup_write(out, text);
     fputc('"', out);
+}
+
+void markup_path(FILE *out, const char *path)
+{
+    for (; *path != '\0'; path++) {
+        const bool is_plain =
+            (isascii(*path) && isalnum(*path)) || strchr("-._/", *path) != nullptr;
+        fprintf(out, is_plain ? "%c" : "%%%02X", (uint8_t)*path);
+    }
 }
 
 void markup_seconds(FILE *out, uint64_t ns)
