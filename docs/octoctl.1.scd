@@ -51,7 +51,8 @@ directory, _DIR_.
 *init*
 	Create the data directory of a new node from its *octod*(1) settings. Run
 	this only once per node ID. A node that has lost its directory has no record
-	of its votes and must not rejoin under the same ID.
+	of its votes and must not rejoin under the same ID. Here and with *restore*,
+	a directory in memory needs *--allow-tmpfs*.
 
 *status*
 	Print one line for each node that runs on one of the given directories. Further
@@ -130,7 +131,7 @@ directory, _DIR_.
 	Copy the state of any one node into a single file. The backup of a running
 	node includes every write that was acknowledged before the command started.
 	The file is verified before it is renamed to _FILE_, which replaces any
-	existing file. It contains every key and value.
+	existing file. It contains every key and value, and has mode 0600.
 
 	A symbolic link is followed. If _FILE_ is a pipe, a device or *-*, the backup
 	is made and verified in _$TMPDIR_ or _/var/tmp_, and then sent. The command

@@ -40,6 +40,7 @@ SIGHUP makes the node read its configuration again. It applies the passwords,
 the TLS certificate, the peers' public keys, *log-level* and *log-format*; the
 other settings need a restart; _settings-ignored_ names those that have changed.
 If the configuration has an error, the node logs _not-reloaded_ and changes nothing.
+Connections whose password is no longer accepted are closed.
 
 The node reports its start and its shutdown to a service manager that sets
 _NOTIFY_SOCKET_, and feeds the watchdog that _WATCHDOG_USEC_ announces.
@@ -94,6 +95,10 @@ follows as the next argument or after *=*.
 	node also listens at the same port for UDP. It uses QUIC with the peers that
 	have it too, and TCP with the others, so you can change it node by node.
 
+*--allow-old-ngtcp2*
+	Use QUIC although ngtcp2 is older than 1.0. Anybody who reaches the UDP port
+	may then be able to crash the node.
+
 *--metrics-listen* _HOST:PORT_
 	The address for _GET /metrics_ (Prometheus), _/health_ and _/ready_. A port
 	alone means loopback. The endpoints are disabled by default.
@@ -107,7 +112,14 @@ follows as the next argument or after *=*.
 	so on. The default is _keys_ next to the configuration file.
 
 *--password-file* _FILE_
-	A file whose first line is the password that clients must send with _AUTH_.
+	A file whose first line is the password that clients must send with _AUTH_,
+	within 10 s. Without a password, the node admits only clients of its own user
+	and of root. It refuses a password file or a TLS key that its group or others
+	may write.
+
+*--trust-local-users*
+	Without a password, admit the clients of all users of this computer. This is
+	also needed where sock_diag(7) is not available.
 
 *--second-password-file* _FILE_
 	A file with another password that _AUTH_ accepts. Use it while you rotate the
@@ -226,6 +238,10 @@ follows as the next argument or after *=*.
 *--joins*
 	Used only by *octoctl init*. The node joins a running cluster to which it has
 	been added with *octoctl members*.
+
+*--allow-tmpfs*
+	Used only by *octoctl init* and *restore*. The new directory may be on tmpfs or
+	ramfs, where a reboot loses it.
 
 *--stop-timeout* _TIME_
 	The maximum duration of a graceful shutdown. The default is 5s.

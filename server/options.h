@@ -70,8 +70,8 @@ struct octo_shim_options {
     const char *client_listen;
     /* The node listens for its peers at this address. The default is its own address in `nodes`. */
     const char *node_listen;
-    /* Clients must send this password with AUTH. If it is NULL, there is no password, and the node
-     * listens for clients only on loopback. */
+    /* Clients must send this password with AUTH. If it is NULL, the node listens for clients only
+     * on loopback, and admits only those of its own user and of root. */
     const char *password;
 
     /* This is the memory for keys and values (1 MiB .. 32 GiB), which is taken as it is needed. The
@@ -154,6 +154,14 @@ struct octo_shim_options {
     /* This limits the size of a reply or result (request_bytes_max .. 16 MiB). The default is
      * request_bytes_max. */
     uint32_t reply_bytes_max;
+
+    /* Without a password, the node admits the clients of all users of its computer. */
+    bool trust_local_users;
+    /* A new directory may be on a file system in memory, which loses it when the computer stops. */
+    bool allow_tmpfs;
+    /* QUIC may use an ngtcp2 before 1.0, in which anybody who reaches the UDP port may be able to
+     * trigger an assertion. */
+    bool allow_old_ngtcp2;
 };
 
 /* octo_shim_defaults clears the options and sets all defaults that are documented above. */

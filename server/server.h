@@ -110,6 +110,15 @@ enum octo_call_kind {
     OCTO_CALL_READ_STALE, /* This node answers from the state that it has. */
 };
 
+/* This says whose socket is at the other end of a connection within the computer. */
+enum octo_user {
+    OCTO_USER_UNKNOWN = 0, /* The system does not tell. */
+    OCTO_USER_GONE,        /* The socket has been closed, so it belongs to nobody any more. */
+    OCTO_USER_OTHER,
+    OCTO_USER_OWN, /* The node runs as the same user. */
+    OCTO_USER_ROOT,
+};
+
 /* The server may overwrite this many bytes in front of the command of a CALL. */
 #define OCTO_CALL_HEADROOM_BYTES 1u
 
@@ -158,6 +167,7 @@ struct octo_server_event {
         struct {
             enum octo_port port;
             const char *remote, *local; /* The two ends have the form HOST:PORT. */
+            enum octo_user user;        /* See octo_server_needs_user. */
         } accepted;
         struct {
             const struct octo_address *found; /* The addresses are numeric. */
@@ -305,6 +315,7 @@ struct octo_server_sizes {
     octo_time_ns digest_interval_ns; /* The nodes compare their digests this often. */
     /* An operator's command waits for the request timeout, but for at least this long. */
     octo_time_ns admin_timeout_least_ns;
+    octo_time_ns authentication_ns; /* A new client has this long to send the password. */
 };
 
 #define OCTO_SERVER_SECTOR_BYTES 4096u

@@ -29,10 +29,10 @@ struct octo_shim_local {
     char directory[OCTO_SHIM_LOCAL_PATH], key_file[OCTO_SHIM_LOCAL_PATH];
 };
 
-/* octo_shim_local sets cluster_id, nodes, directory and key_file in `options`. The caller sets all
- * other options first. The function formats the directories of all nodes when it creates the
- * folder, and never afterwards, so a new cluster needs a new folder. *local must stay valid as long
- * as the options are in use.
+/* octo_shim_local sets cluster_id, nodes, directory, key_file and allow_tmpfs in `options`. The
+ * caller sets all other options first. The function formats the directories of all nodes when it
+ * creates the folder, and never afterwards, so a new cluster needs a new folder. *local must stay
+ * valid as long as the options are in use.
  *
  * It returns RANGE if the options are invalid or the folder's name is too long. The other errors
  * are those of octo_shim_key and octo_shim_format. `why` describes the error.

@@ -11,7 +11,7 @@ OCTO_C_BEGIN
  * The parent directory must exist. Format each node explicitly and only once: a node that has lost
  * its directory has forgotten its votes and must not rejoin under the same ID. `why` describes the
  * error, which is one of the following:
- * - RANGE: the options are invalid.
+ * - RANGE: the options are invalid, or the directory would be in memory without allow_tmpfs.
  * - IDENTITY: the directory already belongs to a node.
  * - LOCKED: the directory is in use.
  * - Any other error comes from octo_posixdisk_open, or is the reason for which the kernel

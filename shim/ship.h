@@ -88,7 +88,7 @@ enum octo_err octo_service_ship(struct octo_service *service, const struct octo_
  * A file is written to "PATH.part" and is renamed to `path` once it is durable and its hash
  * matches. Until then, an existing file at `path` is untouched. The partial file is kept if the
  * other node goes silent or this node stops, and shipping the same content again resumes from it.
- * After any other outcome, it is removed.
+ * After any other outcome, it is removed. The file has mode 0600, which `done` may change.
  */
 struct octo_ship_target {
     const char *path;

@@ -219,6 +219,7 @@ sim_sources = elf_sources + files(
   'octo/server/clients/redis_failover.c',
   'octo/server/clients/redis_grammar.c',
   'octo/server/clients/redis_results.c',
+  'octo/server/clients/redis_strangers.c',
   'octo/server/clients/remote_commands.c',
   'octo/server/clients/request_ids.c',
   'octo/server/clients/slow_reads.c',

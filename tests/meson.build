@@ -564,6 +564,8 @@ if shim_sources.length() > 0
     suite: ['cli', 'timed'], kwargs: usual)
   test('octod-names', python, args: [runner, files('cli/test_names.py'), octod, octoctl], suite: ['cli', 'timed'],
     kwargs: usual)
+  test('access', python, args: [runner, files('cli/test_access.py'), octod, octoctl, octo_sim], suite: ['cli', 'timed'],
+    kwargs: usual)
   test('octod-unit', python, args: [runner, files('cli/test_unit.py'), octod_unit, octod, octoctl], suite: ['cli', 'timed'],
     kwargs: usual)
   test('running', python, args: [runner, files('cli/test_running.py'), octod, octoctl, octo_wal, octo_load,

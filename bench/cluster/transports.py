@@ -52,7 +52,7 @@ class Nodes(systems.Octod):
         for node in (1, 2, 3):
             (self.directory / f"n{node}.yaml").write_text(
                 f"cluster-id: 1\nnode-id: {node}\ndirectory: n{node}\nkey-file: keys/{node}\npriority: {node == 1:d}\n"
-                f"transport: {self.transport}\nclient-listen: 127.0.0.1:{port + node - 1}\n"
+                f"transport: {self.transport}\nallow-old-ngtcp2: on\nclient-listen: 127.0.0.1:{port + node - 1}\n"
                 f"node-listen: {self.near}:{port + 99 + node}\nnodes:\n" +
                 "".join(f"  {other}: {self.far}:{port + 99 + other}\n" for other in (1, 2, 3)))
             self.control("init", "--config", self.directory / f"n{node}.yaml")

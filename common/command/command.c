@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define HELP_COLUMN    24
 #define HELP_WIDTH     92
@@ -320,6 +321,13 @@ bool command_password(const struct command *command, const char *path, char *pas
 
     if (file == NULL) {
         command_complain(command, "cannot read the password in '%s': %s", path, strerror(errno));
+        return false;
+    }
+    struct stat about;
+    if (fstat(fileno(file), &about) == 0 && !S_ISCHR(about.st_mode) && !S_ISSOCK(about.st_mode) &&
+        (about.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
+        (void)fclose(file);
+        command_complain(command, "%s: other users may change this password: chmod 600 it", path);
         return false;
     }
     const bool read = fgets(password, (int)bytes, file) != NULL;

@@ -161,7 +161,7 @@ static void put_connections(struct octo_buffer *out, const struct octo_resp_fact
     counter(out, "octo_client_connections_accepted_total", facts->connections_total,
             "Client connections since the node started.");
     counter(out, "octo_client_connections_refused_total", facts->connections_refused,
-            "Client connections rejected at the limit.");
+            "Client connections rejected at the limit, or because of their user.");
 }
 
 static void put_clients(struct octo_buffer *out, const struct octo_server *server)

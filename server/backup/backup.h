@@ -35,6 +35,13 @@ struct octo_storage_calls {
     enum octo_err (*map)(void *context, const char *path, const uint8_t **bytes, uint64_t *size);
     void (*unmap)(void *context, const uint8_t *bytes, uint64_t size);
 
+    /* in_memory returns true if the directory, or else its parent, is on a file system that loses
+     * its files when the computer stops. */
+    bool (*in_memory)(void *context, const char *directory);
+
+    /* create makes an empty file, which only its owner may read. It must not exist. From then on,
+     * the command cannot write to a file with another owner or mode, which may take its place. */
+    enum octo_err (*create)(void *context, const char *path);
     /* resize, write and copy create a missing file, which only its owner may read. */
     enum octo_err (*resize)(void *context, const char *path, uint64_t size);
     enum octo_err (*write)(void *context, const char *path, uint64_t offset, const uint8_t *bytes,
@@ -153,6 +160,11 @@ uint64_t octo_directory_cluster(const struct octo_storage *storage, const char *
  * node may start there, because the next restore removes its files. */
 enum octo_err octo_directory_complete(const struct octo_storage *storage,
                                       const char *directory) OCTO_MUST_USE;
+
+/* octo_directory_lasts returns RANGE if a new directory would be in memory, unless that is
+ * `allowed`. One that has data passes. */
+enum octo_err octo_directory_lasts(const struct octo_storage *storage, const char *directory,
+                                   bool allowed) OCTO_MUST_USE;
 
 /* octo_directory_machine checks that the directory holds data of this state machine. It returns
  * IDENTITY if it holds another one's, and UNFORMATTED if it holds none. With `claim`, a directory

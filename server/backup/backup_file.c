@@ -364,8 +364,7 @@ enum octo_err octo_backup_file_write(const struct octo_storage *storage, const c
 
     if (strlen(part.text) >= OCTO_PATH_BYTES_MAX)
         return octo_storage_fail(storage, OCTO_ERR_RANGE, "%s: the name is too long", file);
-    enum octo_err err =
-        octo_storage_check(storage, file, storage->calls->resize(storage->context, part.text, 0));
+    enum octo_err err = octo_path_create(storage, part.text, file);
     if (err != OCTO_ERR_OK)
         return err;
     err = part_write(&writing, told);

@@ -76,6 +76,20 @@ enum octo_err octo_directory_complete(const struct octo_storage *storage, const 
                              "%s: octoctl restore has not ended there: run it again", directory);
 }
 
+enum octo_err octo_directory_lasts(const struct octo_storage *storage, const char *directory,
+                                   bool allowed)
+{
+    struct octo_path identity;
+
+    if (allowed || !storage->calls->in_memory(storage->context, directory) ||
+        octo_path_exists(storage, octo_path_in(&identity, directory, "identity")))
+        return OCTO_ERR_OK;
+    return octo_storage_fail(storage, OCTO_ERR_RANGE,
+                             "%s: its file system is in memory, so all data would be lost when the "
+                             "computer stops. Choose a directory on a disk, or set allow-tmpfs",
+                             directory);
+}
+
 enum octo_err octo_directory_known(const struct octo_storage *storage, const char *directory)
 {
     struct octo_unknown_format unknown = {.field = NULL};

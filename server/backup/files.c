@@ -54,6 +54,21 @@ bool octo_path_is_directory(const struct octo_storage *storage, const char *path
            kind == OCTO_PATH_DIRECTORY;
 }
 
+enum octo_err octo_path_create(const struct octo_storage *storage, const char *path,
+                               const char *file)
+{
+    const struct octo_storage_calls *calls = storage->calls;
+    enum octo_path_kind kind;
+    const bool taken = calls->kind(storage->context, path, &kind) == OCTO_ERR_OK;
+    enum octo_err err = OCTO_ERR_OK;
+
+    if (taken && kind == OCTO_PATH_FILE)
+        err = calls->remove(storage->context, path);
+    if (err == OCTO_ERR_OK)
+        err = calls->create(storage->context, path);
+    return octo_storage_check(storage, taken ? path : file, err);
+}
+
 enum octo_err octo_path_publish(const struct octo_storage *storage, const char *from,
                                 const char *to)
 {

@@ -24,6 +24,11 @@ const char *octo_path_beside(struct octo_path *path, const char *file, const cha
 bool octo_path_exists(const struct octo_storage *storage, const char *path);
 bool octo_path_is_directory(const struct octo_storage *storage, const char *path);
 
+/* octo_path_create makes a new, private file, which is to become `file`. It removes a leftover one,
+ * whose owner, mode and open descriptors would give others the data. It describes an error. */
+enum octo_err octo_path_create(const struct octo_storage *storage, const char *path,
+                               const char *file) OCTO_MUST_USE;
+
 /* octo_path_publish durably renames a file that has been synced. It describes an error. */
 enum octo_err octo_path_publish(const struct octo_storage *storage, const char *from,
                                 const char *to) OCTO_MUST_USE;

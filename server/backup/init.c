@@ -13,6 +13,8 @@ enum octo_err octo_backup_init(const struct octo_storage *storage,
     enum octo_err err = options->joins ? OCTO_ERR_OK : octo_founders_listed(storage, options);
     if (err == OCTO_ERR_OK)
         err = octo_directory_complete(storage, options->directory);
+    if (err == OCTO_ERR_OK)
+        err = octo_directory_lasts(storage, options->directory, options->allow_tmpfs);
     if (err != OCTO_ERR_OK)
         return err;
     octo_runner_init(&runner, storage, options);

@@ -48,9 +48,10 @@ static enum octo_err file_take(const struct recovery *recovery, const char *plac
     *told = backup.told;
     *single = of_single_voter(&backup);
     octo_backup_file_close(storage, &backup);
-    err = storage->calls->resize(storage->context, next, 0);
-    if (err == OCTO_ERR_OK)
-        err = storage->calls->copy(storage->context, place, next, 0);
+    err = octo_path_create(storage, next, next);
+    if (err != OCTO_ERR_OK)
+        return err;
+    err = storage->calls->copy(storage->context, place, next, 0);
     if (err == OCTO_ERR_OK)
         err = storage->calls->sync(storage->context, next);
     return octo_storage_check(storage, next, err);

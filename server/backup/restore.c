@@ -194,6 +194,8 @@ static enum octo_err directory_make(struct restoring *restoring,
         founders->in_snapshot ? 0 : octo_members_count(founders->members.voters);
     enum octo_err err = octo_capacity_check(runner, &restoring->backup, &restoring->limits);
     if (err == OCTO_ERR_OK)
+        err = octo_directory_lasts(storage, restoring->directory, options->allow_tmpfs);
+    if (err == OCTO_ERR_OK)
         err = octo_runner_open(runner, true);
     if (err == OCTO_ERR_OK) {
         err = steps_run(restoring);

@@ -19,7 +19,7 @@ static void client_check(const struct octo_server *server, const struct redis_cl
                  (!client->ended || client->waiting || octo_resp_deferred(client->resp))));
     octo_assert(!open || server->redis.sweep_at != OCTO_NEVER ||
                 (client->linger_until == OCTO_NEVER && server->options.idle_timeout_ms == 0 &&
-                 !octo_resp_deferred(client->resp)));
+                 !octo_resp_deferred(client->resp) && !octo_resp_anonymous(client->resp)));
     octo_assert(!open || client->dirty || client->ended ||
                 client->paused == !octo_resp_reading(client->resp));
 }

@@ -12,6 +12,10 @@
 bool octo_server_admits(struct octo_server *server, octo_connection connection,
                         octo_time_ns now) OCTO_MUST_USE;
 
+/* octo_server_needs_user returns true if the server would now admit a client by its user, which the
+ * host then has to report with ACCEPTED. */
+bool octo_server_needs_user(const struct octo_server *server);
+
 /* octo_server_query_is_stale tells `kernel_query` of struct octo_server_setup, by the result that
  * it was given, whether the query is for a stale read or a wait, and not for a linearizable read.
  */

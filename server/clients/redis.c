@@ -210,12 +210,14 @@ static void client_sweep(struct octo_server *server, struct redis_client *client
      * iteration. */
     const bool silent = idle != 0 && !is_served(client) && !client->dirty &&
                         !octo_resp_subscribed(client->resp) && server->now - client->heard > idle;
+    const bool anonymous = octo_resp_anonymous(client->resp);
 
-    if (silent || server->now > client->linger_until) {
+    if (silent || server->now > client->linger_until ||
+        (anonymous && server->now - client->opened > server->sizes.authentication_ns)) {
         client_close(server, client);
         return;
     }
-    if (idle != 0 || client->linger_until != OCTO_NEVER)
+    if (idle != 0 || client->linger_until != OCTO_NEVER || anonymous)
         sweep_schedule(server);
     if (!octo_resp_deferred(client->resp))
         return;
@@ -289,17 +291,44 @@ bool server_redis_idle(const struct octo_server *server)
 /* ---- Connections ----------------------------------------------------------------------------- */
 
 /* Tells the client why, as Redis does, if the socket takes the text at once. */
-static void refuse(struct octo_server *server)
+static void turn_away(struct octo_server *server, const char *reply)
 {
-    static const uint8_t text[] = "-ERR max number of clients reached\r\n";
     const octo_connection spare = octo_connection_of(OCTO_PORT_CLIENT, server->setup.clients_max);
 
     server->redis.protocol.facts.connections_refused++;
+    server_command(server, OCTO_SERVER_ADOPT, spare);
+    server_write(server, spare, (const uint8_t *)reply, (uint32_t)strlen(reply));
+    server_command(server, OCTO_SERVER_CLOSE, spare);
+}
+
+static void refuse(struct octo_server *server)
+{
     server_log(server, OCTO_SHIM_WARNING, "client-refused", "why=\"there are %u connections\"",
                server->redis.count);
-    server_command(server, OCTO_SERVER_ADOPT, spare);
-    server_write(server, spare, text, sizeof text - 1);
-    server_command(server, OCTO_SERVER_CLOSE, spare);
+    turn_away(server, "-ERR max number of clients reached\r\n");
+}
+
+bool octo_server_needs_user(const struct octo_server *server)
+{
+    return !server->redis.protocol.password && !server->options.trust_local_users;
+}
+
+/* Without a password, the port is as private as the directory. */
+static bool user_admit(struct octo_server *server, const struct octo_server_event *event)
+{
+    const enum octo_user user = event->accepted.user;
+
+    if (!octo_server_needs_user(server) || user == OCTO_USER_OWN || user == OCTO_USER_ROOT)
+        return true;
+    server_log(server, OCTO_SHIM_WARNING, "client-denied",
+               "address=%s why=\"%s\" do=\"Set password-file, or trust-local-users.\"",
+               event->accepted.remote,
+               user == OCTO_USER_OTHER
+                   ? "the client belongs to another user"
+                   : "sock_diag(7) does not name its user; a sandbox must allow AF_NETLINK");
+    turn_away(server, "-DENIED this node has no password, and admits only clients that it knows "
+                      "to be of its own user or root; set password-file or trust-local-users\r\n");
+    return false;
 }
 
 static bool client_open(struct octo_server *server, const struct octo_server_event *event)
@@ -330,10 +359,11 @@ static bool client_open(struct octo_server *server, const struct octo_server_eve
     *client = (struct redis_client){.resp = resp,
                                     .next_dirty = client->next_dirty,
                                     .gateway_client = gateway_client,
+                                    .opened = server->now,
                                     .heard = server->now,
                                     .linger_until = OCTO_NEVER,
                                     .dirty = client->dirty};
-    if (server->options.idle_timeout_ms != 0)
+    if (server->options.idle_timeout_ms != 0 || octo_resp_anonymous(resp))
         sweep_schedule(server);
     server_info_refresh(server);
     server_command(server, OCTO_SERVER_ADOPT, connection_of(server, client));
@@ -360,13 +390,16 @@ void server_redis_event(struct octo_server *server, const struct octo_server_eve
     octo_assert(server->setup.redis);
     server->redis.protocol.facts.now = server->now;
     if (event->kind == OCTO_SERVER_ACCEPTED) {
+        /* Health checks connect and close, so this is no refusal that needs a warning. */
+        if (event->accepted.user == OCTO_USER_GONE && octo_server_needs_user(server))
+            return;
         server->redis.protocol.facts.connections_total++;
         /* A Sentinel that knows no master closes the connection, so that any library asks the next
          * one. */
         if (octo_resp_is_sentinel(&server->redis.protocol, event->accepted.local) &&
             !failover_ready(server))
             return;
-        if (!client_open(server, event))
+        if (user_admit(server, event) && !client_open(server, event))
             refuse(server);
         return;
     }
@@ -428,19 +461,39 @@ static void *buffer_resize(void *context, void *block, size_t old_size, size_t s
     return moved;
 }
 
-void server_redis_passwords(struct octo_server *server, const struct octo_shim_options *options)
+static void passwords_set(struct octo_server *server, const struct octo_shim_options *options)
 {
     struct octo_resp_server *protocol = &server->redis.protocol;
     uint8_t salt[OCTO_RESP_SALT_BYTES];
 
+    /* Connections remember their password by its hash, so a reload keeps the salt. */
+    memcpy(salt, protocol->password_salt, sizeof salt);
+    if (!protocol->password && options->password != NULL)
+        server_random(server, salt, sizeof salt);
     protocol->password = false;
     if (options->password == NULL)
         return;
-    server_random(server, salt, sizeof salt);
     octo_resp_server_password(protocol, salt, options->password, strlen(options->password));
     if (options->second_password != NULL)
         octo_resp_server_second_password(protocol, options->second_password,
                                          strlen(options->second_password));
+}
+
+void server_redis_passwords(struct octo_server *server, const struct octo_shim_options *options)
+{
+    struct server_redis *redis = &server->redis;
+    uint32_t revoked = 0;
+
+    passwords_set(server, options);
+    for (struct redis_client *client = redis->slots; client != redis->slots + redis->used;
+         client++) {
+        if (client->resp != NULL && octo_resp_revoke(client->resp)) {
+            mark_dirty(server, client);
+            revoked++;
+        }
+    }
+    if (revoked != 0)
+        server_log(server, OCTO_SHIM_INFO, "clients-revoked", "connections=%u", revoked);
 }
 
 bool server_redis_create(struct octo_server *server)
@@ -466,7 +519,7 @@ bool server_redis_create(struct octo_server *server)
     redis->protocol.own.machine = !server_has_kv(server);
     redis->protocol.own.queries = server->machine->query != NULL;
     redis->protocol.own.command_bytes_max = server->options.request_bytes_max;
-    server_redis_passwords(server, &server->options);
+    passwords_set(server, &server->options);
     server_info_peers(server);
     redis->slots = octo_allocate_raw(&server->setup.allocator,
                                      server->setup.clients_max * sizeof *redis->slots);

@@ -16,7 +16,7 @@ struct redis_client {
     octo_gateway_client gateway_client;
     struct server_wait wait;
     uint32_t position; /* of the request in flight */
-    octo_time_ns heard;
+    octo_time_ns opened, heard;
     octo_time_ns linger_until; /* OCTO_NEVER unless the connection is closing */
     bool waiting;              /* A request is in flight. */
     bool writing, paused;
@@ -45,7 +45,8 @@ struct server_redis {
 bool server_redis_create(struct octo_server *server) OCTO_MUST_USE;
 void server_redis_free(struct octo_server *server);
 
-/* server_redis_passwords sets what AUTH accepts. Authenticated connections stay so. */
+/* server_redis_passwords sets what AUTH accepts, and closes the connections that were admitted on
+ * other terms. */
 void server_redis_passwords(struct octo_server *server, const struct octo_shim_options *options);
 
 void server_redis_event(struct octo_server *server, const struct octo_server_event *event);

@@ -96,6 +96,7 @@ struct octo_server_sizes octo_server_sizes(const struct octo_shim_options *optio
         .restart_pause_max_ns = 60 * OCTO_SECOND,
         .digest_interval_ns = DIGEST_TIMEOUTS * kernel.election_timeout_ns,
         .admin_timeout_least_ns = 10 * OCTO_SECOND,
+        .authentication_ns = 10 * OCTO_SECOND,
     };
 }
 

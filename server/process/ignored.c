@@ -80,6 +80,7 @@ void octo_shim_ignored(const struct octo_shim_options *running,
         NUMBER("follower-reads", follower_reads),
         NUMBER("defer-upgrade", defer_upgrade),
         NUMBER("digest-check", digest_check),
+        NUMBER("trust-local-users", trust_local_users),
     };
 #undef NUMBER
 #undef TEXT

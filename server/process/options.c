@@ -286,6 +286,24 @@ enum octo_err octo_shim_check(const struct octo_shim_options *options, char *why
     return err;
 }
 
+enum octo_err octo_shim_quic_check(const struct octo_shim_options *options, uint32_t ngtcp2,
+                                   char *why, size_t why_bytes)
+{
+    const struct complaint complaint = {why, why_bytes};
+
+    if (options->transport != OCTO_SHIM_QUIC)
+        return OCTO_ERR_OK;
+    if (ngtcp2 == 0)
+        return complain(&complaint, "transport: this build has no QUIC (Meson option quic)");
+    if (ngtcp2 >= 0x010000 || options->allow_old_ngtcp2)
+        return OCTO_ERR_OK;
+    return complain(&complaint,
+                    "transport: ngtcp2 0.%u.%u has assertions that a peer can trigger before it is "
+                    "authenticated. Use TCP, or build with ngtcp2 1.x. If only the members can "
+                    "reach the UDP port, set allow-old-ngtcp2",
+                    ngtcp2 >> 8, ngtcp2 & 0xff);
+}
+
 struct octo_shim_options octo_shim_space(const struct octo_limits *limits)
 {
     struct octo_shim_options options;

@@ -15,6 +15,11 @@
  * key_file and password stay as they are. */
 struct octo_shim_options octo_shim_filled(const struct octo_shim_options *options);
 
+/* octo_shim_quic_check returns RANGE if the options select QUIC, and must not have it with this
+ * version of ngtcp2, as octo_quic_library_version gives it. */
+enum octo_err octo_shim_quic_check(const struct octo_shim_options *options, uint32_t ngtcp2,
+                                   char *why, size_t why_bytes) OCTO_MUST_USE;
+
 /* octo_shim_space returns options with exactly the capacity for `limits`. Nothing else is set. */
 struct octo_shim_options octo_shim_space(const struct octo_limits *limits);
 

@@ -5,3 +5,8 @@ const struct octo_quic *octo_quic_transport(void)
 {
     return NULL;
 }
+
+uint32_t octo_quic_library_version(void)
+{
+    return 0;
+}

@@ -314,3 +314,8 @@ const struct octo_quic *octo_quic_transport(void)
 
     return &quic;
 }
+
+uint32_t octo_quic_library_version(void)
+{
+    return (uint32_t)ngtcp2_version(0)->version_num;
+}

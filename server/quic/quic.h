@@ -131,6 +131,10 @@ struct octo_quic {
 /* octo_quic_transport returns the implementation, or NULL if Octo was built without QUIC. */
 const struct octo_quic *octo_quic_transport(void);
 
+/* octo_quic_library_version returns the version of ngtcp2 that the program has loaded, such as
+ * 0x010b00 for 1.11.0, or 0 if Octo was built without QUIC. */
+uint32_t octo_quic_library_version(void);
+
 OCTO_C_END
 
 #endif

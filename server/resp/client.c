@@ -76,6 +76,7 @@ struct octo_resp *octo_resp_open(struct octo_resp_server *server, const char *pe
     snprintf(client->peer, sizeof client->peer, "%s", peer);
     snprintf(client->local, sizeof client->local, "%s", local);
     client->sentinel = octo_resp_is_sentinel(server, local);
+    client->access = server->password ? RESP_ACCESS_ANONYMOUS : RESP_ACCESS_FREE;
     resp_client_known(client, !server->password);
     return client;
 }

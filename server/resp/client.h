@@ -20,6 +20,13 @@ enum resp_flight {
     RESP_FLIGHT_TAKEN = 2, /* it is on its way */
 };
 
+/* This says why a connection may use the node. RESET does not change it. */
+enum resp_access {
+    RESP_ACCESS_ANONYMOUS = 0, /* It has not sent the password yet. */
+    RESP_ACCESS_PASSWORD,
+    RESP_ACCESS_FREE, /* The server had no password when it opened. */
+};
+
 /* CLIENT REPLY. */
 enum resp_mute {
     RESP_MUTE_NONE = 0,
@@ -68,6 +75,9 @@ struct octo_resp {
     octo_time_ns opened;
     octo_time_ns heard;
     uint32_t closing; /* enum octo_resp_closing */
+
+    enum resp_access access;
+    uint8_t password_hash[OCTO_RESP_HASH_BYTES]; /* It has last authenticated with this. */
 
     /* What the client told. */
     uint32_t protocol; /* 2 or 3 */

@@ -196,7 +196,7 @@ bool resp_flow_command(struct octo_resp *client)
 {
     const struct resp_parser *parser = &client->parser;
     const struct octo_kv_call_info *info =
-        parser->name_size > RESP_NAME_MAX || client->server->own.machine
+        parser->name_size > RESP_NAME_MAX || client->server->own.machine || parser->http
             ? NULL
             : octo_kv_call_named(parser->name, parser->name_size);
 

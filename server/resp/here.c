@@ -245,7 +245,7 @@ void resp_here(struct octo_resp *client)
                                parser->too_large ? 0 : parser->arguments};
     uint32_t position = name.size > RESP_NAME_MAX ? LENGTH(TABLE) : 0;
 
-    if (position == 0 && is_http(name)) {
+    if (parser->http || (position == 0 && is_http(name))) {
         resp_client_close(client, OCTO_RESP_CLOSING_PROTOCOL);
         return;
     }

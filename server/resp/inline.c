@@ -90,3 +90,26 @@ enum resp_word resp_inline_word(const uint8_t **at, const uint8_t *end, uint8_t 
     *at = next;
     return RESP_WORD_ONE;
 }
+
+bool resp_inline_names_http(const uint8_t *line, size_t size)
+{
+    static const char name[] = "http/";
+    constexpr size_t letters = sizeof name - 1;
+
+    while (size > 0 && blank(line[size - 1]))
+        size--;
+    size_t from = size;
+    while (from > 0 && !blank(line[from - 1]))
+        from--;
+    if (size - from <= letters)
+        return false;
+    for (size_t i = 0; i < letters; i++) {
+        if ((line[from + i] | 0x20) != name[i])
+            return false;
+    }
+    for (from += letters; from < size; from++) {
+        if (line[from] != '.' && (line[from] < '0' || line[from] > '9'))
+            return false;
+    }
+    return true;
+}

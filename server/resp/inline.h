@@ -16,4 +16,8 @@ enum resp_word {
 enum resp_word resp_inline_word(const uint8_t **at, const uint8_t *end, uint8_t *out,
                                 uint32_t *size);
 
+/* resp_inline_names_http returns true if the line's last word is a version of HTTP, without quotes.
+ */
+bool resp_inline_names_http(const uint8_t *line, size_t size);
+
 #endif

@@ -296,6 +296,21 @@ static bool words_take(struct resp_parser *parser, struct resp_block *block)
     }
 }
 
+/* A request line is a method, a target and a version. `SET key HTTP/1.1` has that form too, and
+ * stays a command unless the key is a path or a URL. */
+static bool is_request_line(const struct resp_parser *parser, const struct resp_target *target)
+{
+    if (parser->arguments < 2 || !resp_inline_names_http(parser->line.bytes, parser->line.size))
+        return false;
+    const uint8_t *const first = target->block->bytes + target->begin + RESP_CALL_HEADER;
+    const uint32_t size = octo_get_u32(first);
+    const uint8_t *const slash = memchr(first + 4, '/', size);
+
+    return slash == first + 4 || (slash != NULL && slash[-1] == ':') ||
+           parser->name_size > RESP_NAME_MAX ||
+           octo_kv_call_named(parser->name, parser->name_size) == NULL;
+}
+
 static enum resp_parse split(struct resp_parser *parser, struct resp_target *target)
 {
     struct resp_block *block = target->block;
@@ -309,6 +324,7 @@ static enum resp_parse split(struct resp_parser *parser, struct resp_target *tar
         return RESP_PARSE_MEMORY;
     if (!words_take(parser, block))
         return complain(parser, "unbalanced quotes in request");
+    parser->http = is_request_line(parser, target);
     if (block->size > target->bytes_max) {
         if (!target->alone) { /* all of it again, later */
             block->size = target->begin + RESP_CALL_HEADER;
@@ -389,6 +405,7 @@ void resp_parser_next(struct resp_parser *parser)
     parser->stage = STAGE_BEGIN;
     parser->arguments = 0;
     parser->named = false;
+    parser->http = false;
     parser->too_large = false;
     parser->name_size = 0;
 }

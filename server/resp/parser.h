@@ -45,6 +45,7 @@ struct resp_parser {
     /* The command: */
     uint32_t arguments; /* its name not counted */
     bool named;
+    bool http;          /* It is the request line of HTTP. */
     bool too_large;     /* its arguments are not kept */
     uint32_t name_size; /* at most RESP_NAME_MAX are in name */
     uint8_t name[RESP_NAME_MAX];

@@ -162,6 +162,14 @@ void octo_resp_receive(struct octo_resp *client, const uint8_t *bytes, size_t si
 bool octo_resp_deferred(const struct octo_resp *client);
 void octo_resp_resume(struct octo_resp *client);
 
+/* octo_resp_anonymous returns true if the client has to send a password, and has never done so. */
+bool octo_resp_anonymous(const struct octo_resp *client);
+
+/* octo_resp_revoke follows a change of the server's passwords, whose salt must have stayed. It
+ * closes the connection and returns true if its password is no longer accepted, or if the server
+ * has got its first password or lost its last. */
+bool octo_resp_revoke(struct octo_resp *client);
+
 /* octo_resp_is_sentinel returns true if `local`, as HOST:PORT, is at the server's Sentinel port. */
 bool octo_resp_is_sentinel(const struct octo_resp_server *server, const char *local);
 
@@ -250,6 +258,7 @@ bool octo_resp_reading(const struct octo_resp *client);
     C(MACHINE, 3, "the state machine's result makes no sense") \
     C(LEADERLESS, 6, "the node has no leader")                 \
     C(WATCH, 7, "its WATCH has failed")                        \
+    C(REVOKED, 8, "its password is no longer accepted")        \
     C(MEMORY, 4, "no memory left for it")                      \
     C(SLOW, 5, "it does not read its replies: output_bytes_max")
 

@@ -37,15 +37,44 @@ void octo_resp_server_second_password(struct octo_resp_server *server, const voi
     hash(server->password_salt, password, size, server->password_hashes[1]);
 }
 
-/* How long it takes tells nothing but the length of what was tried. */
-static bool is_password(const struct octo_resp_server *server, struct octo_kv_argument tried)
+static bool is_accepted(const struct octo_resp_server *server,
+                        const uint8_t hashed[OCTO_RESP_HASH_BYTES])
 {
-    uint8_t other[OCTO_RESP_HASH_BYTES];
+    const bool first = sodium_memcmp(hashed, server->password_hashes[0], OCTO_RESP_HASH_BYTES) == 0;
+    const bool second =
+        sodium_memcmp(hashed, server->password_hashes[1], OCTO_RESP_HASH_BYTES) == 0;
 
-    hash(server->password_salt, tried.bytes, tried.size, other);
-    const bool first = sodium_memcmp(other, server->password_hashes[0], sizeof other) == 0;
-    const bool second = sodium_memcmp(other, server->password_hashes[1], sizeof other) == 0;
     return server->password && (first || second);
+}
+
+/* How long it takes tells nothing but the length of what was tried. */
+static bool password_take(struct octo_resp *client, struct octo_kv_argument tried)
+{
+    uint8_t hashed[OCTO_RESP_HASH_BYTES];
+
+    hash(client->server->password_salt, tried.bytes, tried.size, hashed);
+    if (!is_accepted(client->server, hashed))
+        return false;
+    client->access = RESP_ACCESS_PASSWORD;
+    memcpy(client->password_hash, hashed, sizeof hashed);
+    return true;
+}
+
+bool octo_resp_anonymous(const struct octo_resp *client)
+{
+    return client->access == RESP_ACCESS_ANONYMOUS;
+}
+
+/* Without a password, RESET would admit an anonymous client, whose user nobody has checked. */
+bool octo_resp_revoke(struct octo_resp *client)
+{
+    const bool stays = client->access == RESP_ACCESS_PASSWORD
+                           ? is_accepted(client->server, client->password_hash)
+                           : client->server->password == octo_resp_anonymous(client);
+
+    if (!stays)
+        resp_client_close(client, OCTO_RESP_CLOSING_REVOKED);
+    return !stays;
 }
 
 /* The only user there is. Without a password any will do for it, as in Redis. */
@@ -53,7 +82,7 @@ static bool authenticate(struct octo_resp *client, struct octo_kv_argument user,
                          struct octo_kv_argument password)
 {
     const bool good = resp_word_is(user, "default") &&
-                      (!client->server->password || is_password(client->server, password));
+                      (!client->server->password || password_take(client, password));
     if (good)
         resp_client_known(client, true);
     else

@@ -7,11 +7,13 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/sendfile.h>
-#include <sys/stat.h>
+#include <sys/vfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -39,9 +41,20 @@ static int open_to_read(const char *path)
     return open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* A FIFO must not block the command. */
 }
 
-static int open_to_write(const char *path)
+/* In a shared folder, another user may have replaced the file that the command has created. */
+static int open_to_write(const struct octo_system_storage *system, const char *path)
 {
-    return open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    const int file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
+    const struct stat *created = &system->created;
+    struct stat about;
+
+    if (file < 0 || created->st_mode == 0 ||
+        (fstat(file, &about) == 0 && about.st_uid == created->st_uid &&
+         about.st_mode == created->st_mode))
+        return file;
+    close(file);
+    errno = EPERM;
+    return -1;
 }
 
 static const char *on_error(void *context)
@@ -109,9 +122,27 @@ static void on_unmap(void *context, const uint8_t *bytes, uint64_t size)
     munmap((void *)bytes, size);
 }
 
+static bool on_in_memory(void *, const char *directory)
+{
+    char copy[PATH_MAX];
+    struct statfs about;
+
+    (void)snprintf(copy, sizeof copy, "%s", directory);
+    return (statfs(directory, &about) == 0 || statfs(dirname(copy), &about) == 0) &&
+           (about.f_type == TMPFS_MAGIC || about.f_type == RAMFS_MAGIC);
+}
+
+static enum octo_err on_create(void *context, const char *path)
+{
+    struct octo_system_storage *system = context;
+    const int file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+    return result(context, file >= 0 && fstat(file, &system->created) == 0, file);
+}
+
 static enum octo_err on_resize(void *context, const char *path, uint64_t size)
 {
-    const int file = open_to_write(path);
+    const int file = open_to_write(context, path);
 
     return result(context, file >= 0 && ftruncate(file, (off_t)size) == 0, file);
 }
@@ -119,7 +150,7 @@ static enum octo_err on_resize(void *context, const char *path, uint64_t size)
 static enum octo_err on_write(void *context, const char *path, uint64_t offset,
                               const uint8_t *bytes, uint32_t size)
 {
-    const int file = open_to_write(path);
+    const int file = open_to_write(context, path);
     uint32_t done = 0;
 
     while (file >= 0 && done < size) {
@@ -144,7 +175,7 @@ static bool written_back(int file)
 static enum octo_err on_copy(void *context, const char *from, const char *to, uint64_t offset)
 {
     const int source = open_to_read(from);
-    const int target = source < 0 ? -1 : open_to_write(to);
+    const int target = source < 0 ? -1 : open_to_write(context, to);
     ssize_t size = -1;
 
     if (target >= 0 && lseek(target, (off_t)offset, SEEK_SET) >= 0) {
@@ -295,6 +326,8 @@ const struct octo_storage *octo_system_storage(struct octo_system_storage *syste
         .read = on_read,
         .map = on_map,
         .unmap = on_unmap,
+        .in_memory = on_in_memory,
+        .create = on_create,
         .resize = on_resize,
         .write = on_write,
         .copy = on_copy,

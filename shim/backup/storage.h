@@ -5,11 +5,14 @@
 #include "server/backup/backup.h"
 #include "vfs/vfs.h"
 
+#include <sys/stat.h>
+
 struct octo_system_storage {
     struct octo_storage storage;
     struct octo_posixdisk *disk;
     uint32_t disk_busy;
     int lock;
+    struct stat created; /* This describes the file of the latest `create`, or is all 0. */
     char error[OCTO_SHIM_WHY_BYTES];
 };
 

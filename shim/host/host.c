@@ -270,12 +270,9 @@ static void standard_descriptors_fill(void)
 struct octo_host *octo_host_create(const struct octo_shim_options *options, char *why,
                                    size_t why_bytes)
 {
-    if (octo_shim_check(options, why, why_bytes) != OCTO_ERR_OK)
+    if (octo_shim_check(options, why, why_bytes) != OCTO_ERR_OK ||
+        octo_shim_quic_check(options, octo_quic_library_version(), why, why_bytes) != OCTO_ERR_OK)
         return NULL;
-    if (options->transport == OCTO_SHIM_QUIC && octo_quic_transport() == NULL) {
-        (void)snprintf(why, why_bytes, "transport: this build has no QUIC (Meson option quic)");
-        return NULL;
-    }
     standard_descriptors_fill();
     struct octo_host *host = calloc(1, sizeof *host);
     if (host == NULL || uv_loop_init(&host->loop) != 0) {

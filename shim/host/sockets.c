@@ -327,7 +327,7 @@ static void on_connection(uv_stream_t *stream, int status)
     char remote[OCTO_END_BYTES] = "";
     char local[OCTO_END_BYTES] = "";
     struct octo_server_event event = {.kind = OCTO_SERVER_ACCEPTED,
-                                      .accepted = {port, remote, local}};
+                                      .accepted = {port, remote, local, OCTO_USER_UNKNOWN}};
 
     if (socket == NULL) {
         octo_log(OCTO_SHIM_WARNING,
@@ -343,6 +343,8 @@ static void on_connection(uv_stream_t *stream, int status)
         octo_end_text(&socket->tcp, true, remote);
         octo_end_text(&socket->tcp, false, local);
     }
+    if (port == OCTO_PORT_CLIENT && octo_server_needs_user(host->server))
+        event.accepted.user = octo_user_of(remote, local);
     host->sockets.accepted = socket;
     (void)octo_host_step(host, &event);
     if (host->sockets.accepted != NULL)

@@ -43,7 +43,8 @@ struct queued_write {
 /* ---- Certificates ---------------------------------------------------------------------------- */
 
 /* GnuTLS does not say which file it failed to read, and would wait for a pipe. */
-static bool file_check(const char *setting, const char *path, char *why, size_t why_bytes)
+static bool file_check(const char *setting, const char *path, bool secret, char *why,
+                       size_t why_bytes)
 {
     struct stat file;
 
@@ -51,6 +52,9 @@ static bool file_check(const char *setting, const char *path, char *why, size_t 
         (void)snprintf(why, why_bytes, "%s: %s: %s", setting, path, uv_strerror(-errno));
     else if (!S_ISREG(file.st_mode) || file.st_size > FILE_BYTES_MAX)
         (void)snprintf(why, why_bytes, "%s: %s is not a file of at most 1 MiB", setting, path);
+    else if (secret && (file.st_mode & (S_IWGRP | S_IWOTH)) != 0)
+        (void)snprintf(why, why_bytes, "%s: other users may change %s: chmod 600 it", setting,
+                       path);
     else
         return true;
     return false;
@@ -87,8 +91,8 @@ struct octo_tls_validity octo_tls_validity(const struct octo_tls_identity *ident
 struct octo_tls_identity *octo_tls_load(const char *certificate_file, const char *key_file,
                                         char *why, size_t why_bytes)
 {
-    if (!file_check("tls-certificate", certificate_file, why, why_bytes) ||
-        !file_check("tls-key", key_file, why, why_bytes))
+    if (!file_check("tls-certificate", certificate_file, false, why, why_bytes) ||
+        !file_check("tls-key", key_file, true, why, why_bytes))
         return NULL;
     struct octo_tls_identity *identity = calloc(1, sizeof *identity);
     int error = GNUTLS_E_MEMORY_ERROR;

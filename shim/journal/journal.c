@@ -218,11 +218,15 @@ enum octo_err octo_journal_open(const char *directory, const struct octo_journal
     const struct octo_posixdisk_options disk = {
         .create = true, .pending_max = OPERATIONS_MAX, .log_synced = true};
     struct octo_journal *made = calloc(1, sizeof *made);
+    struct octo_system_storage system;
 
     *journal = NULL;
     options = options != NULL ? options : &usual;
     enum octo_err err = made != NULL ? configure(options, &made->config) : OCTO_ERR_FULL;
     why[0] = '\0';
+    if (err == OCTO_ERR_OK)
+        err = octo_directory_lasts(octo_system_storage(&system, why, why_bytes), directory,
+                                   options->allow_tmpfs);
     if (err == OCTO_ERR_OK)
         err = octo_posixdisk_open(directory, &disk, &made->disk, why, why_bytes);
     if (err == OCTO_ERR_OK)

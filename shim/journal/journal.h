@@ -35,13 +35,14 @@ struct octo_journal_options {
     uint32_t memory_bytes;
     /* This limits the number of records. The maximum is 16777216, and the default is 65536. */
     uint32_t records_max;
-    bool after_loss; /* This opens the journal even if synced records were lost. */
+    bool after_loss;  /* This opens the journal even if synced records were lost. */
+    bool allow_tmpfs; /* A new journal may be on a file system in memory, which a reboot empties. */
 };
 
 /* octo_journal_open locks the directory, creating it if necessary, and reads the records. `options`
  * may be NULL. On an error, *journal is NULL, no data is lost, and `why` describes the problem; 512
  * bytes are enough for it. The errors are:
- * - RANGE: an option is out of range.
+ * - RANGE: an option is out of range, or a new journal would be in memory. See allow_tmpfs.
  * - DAMAGED: both copies of some synced records are lost, and with them all later records. See
  *   after_loss.
  * - FULL: memory is exhausted, or the records exceed the limits in the options.

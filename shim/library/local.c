@@ -128,6 +128,7 @@ enum octo_err octo_shim_local_restore(struct octo_shim_local *local,
     }
     options->cluster_id = CLUSTER;
     options->nodes = local->nodes;
+    options->allow_tmpfs = true;
     if (mkdir(local->folder, 0700) != 0 && errno != EEXIST)
         return octo_complain_system(&complaint);
     const int folder = open(local->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -204,11 +204,29 @@ static bool has_space(const struct ship_file *file, const struct stat *status)
     return file->size <= there || file->size - there <= place.f_bavail * (uint64_t)place.f_frsize;
 }
 
+/* A leftover file is resumed only if it is private. Others may hold any other one open. */
+static int private_open(const char *path)
+{
+    const int descriptor = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
+    struct stat status;
+
+    if (descriptor >= 0) {
+        if (fstat(descriptor, &status) == 0 && status.st_uid == geteuid() &&
+            (status.st_mode & (S_IRWXG | S_IRWXO)) == 0)
+            return descriptor;
+        const bool removed = flock(descriptor, LOCK_EX | LOCK_NB) == 0 && unlink(path) == 0;
+        (void)close(descriptor); /* Its success leaves errno as it is. */
+        if (!removed)
+            return -1;
+    }
+    return open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+}
+
 static enum octo_err part_open(struct ship_file *file)
 {
     struct stat status;
 
-    file->descriptor = open(file->part, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0666);
+    file->descriptor = private_open(file->part);
     if (file->descriptor < 0 || flock(file->descriptor, LOCK_EX | LOCK_NB) != 0 ||
         fstat(file->descriptor, &status) != 0) {
         const enum octo_err err = why(errno);

@@ -100,11 +100,15 @@ static ssize_t read_all(int file, char *bytes, size_t size)
     }
 }
 
-static bool private_enough(int file, const char *path, char error[OCTO_KEY_ERROR_BYTES])
+static bool mode_check(enum octo_key_kind kind, int file, const char *path,
+                       char error[OCTO_KEY_ERROR_BYTES])
 {
     struct stat status;
     if (fstat(file, &status) != 0)
         return fail(error, path, strerror(errno));
+    if (kind == OCTO_KEY_PUBLIC) /* Whoever replaces it can pose as that node. */
+        return !S_ISREG(status.st_mode) || (status.st_mode & S_IWOTH) == 0 ||
+               fail(error, path, "all users may change this public key: chmod 644 it");
     if ((status.st_mode & (S_IRWXO | S_IWGRP)) != 0)
         return fail(error, path,
                     "others may read this private key, or its group change it: "
@@ -122,7 +126,7 @@ bool octo_key_read(enum octo_key_kind kind, const char *path, uint8_t key[OCTO_K
     const int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (file < 0)
         return fail(error, path, strerror(errno));
-    bool good = kind == OCTO_KEY_PUBLIC || private_enough(file, path, error);
+    bool good = mode_check(kind, file, path, error);
     if (good) {
         const ssize_t size = read_all(file, text, sizeof text);
         if (size < 0)

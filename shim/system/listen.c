@@ -1,7 +1,11 @@
 #include "shim/system/listen.h"
 
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #define BACKLOG 511
 
@@ -142,4 +146,50 @@ void octo_end_text(const uv_tcp_t *tcp, bool peer, char text[OCTO_END_BYTES])
         uv_ip6_name(six, host, sizeof host);
         (void)snprintf(text, OCTO_END_BYTES, "[%s]:%u", host, ntohs(six->sin6_port));
     }
+}
+
+/* Returns the family of one end of a connection, or 0 if a reset has left it without an address. */
+static uint8_t end_parse(const char *text, __be32 host[4], __be16 *port)
+{
+    struct octo_address address;
+
+    if (octo_address_parse(text, &address) != OCTO_ERR_OK)
+        return 0;
+    *port = htons(address.port);
+    const uint8_t family = text[0] == '[' ? AF_INET6 : AF_INET;
+    return inet_pton(family, address.host, host) == 1 ? family : 0;
+}
+
+/* TCP has no SO_PEERCRED, but sock_diag(7) finds a socket by its two addresses. */
+enum octo_user octo_user_of(const char *remote, const char *local)
+{
+    struct {
+        struct nlmsghdr header;
+        union {
+            struct inet_diag_req_v2 asked;
+            struct inet_diag_msg found;
+        };
+    } message = {{sizeof message.header + sizeof message.asked, SOCK_DIAG_BY_FAMILY,
+                  .nlmsg_flags = NLM_F_REQUEST},
+                 .asked = {.sdiag_protocol = IPPROTO_TCP,
+                           .id.idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}}};
+    struct inet_diag_sockid *id = &message.asked.id;
+
+    message.asked.sdiag_family = end_parse(remote, id->idiag_src, &id->idiag_sport);
+    if (message.asked.sdiag_family == 0 || end_parse(local, id->idiag_dst, &id->idiag_dport) == 0)
+        return OCTO_USER_GONE;
+    const int diag = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+    if (diag < 0)
+        return OCTO_USER_UNKNOWN;
+    const bool answered = send(diag, &message, message.header.nlmsg_len, 0) > 0 &&
+                          recv(diag, &message, sizeof message, MSG_DONTWAIT) == sizeof message;
+    close(diag);
+    if (!answered || message.header.nlmsg_type != SOCK_DIAG_BY_FAMILY)
+        return OCTO_USER_UNKNOWN;
+    /* A closed socket has the user 0. In place of a missing one, Linux may report a listener. */
+    if (message.found.idiag_inode == 0 || message.found.id.idiag_dport == 0)
+        return OCTO_USER_GONE;
+    if (message.found.idiag_uid == geteuid())
+        return OCTO_USER_OWN;
+    return message.found.idiag_uid == 0 ? OCTO_USER_ROOT : OCTO_USER_OTHER;
 }

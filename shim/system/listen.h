@@ -32,4 +32,7 @@ int octo_listen_resolves(uv_loop_t *loop, const char *text);
 /* octo_end_text writes one end of a connection as a numeric HOST:PORT, or "?" if it has none. */
 void octo_end_text(const uv_tcp_t *tcp, bool peer, char text[OCTO_END_BYTES]);
 
+/* octo_user_of asks Linux whose socket is at the remote end of a TCP connection on loopback. */
+enum octo_user octo_user_of(const char *remote, const char *local);
+
 #endif

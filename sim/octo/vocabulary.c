@@ -149,6 +149,8 @@ static const char *server_detail(uint8_t purpose, uint8_t detail)
                                                       "stale-read",
                                                       "stays",
                                                       "long-result",
+                                                      [14] = "strangers",
+                                                      [15] = "stranger",
                                                       [16] = "request-id",
                                                       [17] = "repeats",
                                                       [18] = "awaits",

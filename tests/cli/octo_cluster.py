@@ -112,6 +112,8 @@ class Cluster:
     def __init__(self, octod, octoctl, path, count=3, settings="", way=None, environment=None, patient=True):
         if patient and "request-timeout" not in settings:
             settings += "request-timeout: 10s\n"
+        if execute("stat", "-f", "-c", "%T", path).stdout == "tmpfs\n":
+            settings += "allow-tmpfs: on\n"
         self.octod, self.octoctl, self.path = octod, octoctl, pathlib.Path(path)
         self.count = count
         ports = free_ports(2 * count)

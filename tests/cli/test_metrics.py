@@ -108,9 +108,10 @@ class Metrics(FolderCase):
             self.assertEqual(accepted(), ["old", "new"])
             reload("password-file: missing\n", "not-reloaded")
             self.assertEqual(accepted(), ["old", "new"])
+            self.assertEqual(connected("SET", "k", "v"), b"OK")
             reload("password-file: new\nlog-format: json\n", '"reloaded"')
             self.assertEqual(accepted(), ["new"])
-            self.assertEqual(connected("SET", "k", "v"), b"OK")
+            self.assertRaises(ConnectionError, connected, "GET", "k")
         self.assertNotIn("-secret", cluster.log(1))
 
     def test_the_service_manager_is_notified_with_closed_descriptors(self):

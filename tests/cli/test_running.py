@@ -30,10 +30,10 @@ TWICE = (1, 2)
 NEEDED = ("unshare", "nsenter", "ip", "runuser", "systemd-sysusers", "redis-cli", "setsid", "openssl", "flock")
 
 MACHINE = """
-mount -t tmpfs none {folder} && cd {folder} && mkdir etc etc.work local local.work &&
+mount --bind {folder} /var/lib && mount -t tmpfs none {folder} && cd {folder} && mkdir etc etc.work local local.work &&
 mount -t overlay none -o lowerdir=/etc,upperdir=etc,workdir=etc.work /etc &&
 mount -t overlay none -o lowerdir=/usr/local,upperdir=local,workdir=local.work /usr/local &&
-mount -t tmpfs none /var/lib && mount -t tmpfs none /var/backups && mount -t tmpfs none /run &&
+mount -t tmpfs none /var/backups && mount -t tmpfs none /run &&
 ip link set lo up && echo ready && exec cat
 """
 

@@ -72,6 +72,8 @@ class Unit(FolderCase):
         made = set(re.findall(r"(?m)^\d+ +([a-z0-9_]+)\(", trace.read_text()))
         self.assertIn("fdatasync", made)
         self.assertEqual(made - allowed - {"execve"}, set())
+        families = set(re.search(r"(?m)^RestrictAddressFamilies=(.*)", self.text)[1].split())
+        self.assertLessEqual(set(re.findall(r" socket\((AF_\w+)", trace.read_text())), families)
 
 
 if __name__ == "__main__":

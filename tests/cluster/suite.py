@@ -183,7 +183,8 @@ def run(programs: Programs, path: pathlib.Path, arguments: argparse.Namespace, s
     plan = episodes(arguments.seed, arguments.only or list(FAULTS), arguments.pairs)
     end = time.monotonic() + arguments.seconds
     quic = arguments.transport == "quic"
-    with Rig(programs, path, bounds.SETTINGS + ("transport: quic\n" if quic else ""), udp=quic) as rig:
+    settings = bounds.SETTINGS + ("transport: quic\nallow-old-ngtcp2: on\n" if quic else "")
+    with Rig(programs, path, settings, udp=quic) as rig:
         rig.cluster.start()
         rounds = Round(rig, sums)
         number = 0

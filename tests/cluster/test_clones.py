@@ -86,7 +86,7 @@ class Clones(CloneCase):
 
 
 class QuicClones(Clones):
-    settings = "transport: quic\n"
+    settings = "transport: quic\nallow-old-ngtcp2: on\n"
 
     def test_a_clone_of_a_node_that_is_down_is_refused_or_named(self):
         cluster = self.begin()

@@ -274,7 +274,7 @@ class TcpMoves(Moves):
 
 
 class QuicMoves(Moves):
-    settings = "transport: quic\n"
+    settings = "transport: quic\nallow-old-ngtcp2: on\n"
 
     def test_a_member_that_has_moved_is_not_taken_for_a_copy(self):
         cluster = self.begin()

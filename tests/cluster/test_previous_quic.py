@@ -30,7 +30,7 @@ class PreviousQuic(FolderCase):
 
     def test_upgrade_over_quic(self) -> None:
         cluster = self.enterContext(Programs.previous().cluster(self.home))
-        cluster.start(flags=QUIC)
+        cluster.start(flags=("--transport", "quic"))
         for node in cluster.nodes():
             settle(cluster, {1, 2, 3})
             cluster.restart(node, *QUIC, octod=PROGRAMS.path("octod"))

@@ -14,7 +14,7 @@ from judge import same_everywhere, under_load
 from rig import Cluster, FolderCase, Programs, Rig, execute, free_ports, metrics
 
 PROGRAMS = Programs.given()
-QUIC = ("--transport", "quic")
+QUIC = ("--transport", "quic", "--allow-old-ngtcp2")
 
 
 def settle(cluster: Cluster, over_quic: set[int]) -> None:
@@ -56,8 +56,8 @@ class Quic(FolderCase):
         self.assertEqual(same_everywhere(cluster), "")
 
     def test_tcp_serves_where_udp_does_not_pass(self) -> None:
-        with Rig(PROGRAMS, self.home, "transport: quic\n") as rig:  # Without `udp`, its proxies relay only TCP.
-            rig.cluster.start()
+        with Rig(PROGRAMS, self.home, "") as rig:  # Without `udp`, its proxies relay only TCP.
+            rig.cluster.start(flags=QUIC)
             settle(rig.cluster, set())
 
     def test_metrics_and_garbage(self) -> None:
@@ -85,8 +85,11 @@ class Quic(FolderCase):
         with socket.socket(type=socket.SOCK_DGRAM) as taken:
             taken.bind(("127.0.0.1", cluster.node_ports[1]))
             for name, told in (("quic", "cannot listen for QUIC at UDP"), ("udp", "transport needs tcp or quic")):
-                done = execute(cluster.octod, "--config", cluster.config(1), "--transport", name, status=2)
+                done = execute(cluster.octod, "--config", cluster.config(1), *QUIC[2:], "--transport", name, status=2)
                 self.assertIn(told, done.stderr)
+            old = execute("pkg-config", "--atleast-version=1", "libngtcp2").returncode != 0
+            done = execute(cluster.octod, "--config", cluster.config(1), *QUIC[:2], status=2)
+            self.assertIn("set allow-old-ngtcp2" if old else "cannot listen for QUIC at UDP", done.stderr)
 
 
 if __name__ == "__main__":

@@ -25,7 +25,7 @@ class QuicInterop(unittest.TestCase):
     def meet(self, mode: str) -> "subprocess.CompletedProcess[str]":
         """octod is node 1 of two, and the peer is node 2."""
         self.cluster = cluster = self.enterContext(PROGRAMS.cluster(self.enterContext(tempfile.TemporaryDirectory()), 2,
-                                                                    "transport: quic\n"))
+                                                                    "transport: quic\nallow-old-ngtcp2: on\n"))
         cluster.start(1)
         cluster.wait(lambda: "transport" in cluster.status(1), "the port for peers")
         port = cluster.node_ports[2 if mode == "listen" else 1]

@@ -15,7 +15,7 @@ static char why[512];
 
 static void make(void)
 {
-    snprintf(directory, sizeof directory, "/tmp/octo-journal-XXXXXX");
+    snprintf(directory, sizeof directory, "/var/tmp/octo-journal-XXXXXX");
     cr_assert_not_null(mkdtemp(directory));
 }
 
@@ -302,5 +302,18 @@ Test(journal, syncs_nothing_into_removed_files)
     add(journal, 1);
     cr_assert_eq(octo_journal_sync(journal), OCTO_ERR_IO);
     octo_journal_close(journal);
+    clear();
+}
+
+Test(journal, a_new_one_in_memory_needs_consent)
+{
+    snprintf(directory, sizeof directory, "/dev/shm/octo-journal-XXXXXX");
+    cr_assert_not_null(mkdtemp(directory));
+    cr_assert_eq(rmdir(directory), 0);
+    cr_assert_eq(refused(NULL), OCTO_ERR_RANGE);
+    cr_assert_not_null(strstr(why, "in memory"), "%s", why);
+    cr_assert_neq(access(directory, F_OK), 0);
+    octo_journal_close(opened(&(struct octo_journal_options){.allow_tmpfs = true}));
+    octo_journal_close(opened(NULL));
     clear();
 }

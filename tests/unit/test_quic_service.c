@@ -68,6 +68,7 @@ Test(quic_service, a_world_repeats_and_a_real_connection_does_not)
     octo_sim_quic_use(octo_quic_transport());
     nodes_make(&nodes, 2);
     nodes.options[0].transport = OCTO_SHIM_QUIC;
+    nodes.options[0].allow_old_ngtcp2 = true;
     const struct observation first = observe(&nodes);
     const struct observation second = observe(&nodes);
     cr_assert_eq(first.hash, second.hash);
@@ -86,6 +87,7 @@ Test(quic_service, nodes_of_the_library_serve_with_the_option)
     nodes_make(&nodes, 3);
     for (uint32_t i = 0; i < 3; i++) {
         nodes.options[i].transport = OCTO_SHIM_QUIC;
+        nodes.options[i].allow_old_ngtcp2 = true;
         nodes.options[i].request_timeout_ms = 60000;
         services[i] = started(&nodes.options[i], NULL);
     }

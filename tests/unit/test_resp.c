@@ -50,6 +50,13 @@ static const struct conversation {
      OCTO_RESP_CLOSING_PROTOCOL},
     {GET_A "quit\r\n" GET_A, "$5\r\nget a\r\n+OK\r\n", OCTO_RESP_CLOSING_QUIT},
     {"POST / HTTP/1.1\r\nset a b\r\n", "", OCTO_RESP_CLOSING_PROTOCOL},
+    {"PUT /a HTTP/1.0\r\n\r\nset a b\r\n", "", OCTO_RESP_CLOSING_PROTOCOL},
+    {"CONNECT a:1 http/2\nset a b\n", "", OCTO_RESP_CLOSING_PROTOCOL},
+    {GET_A "SET /a HTTP/1.1\r\n" GET_B, "$5\r\nget a\r\n", OCTO_RESP_CLOSING_PROTOCOL},
+    {"DEL http://a/ HTTP/1.1\r\n", "", OCTO_RESP_CLOSING_PROTOCOL},
+    {"set a HTTP/1.1\r\n", "$14\r\nset a HTTP/1.1\r\n", OCTO_RESP_OPEN},
+    {"set / \"HTTP/1.1\"\r\n", "$14\r\nset / HTTP/1.1\r\n", OCTO_RESP_OPEN},
+    {"set / HTTP/x\r\n", "$12\r\nset / HTTP/x\r\n", OCTO_RESP_OPEN},
     {"multi\r\nset a 1\r\nping\r\nget a\r\necho x\r\nexec\r\nget b\r\n",
      "+OK\r\n+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n"
      "*4\r\n$7\r\nset a 1\r\n+PONG\r\n$5\r\nget a\r\n$1\r\nx\r\n$5\r\nget b\r\n",
@@ -533,6 +540,50 @@ Test(resp, password)
         rig_open(rig);
         rig_say(rig, rows[i].sent);
         cr_assert_str_eq(rig_heard(rig), rows[i].heard, "row %zu", i);
+        rig_free(rig);
+    }
+}
+
+static void passwords_set(struct rig *rig, const char *passwords)
+{
+    static const uint8_t salt[OCTO_RESP_SALT_BYTES] = {1, 2, 3};
+
+    rig->server.password = false;
+    if (passwords[0] != '\0')
+        octo_resp_server_password(&rig->server, salt, passwords, 1);
+    if (strlen(passwords) == 2)
+        octo_resp_server_second_password(&rig->server, passwords + 1, 1);
+}
+
+Test(resp, a_connection_ends_with_the_terms_that_admitted_it)
+{
+    static const struct {
+        const char *before, *sent, *after; /* Each letter is a password. */
+        bool anonymous, closes;
+    } rows[] = {
+        {"", "ping\r\n", "", false, false},
+        {"", "auth default a\r\n", "a", false, true},
+        {"a", "ping\r\n", "b", true, false},
+        {"a", "auth b\r\n", "", true, true},
+        {"a", "auth a\r\n", "ba", false, false},
+        {"a", "auth a\r\n", "b", false, true},
+        {"a", "auth a\r\n", "", false, true},
+        {"a", "auth a\r\nreset\r\n", "a", false, false},
+        {"ab", "hello 3 auth default b\r\n", "a", false, true},
+        {"ab", "auth a\r\nauth b\r\n", "b", false, false},
+        {"a", "auth a\r\nauth b\r\n", "b", false, true},
+    };
+
+    for (size_t i = 0; i < ROWS(rows); i++) {
+        struct rig *rig = rig_new();
+        passwords_set(rig, rows[i].before);
+        rig_open(rig);
+        rig_say(rig, rows[i].sent);
+        cr_assert_eq(octo_resp_anonymous(rig->client), rows[i].anonymous, "row %zu", i);
+        passwords_set(rig, rows[i].after);
+        cr_assert_eq(octo_resp_revoke(rig->client), rows[i].closes, "row %zu", i);
+        cr_assert_eq(octo_resp_closing(rig->client),
+                     rows[i].closes ? OCTO_RESP_CLOSING_REVOKED : OCTO_RESP_OPEN);
         rig_free(rig);
     }
 }

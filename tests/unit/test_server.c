@@ -621,9 +621,13 @@ Test(server, newer_code_waits_for_a_missing_digest_until_its_deadline)
 
 /* ---- Backups --------------------------------------------------------------------------------- */
 
-static enum octo_err resize_fail(void *context, const char *path, uint64_t size)
+static enum octo_err kind_absent(void *, const char *, enum octo_path_kind *)
 {
-    (void)context, (void)path, (void)size;
+    return OCTO_ERR_NOT_FOUND;
+}
+
+static enum octo_err create_fail(void *, const char *)
+{
     return OCTO_ERR_IO;
 }
 
@@ -635,7 +639,8 @@ static const char *error_text(void *context)
 
 Test(server, the_name_of_a_backup_leaves_space_for_its_suffix)
 {
-    static const struct octo_storage_calls calls = {.error = error_text, .resize = resize_fail};
+    static const struct octo_storage_calls calls = {
+        .error = error_text, .kind = kind_absent, .create = create_fail};
     const struct octo_storage storage = {.calls = &calls, .why = text, .why_bytes = sizeof text};
     const size_t longest = OCTO_PATH_BYTES_MAX - sizeof ".part";
     struct octo_shim_backup told;

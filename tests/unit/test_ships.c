@@ -159,6 +159,10 @@ Test(ships, memory_and_files)
     heard.target = (struct octo_ship_target){.path = target};
     for (uint32_t i = 0; i < 2; i++) {
         const int descriptor = open(source, O_RDONLY);
+        /* Whoever holds a leftover that was not private gets nothing. */
+        const int leftover = i == 0 ? open(part, O_RDONLY | O_CREAT, 0600) : -1;
+        struct stat about;
+        cr_assert(leftover < 0 || fchmod(leftover, 0666) == 0);
         ship(i == 0 ? source : NULL, descriptor);
         close(descriptor);
         cr_assert_eq(sent(), OCTO_SHIP_COMPLETE);
@@ -166,6 +170,8 @@ Test(ships, memory_and_files)
         cr_assert_eq(file_read(target, arrived, SIZE), SIZE);
         cr_assert_arr_eq(arrived, bytes, SIZE);
         cr_assert_neq(access(part, F_OK), 0);
+        cr_assert(stat(target, &about) == 0 && (about.st_mode & 0777) == 0600);
+        cr_assert(i != 0 || (read(leftover, arrived, 1) == 0 && close(leftover) == 0));
     }
 
     /* A part that is somebody else's is found out. */

@@ -27,6 +27,8 @@ const struct command_flag settings_flags[] = {
         "the data directory, which octoctl init creates"),
     ROW("joins", 0, "", COMMAND_SWITCH, joins, 0, 0,
         "for octoctl init: the node will join a running cluster (see octoctl members)"),
+    ROW("allow-tmpfs", 0, "", COMMAND_SWITCH, allow_tmpfs, 0, 0,
+        "for octoctl init and restore: the directory may be in memory, where a reboot loses it"),
 
     COMMAND_HEADING("Network"),
     ROW("client-listen", 0, "HOST:PORT", COMMAND_TEXT, client_listen, 0, 0,
@@ -54,6 +56,10 @@ const struct command_flag settings_flags[] = {
         "a PEM certificate chain; clients must then use TLS (rediss://)"),
     ROW("tls-key", 0, "FILE", COMMAND_TEXT, tls_key, 0, 0,
         "the PEM private key of that certificate"),
+    ROW("trust-local-users", 0, "", COMMAND_SWITCH, trust_local_users, 0, 0,
+        "without a password, admit all users of this computer, not only the node's and root"),
+    ROW("allow-old-ngtcp2", 0, "", COMMAND_SWITCH, allow_old_ngtcp2, 0, 0,
+        "use QUIC although ngtcp2 is older than 1.0 and has known flaws"),
 
     COMMAND_HEADING("Limits"),
     ROW("memory-bytes", 0, "SIZE", COMMAND_SIZE, memory_bytes, MIB, OCTO_ALLOCATOR_BYTES_MAX,
@@ -317,6 +323,9 @@ static void options_fill(struct settings *settings)
     options->follower_reads = settings->follower_reads;
     options->defer_upgrade = settings->defer_upgrade;
     options->joins = settings->joins;
+    options->trust_local_users = settings->trust_local_users;
+    options->allow_tmpfs = settings->allow_tmpfs;
+    options->allow_old_ngtcp2 = settings->allow_old_ngtcp2;
 }
 
 /* The paths that were given on the command line; NULL: not given. */

@@ -24,6 +24,7 @@ struct settings {
     uint64_t memory_bytes, sessions_max, clients_max, request_bytes_max, output_bytes_max;
     uint64_t reply_bytes_max, priority, lease_drift_ppm;
     bool never_leads, follower_reads, joins, defer_upgrade;
+    bool trust_local_users, allow_tmpfs, allow_old_ngtcp2;
     uint64_t request_timeout_ns, idle_timeout_ns, election_timeout_ns, stop_timeout_ns;
     uint64_t session_timeout_ns;
 

@@ -97,6 +97,7 @@ void cluster_kill(struct octo_world *world, octo_node_id machine);
 bool cluster_enabled(const struct octo_world *world, octo_node_id machine);
 
 /* A reload has the password of the settings alone, or as one of two, as in a rotation. */
+#define PASSWORD_OTHER "rotated"
 enum passwords { PASSWORDS_ONE = 0, PASSWORDS_FIRST, PASSWORDS_SECOND, PASSWORDS_COUNT };
 
 /* cluster_reload sends SIGHUP after a delay, if the machine's present process still runs then. The

@@ -315,7 +315,7 @@ static void sizes_draw(struct octo_world *world, struct octo_shim_options *optio
     sizes->restart_pause_max_ns = 4 * sizes->restart_pause_ns;
     sizes->digest_interval_ns = 3 * election_ns;
     /* These have the same proportions as in production. */
-    sizes->handshake_ns = 10 * election_ns;
+    sizes->handshake_ns = sizes->authentication_ns = 10 * election_ns;
     sizes->silence_ns = 8 * election_ns;
     sizes->redial_ns = 2 * election_ns;
     sizes->unproven_max = 4 * world->options.node_count + 2;

@@ -218,7 +218,7 @@ struct wire *wire_accept(struct bench *bench, uint32_t host)
                    40000 + bench->wire_count);
     bench_deliver(bench, (struct octo_server_event){
                              .kind = OCTO_SERVER_ACCEPTED,
-                             .accepted = {OCTO_PORT_PEER, wire->address, "0.0.0.0:7000"}});
+                             .accepted = {OCTO_PORT_PEER, wire->address, .local = "0.0.0.0:7000"}});
     octo_assert(wire->open);
     return wire;
 }

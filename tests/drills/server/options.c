@@ -173,6 +173,7 @@ static void others_drill(struct drill *drill)
     TRY("log-level", NULL, options->log_level = (enum octo_shim_level)(OCTO_SHIM_DEBUG + 1));
     TRY(NULL, NULL, options->log_level = OCTO_SHIM_DEBUG);
     TRY(NULL, "defer-upgrade", options->defer_upgrade = true);
+    TRY(NULL, "trust-local-users", options->trust_local_users = true);
     TRY("reply-bytes-max", NULL, options->reply_bytes_max = 2 * MIB,
         options->output_bytes_max = 4 * MIB - 1);
 
@@ -191,6 +192,30 @@ static void others_drill(struct drill *drill)
         machine->digest = lacks == 4 ? NULL : machine->digest);
 }
 
+static void quic_drill(void)
+{
+    static const struct {
+        enum octo_shim_transport transport;
+        uint32_t ngtcp2;
+        bool allows;
+        const char *says;
+    } rows[] = {{OCTO_SHIM_TCP, 0, false, nullptr},
+                {OCTO_SHIM_TCP, 0x000c01, false, nullptr},
+                {OCTO_SHIM_QUIC, 0, true, "no QUIC"},
+                {OCTO_SHIM_QUIC, 0x000c01, false, "ngtcp2 0.12.1 has"},
+                {OCTO_SHIM_QUIC, 0x000c01, true, nullptr},
+                {OCTO_SHIM_QUIC, 0x010000, false, nullptr}};
+
+    for (uint32_t i = 0; i < LENGTH(rows); i++) {
+        const struct octo_shim_options options = {.transport = rows[i].transport,
+                                                  .allow_old_ngtcp2 = rows[i].allows};
+        char why[OCTO_SHIM_WHY_BYTES] = "";
+        const enum octo_err err = octo_shim_quic_check(&options, rows[i].ngtcp2, why, sizeof why);
+        EXPECT(err == (rows[i].says != nullptr ? OCTO_ERR_RANGE : OCTO_ERR_OK));
+        EXPECT(rows[i].says == nullptr || strstr(why, rows[i].says) != nullptr);
+    }
+}
+
 void drill_of_options(struct drill *drill)
 {
     for (const struct number *number = numbers; number < numbers + LENGTH(numbers); number++) {
@@ -205,4 +230,5 @@ void drill_of_options(struct drill *drill)
     }
     nodes_drill(drill);
     others_drill(drill);
+    quic_drill();
 }

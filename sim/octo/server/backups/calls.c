@@ -183,6 +183,16 @@ static enum octo_err on_resize(void *context, const char *path, uint64_t size)
     return OCTO_ERR_OK;
 }
 
+static bool on_in_memory(void *context, const char *)
+{
+    return ((const struct backups *)context)->in_memory;
+}
+
+static enum octo_err on_create(void *context, const char *path)
+{
+    return files_find(context, path) != NULL ? OCTO_ERR_IO : on_resize(context, path, 0);
+}
+
 static enum octo_err on_write(void *context, const char *path, uint64_t offset,
                               const uint8_t *bytes, uint32_t size)
 {
@@ -238,6 +248,7 @@ static enum octo_err on_rename(void *context, const char *from, const char *to)
     target->size = source->size;
     target->capacity = source->capacity;
     target->bytes_synced = source->bytes_synced;
+    target->shared = source->shared;
     source->bytes = old.bytes;
     source->capacity = old.capacity;
     source->size = 0;
@@ -390,6 +401,8 @@ const struct octo_storage_calls files_calls = {
     .read = on_read,
     .map = on_map,
     .unmap = on_unmap,
+    .in_memory = on_in_memory,
+    .create = on_create,
     .resize = on_resize,
     .write = on_write,
     .copy = on_copy,

@@ -185,7 +185,7 @@ struct plain_file *files_create(struct backups *backups, const char *path)
     if (!slot->exists) {
         (void)snprintf(slot->path, sizeof slot->path, "%s", path);
         slot->exists = true;
-        slot->directory = slot->name_synced = false;
+        slot->directory = slot->shared = slot->name_synced = false;
         slot->size = 0;
     }
     slot->bytes_synced = false;

@@ -136,6 +136,33 @@ static void arguments_try(struct trial *trial)
     options->node_count = 2;
 }
 
+/* A directory in memory needs consent, unless it has been made already. */
+static void tmpfs_try(struct trial *trial, enum verb verb)
+{
+    struct backups *backups = trial->backups;
+    struct octo_shim_options *options = &trial->restoring.options;
+
+    backups->in_memory = true;
+    if (expect(trial, verb, OCTO_ERR_RANGE, "allow-tmpfs") && clear(backups))
+        (void)backups_break(backups, "a command that refuses tmpfs leaves files");
+    options->allow_tmpfs = true;
+    (void)expect(trial, verb, OCTO_ERR_OK, "");
+    options->allow_tmpfs = false;
+    (void)expect(trial, verb, OCTO_ERR_IDENTITY, TRIAL ": ");
+    backups->in_memory = false;
+    (void)clear(backups);
+}
+
+/* Another user has left a file under the name with which a backup begins. */
+static void leftover_try(struct trial *trial, enum verb verb, const char *path)
+{
+    struct backups *backups = trial->backups;
+
+    files_create(backups, path)->shared = true;
+    if (expect(trial, verb, OCTO_ERR_OK, "") && files_find(backups, TRIAL_FILE)->shared)
+        (void)backups_break(backups, "other users can read a backup, because of %s", path);
+}
+
 /* The directory has been restored. */
 static void directory_try(struct trial *trial)
 {
@@ -156,6 +183,7 @@ static void directory_try(struct trial *trial)
         (told->index != restored.index || told->term != restored.term ||
          told->time != restored.time || told->cluster != restored.restored || told->node != 1))
         (void)backups_break(backups, "the backup of a restored node describes another state");
+    leftover_try(trial, BEFORE_CRASH, TRIAL_FILE ".part");
     record.applying.index++;
     file_put(backups, TRIAL "/" OCTO_APPLY_FILE, &record, sizeof record);
     (void)expect(trial, BEFORE_CRASH, OCTO_ERR_NOT_READY, TRIAL ": the state before entry");
@@ -229,6 +257,10 @@ void mistakes_try(struct backups *backups, octo_node_id machine)
     arguments_try(&trial);
     trial.place_count = 1;
     failures_try(&trial, RECOVER);
+    leftover_try(&trial, RECOVER, TRIAL_FILE ".next");
+    (void)clear(backups);
+    tmpfs_try(&trial, INIT);
+    tmpfs_try(&trial, RESTORE);
     failures_try(&trial, RESTORE);
     if (!world->over && expect(&trial, RESTORE, OCTO_ERR_OK, "")) {
         const struct octo_limits limits = backups->limits;

@@ -39,6 +39,7 @@
 struct plain_file {
     char path[PATH_BYTES];
     bool directory;
+    bool shared; /* Other users can read it. */
     bool exists;
     bool existed; /* A power loss may return to this while the name is not synced. */
     bool name_synced, bytes_synced;
@@ -80,6 +81,7 @@ struct backups {
     struct octo_backup_claim latest;   /* This describes BACKUPS_FILE, unless its index is 0. */
     const struct octo_oracles *origin; /* These oracles have judged it. */
     enum { TRIALS_AHEAD = 0, TRIALS_RUNNING, TRIALS_OVER } trials; /* See mistakes.c. */
+    bool in_memory; /* The directory of a trial is on tmpfs. */
 
     /* These describe the command that runs. */
     struct octo_storage storage;

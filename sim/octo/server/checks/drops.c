@@ -66,8 +66,13 @@ static void closed(struct octo_world *world, struct redis_connection *connection
     const bool idles = idle != 0 && (writing || !connection->in_request);
     const octo_time_ns active =
         connection->served_at - octo_min_u64(connection->served_at, TURN_SLACK_NS);
+    /* The network or a pause may hold up the password. A request proves that it has arrived. */
+    const bool late = cluster_settings(world, machine)->options.password != NULL &&
+                      connection->last_attempt.at == 0 &&
+                      cause_elapsed(world, machine, connection->opened_at,
+                                    cluster_sizes(world)->authentication_ns);
 
-    if (connection->may_drop || (idles && cause_elapsed(world, machine, active, idle)) ||
+    if (connection->may_drop || late || (idles && cause_elapsed(world, machine, active, idle)) ||
         (writing && cause_elapsed(world, machine, connection->opened_at, LINGER_NS))) {
         case_judged(world, CHECK_CONNECTION);
         connection->may_drop = true;

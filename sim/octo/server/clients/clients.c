@@ -416,6 +416,7 @@ bool server_clients_create(struct octo_world *world)
     causes_create(world);
     remote_create(world);
     crowds_create(world);
+    strangers_create(world);
     slow_reads_create(world);
     failover_create(world);
     return octo_outcome_enable(replicas_of(world)->oracles, cluster_speaks_redis(world));

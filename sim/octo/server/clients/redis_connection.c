@@ -439,6 +439,7 @@ static struct redis_connection *connection_open(struct octo_world *world, uint32
         .number = octo_outcome_connection(replicas_of(world)->oracles),
         .opener = number,
         .machine = machine,
+        .user = OCTO_USER_OWN,
         .was_fresh = true,
         .opened_at = world->now,
         .served_at = world->now,
@@ -461,13 +462,20 @@ struct redis_connection *redis_open(struct octo_world *world, uint32_t number)
     return connection_open(world, number, world->clients->clients[number].target);
 }
 
-struct redis_connection *redis_visit(struct octo_world *world, octo_node_id machine)
+struct redis_connection *redis_knock(struct octo_world *world, octo_node_id machine)
 {
     struct redis_connection *connection = connection_open(world, 0, machine);
+
+    connection->ends = connection->watches = true;
+    return connection;
+}
+
+struct redis_connection *redis_visit(struct octo_world *world, octo_node_id machine)
+{
+    struct redis_connection *connection = redis_knock(world, machine);
     const char *password = cluster_settings(world, machine)->options.password;
     char command[64];
 
-    connection->ends = connection->watches = true;
     if (password != NULL) {
         (void)snprintf(command, sizeof command, "AUTH %s", password);
         remote_say(world, connection, command, NULL);

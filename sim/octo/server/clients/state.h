@@ -8,6 +8,7 @@
  *     redis_encoding.c     the bytes of commands
  *     redis_results.c      the results in replies, and those of WATCH
  *     redis_crowd.c        crowds of clients whose bytes are expensive to read
+ *     redis_strangers.c    clients that a server must not serve
  *     slow_reads.c         queries, and reads from established clients, that take time
  *     redis_failover.c     a Sentinel's subscriber, and nodes that send their clients away
  *     remote.h             request IDs, AWAIT, and the Redis clients of a user's state machine
@@ -40,6 +41,9 @@ enum connection_detail {
     CONNECTION_STALE = 5,  /* A read of the library is a stale one. */
     CONNECTION_STAYS = 6,  /* The client stays with a node that has failed it. */
     CONNECTION_LONG = 7,   /* A write with a long result precedes an operation. */
+
+    CONNECTION_STRANGERS = 14, /* The run has strangers, */
+    CONNECTION_STRANGER = 15,  /* and one connects. */
 
     CONNECTION_ONCE = 16,       /* An operation has a request ID, or the client opens a session. */
     CONNECTION_REPEAT = 17,     /* The client loses the reply to that, or does not wait for it. */
@@ -324,6 +328,8 @@ struct redis_connection {
     bool inlined;
     uint32_t reply_bytes; /* This is the sum over the expected replies. */
 
+    enum octo_user user;
+
     struct remote_command *remote; /* See remote.h. */
     bool watches;                  /* It is a watcher's. */
     octo_time_ns wait_ns;          /* A reply may take this much longer. */
@@ -347,7 +353,9 @@ void redis_create(struct octo_world *world);
 void redis_send(struct octo_world *world, uint32_t number);
 /* redis_open connects to the client's target. */
 struct redis_connection *redis_open(struct octo_world *world, uint32_t number);
-/* redis_visit opens a connection that carries no operations, and sends the password. */
+/* redis_knock opens a connection that carries no operations. redis_visit also sends the password.
+ */
+struct redis_connection *redis_knock(struct octo_world *world, octo_node_id machine);
 struct redis_connection *redis_visit(struct octo_world *world, octo_node_id machine);
 /* redis_has_space returns true if the machine's limits allow for a few such connections. */
 bool redis_has_space(struct octo_world *world, octo_node_id machine);
@@ -408,9 +416,10 @@ void grammar_draw(struct octo_world *world, const char *start, const char *passw
                   struct sentence *sentence);
 void sentence_split(struct sentence *sentence, const char *text);
 
-/* ---- redis_crowd.c, redis_failover.c --------------------------------------------------------- */
+/* ---- redis_crowd.c, redis_strangers.c, redis_failover.c -------------------------------------- */
 
 void crowds_create(struct octo_world *world);
+void strangers_create(struct octo_world *world);
 void failover_create(struct octo_world *world);
 
 /* redis_iteration_begins precedes each TURN of a process. It calls crowds_iteration_begins. */

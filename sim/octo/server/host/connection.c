@@ -289,7 +289,7 @@ void connection_accept(struct octo_world *world, struct socket *socket)
     const enum octo_port port = (enum octo_port)socket->stream->port;
     char remote[32];
     struct octo_server_event event = {.kind = OCTO_SERVER_ACCEPTED,
-                                      .accepted = {port, remote, local[port]}};
+                                      .accepted = {port, remote, .local = local[port]}};
 
     if (old_computer_has(world, socket)) {
         old_computer_accept(world, socket);
@@ -297,6 +297,8 @@ void connection_accept(struct octo_world *world, struct socket *socket)
     }
     (void)snprintf(remote, sizeof remote, "10.0.0.%u:%u", socket->other->actor,
                    32768 + socket->stream->number % 32768);
+    if (port == OCTO_PORT_CLIENT)
+        event.accepted.user = ((const struct redis_connection *)socket->other->context)->user;
     socket->handler = &handler;
     machine->process.accepted = socket;
     if (!contract_waited(machine) || !process_step(machine, &event))

@@ -92,7 +92,7 @@ static void on_terminated(struct octo_world *world, void *context)
 
 static void on_reloaded(struct octo_world *world, void *context)
 {
-    static const char other[] = "rotated";
+    static const char other[] = PASSWORD_OTHER;
     struct machine *const machine = context;
     struct octo_shim_options options = machine->process.settings.options;
     struct octo_server_event event = {.kind = OCTO_SERVER_RELOAD, .reload = &options};

@@ -101,6 +101,43 @@ static int inet_list(struct endpoint *socket, const struct nlmsghdr *request,
     return 0;
 }
 
+/* The two families name an IPv4 address differently, and Linux finds a socket by either. */
+static bool host_matches(uint8_t family, const uint32_t words[4], uint64_t host)
+{
+    uint32_t own[4];
+
+    host_words(family, host, own);
+    return family == AF_INET ? host_is_ipv4(host) && own[0] == words[0]
+                             : memcmp(own, words, sizeof own) == 0;
+}
+
+static int connection_show(struct endpoint *socket, const struct nlmsghdr *request,
+                           const struct transfer *transfer)
+{
+    struct inet_diag_req_v2 asked = {.sdiag_protocol = 0};
+    struct binding_facts facts;
+
+    if (transfer->size >= sizeof *request + sizeof asked)
+        memcpy(&asked, transfer->bytes + sizeof *request, sizeof asked);
+    if ((asked.sdiag_family != AF_INET && asked.sdiag_family != AF_INET6) ||
+        asked.sdiag_protocol != IPPROTO_TCP || asked.id.idiag_dport == 0)
+        return (int)model_refuse(transfer->thread, EOPNOTSUPP, "NETLINK_SOCK_DIAG for one socket");
+    for (const struct binding *at = NULL; (at = binding_next(socket->file.computer, at)) != NULL;) {
+        if (at->type != SOCK_STREAM || at->local.port != ntohs(asked.id.idiag_sport) ||
+            !binding_describe(at, &facts) || facts.remote.port != ntohs(asked.id.idiag_dport) ||
+            !host_matches(asked.sdiag_family, asked.id.idiag_src, at->local.host) ||
+            !host_matches(asked.sdiag_family, asked.id.idiag_dst, facts.remote.host))
+            continue;
+        const struct inet_diag_msg shown = inet_message(at, &facts);
+        struct netlink_message answer = netlink_begin(socket, request, SOCK_DIAG_BY_FAMILY);
+        answer.header.nlmsg_flags = 0;
+        netlink_add(&answer, &shown, sizeof shown);
+        netlink_send(socket, &answer);
+        return 0;
+    }
+    return -ENOENT;
+}
+
 static void unix_describe(struct netlink_message *answer, const struct endpoint *shown,
                           uint32_t wanted)
 {
@@ -161,7 +198,7 @@ int diagnosis_answer(struct endpoint *socket, const struct nlmsghdr *request,
             (const struct named_number[]){NAMED(SOCK_DESTROY), NAMED(TCPDIAG_GETSOCK), {0, NULL}},
             "NETLINK_SOCK_DIAG request", request->nlmsg_type);
     if ((request->nlmsg_flags & NLM_F_DUMP) == 0)
-        return (int)model_refuse(transfer->thread, EOPNOTSUPP, "NETLINK_SOCK_DIAG for one socket");
+        return connection_show(socket, request, transfer);
     if (family == AF_INET || family == AF_INET6)
         return inet_list(socket, request, transfer);
     return family == AF_UNIX ? unix_list(socket, request, transfer) : -ENOENT;

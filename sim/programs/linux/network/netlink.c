@@ -161,11 +161,13 @@ static int64_t netlink_write(struct endpoint *socket, struct transfer *transfer)
     memcpy(&request, transfer->bytes, sizeof request);
     const int error = (socket->netlink_family == NETLINK_ROUTE ? route_answer : diagnosis_answer)(
         socket, &request, transfer);
+    const bool listed = error == 0 && (request.nlmsg_flags & NLM_F_DUMP) != 0;
     struct netlink_message answer =
-        netlink_begin(socket, &request, error != 0 ? NLMSG_ERROR : NLMSG_DONE);
+        netlink_begin(socket, &request, listed ? NLMSG_DONE : NLMSG_ERROR);
     netlink_add(&answer, &(struct nlmsgerr){error, request},
-                error != 0 ? sizeof(struct nlmsgerr) : sizeof error);
-    netlink_send(socket, &answer);
+                listed ? sizeof error : sizeof(struct nlmsgerr));
+    if (listed || error != 0 || (request.nlmsg_flags & NLM_F_ACK) != 0)
+        netlink_send(socket, &answer);
     return (int64_t)transfer->size;
 }
 
