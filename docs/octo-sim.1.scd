@@ -91,6 +91,24 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	With *--findings*, also write the list for a CI service, with one result for each defect. The name -
 	means standard output.
 
+*--baseline* _FOLDER_
+	With *--findings*, start from the list in _FOLDER_, and leave that alone.
+
+*--shard* _I/N_
+	With *--findings*, take share _I_ of _N_ of the seeds, and of verifying and minimizing the
+	baseline's defects. Another shard's unverified defect does not count in the status.
+
+*--only-new*
+	With *--baseline*, do not count a defect that the baseline has as open or known.
+
+*--merge* _FOLDER_...
+	Add these lists to that of *--findings*, and run nothing. The status is that of the joined list,
+	and 4 in place of 0 if a shard is missing.
+
+*--mark* _N=STATUS_, *--why* _TEXT_
+	Set defect _N_ of *--findings* to _known_, _fixed_, _open_, or the number of the defect that it repeats.
+	The first two need a reason.
+
 *--keep-going*
 	With *--seeds*, *--for* or *--sweep*, continue after a failure. For programs and engines of your own, the
 	report groups the failures by signature and by the harshest sort of fault in their runs, and shows the
@@ -585,6 +603,9 @@ exceptions.
 *OCTO_ISOLATE*
 	If this is *off*, a user's callbacks run in the simulator's own process, and a
 	crash in them gets no verdict.
+
+*OCTO_COMMIT*
+	The commit that *--findings* records for the defects that it sees. By default, it asks Git for _HEAD_.
 
 *OCTO_SCENARIO_SEEDS*
 	The number of seeds to run for a scenario when neither *--seed* nor *--seeds* is

@@ -417,6 +417,7 @@ programs_tests = {
   'farm-plans': {},
   'findings': {'cases': ['Folders']},
   'findings-gate': {'cases': ['Gate'], 'suites': ['slow']},
+  'findings-team': {'cases': ['Team'], 'suites': ['slow']},
   'findings-mistakes': {'script': 'findings', 'cases': ['Mistakes'], 'suites': ['slow']},
   'first': {'cases': ['Init', 'Trials']},
   'first-mistakes': {'script': 'first', 'cases': ['Mistakes'], 'suites': ['slow']},

@@ -24,7 +24,7 @@ def list_read(folder: pathlib.Path) -> Table:
     """docs/internals/formats.md describes state.txt."""
     head, *records = (dict(re.findall(r"(?m)^([a-z-]+) ?(.*)", record))
                       for record in (folder / "state.txt").read_text(errors="replace").split("\n\n"))
-    entries = [{"name": record["folder"], "signature": record["signature"], "runs": int(record["runs"]),
+    entries = [{"name": record["folder"], "signature": record["signature"], "runs": int("".join(re.findall(r"\bruns=(\d+)", record.get("latest", ""))) or 0),
                 "plan": record["has-plan"] == "1" and (folder / record["folder"] / "failure.plan").read_text()}
                for record in records if "defect" in record]
     return {"runs": int(head["runs"]), "undecided": int(head["undecided"]), "entries": entries}

@@ -14,14 +14,15 @@ static bool may_have_waited(const struct defect_list *baseline, const struct def
 {
     for (size_t i = 0; i < baseline->waiting_count; i++) {
         const struct failure *const failure = &baseline->waiting[i];
-        if (cause_explains(&defect->cause, &failure->run, false) &&
+        if (cause_explains(&defect->cause, &failure->run, true) &&
             (failure->seed == defect->seed || list_suspect(baseline, failure) == nullptr))
             return true;
     }
     return false;
 }
 
-/* An entry that waits is old whatever its status, because nothing can verify it. */
+/* An entry that waits is old whatever its status, because nothing can verify it. A crash with its
+ * own message mostly has one cause. */
 bool defect_is_old(const struct defect_list *list, const struct defect *defect)
 {
     const struct defect_list *const baseline = list->baseline;
@@ -32,21 +33,78 @@ bool defect_is_old(const struct defect_list *list, const struct defect *defect)
         return false;
     for (size_t i = 0; i < baseline->count; i++) {
         const struct defect *const old = baseline->defects[i];
-        if (!waits && old->id == defect->id && old->stage != DEFECT_WAITING)
-            return is_accepted(old);
+        if (strcmp(old->cause.symptom, defect->cause.symptom) != 0 && old->id != defect->id)
+            continue;
         if (old->stage == DEFECT_WAITING)
-            has_twin |= waits && strcmp(old->cause.symptom, defect->cause.symptom) == 0;
+            has_twin |= waits || (is_accepted(old) && cause_is_specific(&old->cause));
+        else if (old->id == defect->id)
+            return is_accepted(old);
         else
             has_twin |= !waits && is_accepted(old) && cause_is_same(&old->cause, &defect->cause);
     }
     return has_twin || (!waits && may_have_waited(baseline, defect));
 }
 
+static bool is_inherited(const struct defect *defect)
+{
+    return defect->origin.id != 0 && defect->origin.id == defect->id;
+}
+
+static bool has_old_symptom(const struct defect_list *list, const struct defect *defect)
+{
+    for (size_t i = 0; i < list->baseline->count; i++) {
+        const struct defect *const old = list->baseline->defects[i];
+        if (is_accepted(old) && strcmp(old->cause.symptom, defect->cause.symptom) == 0)
+            return true;
+    }
+    return false;
+}
+
+static bool is_surely_new(const struct defect_list *list, const struct defect *defect)
+{
+    return defect->is_new && (defect->stage == DEFECT_MINIMIZED || defect->work.is_spent ||
+                              is_inherited(defect) || !has_old_symptom(list, defect));
+}
+
+bool gate_hangs_on(const struct defect_list *list, const struct defect *defect)
+{
+    bool hangs = defect->stage == DEFECT_EXAMINED && defect->is_new;
+
+    if (!list->only_new)
+        return false;
+    for (size_t i = 0; i < list->waiting_count && defect->stage == DEFECT_WAITING; i++) {
+        const struct failure *const failure = &list->waiting[i];
+        hangs |= strcmp(failure->run.symptom, defect->cause.symptom) == 0 &&
+                 (!failure->is_inherited || list_is_contested(list, failure));
+    }
+    for (size_t i = 0; i < list->count && hangs; i++)
+        hangs = !is_surely_new(list, list->defects[i]);
+    return hangs;
+}
+
+static bool is_of_other_shard(const struct defect_list *list, uint64_t key)
+{
+    return list->shard.count > 1 && list->fork.baseline != 0 &&
+           key % list->shard.count + 1 != list->shard.number;
+}
+
 bool list_shares(const struct defect_list *list, const struct defect *defect)
 {
-    return list->shard.count > 1 && list->fork.baseline != 0 && defect->origin.id != 0 &&
-           defect->origin.id == defect->id &&
-           (defect->number - 1) % list->shard.count + 1 != list->shard.number;
+    return is_inherited(defect) && is_of_other_shard(list, defect->number - 1);
+}
+
+/* One shard has all failures of a symptom, so that it can tell when none fails any more. */
+bool list_shares_failure(const struct defect_list *list, const struct failure *failure)
+{
+    return failure->is_inherited &&
+           is_of_other_shard(list,
+                             octo_hash(failure->run.symptom, strlen(failure->run.symptom), 0)) &&
+           !list_is_contested(list, failure);
+}
+
+bool list_leaves(const struct defect_list *list, const struct defect *defect)
+{
+    return list_shares(list, defect) || (list->only_new && is_inherited(defect));
 }
 
 enum gate defect_gate(const struct defect_list *list, const struct defect *defect)

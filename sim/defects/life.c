@@ -7,7 +7,8 @@ const char *const defect_states[] = {"open",      "untried", "passed", "verified
 const char *const defect_statuses[] = {"open", "unverified", "known", "fixed"};
 
 /* clang-format off */
-#define ROW(state, status, ...) [DEFECT_##state] = {STATUS_##status, {__VA_ARGS__}}
+#define ROW(state, status, ...) [DEFECT_##state] = {STATUS_##status, {__VA_ARGS__, MARKS}}
+#define MARKS                   ON(IS_MARKED_FIXED, FIXED), ON(IS_MARKED_OPEN, OPEN)
 #define ON(event, next)         [DEFECT_##event] = {true, DEFECT_##next}
 static const struct {
     enum defect_status status;
@@ -26,7 +27,7 @@ static const struct {
                                ON(CANNOT_TELL, UNDECIDED),  ON(TWIN_FAILS, RECURS)),
     ROW(UNDECIDED, UNVERIFIED, ON(COMMAND_BEGINS, UNTRIED), ON(FAILS, OPEN)),
     ROW(RECURS,    OPEN,       ON(COMMAND_BEGINS, UNTRIED), ON(TWIN_GOES, PASSED)),
-    ROW(FIXED,     FIXED,      ON(COMMAND_BEGINS, UNTRIED), ON(TWIN_FAILS, RECURS)),
+    ROW(FIXED,     FIXED,      ON(COMMAND_BEGINS, UNTRIED), ON(TWIN_FAILS, RECURS), ON(IS_CONTESTED, VERIFIED)),
 };
 /* clang-format on */
 

@@ -5,7 +5,7 @@
  *                ▲                       │
  *                └────── untried ◄───────┘   with each new command
  *
- * The only way to `fixed` leads through a replay by the present command. */
+ * In a search, the only way to `fixed` leads through a replay by the present command. */
 #ifndef OCTO_SIM_DEFECTS_LIFE_H
 #define OCTO_SIM_DEFECTS_LIFE_H
 
@@ -32,6 +32,9 @@ enum defect_event {
     DEFECT_IS_CLEARED, /* No failure is left that may have its cause. */
     DEFECT_TWIN_FAILS,
     DEFECT_TWIN_GOES,
+    DEFECT_IS_CONTESTED, /* Another list has a failure that may have its cause. */
+    DEFECT_IS_MARKED_FIXED,
+    DEFECT_IS_MARKED_OPEN,
     DEFECT_EVENTS
 };
 

@@ -2,6 +2,7 @@
 
 #include "sim/base/arrays.h"
 #include "sim/base/texts.h"
+#include "sim/defects/marks.h"
 #include "sim/results/tests.h"
 
 #include <ctype.h>
@@ -14,51 +15,122 @@ constexpr uint32_t SLUG_BYTES = 40;
 
 /* ---- Entries --------------------------------------------------------------------------------- */
 
+size_t list_place(const struct defect_list *list, uint64_t number)
+{
+    size_t at = 0;
+
+    BINARY_SEARCH(at, list->count, list->defects[at]->number >= number);
+    return at;
+}
+
 struct defect *list_find(const struct defect_list *list, uint64_t number)
 {
-    for (size_t i = 0; i < list->count; i++) {
-        if (list->defects[i]->number == number)
-            return list->defects[i];
-    }
-    return NULL;
+    const size_t at = list_place(list, number);
+
+    return at < list->count && list->defects[at]->number == number ? list->defects[at] : nullptr;
 }
 
 struct defect *list_add(struct defect_list *list, uint64_t number)
 {
     struct defect *const defect = calloc(1, sizeof *defect);
-    size_t at = 0;
+    size_t at = list_place(list, number);
 
     octo_assert(defect != NULL);
-    defect->number = number != 0 ? number : 1;
-    for (; at < list->count && list->defects[at]->number <= defect->number; at++)
-        defect->number += list->defects[at]->number == defect->number;
+    if (number == 0)
+        BINARY_SEARCH(at, list->count, list->defects[at]->number > at + 1);
+    defect->number = number != 0 ? number : at + 1;
     list->defects = array_grown(list->defects, list->count, sizeof(struct defect *));
     memmove(list->defects + at + 1, list->defects + at,
             (list->count++ - at) * sizeof(struct defect *));
     return list->defects[at] = defect;
 }
 
-void list_remove(struct defect_list *list, struct defect *defect)
+static void defect_free(struct defect *defect)
 {
-    size_t kept = 0;
-
-    for (size_t i = 0; i < list->count; i++) {
-        if (list->defects[i] != defect)
-            list->defects[kept++] = list->defects[i];
-    }
-    list->count = kept;
     free(defect->story);
     free(defect->work.told_plan);
     free(defect);
 }
 
-void list_free(struct defect_list *list)
+/* Another defect may get its number. */
+void list_remove(struct defect_list *list, struct defect *defect)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < list->count; i++) {
+        if (list->defects[i]->triage.original == defect->number)
+            mark_end(list->defects[i]);
+        if (list->defects[i] != defect)
+            list->defects[kept++] = list->defects[i];
+    }
+    list->count = kept;
+    defect_free(defect);
+}
+
+void list_entries_clear(struct defect_list *list)
 {
     while (list->count > 0)
-        list_remove(list, list->defects[0]);
+        defect_free(list->defects[--list->count]);
+    list->waiting_count = 0;
+}
+
+static void contents_free(struct defect_list *list)
+{
+    list_entries_clear(list);
     free(list->defects);
     free(list->waiting);
+    keys_clear(&list->dismissed);
+    keys_clear(&list->merged);
+    keys_clear(&list->fork.inherited);
+}
+
+void list_baseline_set(struct defect_list *list, struct defect_list *baseline)
+{
+    octo_assert(baseline == nullptr || baseline->baseline == nullptr);
+    if (list->baseline != nullptr)
+        contents_free(list->baseline);
+    free(list->baseline);
+    list->baseline = baseline;
+}
+
+void list_free(struct defect_list *list)
+{
+    contents_free(list);
+    list_baseline_set(list, nullptr);
     *list = (struct defect_list){.count = 0};
+}
+
+uint64_t failure_id(const struct failure *failure)
+{
+    const uint64_t parts[] = {failure->seed, failure->plan, failure->run.fault_count};
+
+    return octo_hash(failure->run.symptom, strlen(failure->run.symptom),
+                     octo_hash(parts, sizeof parts, 0));
+}
+
+void list_identify(const struct defect_list *list, struct defect *defect, uint64_t digest)
+{
+    digest = octo_hash(defect->cause.symptom, strlen(defect->cause.symptom), digest);
+    for (bool is_taken = true; is_taken; digest = octo_mix(digest + 1)) {
+        defect->id = digest | 1;
+        is_taken = keys_have(&list->dismissed, defect->id);
+        for (size_t i = 0; i < list->count; i++)
+            is_taken |= list->defects[i] != defect && list->defects[i]->id == defect->id;
+    }
+}
+
+void list_ids_add(const struct defect_list *list, struct keys *ids)
+{
+    for (size_t i = 0; i < list->count; i++)
+        (void)keys_add(ids, list->defects[i]->id);
+    for (size_t i = 0; i < list->waiting_count; i++)
+        (void)keys_add(ids, failure_id(&list->waiting[i]));
+}
+
+void list_see(const struct defect_list *list, struct defect *defect)
+{
+    defect->last_seen = list->today;
+    defect->origin.is_tried = true;
 }
 
 void list_wait(struct defect_list *list, const struct failure *failure)
@@ -77,12 +149,20 @@ void list_unwait(struct defect_list *list, struct failure *failure)
 void list_dismiss(struct defect_list *list, struct defect *defect)
 {
     for (size_t i = list->waiting_count; i-- > 0 && defect->stage == DEFECT_WAITING;) {
-        if (strcmp(list->waiting[i].run.symptom, defect->cause.symptom) == 0)
-            list_unwait(list, &list->waiting[i]);
+        if (strcmp(list->waiting[i].run.symptom, defect->cause.symptom) != 0)
+            continue;
+        (void)keys_add(&list->dismissed, failure_id(&list->waiting[i]));
+        list_unwait(list, &list->waiting[i]);
     }
+    (void)keys_add(&list->dismissed, defect->id);
     for (size_t i = 0; i < list->count; i++) {
-        if (strcmp(list->defects[i]->cause.symptom, defect->cause.symptom) == 0)
-            list->defects[i]->proof = (struct proof){};
+        struct defect *const other = list->defects[i];
+        if (strcmp(other->cause.symptom, defect->cause.symptom) != 0 ||
+            other->triage.mark == MARK_FIXED || other->triage.mark == MARK_OPEN)
+            continue;
+        other->proof = (struct proof){};
+        if (other->state == DEFECT_VERIFIED || other->state == DEFECT_FIXED)
+            defect_step(&other->state, DEFECT_COMMAND_BEGINS);
     }
     list_remove(list, defect);
 }
@@ -96,15 +176,12 @@ uint64_t list_last_free(const struct defect_list *list)
     return number;
 }
 
-struct defect *list_open(struct defect_list *list, const char *symptom)
+void defect_folder_name(struct defect *defect)
 {
-    struct defect *const defect = list_add(list, 0);
     char title[CAUSE_TEXT_BYTES];
     char *const name = defect->folder;
     size_t used = (size_t)snprintf(name, DEFECT_FOLDER_BYTES, "%" PRIu64, defect->number);
 
-    (void)snprintf(defect->cause.symptom, sizeof defect->cause.symptom, "%s", symptom);
-    defect->is_news = true;
     for (const char *at = cause_title(&defect->cause, title); *at != '\0';) {
         size_t size = 0;
         while (isascii(at[size]) && isalnum(at[size]))
@@ -117,6 +194,18 @@ struct defect *list_open(struct defect_list *list, const char *symptom)
             name[used++] = (char)tolower(at[i]);
         at += size > 0 ? size : 1;
     }
+    name[used] = '\0';
+}
+
+struct defect *list_open(struct defect_list *list, const char *symptom)
+{
+    struct defect *const defect = list_add(list, 0);
+
+    (void)snprintf(defect->cause.symptom, sizeof defect->cause.symptom, "%s", symptom);
+    defect_folder_name(defect);
+    list_identify(list, defect, octo_mix(list->runs) + defect->number);
+    defect->first_seen = defect->last_seen = list->today;
+    defect->is_news = true;
     return defect;
 }
 
@@ -161,7 +250,7 @@ bool list_is_contested(const struct defect_list *list, const struct failure *fai
         const struct defect *const defect = list->defects[i];
         if ((defect->state == DEFECT_UNTRIED || defect->state == DEFECT_PASSED ||
              defect->state == DEFECT_VERIFIED) &&
-            cause_explains(&defect->cause, &failure->run, true))
+            !list_shares(list, defect) && cause_explains(&defect->cause, &failure->run, true))
             return true;
     }
     return false;
@@ -175,21 +264,25 @@ static struct defect *explainer_of(const struct defect_list *list, const struct 
     if (defect == nullptr || list_is_contested(list, failure))
         return nullptr;
     return !cause_is_harsher(&failure->run, &defect->cause) ||
-                   (!defect->is_known && defect->work.doubts >= DOUBTS_MOST)
+                   (!defect->is_known && !list->only_new && defect->work.doubts >= DOUBTS_MOST)
                ? defect
                : nullptr;
 }
 
-/* The sample grows with the logarithm of the runs. A failed test is its own cause. */
+/* The sample grows with the logarithm of the runs that are not inherited. A failed test is its own
+ * cause. */
 static bool wants_sample(const struct defect *defect)
 {
     const uint64_t steps = cause_is_specific(&defect->cause) ? 2 : 1;
 
     return test_of_signature(defect->cause.symptom) == nullptr &&
-           defect->runs >> octo_min_u64(steps * (defect->samples + 1), 63) != 0;
+           (defect->runs - defect->origin.runs) >>
+                   octo_min_u64(steps * (defect->samples + 1), 63) !=
+               0;
 }
 
-static void run_count(struct defect *defect, const struct failure *failure)
+static void run_count(const struct defect_list *list, struct defect *defect,
+                      const struct failure *failure)
 {
     struct defect_work *const work = &defect->work;
 
@@ -198,6 +291,7 @@ static void run_count(struct defect *defect, const struct failure *failure)
     work->shared = (work->shared != 0 ? work->shared : ~work->shared) & failure->run.classes;
     if (failure->is_old)
         return;
+    list_see(list, defect);
     if (!work->has_spare || cause_is_milder(&failure->run, &work->spare.run)) {
         work->spare = *failure;
         work->has_spare = true;
@@ -208,7 +302,7 @@ static void run_count(struct defect *defect, const struct failure *failure)
     }
 }
 
-static struct defect *entry_find(const struct defect_list *list, const char *symptom)
+struct defect *list_entry(const struct defect_list *list, const char *symptom)
 {
     for (size_t i = 0; i < list->count; i++) {
         struct defect *const entry = list->defects[i];
@@ -218,9 +312,9 @@ static struct defect *entry_find(const struct defect_list *list, const char *sym
     return NULL;
 }
 
-static void entry_count(struct defect_list *list, const struct failure *failure)
+static struct defect *entry_count(struct defect_list *list, const struct failure *failure)
 {
-    struct defect *entry = entry_find(list, failure->run.symptom);
+    struct defect *entry = list_entry(list, failure->run.symptom);
 
     if (entry == NULL) {
         entry = list_open(list, failure->run.symptom);
@@ -236,25 +330,35 @@ static void entry_count(struct defect_list *list, const struct failure *failure)
         entry->note[0] = '\0';
     }
     entry->runs++;
+    return entry;
 }
 
 void list_take(struct defect_list *list, const struct failure *failure)
 {
     struct defect *const defect = explainer_of(list, failure);
-    struct defect *const entry = entry_find(list, failure->run.symptom);
+    struct defect *const entry = list_entry(list, failure->run.symptom);
 
     if (defect != NULL) {
-        run_count(defect, failure);
+        run_count(list, defect, failure);
         return;
     }
     if (entry != NULL && entry->state == DEFECT_OPEN && !entry->is_known &&
         !list_is_contested(list, failure) &&
-        (entry->work.is_spent || list_mildest(list, entry, false) == NULL) &&
+        (entry->work.is_spent || (list_mildest(list, entry, false) == NULL &&
+                                  list_mildest(list, entry, true) != nullptr)) &&
         entry->runs - entry->unkept >= KEPT_MOST)
         entry->unkept++;
     else
         list_wait(list, failure);
-    entry_count(list, failure);
+    struct defect *const counted = entry_count(list, failure);
+    if (!failure->is_old)
+        list_see(list, counted);
+}
+
+/* The user has marked the run of the entry's plan, which may have another cause than the rest. */
+static bool is_marked(const struct defect *entry, const struct failure *failure)
+{
+    return entry->triage.mark != MARK_NONE && entry->seed == failure->seed;
 }
 
 /* A failure stays while its entry is busy, because a worker may be examining it. */
@@ -268,17 +372,30 @@ static void failures_settle(struct defect_list *list)
     }
     for (size_t i = 0; i < list->waiting_count; i++) {
         const struct failure failure = list->waiting[i];
-        const struct defect *const entry = entry_find(list, failure.run.symptom);
+        const struct defect *const entry = list_entry(list, failure.run.symptom);
         struct defect *const defect =
-            entry != NULL && entry->work.is_busy ? NULL : explainer_of(list, &failure);
+            entry != NULL && (entry->work.is_busy || is_marked(entry, &failure))
+                ? NULL
+                : explainer_of(list, &failure);
         if (defect != NULL) {
-            run_count(defect, &failure);
+            run_count(list, defect, &failure);
         } else {
-            entry_count(list, &failure);
+            (void)entry_count(list, &failure);
             list->waiting[kept++] = failure;
         }
     }
     list->waiting_count = kept;
+}
+
+/* With --only-new, the failures of the baseline show which causes are old. */
+static bool goes_first(const struct defect_list *list, const struct defect *entry,
+                       const struct failure *a, const struct failure *b)
+{
+    if (is_marked(entry, a) != is_marked(entry, b))
+        return is_marked(entry, a);
+    if (list->only_new && a->is_inherited != b->is_inherited)
+        return a->is_inherited;
+    return cause_is_milder(&a->run, &b->run);
 }
 
 struct failure *list_mildest(const struct defect_list *list, const struct defect *entry, bool any)
@@ -288,11 +405,12 @@ struct failure *list_mildest(const struct defect_list *list, const struct defect
 
     for (size_t i = 0; i < list->waiting_count; i++) {
         struct failure *const failure = &list->waiting[i];
-        if (strcmp(failure->run.symptom, entry->cause.symptom) != 0)
+        if (strcmp(failure->run.symptom, entry->cause.symptom) != 0 ||
+            (list_shares_failure(list, failure) && !is_marked(entry, failure)))
             continue;
         refused += failure->is_refused;
         if ((any || !failure->is_refused) &&
-            (mildest == NULL || cause_is_milder(&failure->run, &mildest->run)))
+            (mildest == NULL || goes_first(list, entry, failure, mildest)))
             mildest = failure;
     }
     return any || refused < REFUSALS_MOST ? mildest : NULL;
@@ -368,17 +486,20 @@ bool defect_owes_seeds(const struct defect *defect)
 }
 
 /* Says whether a failure that may have the defect's cause has yet to be examined, or has a plan
- * whose further faults may be spare. */
+ * whose further faults may be spare. Once the defect is fixed, an open one may take its failures.
+ */
 static bool has_contest(const struct defect_list *list, const struct defect *defect)
 {
     for (size_t i = 0; i < list->waiting_count; i++) {
-        if (cause_explains(&defect->cause, &list->waiting[i].run, true))
+        if (cause_explains(&defect->cause, &list->waiting[i].run, true) &&
+            (defect->state != DEFECT_FIXED || list_suspect(list, &list->waiting[i]) == nullptr))
             return true;
     }
     for (size_t i = 0; i < list->count; i++) {
         const struct defect *const other = list->defects[i];
         if (other->stage == DEFECT_EXAMINED && other->state == DEFECT_OPEN && !other->is_known &&
-            !other->work.is_spent && cause_explains(&defect->cause, &other->cause, false))
+            !other->work.is_spent && !list_leaves(list, other) &&
+            cause_explains(&defect->cause, &other->cause, false))
             return true;
     }
     return false;
@@ -387,7 +508,7 @@ static bool has_contest(const struct defect_list *list, const struct defect *def
 static void fix_settle(const struct defect_list *list, struct defect *defect)
 {
     const struct defect *const twin = list_twin(list, defect, &defect->cause);
-    const bool recurs = twin != nullptr && !twin->is_known;
+    const bool recurs = twin != nullptr && !twin->is_listed;
 
     if (recurs && defect_may(defect->state, DEFECT_TWIN_FAILS)) {
         defect_step(&defect->state, DEFECT_TWIN_FAILS);
@@ -404,6 +525,18 @@ static void fix_settle(const struct defect_list *list, struct defect *defect)
         defect_step(&defect->state, DEFECT_IS_CLEARED);
         defect->through = 0;
         defect->is_news = true;
+    }
+}
+
+/* Only the list that has verified a defect knows what it still waits for. */
+void list_fixes_review(struct defect_list *list)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        struct defect *const defect = list->defects[i];
+        if (defect->state != DEFECT_OPEN && defect->state != DEFECT_VERIFIED)
+            fix_settle(list, defect);
+        if (defect->state == DEFECT_FIXED && has_contest(list, defect))
+            defect_step(&defect->state, DEFECT_IS_CONTESTED);
     }
 }
 

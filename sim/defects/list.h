@@ -11,6 +11,7 @@
 #define OCTO_SIM_DEFECTS_LIST_H
 
 #include "sim/defects/cause.h"
+#include "sim/defects/keys.h"
 #include "sim/defects/life.h"
 #include "sim/plan/avoidance.h"
 #include "sim/scenario/shard.h"
@@ -138,12 +139,6 @@ struct defect {
     struct defect_work work;
 };
 
-/* A set of ids and digests. A zeroed one is empty. */
-struct keys {
-    uint64_t *at;
-    size_t count;
-};
-
 /* A zeroed one is empty. A pointer to a defect is valid until that is removed. */
 struct defect_list {
     char scenario[OCTO_SIGNATURE_BYTES]; /* tells this test from others */
@@ -186,9 +181,18 @@ static inline bool defect_is_wide(const struct defect *defect)
     return defect->strays >= 2;
 }
 
+/* All failures of such an entry have been explained. */
+static inline bool defect_is_empty(const struct defect *entry)
+{
+    return entry->stage == DEFECT_WAITING && entry->state == DEFECT_OPEN &&
+           entry->runs == entry->unkept;
+}
+
 enum defect_status defect_status(const struct defect *defect);
 bool defect_awaits_replay(const struct defect *defect);
 bool defect_owes_seeds(const struct defect *defect);
+void defect_folder_name(struct defect *defect); /* by its number and its symptom */
+uint64_t failure_id(const struct failure *failure);
 
 /* list_add inserts a zeroed defect. If `number` is 0, it takes the lowest that is free. It and
  * list_wait end the process if memory is exhausted. */
@@ -200,7 +204,24 @@ uint64_t list_last_free(const struct defect_list *list);
 struct defect *list_find(const struct defect_list *list, uint64_t number); /* or NULL */
 size_t list_count(const struct defect_list *list, enum defect_status status);
 void list_remove(struct defect_list *list, struct defect *defect);
+void list_entries_clear(struct defect_list *list); /* with the failures that wait */
 void list_free(struct defect_list *list);
+
+/* list_place returns the index of the first defect with at least this number. list_entry returns
+ * the entry that waits with a symptom, or NULL. */
+size_t list_place(const struct defect_list *list, uint64_t number);
+struct defect *list_entry(const struct defect_list *list, const char *symptom);
+
+/* list_identify gives a defect an id that no other has, and that follows from `digest` if it can.
+ * list_ids_add adds those of all defects and failures to a set. */
+void list_identify(const struct defect_list *list, struct defect *defect, uint64_t digest);
+void list_ids_add(const struct defect_list *list, struct keys *ids);
+
+/* list_see notes that a run has shown a defect today. */
+void list_see(const struct defect_list *list, struct defect *defect);
+
+/* list_baseline_set hands over a list on the heap. */
+void list_baseline_set(struct defect_list *list, struct defect_list *baseline);
 
 /* list_begin starts a command on a list that has been read. */
 void list_begin(struct defect_list *list);
@@ -217,6 +238,9 @@ void list_unwait(struct defect_list *list, struct failure *failure);
  * same for those that wait, and decides which verified defects are fixed. Both may add entries. */
 void list_take(struct defect_list *list, const struct failure *failure);
 void list_settle(struct defect_list *list);
+
+/* list_fixes_review takes back each fix that the defects and failures of a merge put in doubt. */
+void list_fixes_review(struct defect_list *list);
 
 /* list_suspect returns the open defect that seems to explain a failure, or NULL. The failure still
  * waits if its faults are harsher, or if it is *contested*: it may also have the cause of a defect
@@ -245,7 +269,13 @@ size_t list_gate(const struct defect_list *list, enum gate gate);
 /* defect_is_old says whether the baseline has the defect as open or known. */
 bool defect_is_old(const struct defect_list *list, const struct defect *defect);
 
-/* list_shares says whether another shard verifies and minimizes the defect. */
+/* gate_hangs_on says whether minimizing the entry decides if --only-new fails. */
+bool gate_hangs_on(const struct defect_list *list, const struct defect *defect);
+
+/* list_shares says whether another shard verifies and minimizes a defect, and list_shares_failure
+ * whether one examines a failure. list_leaves says whether this command leaves a plan as it is. */
 bool list_shares(const struct defect_list *list, const struct defect *defect);
+bool list_shares_failure(const struct defect_list *list, const struct failure *failure);
+bool list_leaves(const struct defect_list *list, const struct defect *defect);
 
 #endif

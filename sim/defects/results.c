@@ -2,6 +2,7 @@
 #include "sim/defects/tasks.h"
 
 #include "common/text/text.h"
+#include "sim/defects/marks.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -56,6 +57,19 @@ static void files_take(const struct taking *taking, struct defect *defect)
     defect->work.told_plan = nullptr;
 }
 
+/* Two lists that have examined one run give its defect one id. */
+static uint64_t cause_digest(const struct cause *cause, uint64_t seed)
+{
+    uint64_t digest = octo_hash(&cause->classes, sizeof cause->classes, seed);
+    char text[PLACE_TEXT_BYTES];
+
+    for (uint32_t i = 0; i < cause->place_count; i++) {
+        (void)place_text(&cause->places[i], text);
+        digest = octo_hash(text, strlen(text), digest);
+    }
+    return digest;
+}
+
 static void cause_set(const struct taking *taking, struct defect *defect)
 {
     const struct task *const task = taking->task;
@@ -63,6 +77,9 @@ static void cause_set(const struct taking *taking, struct defect *defect)
 
     files_take(taking, defect);
     defect->cause = cause_found(taking);
+    if (defect->stage == DEFECT_WAITING)
+        list_identify(taking->list, defect, cause_digest(&defect->cause, task->seed));
+    list_see(taking->list, defect);
     defect->is_news = defect->work.is_replayed = true;
     defect->stage = !is_draft(task) && report->finished && report->tries > 0 ? DEFECT_MINIMIZED
                                                                              : DEFECT_EXAMINED;
@@ -100,18 +117,22 @@ static void cause_place(const struct taking *taking, struct defect *entry,
     const struct cause cause = cause_found(taking);
     struct defect *const twin = list_twin(taking->list, entry, &cause);
 
-    if (twin == nullptr || entry->has_passed || store->is_edited(store->context, entry, false)) {
+    if (twin == nullptr || entry->has_passed || mark_holds(taking->list, entry) ||
+        store->is_edited(store->context, entry, false)) {
         cause_set(taking, entry);
         return;
     }
     twin->work.is_unlisted |= entry->work.is_unlisted;
     twin->runs += entry->runs;
+    list_see(taking->list, twin);
     twin->work.doubts += twin == suspect;
     twin->strays += twin != suspect && taking->task->kind != TASK_SAMPLE;
     if (!twin->is_foreign && !twin->has_passed && !twin->work.is_busy &&
+        twin->triage.mark == MARK_NONE && !list_leaves(taking->list, twin) &&
         is_better(taking->report, twin) && !store->is_edited(store->context, twin, true)) {
         cause_set(taking, twin);
-    } else if (cause.place_count > 0 && cause.place_count < twin->cause.place_count) {
+    } else if (twin->triage.mark == MARK_NONE && cause.place_count > 0 &&
+               cause.place_count < twin->cause.place_count) {
         twin->cause.place_count = cause.place_count;
         memcpy(twin->cause.places, cause.places, sizeof cause.places);
     }
@@ -187,7 +208,7 @@ static void refusal_take(const struct taking *taking, struct defect *entry)
         list_unwait(taking->list, failure);
         if (is_last) {
             defect_step(&entry->state, DEFECT_CANNOT_TELL);
-            entry->is_news = true;
+            entry->is_news = entry->origin.is_tried = true;
             note_set(entry,
                      differs ? "it fails differently: "
                              : "it no longer fails, but it was not minimized, so that shows no "
@@ -199,12 +220,16 @@ static void refusal_take(const struct taking *taking, struct defect *entry)
     }
 }
 
+/* A mark is for the run of the plan, unless the symptom names the mistake. */
 static void examination_take(const struct taking *taking, struct defect *entry)
 {
     struct failure *const failure = failure_release(taking->list, entry);
     const struct defect *const suspect = list_suspect(taking->list, failure);
 
     entry->work.is_unlisted = !failure->is_old;
+    entry->origin = (struct origin){.id = failure->is_inherited ? entry->origin.id : 0};
+    if (failure->seed != entry->seed && !cause_is_specific(&entry->cause))
+        mark_end(entry);
     list_unwait(taking->list, failure);
     entry->runs = 1;
     entry->unkept = 0;
@@ -246,7 +271,7 @@ static void further_run_take(const struct taking *taking, struct defect *defect)
     const struct cause found = cause_found(taking);
 
     if (!cause_is_same(&defect->cause, &found)) {
-        defect->runs--;
+        defect->runs -= defect->runs > defect->origin.runs;
         other_cause_take(taking, defect);
     } else if (taking->task->kind == TASK_RETRY && rate_is_higher(taking->report, defect)) {
         cause_place(taking, defect, nullptr);
@@ -282,6 +307,19 @@ static bool is_renamed(const struct defect *defect, const struct task_report *re
            cause_has_places(&defect->cause, &report->cause);
 }
 
+/* A mark stands for the verifier. If the entry was never examined, its needs are not known. */
+static void pass_note(const struct taking *taking, struct defect *defect)
+{
+    if (defect->triage.mark == MARK_FIXED) {
+        defect->proof.answer = PROOF_FIXED;
+        if (defect->tries == 0 && defect->cause.classes == 0)
+            defect->cause.classes = taking->report->cause.classes;
+    } else if (defect->note[0] == '\0' && defect->proof.answer == PROOF_NONE &&
+               list_shares(taking->list, defect)) {
+        note_set(defect, "its plan passes, and its verification is the share of another shard", "");
+    }
+}
+
 /* Programs that have not changed have no fix, even if this release of Octo runs the plan in another
  * way. */
 static void replay_take(const struct taking *taking, struct defect *defect)
@@ -305,6 +343,10 @@ static void replay_take(const struct taking *taking, struct defect *defect)
         defect->is_news |= defect->state != DEFECT_OPEN;
         note_set(defect, fails ? "" : "its plan passes now, but the programs have not changed", "");
     }
+    if (fails)
+        list_see(taking->list, defect);
+    else
+        pass_note(taking, defect);
     defect->has_stopped |= defect->state == DEFECT_OPEN;
     defect_step(&defect->state, DEFECT_PASSES);
     answer_apply(defect);
@@ -326,6 +368,8 @@ static void verification_take(const struct taking *taking, struct defect *defect
     else
         answer_apply(defect);
     defect->is_news |= defect->state == DEFECT_OPEN || defect->state == DEFECT_UNDECIDED;
+    if (defect->state == DEFECT_OPEN)
+        list_see(taking->list, defect);
     taking->list->has_other_failure |=
         report->other[0] != '\0' && !is_listed(taking->store, report->other, defect->cause.classes);
     for (uint32_t i = 0; i < report->failure_count; i++)
@@ -336,7 +380,7 @@ static void check_take(const struct taking *taking, struct defect *defect)
 {
     if (taking->report->ending == TASK_OUT_OF_TIME)
         return;
-    defect->work.is_replayed = true;
+    defect->work.is_replayed = defect->origin.is_tried = true;
     if (taking->report->ending != TASK_DONE) {
         defect_step(&defect->state, DEFECT_CANNOT_TELL);
         defect->proof = (struct proof){};
@@ -400,10 +444,11 @@ static bool is_known(const struct defect_list *list, const struct defect_store *
     return listed;
 }
 
-static void known_note(const struct defect_list *list, const struct defect_store *store)
+static void known_note(struct defect_list *list, const struct defect_store *store)
 {
     for (size_t i = 0; i < list->count; i++)
-        list->defects[i]->is_known = is_known(list, store, list->defects[i]);
+        list->defects[i]->is_listed = is_known(list, store, list->defects[i]);
+    marks_apply(list);
 }
 
 /* ---- The whole ------------------------------------------------------------------------------- */
@@ -454,16 +499,18 @@ void results_take(struct defect_list *list, const struct defect_store *store,
         minimizing_take(&taking, defect);
 }
 
-/* An entry whose failures have all been explained has nothing left. */
 void results_settle(struct defect_list *list, const struct defect_store *store)
 {
     known_note(list, store);
     list_settle(list);
     for (size_t i = list->count; i-- > 0;) {
         struct defect *const entry = list->defects[i];
-        if (entry->stage == DEFECT_WAITING && entry->state == DEFECT_OPEN &&
-            entry->runs == entry->unkept && !entry->work.is_busy)
+        if (defect_is_empty(entry) && !entry->work.is_busy)
             store->remove(store->context, entry, nullptr);
     }
     known_note(list, store);
+    for (size_t i = 0; i < list->count; i++) {
+        struct defect *const defect = list->defects[i];
+        defect->is_new = defect_status(defect) == STATUS_OPEN && !defect_is_old(list, defect);
+    }
 }

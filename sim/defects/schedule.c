@@ -43,8 +43,10 @@ static void run_name(struct task *task, struct failure *failure)
 
 /* A defect that was not open may be back, which matters more than one that may be gone. The plan of
  * a verification that has begun comes first, so that a short command still goes on with it. */
-static uint32_t check_rank(const struct defect *defect)
+static uint32_t check_rank(const struct defect_list *list, const struct defect *defect)
 {
+    if (list->only_new && defect_is_old(list, defect))
+        return 0;
     return defect->proof.resume[0] != '\0' ? 3 : defect->state != DEFECT_OPEN ? 2 : 1;
 }
 
@@ -53,23 +55,25 @@ static bool awaits_verifier(const struct defect *defect)
     return defect->state == DEFECT_PASSED;
 }
 
-/* Returns whether a defect still awaits this step, and sets *next to an idle one, or to NULL. */
+/* Returns whether a defect still awaits this step, and sets *next to an idle one, or to NULL. A
+ * verification is the work of one shard, which makes one at a time. */
 static bool step_find(const struct defect_list *list, bool (*awaits)(const struct defect *),
-                      bool one_at_a_time, struct defect **next)
+                      bool verifies, struct defect **next)
 {
     bool any = false, runs = false;
 
     *next = nullptr;
     for (size_t i = 0; i < list->count; i++) {
         struct defect *const defect = list->defects[i];
-        if (!awaits(defect))
+        if (!awaits(defect) || (verifies && list_shares(list, defect)))
             continue;
         any = true;
         runs |= defect->work.is_busy;
-        if (!defect->work.is_busy && (*next == nullptr || check_rank(defect) > check_rank(*next)))
+        if (!defect->work.is_busy &&
+            (*next == nullptr || check_rank(list, defect) > check_rank(list, *next)))
             *next = defect;
     }
-    if (runs && one_at_a_time)
+    if (runs && verifies)
         *next = nullptr;
     return any;
 }
@@ -79,7 +83,7 @@ static bool aimed_choose(const struct defect_list *list, struct task *task)
     for (size_t i = 0; i < list->count; i++) {
         struct defect *const defect = list->defects[i];
         const uint64_t begun = defect->proof.aimed + defect->work.aiming;
-        if (!defect_owes_seeds(defect) || begun >= DEFECT_AIMED_SEEDS)
+        if (!defect_owes_seeds(defect) || list_shares(list, defect) || begun >= DEFECT_AIMED_SEEDS)
             continue;
         *task =
             (struct task){TASK_AIM, defect->number, .seed = 1 + begun + defect->work.aimed_in_vain,
@@ -92,14 +96,16 @@ static bool aimed_choose(const struct defect_list *list, struct task *task)
 
 /* ---- Minimizing ------------------------------------------------------------------------------ */
 
-/* The command would fail because of such an entry, although a known defect may explain it. */
+/* The command would fail because of such an entry, although a known or old defect may explain it.
+ * Or it would pass, although the mark of an entry is for only one of its failures. */
 static bool is_urgent(const struct defect_list *list, const struct defect *entry)
 {
     const struct failure *const failure =
         entry->stage == DEFECT_WAITING ? list_mildest(list, entry, false) : nullptr;
     const struct defect *const suspect = failure != nullptr ? list_suspect(list, failure) : nullptr;
 
-    return suspect != nullptr && suspect->is_known;
+    return (suspect != nullptr && suspect->is_known) || (failure != nullptr && entry->is_known) ||
+           gate_hangs_on(list, entry);
 }
 
 /* A higher rank goes first. */
@@ -138,8 +144,11 @@ static uint64_t plan_rank(const struct defect_list *list, const struct defect *d
 {
     bool includes = false;
 
-    if (defect->work.is_spent || defect->is_known || (defect->has_passed && defect->tries > 0))
+    if (defect->work.is_spent || defect->is_known || (defect->has_passed && defect->tries > 0) ||
+        list_leaves(list, defect))
         return RANK_NONE;
+    if (gate_hangs_on(list, defect))
+        return UINT64_MAX - 1;
     for (size_t i = 0; i < list->count; i++) {
         const struct defect *const other = list->defects[i];
         includes |= other != defect && defect_is_understood(other) &&
@@ -159,7 +168,7 @@ static uint64_t rank_of(const struct defect_list *list, const struct defect *def
     if (defect->work.is_busy || defect->state != DEFECT_OPEN)
         return RANK_NONE;
     if (defect->stage == DEFECT_WAITING)
-        return defect->work.is_spent || defect->is_known ? RANK_NONE : entry_rank(list, defect);
+        return defect->work.is_spent || defect->is_listed ? RANK_NONE : entry_rank(list, defect);
     return octo_max_u64(plan_rank(list, defect), defect->work.has_sample ? RANK_DOUBT : RANK_NONE);
 }
 
@@ -249,7 +258,7 @@ static bool minimizing_choose(const struct defect_list *list, const struct defec
     while ((defect = schedule_minimizing(list)) != nullptr) {
         const enum task_kind kind = kind_of(list, defect);
         const bool examines = kind == TASK_EXAMINE || kind == TASK_SAMPLE;
-        const bool urges = is_urgent(list, defect);
+        const bool urges = kind != TASK_SAMPLE && is_urgent(list, defect);
         const uint64_t left_ns = allowance_ns(schedule, examines);
         if (left_ns == 0 && !urges)
             return false;
@@ -259,7 +268,7 @@ static bool minimizing_choose(const struct defect_list *list, const struct defec
         }
         task_begin(task, kind, defect);
         task->is_urgent = urges;
-        if (schedule->for_ns != 0)
+        if (schedule->for_ns != 0 && (examines || !urges))
             task->for_ns = examines ? EXAMINE_RUNS_MOST * schedule->run_ns
                                     : left_ns / 100 * (100 - FINISH_PERCENT);
         subject_name(list, schedule, defect, task);

@@ -1,9 +1,12 @@
-/* The command --findings: it opens the folder, runs the loop, and judges the list. */
+/* The command --findings: it opens the folder, runs the loop, and judges the list. With --merge or
+ * --mark, it runs nothing. */
 #include "sim/findings/session.h"
 
 #include "common/signals/signals.h"
 #include "common/text/text.h"
 #include "sim/base/texts.h"
+#include "sim/defects/marks.h"
+#include "sim/findings/copies.h"
 #include "sim/main/report/json.h"
 #include "sim/main/run/test_search.h"
 
@@ -54,9 +57,65 @@ static enum sim_exit search_and_conclude(struct findings *findings, const struct
             (void)signal(signals[i], SIG_IGN);
     }
     loop_run(findings, known, &interruption);
-    if (findings->list.mixed != 0 && findings->sums.runs > 0) /* There, a place is not a seed. */
+    /* There, a place is not a seed. */
+    if ((findings->list.mixed != 0 || findings->list.shard.count != 0) && findings->sums.runs > 0)
         arguments->first = findings->lowest_seed;
     return conclude(findings);
+}
+
+static void edit_json(const struct findings *findings)
+{
+    struct octo_json object = octo_json_to(findings->program->out);
+
+    octo_json_bool(&object, "summary", true);
+    octo_json_number(&object, "runs", findings->list.runs);
+    octo_json_number(&object, "undecided", findings->list.undecided);
+    octo_json_number(&object, "missing_shards", findings->folder.missing);
+    findings_json(&object, findings);
+    octo_json_line(&object);
+}
+
+static bool mark_take(struct findings *findings)
+{
+    const struct sim_arguments *const arguments = &findings->program->arguments;
+    struct triage triage;
+    uint64_t number;
+    const bool is_valid = mark_parse(arguments->mark, &number, &triage);
+
+    octo_assert(is_valid);
+    (void)snprintf(triage.why, sizeof triage.why, "%s",
+                   arguments->why != nullptr ? arguments->why : "");
+    for (char *at = triage.why; (at = strpbrk(at, "\r\n")) != nullptr;)
+        *at = ' ';
+    const char *const flaw = mark_set(&findings->list, number, &triage);
+    if (flaw != nullptr)
+        sim_complain(findings->program, "cannot mark %s: %s", arguments->mark, flaw);
+    return flaw == nullptr;
+}
+
+/* A merge gives the verdict of all its shards. A mark gives none. */
+static enum sim_exit edit_conclude(struct findings *findings)
+{
+    const struct sim_arguments *const arguments = &findings->program->arguments;
+    const struct defect_list *const list = &findings->list;
+
+    if (arguments->mark != nullptr && !mark_take(findings))
+        return SIM_EXIT_USAGE;
+    entries_publish(findings, true);
+    if (arguments->json)
+        edit_json(findings);
+    else
+        report_list(findings, findings->program->out);
+    if (findings->folder.has_failed)
+        return SIM_EXIT_USAGE;
+    if (!arguments->merge)
+        return SIM_EXIT_OK;
+    if (list_gate(list, GATE_FAILS) > 0)
+        return SIM_EXIT_BROKEN;
+    return list_gate(list, GATE_UNVERIFIED) > 0 || findings->folder.has_stray ||
+                   findings->folder.missing > 0 || list->runs == 0
+               ? SIM_EXIT_UNDECIDED
+               : SIM_EXIT_OK;
 }
 
 /* A command is known by its words, without their folders and without Cargo's hash. */
@@ -76,13 +135,30 @@ static void test_name(const struct sim_arguments *arguments, char name[OCTO_SIGN
     (void)name_clean(name);
 }
 
+static bool findings_open(struct findings *findings)
+{
+    const struct sim_arguments *const arguments = &findings->program->arguments;
+    char name[OCTO_SIGNATURE_BYTES] = "";
+
+    if (arguments->merge)
+        return copies_merge(&findings->folder, arguments->merged, arguments->merged_count,
+                            &findings->list);
+    if (arguments->mark != nullptr)
+        return folder_open(&findings->folder, nullptr, &findings->list);
+    test_name(arguments, name);
+    return copies_open(&findings->folder,
+                       &(struct findings_start){name, arguments->baseline, arguments->shards != 0,
+                                                arguments->only_new},
+                       &findings->list);
+}
+
 enum sim_exit sim_findings(struct sim_program *program)
 {
     const struct sim_arguments *const arguments = &program->arguments;
     static struct sim_known known;
     static struct findings session;
     struct findings *const findings = &session;
-    char name[OCTO_SIGNATURE_BYTES] = "", error[SIM_KNOWN_ERROR_BYTES];
+    char error[SIM_KNOWN_ERROR_BYTES];
     enum sim_exit status = SIM_EXIT_USAGE;
 
     if (arguments->known != NULL && !sim_known_read(&known, arguments->known, error)) {
@@ -93,14 +169,15 @@ enum sim_exit sim_findings(struct sim_program *program)
     findings->known = known;
     findings->known.plan_count = 0;
     findings->folder = (struct findings_folder){arguments->findings, .teller = program->name};
-    test_name(arguments, name);
-    if (folder_open(&findings->folder, name, &findings->list)) {
+    if (findings_open(findings)) {
         program->findings = findings;
         program->known = arguments->known != NULL ? &findings->known : NULL;
         findings->progress = sim_progress_begin(arguments->quiet, arguments->json);
         sim_progress_follow(&findings->progress);
         if (outputs_begin(findings))
-            status = outputs_end(findings, search_and_conclude(findings, &known));
+            status = outputs_end(findings, sim_edits_list(arguments)
+                                               ? edit_conclude(findings)
+                                               : search_and_conclude(findings, &known));
         sim_progress_unfollow(&findings->progress);
         folder_close(&findings->folder, &findings->list);
     }

@@ -4,9 +4,9 @@
 #include "common/text/text.h"
 #include "oracle/verdict/verdict.h"
 #include "sim/plan/portable.h"
-#include "sim/base/host_memory.h"
 #include "sim/base/save.h"
 #include "sim/base/texts.h"
+#include "sim/defects/marks.h"
 #include "sim/defects/state.h"
 
 #include <dirent.h>
@@ -186,22 +186,63 @@ void folder_state_put(struct findings_folder *folder, const struct defect_list *
 
     if (folder->has_failed)
         return;
-    char *text = nullptr;
-    size_t size = 0;
-    FILE *const out = open_memstream(&text, &size);
-    host_memory_require(out != nullptr);
-    state_write(list, out);
-    host_memory_require(fclose(out) == 0);
-    verdict_text_clean(text);
+    char *const text = state_text(list);
     if (save_begin(&save, folder_path(folder, NULL, STATE, path)))
         fputs(text, save.file);
     free(text);
     save_finish(folder, &save, path);
 }
 
+static void file_copy(struct findings_folder *folder, const char *from, const char *to)
+{
+    char *const text = folder_read(from), *const old = text != nullptr ? folder_read(to) : nullptr;
+    struct save save;
+
+    if (text != nullptr && (old == nullptr || strcmp(old, text) != 0) && !file_is_edited(to)) {
+        if (save_begin(&save, to))
+            fputs(text, save.file);
+        save_finish(folder, &save, to);
+    }
+    free(text);
+    free(old);
+}
+
+static const char *file_path(struct defect_files files, const char *name, char path[PATH_MAX])
+{
+    return files.aside ? folder_work_path(files.folder, (uint32_t)files.defect->number, name, path)
+                       : folder_path(files.folder, files.defect, name, path);
+}
+
+/* A defect without a folder would look dismissed. */
+void folder_defect_copy(struct findings_folder *folder, struct defect_files from,
+                        struct defect_files to)
+{
+    char source[PATH_MAX], path[PATH_MAX];
+
+    if (!to.aside)
+        (void)mkdir(file_path(to, "", path), 0777);
+    for (size_t i = 0; i < DEFECT_FILES; i++) {
+        file_copy(folder, file_path(from, defect_files[i], source),
+                  file_path(to, defect_files[i], path));
+        if (from.aside)
+            (void)unlink(source);
+    }
+}
+
+void folder_waiting_copy(struct findings_folder *folder, const struct findings_folder *from,
+                         uint64_t plan)
+{
+    char source[PATH_MAX], path[PATH_MAX];
+
+    (void)mkdir(folder_path(folder, nullptr, WAITING, path), 0777);
+    file_copy(folder, folder_waiting_path(from, plan, source),
+              folder_waiting_path(folder, plan, path));
+}
+
 /* ---- Removing -------------------------------------------------------------------------------- */
 
-/* Removes the files that match a pattern, and returns whether others than the lock are left. */
+/* Removes the files that match a pattern, and returns whether others are left than the lock and
+ * those of Git. */
 static bool files_remove(const char *path, const char *pattern)
 {
     const int handle = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -209,7 +250,7 @@ static bool files_remove(const char *path, const char *pattern)
     bool has_others = names == NULL;
 
     for (const struct dirent *entry; names != NULL && (entry = readdir(names)) != NULL;) {
-        if (fnmatch("@(.|..|" LOCK ")", entry->d_name, FNM_EXTMATCH) != 0)
+        if (fnmatch("@(.|..|.gitignore|.gitkeep|.keep|" LOCK ")", entry->d_name, FNM_EXTMATCH) != 0)
             has_others |= fnmatch(pattern, entry->d_name, FNM_EXTMATCH) != 0 ||
                           unlinkat(handle, entry->d_name, 0) != 0;
     }
@@ -296,10 +337,6 @@ static void rename_follow(struct findings_folder *folder, const struct defect_li
 {
     char path[PATH_MAX], file[NAME_MAX + sizeof "/" DEFECT_PLAN];
 
-    for (size_t i = 0; i < list->count; i++) {
-        if (strcmp(list->defects[i]->folder, name) == 0)
-            return;
-    }
     (void)snprintf(file, sizeof file, "%s/", name);
     if (name[0] == '.' || access(folder_path(folder, nullptr, file, path), F_OK) != 0)
         return;
@@ -320,18 +357,28 @@ static void rename_follow(struct findings_folder *folder, const struct defect_li
     free(plan);
 }
 
+static uint64_t name_key(const char *name)
+{
+    return octo_hash(name, strlen(name), 0);
+}
+
 /* The user dismisses a defect by deleting its folder. */
 static void folders_follow(struct findings_folder *folder, struct defect_list *list)
 {
     struct dirent **names = nullptr;
     const int count = scandir(folder->path, &names, nullptr, alphasort);
     char title[CAUSE_TEXT_BYTES];
+    struct keys listed = {};
 
+    for (size_t i = 0; i < list->count; i++)
+        (void)keys_add(&listed, name_key(list->defects[i]->folder));
     for (int i = 0; i < count; i++) {
-        rename_follow(folder, list, names[i]->d_name);
+        if (!keys_have(&listed, name_key(names[i]->d_name)))
+            rename_follow(folder, list, names[i]->d_name);
         free(names[i]);
     }
     free(names);
+    keys_clear(&listed);
     for (size_t i = list->count; i-- > 0;) {
         struct defect *const defect = list->defects[i];
         if (!is_missing(folder, defect))
@@ -342,14 +389,15 @@ static void folders_follow(struct findings_folder *folder, struct defect_list *l
                          defect->number, cause_title(&defect->cause, title), defect->folder);
         list_dismiss(list, defect);
     }
+    marks_apply(list);
 }
 
 /* ---- Opening and closing --------------------------------------------------------------------- */
 
 static bool refuse(struct findings_folder *folder, const char *why, const char *detail)
 {
-    octo_complain_as(folder->teller, "cannot keep findings in '%.300s': %s%s", folder->path, why,
-                     detail);
+    octo_complain_as(folder->teller, "cannot %s findings in '%.300s': %s%s",
+                     folder->is_read_only ? "use the" : "keep", folder->path, why, detail);
     if (folder->lock >= 0)
         (void)close(folder->lock);
     return false;
@@ -383,13 +431,13 @@ static bool state_load(struct findings_folder *folder, const char *scenario,
 
     if (text == NULL && errno != ENOENT)
         return refuse(folder, "cannot read its " STATE ": ", octo_text_error(errno));
-    if (text == NULL)
+    if (text == NULL && scenario != nullptr)
         (void)snprintf(list->scenario, sizeof list->scenario, "%s", scenario);
     const bool read = text == NULL || state_read(list, text, error);
     free(text);
     if (!read)
         return refuse(folder, "in its " STATE ", ", error);
-    return strcmp(list->scenario, scenario) == 0 ||
+    return scenario == nullptr || strcmp(list->scenario, scenario) == 0 ||
            refuse(folder, "it has those of another test: ", list->scenario);
 }
 
@@ -420,6 +468,8 @@ bool folder_open(struct findings_folder *folder, const char *scenario, struct de
     folder->lock = -1;
     if (strlen(folder->path) > PATH_BYTES_MAX)
         return refuse(folder, strerror(ENAMETOOLONG), "");
+    if (scenario == nullptr && !has_state(folder))
+        return refuse(folder, "it has no list of defects", "");
     if ((mkdir(folder->path, 0777) != 0 && errno != EEXIST) ||
         access(folder_path(folder, NULL, ".", path), R_OK | W_OK) != 0)
         return refuse(folder, strerror(errno), "");
@@ -433,6 +483,40 @@ bool folder_open(struct findings_folder *folder, const char *scenario, struct de
     if (mkdir(folder_path(folder, NULL, WORK, path), 0777) != 0 && errno != EEXIST)
         return refuse(folder, strerror(errno), "");
     return true;
+}
+
+/* Git keeps no empty folder, so that may have a hidden file. */
+static int is_visible(const struct dirent *entry)
+{
+    return entry->d_name[0] != '.' && fnmatch(UNFINISHED, entry->d_name, FNM_EXTMATCH) != 0;
+}
+
+static bool may_load(struct findings_folder *folder, bool has_list)
+{
+    struct dirent **names = nullptr;
+
+    if (strlen(folder->path) > PATH_BYTES_MAX)
+        return refuse(folder, strerror(ENAMETOOLONG), "");
+    const int count = scandir(folder->path, &names, is_visible, nullptr);
+    if (count < 0)
+        return refuse(folder, strerror(errno), "");
+    for (int i = 0; i < count; i++)
+        free(names[i]);
+    free(names);
+    return has_list || count == 0 || refuse(folder, "it has files, but no list of defects", "");
+}
+
+enum folder_contents folder_load(struct findings_folder *folder, const char *scenario,
+                                 struct defect_list *list)
+{
+    const bool has_list = has_state(folder);
+
+    folder->lock = -1;
+    folder->is_read_only = true;
+    if (!may_load(folder, has_list) || !state_load(folder, scenario, list))
+        return FOLDER_REFUSED;
+    folders_follow(folder, list);
+    return has_list ? FOLDER_LIST : FOLDER_EMPTY;
 }
 
 void folder_close(struct findings_folder *folder, const struct defect_list *list)

@@ -25,17 +25,26 @@ struct findings_folder {
     const char *path;
     const char *teller; /* the program's name, for messages */
     int lock;
-    bool has_failed; /* A file could not be written, which has been reported. */
-    bool has_stray;  /* It has a plan that the list lacks, which has been reported. */
+    bool is_read_only;
+    bool has_failed;  /* A file could not be written, which has been reported. */
+    bool has_stray;   /* It has a plan that the list lacks, which has been reported. */
+    uint64_t missing; /* A merge has lacked so many shards, which has been reported. */
 };
 
 /* folder_open needs `path` and `teller`. It creates or locks the folder, and fills an empty list.
  * It complains and returns false if the folder is in use, damaged, or not for this `scenario`.
+ * If that is NULL, the folder must have a list, of any scenario.
  * It follows the folders of defects that were renamed, and dismisses those that were deleted, with
  * a note. Call folder_close only after it has succeeded. */
 bool folder_open(struct findings_folder *folder, const char *scenario,
                  struct defect_list *list) OCTO_MUST_USE;
 void folder_close(struct findings_folder *folder, const struct defect_list *list);
+
+/* folder_load reads a list in the same way, but neither locks nor changes its folder. A folder that
+ * is empty has an empty list. Call list_free in any case. */
+enum folder_contents { FOLDER_REFUSED, FOLDER_EMPTY, FOLDER_LIST };
+enum folder_contents folder_load(struct findings_folder *folder, const char *scenario,
+                                 struct defect_list *list) OCTO_MUST_USE;
 
 /* folder_path writes the path of a defect's file, or of the folder's own if `defect` is NULL.
  * folder_work_path does so for the file of a worker. Both return `path`. */
@@ -62,6 +71,19 @@ bool folder_is_edited(const struct findings_folder *folder, const struct defect 
 void folder_put(struct findings_folder *folder, const struct defect *defect, const char *name,
                 const char *text);
 void folder_state_put(struct findings_folder *folder, const struct defect_list *list);
+
+/* With `aside`, the files are those that the defect has in .work for a while. */
+struct defect_files {
+    const struct findings_folder *folder;
+    const struct defect *defect;
+    bool aside;
+};
+
+/* These copy the files that exist, as they are, but replace none that the user has edited. */
+void folder_defect_copy(struct findings_folder *folder, struct defect_files from,
+                        struct defect_files to);
+void folder_waiting_copy(struct findings_folder *folder, const struct findings_folder *from,
+                         uint64_t plan);
 
 /* folder_defect_remove removes Octo's own files of a defect, and its folder if that is then empty.
  */

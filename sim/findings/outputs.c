@@ -161,6 +161,8 @@ static void trouble_write(const struct findings *findings, enum sim_exit status,
         octo_text_add(out, SIM_WARNINGS_FAIL);
     else if (status != SIM_EXIT_BROKEN && findings->doubt_count > 0)
         octo_text_add(out, "a run has no verdict: %s", findings->doubts[0].why);
+    else if (status == SIM_EXIT_UNDECIDED && findings->folder.missing > 0)
+        octo_text_add(out, "a shard is missing");
     else if (status == SIM_EXIT_UNDECIDED && findings->folder.has_stray)
         octo_text_add(out, "the folder has a plan that the list lacks");
     else

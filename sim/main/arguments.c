@@ -1,7 +1,9 @@
 #include "sim/main/arguments.h"
 
 #include "common/text_file/text_file.h"
+#include "sim/base/host_memory.h"
 #include "sim/base/save.h"
+#include "sim/defects/marks.h"
 #include "sim/engine/registry.h"
 #include "sim/run/world_memory.h"
 #include "sim/run/known/known.h"
@@ -62,6 +64,22 @@ static bool branch_take(void *values, const char *value)
            command_measure(time, COMMAND_TIME, &arguments->branch_ns) &&
            arguments->branch_ns <= PLAN_TIME_MAX &&
            command_number(value + length + 1, 0, UINT64_MAX, &arguments->branch_seed);
+}
+
+static bool shard_take(void *values, const char *value)
+{
+    struct sim_arguments *arguments = &((struct sim_program *)values)->arguments;
+
+    return shard_parse(value, &arguments->shard, &arguments->shards);
+}
+
+/* The flags may be parsed twice, but there is only one reason, and so only one mark. */
+static bool mark_take(void *values, const char *value)
+{
+    const char **const mark = &((struct sim_program *)values)->arguments.mark;
+
+    *mark = *mark != nullptr ? *mark : value;
+    return *mark == value && mark_parse(value, &(uint64_t){0}, &(struct triage){});
 }
 
 static bool env_take(void *values, const char *value)
@@ -144,6 +162,20 @@ static const struct command_flag flags[] = {
     {"print-scenario", 0, "", "print the scenario that the command stands for, and do not run it",
      COMMAND_SWITCH, INTO(print_scenario)},
     SIM_RUN_FLAGS,
+
+    COMMAND_HEADING("Share the list of --findings"),
+    {"baseline", 0, "FOLDER", "start from the list in FOLDER, and leave that alone", COMMAND_TEXT,
+     INTO(baseline), .wants = "the name of a folder"},
+    {"shard", 0, "I/N", "take the Ith of N shares of the seeds, and of the work on the baseline",
+     COMMAND_CUSTOM, .take = shard_take, .wants = SHARD_WANTS},
+    {"only-new", 0, "", "do not fail for a defect that the baseline has as open or known",
+     COMMAND_SWITCH, INTO(only_new)},
+    {"merge", 0, "", "add the lists in the folders that follow, and run nothing", COMMAND_SWITCH,
+     INTO(merge)},
+    {"mark", 0, "N=STATUS",
+     "set defect N to known, fixed, open, or the number of the defect that it repeats",
+     COMMAND_CUSTOM, .take = mark_take, .wants = "one of " MARK_WANTS},
+    {"why", 0, "TEXT", "the reason for --mark", COMMAND_TEXT, INTO(why), .wants = "a reason"},
 
     COMMAND_HEADING("Replay and verify"),
     {"record", 0, "PLAN",
@@ -295,6 +327,22 @@ static int own_count(struct sim_arguments *arguments, int argc, char **argv)
     return test_command_split(&arguments->test, argc, argv);
 }
 
+/* The arguments without a flag are the folders of --merge, or else one file. */
+static bool words_take(struct sim_program *program, const struct command_given *given)
+{
+    struct sim_arguments *const arguments = &program->arguments;
+
+    if (arguments->merge) {
+        arguments->merged = given->words;
+        arguments->merged_count = given->word_count;
+    } else if (given->word_count > 0) {
+        arguments->file = given->words[0];
+    }
+    if (!arguments->merge && given->word_count > 1)
+        sim_complain(program, UNEXPECTED, sim_quote(given->words[1]).text);
+    return arguments->merge || given->word_count <= 1;
+}
+
 /* Applies every flag on top of the current options. Returns false if the command line is
  * invalid. */
 static bool take_all(struct sim_program *program, int argc, char **argv, uint32_t *groups)
@@ -314,11 +362,14 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
         .flag_count = sizeof flags / sizeof flags[0],
         .refusals.unknown_letter = COMMAND_UNKNOWN_FLAG,
         .refusals.valued_flag = "%s takes no value; see --help",
-        .refusals.unexpected = UNEXPECTED,
-        .words_max = 1,
+        .words_max = (uint32_t)argc,
         .version_print = version_print,
     };
-    struct command_given given = {.words = &program->arguments.file};
+    static const char **words;
+
+    words = reallocarray(words, (size_t)argc + 1, sizeof *words);
+    host_memory_require(words != nullptr);
+    struct command_given given = {.words = words};
 
     const size_t size = (size_t)snprintf(about, sizeof about, "%s", intro);
     if (user_engine() == NULL)
@@ -337,7 +388,7 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
         command_parse(&command, own_count(&program->arguments, argc, argv), argv, program, &given);
     program->arguments.shown = verdict == COMMAND_SHOWN;
     *groups = given.groups;
-    return verdict != COMMAND_REFUSED;
+    return verdict == COMMAND_RUN ? words_take(program, &given) : verdict == COMMAND_SHOWN;
 }
 
 /* ---- The file -------------------------------------------------------------------------------- */
@@ -565,6 +616,8 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
     }
     if (arguments->shown || arguments->list_scenarios || arguments->init != NULL)
         return true;
+    if (sim_edits_list(arguments))
+        return sim_edit_flags_fit(program, given);
     if ((arguments->file != NULL && !file_take(program)) || !test_take(program))
         return false;
     programs_outputs()[0] = NULL;

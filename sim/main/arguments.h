@@ -68,6 +68,12 @@ static inline bool sim_runs_test(const struct sim_arguments *arguments)
     return options_kind(&arguments->options)->id == KIND_EXISTING;
 }
 
+/* The command only changes a list of defects. */
+static inline bool sim_edits_list(const struct sim_arguments *arguments)
+{
+    return arguments->merge || arguments->mark != NULL;
+}
+
 static inline bool sim_inspects(const struct sim_arguments *arguments)
 {
     return arguments->stacks || arguments->command_count > 0 || arguments->gdb != NULL;

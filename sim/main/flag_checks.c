@@ -1,5 +1,6 @@
 #include "sim/main/flag_checks.h"
 
+#include "sim/defects/marks.h"
 #include "sim/main/run/plan_folder.h"
 #include "sim/main/run/sweep.h"
 #include "sim/main/run/trial.h"
@@ -137,6 +138,58 @@ static const char *findings_flaw(const struct sim_arguments *arguments)
     return octo_plan_named(&plan, arguments->scenario_name) ? NULL : OCTO_PLAN_NAMED_WANTS;
 }
 
+/* Returns why the flags for a shared list do not go with the others, or NULL. */
+static const char *sharing_flaw(const struct sim_arguments *arguments)
+{
+    if (arguments->why != nullptr)
+        return "--why is the reason for --mark";
+    if (arguments->findings == nullptr &&
+        (arguments->baseline != nullptr || arguments->shards != 0 || arguments->only_new))
+        return "--baseline, --shard and --only-new need --findings FOLDER";
+    if (arguments->only_new && arguments->baseline == nullptr)
+        return "--only-new needs --baseline FOLDER, which has the defects that are not new";
+    if (arguments->shards != 0 && arguments->last - arguments->first < arguments->shards - 1)
+        return "--seeds has fewer seeds than there are shards";
+    return nullptr;
+}
+
+static const char *mark_flaw(const struct sim_arguments *arguments)
+{
+    struct triage triage;
+
+    if (arguments->merge)
+        return arguments->mark != nullptr || arguments->why != nullptr
+                   ? "--merge cannot be combined with --mark and --why"
+               : arguments->merged_count == 0 ? "--merge needs the folders of the lists"
+                                              : nullptr;
+    if (arguments->why != nullptr)
+        return strlen(arguments->why) >= DEFECT_WHY_BYTES ? "--why takes at most 511 bytes"
+                                                          : nullptr;
+    return mark_parse(arguments->mark, &(uint64_t){0}, &triage) &&
+                   (triage.mark == MARK_KNOWN || triage.mark == MARK_FIXED)
+               ? "this mark needs a reason: give --why TEXT"
+               : nullptr;
+}
+
+bool sim_edit_flags_fit(const struct sim_program *program, uint32_t given)
+{
+    const struct sim_arguments *const arguments = &program->arguments;
+    const char *text = mark_flaw(arguments);
+
+    if (arguments->findings == nullptr)
+        text = "--merge and --mark change a list: give --findings FOLDER";
+    else if (given != 0 || arguments->file != nullptr || arguments->scenario_name != nullptr ||
+             arguments->test.words != nullptr || arguments->many || arguments->for_ns != 0 ||
+             arguments->replay != nullptr || arguments->verify != nullptr || arguments->trial ||
+             arguments->sweep != nullptr || arguments->coverage != nullptr || arguments->cost ||
+             arguments->check_determinism || arguments->known != nullptr ||
+             arguments->baseline != nullptr || arguments->shards != 0 || arguments->only_new)
+        text = "--merge and --mark run nothing, so they take no scenario, and no flag of a search";
+    if (text != nullptr)
+        sim_complain(program, "%s", text);
+    return text == nullptr;
+}
+
 /* Returns why --jobs does not go with the other flags, or NULL. */
 static const char *jobs_flaw(const struct sim_arguments *arguments)
 {
@@ -177,6 +230,8 @@ bool sim_flags_fit(const struct sim_program *program, uint32_t given)
         text = for_flaw(arguments);
     else if (findings_flaw(arguments) != NULL)
         text = findings_flaw(arguments);
+    else if (sharing_flaw(arguments) != nullptr)
+        text = sharing_flaw(arguments);
     else if (arguments->trial && sim_trial_flaw(arguments) != NULL)
         text = sim_trial_flaw(arguments);
     else if (verify_flaw(arguments, given) != NULL)

@@ -8,6 +8,9 @@
  * SIM_GIVEN_*. It reports errors like sim_arguments_parse. */
 bool sim_flags_fit(const struct sim_program *program, uint32_t given) OCTO_MUST_USE;
 
+/* sim_edit_flags_fit takes its place for --merge and --mark. */
+bool sim_edit_flags_fit(const struct sim_program *program, uint32_t given) OCTO_MUST_USE;
+
 /* A user's argument, quoted so that it fits on one line of a message. */
 struct sim_quoted {
     char text[72];

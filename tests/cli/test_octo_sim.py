@@ -167,6 +167,7 @@ class Usage(unittest.TestCase):
         self.assertEqual(help_flags(), {
             "--env", "--history", "--keep", "--sweep", "--calls", "--memory-hash", "--cost", "--coverage", "--coverage-only",
             "--no-checkpoints", "--counters", "--jobs", "--schema", "--init", "--findings",
+            "--baseline", "--shard", "--only-new", "--merge", "--mark", "--why",
             "--seed", "--seeds", "--for", "--keep-going", "--known", "--fail-on-warning", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
             "--io-errors", "--crash-cycles", "--machine-memory", "--file-system", "--unbounded", "--trace", "--try", "--html", "--record", "--replay", "--strict",
             "--pack", "--pack-secrets", "--near", "--verify", "--tries", "--no-search", "--stall", "--limit", "--date", "--print-scenario", "--exec", "--stacks", "--gdb",

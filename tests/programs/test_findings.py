@@ -23,6 +23,10 @@ MISTAKES = {
 }
 
 
+def by_number(defects):
+    return sorted(defects, key=lambda one: one["number"])
+
+
 class Findings(Case):
     def system(self, *mistakes, nodes=1):
         for program in "workloads", "mistakes":
@@ -37,11 +41,11 @@ class Findings(Case):
         (self.folder / "list").write_text(" ".join(names) + "\n")
 
     def find(self, seeds, *words, status=1, folder="found", **how):
-        """Returns the list, and keeps the whole summary."""
+        """Returns the list in the order of its numbers, and keeps the whole summary."""
         done = self.tool("octo-sim", "test.yaml", "--findings", folder, "--seeds", seeds, "--jobs", 1, "--json", *words,
                          status=status, **how)
         self.summary, self.notes = json.loads(done.stdout), done.stderr
-        return self.summary["defects"]
+        return by_number(self.summary["defects"])
 
     def entries(self, defects, mistake):
         title, needs = MISTAKES[mistake]

@@ -68,6 +68,7 @@ def programs(scope: Scope) -> None:
          Check("programs: the tests of --init, with many seeds", test("first", "Long")),
          Check("programs: a correct replicated store, with many seeds", test("replicas", "Long")),
          Check("programs: seven mistakes are listed, and their fixes verified", test("findings_gate", "Seven")),
+         Check("programs: four shards list seven mistakes, and changes are checked", test("findings_team", "Nights")),
          Check("programs: a correct client, with many seeds", test("recovery", "Long")),
          Check("programs: a correct pool with concurrent callers, with many seeds", test("callers_invoke", "Long")),
          Check("programs: PostgreSQL from an image", test("entries", "PostgreSQL")),
