@@ -416,6 +416,7 @@ programs_tests = {
   'faults': {},
   'farm-plans': {},
   'findings': {'cases': ['Folders']},
+  'findings-formats': {},
   'findings-gate': {'cases': ['Gate'], 'suites': ['slow']},
   'findings-team': {'cases': ['Team'], 'suites': ['slow']},
   'findings-mistakes': {'script': 'findings', 'cases': ['Mistakes'], 'suites': ['slow']},

@@ -28,7 +28,7 @@ static void replay_word(struct walk *walk)
 {
     char path[PATH_MAX], plan[PATH_MAX];
 
-    sim_shell_word(walk->findings->program->name, walk->replay, PATH_MAX);
+    sim_shell_word(walk->findings->program->path, walk->replay, PATH_MAX);
     sim_shell_word(folder_path(&walk->findings->folder, walk->defect, DEFECT_PLAN, path), plan,
                    sizeof plan);
     (void)octo_append(walk->replay, sizeof walk->replay, " %s", plan);
@@ -113,6 +113,11 @@ static char *walk_text(const struct walk *walk, uint32_t parts)
         gap = "";
     }
     return buffer_take(&buffer);
+}
+
+const char *listing_name(const struct findings *findings)
+{
+    return findings->list.scenario;
 }
 
 /* A service follows a test by its name, so that has nothing that changes from night to night. */
@@ -207,6 +212,9 @@ void listing_markdown(const struct findings *findings, size_t bytes, FILE *out)
     FILE *const page = buffer_file(&buffer);
     size_t stories = 0, omitted = 0;
 
+    fputs("The list has ", page);
+    report_headline(&findings->list, page);
+    fputs(".\n\n", page);
     for (struct walk walk = {.findings = findings}; walk_next(&walk);) {
         if ((size_t)ftell(page) > bytes) {
             omitted++;

@@ -54,12 +54,8 @@ static void markdown_write(const struct conclusion *conclusion, FILE *out)
                                                              : " passed\n\n");
     if (conclusion->trouble != nullptr)
         markdown_span(out, "**Reason:** ", conclusion->trouble, "\n\n");
-    if (!conclusion->has_ended)
-        return;
-    fputs("The list has ", out);
-    report_headline(&findings->list, out);
-    fputs(".\n\n", out);
-    listing_markdown(findings, SUMMARY_BYTES, out);
+    if (conclusion->has_ended)
+        listing_markdown(findings, SUMMARY_BYTES, out);
 }
 
 static void sarif_write(const struct conclusion *conclusion, FILE *out)

@@ -342,7 +342,7 @@ static void evidence_write(const struct defect *defect, const struct defect_word
     const char *const note = words->note;
 
     fputs("## Evidence\n\nSeen only in Octo " OCTO_VERSION ", a deterministic simulator that runs "
-          "the unmodified programs on a model of Linux.\n",
+          "the code under test on simulated disks, networks and clocks.\n",
           out);
     if (defect->tries > 0)
         fprintf(out, "The steps above failed under %" PRIu64 " of %" PRIu64 " other schedules.\n",
@@ -360,7 +360,7 @@ static void evidence_write(const struct defect *defect, const struct defect_word
                 has_diagram ? ", and `" DEFECT_DIAGRAM "` has a diagram and all logs" : "");
     if (defect->has_plan && !defect->has_story && has_diagram)
         fputs("The plan is shorter than the run that this report and the diagram describe.\n", out);
-    fputs("\n" TO_ADD "how you have reproduced it on real Linux, if you have.\n\n", out);
+    fputs("\n" TO_ADD "how you have reproduced it on real computers, if you have.\n\n", out);
 }
 
 void report_markdown(const struct findings *findings, const struct defect *defect, FILE *out)

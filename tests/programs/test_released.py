@@ -149,7 +149,7 @@ class Examples(Released, ImageCase):
             done = self.tool("octo-sim", "octo.yaml", "--findings", "findings", "--seeds", seeds, "--jobs", 1, "--json",
                              status=1, timeout=None)
             self.assertEqual(plans(self.folder), plans(sample))
-            return [(one["number"], one["status"]) for one in json.loads(done.stdout)["defects"]]
+            return sorted((one["number"], one["status"]) for one in json.loads(done.stdout)["defects"])
 
         def plans(top):
             return {path.parent.name: path.read_text() for path in top.glob("findings/*/failure.plan")}
