@@ -278,6 +278,10 @@ test('engines', python, args: [runner, files('cli/test_engines.py'), wrong_engin
 quorum_engine = executable('octo-quorum-engine', 'cli/quorum_engine.c', dependencies: farm, c_args: strict, kwargs: plain)
 test('engine-availability', python, args: [runner, files('cli/test_availability.py'), quorum_engine, raft_engines],
   suite: 'cli', kwargs: usual)
+stock_machine = executable('octo-stock-machine', 'cli/stock_machine.c', dependencies: farm, c_args: strict, kwargs: plain)
+owner_engine = executable('octo-owner-engine', 'cli/owner_engine.c', dependencies: farm, c_args: strict, kwargs: plain)
+test('linked-findings', python, args: [runner, files('cli/test_linked_findings.py'), stock_machine, owner_engine, octo_sim],
+  suite: ['cli', 'sanitized'], kwargs: usual)
 failing_engine = executable('octo-failing-engine', 'cli/failing_engine.c', dependencies: farm, kwargs: plain,
   c_args: strict + ['-D_GNU_SOURCE'])
 test('verdicts', python, args: [runner, files('cli/test_verdicts.py'), failing_engine, octo_view],

@@ -45,6 +45,24 @@ const struct fault_row *fault_row_of(enum octo_fault counter)
     return &fault_rows[fault_kind_counted(counter)];
 }
 
+/* A protocol cannot tell a partition from a pause, a slow disk or lost messages, so a minimized
+ * plan has any of them for one defect. */
+enum fault_class fault_linked_class(enum octo_fault counter)
+{
+    const enum fault_class own = fault_row_of(counter)->in_class;
+
+    if (counter == OCTO_FAULT_MESSAGE_DUPLICATED)
+        return FAULT_CLASS_DUPLICATE;
+    if (counter == OCTO_FAULT_MESSAGE_CORRUPTED)
+        return FAULT_CLASS_CORRUPTION;
+    if (counter == OCTO_FAULT_ALLOCATION_FAILED)
+        return FAULT_CLASS_ALLOCATION;
+    return own == FAULT_CLASS_PARTITION || own == FAULT_CLASS_PAUSE || own == FAULT_CLASS_MESSAGE ||
+                   own == FAULT_CLASS_SLOW_DISK
+               ? FAULT_CLASS_DELAY
+               : own;
+}
+
 const char *fault_class_words(enum fault_class which)
 {
 #define CLASS_WORDS(id, words, limit) [FAULT_CLASS_##id] = words,

@@ -1,8 +1,8 @@
 /* The table of the kinds of fault, whose rows are in fault_kinds.def. Private to sim/.
  *
  * A *kind* has a name in plans and traces, such as `partition-bridge`. A *family* is one item of a
- * summary: "3 disk faults". A *class* has the kinds that a defect of programs seldom tells apart,
- * such as all partitions. Plans need classes, and seeds leave them out. */
+ * summary: "3 disk faults". A *class* has the kinds that a defect seldom tells apart, such as all
+ * partitions. Plans need classes, and seeds leave them out. */
 #ifndef OCTO_SIM_BASE_FAULT_KINDS_H
 #define OCTO_SIM_BASE_FAULT_KINDS_H
 
@@ -43,7 +43,13 @@
     C(LAST_SIGTERM, "the last restart with SIGTERM", FAULT_STOPS) \
     C(LAST_KILL, "the last restart by a kill", FAULT_STOPS) \
     C(LAST_POWER_LOSS, "the last restart by a power loss", FAULT_STOPS) \
-    C(FINAL_POWER_LOSS, "the power loss of the final check", FAULT_STOPS)
+    C(FINAL_POWER_LOSS, "the power loss of the final check", FAULT_STOPS) \
+    /* Only linked code has the rest; see fault_linked_class. */ \
+    C(DELAY, "a delay, a lost message or a partition", "") C(DUPLICATE, "a duplicate", "") \
+    C(CORRUPTION, "a corrupted message", "") C(ALLOCATION, "a failed allocation", "") \
+    C(INTRUDER, "a stranger's connection", "") C(BAD_STATE, "a corrupted state", "") \
+    C(MEMBERS, "a change of members", "") C(BACKUP, "a backup or restore", "") \
+    C(ADMIN, "an admin command", "")
 
 #define FAULT_FAMILY_ENUM(id, ...) FAULT_FAMILY_##id,
 #define FAULT_CLASS_ENUM(id, ...)  FAULT_CLASS_##id,
@@ -87,6 +93,10 @@ extern const struct fault_row fault_rows[FAULT_KIND_NONE + 1];
 enum fault_kind fault_kind_named(const char *name, size_t size);
 enum fault_kind fault_kind_counted(enum octo_fault counter);
 const struct fault_row *fault_row_of(enum octo_fault counter);
+
+/* fault_linked_class returns the class of a kind in a run of linked code or of Octo's own nodes, or
+ * NONE for a kind that only says more about a crash. */
+enum fault_class fault_linked_class(enum octo_fault counter);
 
 /* fault_class_words returns the static words of any class but NONE, which begin with an article. */
 const char *fault_class_words(enum fault_class which);

@@ -17,6 +17,15 @@ fault_set fault_counts_set(const struct fault_counts *counts)
     return set;
 }
 
+fault_set kind_set_classes(struct kind_set kinds)
+{
+    fault_set set = 0;
+
+    for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
+        set |= kind_set_has(kinds, kind) ? fault_set_of(fault_linked_class(kind)) : 0;
+    return set;
+}
+
 fault_set fault_set_whole(fault_set set)
 {
     for (enum fault_kind kind = FAULT_KINDS_COUNTED; kind < FAULT_KIND_NONE; kind++) {

@@ -13,7 +13,7 @@ typedef uint64_t fault_set;
 
 #define FAULT_SET(id)   ((fault_set)1 << FAULT_CLASS_##id)
 #define FAULT_SET_LAST  (FAULT_SET(LAST_SIGTERM) | FAULT_SET(LAST_KILL) | FAULT_SET(LAST_POWER_LOSS))
-#define FAULT_SET_BYTES 768u /* for the words or the text of any set */
+#define FAULT_SET_BYTES 1024u /* for the words or the text of any set */
 
 static inline fault_set fault_set_of(enum fault_class which)
 {
@@ -25,12 +25,31 @@ static inline bool fault_set_has(fault_set set, enum fault_class which)
     return (set >> which & 1) != 0;
 }
 
+/* A set of enum octo_fault. Those numbers are released, so plans store the words. */
+struct kind_set {
+    uint64_t words[2];
+};
+static_assert(OCTO_FAULT_COUNT <= 128, "a set has a bit for each kind");
+
+static inline bool kind_set_has(struct kind_set set, enum octo_fault kind)
+{
+    return (set.words[kind / 64] >> kind % 64 & 1) != 0;
+}
+
+static inline void kind_set_add(struct kind_set *set, enum octo_fault kind)
+{
+    set->words[kind / 64] |= (uint64_t)1 << kind % 64;
+}
+
 struct fault_counts {
     uint32_t of[FAULT_CLASS_COUNT];
 };
 
 /* fault_counts_set returns the classes that have a count. */
 fault_set fault_counts_set(const struct fault_counts *counts);
+
+/* kind_set_classes returns the classes that these kinds have in a run of linked code. */
+fault_set kind_set_classes(struct kind_set kinds);
 
 /* The last restart and the final check have classes of their own. fault_set_whole adds those that
  * stop a node in a way that the set has, so SIGTERM gains LAST_SIGTERM. */

@@ -15,36 +15,50 @@
 
 #define PLACES_SHOWN 3u
 
+/* A state machine sees only commands, and an assertion names its place. So the faults that have led
+ * there tell nothing apart. */
+static bool is_of_any_faults(const struct cause *cause)
+{
+    return begins_with(cause->symptom, "machine: ") || begins_with(cause->symptom, "assert: ");
+}
+
 bool cause_is_specific(const struct cause *cause)
 {
-    return begins_with(cause->symptom, "crash: ") &&
-           (strstr(cause->symptom, " exits: ") != NULL || strstr(cause->symptom, " at <") != NULL);
+    return is_of_any_faults(cause) ||
+           (begins_with(cause->symptom, "crash: ") && (strstr(cause->symptom, " exits: ") != NULL ||
+                                                       strstr(cause->symptom, " at <") != NULL));
 }
 
 /* ---- Places ---------------------------------------------------------------------------------- */
 
-static const char *const harms[] = {[PLACE_LOST] = "lost ", [PLACE_FAILED] = "failed "};
+static const char *const harms[] = {[PLACE_LOST] = "lost ",
+                                    [PLACE_FAILED] = "failed ",
+                                    [PLACE_AT_COMMAND] = "at the command ",
+                                    [PLACE_AFTER_COMMAND] = "after the command "};
 
 const char *place_text(const struct place *place, char text[PLACE_TEXT_BYTES])
 {
-    (void)snprintf(text, PLACE_TEXT_BYTES, "%s%s of %s", harms[place->harm], place->operation,
-                   place->files);
+    (void)snprintf(text, PLACE_TEXT_BYTES, "%s%s%s%s", harms[place->harm], place->operation,
+                   place->harm <= PLACE_FAILED ? " of " : "", place->files);
     return text;
 }
 
 bool place_read(const char *text, struct place *place)
 {
-    *place =
-        (struct place){begins_with(text, harms[PLACE_LOST]) ? PLACE_LOST : PLACE_FAILED, "", ""};
+    *place = (struct place){PLACE_AFTER_COMMAND, "", ""};
+    while (place->harm > PLACE_LOST && !begins_with(text, harms[place->harm]))
+        place->harm--;
     if (!begins_with(text, harms[place->harm]))
         return false;
     text += strlen(harms[place->harm]);
-    const char *const joint = strstr(text, " of ");
-    if (joint == nullptr || (size_t)(joint - text) >= sizeof place->operation)
-        return false;
-    memcpy(place->operation, text, (size_t)(joint - text));
-    return (size_t)snprintf(place->files, sizeof place->files, "%s", joint + strlen(" of ")) <
-           sizeof place->files;
+    if (place->harm <= PLACE_FAILED) {
+        const char *const joint = strstr(text, " of ");
+        if (joint == nullptr || (size_t)(joint - text) >= sizeof place->operation)
+            return false;
+        memcpy(place->operation, text, (size_t)(joint - text));
+        text = joint + strlen(" of ");
+    }
+    return (size_t)snprintf(place->files, sizeof place->files, "%s", text) < sizeof place->files;
 }
 
 static bool has_place(const struct cause *cause, enum place_harm harm, const char *operation,
@@ -65,17 +79,47 @@ void cause_place_add(struct cause *cause, const struct place *place)
         cause->places[cause->place_count++] = *place;
 }
 
+static const char *command_of(const struct cause *cause, enum place_harm harm)
+{
+    for (const struct place *at = cause->places; at < cause->places + cause->place_count; at++) {
+        if (at->harm == harm)
+            return at->files;
+    }
+    return nullptr;
+}
+
+const char *cause_command(const struct cause *cause)
+{
+    const char *const earlier = command_of(cause, PLACE_AFTER_COMMAND);
+
+    return earlier != nullptr ? earlier : command_of(cause, PLACE_AT_COMMAND);
+}
+
 /* A disk that is full for a time may have failed any operation. A write is also gone if its file
- * is. */
+ * is. A crash with a site is one defect at any command, and a run that is not minimized may have
+ * had any command before. */
+static bool is_implied(const struct place *place, const struct cause *cause,
+                       const struct cause *run, bool may_be_full)
+{
+    switch (place->harm) {
+    case PLACE_LOST:
+        return cause_is_specific(cause) && strcmp(place->operation, "write") == 0 &&
+               has_place(run, PLACE_LOST, "create", place->files);
+    case PLACE_FAILED:
+        return may_be_full;
+    case PLACE_AT_COMMAND:
+        return strstr(cause->symptom, " at <") != nullptr;
+    case PLACE_AFTER_COMMAND:
+        break;
+    }
+    return command_of(run, PLACE_AFTER_COMMAND) == nullptr;
+}
+
 static bool places_occur(const struct cause *cause, const struct cause *run, bool may_be_full)
 {
     for (const struct place *at = cause->places; at < cause->places + cause->place_count; at++) {
-        const bool is_implied = at->harm == PLACE_FAILED
-                                    ? may_be_full
-                                    : cause_is_specific(cause) &&
-                                          strcmp(at->operation, "write") == 0 &&
-                                          has_place(run, PLACE_LOST, "create", at->files);
-        if (!is_implied && !has_place(run, at->harm, at->operation, at->files))
+        if (!is_implied(at, cause, run, may_be_full) &&
+            !has_place(run, at->harm, at->operation, at->files))
             return false;
     }
     return true;
@@ -148,6 +192,7 @@ static const struct {
     {FAULT_SET(FAILED_WRITE) | FAULT_SET(FULL_DISK), "failed writes and full disks"},
     {CONNECTIONS, "broken connections"},
     {FAULT_SET(PARTITION), "partitions"},
+    {FAULT_SET(DUPLICATE), "duplicates"},
     {KILLS | POWER_LOSSES, "kills and power losses"},
     {KILLS | POWER_LOSSES | SIGTERMS, "all restarts"},
 };
@@ -162,7 +207,7 @@ static fault_set need_of(enum fault_class which, bool coarse)
         if (fault_set_has(needs[i].classes, which))
             return needs[i].classes;
     }
-    return which != FAULT_CLASS_THREAD ? fault_set_of(which) : 0;
+    return which != FAULT_CLASS_THREAD && which != FAULT_CLASS_DELAY ? fault_set_of(which) : 0;
 }
 
 /* A power loss includes a kill, so a cause with both needs only the first. */
@@ -186,7 +231,8 @@ static fault_set demand_of(const struct cause *cause, enum fault_class which, bo
 
 bool cause_is_met(const struct cause *cause, const struct cause *run, bool wide)
 {
-    for (enum fault_class which = 0; which < FAULT_CLASS_COUNT; which++) {
+    for (enum fault_class which = 0; which < FAULT_CLASS_COUNT && !is_of_any_faults(cause);
+         which++) {
         const fault_set demand = demand_of(cause, which, wide, wide && cause_is_specific(cause));
         if (demand != 0 && (run->classes & demand) == 0)
             return false;
@@ -293,7 +339,7 @@ fault_set cause_preventer(const struct cause *cause, bool wide,
         fewest = runs;
         *is_broad = broad;
     }
-    return best;
+    return best != 0 ? best : cause->classes & FAULT_SET(DELAY);
 }
 
 /* ---- Words ----------------------------------------------------------------------------------- */
@@ -304,7 +350,8 @@ const char *cause_preventer_words(fault_set classes, char text[FAULT_SET_BYTES])
         if (needs[i].classes == classes)
             return needs[i].words;
     }
-    return fault_set_words(classes, text);
+    return classes == FAULT_SET(DELAY) ? "delays, lost messages and partitions"
+                                       : fault_set_words(classes, text);
 }
 
 const char *cause_text(const struct cause *cause, char text[CAUSE_TEXT_BYTES])

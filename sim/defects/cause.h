@@ -1,4 +1,4 @@
-/* What tells defects of programs apart. This is pure. Private to sim/.
+/* What tells defects apart. This is pure. Private to sim/.
  *
  * A signature names a symptom, and one symptom may have several causes. A *cause* adds the classes
  * of fault that a plan needs, and the file operations that those faults hit. The same struct
@@ -14,14 +14,16 @@ constexpr uint32_t CAUSE_TEXT_BYTES = 768;
 constexpr uint32_t PLACE_TEXT_BYTES = TRIGGER_TEXT_BYTES + 40;
 
 /* These mostly change the timing, so a plan often keeps one by chance. */
-#define FAULT_SET_TIMING \
-    (FAULT_SET(MESSAGE) | FAULT_SET(CLOCK_SKEW) | FAULT_SET(SLOW_DISK) | FAULT_SET(THREAD))
+#define FAULT_SET_TIMING                                                                     \
+    (FAULT_SET(MESSAGE) | FAULT_SET(CLOCK_SKEW) | FAULT_SET(SLOW_DISK) | FAULT_SET(THREAD) | \
+     FAULT_SET(DELAY))
 
-/* A file operation that a fault has hit. */
+/* A file operation that a fault has hit. For a state machine, it is the kind of command at which
+ * that has failed, or the last other kind before a read whose answer is wrong. */
 struct place {
-    enum place_harm { PLACE_LOST = 1, PLACE_FAILED } harm;
-    char operation[24];             /* "write", "rename" ... */
-    char files[TRIGGER_TEXT_BYTES]; /* a pattern, or "the directory" */
+    enum place_harm { PLACE_LOST = 1, PLACE_FAILED, PLACE_AT_COMMAND, PLACE_AFTER_COMMAND } harm;
+    char operation[24];             /* "write", "rename" ...; "" for a command */
+    char files[TRIGGER_TEXT_BYTES]; /* a pattern, "the directory", or the kind of command */
 };
 
 /* This has no pointers, so processes can exchange it. */
@@ -49,8 +51,8 @@ void cause_reduce(struct cause *cause, bool needs_losses);
  * stalls. */
 void cause_symptom(const char *signature, char symptom[OCTO_SIGNATURE_BYTES]);
 
-/* cause_is_specific says whether the symptom is a crash with its own message or site. That mostly
- * has one cause, which many faults can reach. */
+/* cause_is_specific says whether the symptom is a crash with its own message or site, or a failed
+ * assertion or state machine. That mostly has one cause, which many faults can reach. */
 bool cause_is_specific(const struct cause *cause);
 
 /* cause_explains says whether a run has the symptom, the faults and the places of a cause. With
@@ -85,6 +87,10 @@ uint32_t cause_need_count(const struct cause *cause);
  * cause has places, and all are lost changes of a directory. */
 bool cause_shares_file(const struct cause *a, const struct cause *b);
 bool cause_loses_names(const struct cause *cause);
+
+/* cause_command returns the kind of command without which a cause cannot occur, or NULL. Of two, it
+ * is the earlier, because the read may show other defects too. */
+const char *cause_command(const struct cause *cause);
 
 /* cause_is_milder orders runs by their harshest fault, and then by the number of their faults. */
 bool cause_is_milder(const struct cause *a, const struct cause *b);

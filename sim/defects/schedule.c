@@ -313,6 +313,7 @@ enum schedule_answer schedule_next(struct defect_list *list, const struct defect
             return SCHEDULE_WAIT;
         task_begin(task, defect_awaits_replay(defect) ? TASK_REPLAY : TASK_VERIFY, defect);
         task->steering = list_steer_around(list, defect);
+        task->has_rival = list_has_rival(list, defect);
         memcpy(task->resume, defect->proof.resume, sizeof task->resume);
         return SCHEDULE_TASK;
     }

@@ -87,6 +87,21 @@ struct steering list_steer_at(const struct defect_list *list, const struct defec
     return with_last_restart(steering);
 }
 
+bool list_has_rival(const struct defect_list *list, const struct defect *subject)
+{
+    struct cause run = subject->cause;
+
+    /* A run is not minimized, so it names no earlier command. */
+    run.place_count -=
+        run.place_count > 0 && run.places[run.place_count - 1].harm == PLACE_AFTER_COMMAND;
+    for (size_t i = 0; i < list->count; i++) {
+        if (defect_is_understood(list->defects[i]) &&
+            cause_explains(&list->defects[i]->cause, &run, false))
+            return true;
+    }
+    return false;
+}
+
 const char *list_left_out(const struct defect_list *list, const struct defect *defect,
                           char text[CAUSE_TEXT_BYTES])
 {

@@ -12,6 +12,10 @@ struct steering list_steer(const struct defect_list *list, uint64_t seed);
 struct steering list_steer_around(const struct defect_list *list, const struct defect *subject);
 struct steering list_steer_at(const struct defect_list *list, const struct defect *subject);
 
+/* list_has_rival says whether an open defect may fail, with the subject's symptom, a run that has
+ * only the subject's faults. */
+bool list_has_rival(const struct defect_list *list, const struct defect *subject);
+
 /* list_left_out says what the search leaves out for one defect, or returns NULL if nothing. */
 const char *list_left_out(const struct defect_list *list, const struct defect *defect,
                           char text[CAUSE_TEXT_BYTES]);

@@ -13,6 +13,10 @@
 #define ERRNO_MOST  133
 #define TITLE_BYTES 100u
 
+/* One check of an engine has these two signatures, by whether the read is among the final ones. */
+#define AUDIT_FAILS      "no-lost-write: the state after the faults is not what was acknowledged"
+#define NOT_LINEARIZABLE "linearizable: no order of the operations explains a result"
+
 /* ---- Symptoms -------------------------------------------------------------------------------- */
 
 /* A clause such as "EOF", "no space left on device" or "line # column #" ends the errors of many
@@ -101,7 +105,9 @@ void cause_symptom(const char *signature, char symptom[OCTO_SIGNATURE_BYTES])
                          : begins_with(rest, ": ")      ? strlen(": ")
                                                         : 0;
     const char *const description = strstr(plain, " {");
-    if (is_recovery(plain))
+    if (strcmp(plain, AUDIT_FAILS) == 0)
+        (void)snprintf(symptom, OCTO_SIGNATURE_BYTES, NOT_LINEARIZABLE);
+    else if (is_recovery(plain))
         (void)snprintf(symptom, OCTO_SIGNATURE_BYTES, LIVENESS "the system does not recover%.140s",
                        description != NULL ? description : "");
     else if (joint == 0)

@@ -35,6 +35,7 @@ struct task {
     bool keeps_places;  /* The minimizer has to keep those of that cause. */
     uint64_t for_ns;    /* for the minimizer; 0: no limit */
     bool is_turn;       /* That limit leaves time for another turn. */
+    bool has_rival;     /* An open defect with the same symptom needs no other faults. */
     bool is_urgent;     /* It goes on when the command's time is over. */
     char resume[DEFECT_RESUME_BYTES];
 };

@@ -150,6 +150,7 @@ static void crashes_at_io_draw(struct octo_world *world)
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
         faulty |= swarm->on[fault];
     if (faulty && world->options.faults != OCTO_SIM_FAULTS_NONE &&
+        !kind_set_has(swarm->off, OCTO_FAULT_CRASH_AT_IO) &&
         world->options.tuning.kinds[OCTO_FAULT_CRASH_AT_IO] == OCTO_SIM_KIND_DRAWN &&
         user_survives(OCTO_FAULT_CRASH_AT_IO) && swarm_chance(world, ITEM_CRASH_AT_IO_ON, 800000))
         swarm->on[OCTO_FAULT_CRASH_AT_IO] = true;

@@ -215,6 +215,20 @@ static void kinds_draw(struct octo_world *world)
     }
 }
 
+static void kinds_switch(struct octo_world *world)
+{
+    struct octo_swarm *const swarm = &world->swarm;
+    const struct kind_set forced = world_kinds_switched(world, PLAN_KINDS_ON);
+
+    swarm->off = world_kinds_switched(world, PLAN_KINDS_OFF);
+    swarm->dense = world_kinds_switched(world, PLAN_KINDS_DENSE);
+    for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++) {
+        swarm->on[kind] |=
+            kind_set_has(forced, kind) && kind_possible(kind, nodes_for(world, kind));
+        swarm->on[kind] &= !kind_set_has(swarm->off, kind);
+    }
+}
+
 /* Applies the kinds that the scenario turns on or off. */
 static void kinds_tune(struct octo_world *world)
 {
@@ -233,6 +247,7 @@ static void draw_kinds(struct octo_world *world)
     bool *const on = world->swarm.on;
 
     kinds_draw(world);
+    kinds_switch(world);
     kinds_tune(world);
     if (world->options.io_error_ppm > 0) {
         on[OCTO_FAULT_DISK_READ_ERROR] = true;

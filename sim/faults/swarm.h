@@ -4,6 +4,7 @@
 #define OCTO_SIM_FAULTS_SWARM_H
 
 #include "sim/sim.h"
+#include "sim/base/fault_sets.h"
 #include "sim/scenario/accepted.h"
 #include "sim/scenario/settings.h"
 
@@ -12,6 +13,7 @@
 /* Rates are in parts per million. The struct is filled once, when the world is created. */
 struct octo_swarm {
     bool on[OCTO_FAULT_COUNT];
+    struct kind_set off, dense; /* by an omission or a plan; see left_out.h */
 
     octo_time_ns latency_base_ns, latency_jitter_ns; /* The jitter is uniform from 0 to this. */
     uint32_t loss_ppm, duplicate_ppm, delay_ppm, corrupt_ppm;

@@ -198,6 +198,8 @@ void tune_wide(const struct octo_sim_tuning *tuning, enum octo_tune tune, uint64
         *value = tuning->values[tune];
 }
 
+constexpr uint32_t DENSE_PPM = 50000;
+
 static void tune_rates(struct octo_swarm *swarm, const struct octo_sim_tuning *tuning)
 {
     struct rate rates[OCTO_FAULT_COUNT];
@@ -206,6 +208,8 @@ static void tune_rates(struct octo_swarm *swarm, const struct octo_sim_tuning *t
     for (uint32_t i = 0; i < count; i++) {
         if (tuning->rates_ppm[rates[i].fault] != 0)
             *rates[i].ppm = tuning->rates_ppm[rates[i].fault];
+        else if (kind_set_has(swarm->dense, rates[i].fault) && *rates[i].ppm < DENSE_PPM)
+            *rates[i].ppm = DENSE_PPM;
     }
     tune_small(tuning, OCTO_TUNE_CRASH_RATE, &swarm->crash_ppm);
     tune_small(tuning, OCTO_TUNE_CRASH_COUNT, &swarm->crash_count);

@@ -145,7 +145,10 @@ static bool findings_open(struct findings *findings)
                             &findings->list);
     if (arguments->mark != nullptr)
         return folder_open(&findings->folder, nullptr, &findings->list);
-    test_name(arguments, name);
+    if (arguments->options.host == OCTO_SIM_HOST_PROGRAMS)
+        test_name(arguments, name);
+    else
+        linked_test_name(findings->program, name);
     return copies_open(&findings->folder,
                        &(struct findings_start){name, arguments->baseline, arguments->shards != 0,
                                                 arguments->only_new},

@@ -615,6 +615,7 @@ void loop_run(struct findings *findings, const struct sim_known *known,
         .search = {.jobs = arguments->jobs != 0
                                ? arguments->jobs
                                : (uint32_t)octo_min_u64(cpus_usable(), SIM_JOBS_MAX),
+                   .machine = program->machine,
                    .name = program->name,
                    .largest = &arguments->options,
                    .no_checkpoints = arguments->no_checkpoints}};

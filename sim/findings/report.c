@@ -337,7 +337,8 @@ static bool block_write(const struct defect *defect, uint32_t parts, FILE *out)
 }
 
 /* This has nothing that changes with each search, because the report is committed. */
-static void evidence_write(const struct defect *defect, const struct defect_words *words, FILE *out)
+static void evidence_write(const struct defect_list *list, const struct defect *defect,
+                           const struct defect_words *words, FILE *out)
 {
     const char *const note = words->note;
 
@@ -356,7 +357,8 @@ static void evidence_write(const struct defect *defect, const struct defect_word
         markdown_span(out, "It is ", words->mark, ".\n");
     const bool has_diagram = defect->has_story || defect->stage != DEFECT_WAITING;
     if (defect->has_plan)
-        fprintf(out, "`octo-sim " DEFECT_PLAN "` repeats the failure%s.\n",
+        fprintf(out, "`%s " DEFECT_PLAN "` repeats the failure%s.\n",
+                strstr(list->scenario, LINKED_MARK) != nullptr ? "PROGRAM" : "octo-sim",
                 has_diagram ? ", and `" DEFECT_DIAGRAM "` has a diagram and all logs" : "");
     if (defect->has_plan && !defect->has_story && has_diagram)
         fputs("The plan is shorter than the run that this report and the diagram describe.\n", out);
@@ -394,5 +396,5 @@ void report_markdown(const struct findings *findings, const struct defect *defec
               ? TO_ADD "why that code, or a caller, is wrong; say if that is a guess.\n\n"
               : TO_ADD "the function, and why it is wrong; say if that is a guess.\n\n",
           out);
-    evidence_write(defect, &words, out);
+    evidence_write(&findings->list, defect, &words, out);
 }

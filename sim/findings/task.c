@@ -46,6 +46,8 @@ static void plan_describe(const struct octo_plan *plan, struct task_report *repo
 
     report->failed = rate != NULL ? rate->failed : 0;
     report->tries = rate != NULL ? rate->tries : 0;
+    if (programs_of(&plan->options) == nullptr)
+        return;
     const enum avoidance_rule rule =
         avoidance_derive(plan, &report->rule) == NULL ? report->rule.rule : AVOID_CLASSES;
     if (rule == AVOID_LOSS)
@@ -54,7 +56,15 @@ static void plan_describe(const struct octo_plan *plan, struct task_report *repo
         report->rule = (struct avoidance){.rule = 0};
 }
 
-/* A line `avoid` may apply the plan of one scenario to another. */
+void task_rule_derive(const struct cause *cause, struct task_report *report)
+{
+    if (cause_command(cause) == nullptr)
+        return;
+    report->rule = (struct avoidance){.rule = AVOID_COMMAND};
+    (void)snprintf(report->rule.files, sizeof report->rule.files, "%s", cause_command(cause));
+}
+
+/* A line `avoid` may apply the plan of one scenario to another. A built-in scenario is no file. */
 const char *task_scenario(const struct errand *errand)
 {
     const struct sim_arguments *const arguments = &errand->program->arguments;
@@ -66,7 +76,9 @@ const char *task_scenario(const struct errand *errand)
                            strcmp(plan_scenario_name(&plan), arguments->scenario.name) != 0;
 
     octo_plan_free(&plan);
-    return keeps_own ? nullptr : arguments->scenario_name;
+    const struct scenario_entry *const entry = scenario_entry_of(&arguments->options);
+    return keeps_own || entry == nullptr || entry->text == nullptr ? nullptr
+                                                                   : arguments->scenario_name;
 }
 
 static bool scenario_replace(struct octo_plan *plan, const char *file, struct task_report *report)
@@ -97,13 +109,17 @@ bool task_plan_load(const struct errand *errand, const char *path, struct octo_p
                        report->why))
         return false;
     const struct programs *const programs = programs_of(&plan->options);
-    if (programs == NULL || programs->bundle != nullptr) {
+    if ((programs == nullptr) != (programs_of(&arguments->options) == nullptr) ||
+        (programs != nullptr && programs->bundle != nullptr)) {
         (void)snprintf(report->why, sizeof report->why, "its plan is no plan of these programs");
         return false;
     }
+    if (programs == nullptr && !octo_plan_fits(plan, errand->program->machine, report->why))
+        return false;
     plan_describe(plan, report);
     /* If this release has made the plan, another run shows a change that no header records. */
-    report->is_unchanged = programs_rules(&plan->options) < PROGRAMS_NEWEST_RULES &&
+    report->is_unchanged = programs != nullptr &&
+                           programs_rules(&plan->options) < PROGRAMS_NEWEST_RULES &&
                            programs->changes == nullptr && arguments->environment.count == 0;
     if (is_command) {
         const char *const own = scenario_entry_of(&plan->options)->text;
@@ -141,6 +157,7 @@ static void minimize(const struct errand *errand, struct task_report *report)
     const struct assignment *const assignment = errand->assignment;
     const struct task *const task = &assignment->task;
     const struct sim_arguments *const arguments = &errand->program->arguments;
+    const bool is_linked = arguments->options.host != OCTO_SIM_HOST_PROGRAMS;
     struct octo_sim_options options = arguments->options;
     struct octo_plan plan = {.count = 0};
     char output[PATH_MAX], html[PATH_MAX], renewed[PATH_MAX];
@@ -155,11 +172,15 @@ static void minimize(const struct errand *errand, struct task_report *report)
         .expect = task->signature,
         .suspects = task->suspects,
         .places = task->keeps_places ? &task->cause : NULL,
-        .for_ns = task->for_ns,
+        /* A limit that counts runs would leave nothing for linked code, which has its limit of
+           work. */
+        .for_ns =
+            is_linked && task->kind != TASK_SHRINK && task->kind != TASK_RETRY ? 0 : task->for_ns,
         .no_checkpoints = arguments->no_checkpoints,
         .output = folder_work_path(errand->folder, assignment->worker, DEFECT_PLAN, output),
         .html = folder_work_path(errand->folder, assignment->worker, DEFECT_DIAGRAM, html),
         .home = DEFECT_PLAN,
+        .simulator = is_linked ? errand->program->name : nullptr,
         .other = report->other,
         .cause = &report->cause};
 
@@ -173,6 +194,7 @@ static void minimize(const struct errand *errand, struct task_report *report)
     } else if (outcome.status == SIM_EXIT_OK &&
                plan_load_with(&plan, output, &arguments->environment, report->why)) {
         plan_describe(&plan, report);
+        task_rule_derive(&report->cause, report);
         report->ending = TASK_DONE;
     }
     octo_plan_free(&plan);

@@ -46,6 +46,21 @@ bool task_perform(const struct errand *errand, const struct search_worker *worke
  * keeps its own. */
 const char *task_scenario(const struct errand *errand);
 
+/* task_rule_derive gives a report the rule that leaves out the command of a cause, if it has one.
+ */
+void task_rule_derive(const struct cause *cause, struct task_report *report);
+
+/* ---- linked.c -------------------------------------------------------------------------------- */
+
+/* linked_digest adds the files of this program and of its libraries to *digest. False: one of them
+ * cannot be read. */
+[[nodiscard]] bool linked_digest(uint64_t *digest);
+
+/* linked_test_name writes what tells the list of this program and scenario from others. It has the
+ * mark unless the code is Octo's own. */
+#define LINKED_MARK " (linked)"
+void linked_test_name(const struct sim_program *program, char name[OCTO_SIGNATURE_BYTES]);
+
 /* ---- task_checks.c: TASK_REPLAY, TASK_VERIFY and TASK_KNOWN ---------------------------------- */
 
 void task_replay(const struct errand *errand, struct task_report *report);

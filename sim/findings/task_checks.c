@@ -29,8 +29,8 @@ static const struct run_result *plan_survey(const struct errand *errand,
     static struct run_result result;
 
     signature[0] = '\0';
-    if (!run_make(&(struct run_request){errand->program->machine, plan, .survey = &survey},
-                  &result))
+    if (!run_isolated(&(struct run_request){errand->program->machine, plan, .survey = &survey},
+                      &result))
         return nullptr;
     if (run_status(&result) == SIM_EXIT_BROKEN)
         octo_sim_signature(&result.sim.verdict, signature);
@@ -88,11 +88,13 @@ void task_replay(const struct errand *errand, struct task_report *report)
     (void)plan_watch(true);
     if (task_plan_load(errand, errand->assignment->plan, &plan, report))
         result = plan_survey(errand, &plan, &report->cause, report->other);
-    if (result != nullptr) {
-        const uint64_t run = known != nullptr
-                                 ? octo_hash(known->text, known->size, result->sim.hash)
-                                 : result->sim.hash;
+    uint64_t run = result != nullptr ? result->sim.hash : 0;
+    if (result != nullptr && programs_of(&plan.options) == nullptr && !linked_digest(&run)) {
+        (void)snprintf(report->why, sizeof report->why, "this program or a library cannot be read");
+    } else if (result != nullptr) {
+        run = known != nullptr ? octo_hash(known->text, known->size, run) : run;
         report->proof.programs = plan_digest(&plan, run) | 1;
+        task_rule_derive(&errand->assignment->task.cause, report);
         report->ending = TASK_DONE;
     }
     octo_plan_free(&plan);
@@ -233,6 +235,7 @@ void task_verify(const struct errand *errand, struct task_report *report)
     request.ends_ns = assignment->ends_ns;
     request.resume = assignment->task.resume;
     request.hands_over = STAGE_VARIANT;
+    request.has_rival = assignment->task.has_rival;
     request.seeds = errand->verified;
     sim_plan_verify(&request, &result);
     if (result.answer == VERIFY_UNFINISHED && result.runs == 0) /* The time has ended. */
@@ -290,7 +293,9 @@ void task_known(const struct errand *errand, struct task_report *report)
             report->ending = TASK_DONE;
         else
             (void)snprintf(report->why, sizeof report->why, "it no longer shows its failure");
+        cause_plan_take(&report->cause, &plan, errand->program->machine);
         cause_reduce(&report->cause, rate == nullptr || rate->needs_losses);
+        task_rule_derive(&report->cause, report);
         (void)snprintf(report->rule.name, sizeof report->rule.name, "%.31s",
                        last_name(errand->assignment->plan));
     }

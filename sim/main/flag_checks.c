@@ -129,13 +129,13 @@ static const char *findings_flaw(const struct sim_arguments *arguments)
         return arguments->junit != NULL || arguments->markdown != NULL || arguments->sarif != NULL
                    ? "--junit, --markdown and --sarif report a list of defects: give --findings"
                    : NULL;
-    if (arguments->options.host != OCTO_SIM_HOST_PROGRAMS)
-        return "--findings needs a scenario of programs, or a command after --";
     if (arguments->sweep != NULL || arguments->check_determinism || arguments->coverage != NULL ||
         arguments->cost)
         return "--findings cannot be combined with --sweep, --check-determinism, --coverage and "
                "--cost";
-    return octo_plan_named(&plan, arguments->scenario_name) ? NULL : OCTO_PLAN_NAMED_WANTS;
+    return arguments->scenario_name == nullptr || octo_plan_named(&plan, arguments->scenario_name)
+               ? NULL
+               : OCTO_PLAN_NAMED_WANTS;
 }
 
 /* Returns why the flags for a shared list do not go with the others, or NULL. */

@@ -56,6 +56,31 @@ struct run_survey cause_survey(struct cause *cause)
                                .failed = failure_take};
 }
 
+static void command_add(struct cause *cause, enum place_harm harm, const char *kind)
+{
+    struct place place = {.harm = harm};
+
+    (void)snprintf(place.files, sizeof place.files, "%s", kind);
+    cause_place_add(cause, &place);
+}
+
+/* Only an engine's own files tell a survey what a power loss has lost. */
+static void linked_take(struct cause *cause, const struct run_result *result)
+{
+    bool has_lost = false;
+
+    for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++)
+        has_lost |= kind_set_has(result->kinds, kind) && fault_row_of(kind)->is_loss;
+    for (uint32_t i = 0; i < cause->place_count; i++)
+        has_lost &= cause->places[i].harm != PLACE_LOST;
+    if (has_lost)
+        cause_place_add(cause, &(struct place){PLACE_LOST, "write", "the disk"});
+    if (result->command[0] == '\0')
+        return;
+    cause->place_count = 0; /* A state machine sees only commands. */
+    command_add(cause, PLACE_AT_COMMAND, result->command);
+}
+
 /* The minimizer turns the stall of a test into a pause. */
 void cause_take(struct cause *cause, const struct run_result *result, const char *signature)
 {
@@ -69,5 +94,52 @@ void cause_take(struct cause *cause, const struct run_result *result, const char
             has_stalls && which == FAULT_CLASS_PAUSE ? FAULT_SET(THREAD) : fault_set_of(which);
         cause->classes |= result->faults.of[which] > 0 ? bit : 0;
         cause->fault_count += (bit & FAULT_SET_TIMING) == 0 ? result->faults.of[which] : 0;
+    }
+    if (result->options.host != OCTO_SIM_HOST_PROGRAMS)
+        linked_take(cause, result);
+}
+
+static void line_kind(const struct octo_plan *plan, const struct octo_plan_line *line,
+                      char name[KIND_NAME_BYTES])
+{
+    const struct plan_bytes none = {};
+    const struct plan_bytes bytes =
+        plan_line_has(line, VALUE_BYTES) ? plan_line_bytes(plan->data, line, VALUE_BYTES) : none;
+
+    kind_name(bytes,
+              plan_line_has(line, VALUE_COMMAND) ? plan_line_bytes(plan->data, line, VALUE_COMMAND)
+                                                 : none,
+              name);
+}
+
+/* A wrong answer of a read is mostly the mistake of an earlier write. Without `reads`, any command
+ * may be a read. */
+void cause_plan_take(struct cause *cause, const struct octo_plan *plan,
+                     const struct octo_machine *machine)
+{
+    const char *const culprit = cause_command(cause);
+    uint8_t bytes[PLAN_COMMAND_BYTES];
+    char name[KIND_NAME_BYTES];
+
+    if (culprit == nullptr || strstr(cause->symptom, " answers otherwise ") == nullptr)
+        return;
+    for (uint32_t i = plan->count; i-- > 0;) {
+        const struct octo_plan_line *const line = &plan->lines[i];
+        struct octo_buffer parsed = {.bytes = bytes, .capacity = sizeof bytes};
+        if (!plan_line_has_command(line))
+            continue;
+        line_kind(plan, line, name);
+        if (strcmp(name, culprit) != 0) {
+            command_add(cause, PLACE_AFTER_COMMAND, name);
+            return;
+        }
+        struct plan_bytes command = {bytes, 0};
+        if (plan_line_has(line, VALUE_BYTES))
+            command = plan_line_bytes(plan->data, line, VALUE_BYTES);
+        else if (plan_command_find(machine, plan_line_bytes(plan->data, line, VALUE_COMMAND),
+                                   &parsed))
+            command.size = parsed.size;
+        if (machine->reads != nullptr && !machine->reads(command.bytes, command.size))
+            return;
     }
 }

@@ -1,4 +1,4 @@
-/* Describes a run of programs as a struct cause. Private to sim/. */
+/* Describes a run as a struct cause. Private to sim/. */
 #ifndef OCTO_SIM_MIN_CAUSE_SURVEY_H
 #define OCTO_SIM_MIN_CAUSE_SURVEY_H
 
@@ -10,5 +10,9 @@
  * from a checkpoint. cause_take then adds the rest of that run, which has this signature. */
 struct run_survey cause_survey(struct cause *cause);
 void cause_take(struct cause *cause, const struct run_result *result, const char *signature);
+
+/* cause_plan_take adds what only the operations of a minimized plan tell. */
+void cause_plan_take(struct cause *cause, const struct octo_plan *plan,
+                     const struct octo_machine *machine);
 
 #endif

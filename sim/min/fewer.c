@@ -13,7 +13,7 @@
 #define DRAW_RUN_OPS       96u
 #define DRAW_SURVIVED      8u /* operations that a run must have passed after a replacement */
 #define DRAW_TEXT_BYTES    24u
-#define KINDS_MAX          6u /* most kinds of command whose simplest member is tried */
+#define KINDS_TRIED        6u /* most kinds of command whose simplest member is tried */
 /* consecutive failed tries, per square of the number of operations */
 #define RANDOM_TRIES       400u
 #define RANDOM_EVENTS      2000000u /* limit on the total events of those tries */
@@ -35,7 +35,7 @@ struct fewer {
     struct min_search *search;
     struct draw *draws; /* in alphabetical order */
     uint32_t draw_count;
-    const struct draw *simplest[KINDS_MAX]; /* of each kind of command, the simplest first */
+    const struct draw *simplest[KINDS_TRIED]; /* of each kind of command, the simplest first */
     uint32_t kinds;
     /* The parameters of the present list of candidates. */
     uint32_t from, size, tries;
@@ -250,7 +250,7 @@ static void draws_make(struct fewer *fewer)
             simplest[kinds++] = simplest[kind];
     }
     qsort(simplest, kinds, sizeof(const struct draw *), simplest_first);
-    fewer->kinds = (uint32_t)octo_min_u64(kinds, KINDS_MAX);
+    fewer->kinds = (uint32_t)octo_min_u64(kinds, KINDS_TRIED);
     memcpy(fewer->simplest, simplest, sizeof fewer->simplest);
 }
 

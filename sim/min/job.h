@@ -1,5 +1,4 @@
-/* The minimizer of programs as a function, for commands that choose what to minimize. Private to
- * sim/. */
+/* The minimizer as a function, for commands that choose what to minimize. Private to sim/. */
 #ifndef OCTO_SIM_MIN_JOB_H
 #define OCTO_SIM_MIN_JOB_H
 
@@ -15,7 +14,7 @@ enum min_depth {
 struct min_job {
     enum min_depth depth;
     const char *plan;                       /* the path of the failing run; or NULL, and then */
-    const struct octo_sim_options *options; /* these have its seed, */
+    const struct octo_sim_options *options; /* these have its seed (and else may be NULL), */
     const struct omission *omission;        /* this is what it leaves out, or NULL, */
     const char *scenario;                   /* and this is the name that its plan gets */
     const char *expect; /* the signature of the failure among those of a seed; NULL: any */
@@ -27,6 +26,7 @@ struct min_job {
     bool all_cores;            /* The tries that measure its rate use all cores, not one. */
     const char *output, *html; /* `html` may be NULL. */
     const char *home;          /* The diagram gives this path for the plan; NULL: `output`. */
+    const char *simulator;     /* the program in that command; NULL: octo-sim */
     char *other; /* NULL, or OCTO_SIGNATURE_BYTES for a failure that comes instead of `expect` */
     struct cause *cause; /* gets that of the resulting plan */
 };

@@ -130,6 +130,18 @@ static void seed_prefer(struct octo_plan *given, const struct octo_machine *mach
     given->luck = 0;
 }
 
+/* A plan that has been minimized before is much smaller than the runs of its search. */
+static void size_take(struct min_search *search, const struct octo_plan *given)
+{
+    const struct plan_rate *const rate = plan_rate_of(given);
+    const struct octo_sim_options *const options =
+        search->job != nullptr && search->job->options != nullptr ? search->job->options
+                                                                  : &given->options;
+
+    search->given_nodes = rate != nullptr ? rate->nodes : options->node_count;
+    search->given_operations = rate != nullptr ? rate->operations : options->operations;
+}
+
 /* Records the given run in search->best, as a plan on the calm base. Returns EXIT_OK, or the exit
  * status for the error. */
 static int take_run(const struct arguments *arguments, struct min_search *search,
@@ -151,13 +163,16 @@ static int take_run(const struct arguments *arguments, struct min_search *search
         (void)snprintf(given.expect, sizeof given.expect, "%s", search->job->expect);
     /* A run of programs is slow, so this one also gives the events. */
     const bool programs = of_programs(&given);
+    const struct omission *const omission =
+        search->job != nullptr && arguments->plan == nullptr ? search->job->omission : nullptr;
+    size_take(search, &given);
     if (!programs)
         seed_prefer(&given, search->machine);
     else
         min_test_choose(&given, search->machine, arguments->known_entries);
     best->form = programs ? OCTO_PLAN_READABLE : OCTO_PLAN_BITS;
     const bool ran = programs ? min_events_record(search, &given, NULL, best, before)
-                              : min_record(&given, search->machine, NULL, best, before);
+                              : min_record(&given, search->machine, omission, best, before);
     memcpy(best->scenario, given.scenario, sizeof given.scenario);
     memcpy(best->bug, given.bug, sizeof given.bug);
     if (given.base == OCTO_BASE_CALM)
@@ -346,16 +361,19 @@ static int search_run(struct program *program, struct min_search *search, struct
     if (of_programs(&search->best)) {
         programs_shrink(program, search, summary);
         search->is_partial = min_depth_of(search) != MIN_WHOLE || timed_out || interrupted;
-    } else {
+    } else if (min_depth_of(search) != MIN_NOTHING) {
         runs_shrink(program, search, &other);
+        if (search->job != nullptr)
+            min_power_losses_kill(search);
     }
+    search->is_partial |= min_depth_of(search) == MIN_NOTHING;
     summary->ending = !min_stop                    ? SEARCH_FINISHED
                       : interrupted                ? SEARCH_INTERRUPTED
                       : program->limit_events != 0 ? SEARCH_EXHAUSTED
                                                    : SEARCH_TIMED_OUT;
     octo_plan_free(&other.best);
     stop_after(program, LOSSES_PERCENT);
-    if (user_engine() != NULL)
+    if (user_engine() != NULL && min_depth_of(search) != MIN_NOTHING)
         min_fewer_losses(search);
     (void)alarm(0);
     memcpy(search->best.expect, search->signature, sizeof search->best.expect);
@@ -376,13 +394,19 @@ static bool engine_confirm(struct min_search *search)
     return true;
 }
 
-/* A limit of work does not apply to these tries, so the plan always gets its rate. */
+/* A limit of work does not apply to the tries, so the plan always gets its rate. */
+static struct batch_settings tries_settings(const struct program *program,
+                                            const struct min_search *search)
+{
+    return (struct batch_settings){{.machine = search->machine},
+                                   .jobs = program->arguments->jobs,
+                                   .no_checkpoints = program->arguments->no_checkpoints,
+                                   .stop = &min_stop};
+}
+
 static void rate_measure(const struct program *program, struct min_search *search)
 {
-    const struct batch_settings settings = {{.machine = search->machine},
-                                            .jobs = program->arguments->jobs,
-                                            .no_checkpoints = program->arguments->no_checkpoints,
-                                            .stop = &min_stop};
+    const struct batch_settings settings = tries_settings(program, search);
 
     min_progress(search, "rate");
     search->needs_losses =
@@ -436,8 +460,10 @@ static int plan_finish(struct program *program, struct min_search *search, struc
     if (summary->retreated)
         confirmed = programs_confirm(program, search, &times);
     if (confirmed) {
-        if (!programs)
+        if (!programs) {
             stop_after(program, 100);
+            min_seeded_rate(search, tries_settings(program, search));
+        }
         min_variables(search);
         summary->no_return = min_no_return_find(search, &times);
         min_window_find(search);
@@ -458,13 +484,18 @@ static int plan_finish(struct program *program, struct min_search *search, struc
 /* A plan that is not minimized whole gets no rate, which would take as many runs again. */
 static int draft_finish(struct min_search *search)
 {
-    if (min_depth_of(search) == MIN_NOTHING)
+    const bool programs = of_programs(&search->best);
+
+    if (min_depth_of(search) == MIN_NOTHING) {
+        if (!programs)
+            (void)min_make_readable(search);
         return EXIT_OK;
-    if (!min_programs_confirm(search, NULL)) {
+    }
+    if (programs ? !min_programs_confirm(search, NULL) : !engine_confirm(search)) {
         min_complain("the shorter plan does not fail when it is replayed again");
         return EXIT_HARNESS;
     }
-    search->needs_losses = min_losses_are_needed(search);
+    search->needs_losses = programs && min_losses_are_needed(search);
     return EXIT_OK;
 }
 
@@ -609,6 +640,9 @@ struct min_outcome min_job_run(const struct min_job *job, const struct octo_mach
                                   .same_seed = true,
                                   .quiet = true,
                                   .job = job};
+
+    if (job->simulator != nullptr)
+        min_simulator = job->simulator;
     const int status = minimize(&arguments, machine);
 
     return (struct min_outcome){(enum sim_exit)status, .finished = !timed_out && !interrupted};

@@ -134,9 +134,9 @@ extern volatile sig_atomic_t min_stop; /* set by a signal, or when a limit is re
 extern const char *min_simulator;
 
 /* min_record replays `from` in this process and records it, on the calm base, into *plan. It
- * returns false if memory is exhausted. `survey` may be NULL. */
+ * returns false if memory is exhausted. With an `omission`, `from` must be a bare seed. */
 bool min_record(const struct octo_plan *from, const struct octo_machine *machine,
-                const struct run_survey *survey, struct octo_plan *plan, struct min_replay *replay);
+                const struct omission *omission, struct octo_plan *plan, struct min_replay *replay);
 
 /* min_normalize replays the plan in this process. It keeps only the lines that the run used and
  * that differ from the calm base, each with the time at which it took effect. *replay receives the
@@ -178,9 +178,11 @@ struct min_search {
     struct min_citations cited;
     struct min_events *events; /* for programs: see follow.h */
     uint64_t given_events;     /* of their given run */
-    uint32_t tries; /* A change to a plan of programs gets this many orders of threads. */
-    bool guessed;   /* The waits of best are those of a guess, and not of the given run. */
-    bool thorough;  /* No step has a limit of effort. */
+    uint32_t given_nodes,
+        given_operations; /* of the search that has found the failure of linked code */
+    uint32_t tries;       /* A change to a plan of programs gets this many orders of threads. */
+    bool guessed;         /* The waits of best are those of a guess, and not of the given run. */
+    bool thorough;        /* No step has a limit of effort. */
     uint64_t
         effort_ends; /* Unless this is 0, nothing is tried once min_pool_effort has reached it, */
     bool sufficed;   /* and then this is set. */
@@ -287,6 +289,12 @@ void min_profile_fix(struct octo_plan *plan, const struct octo_machine *machine)
  * unsynced change that the failure does not need to lose. */
 bool min_fewer_crashes(struct min_search *search);
 void min_fewer_losses(struct min_search *search);
+
+/* min_power_losses_kill turns each power loss of linked code into a kill, if that is enough.
+ * min_seeded_rate gives its final plan a rate. */
+struct batch_settings;
+void min_power_losses_kill(struct min_search *search);
+void min_seeded_rate(struct min_search *search, struct batch_settings settings);
 
 /* min_programs_losses names the lost changes that a plan of programs needs, and keeps all others.
  */

@@ -143,10 +143,11 @@ bool min_survey(const struct min_search *search, struct run_survey survey)
 }
 
 bool min_record(const struct octo_plan *from, const struct octo_machine *machine,
-                const struct run_survey *survey, struct octo_plan *plan, struct min_replay *replay)
+                const struct omission *omission, struct octo_plan *plan, struct min_replay *replay)
 {
-    const struct run_request request = {
-        .machine = machine, .plan = from, .recording = plan, .survey = survey};
+    const struct run_request request = {machine,        omission == nullptr ? from : nullptr,
+                                        &from->options, omission,
+                                        .sought = from, .recording = plan};
     struct run_result result;
 
     if (!min_replay_make(request, &result))

@@ -40,6 +40,8 @@ static bool replay_read(const struct min_search *search, struct reader *reader,
     if (reader->view == NULL || !min_replay_make(request, result))
         return false;
     cause_take(cause, result, search->signature);
+    if (search->job != nullptr)
+        cause_plan_take(cause, &search->best, search->machine);
     cause_reduce(cause, search->needs_losses);
     if (!search->is_partial)
         view_is_minimized(reader->view);

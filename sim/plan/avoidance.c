@@ -340,6 +340,9 @@ const char *avoidance_text(const struct avoidance *avoidance, char text[AVOIDANC
                       avoidance->fault == FAULT_CLASS_RESET ? "reset of any connection"
                                                             : "last restart");
         break;
+    case AVOID_COMMAND:
+        octo_text_add(&out, "no command '%s'", avoidance->files);
+        break;
     case AVOID_COMBINATION:
         fault_put(&out, avoidance);
         counts_put(&out, " during ", avoidance->lasting, NULL);

@@ -33,7 +33,8 @@ enum avoidance_rule {
     AVOID_WINDOW,
     AVOID_OPERATION,
     AVOID_COMBINATION,
-    AVOID_CLASSES
+    AVOID_CLASSES,
+    AVOID_COMMAND, /* Only a list of defects of linked code has this. */
 };
 
 /* This has no pointers, because processes share it. */
@@ -41,7 +42,8 @@ struct avoidance {
     char name[32];                        /* of the plan's file, in reports */
     char signature[OCTO_SIGNATURE_BYTES]; /* of its failure */
     enum avoidance_rule rule;
-    char files[PLAN_PATTERN_BYTES]; /* LOSS: as `loses=`; OPERATION: one pattern */
+    char files[PLAN_PATTERN_BYTES]; /* LOSS: as `loses=`; OPERATION: one pattern; COMMAND: its kind
+                                     */
     uint8_t operation;              /* OPERATION: the detail of a CRASH_AT_IO decision */
 
     fault_set classes; /* CLASSES leaves these out, because the plan needs `fault`. */

@@ -276,11 +276,16 @@ char *plan_scenario_changed(const struct octo_plan *plan, bool *is_current)
     char path[PATH_MAX + OCTO_PLAN_SCENARIO_BYTES], error[OCTO_SCENARIO_ERROR_BYTES];
     struct octo_scenario scenario;
 
-    *is_current = !programs->place.embedded || plan_is_of_command(plan);
-    if (*is_current || programs->folder == NULL)
+    *is_current = programs != nullptr
+                      ? !programs->place.embedded || plan_is_of_command(plan)
+                      : plan_source(plan) == nullptr || plan_source(plan)->text == nullptr;
+    if (*is_current || (programs != nullptr && programs->folder == NULL))
         return NULL;
-    (void)snprintf(path, sizeof path, "%s/%s", programs->folder,
-                   slash != NULL ? slash + 1 : plan->scenario);
+    if (programs == nullptr)
+        memcpy(path, plan->scenario, sizeof plan->scenario);
+    else
+        (void)snprintf(path, sizeof path, "%s/%s", programs->folder,
+                       slash != NULL ? slash + 1 : plan->scenario);
     char *const copy = source_of(scenario_entry_of(&plan->options));
     char *const current = octo_scenario_load(path, &scenario, error)
                               ? source_of(scenario_entry_of(&scenario.options))

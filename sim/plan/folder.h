@@ -10,8 +10,8 @@
 const char *plan_folder_note(const struct octo_plan *plan);
 
 /* plan_scenario_changed returns the path of the scenario's file if that is valid, and differs from
- * the copy in a plan of programs by more than comments and layout. The caller frees it. Otherwise
- * it returns NULL. *is_current says whether the plan has what that file has. */
+ * the copy in a plan by more than comments and layout. The caller frees it. Otherwise it
+ * returns NULL. *is_current says whether the plan has what that file has. */
 char *plan_scenario_changed(const struct octo_plan *plan, bool *is_current) OCTO_MUST_USE;
 
 /* plan_scenario_name returns the `name` in a plan's scenario, or "". The released struct octo_plan

@@ -191,7 +191,7 @@ int plan_programs_header(const char *text, struct octo_plan *plan,
     uint64_t processor;
 
     if (programs == NULL)
-        return 0;
+        return plan_rate_header(text, plan, error);
     if (strncmp(text, "clients ", 8) == 0) {
         if (!plan_number(value, 10, PROGRAMS_CLIENTS_MAX, clients) || *clients == 0)
             wants = "clients needs a whole number from 1 to 64";

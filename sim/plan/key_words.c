@@ -118,6 +118,9 @@ static const char *other_word(uint8_t purpose, uint8_t detail)
         {OCTO_DECIDE_CLOCK, CLOCK_DRIFT, "drift"},
         {OCTO_DECIDE_CLOCK, CLOCK_STEP, "step"},
         {OCTO_DECIDE_DAMAGE, DAMAGE_BUDGET, "fault-budget"},
+        {OCTO_DECIDE_DRAWING, PLAN_KINDS_OFF, "kinds-off"},
+        {OCTO_DECIDE_DRAWING, PLAN_KINDS_ON, "kinds-on"},
+        {OCTO_DECIDE_DRAWING, PLAN_KINDS_DENSE, "kinds-dense"},
     };
 
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {

@@ -4,16 +4,21 @@
  *     cites 1 begun on-time delivered written
  *     window 12ms after n3 prints 'copying the state'
  *
+ * A plan of linked code has only the first, with other values:
+ *
+ *     rate 9/24 succeeded=2 nodes=3 ops=100 forms=12 faults=kill,pause command=get plan=...
+ *
  * struct octo_plan is public, and a rate is not. So a plan's options have the number of its rate
- * among those of its programs. Copies and recordings of the plan inherit that number, and the
+ * among those of the process. Copies and recordings of the plan inherit that number, and the
  * digest says whether the rate holds for them. It also keeps a plan from proving a fix after a user
  * has deleted the fault that it needs. */
+#include "sim/base/arrays.h"
 #include "sim/plan/parse.h"
 #include "sim/plan/tries.h"
 #include "sim/plan/waits.h"
 #include "sim/scenario/programs.h"
 
-#define HEADER_BYTES 384u
+#define HEADER_BYTES 2048u
 #define MISSES       1000u
 
 static const char *const course_words[] = {"begun", "on-time", "delivered", "written"};
@@ -26,7 +31,7 @@ static uint64_t steps_digest(const struct octo_sim_options *options, uint64_t di
 {
     char text[PLAN_PATTERN_BYTES];
 
-    for (uint32_t i = 0; i < options->tuning.step_count; i++) {
+    for (uint32_t i = 0; programs_of(options) != nullptr && i < options->tuning.step_count; i++) {
         const struct octo_sim_step *const step = &options->tuning.steps[i];
         const struct programs_step *const own = &programs_of(options)->cluster.steps[i];
         const uint64_t values[] = {
@@ -71,27 +76,27 @@ static uint64_t digest_of(const struct octo_plan *plan)
     return octo_mix(digests[0]) ^ digests[1];
 }
 
+static struct plan_rate **rates;
+static size_t rate_count;
+
 /* Only the reader of the plan changes the result. */
 static struct plan_rate *rate_kept(const struct octo_plan *plan)
 {
-    const struct programs *const programs = programs_of(&plan->options);
     const uint64_t number = plan->options.tuning.engine_values[PLAN_RATE_NUMBER];
 
-    return programs != NULL && number != 0 ? programs->cache->rates[number - 1] : NULL;
+    return number - 1 < rate_count ? rates[number - 1] : nullptr;
 }
 
 static bool rate_keep(struct octo_plan *plan, const struct plan_rate *rate)
 {
-    struct programs_cache *const cache = programs_of(&plan->options)->cache;
-    struct plan_rate **const rates = realloc(cache->rates, (cache->rate_count + 1) * sizeof *rates);
+    struct plan_rate *const kept = malloc(sizeof *kept);
 
-    if (rates == NULL)
+    if (kept == nullptr)
         return false;
-    cache->rates = rates;
-    if ((rates[cache->rate_count] = malloc(sizeof *rate)) == NULL)
-        return false;
-    *rates[cache->rate_count++] = *rate;
-    plan->options.tuning.engine_values[PLAN_RATE_NUMBER] = cache->rate_count;
+    *kept = *rate;
+    rates = array_grown(rates, rate_count, sizeof(struct plan_rate *));
+    rates[rate_count++] = kept;
+    plan->options.tuning.engine_values[PLAN_RATE_NUMBER] = rate_count;
     return true;
 }
 
@@ -158,6 +163,21 @@ static void window_write(struct trigger window, FILE *file)
         fprintf(file, "window %s\n", words);
 }
 
+static void linked_write(const struct plan_rate *rate, FILE *file)
+{
+    const char *before = " faults=";
+
+    fprintf(file, " nodes=%u ops=%u forms=%u", rate->nodes, rate->operations, rate->forms);
+    for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++) {
+        if (!kind_set_has(rate->kinds, kind))
+            continue;
+        fprintf(file, "%s%s", before, fault_row_of(kind)->name);
+        before = ",";
+    }
+    if (rate->command[0] != '\0')
+        fprintf(file, " command=%s", rate->command);
+}
+
 void plan_rate_write(const struct octo_plan *plan, FILE *file)
 {
     const struct plan_rate *const rate = plan_rate_of(plan);
@@ -177,6 +197,8 @@ void plan_rate_write(const struct octo_plan *plan, FILE *file)
         fprintf(file, " test=%016" PRIx64, rate->hung_test);
     fprintf(file, "%s%s%s", rate->searches ? " search=1" : "",
             rate->own_starts ? " starts=own" : "", rate->needs_losses ? " losses=needed" : "");
+    if (programs_of(&plan->options) == nullptr)
+        linked_write(rate, file);
     for (uint32_t i = 0; i < rate->code_count; i++)
         fprintf(file, " code=%016" PRIx64, rate->code[i]);
     fprintf(file, " plan=%016" PRIx64 "\n", rate->digest);
@@ -214,8 +236,36 @@ static bool word_read(char **rest, const char *word)
     return *rest != NULL && strcmp(strsep(rest, " "), word) == 0;
 }
 
+static bool kinds_read(char **rest, struct kind_set *kinds)
+{
+    for (char *names = strsep(rest, " "); names != nullptr;) {
+        const char *const name = strsep(&names, ",");
+        const struct fault_row *const row = &fault_rows[fault_kind_named(name, strlen(name))];
+        if (row->counter == OCTO_FAULT_COUNT)
+            return false;
+        kind_set_add(kinds, row->counter);
+    }
+    return true;
+}
+
+static bool linked_read(const char *name, char **rest, struct plan_rate *rate)
+{
+    if (strcmp(name, "nodes") == 0)
+        return count_read(rest, " ", OCTO_SIM_NODES_MAX, &rate->nodes);
+    if (strcmp(name, "ops") == 0)
+        return count_read(rest, " ", PLAN_OPERATIONS_MAX, &rate->operations);
+    if (strcmp(name, "forms") == 0)
+        return count_read(rest, " ", (1u << TRY_FORMS) - 1, &rate->forms);
+    if (strcmp(name, "faults") == 0)
+        return kinds_read(rest, &rate->kinds);
+    return strcmp(name, "command") == 0 && *rest != nullptr &&
+           (size_t)snprintf(rate->command, sizeof rate->command, "%s", strsep(rest, " ")) <
+               sizeof rate->command;
+}
+
 static bool rate_read(char *rest, struct octo_plan *plan)
 {
+    const bool is_linked = programs_of(&plan->options) == nullptr;
     struct plan_rate rate = {.failed = 0};
     bool read = count_read(&rest, "/", PLAN_RATE_TRIES_MAX, &rate.failed) &&
                 count_read(&rest, " ", PLAN_RATE_TRIES_MAX, &rate.tries);
@@ -241,10 +291,13 @@ static bool rate_read(char *rest, struct octo_plan *plan)
         else if (strcmp(name, "code") == 0)
             read =
                 rate.code_count < PLAN_CODE_MAX && hash_read(&rest, &rate.code[rate.code_count++]);
+        else if (strcmp(name, "plan") == 0)
+            read = hash_read(&rest, &rate.digest);
         else
-            read = strcmp(name, "plan") == 0 && hash_read(&rest, &rate.digest);
+            read = is_linked && linked_read(name, &rest, &rate);
     }
-    return read && rate.tries > 0 && rate.failed <= rate.tries && rate_keep(plan, &rate);
+    return read && (!is_linked || (rate.nodes > 0 && rate.operations > 0)) && rate.tries > 0 &&
+           rate.failed <= rate.tries && rate_keep(plan, &rate);
 }
 
 static bool cited_read(char *rest, struct plan_rate *rate)
@@ -298,6 +351,8 @@ int plan_rate_header(const char *text, struct octo_plan *plan, char error[OCTO_P
     const bool is_rate = strncmp(text, "rate ", 5) == 0;
     char words[HEADER_BYTES];
 
+    if (!is_rate && programs_of(&plan->options) == nullptr)
+        return 0;
     if (strncmp(text, "window ", 7) == 0)
         return window_read(text + 7, plan, error) ? 1 : -1;
     if (strncmp(text, "loses ", 6) == 0)

@@ -511,7 +511,7 @@ bool plan_unbundle(struct octo_plan *plan, const char *path, char error[OCTO_PLA
     struct scenario_origin origin = {.use = USE_IN_PLAN};
     char why[OCTO_PLAN_ERROR_BYTES] = "cannot write a temporary file";
 
-    if (programs_of(&plan->options)->bundle == NULL)
+    if (programs_of(&plan->options) == nullptr || programs_of(&plan->options)->bundle == NULL)
         return true;
     char *const folder = folder_copy(path);
     FILE *const file = tmpfile();

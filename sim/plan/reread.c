@@ -1,4 +1,4 @@
-/* Writes a plan of programs and reads it again, with another scenario or in another project. */
+/* Writes a plan and reads it again, with another scenario or in another project. */
 #include "sim/base/project.h"
 #include "sim/plan/folder.h"
 #include "sim/plan/parse.h"
@@ -53,8 +53,9 @@ static void scenario_lines_keep(char *text, const char *bare)
 static bool reread(struct octo_plan *out, const struct octo_plan *plan, const char *scenario,
                    enum plan_part part, const char *bare, char error[OCTO_PLAN_ERROR_BYTES])
 {
-    const struct plan_text_origin from = {.folder = programs_of(&plan->options)->place.plan,
-                                          .scenario = scenario};
+    const struct programs *const programs = programs_of(&plan->options);
+    const struct plan_text_origin from = {
+        .folder = programs != nullptr ? programs->place.plan : nullptr, .scenario = scenario};
     char *const text = text_of(plan, false);
 
     if (text != NULL && part == PLAN_SCENARIO)

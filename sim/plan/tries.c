@@ -174,7 +174,8 @@ bool plan_try_make(struct octo_plan *try, const struct octo_plan *plan, struct p
             line_shift(line, shift, first);
         plan_outage_limit(plan, line, &given);
     }
-    if (which.shared_ns == 0 || start_share(try, which))
+    if (programs_of(&plan->options) == nullptr ? plan_try_seed(try, plan, which.number)
+                                               : which.shared_ns == 0 || start_share(try, which))
         return true;
     octo_plan_free(try);
     return false;

@@ -1,9 +1,10 @@
-/* A *try* runs a plan of programs under another schedule, with its times shifted a little. The
- * *rate* of a plan says how many tries showed its failure, and what all of those had in common
+/* A *try* runs a plan under another schedule, with its times shifted a little. The *rate* of a
+ * plan says how many tries showed its failure, and what all of those had in common
  * (docs/failures.md). Private to sim/. */
 #ifndef OCTO_SIM_PLAN_TRIES_H
 #define OCTO_SIM_PLAN_TRIES_H
 
+#include "sim/base/fault_sets.h"
 #include "sim/plan.h"
 #include "sim/plan/values.h"
 #include "sim/scenario/trigger.h"
@@ -38,11 +39,31 @@ octo_time_ns plan_start_end(const struct octo_plan *plan);
 void plan_outage_limit(const struct octo_plan *plan, struct octo_plan_line *line,
                        const struct octo_plan_line *given);
 
+/* ---- seeded_tries.c: the tries of linked code ---- */
+
+/* The tries take turns among the forms that have failed when the rate was measured. */
+enum try_form {
+    TRY_AS_PLANNED,       /* It has the plan's operations and timed faults. */
+    TRY_WITH_MORE_FAULTS, /* The seed adds faults of those kinds too. */
+    TRY_UNDER_LOAD,       /* It has the plan's seed and settings, and a generated workload. */
+    TRY_OTHER_SEED,       /* It has only the plan's kinds of fault. */
+    TRY_FORMS
+};
+enum try_form plan_try_form(const struct octo_plan *plan, uint32_t number);
+
+/* plan_try_seed is the last step of plan_try_make. False: memory is exhausted. */
+[[nodiscard]] bool plan_try_seed(struct octo_plan *try, const struct octo_plan *plan,
+                                 uint32_t number);
+
+/* plan_tries_largest returns options whose world is as large as that of any try. */
+struct octo_sim_options plan_tries_largest(const struct octo_plan *plan);
+
 /* ---- rate.c ---- */
 
 #define PLAN_RATE_TRIES_MAX 1000u
 #define PLAN_CITED_MAX      32u
 #define PLAN_CODE_MAX       8u
+#define PLAN_KIND_BYTES     32u
 
 /* These say what has become of an `op` line in a run. */
 #define OP_BEGUN     (1u << 0)
@@ -78,6 +99,11 @@ struct plan_rate {
         uint32_t operation; /* an index among the `op` lines */
         uint8_t course;     /* the bits of OP_REPEATED that it had in each try that failed */
     } cited[PLAN_CITED_MAX];
+    /* The rest is for linked code. */
+    uint32_t nodes, operations;    /* of the search that has found the failure */
+    uint32_t forms;                /* Bit n is enum try_form n. 0: all */
+    struct kind_set kinds;         /* of fault in the plan's run */
+    char command[PLAN_KIND_BYTES]; /* the kind at which the state machine has failed, or "" */
 };
 
 /* plan_rate_of returns NULL if the plan has no rate, or has been changed since it was measured.
@@ -85,8 +111,7 @@ struct plan_rate {
 const struct plan_rate *plan_rate_of(const struct octo_plan *plan);
 bool plan_rate_is_outdated(const struct octo_plan *plan);
 
-/* plan_rate_set gives a rate to a plan of programs, and so to its later copies. False: no memory.
- */
+/* plan_rate_set gives a rate to a plan, and so to its later copies. False: no memory. */
 bool plan_rate_set(struct octo_plan *plan, const struct plan_rate *rate) OCTO_MUST_USE;
 
 /* plan_rate_needs returns how many tries have to pass until, at half the rate, that is less likely
@@ -98,9 +123,8 @@ uint32_t plan_rate_needs(const struct plan_rate *rate);
 bool plan_rate_has_code(const struct plan_rate *rate, uint64_t digest);
 void plan_rate_add_code(struct plan_rate *rate, uint64_t digest);
 
-/* These are for the headers `rate`, `cites`, `window` and `loses`. plan_rate_header takes a plan
- * of programs. It returns 1 if it has consumed the line, 0 if that is no such header, and -1 for an
- * error. */
+/* These are for the headers `rate`, `cites`, `window` and `loses`. plan_rate_header returns 1 if it
+ * has consumed the line, 0 if that is no such header, and -1 for an error. */
 void plan_rate_write(const struct octo_plan *plan, FILE *file);
 int plan_rate_header(const char *text, struct octo_plan *plan, char error[OCTO_PLAN_ERROR_BYTES]);
 

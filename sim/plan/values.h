@@ -193,6 +193,14 @@ enum plan_setting_detail {
     PLAN_SETTING_TUNABLE = 32, /* plus the number of a tunable of a user's engine */
 };
 
+/* These `drawing` lines switch kinds of fault for linked code. Each has one word of a struct
+ * kind_set as its bits, and the index of that word as its identity. */
+enum plan_kinds_detail {
+    PLAN_KINDS_OFF = 240,
+    PLAN_KINDS_ON,
+    PLAN_KINDS_DENSE, /* They get a high rate. */
+};
+
 #define PLAN_SETTINGS_MAX 32u
 
 struct plan_settings {

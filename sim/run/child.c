@@ -5,6 +5,7 @@
 #include "sim/base/child.h"
 #include "sim/base/panic.h"
 #include "sim/plan/folder.h"
+#include "sim/run/isolation/isolate.h"
 #include "sim/run/isolation/supervisor.h"
 #include "sim/run/stale.h"
 
@@ -31,6 +32,28 @@ int run_in_child(void (*body)(const void *context, void *data), const void *cont
     sim_shared_unmap(shared, size);
     errno = problem;
     return status;
+}
+
+static void probe_run(void *request)
+{
+    static struct run_result result;
+
+    if (!run_make(request, &result))
+        _exit(SIM_EXIT_HARNESS); /* The real run reports it. */
+}
+
+bool run_isolated(const struct run_request *request, struct run_result *result)
+{
+    struct run_request probe = *request;
+    struct sim_isolation isolation;
+    char error[SIM_ISOLATE_ERROR_BYTES];
+
+    trap_set(nullptr);
+    if (sim_isolation_read(&isolation, request->machine, error) && isolation.wanted)
+        (void)sim_isolate_probe(probe_run, &probe, isolation.limit_ns);
+    const bool made = run_make(request, result);
+    trap_set(nullptr);
+    return made;
 }
 
 struct replay {

@@ -7,6 +7,7 @@
 #include "sim/results/observations.h"
 #include "sim/run/judge.h"
 #include "sim/scenario/programs.h"
+#include "sim/workload/kinds.h"
 
 /* What a failure does when its replay command runs in a fresh process. */
 enum sim_repeats {
@@ -67,11 +68,16 @@ struct run_result {
     bool compared; /* --check-determinism: all runs were equal */
     bool outside;  /* --check-determinism: the machine has a heap of its own */
 
+    /* For programs, each fault counts once, as plan_fault_counts counts its line in a recording.
+     * FINAL_POWER_LOSS is 1 if that power loss has lost or damaged a change. */
+    struct fault_counts faults;
+
+    /* These are empty for programs. */
+    struct kind_set kinds;         /* of fault that the run has had */
+    char command[KIND_NAME_BYTES]; /* the kind at which a state machine has failed, or "" */
+
     /* The rest is empty except for programs. */
     uint64_t memory_hash; /* 0 unless it was asked for */
-    /* Each fault counts once, as plan_fault_counts counts its line in a recording. FINAL_POWER_LOSS
-     * is 1 if that power loss has lost or damaged a change. */
-    struct fault_counts faults;
     enum sought_test sought;
     struct programs_failure failure;
     struct observations observations;

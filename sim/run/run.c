@@ -1,6 +1,7 @@
 #include "sim/run/run.h"
 
 #include "sim/decisions/table.h"
+#include "sim/engine/registry.h"
 #include "sim/faults/exempt.h"
 #include "sim/plan/folder.h"
 #include "sim/results/cost.h"
@@ -9,8 +10,10 @@
 #include "sim/run/known/known.h"
 #include "sim/run/pairs.h"
 #include "sim/run/stale.h"
+#include "sim/workload/malformed.h"
 #include "sim/world/inspector.h"
 #include "sim/world/survey.h"
+#include "sim/world/trap.h"
 #include "sim/world/vacuous.h"
 
 static void hooks_remove(struct run *run)
@@ -65,14 +68,55 @@ static void known_look_up(const struct run_request *request, struct run_result *
     result->known = sim_known_lists(known, finding.signature, &run);
 }
 
-static void world_read(const struct octo_world *world, struct run_result *result)
+/* On the calm base, all clocks agree unless a line says otherwise. */
+static bool clocks_agree(const struct octo_plan *plan)
+{
+    bool agree = plan != nullptr && plan->base == OCTO_BASE_CALM;
+
+    for (uint32_t i = 0; agree && i < plan->count; i++)
+        agree = plan->lines[i].key.purpose != OCTO_DECIDE_CLOCK;
+    return agree;
+}
+
+static void linked_faults_count(const struct octo_plan *plan, struct run_result *result)
+{
+    const bool agree = clocks_agree(plan);
+
+    for (enum octo_fault kind = 0; kind < OCTO_FAULT_COUNT; kind++) {
+        const struct fault_row *const row = fault_row_of(kind);
+        if (result->sim.faults[kind] == 0 || (row->is_per_start && agree))
+            continue;
+        kind_set_add(&result->kinds, kind);
+        if (!row->is_detail && !row->is_loss)
+            result->faults.of[fault_linked_class(kind)] += (uint32_t)result->sim.faults[kind];
+    }
+    result->faults.of[FAULT_CLASS_ACTION] = result->sim.engine_causes >> CAUSE_ACTIONS != 0;
+}
+
+/* Any command may be the first to show that a restored replica differs. */
+static void culprit_name(const struct octo_world *world, struct run_result *result)
+{
+    if (result->sim.symptom == 0 || trap_text_reached(world))
+        return;
+    const struct verdict_finding finding = verdict_finding(&result->sim.verdict);
+    if (malformed_hidden(world, world->culprit.bytes, world->culprit.size))
+        (void)snprintf(result->command, sizeof result->command, "malformed");
+    else if (!verdict_is_about(&finding.subject, ABOUT_RESTORE))
+        kind_of_command(nullptr, world->culprit, result->command);
+}
+
+static void world_read(const struct octo_world *world, const struct octo_plan *plan,
+                       struct run_result *result)
 {
     result->stopped = !octo_world_over(world);
     octo_world_result(world, &result->sim);
     result->cases = cases_so_far(world);
     memcpy(result->excuses, world->excuses, sizeof result->excuses);
-    if (world->options.host != OCTO_SIM_HOST_PROGRAMS)
+    if (world->options.host != OCTO_SIM_HOST_PROGRAMS) {
+        linked_faults_count(plan, result);
+        culprit_name(world, result);
         return;
+    }
     result->memory_hash = world->memory_hash;
     result->faults = world->had;
     programs_support()->observe(world, &result->observations);
@@ -91,7 +135,7 @@ void run_end(struct run *run, struct run_result *result)
     result->wall_ns = sim_clock_ns() - run->began_ns;
     const uint64_t cpu_ns = cost_total_ns(); /* A fork begins at 0 again. */
     result->cpu_ns = cpu_ns - octo_min_u64(cpu_ns, run->began_cpu_ns);
-    world_read(world, result);
+    world_read(world, request->plan, result);
     if (request->supervised)
         result->signal = sim_crash_settle(result);
     if (world->options.host == OCTO_SIM_HOST_PROGRAMS)

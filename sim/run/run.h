@@ -22,7 +22,7 @@ struct run_request {
     const struct octo_machine *machine;
     const struct octo_plan *plan;
     const struct octo_sim_options *options; /* with their seed; ignored if there is a plan */
-    /* A seed of programs leaves this out (sim/plan/avoidance.h). A plan ignores it. It may differ
+    /* A seed leaves this out (sim/plan/avoidance.h). A plan ignores it. It may differ
      * between the runs of one cache of checkpoints, which still share their starts. */
     const struct omission *omission;
     const struct sim_known *known;
@@ -80,6 +80,10 @@ void run_close(struct run *run);
 /* run_plan_file replays the plan at `path` strictly, in place of the request's plan. Hooks that
  * write to memory have no effect. A plan that cannot be run gives result->error. */
 void run_plan_file(const struct run_request *request, const char *path, struct run_result *result);
+
+/* run_isolated is run_make in this process, but a child first finds the traps under which a user's
+ * callbacks cannot end it (sim/run/isolation/isolate.h). */
+[[nodiscard]] bool run_isolated(const struct run_request *request, struct run_result *result);
 
 /* run_in_child calls `body` with a shared copy of the `size` bytes at `data`, and copies them back.
  * It returns the child's wait status, or -1 with errno set if there was no child. */

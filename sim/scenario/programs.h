@@ -211,13 +211,11 @@ struct programs_place {
 
 /* What this process has found out about a scenario's programs. It changes no run. */
 struct programs_cache {
-    char *inputs;             /* the paths that its runs have depended on, one per line, or NULL */
-    char *project;            /* See programs_project. */
-    struct masks *masks;      /* See masks.h; or NULL. */
-    int images;               /* an in-memory file for the output of `setup-once` */
-    uint64_t region;          /* of `images`, for the world of this process */
-    struct plan_rate **rates; /* see sim/plan/rate.c */
-    uint32_t rate_count;
+    char *inputs;        /* the paths that its runs have depended on, one per line, or NULL */
+    char *project;       /* See programs_project. */
+    struct masks *masks; /* See masks.h; or NULL. */
+    int images;          /* an in-memory file for the output of `setup-once` */
+    uint64_t region;     /* of `images`, for the world of this process */
 };
 
 enum client_recovery { CLIENTS_ARE_REPLACED = 0, CLIENTS_RECOVER, CLIENTS_ARE_SUPERVISED };

@@ -168,9 +168,6 @@ static void programs_free(struct programs *programs)
         programs_support()->bundles->release(programs->bundle);
         free(programs->bundle_path);
     }
-    for (uint32_t i = 0; i < programs->cache->rate_count; i++)
-        free(programs->cache->rates[i]);
-    free(programs->cache->rates);
     free(programs->cache->project);
     masks_free(programs->cache->masks);
     free(programs->cache);

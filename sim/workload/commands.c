@@ -267,6 +267,34 @@ static struct octo_buffer probe_begin(struct octo_world *world, uint32_t number)
     return command;
 }
 
+/* A kind of command that the seed leaves out is drawn again, with other bits. asking_begins does
+ * that for a user's `ask`. */
+static struct octo_buffer command_draw(struct octo_world *world, uint32_t number, bool calls)
+{
+    struct client *const client = &world->clients->clients[number];
+
+    asking_begins(world, number);
+    for (uint32_t draws = 1;; draws++, client->random = octo_mix(client->random + 1)) {
+        client->choice =
+            calls ? ~plan_usual_choice(client->random) : plan_usual_choice(client->random);
+        struct octo_buffer command =
+            command_make(world, client->operation, client->random, client->choice);
+        if (draws == KIND_REDRAWS || only_reads(world, client) ||
+            asking_kept(world, client->operation, &command) || !kind_is_left_out(world, &command))
+            return command;
+    }
+}
+
+static void redraw_record(struct octo_world *world, uint32_t number, bool calls)
+{
+    struct client *const client = &world->clients->clients[number];
+
+    if (client->recorded == PLAN_NO_LINE)
+        client->recorded = operation_record(world, number, calls);
+    else
+        plan_recorder()->lines[client->recorded].bits = client->random;
+}
+
 struct octo_buffer workload_begin(struct octo_world *world, uint32_t number)
 {
     struct client *client = &world->clients->clients[number];
@@ -294,12 +322,12 @@ struct octo_buffer workload_begin(struct octo_world *world, uint32_t number)
             read_find(world, client);
         client->recorded = records ? operation_record(world, number, calls) : PLAN_NO_LINE;
     }
-    client->choice = calls ? ~plan_usual_choice(client->random) : plan_usual_choice(client->random);
+    const uint64_t first_bits = client->random;
     world->clients->generating = records;
-    asking_begins(world, number);
-    const struct octo_buffer command =
-        command_make(world, client->operation, client->random, client->choice);
+    const struct octo_buffer command = command_draw(world, number, calls);
     world->clients->generating = false;
+    if (records && client->random != first_bits)
+        redraw_record(world, number, calls);
     if (world->guard != NULL)
         kinds_sent(&command);
     const struct octo_buffer sent = malformed_begin(world, client, command);

@@ -1,7 +1,7 @@
 #include "sim/workload/kinds.h"
 
+#include "sim/plan/avoidance.h"
 #include "sim/world/guard.h"
-#include "sim/plan/values.h"
 #include "sim/workload/malformed.h"
 #include "sim/world/trap.h"
 
@@ -43,33 +43,16 @@ static bool is_printable(const uint8_t *bytes, uint32_t size)
     return true;
 }
 
-/* The text is empty if the command has none. An engine without `text` escapes bytes with '%'. */
-static void text_of(const uint8_t *command, uint32_t size, char text[PLAN_TEXT_BYTES])
+/* An engine without `text` escapes bytes with '%'. */
+void kind_name(struct plan_bytes command, struct plan_bytes text, char name[KIND_NAME_BYTES])
 {
-    const struct octo_machine_tests *const tests = octo_machine_tests();
-    const struct octo_buffer asked = {.bytes = (uint8_t *)(uintptr_t)command, .size = size};
-    struct octo_buffer out = {.bytes = (uint8_t *)text, .capacity = PLAN_TEXT_BYTES - 1};
+    const bool is_text = is_printable(command.bytes, command.size);
+    const struct plan_bytes from = text.size == 0 && is_text ? command : text;
+    char words[PLAN_TEXT_BYTES] = "";
 
-    if (tests != NULL && tests->text != NULL) {
-        watched->in_text = true;
-        if (!trap_text(guard_place()->world, tests, &asked, &(struct octo_buffer){0}, &out))
-            out.size = 0;
-        watched->in_text = false;
-    } else if (is_printable(command, size)) {
-        out.size = (uint32_t)octo_min_u64(size, out.capacity);
-        memcpy(text, command, out.size);
-    }
-    text[octo_min_u64(out.size, out.capacity)] = '\0';
-    if (strchr(text, '%') != NULL && !is_printable(command, size))
-        text[0] = '\0';
-}
-
-static void name_of(const uint8_t *command, uint32_t size, char name[KIND_NAME_BYTES])
-{
-    char text[PLAN_TEXT_BYTES];
-
-    text_of(command, size, text);
-    for (const char *at = text; *at != '\0';) {
+    if (from.size > 0 && (is_text || memchr(from.bytes, '%', from.size) == nullptr))
+        (void)snprintf(words, sizeof words, "%.*s", (int)from.size, (const char *)from.bytes);
+    for (const char *at = words; *at != '\0';) {
         const size_t word = strspn(at, LETTERS "0123456789_-");
         if (word > 0 && strspn(at, LETTERS) > 0 && strspn(at, LETTERS "_-") == word) {
             (void)snprintf(name, KIND_NAME_BYTES, "%.*s", (int)word, at);
@@ -77,7 +60,40 @@ static void name_of(const uint8_t *command, uint32_t size, char name[KIND_NAME_B
         }
         at += word > 0 ? word : 1;
     }
-    (void)snprintf(name, KIND_NAME_BYTES, "first-byte-0x%02x", command[0]);
+    (void)snprintf(name, KIND_NAME_BYTES, "first-byte-0x%02x",
+                   command.size > 0 ? command.bytes[0] : 0);
+}
+
+void kind_of_command(struct octo_world *world, struct plan_bytes command,
+                     char name[KIND_NAME_BYTES])
+{
+    char text[PLAN_TEXT_BYTES];
+    const uint32_t size = plan_command_text(world, nullptr, command, text);
+
+    kind_name(command, (struct plan_bytes){(const uint8_t *)text, size}, name);
+}
+
+bool kind_is_left_out(struct octo_world *world, const struct octo_buffer *command)
+{
+    const struct omission *const omission = world->hooks.omission;
+    char name[KIND_NAME_BYTES];
+    bool is_left_out = false;
+
+    if (omission == nullptr || omission->rule_count == 0 || world->plan != nullptr ||
+        world->guard == nullptr || world->strict)
+        return false;
+    kind_of_command(world, (struct plan_bytes){command->bytes, command->size}, name);
+    for (const struct avoidance *at = omission->rules; at < omission->rules + omission->rule_count;
+         at++)
+        is_left_out |= at->rule == AVOID_COMMAND && strcmp(at->files, name) == 0;
+    return is_left_out;
+}
+
+static void name_of(const uint8_t *command, uint32_t size, char name[KIND_NAME_BYTES])
+{
+    watched->in_text = true;
+    kind_of_command(guard_place()->world, (struct plan_bytes){command, size}, name);
+    watched->in_text = false;
 }
 
 static struct command_kind *kind_named(const char *name)

@@ -6,7 +6,7 @@
 #ifndef OCTO_SIM_WORKLOAD_KINDS_H
 #define OCTO_SIM_WORKLOAD_KINDS_H
 
-#include "sim/sim.h"
+#include "sim/plan/values.h"
 
 #define KINDS_MAX       32u
 #define KIND_NAME_BYTES 32u
@@ -23,6 +23,16 @@ struct command_kinds {
     bool abandoned;
     volatile bool in_text; /* The tests' `text` has been called, and has not returned. */
 };
+
+/* kind_name writes the kind of a command that has this text, which may be empty. kind_of_command
+ * asks a user's tests for the text, as plan_command_text does with this `world`. */
+void kind_name(struct plan_bytes command, struct plan_bytes text, char name[KIND_NAME_BYTES]);
+void kind_of_command(struct octo_world *world, struct plan_bytes command,
+                     char name[KIND_NAME_BYTES]);
+
+/* kind_is_left_out says whether the omission of a seed has a rule against the command's kind. */
+constexpr uint32_t KIND_REDRAWS = 16; /* A client then sends what it has drawn. */
+bool kind_is_left_out(struct octo_world *world, const struct octo_buffer *command);
 
 /* kinds_watch adds the commands of later runs on this thread to *kinds. NULL stops that. */
 void kinds_watch(struct command_kinds *kinds);

@@ -4,6 +4,7 @@
 
 #include "sim/world/guard.h"
 #include "sim/decisions/table.h"
+#include "sim/workload/kinds.h"
 #include "sim/workload/malformed.h"
 
 struct kept {
@@ -23,6 +24,7 @@ struct asker {
 struct asking {
     struct asker *askers; /* NULL: the tests have no `ask` */
     struct kept *operations;
+    uint8_t *state_before; /* of the client that `ask` is called for */
 };
 
 static bool asker_create(struct octo_world *world, struct asker *asker, uint32_t number)
@@ -53,10 +55,13 @@ bool asking_create(struct octo_world *world)
     if (asking == NULL)
         return false;
     *asking = (struct asking){.operations = octo_arena_alloc(&world->arena, bytes)};
-    if (asks)
+    if (asks) {
         asking->askers =
             octo_arena_alloc(&world->arena, world->clients->count * sizeof *asking->askers);
-    if ((asks && asking->askers == NULL) || asking->operations == NULL)
+        asking->state_before = octo_arena_alloc(&world->arena, (size_t)tests->client_bytes + 1);
+    }
+    if ((asks && (asking->askers == NULL || asking->state_before == NULL)) ||
+        asking->operations == NULL)
         return false;
     memset(asking->operations, 0, bytes);
     for (uint32_t number = 0; asks && number < world->clients->count; number++) {
@@ -67,11 +72,30 @@ bool asking_create(struct octo_world *world)
     return true;
 }
 
+/* A command that the seed leaves out must leave no mark on its client, because a replay asks only
+ * with the last bits. */
+static struct octo_buffer command_ask(struct octo_world *world, const struct octo_client *view,
+                                      struct client *client)
+{
+    const uint32_t bytes = octo_machine_tests()->client_bytes;
+    uint8_t *const before = world->clients->asking->state_before;
+
+    memcpy(before, view->state, bytes);
+    for (uint32_t draws = 1;; draws++, client->random = octo_mix(client->random + 1)) {
+        struct octo_buffer command = world->clients->command;
+        command.size = 0;
+        guard_ask(world, view, client->random, &command);
+        if (draws == KIND_REDRAWS || !kind_is_left_out(world, &command))
+            return command;
+        memcpy(view->state, before, bytes);
+    }
+}
+
 void asking_begins(struct octo_world *world, uint32_t number)
 {
     struct octo_clients *clients = world->clients;
     struct asking *asking = clients->asking;
-    const struct client *client = &clients->clients[number];
+    struct client *client = &clients->clients[number];
 
     if (asking == NULL)
         return;
@@ -103,9 +127,7 @@ void asking_begins(struct octo_world *world, uint32_t number)
         .answer_size = answered ? asker->answer_size : 0,
         .workload = &world->swarm.workload,
     };
-    struct octo_buffer command = clients->command;
-    command.size = 0;
-    guard_ask(world, &view, client->random, &command);
+    const struct octo_buffer command = command_ask(world, &view, client);
     struct kept *kept = &asking->operations[client->operation];
     kept->bytes = octo_arena_alloc(&world->arena, octo_max_u64(command.size, 1));
     octo_assert(kept->bytes != NULL); /* octo_world_bytes has room for every operation */

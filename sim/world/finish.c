@@ -61,7 +61,7 @@ static bool liveness_judged(const struct octo_world *world)
  * the disks' contents are still checked, unless the run has no fault budget. */
 static void judge_restless(struct octo_world *world)
 {
-    if ((world->options.unbounded || end_judged(world, false)) && !plan_calm(world))
+    if ((world->options.unbounded || end_judged(world, false)) && !vacuous_is_exempt(world))
         (void)vacuous_judge_asked(world);
 }
 

@@ -353,8 +353,13 @@ static bool probes_hit(struct octo_world *world)
     return true;
 }
 
+bool vacuous_is_exempt(const struct octo_world *world)
+{
+    return plan_calm(world) || (world->swarm.off.words[0] | world->swarm.off.words[1]) != 0;
+}
+
 bool vacuous_judge(struct octo_world *world)
 {
     property_judged(world, OCTO_PROPERTY_NON_VACUOUS, 1);
-    return probes_hit(world) && (plan_calm(world) || did_something(world));
+    return probes_hit(world) && (vacuous_is_exempt(world) || did_something(world));
 }

@@ -35,4 +35,7 @@ bool vacuous_short(const struct octo_world *world);
 bool vacuous_judge(struct octo_world *world);
 bool vacuous_judge_asked(struct octo_world *world);
 
+/* vacuous_is_exempt says whether a plan or an omission has taken faults from the run on purpose. */
+bool vacuous_is_exempt(const struct octo_world *world);
+
 #endif

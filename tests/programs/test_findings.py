@@ -331,7 +331,6 @@ class Folders(Findings):
         self.system()
         words = ["test.yaml", "--seeds", "1..1", "--findings"]
         self.assertIn("--for", self.refusal("test.yaml", "--findings", "found"))
-        self.assertIn("programs", self.refusal("--findings", "found", "--for", "1s"))
         self.assertIn("--sweep", self.refusal(*words, "found", "--sweep", "other"))
         self.assertIn("other files", self.refusal(*words, "."))
         self.assertIn("Not a directory", self.refusal(*words, "list"))

@@ -261,7 +261,7 @@ class Verify(Plans):
         self.tool("octo-sim", "--replay", "plans/b.bundle", status=1)
         self.verify(0, "b.bundle: fixed: .*\n2 plans: 2 fixed\n$", plan="plans")
         self.tool("octo-sim", "--seed", 1, "--ops", 10, "--record", "plans/0.plan", status=0)
-        self.verify(2, "0.plan: invalid: --verify is for plans of programs", "--tries", 1, plan="plans")
+        self.verify(4, "0.plan: cannot tell: .*the plan records no failure", "--tries", 1, plan="plans")
 
     def test_a_changed_scenario_gets_a_hint_and_is_searched(self):
         self.scenario(node=BUGGY, check=":", time="500ms", more=STEP)

@@ -17,6 +17,9 @@
 #define SHORT_RUN_EVENTS 8000u
 #define FACTOR_MOST      4u
 
+/* The tries of linked code are cheap, and a change may have made its failure rarer. */
+constexpr uint32_t SEEDED_TRIES_LEAST = 200;
+
 bool verifier_answer(struct verification *result, enum verify_answer given, const char *format, ...)
 {
     va_list values;
@@ -49,7 +52,7 @@ static bool failure_save(const struct verifier *verifier, struct octo_plan *plan
         octo_sim_options_seed(&options, run->number);
         request.options = &options;
         request.recording = plan;
-        if (!run_make(&request, &recorded))
+        if (!run_isolated(&request, &recorded))
             return false;
     }
     memcpy(plan->expect, signature, sizeof plan->expect);
@@ -82,6 +85,14 @@ static bool other_add(struct verifier *verifier, const struct verify_run *run,
                                                                         : plan->options.seed};
     octo_sim_signature(&report->verdict, other->signature);
     memcpy(other->why, report->why, sizeof other->why);
+    memcpy(other->command, report->command, sizeof other->command);
+    /* An open defect fails many tries of linked code, and only those like the plan's say more. */
+    for (const struct verify_other *at = result->others;
+         at < other && !run->same && verifier->evidence->is_seeded; at++) {
+        if (strcmp(at->signature, other->signature) == 0 &&
+            strcmp(at->command, other->command) == 0)
+            return true;
+    }
     host_memory_require(plan_try_make(&failing, plan, report->try));
     const bool saved =
         failure_save(verifier, &failing, run, other->signature,
@@ -113,7 +124,7 @@ bool verifier_take(struct verifier *verifier, struct verify_run run,
     if (report->ending == TRY_FAILS)
         octo_sim_signature(&report->verdict, signature);
     run.ending = report->ending;
-    run.same = try_fails_with(report, verifier->plan.expect);
+    run.same = try_fails_with(report, &verifier->plan);
     run.known = report->known && report->ending == TRY_FAILS;
     run.exceeded = report->exceeded;
     run.events = report->events;
@@ -147,7 +158,7 @@ void verifier_scout(const struct verifier *verifier, const struct octo_plan *pla
 
     request.plan = plan;
     request.survey = survey;
-    if (!run_make(&request, &result))
+    if (!run_isolated(&request, &result))
         *report = (struct try_report){.ending = TRY_NOT_MADE};
 }
 
@@ -182,6 +193,9 @@ static const char *unrated_text(const struct octo_plan *plan)
         return "the plan records no failure";
     if (plan_rate_of(plan) != NULL)
         return "the plan failed in none of its tries before either";
+    if (programs_of(&plan->options) == nullptr)
+        return "the plan has no rate that holds for its lines; minimize it again, with the code "
+               "that fails";
     return plan_rate_is_outdated(plan)
                ? "the plan was edited after its rate was measured; run 'octo-min PLAN' with the "
                  "programs that fail"
@@ -198,6 +212,8 @@ static void evidence_begin(const struct verifier *verifier)
     evidence->fixed_tries = request->tries;
     evidence->searches = request->tries == 0 && !request->no_search;
     evidence->hands_over = request->hands_over;
+    evidence->is_seeded = programs_of(&verifier->plan.options) == nullptr;
+    evidence->has_rival = request->has_rival;
     evidence->races = plan_longest_stall(&verifier->plan) != 0;
     for (uint32_t i = 0; i < verifier->plan.count; i++)
         evidence->races |= verifier->plan.lines[i].key.purpose == OCTO_DECIDE_PREEMPTION;
@@ -207,6 +223,8 @@ static void evidence_begin(const struct verifier *verifier)
     evidence->failed_before = rate->failed;
     evidence->tries_before = rate->tries;
     evidence->needed = rate->failed > 0 ? plan_rate_needs(rate) : 0;
+    if (evidence->is_seeded && evidence->needed != 0)
+        evidence->needed = (uint32_t)octo_max_u64(evidence->needed, SEEDED_TRIES_LEAST);
     evidence->binding = rate->searches;
 }
 
@@ -252,12 +270,26 @@ static struct moved_operation *own_run(const struct verifier *verifier, struct t
     return moved;
 }
 
+/* The tries of linked code vary its faults, so it needs no variants. */
+static void linked_stages_run(struct verifier *verifier, const char *changed)
+{
+    struct try_report own, *report = &own;
+    const struct run_survey survey = try_watch(nullptr, &report);
+
+    verifier_scout(verifier, &verifier->plan, &survey, report);
+    (void)verifier_take(verifier, (struct verify_run){.stage = STAGE_OWN_RUN}, report,
+                        &verifier->plan);
+    verifier->stopped = verifier->request->replays_only;
+    host_memory_require(octo_plan_copy(&verifier->tried, &verifier->plan));
+    tries_make(verifier);
+    if (verifier_goes_on(verifier) && verifier->evidence->searches)
+        verifier_search(verifier, changed);
+}
+
 static void stages_run(struct verifier *verifier, const char *changed)
 {
     struct try_report report;
 
-    verifier->key = key_of(verifier);
-    evidence_begin(verifier);
     struct moved_operation *moved = own_run(verifier, &report);
     verifier->factor =
         (uint32_t)octo_min_u64(1 + SHORT_RUN_EVENTS / (report.events + 1), FACTOR_MOST);
@@ -326,14 +358,13 @@ static void child_verify(const void *context, void *data)
                                       request->batch.run.environment, error);
     if (request->signature != NULL && !expects(plan, request->signature)) {
         result->answer = VERIFY_SKIPPED;
-    } else if (loaded && programs_of(&plan->options) == NULL) {
-        (void)verifier_answer(
-            result, VERIFY_INVALID,
-            "--verify is for plans of programs; test others with --replay and --strict");
+    } else if (loaded && programs_of(&plan->options) == NULL && request->command != nullptr) {
+        (void)verifier_answer(result, VERIFY_INVALID,
+                              "a plan of linked code takes no command after --");
     } else if (!loaded || !plan_unbundle(plan, request->path, error) ||
                !octo_plan_fits(plan, request->batch.run.machine, error)) {
         (void)verifier_answer(result, VERIFY_INVALID, "%s", error);
-    } else if (verifier_test_prepare(&verifier)) {
+    } else if (programs_of(&plan->options) == nullptr || verifier_test_prepare(&verifier)) {
         char *const changed = request->command != NULL
                                   ? NULL
                                   : plan_scenario_changed(plan, &result->evidence.is_today);
@@ -342,7 +373,9 @@ static void child_verify(const void *context, void *data)
         (void)snprintf(result->scenario, sizeof result->scenario, "%s", plan_scenario_name(plan));
         request->batch.run.sought = plan;
         if (scenario_choose(&verifier, changed)) {
-            stages_run(&verifier, changed);
+            verifier.key = key_of(&verifier);
+            evidence_begin(&verifier);
+            (result->evidence.is_seeded ? linked_stages_run : stages_run)(&verifier, changed);
             conclude(&verifier);
         }
         free(changed);

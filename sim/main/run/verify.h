@@ -32,6 +32,8 @@ struct verify_request {
      * decides nothing. It is added to `others`, and needs `saves`. The answer `fixed` then holds
      * only if none of those, in any part, has the cause of the plan's failure. */
     enum verify_stage hands_over;
+    bool
+        has_rival; /* Another defect may fail the tries of linked code with the plan's signature. */
     struct verify_seeds *seeds; /* may be NULL */
     /* Unless this is NULL, the child process calls it after each run. */
     void (*progress)(void *context, const struct verify_evidence *so_far);
@@ -41,7 +43,7 @@ struct verify_request {
 constexpr uint32_t VERIFY_OTHERS_MAX = 16; /* With so many, the answer is `unfinished`. */
 
 struct verify_other {
-    char signature[OCTO_SIGNATURE_BYTES], why[TRY_WHY_BYTES];
+    char signature[OCTO_SIGNATURE_BYTES], why[TRY_WHY_BYTES], command[KIND_NAME_BYTES];
     enum verify_stage stage;
     uint64_t seed; /* from STAGE_OWN_SEED on; otherwise that of the plan */
 };

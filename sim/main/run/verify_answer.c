@@ -36,7 +36,10 @@ static void run_count(struct verify_evidence *evidence, const struct verify_run 
         evidence->survived += passed;
         if (!passed && evidence->missed[0] == '\0')
             (void)snprintf(evidence->missed, sizeof evidence->missed, "%s%s",
-                           failed ? "a known failure ended the run: " : "", run->why);
+                           !failed      ? ""
+                           : run->known ? "a known failure ended the run: "
+                                        : "another failure ended the run: ",
+                           run->why);
         break;
     case STAGE_VARIANT:
     case STAGE_MOVED_STEP:
@@ -63,7 +66,10 @@ static void run_count(struct verify_evidence *evidence, const struct verify_run 
 
 bool verify_hands_over(const struct verify_evidence *evidence, const struct verify_run *run)
 {
-    return evidence->hands_over != 0 && run->stage >= evidence->hands_over &&
+    const bool may_be_other =
+        run->stage == STAGE_TRY && evidence->is_seeded && (!run->same || evidence->has_rival);
+
+    return evidence->hands_over != 0 && (run->stage >= evidence->hands_over || may_be_other) &&
            run->stage != STAGE_MOVED_STEP && run->ending == TRY_FAILS && !run->known &&
            !is_excused(evidence, run);
 }
@@ -71,7 +77,8 @@ bool verify_hands_over(const struct verify_evidence *evidence, const struct veri
 /* After another failure the search goes on, because the plan's own would say more. */
 bool verify_evidence_add(struct verify_evidence *evidence, const struct verify_run *run)
 {
-    const bool in_search = run->stage >= STAGE_LOAD;
+    const bool in_search =
+        run->stage >= STAGE_LOAD || (evidence->is_seeded && run->stage == STAGE_TRY && !run->same);
 
     octo_assert(!evidence->closed);
     run_count(evidence, run);

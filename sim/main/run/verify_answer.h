@@ -53,9 +53,11 @@ struct verify_evidence {
     const char *unrated;                          /* why `needed` is 0, as a static clause */
     uint32_t fixed_tries;                         /* of --tries, or 0 */
     bool searches;
-    bool races;                   /* The plan delays a thread. */
-    bool binding;                 /* The search may deny a fix without the plan's own failure. */
-    bool is_today;                /* It has the scenario's file, and not only the plan's copy. */
+    bool races;     /* The plan delays a thread. */
+    bool is_seeded; /* It is one of linked code, whose tries may meet any other defect too. */
+    bool has_rival; /* as in struct verify_request */
+    bool binding;   /* The search may deny a fix without the plan's own failure. */
+    bool is_today;  /* It has the scenario's file, and not only the plan's copy. */
     enum verify_stage hands_over; /* as in struct verify_request */
     /* The stages set these four. */
     bool replaced;       /* The tries aim at the replacement of a file that the plan names. */

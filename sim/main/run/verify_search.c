@@ -98,6 +98,8 @@ static uint64_t scenario_digest(const struct octo_sim_options *options)
     uint64_t digest = octo_mix(octo_mix(options->node_count) + options->faults);
 
     digest = octo_mix(octo_mix(digest + options->io_error_ppm) + options->tuning.file_system);
+    if (programs == nullptr) /* Equal options may differ in unused bytes, which only costs runs. */
+        return octo_hash(options, sizeof *options, digest);
     digest = text_mix(text_mix(digest, scenario_entry_of(options)->text), programs->folder);
     for (uint32_t i = 0; i < programs->environment.count; i++)
         digest = text_mix(digest, programs->environment.settings[i]);
@@ -188,14 +190,25 @@ static void known_avoid(const struct verifier *verifier, struct octo_sim_options
     *options = scenario.options;
 }
 
+static void linked_scenario_take(struct octo_plan *scenario, const struct octo_plan *plan)
+{
+    *scenario = (struct octo_plan){.options = plan_tries_largest(plan)};
+    scenario->options.seed = 0;
+    scenario->options.tuning.engine_values[PLAN_RATE_NUMBER] = 0;
+    memcpy(scenario->scenario, plan->scenario, sizeof plan->scenario);
+}
+
 void verifier_search(struct verifier *verifier, const char *changed)
 {
     struct verification *const result = verifier->result;
     struct search search = {.verifier = verifier};
     char error[OCTO_PLAN_ERROR_BYTES];
 
-    if (plan_reread(&search.scenario, &verifier->given, changed, PLAN_SCENARIO, error) &&
-        programs_of(&search.scenario.options) != NULL) {
+    if (verifier->evidence->is_seeded) {
+        linked_scenario_take(&search.scenario, &verifier->plan);
+        seeds_run(&search);
+    } else if (plan_reread(&search.scenario, &verifier->given, changed, PLAN_SCENARIO, error) &&
+               programs_of(&search.scenario.options) != NULL) {
         if (plan_longest_stall(&verifier->plan) == 0) /* A stall would show another failure. */
             search.scenario.options.tuning.engine_values[PROGRAMS_STALL] = 0;
         known_avoid(verifier, &search.scenario.options);

@@ -72,6 +72,8 @@ static void tasks_perform(void *context)
         (settings->block == NULL && !sim_block_map(&own, settings->largest, settings->lines, NULL)))
         _exit(SIM_EXIT_HARNESS);
     for (uint32_t i = 0; sim_worker_receive(life->socket, task, settings->task_bytes); i++) {
+        if (life->pool->watched != nullptr)
+            trap_set(&life->pool->watched[life->number].traps[i % settings->queue]);
         if (!task_perform(life->pool, &worker, task, result_of(life->pool, life->number, i),
                           receipt.note))
             _exit(SIM_EXIT_HARNESS);
@@ -84,19 +86,20 @@ static void tasks_perform(void *context)
 
 static void worker_main(void *context, uint32_t number, int socket)
 {
-    static struct sim_crash_cause death; /* The supervisor's is for the caller's process alone. */
+    static struct sim_crash_cause own; /* The supervisor's is for the caller's process alone. */
     struct life life = {context, number, socket};
     const struct search_settings *const settings = &life.pool->settings;
-    struct sim_isolation isolation;
-    char error[SIM_ISOLATE_ERROR_BYTES];
 
     (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
     if (!settings->speaks)
         sim_child_silence();
     coverage_images_renew();
-    if (settings->falls_back && sim_isolation_read(&isolation, settings->machine, error)) {
-        sim_crash_cause_watch(&death, NULL);
-        sim_crash_cause_limit(isolation.limit_ns, false);
+    if (settings->falls_back || life.pool->watched != nullptr) {
+        sim_crash_cause_watch(settings->falls_back ? &own : &life.pool->watched[number].death,
+                              NULL);
+        sim_crash_cause_limit(settings->callback_ns != 0 ? settings->callback_ns
+                                                         : life.pool->isolation.limit_ns,
+                              false);
     }
     sim_isolate_call(tasks_perform, &life);
 }
@@ -119,6 +122,8 @@ static bool worker_start(struct pool *pool, uint32_t number)
     const struct search_settings *const settings = &pool->settings;
 
     pool->runners[number] = 0;
+    if (pool->watched != nullptr)
+        pool->watched[number].death = (struct sim_crash_cause){};
     if (sim_worker_start(&pool->processes, number))
         return true;
     pool->present = 0;
@@ -143,6 +148,9 @@ void search_pool_give(struct pool *pool, uint32_t number, struct job *job)
         return;
     if (worker->length == 0)
         meter_reset(pool, number, worker->meter.begin_cpu_ns);
+    if (pool->watched != nullptr)
+        pool->watched[number].traps[(worker->completed + worker->length) % pool->settings.queue] =
+            job->traps;
     worker->queue[worker->length++] = job;
     job->worker = number;
     job->given = true;
@@ -190,6 +198,15 @@ static bool deserves_retry(const struct worker *worker, int status)
            (number == SIGKILL || number == SIGTERM || number == SIGHUP);
 }
 
+static bool gets_trap(const struct pool *pool, uint32_t number, int status)
+{
+    const struct worker *const worker = &pool->workers[number];
+
+    return pool->watched != nullptr && worker->killed_for == 0 &&
+           ++worker->queue[0]->deaths < SIM_ISOLATE_ATTEMPTS &&
+           sim_isolate_learn(&pool->watched[number].death, status, &worker->queue[0]->traps);
+}
+
 static void death_take(struct pool *pool, uint32_t number)
 {
     const struct search_settings *const settings = &pool->settings;
@@ -200,7 +217,7 @@ static void death_take(struct pool *pool, uint32_t number)
         settings->excuses != NULL &&
         settings->excuses(settings->context, number, status, worker->killed_for != 0);
 
-    if (worker->length > 0 && !worker->late && !excused &&
+    if (worker->length > 0 && !worker->late && !excused && !gets_trap(pool, number, status) &&
         !(job->retried = deserves_retry(worker, status))) {
         job->run.ending = worker->killed_for != 0 ? worker->killed_for : SEARCH_DIED;
         job->run.status = status;
@@ -289,6 +306,7 @@ bool search_pool_open(struct pool *pool, const struct search_settings *settings)
     const struct checkpoint_settings cache = {
         .memory_bytes = settings->no_checkpoints || settings->jobs > 0 ? 0 : checkpoints_memory(1),
         .starts = settings->starts};
+    char error[SIM_ISOLATE_ERROR_BYTES];
 
     pool->settings = *settings;
     pool->settings.queue = settings->queue != 0 ? settings->queue : 1;
@@ -299,6 +317,11 @@ bool search_pool_open(struct pool *pool, const struct search_settings *settings)
         .here = true, .block = settings->block, .cache = checkpoints_create(&cache)};
     pool->results = sim_shared_map(results_bytes(&pool->settings));
     pool->runners = sim_shared_map(SEARCH_JOBS_MAX * sizeof *pool->runners);
+    if (settings->machine != nullptr &&
+        sim_isolation_read(&pool->isolation, settings->machine, error) && pool->isolation.wanted &&
+        !settings->falls_back &&
+        (pool->watched = sim_shared_map(settings->jobs * sizeof *pool->watched)) == nullptr)
+        return false;
     return pool->here.cache != NULL && pool->results != NULL && pool->runners != NULL;
 }
 
@@ -314,5 +337,6 @@ void search_pool_close(struct pool *pool)
     search_pool_pause(pool);
     checkpoints_destroy(pool->here.cache);
     sim_shared_unmap(pool->results, results_bytes(&pool->settings));
+    sim_shared_unmap(pool->watched, pool->settings.jobs * sizeof *pool->watched);
     sim_shared_unmap(pool->runners, SEARCH_JOBS_MAX * sizeof *pool->runners);
 }

@@ -15,10 +15,12 @@ struct job {
     TAILQ_ENTRY(job) link;
     struct search_run run;
     struct search_order order;
-    uint32_t worker; /* that has it or should get it, or ANY_WORKER */
-    bool given;      /* It is in that worker's queue. */
-    bool retried;    /* Its worker has been killed from outside before. */
-    void *copy;      /* of the result, while that waits for its turn; or NULL */
+    uint32_t worker;    /* that has it or should get it, or ANY_WORKER */
+    bool given;         /* It is in that worker's queue. */
+    bool retried;       /* Its worker has been killed from outside before. */
+    void *copy;         /* of the result, while that waits for its turn; or NULL */
+    uint32_t deaths;    /* of its workers in a callback, */
+    struct traps traps; /* and what avoids them */
     char note[CHECKPOINT_NOTE_BYTES];
     _Alignas(max_align_t) uint8_t task[];
 };
@@ -40,6 +42,12 @@ struct pool {
     struct sim_workers processes;
     uint8_t *results; /* shared: `queue` for each worker, and one for the caller's process */
     pid_t *runners;   /* shared: one for each worker; see struct checkpoint_settings */
+    /* shared: one for each worker, or NULL if the search has no user's callbacks */
+    struct watched {
+        struct sim_crash_cause death;
+        struct traps traps[SEARCH_QUEUE_MAX]; /* of its tasks, in the order of their results */
+    } *watched;
+    struct sim_isolation isolation;
     struct search_worker here;
     uint32_t present; /* workers that are not absent */
     uint64_t looked_ns;

@@ -81,11 +81,13 @@ struct search_settings {
     bool pinned;    /* An idle worker never takes over tasks of another's group. */
     bool speaks;    /* Workers keep standard output and standard error. */
     /* For an `ordered` search with a `block`: a task that no worker has completed is performed in
-     * the caller's process, which then ends or reports as it would without workers. The callbacks
-     * of `machine` have their usual limit of time in workers. */
+     * the caller's process, which then ends or reports as it would without workers. */
     bool falls_back;
+    /* Unless this is NULL, its callbacks have a limit of time in workers. Without `falls_back`, a
+     * task whose run dies in one of them runs again with a trap, and so gets its verdict. */
     const struct octo_machine *machine;
-    const char *name; /* of the program, for a note if not all workers start; or NULL */
+    uint64_t callback_ns; /* that limit; 0: the usual one */
+    const char *name;     /* of the program, for a note if not all workers start; or NULL */
 
     /* Worlds are made in `block`. If that is NULL, each worker maps one; see sim_block_map. */
     const struct sim_block *block;

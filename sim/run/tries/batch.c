@@ -100,6 +100,7 @@ void batch_run(const struct batch_settings *settings, const struct batch *batch)
     struct crew crew = {settings, batch, shares ? GROUP_TRIES : 1, .leader = UINT32_MAX};
     const uint64_t jobs = octo_min_u64(settings->jobs != 0 ? settings->jobs : cpus_usable(),
                                        (batch->count + crew.group - 1) / crew.group);
+    const struct octo_sim_options largest = plan_tries_largest(batch->plans);
 
     if (jobs == 0)
         return;
@@ -113,7 +114,9 @@ void batch_run(const struct batch_settings *settings, const struct batch *batch)
                                               .jobs = (uint32_t)octo_min_u64(jobs, JOBS_MAX),
                                               .ordered = true,
                                               .pinned = true,
-                                              .largest = &batch->plans->options,
+                                              .machine = settings->run.machine,
+                                              .callback_ns = settings->callback_ns,
+                                              .largest = &largest,
                                               .lines = batch->plans->count + SPARE_LINES,
                                               .no_checkpoints = settings->no_checkpoints});
     host_memory_require(search != NULL);

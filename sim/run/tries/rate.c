@@ -9,7 +9,7 @@
 #define OFTEN_PERCENT  70u
 
 struct measurement {
-    const char *expect;
+    const struct octo_plan *plan;
     struct plan_rate rate;
     bool start_failed;        /* The latest try with a start of its own has failed. */
     uint32_t sharers, unlike; /* the other tries; those that ended unlike that one */
@@ -40,7 +40,7 @@ static void failure_add(struct measurement *measurement, const struct try_report
 static bool report_take(void *context, uint32_t index, const struct try_report *report)
 {
     struct measurement *const measurement = context;
-    const bool fails = try_fails_with(report, measurement->expect);
+    const bool fails = try_fails_with(report, measurement->plan);
 
     (void)index;
     if (fails)
@@ -75,7 +75,7 @@ static bool start_decides(const struct measurement *measurement)
 
 bool sim_rate_measure(struct octo_plan *plan, const struct batch_settings *settings, uint32_t tries)
 {
-    struct measurement measurement = {plan->expect, .rate.searches = true};
+    struct measurement measurement = {plan, .rate.searches = true};
     const struct plan_rate *const rate = &measurement.rate;
     struct batch batch = {BATCH_TRIES,         plan,
                           .first = 1,          .count = tries / 2,
@@ -94,4 +94,61 @@ bool sim_rate_measure(struct octo_plan *plan, const struct batch_settings *setti
     if (rate->cited_count == 0 && plan_operations(plan) <= FEW_OPERATIONS)
         citations_add(&measurement, OP_BEGUN);
     return rate->tries >= SIM_RATE_TRIES_LEAST && plan_rate_set(plan, rate);
+}
+
+/* ---- Linked code ----------------------------------------------------------------------------- */
+
+static_assert(PLAN_KIND_BYTES == KIND_NAME_BYTES);
+
+constexpr uint32_t SEEDED_TRIES_LEAST = 8 * TRY_FORMS;
+constexpr uint32_t SEEDED_FAILURES = 10; /* Fewer say little about the rate. */
+constexpr uint64_t SEEDED_EVENTS = 4'000'000;
+
+struct seeded_measurement {
+    const struct octo_plan *plan;
+    uint32_t tries[TRY_FORMS], failed[TRY_FORMS];
+    uint32_t all_failed, succeeded;
+    uint64_t events;
+};
+
+static bool seeded_take(void *context, uint32_t index, const struct try_report *report)
+{
+    struct seeded_measurement *const measurement = context;
+
+    if (report->ending == TRY_NOT_MADE)
+        return false;
+    const enum try_form form = plan_try_form(measurement->plan, report->try.number);
+    measurement->tries[form]++;
+    measurement->events += report->events;
+    if (try_fails_with(report, measurement->plan)) {
+        measurement->failed[form]++;
+        if (measurement->all_failed++ == 0 || report->successes < measurement->succeeded)
+            measurement->succeeded = report->successes;
+    }
+    return index + 1 < SEEDED_TRIES_LEAST || (index + 1) % TRY_FORMS != 0 ||
+           (measurement->all_failed < SEEDED_FAILURES && measurement->events < SEEDED_EVENTS);
+}
+
+/* A form that has never failed could show no fix, so the rate and the later tries leave it out. */
+bool sim_seeded_rate_measure(struct octo_plan *plan, const struct batch_settings *settings,
+                             struct plan_rate rate)
+{
+    struct seeded_measurement measurement = {.plan = plan};
+
+    if (!plan_rate_set(plan, &rate))
+        return false;
+    batch_run(settings,
+              &(struct batch){BATCH_TRIES, plan, .first = 1, .count = PLAN_RATE_TRIES_MAX,
+                              .any_counts = true, .take = seeded_take, .context = &measurement});
+    plan->options.tuning.engine_values[PLAN_RATE_NUMBER] = 0;
+    for (enum try_form form = 0; form < TRY_FORMS; form++) {
+        if (measurement.failed[form] == 0 && measurement.all_failed > 0)
+            continue;
+        rate.forms |= 1u << form;
+        rate.tries += measurement.tries[form];
+    }
+    rate.failed = measurement.all_failed;
+    rate.succeeded = measurement.succeeded;
+    rate.searches = true;
+    return rate.tries >= SIM_RATE_TRIES_LEAST && plan_rate_set(plan, &rate);
 }

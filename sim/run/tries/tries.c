@@ -33,7 +33,9 @@ static uint32_t try_successes(const struct trial *trial)
 
     for (uint32_t i = 0; i < table->operation_count; i++)
         count += (table->operations[i].course & OP_SUCCEEDED) != 0;
-    return table->operation_count > 0 ? count : (uint32_t)trial->result->sim.acked;
+    return table->operation_count > 0 && programs_of(&trial->world->options) != nullptr
+               ? count
+               : (uint32_t)trial->result->sim.acked;
 }
 
 /* Counts the nodes that have hung, and sets *last to the warning about one. A check of a node that
@@ -251,6 +253,24 @@ static bool none_is_left_out(const struct trial *trial, const struct plan_rate *
                      "are skipped now");
 }
 
+/* Such a try has no line that could go stale. It need not meet what the scenario requires of a
+ * whole run, because it has only some of the faults. */
+static bool seeded_try_counts(const struct trial *trial, const struct plan_rate *rate, char *why)
+{
+    const struct run_result *const result = trial->result;
+    const fault_set lacks = rate == nullptr ? 0
+                                            : kind_set_classes(rate->kinds) & ~FAULT_SET(DELAY) &
+                                                  ~kind_set_classes(result->kinds);
+
+    if (lacks != 0)
+        return miss(why, "the run had no fault like that of the plan (%s)",
+                    fault_class_words((enum fault_class)__builtin_ctzll(lacks)));
+    if (rate != nullptr && result->sim.acked < (rate->succeeded + 1) / 2)
+        return miss(why, "only %u operations succeeded, and at least %u did when the plan failed",
+                    result->sim.acked, rate->succeeded);
+    return property_was_judged(trial, why);
+}
+
 static bool try_counts(const struct trial *trial, const struct octo_plan *plan, char *why)
 {
     const struct octo_verdict *const verdict = &trial->result->sim.verdict;
@@ -258,6 +278,8 @@ static bool try_counts(const struct trial *trial, const struct octo_plan *plan, 
 
     if (verdict->undecided)
         return miss(why, "the run is undecided: %s", verdict->undecided_why);
+    if (programs_of(&plan->options) == nullptr)
+        return seeded_try_counts(trial, rate, why);
     if (!steps_came(trial, why) || !faults_came(trial, plan, why))
         return false;
     if (verdict->property != OCTO_PROPERTY_NONE)
@@ -378,6 +400,7 @@ static void end_take(void *context, struct octo_world *world, const struct run_r
                                   .assertion = result->failure.assertion,
                                   .hung_test = result->failure.tests.hung,
                                   .code_count = watched.code.code_count};
+    memcpy(report->command, result->command, sizeof report->command);
     report->ending = ending_of(&watched, report->why);
     warnings_take(&report->warnings, &result->observations);
     sim_offer_add(&report->offer, result->sim.faults);
@@ -406,7 +429,12 @@ struct run_survey try_watch(const struct octo_plan *plan, struct try_report **re
                                .ends = end_take};
 }
 
-bool try_fails_with(const struct try_report *report, const char *signature)
+/* A crash with a site is one failure, whichever command has led there. */
+bool try_fails_with(const struct try_report *report, const struct octo_plan *plan)
 {
-    return report->ending == TRY_FAILS && sim_crash_expected(&report->verdict, signature);
+    if (report->ending != TRY_FAILS || !sim_crash_expected(&report->verdict, plan->expect))
+        return false;
+    const struct plan_rate *const rate = plan_rate_of(plan);
+    return rate == nullptr || strcmp(rate->command, report->command) == 0 ||
+           strstr(plan->expect, " at <") != nullptr;
 }

@@ -1,4 +1,4 @@
-/* Runs the tries of a plan of programs (sim/plan/tries.h), its variants and the seeds of its
+/* Runs the tries of a plan (sim/plan/tries.h), its variants and the seeds of its
  * scenario, and decides which of them count. Private to sim/. */
 #ifndef OCTO_SIM_RUN_TRIES_TRIES_H
 #define OCTO_SIM_RUN_TRIES_TRIES_H
@@ -34,9 +34,10 @@ struct try_report {
     enum try_ending ending;
     char why[TRY_WHY_BYTES]; /* it has failed or missed; or "" */
     struct octo_verdict verdict;
-    bool known;             /* The request's `known` lists the failure. */
-    struct sim_offer offer; /* for an entry there */
-    uint8_t exceeded;       /* limits of the scenario (enum timed_limit) */
+    char command[KIND_NAME_BYTES]; /* as in struct run_result */
+    bool known;                    /* The request's `known` lists the failure. */
+    struct sim_offer offer;        /* for an entry there */
+    uint8_t exceeded;              /* limits of the scenario (enum timed_limit) */
     uint32_t
         missed_wait;     /* 1 more than the index of the first line that has waited in vain, or 0 */
     uint32_t stale_line; /* the same for the first line that has not had its effect */
@@ -58,8 +59,8 @@ struct run_survey try_watch(const struct octo_plan *plan, struct try_report **re
 /* try_warnings_add counts one more run with a warning, if there is space for it. */
 void try_warnings_add(struct try_warnings *all, const struct observation *warning);
 
-/* try_fails_with says whether a run has the failure that a plan with this signature expects. */
-bool try_fails_with(const struct try_report *report, const char *signature);
+/* try_fails_with says whether a run has the failure that a plan expects. */
+bool try_fails_with(const struct try_report *report, const struct octo_plan *plan);
 
 /* ---- batch.c: runs on several cores, and from checkpoints ------------------------------------ */
 
@@ -67,6 +68,7 @@ struct batch_settings {
     struct run_request run; /* what all runs have in common */
     uint32_t jobs;          /* processes; 0: one for each core that this one may use */
     bool no_checkpoints;
+    uint64_t callback_ns;              /* as in struct search_settings */
     const volatile sig_atomic_t *stop; /* Once this is set, the batch ends. It may be NULL. */
 };
 
@@ -99,5 +101,10 @@ void batch_run(const struct batch_settings *settings, const struct batch *batch)
 #define SIM_RATE_TRIES_LEAST 5u
 bool sim_rate_measure(struct octo_plan *plan, const struct batch_settings *settings,
                       uint32_t tries);
+
+/* sim_seeded_rate_measure does so for linked code. `rate` has what the tries are made from. They go
+ * on until several have failed, within a limit of work. */
+bool sim_seeded_rate_measure(struct octo_plan *plan, const struct batch_settings *settings,
+                             struct plan_rate rate);
 
 #endif

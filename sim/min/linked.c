@@ -1,0 +1,43 @@
+/* The steps for linked code and Octo's own nodes that only a list of defects or --verify needs. */
+#include "sim/engine/registry.h"
+#include "sim/min/replay.h"
+#include "sim/run/tries/tries.h"
+
+static bool as_kill(void *context, uint32_t number, struct octo_plan *plan)
+{
+    const struct octo_plan *const best = &((const struct min_search *)context)->best;
+
+    for (uint32_t i = 0; i < best->count; i++) {
+        const struct octo_plan_line *const line = &best->lines[i];
+        if (!line->timed || line->fault != OCTO_FAULT_POWER_LOSS || number-- > 0)
+            continue;
+        if (!octo_plan_copy(plan, best))
+            return false;
+        plan->lines[i].fault = OCTO_FAULT_KILL;
+        return true;
+    }
+    return false;
+}
+
+void min_power_losses_kill(struct min_search *search)
+{
+    if (search->best.options.tuning.kinds[OCTO_FAULT_KILL] == OCTO_SIM_KIND_OFF ||
+        (user_engine() != nullptr && !user_survives(OCTO_FAULT_KILL)))
+        return;
+    while (min_take_first(search, as_kill, search, min_bound(search)) != UINT32_MAX)
+        min_progress(search, "simplifying");
+}
+
+void min_seeded_rate(struct min_search *search, struct batch_settings settings)
+{
+    static struct run_result result;
+    struct plan_rate rate = {.nodes = search->given_nodes, .operations = search->given_operations};
+
+    min_progress(search, "rate");
+    if (!min_replay_make((struct run_request){search->machine, .plan = &search->best}, &result))
+        return;
+    rate.kinds = result.kinds;
+    memcpy(rate.command, result.command, sizeof rate.command);
+    settings.callback_ns = min_callback_limit_ns();
+    (void)sim_seeded_rate_measure(&search->best, &settings, rate);
+}

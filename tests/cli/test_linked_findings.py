@@ -1,0 +1,130 @@
+#!/usr/bin/env python3
+"""Tests --findings and --verify for state machines, engines and Octo's own nodes.
+
+usage: test_linked_findings.py STOCK_MACHINE OWNER_ENGINE OCTO_SIM
+"""
+import json
+import pathlib
+import re
+import unittest
+
+from harness import FolderCase, execute, take_paths
+
+STOCK, OWNER, OCTO_SIM = take_paths(3)
+SMALL = "--nodes 1 --ops 60 --host kernel"
+
+
+class Linked(FolderCase):
+    def build(self, program, mistakes):
+        """Makes ./code, with these mistakes (mistakes.h)."""
+        code = self.home / "code"
+        code.write_bytes(pathlib.Path(program).read_bytes().replace(b"MISTAKES=........",
+                                                                    f"MISTAKES={mistakes:.<8}".encode()))
+        code.chmod(0o755)
+
+    def run_it(self, words, status, program="./code", **variables):
+        return execute(program, *words.split(), cwd=self.home, status=status, variables=variables)
+
+    def search(self, words, status, **how):
+        output = self.run_it(f"--findings list --jobs 1 --json {words}", status, **how).stdout
+        return json.loads(output.splitlines()[-1])["defects"]
+
+    def verify(self, plan, status):
+        return json.loads(self.run_it(f"--verify {plan} --jobs 1 --json", status).stdout)
+
+
+class Machines(Linked):
+    def test_three_mistakes_are_listed_and_their_fixes_verified(self):
+        words = f"{SMALL} --seeds 1..150"
+
+        def statuses(status):
+            defects = self.search(words, status)
+            self.assertLessEqual(len(defects), 5)
+            found = {"m": "after the command move", "c": "after the command clear", "s": "snapshot"}
+            return {letter: {defect["status"] for defect in defects if text in defect["needs"] + defect["title"]}
+                    for letter, text in found.items()}
+
+        self.build(STOCK, "mcs")
+        self.assertEqual(statuses(1), {"m": {"open"}, "c": {"open"}, "s": {"open"}})
+        for folder in self.home.glob("list/*-*"):
+            self.assertIn("`PROGRAM failure.plan` repeats", (folder / "report.md").read_text())
+            self.assertIn("code --replay failure.plan", (folder / "run.html").read_text())
+            self.assertIn("# What happens:", (folder / "failure.plan").read_text())
+            self.run_it(f"{folder}/failure.plan", 1)
+        self.build(STOCK, "cs")
+        self.assertEqual(statuses(1), {"m": {"fixed"}, "c": {"open"}, "s": {"open"}})
+        self.build(STOCK, "")
+        self.assertEqual(statuses(0), {"m": {"fixed"}, "c": {"fixed"}, "s": {"fixed"}})
+        self.build(STOCK, "m")
+        self.assertEqual(statuses(1), {"m": {"open"}, "c": {"fixed"}, "s": {"fixed"}})
+
+    def test_a_frequent_command_is_left_out_and_such_runs_replay(self):
+        for workload in ["", "a"]:
+            with self.subTest(workload):
+                self.build(STOCK, "xc" + workload)
+                crash, *others = sorted(self.search("--nodes 1 --ops 300 --host kernel --seeds 1..40", 1),
+                                        key=lambda defect: "crashes" not in defect["title"])
+                self.assertIn("no command 'take'", crash["left_out"])
+                self.assertLess(crash["runs"], 20)
+                self.assertEqual([(defect["stage"], "clear" in defect["needs"]) for defect in others],
+                                 [("minimized", True)])
+                (self.home / "list").rename(self.home / f"list{workload}.old")
+
+    def test_a_loop_and_a_sanitizer_get_entries(self):
+        cases = {"l": "does not return from apply"}
+        if b"__asan_init" in pathlib.Path(STOCK).read_bytes():
+            cases["o"] = "crashes"
+        for mistake, title in cases.items():
+            with self.subTest(mistake):
+                self.build(STOCK, mistake)
+                [defect] = self.search(f"{SMALL} --seeds 1..4", 1, OCTO_CALLBACK_LIMIT="40ms")
+                self.assertIn(title, defect["title"])
+                self.build(STOCK, "")
+                self.assertEqual(self.search(f"{SMALL} --seeds 1..4", 0)[0]["status"], "fixed")
+                (self.home / "list").rename(self.home / f"list{mistake}.old")
+
+    def test_a_list_belongs_to_its_code_and_scenario(self):
+        self.assertEqual(self.search("--nodes 3 --ops 50 --seeds 1..4", 0, program=OCTO_SIM), [])
+        (self.home / "s.yaml").write_text("name: other\nsummary: s\n")
+        for program, words in [(STOCK, ""), (OCTO_SIM, "s.yaml")]:
+            self.assertIn("another test: kv", self.run_it(f"{words} --findings list --seeds 1..4", 2, program).stderr)
+
+
+class Engines(Linked):
+    def test_two_mistakes_are_listed_and_their_fixes_verified(self):
+        def statuses(status):
+            defects = self.search("--seeds 1..1000", status)
+            self.assertLessEqual(len(defects), 4)
+            return [{defect["status"] for defect in defects if ("duplicate" in defect["faults"]) == needs}
+                    for needs in [False, True]]
+
+        self.build(OWNER, "cd")
+        self.assertEqual(statuses(1), [{"open"}, {"open"}])
+        self.build(OWNER, "dp")
+        self.assertEqual(statuses(1), [{"fixed"}, {"open"}])
+        self.build(OWNER, "p")
+        self.assertEqual(statuses(0), [{"fixed"}, {"fixed"}])
+
+    def test_only_a_fix_is_confirmed(self):
+        self.build(OWNER, "d")
+        seed = re.search(r"^seed (\d+): broken", self.run_it("--seeds 1..5000", 1).stdout, re.M)[1]
+        self.run_it(f"min --seed {seed} --same-seed --jobs 1 --output d.plan", 0)
+        self.assertEqual(self.verify("d.plan", 1)["answer"], "still_fails")
+        self.build(OWNER, "dp")
+        self.run_it("--replay d.plan --strict", 5)
+        self.assertEqual(self.verify("d.plan", 1)["answer"], "still_fails")
+        self.run_it("d.plan.failed", 1)
+        for evasion, why in [("n", "no fault like that of the plan"), ("r", "")]:
+            self.build(OWNER, "d" + evasion)
+            result = self.verify("d.plan", 4)
+            self.assertIn(why, result["why"])
+        self.build(OWNER, "p")
+        self.assertGreaterEqual(self.verify("d.plan", 0)["survived"], 200)
+        text = (self.home / "d.plan").read_text()
+        for name, edited in [("old", re.sub(r"(?m)^rate .*\n", "", text)), ("edited", text.replace("\nseed ", "\nseed 1"))]:
+            (self.home / name).write_text(edited)
+            self.assertIn("has no rate", self.verify(name, 4)["why"])
+
+
+if __name__ == "__main__":
+    unittest.main()
