@@ -62,15 +62,16 @@ bool view_is_outdated(const struct merge *merge, const struct group *group, cons
 }
 
 /* A failure outweighs everything. Otherwise, the view that has come furthest tells the most. */
-static uint64_t state_rank(const struct defect *defect)
+static uint64_t state_rank(const struct view *view)
 {
+    const struct defect *const defect = view->defect;
     static const uint64_t ranks[DEFECT_STATES] = {
         [DEFECT_UNTRIED] = 0,  [DEFECT_PASSED] = 1, [DEFECT_RECURS] = 1, [DEFECT_UNDECIDED] = 2,
         [DEFECT_VERIFIED] = 3, [DEFECT_FIXED] = 4,  [DEFECT_OPEN] = 5};
 
-    return 2 * (ranks[defect->state] * (DEFECT_AIMED_SEEDS + 1) +
+    return 4 * (ranks[defect->state] * (DEFECT_AIMED_SEEDS + 1) +
                 octo_min_u64(defect->proof.aimed, DEFECT_AIMED_SEEDS)) +
-           (defect->proof.resume[0] != '\0');
+           2u * (defect->proof.resume[0] != '\0') + !list_shares(view->source->list, defect);
 }
 
 /* The marks `fixed` and `open` overrule the lists that did not have them. A fix that rests on a
@@ -106,8 +107,7 @@ static void defect_views_choose(const struct merge *merge, struct group *group)
     group->plan = group->views;
     for (const struct view *view = group->views; view < group->end; view++) {
         if (view_counts(merge, group, view) &&
-            (group->state == nullptr ||
-             state_rank(view->defect) > state_rank(group->state->defect)))
+            (group->state == nullptr || state_rank(view) > state_rank(group->state)))
             group->state = view;
         if (plan_rank(merge, group, view) > plan_rank(merge, group, group->plan))
             group->plan = view;

@@ -327,20 +327,24 @@ static int own_count(struct sim_arguments *arguments, int argc, char **argv)
     return test_command_split(&arguments->test, argc, argv);
 }
 
-/* The arguments without a flag are the folders of --merge, or else one file. */
-static bool words_take(struct sim_program *program, const struct command_given *given)
+/* Only --merge takes more than one argument without a flag. */
+static uint32_t words_most(int argc, char **argv)
 {
-    struct sim_arguments *const arguments = &program->arguments;
+    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
+        if (strcmp(argv[i], "--merge") == 0)
+            return (uint32_t)argc;
+    }
+    return 1;
+}
 
+static void words_take(struct sim_arguments *arguments, const struct command_given *given)
+{
     if (arguments->merge) {
         arguments->merged = given->words;
         arguments->merged_count = given->word_count;
     } else if (given->word_count > 0) {
         arguments->file = given->words[0];
     }
-    if (!arguments->merge && given->word_count > 1)
-        sim_complain(program, UNEXPECTED, sim_quote(given->words[1]).text);
-    return arguments->merge || given->word_count <= 1;
 }
 
 /* Applies every flag on top of the current options. Returns false if the command line is
@@ -362,7 +366,8 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
         .flag_count = sizeof flags / sizeof flags[0],
         .refusals.unknown_letter = COMMAND_UNKNOWN_FLAG,
         .refusals.valued_flag = "%s takes no value; see --help",
-        .words_max = (uint32_t)argc,
+        .refusals.unexpected = UNEXPECTED,
+        .words_max = words_most(argc, argv),
         .version_print = version_print,
     };
     static const char **words;
@@ -388,7 +393,8 @@ static bool take_all(struct sim_program *program, int argc, char **argv, uint32_
         command_parse(&command, own_count(&program->arguments, argc, argv), argv, program, &given);
     program->arguments.shown = verdict == COMMAND_SHOWN;
     *groups = given.groups;
-    return verdict == COMMAND_RUN ? words_take(program, &given) : verdict == COMMAND_SHOWN;
+    words_take(&program->arguments, &given);
+    return verdict != COMMAND_REFUSED;
 }
 
 /* ---- The file -------------------------------------------------------------------------------- */

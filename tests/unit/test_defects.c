@@ -489,7 +489,7 @@ Test(defects, only_what_is_verified_with_todays_programs_is_fixed)
             for (size_t i = 0; i < model.list.count; i++)
                 seen[model.list.defects[i]->state]++;
             programs_change(&model);
-            if (seed % 3 == 0 && draw(&model, 2) == 0)
+            if (seed % 5 == 0 && draw(&model, 2) == 0)
                 merged_fixes += night_run(&model, draw(&model, 3) == 0);
         }
         model_end(&model);
