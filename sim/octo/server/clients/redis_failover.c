@@ -118,6 +118,7 @@ void redis_iteration_begins(struct machine *machine)
     if (!cluster_listens(world))
         return;
     crowds_iteration_begins(machine);
+    strangers_iteration_begins(machine);
     struct failover_node *const node = &failover_of(world)->nodes[machine->id];
     if (node->incarnation != machine->host->incarnation)
         *node = (struct failover_node){.incarnation = machine->host->incarnation,

@@ -149,6 +149,7 @@ struct server_clients {
     struct watcher *watcher;
     struct crowds *crowds;         /* This is NULL if the run has none. */
     struct slow_reads *slow_reads; /* This is NULL as well if the run has none. */
+    struct strangers *strangers;   /* So is this. */
     struct failover *failover;
     struct redis_connection **current; /* Each group of clients sends on this connection. */
     struct redis_connection *open;     /* This lists all connections, including those that end. */
@@ -422,9 +423,10 @@ void crowds_create(struct octo_world *world);
 void strangers_create(struct octo_world *world);
 void failover_create(struct octo_world *world);
 
-/* redis_iteration_begins precedes each TURN of a process. It calls crowds_iteration_begins. */
+/* redis_iteration_begins precedes each TURN of a process. It calls the next two. */
 void redis_iteration_begins(struct machine *machine);
 void crowds_iteration_begins(struct machine *machine);
+void strangers_iteration_begins(struct machine *machine);
 
 /* read_admitted asks the server whether it reads from a socket now. If not, it arranges for a turn
  * and for another try. */
