@@ -292,6 +292,7 @@ static void run_count(const struct defect_list *list, struct defect *defect,
     if (failure->is_old)
         return;
     list_see(list, defect);
+    work->plain_runs += failure->steering.classes == 0 && failure->steering.rules == 0;
     if (!work->has_spare || cause_is_milder(&failure->run, &work->spare.run)) {
         work->spare = *failure;
         work->has_spare = true;

@@ -91,6 +91,7 @@ struct defect_work {
     bool is_unrecorded;             /* Recording it has failed. */
     bool is_unlisted;               /* It has a run that --known did not list. */
     uint64_t turns;                 /* Shrinking its plan has begun so often. */
+    uint64_t plain_runs;            /* of its runs: they have left nothing out */
     uint64_t doubts;                /* So many harsher runs were examined, and were its own. */
     uint64_t aiming, aimed_in_vain; /* aimed seeds that are running; that had no verdict */
     struct failure spare, sample;   /* of the runs that it explains: the mildest; one to examine */

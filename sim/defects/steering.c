@@ -4,11 +4,19 @@
 
 constexpr uint32_t PLAIN_EVERY = 16; /* One seed in so many leaves out nothing. */
 constexpr uint32_t FREQUENT_RUNS = 3;
+constexpr uint32_t RARE_ONE_IN = 100;
 
 static fault_set preventer_of(const struct defect_list *list, const struct defect *defect,
                               bool *is_broad)
 {
     return cause_preventer(&defect->cause, defect_is_wide(defect), list->runs_with, is_broad);
+}
+
+/* A rare defect hides no other, so leaving it out would only cost the search its faults. Only
+ * linked code has runs enough to tell, and most of them have a delay. */
+static bool is_rare(const struct defect_list *list, const struct defect *defect)
+{
+    return list->runs_with[FAULT_CLASS_DELAY] / RARE_ONE_IN > defect->work.plain_runs;
 }
 
 /* A rule that has let its own defect through is too narrow. */
@@ -48,7 +56,8 @@ struct steering list_steer(const struct defect_list *list, uint64_t seed)
                                  : is_broad                     ? 6
                                                                 : 7;
         const uint64_t key = follows_rule(defect) ? defect->number : octo_mix(classes);
-        if (!defect_is_understood(defect) || octo_mix(octo_mix(seed) + key) % 8 >= eighths)
+        if (!defect_is_understood(defect) || is_rare(list, defect) ||
+            octo_mix(octo_mix(seed) + key) % 8 >= eighths)
             continue;
         if (!follows_rule(defect) || !rule_add(&steering, defect))
             steering.classes |= classes;
@@ -109,7 +118,8 @@ const char *list_left_out(const struct defect_list *list, const struct defect *d
     bool is_broad;
     const fault_set classes = preventer_of(list, defect, &is_broad);
 
-    if (!defect_is_understood(defect) || (classes == 0 && !follows_rule(defect)))
+    if (!defect_is_understood(defect) || is_rare(list, defect) ||
+        (classes == 0 && !follows_rule(defect)))
         return NULL;
     if (follows_rule(defect) && defect->rule.rule == AVOID_LOSS)
         (void)snprintf(text, CAUSE_TEXT_BYTES, "most seeds now leave out %s",

@@ -243,7 +243,7 @@ static bool work(void *context, const struct search_worker *worker, const void *
     return task_perform(&errand, worker, result);
 }
 
-/* The death of a worker is a failure of the simulator. */
+/* With programs, the death of a worker is a failure of the simulator. */
 static const struct task_result *result_of(const struct loop *loop, const struct search_run *run)
 {
     static struct task_result lost;
@@ -259,7 +259,10 @@ static const struct task_result *result_of(const struct loop *loop, const struct
     run_result_clear(&lost.run);
     lost.run.options = loop->findings->program->arguments.options;
     lost.run.options.seed = task->seed;
-    verdict_undecided(&lost.run.sim.verdict, lost.report.why);
+    if (lost.run.options.host == OCTO_SIM_HOST_PROGRAMS || run->ending == SEARCH_NOT_MADE)
+        verdict_undecided(&lost.run.sim.verdict, lost.report.why);
+    else
+        linked_death_explain(run, &lost);
     return &lost;
 }
 
@@ -436,7 +439,9 @@ static void seat_start(struct loop *loop, struct seat *seat)
     seat->began_ns = sim_clock_ns();
     seat->list = ticket.list = loop->list;
     ticket.assignment = seat->assignment;
-    search_add(loop->search, &ticket, (struct search_order){.group = 0});
+    search_add(loop->search, &ticket,
+               (struct search_order){
+                   .budget_ns = linked_budget_ns(loop->findings->program, &seat->assignment.task)});
 }
 
 /* Adds what a worker needs to know of the list and the command. */

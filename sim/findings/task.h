@@ -56,6 +56,12 @@ void task_rule_derive(const struct cause *cause, struct task_report *report);
  * cannot be read. */
 [[nodiscard]] bool linked_digest(uint64_t *digest);
 
+/* linked_budget_ns returns the `budget_ns` of a task, which ends a callback that blocks for ever,
+ * and a loop in Octo's own nodes. It is 0 for programs. linked_death_explain gives the task of a
+ * worker that has ended in such a way, or has died, a failure. */
+uint64_t linked_budget_ns(const struct sim_program *program, const struct task *task);
+void linked_death_explain(const struct search_run *run, struct task_result *result);
+
 /* linked_test_name writes what tells the list of this program and scenario from others. It has the
  * mark unless the code is Octo's own. */
 #define LINKED_MARK " (linked)"

@@ -75,10 +75,10 @@ static void linked_take(struct cause *cause, const struct run_result *result)
         has_lost &= cause->places[i].harm != PLACE_LOST;
     if (has_lost)
         cause_place_add(cause, &(struct place){PLACE_LOST, "write", "the disk"});
-    if (result->command[0] == '\0')
-        return;
-    cause->place_count = 0; /* A state machine sees only commands. */
-    command_add(cause, PLACE_AT_COMMAND, result->command);
+    if (result->sim.verdict.property == OCTO_PROPERTY_MACHINE) /* It sees only commands. */
+        cause->place_count = 0;
+    if (result->command[0] != '\0')
+        command_add(cause, PLACE_AT_COMMAND, result->command);
 }
 
 /* The minimizer turns the stall of a test into a pause. */

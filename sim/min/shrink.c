@@ -348,6 +348,8 @@ static void operations_list_and_shrink(struct min_search *search)
     if (min_stop || !(min_run_in_sequence(search) || min_list_operations(search)))
         return;
     rounds_run(search);
+    if (min_depth_of(search) == MIN_CLASSES) /* The rest is slow, and rarely removes a fault. */
+        return;
     const bool fewer = min_fewer_operations(search, true);
     if (min_perturb(search) || fewer)
         rounds_run(search);

@@ -101,7 +101,7 @@ static void culprit_name(const struct octo_world *world, struct run_result *resu
     const struct verdict_finding finding = verdict_finding(&result->sim.verdict);
     if (malformed_hidden(world, world->culprit.bytes, world->culprit.size))
         (void)snprintf(result->command, sizeof result->command, "malformed");
-    else if (!verdict_is_about(&finding.subject, ABOUT_RESTORE))
+    else if (strstr(finding.signature, "restore") == nullptr)
         kind_of_command(nullptr, world->culprit, result->command);
 }
 

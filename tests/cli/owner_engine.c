@@ -2,7 +2,7 @@
  * test_linked_findings.py. Its mistakes:
  *
  *     c  a node answers a read from its cache for 20 ms; without that, it sends more messages
- *     d  the owner applies a request again that arrives twice
+ *     d  the owner takes the second copy of a read for a write
  *
  * These are no fixes:
  *
@@ -98,6 +98,7 @@ static void receive(void *context, uint32_t from, const void *bytes, size_t size
         reply(node, &message);
     } else if (message.kind == ASK && (message.number > node->latest[from] ||
                                        (has('d') && message.number == node->latest[from]))) {
+        message.writes |= message.number == node->latest[from];
         node->latest[from] = message.number;
         perform(node, &message);
         message.kind = ANSWER;

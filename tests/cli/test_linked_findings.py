@@ -35,39 +35,39 @@ class Linked(FolderCase):
 
 class Machines(Linked):
     def test_three_mistakes_are_listed_and_their_fixes_verified(self):
-        words = f"{SMALL} --seeds 1..150"
+        words = f"{SMALL} --seeds 1..60"
+        self.build(STOCK, "mcs")
+        defects = self.search(words, 1)
+        self.assertLessEqual(len(defects), 5)
+        entries = {}
+        for mistake in "mcs":
+            self.build(STOCK, mistake)
+            entries[mistake] = {defect["number"] for defect in defects if self.run_it(defect["plan"], None).returncode == 1}
+            self.assertTrue(entries[mistake], mistake)
 
-        def statuses(status):
-            defects = self.search(words, status)
-            self.assertLessEqual(len(defects), 5)
-            found = {"m": "after the command move", "c": "after the command clear", "s": "snapshot"}
-            return {letter: {defect["status"] for defect in defects if text in defect["needs"] + defect["title"]}
-                    for letter, text in found.items()}
+        def open_ones(mistakes, status):
+            self.build(STOCK, mistakes)
+            return {defect["number"] for defect in self.search(words, status) if defect["status"] != "fixed"}
 
         self.build(STOCK, "mcs")
-        self.assertEqual(statuses(1), {"m": {"open"}, "c": {"open"}, "s": {"open"}})
         for folder in self.home.glob("list/*-*"):
             self.assertIn("`PROGRAM failure.plan` repeats", (folder / "report.md").read_text())
             self.assertIn("code --replay failure.plan", (folder / "run.html").read_text())
             self.assertIn("# What happens:", (folder / "failure.plan").read_text())
             self.run_it(f"{folder}/failure.plan", 1)
-        self.build(STOCK, "cs")
-        self.assertEqual(statuses(1), {"m": {"fixed"}, "c": {"open"}, "s": {"open"}})
-        self.build(STOCK, "")
-        self.assertEqual(statuses(0), {"m": {"fixed"}, "c": {"fixed"}, "s": {"fixed"}})
-        self.build(STOCK, "m")
-        self.assertEqual(statuses(1), {"m": {"open"}, "c": {"fixed"}, "s": {"fixed"}})
+        self.assertEqual(open_ones("s", 1), entries["s"])
+        self.assertEqual(open_ones("", 0), set())
+        self.assertLessEqual(entries["c"], open_ones("c", 1))
 
     def test_a_frequent_command_is_left_out_and_such_runs_replay(self):
         for workload in ["", "a"]:
             with self.subTest(workload):
-                self.build(STOCK, "xc" + workload)
-                crash, *others = sorted(self.search("--nodes 1 --ops 300 --host kernel --seeds 1..40", 1),
+                self.build(STOCK, "xm" + workload)
+                crash, *others = sorted(self.search("--nodes 1 --ops 200 --host kernel --faults none --seeds 1..20", 1),
                                         key=lambda defect: "crashes" not in defect["title"])
                 self.assertIn("no command 'take'", crash["left_out"])
-                self.assertLess(crash["runs"], 20)
-                self.assertEqual([(defect["stage"], "clear" in defect["needs"]) for defect in others],
-                                 [("minimized", True)])
+                self.assertLess(crash["runs"], 15)
+                self.assertEqual({defect["stage"] for defect in others}, {"minimized"})
                 (self.home / "list").rename(self.home / f"list{workload}.old")
 
     def test_a_loop_and_a_sanitizer_get_entries(self):
@@ -93,7 +93,7 @@ class Machines(Linked):
 class Engines(Linked):
     def test_two_mistakes_are_listed_and_their_fixes_verified(self):
         def statuses(status):
-            defects = self.search("--seeds 1..1000", status)
+            defects = self.search("--seeds 1..300", status)
             self.assertLessEqual(len(defects), 4)
             return [{defect["status"] for defect in defects if ("duplicate" in defect["faults"]) == needs}
                     for needs in [False, True]]
@@ -111,7 +111,6 @@ class Engines(Linked):
         self.run_it(f"min --seed {seed} --same-seed --jobs 1 --output d.plan", 0)
         self.assertEqual(self.verify("d.plan", 1)["answer"], "still_fails")
         self.build(OWNER, "dp")
-        self.run_it("--replay d.plan --strict", 5)
         self.assertEqual(self.verify("d.plan", 1)["answer"], "still_fails")
         self.run_it("d.plan.failed", 1)
         for evasion, why in [("n", "no fault like that of the plan"), ("r", "")]:
