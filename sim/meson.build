@@ -86,6 +86,7 @@ sim_sources = elf_sources + files(
   'findings/outputs.c',
   'findings/page.c',
   'findings/report.c',
+  'findings/runs.c',
   'findings/source.c',
   'findings/task.c',
   'findings/task_checks.c',

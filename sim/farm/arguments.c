@@ -175,6 +175,10 @@ static const struct command_flag flags[] = {
      "repeat the failures of an earlier database, and with --for skip its seeds; may be repeated",
      COMMAND_CUSTOM, .take = baseline_take},
 
+    {"findings", 0, "FOLDER",
+     "keep a list of defects there, as octo-sim does; several scenarios each have one below it",
+     COMMAND_TEXT, INTO(findings), .wants = "the name of a folder"},
+
     COMMAND_HEADING("What fails the farm"),
     {"known", 0, "FILE",
      "tolerate the failures that FILE lists; for programs, a line 'avoid PLAN' also steers most "
@@ -393,9 +397,9 @@ static bool finish(struct farm_arguments *arguments)
     if (arguments->command == FARM_MERGE &&
         (arguments->require_complete || arguments->fail_on_warning ||
          arguments->baseline_count != 0 || arguments->known_path != NULL ||
-         arguments->plans != NULL)) {
+         arguments->plans != NULL || arguments->findings != NULL)) {
         farm_complain("merge does not judge results: use --baseline, --known, --plans, "
-                      "--fail-on-warning and --require-complete with report");
+                      "--findings, --fail-on-warning and --require-complete with report");
         return false;
     }
     if (arguments->command == FARM_REPORT && files > 1 && arguments->files[1][0] == '-') {

@@ -56,6 +56,7 @@ struct farm_arguments {
     const char *known_anywhere; /* the same, as replay commands name it */
     struct sim_known known;     /* its entries */
     const char *plans;          /* the folder; NULL: none */
+    const char *findings;       /* likewise */
     bool relative_paths;
     const char *outputs[FARM_FORM_COUNT]; /* NULL: none; "-": standard output */
     const char *coverage_only;            /* NULL: all */

@@ -12,9 +12,8 @@
 #include "sim/main/report/progress.h"
 #include "sim/results/patience.h"
 #include "sim/run/checkpoints.h"
-#include "sim/farm/run/fixes.h"
-#include "sim/farm/run/minimize.h"
-#include "sim/farm/run/plans.h"
+#include "sim/farm/run/defects.h"
+#include "sim/farm/run/lists.h"
 #include "sim/farm/report/report.h"
 #include "sim/farm/run/schedule.h"
 #include "sim/farm/database/signatures.h"
@@ -114,6 +113,29 @@ static void take(void *context, const struct farm_result *result)
 /* ---- The programs -----------------------------------------------------------------------------
  */
 
+/* Tells the failures apart, and writes the reports. */
+static enum sim_exit conclude(struct farm_store *store, const struct farm_arguments *arguments,
+                              struct sim_progress *shown)
+{
+    for (uint32_t i = 0; i < store->list_count; i++)
+        entries_publish(store->lists[i], true);
+    if (!store->outdated)
+        farm_defects_find(store, arguments, shown, &interrupted);
+    patience_end();
+    if (!store->outdated)
+        farm_fixes_verify(store, arguments, &interrupted);
+    const enum sim_exit status = farm_report(store, arguments, &interrupted);
+    const bool saved = farm_lists_close(store);
+    return farm_store_close(store) && saved ? status : SIM_EXIT_HARNESS;
+}
+
+static enum sim_exit refuse(struct farm_store *store)
+{
+    (void)farm_lists_close(store);
+    (void)farm_store_close(store);
+    return SIM_EXIT_USAGE;
+}
+
 static enum sim_exit run(const struct farm_arguments *arguments, const struct octo_machine *machine)
 {
     static struct farm farm;
@@ -122,6 +144,7 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     farm = (struct farm){.arguments = arguments, .machine = machine, .begin_ns = sim_clock_ns()};
     programs_output_add(arguments->db);
     programs_output_add(arguments->plans);
+    programs_output_add(arguments->findings);
     for (int form = 0; form < FARM_FORM_COUNT; form++)
         programs_output_add(arguments->outputs[form]);
     farm.progress = progress_begin(arguments);
@@ -129,10 +152,9 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
         !farm_forms_check(arguments) || !farm_plans_check(arguments) ||
         !farm_store_create(&farm.store, arguments, machine))
         return SIM_EXIT_USAGE;
-    if (!farm_baseline_load(&farm.store, arguments) || !farm_baseline_keep(&farm.store)) {
-        (void)farm_store_close(&farm.store);
-        return SIM_EXIT_USAGE;
-    }
+    if (!farm_baseline_load(&farm.store, arguments) || !farm_baseline_keep(&farm.store) ||
+        !farm_lists_open(&farm.store, arguments))
+        return refuse(&farm.store);
     host_calls_warn(machine);
     farm_store_know(&farm.store, arguments);
     farm_schedule_init(&farm.schedule, arguments, &farm.store);
@@ -141,7 +163,9 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     struct timespec began;
     (void)clock_gettime(CLOCK_REALTIME, &began);
     patience_begin(NULL, NULL);
-    const bool good = farm_inputs_watch(arguments) && farm_tasks_run(arguments, machine, &owner) &&
+    const struct loop_feed feed =
+        farm_feed_of(arguments, farm.store.lists, farm.store.list_count, &interrupted);
+    const bool good = farm_inputs_watch(arguments) && farm_tasks_run(arguments, feed, &owner) &&
                       !farm.store.outdated;
     input_log_close();
     coverage_close();
@@ -149,21 +173,14 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
         farm_store_end(&farm.store);
     farm_store_commit(&farm.store);
     sim_progress_clear(&farm.progress);
-    if (!farm.store.outdated) {
+    if (!farm.store.outdated)
         farm_signatures_confirm(&farm.store, arguments,
                                 began.tv_sec * 1000 + began.tv_nsec / 1000000, &interrupted);
-        farm_pictures_make(&farm.store, arguments, &farm.progress, &interrupted);
-    }
-    patience_end();
-    if (!farm.store.outdated)
-        farm_fixes_verify(&farm.store, arguments, &interrupted);
-    enum sim_exit status = farm_report(&farm.store, arguments, &interrupted);
+    const enum sim_exit status = conclude(&farm.store, arguments, &farm.progress);
     if (interrupted)
         farm_complain("interrupted: %llu runs are done%s", (unsigned long long)farm.done,
                       arguments->db == NULL ? "" : "; the same command resumes from here");
-    if (!farm_store_close(&farm.store) || !good)
-        status = SIM_EXIT_HARNESS;
-    return status;
+    return good ? status : SIM_EXIT_HARNESS;
 }
 
 static enum sim_exit report(const struct farm_arguments *arguments)
@@ -175,16 +192,15 @@ static enum sim_exit report(const struct farm_arguments *arguments)
     farm_store_says(&store, "machine", machine, sizeof machine);
     if (!farm_baseline_check(arguments, machine) || !farm_baseline_load(&store, arguments) ||
         !farm_code_check(&store, arguments) || !farm_forms_check(arguments) ||
-        !farm_plans_check(arguments)) {
-        (void)farm_store_close(&store);
-        return SIM_EXIT_USAGE;
-    }
+        !farm_plans_check(arguments) || !farm_lists_open(&store, arguments))
+        return refuse(&store);
     farm_store_know(&store, arguments);
     struct sim_progress shown = progress_begin(arguments);
-    farm_pictures_make(&store, arguments, &shown, &interrupted);
-    farm_fixes_verify(&store, arguments, &interrupted);
-    const enum sim_exit status = farm_report(&store, arguments, &interrupted);
-    return farm_store_close(&store) ? status : SIM_EXIT_HARNESS;
+    const struct loop_feed feed =
+        farm_feed_of(arguments, store.lists, store.list_count, &interrupted);
+    patience_begin(NULL, NULL);
+    store.failed |= store.list_count > 0 && !loop_feed_run(&feed);
+    return conclude(&store, arguments, &shown);
 }
 
 static enum sim_exit dispatch(const struct farm_arguments *arguments,

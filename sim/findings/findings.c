@@ -135,6 +135,14 @@ static void test_name(const struct sim_arguments *arguments, char name[OCTO_SIGN
     (void)name_clean(name);
 }
 
+void findings_name(const struct sim_program *program, char name[OCTO_SIGNATURE_BYTES])
+{
+    if (program->arguments.options.host == OCTO_SIM_HOST_PROGRAMS)
+        test_name(&program->arguments, name);
+    else
+        linked_test_name(program, name);
+}
+
 static bool findings_open(struct findings *findings)
 {
     const struct sim_arguments *const arguments = &findings->program->arguments;
@@ -145,10 +153,7 @@ static bool findings_open(struct findings *findings)
                             &findings->list);
     if (arguments->mark != nullptr)
         return folder_open(&findings->folder, nullptr, &findings->list);
-    if (arguments->options.host == OCTO_SIM_HOST_PROGRAMS)
-        test_name(arguments, name);
-    else
-        linked_test_name(findings->program, name);
+    findings_name(findings->program, name);
     return copies_open(&findings->folder,
                        &(struct findings_start){name, arguments->baseline, arguments->shards != 0,
                                                 arguments->only_new},

@@ -7,8 +7,6 @@
 #include "sim/base/host_memory.h"
 #include "sim/base/panic.h"
 #include "sim/defects/steering.h"
-#include "sim/min/cause_survey.h"
-#include "sim/run/failed_tests.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -132,88 +130,6 @@ static void seeds_note(struct loop *loop)
             lowest = octo_min_u64(lowest, seat->next_seed);
     }
     loop->findings->list.next_seed = octo_max_u64(loop->findings->list.next_seed, lowest);
-}
-
-static void doubt_add(struct findings *findings, const struct run_result *run, bool repeats)
-{
-    struct doubt *doubt = findings->doubts;
-    const char *const why = run_why(run);
-
-    /* Reasons that differ only from their first number on are one. */
-    while (doubt < findings->doubts + findings->doubt_count &&
-           strncmp(doubt->why, why, octo_max_u64(strcspn(why, "0123456789"), 24)) != 0)
-        doubt++;
-    if (doubt == findings->doubts + DOUBTS_MAX)
-        return;
-    findings->doubt_count += doubt->runs == 0;
-    if (doubt->runs++ > 0 && (doubt->repeats || !repeats))
-        return;
-    (void)snprintf(doubt->why, sizeof doubt->why, "%s", why);
-    doubt->seed = run->options.seed;
-    doubt->repeats = repeats;
-}
-
-static void failure_take(struct findings *findings, const struct run_result *run,
-                         struct failure *failure)
-{
-    const struct sim_known_run limits = {findings->program->arguments.scenario.name,
-                                         run->sim.faults};
-
-    cause_take(&failure->run, run, failure->signature);
-    if (!sim_known_lists(&findings->known, failure->signature, &limits))
-        list_take(&findings->list, failure);
-}
-
-/* Each test that has failed in the run is a failure of its own. */
-static void failures_take(struct findings *findings, const struct task *task,
-                          const struct task_result *result)
-{
-    const struct run_result *const run = &result->run;
-    const struct test_results *const tests = &run->failure.tests;
-    struct failure own = {
-        .seed = task->seed, .steering = task->steering, .run = result->report.cause};
-
-    if (run_status(run) != SIM_EXIT_BROKEN || run->known)
-        return;
-    octo_sim_signature(&run->sim.verdict, own.signature);
-    (void)snprintf(own.why, sizeof own.why, "%s", run_why(run));
-    failure_take(findings, run, &own);
-    for (uint32_t i = 0; i < tests->failed_count; i++) {
-        struct failure other = own;
-        failed_test_signature(&tests->failed[i], other.signature);
-        failed_test_why(&tests->failed[i], other.why);
-        if (strcmp(other.signature, own.signature) != 0)
-            failure_take(findings, run, &other);
-    }
-    if (tests->left_out > findings->list.tests_left_out)
-        findings->list.tests_left_out = tests->left_out;
-}
-
-static void seed_count(struct findings *findings, const struct run_result *run,
-                       struct steering steering)
-{
-    const struct test_results *const tests = &run->failure.tests;
-    const bool is_plain = steering.classes == 0 && steering.rules == 0;
-    struct defect_list *const list = &findings->list;
-    const uint64_t last = findings->sums.last;
-
-    if (findings->sums.runs == 0 || run->options.seed < findings->lowest_seed)
-        findings->lowest_seed = run->options.seed;
-    sim_sums_add(&findings->sums, run);
-    findings->sums.last = octo_max_u64(last, run->options.seed);
-    findings->sums.known += run_status(run) == SIM_EXIT_BROKEN && run->known;
-    list->runs++;
-    list->seed_end = octo_max_u64(list->seed_end, run->options.seed + 1);
-    for (enum fault_class which = 0; which < FAULT_CLASS_COUNT && is_plain; which++)
-        list->runs_with[which] += run->faults.of[which] > 0;
-    if (run_status(run) == SIM_EXIT_UNDECIDED) {
-        list->undecided++;
-        doubt_add(findings, run, is_plain);
-    }
-    if (sim_runs_test(&findings->program->arguments) && (tests->none_ran || tests->unstarted)) {
-        findings->cannot_start = true;
-        findings->last = *run;
-    }
 }
 
 /* ---- The callbacks of the search ------------------------------------------------------------- */

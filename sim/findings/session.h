@@ -35,12 +35,23 @@ struct findings {
     struct run_result last; /* is that run */
 };
 
+/* findings_name (findings.c) writes what tells the list of a command from those of other tests. */
+void findings_name(const struct sim_program *program, char name[OCTO_SIGNATURE_BYTES]);
+
 /* ---- loop.c ---------------------------------------------------------------------------------- */
 
 /* loop_run works until the seeds or the time are used up, or until *stop is set. `known` has the
  * lines `avoid`. */
 void loop_run(struct findings *findings, const struct sim_known *known,
               const volatile sig_atomic_t *stop);
+
+/* ---- runs.c ---------------------------------------------------------------------------------- */
+
+/* failures_take gives the list the failures of a seed's run that --known does not list. Each test
+ * that has failed in it is a failure of its own. seed_count counts a run of the search. */
+void failures_take(struct findings *findings, const struct task *task,
+                   const struct task_result *result);
+void seed_count(struct findings *findings, const struct run_result *run, struct steering steering);
 
 /* ---- entries.c ------------------------------------------------------------------------------- */
 

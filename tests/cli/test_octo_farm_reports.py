@@ -427,11 +427,11 @@ class Reports(FolderCase):
         """Replaces the runs by ones with these cases: the set relied on, the failover, and three counts per check."""
         with sqlite3.connect(self.db) as db:
             row = list(db.execute("SELECT * FROM run WHERE scenario='basic-3'").fetchone())
-            before = "|".join(row[22].split("|")[:2])
+            before = "|".join(row[23].split("|")[:2])
             db.execute("DELETE FROM run")
             db.execute("UPDATE meta SET value='first <second> unused' WHERE key='checks'")
             for row[2], cases in enumerate(runs, 1):
-                row[22] = f"{before}| {cases}"
+                row[23] = f"{before}| {cases}"
                 db.execute(f"INSERT INTO run VALUES({','.join('?' * len(row))})", row)
         db.close()
 

@@ -126,7 +126,7 @@ bool farm_baseline_retire(struct farm_store *store)
                               "DELETE FROM run_features; DELETE FROM pair; DELETE FROM observation;"
                               "DELETE FROM pending; DELETE FROM warning;"
                               "DELETE FROM assertion; DELETE FROM variable; DELETE FROM vary;"
-                              "DELETE FROM input;"
+                              "DELETE FROM input; DELETE FROM cause;"
                               "DELETE FROM meta WHERE key NOT IN ('format', 'machine')");
 }
 

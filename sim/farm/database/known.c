@@ -53,44 +53,6 @@ char *farm_known_offer(struct farm_store *store, const char *signature)
     return text;
 }
 
-/* The upper half is the harshest sort of fault in a run, and the lower half their number. */
-static void harshness_call(sqlite3_context *context, int count, sqlite3_value **values)
-{
-    uint64_t faults[FARM_NAMES_MAX], number = 0;
-
-    (void)count;
-    (void)farm_known_run(NULL, sqlite3_value_text(values[0]), faults);
-    const uint64_t sort = sim_harshest_sort(faults);
-    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
-        number += fault_row_of(fault)->harshness == sort ? faults[fault] : 0;
-    sqlite3_result_int64(context, (int64_t)(sort << 32 | octo_min_u64(number, UINT32_MAX)));
-}
-
-uint32_t farm_unknown_sample(struct farm_store *store, const char *signature,
-                             struct farm_seed *runs, uint32_t most)
-{
-    uint32_t count = 0;
-
-    (void)sqlite3_create_function(store->db, "harshness", 1, SQLITE_UTF8 | SQLITE_DIRECTONLY, NULL,
-                                  harshness_call, NULL, NULL);
-    sqlite3_stmt *const rows = farm_store_prepare(
-        store, "SELECT * FROM (SELECT * FROM (SELECT seed, replay,"
-               " row_number() OVER (ORDER BY harsh, seed, scenario) AS place,"
-               " row_number() OVER (PARTITION BY scenario, harsh>>32 ORDER BY seed) AS turn"
-               " FROM (SELECT *, harshness(faults) AS harsh FROM run r"
-               " WHERE signature=?1 AND NOT " FARM_IS_KNOWN "))"
-               " ORDER BY place>1, turn, place LIMIT ?2) ORDER BY place");
-    (void)sqlite3_bind_text(rows, 1, signature, -1, SQLITE_TRANSIENT);
-    (void)sqlite3_bind_int64(rows, 2, most);
-    while (farm_store_step(store, rows)) {
-        runs[count] = (struct farm_seed){number_at(rows, 0),
-                                         sqlite3_mprintf("%s", sqlite3_column_text(rows, 1))};
-        count += runs[count].replay != NULL;
-    }
-    (void)sqlite3_finalize(rows);
-    return count;
-}
-
 /* ---- Failures that have become more frequent ------------------------------------------------- */
 
 struct sample {

@@ -16,15 +16,4 @@ void farm_known_read(struct farm_summary *summary, struct farm_store *store);
  * the caller frees. NULL: there are none, or memory is exhausted. */
 char *farm_known_offer(struct farm_store *store, const char *signature);
 
-struct farm_seed {
-    uint64_t seed;
-    char *replay; /* Free it with sqlite3_free. */
-};
-
-/* farm_unknown_sample chooses up to `most` runs with a signature that --known does not list, and
- * returns their number. They are the mildest of all, and the first of each scenario and sort of
- * fault in turns. Milder ones come first. */
-uint32_t farm_unknown_sample(struct farm_store *store, const char *signature,
-                             struct farm_seed *runs, uint32_t most);
-
 #endif

@@ -6,6 +6,7 @@
 #include "sim/farm/database/baseline.h"
 #include "sim/farm/database/code_coverage.h"
 #include "sim/farm/database/coverage_gaps.h"
+#include "sim/farm/database/failures.h"
 #include "sim/farm/database/inputs.h"
 #include "sim/farm/database/observations.h"
 #include "sim/farm/database/pairs.h"
@@ -31,7 +32,7 @@ static const char count_other_avoided[] =
     " WHERE key LIKE 'avoided %' AND o.value<>m.value";
 
 static const char count_other_results[] =
-    "SELECT count(*) FROM other.run o JOIN main.run m USING(build, scenario, seed)"
+    "SELECT count(*) FROM other.run o JOIN main.run m USING(build, scenario, seed, left_out)"
     " WHERE o.hash IS NOT NULL AND m.hash IS NOT NULL AND (o.hash<>m.hash OR o.verdict<>m.verdict)";
 
 /* Of two rows for one run, a finished run wins. Between two unfinished ones (crash, hang, memory),
@@ -39,7 +40,7 @@ static const char count_other_results[] =
 static const char add_runs[] =
     "DELETE FROM main.run AS m WHERE m.hash IS NULL AND EXISTS (SELECT 1"
     " FROM other.run o WHERE o.build=m.build AND o.scenario=m.scenario AND"
-    " o.seed=m.seed AND (o.hash IS NOT NULL OR o.verdict<m.verdict OR"
+    " o.seed=m.seed AND o.left_out=m.left_out AND (o.hash IS NOT NULL OR o.verdict<m.verdict OR"
     " (o.verdict=m.verdict AND o.signature<m.signature)));"
     "INSERT OR IGNORE INTO main.run SELECT * FROM other.run";
 
@@ -77,7 +78,7 @@ static bool join(struct farm_store *store, const char *from)
     return farm_store_execute(store, add_runs) && farm_store_execute(store, add_shards) &&
            farm_pairs_merge(store) && farm_baseline_merge(store) && farm_kinds_merge(store) &&
            farm_observations_merge(store) && farm_assertions_merge(store) &&
-           farm_variation_merge(store) && farm_code_merge(store);
+           farm_variation_merge(store) && farm_code_merge(store) && farm_causes_merge(store);
 }
 
 static bool join_file(struct farm_store *store, const char *from)

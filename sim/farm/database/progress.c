@@ -103,7 +103,9 @@ static uint64_t share_of(const struct farm_summary *summary, struct farm_store *
 static void judge_seeds(struct farm_summary *summary, struct farm_store *store, uint32_t shard,
                         uint32_t shards)
 {
-    const uint64_t runs = summary->total.runs;
+    /* Merged farms may have run one seed with different omissions. */
+    const uint64_t runs = farm_store_count(
+        store, "SELECT count(*) FROM (SELECT DISTINCT build, scenario, seed FROM run)");
     uint64_t share = 0;
     for (uint32_t i = 0; i < summary->scenario_count && shards != 0; i++)
         share += share_of(summary, store,

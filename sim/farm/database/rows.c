@@ -31,23 +31,39 @@ void farm_rows_close(struct farm_rows *rows)
     rows->statement = NULL;
 }
 
-/* The columns of struct farm_notes, for a row `r` of the table run. */
-#define NOTES_COLUMNS                                                                          \
-    ", " FARM_IN_BASELINE " AS earlier, p.plan, p.page, p.reason, " FARM_IS_KNOWN " AS known," \
-    " p.kept, p.text, p.kept2, p.text2, p.kept3, p.text3"
-#define NOTES_JOIN " LEFT JOIN temp.picture p USING(signature) "
+/* The columns of struct farm_notes, for a row `r` of the table run, and a list of its defects. */
+#define NOTES_COLUMNS(defects) \
+    ", " FARM_IN_BASELINE " AS earlier, " FARM_IS_KNOWN " AS known, " defects
+#define NOTES_JOIN " LEFT JOIN temp.member USING(scenario, seed, left_out) "
+
+static const char *first_of(const char *old, const char *new)
+{
+    return old != NULL ? old : new;
+}
 
 static struct farm_notes notes_at(const struct farm_rows *rows, int column)
 {
-    struct farm_notes notes = {.plan = text(rows->statement, column + 1),
-                               .picture = text(rows->statement, column + 2),
-                               .no_plan = text(rows->statement, column + 3),
-                               .known = number_at(rows->statement, column + 4) != 0};
-    for (int i = 0; i < (int)FARM_PLANS_MAX; i++)
-        notes.plans[i] = (struct farm_plan){text(rows->statement, column + 5 + 2 * i),
-                                            text(rows->statement, column + 6 + 2 * i)};
+    struct farm_notes notes = {.known = number_at(rows->statement, column + 1) != 0};
+    uint64_t numbers[FARM_NAMES_MAX];
+    const uint32_t count = farm_counts_split(some_text(rows->statement, column + 2), numbers);
+
+    for (uint32_t i = 0, plans = 0; i < count; i++) {
+        const struct farm_defect *const own = &rows->store->defects[numbers[i]];
+        if (count == 1) {
+            notes.needs = own->needs;
+            notes.findings = own->findings;
+            notes.defect = own->defect;
+        }
+        notes.plan = first_of(notes.plan, own->plan);
+        notes.picture = first_of(notes.picture, own->picture);
+        notes.no_plan = first_of(notes.no_plan, own->reason);
+        if (own->text != NULL && plans < FARM_PLANS_MAX)
+            notes.plans[plans++] = (struct farm_plan){own->kept, own->text};
+    }
     const bool earlier = number_at(rows->statement, column) != 0;
-    if (rows->store->known_of != NULL)
+    if (notes.defect != NULL && !notes.defect->is_foreign)
+        notes.status = notes.known ? "known" : notes.defect->is_new ? "new" : "open";
+    else if (rows->store->known_of != NULL)
         notes.status = notes.known ? "known" : earlier ? "open" : "new";
     else if (rows->store->has_baseline)
         notes.status = earlier ? "known" : "new";
@@ -61,8 +77,8 @@ static struct farm_notes notes_at(const struct farm_rows *rows, int column)
 #define RUN_COLUMNS                                                                              \
     "SELECT r.build, r.scenario, s.fault_mix, r.verdict, r.replay, r.property, r.signature,"     \
     " r.why, r.seed, s.nodes, s.ops, r.wall_ns, r.ended_ms, r.event, r.hash, r.faults, r.marks," \
-    " r.excuses" FARM_NUMBERS(NUMBER_COLUMN) NOTES_COLUMNS                                       \
-        " FROM run r JOIN scenario s ON s.name=r.scenario" NOTES_JOIN
+    " r.excuses" FARM_NUMBERS(NUMBER_COLUMN) ", left_out" NOTES_COLUMNS(                         \
+        "defect") " FROM run r JOIN scenario s ON s.name=r.scenario" NOTES_JOIN
 
 void farm_rows_open(struct farm_rows *rows, struct farm_store *store, enum farm_order order)
 {
@@ -83,11 +99,13 @@ static const char *second_part(const char *counts)
 /* The replay command says which host ran, so databases of earlier releases need no new column. */
 enum octo_sim_host farm_replay_host(const char *replay)
 {
-    const size_t size = strlen(replay), end = strlen(SIM_REPLAY_SERVER);
+    const char *const comment = strstr(replay, FARM_STEERED);
+    const size_t size = comment != NULL ? (size_t)(comment - replay) : strlen(replay),
+                 end = strlen(SIM_REPLAY_SERVER);
 
     if (strstr(replay, " --nodes ") != NULL && strstr(replay, " --ops ") == NULL)
         return OCTO_SIM_HOST_PROGRAMS;
-    return size >= end && strcmp(replay + size - end, SIM_REPLAY_SERVER) == 0
+    return size >= end && strncmp(replay + size - end, SIM_REPLAY_SERVER, end) == 0
                ? OCTO_SIM_HOST_SERVER
                : OCTO_SIM_HOST_KERNEL;
 }
@@ -109,7 +127,8 @@ char *farm_replay_value(const char *replay, const char *flag)
 {
     const char *found = NULL;
 
-    for (const char *at = word_read(replay, NULL); *at != '\0'; at = word_read(at + 1, NULL)) {
+    for (const char *at = word_read(replay, NULL); *at != '\0' && strcmp(at, FARM_STEERED) != 0;
+         at = word_read(at + 1, NULL)) {
         if (fnmatch(" --@(scenario|known|seed|nodes|ops|host) *", at, FNM_EXTMATCH) != 0)
             return NULL;
         const bool wanted = strncmp(at + 1, flag, strlen(flag)) == 0;
@@ -163,6 +182,7 @@ bool farm_rows_next(struct farm_rows *rows, struct farm_run *run)
 #define NUMBER_TAKE(name) run->name = number_at(row, column++);
     FARM_NUMBERS(NUMBER_TAKE)
 #undef NUMBER_TAKE
+    run->left_out = some_text(row, column++);
     if (run->signature != NULL)
         run->notes = notes_at(rows, column);
     return true;
@@ -216,18 +236,35 @@ bool farm_run_cases(const struct farm_run *run, struct farm_run_cases *cases)
 /* Each min() is the only one in its SELECT, so SQLite takes the other
  * columns from the row that has the minimum. A run that --known does not list stands for its group.
  */
+#define GROUPS(key)                                                                               \
+    "WITH placed AS (SELECT *, row_number() OVER (ORDER BY ended_ms, scenario, seed) AS place "   \
+    "FROM"                                                                                        \
+    " (SELECT scenario, seed, left_out, signature, ended_ms FROM run)),"                          \
+    " first AS (SELECT " key " AS name, min(place) AS place, ended_ms FROM placed" NOTES_JOIN     \
+    " WHERE signature IS NOT NULL GROUP BY 1)"                                                    \
+    "SELECT count(*), count(DISTINCT scenario), signature, property, verdict, scenario, why,"     \
+    " replay, seed, first.place, first.ended_ms" NOTES_COLUMNS(                                   \
+        "replace(group_concat(DISTINCT defect), ',', ' ')") ", "                                  \
+                                                            "min(printf('%d%d%020d',"             \
+                                                            " " FARM_IS_KNOWN                     \
+                                                            ", left_out<>'', seed))"              \
+                                                            " FROM run r" NOTES_JOIN              \
+                                                            "JOIN first ON first.name=" key       \
+                                                            " WHERE signature IS NOT NULL"        \
+                                                            " GROUP BY first.name"                \
+                                                            " ORDER BY known, earlier, property " \
+                                                            "IS NOT 'machine', count(*) DESC, "   \
+                                                            "signature, seed"
+
 void farm_groups_open(struct farm_rows *rows, struct farm_store *store)
 {
-    static const char query[] =
-        "WITH placed AS (SELECT signature, ended_ms,"
-        " row_number() OVER (ORDER BY ended_ms, scenario, seed) AS place FROM run),"
-        " first AS (SELECT signature, min(place) AS place, ended_ms FROM placed"
-        " WHERE signature IS NOT NULL GROUP BY signature)"
-        "SELECT count(*), count(DISTINCT scenario), signature, property, verdict, scenario, why,"
-        " replay, seed, first.place, first.ended_ms" NOTES_COLUMNS
-        ", min(printf('%d%020d', " FARM_IS_KNOWN ", seed))"
-        " FROM run r JOIN first USING(signature)" NOTES_JOIN "GROUP BY signature"
-        " ORDER BY known, earlier, property IS NOT 'machine', count(*) DESC, signature";
+    static const char query[] = GROUPS("ifnull(defect, symptom(signature))");
+    *rows = (struct farm_rows){store, farm_store_prepare(store, query)};
+}
+
+void farm_signatures_open(struct farm_rows *rows, struct farm_store *store)
+{
+    static const char query[] = GROUPS("signature");
     *rows = (struct farm_rows){store, farm_store_prepare(store, query)};
 }
 
@@ -262,6 +299,8 @@ void farm_former_groups_open(struct farm_rows *rows, struct farm_store *store)
         " FROM temp.baseline LEFT JOIN temp.verified USING(signature)"
         " WHERE plain(signature) NOT IN (SELECT plain(signature) FROM run WHERE signature NOTNULL"
         " UNION SELECT bare(signature) FROM run WHERE signature NOTNULL)"
+        " AND symptom(signature) NOT IN (SELECT symptom(signature) FROM run WHERE signature "
+        "NOTNULL)"
         " GROUP BY signature ORDER BY count(*) DESC, signature";
     *rows = (struct farm_rows){store, farm_store_prepare(store, query)};
 }

@@ -20,14 +20,17 @@
     N(lies_told)        \
     N(lies_ended)
 
-#define FARM_PLANS_MAX 3u /* of one group of programs; the table `picture` has their columns */
+#define FARM_PLANS_MAX 16u /* of one signature; a defect has one */
 
 /* What this invocation adds to a failure group. Each string may be NULL. */
 struct farm_notes {
-    bool known; /* --known lists it */
+    bool known; /* --known lists it, or its defect is known */
     /* "known" if --known lists it. Otherwise "new", or "open" if the baseline has it too. Without
      * --known, "open" is called "known", and there is no status without a baseline. */
     const char *status;
+    const char *needs;               /* the faults that its defect needs, in words */
+    const struct findings *findings; /* the list of --findings, and its entry; or NULL */
+    const struct defect *defect;
     const char *plan, *picture; /* the paths of the files that --pictures made */
     const char *no_plan;        /* why a plan is missing */
     struct farm_plan {
@@ -39,6 +42,7 @@ struct farm_notes {
 /* One run. Its strings are valid until the next row is read. Those that may be NULL are marked. */
 struct farm_run {
     const char *build, *scenario, *host, *fault_mix, *verdict, *replay;
+    const char *left_out;                   /* because of --findings; or "" */
     const char *property, *signature, *why; /* NULL if not applicable */
     struct farm_notes notes;                /* of its group */
     uint64_t seed, nodes, ops, wall_ns;
@@ -88,7 +92,8 @@ struct farm_run_cases {
 /* farm_run_cases returns false if the run did not end, or comes from an earlier release. */
 bool farm_run_cases(const struct farm_run *run, struct farm_run_cases *cases) OCTO_MUST_USE;
 
-/* The failed runs of one signature. The strings are valid as in struct farm_run. */
+/* The failed runs of one defect or, if nothing has told those apart, of one symptom. The strings
+ * are valid as in struct farm_run. */
 struct farm_group {
     uint64_t runs, scenarios; /* numbers of runs and of distinct scenarios */
     const char *signature, *property, *verdict;
@@ -102,6 +107,7 @@ struct farm_group {
 /* Reads the groups, like runs. They are sorted by four keys: those of --known last, new ones
  * before those of the baseline, the state machine's own properties first, then by size. */
 void farm_groups_open(struct farm_rows *rows, struct farm_store *store);
+void farm_signatures_open(struct farm_rows *rows, struct farm_store *store); /* by signature */
 bool farm_groups_next(struct farm_rows *rows, struct farm_group *group);
 
 /* A database has some settings of a run only in its replay command. farm_replay_host returns the
@@ -114,7 +120,7 @@ char *farm_replay_value(const char *replay, const char *flag);
 struct farm_former_group {
     const char *signature, *replay; /* of its smallest seed */
     const char *status;             /* as in docs/farm.md */
-    const char *answer;             /* what its plans say (fixes.h); NULL for linked code */
+    const char *answer;             /* what its plans say (defects.h); NULL for linked code */
     uint64_t runs;                  /* in the baseline */
     uint64_t passed;                /* how many of those passed in this farm */
 };

@@ -4,6 +4,7 @@
 #include "sim/farm/database/baseline.h"
 #include "sim/farm/database/code_coverage.h"
 #include "sim/farm/database/coverage_gaps.h"
+#include "sim/farm/database/failures.h"
 #include "sim/farm/database/inputs.h"
 #include "sim/farm/database/observations.h"
 #include "sim/farm/database/pairs.h"
@@ -24,29 +25,40 @@ static const char schema[] =
     " planned INTEGER NOT NULL, excused_max_ppm INTEGER NOT NULL,"
     " undecided_max_ppm INTEGER NOT NULL) STRICT;"
     "CREATE TABLE IF NOT EXISTS run(build TEXT NOT NULL, scenario TEXT NOT NULL,"
-    " seed INTEGER NOT NULL, verdict TEXT NOT NULL, property TEXT, signature TEXT, why TEXT,"
+    " seed INTEGER NOT NULL, left_out TEXT NOT NULL DEFAULT '',"
+    " verdict TEXT NOT NULL, property TEXT, signature TEXT, why TEXT,"
     " replay TEXT NOT NULL, event INTEGER, hash TEXT, events INTEGER, deliveries INTEGER, acked "
     "INTEGER,"
     " failed INTEGER, unknown INTEGER, elections INTEGER, crashes INTEGER, restarts INTEGER,"
     " impaired INTEGER, used_bytes INTEGER, lies_told INTEGER, lies_ended INTEGER,"
     " faults TEXT, marks TEXT, excuses TEXT,"
     " virtual_ns INTEGER, wall_ns INTEGER NOT NULL, ended_ms INTEGER NOT NULL,"
-    " PRIMARY KEY(build, scenario, seed)) STRICT, WITHOUT ROWID;" FARM_PAIRS_SCHEMA
-        FARM_BASELINE_SCHEMA FARM_KINDS_SCHEMA FARM_OBSERVATIONS_SCHEMA FARM_ASSERTIONS_SCHEMA
-            FARM_VARIATION_SCHEMA FARM_INPUTS_SCHEMA;
+    " PRIMARY KEY(build, scenario, seed, left_out)) STRICT, WITHOUT ROWID;" FARM_FAILURES_SCHEMA
+        FARM_PAIRS_SCHEMA FARM_BASELINE_SCHEMA FARM_KINDS_SCHEMA FARM_OBSERVATIONS_SCHEMA
+            FARM_ASSERTIONS_SCHEMA FARM_VARIATION_SCHEMA FARM_INPUTS_SCHEMA;
 
 /* Tables that last for one invocation and are not part of the file. */
-static const char temporary_schema[] = FARM_BASELINE_TEMPORARY_SCHEMA
-    "CREATE TEMP TABLE picture(signature TEXT PRIMARY KEY, plan TEXT, page TEXT, reason TEXT,"
-    " kept TEXT, text TEXT, kept2 TEXT, text2 TEXT, kept3 TEXT, text3 TEXT);"
+static const char temporary_schema[] = FARM_BASELINE_TEMPORARY_SCHEMA FARM_FAILURES_TEMPORARY_SCHEMA
     "CREATE TEMP TABLE verified(signature TEXT, status TEXT, answer TEXT);";
 
-/* Releases have only added tables, and dropped `former`, so this is the whole migration. */
+/* The columns of the key come first, or SQLite 3.40 takes the table for damaged. */
+static const char runs_move[] =
+    "INSERT INTO run SELECT build, scenario, seed, '', verdict, property, signature, why, replay,"
+    " event, hash, events, deliveries, acked, failed, unknown, elections, crashes, restarts,"
+    " impaired, used_bytes, lies_told, lies_ended, faults, marks, excuses, virtual_ns, wall_ns,"
+    " ended_ms FROM old_run; DROP TABLE old_run";
+
+/* Releases have added tables, dropped `former`, and added `left_out` to the key of a run. */
 bool farm_schema_make(struct farm_store *store)
 {
-    return farm_store_execute(store, settings) &&
-           farm_store_execute(store, "BEGIN IMMEDIATE; DROP TABLE IF EXISTS former") &&
+    if (!farm_store_execute(store, settings) ||
+        !farm_store_execute(store, "BEGIN IMMEDIATE; DROP TABLE IF EXISTS former"))
+        return false;
+    const bool rekeys =
+        farm_store_count(store, "SELECT min(name<>'left_out') FROM pragma_table_info('run')") != 0;
+    return (!rekeys || farm_store_execute(store, "ALTER TABLE run RENAME TO old_run")) &&
            farm_store_execute(store, schema) && farm_store_execute(store, FARM_CODE_SCHEMA) &&
+           (!rekeys || farm_store_execute(store, runs_move)) &&
            farm_store_execute(store, temporary_schema);
 }
 

@@ -48,6 +48,17 @@ static void bare(sqlite3_context *context, int count, sqlite3_value **values)
     sqlite3_result_text(context, text, -1, SQLITE_TRANSIENT);
 }
 
+static void symptom(sqlite3_context *context, int, sqlite3_value **values)
+{
+    const char *const signature = (const char *)sqlite3_value_text(values[0]);
+    char text[OCTO_SIGNATURE_BYTES];
+
+    if (signature == NULL)
+        return;
+    cause_symptom(signature, text);
+    sqlite3_result_text(context, text, -1, SQLITE_TRANSIENT);
+}
+
 int farm_signatures_define(struct farm_store *store)
 {
     sqlite3 *const db = store->db;
@@ -57,6 +68,8 @@ int farm_signatures_define(struct farm_store *store)
         code = sqlite3_create_function(db, "plain", 1, SQLITE_UTF8, NULL, plain, NULL, NULL);
     if (code == SQLITE_OK)
         code = sqlite3_create_function(db, "bare", 1, SQLITE_UTF8, NULL, bare, NULL, NULL);
+    if (code == SQLITE_OK)
+        code = sqlite3_create_function(db, "symptom", 1, SQLITE_UTF8, NULL, symptom, NULL, NULL);
     return code;
 }
 
@@ -78,7 +91,8 @@ void farm_signatures_confirm(struct farm_store *store, const struct farm_argumen
 {
     sqlite3_stmt *const rows = farm_store_prepare(
         store, "SELECT * FROM (SELECT signature, replay, scenario, min(seed), verdict='broken',"
-               " verdict='crash', ended_ms FROM run WHERE signature IS NOT NULL GROUP BY signature)"
+               " verdict='crash', ended_ms FROM run WHERE signature IS NOT NULL AND left_out=''"
+               " GROUP BY signature)"
                " WHERE ended_ms>=?1");
     sqlite3_str *const updates = sqlite3_str_new(store->db);
 

@@ -7,15 +7,20 @@
 
 #include <signal.h>
 
-/* SQL fragments. They say whether the row `r` is listed by --known, and whether the baseline has
- * its group, with or without the description in braces. */
-#define FARM_IS_KNOWN "is_known(r.signature, r.scenario, r.faults)"
-#define FARM_IN_BASELINE                                                     \
-    "(plain(r.signature) IN (SELECT plain(signature) FROM temp.baseline) OR" \
+/* SQL fragments about the row `r`: whether a line of --known matches it; whether it is known, which
+ * its defect decides if it has been asked; and whether the baseline has its symptom, with or
+ * without the description in braces. */
+#define FARM_IS_LISTED "is_known(r.signature, r.scenario, r.faults)"
+#define FARM_IS_KNOWN                                                                            \
+    "ifnull((SELECT is_excused FROM temp.member m WHERE m.scenario=r.scenario AND m.seed=r.seed" \
+    " AND m.left_out=r.left_out), " FARM_IS_LISTED ")"
+#define FARM_IN_BASELINE                                                         \
+    "(symptom(r.signature) IN (SELECT symptom(signature) FROM temp.baseline) OR" \
     " bare(r.signature) IN (SELECT plain(signature) FROM temp.baseline))"
 
-/* farm_signatures_define defines three functions for SQL, and returns SQLite's code: is_known;
- * plain, which is sim_signature_plain; and bare, which also removes the description in braces. */
+/* farm_signatures_define defines four functions for SQL, and returns SQLite's code: is_known;
+ * plain, which is sim_signature_plain; bare, which also removes the description in braces; and
+ * symptom, which is cause_symptom. */
 int farm_signatures_define(struct farm_store *store);
 
 /* farm_signatures_confirm runs the replay command of each group whose first run has ended since a

@@ -4,6 +4,7 @@
 #include "sim/farm/database/code_coverage.h"
 #include "sim/farm/database/counts.h"
 #include "sim/farm/database/coverage_gaps.h"
+#include "sim/farm/database/failures.h"
 #include "sim/farm/database/inputs.h"
 #include "sim/farm/database/observations.h"
 #include "sim/farm/database/pairs.h"
@@ -222,6 +223,7 @@ static bool agree_all(struct farm_store *store, const struct farm_arguments *arg
                    (unsigned long long)(arguments->budget_ns / OCTO_SECOND),
                    (unsigned long long)(arguments->memory_bytes >> 20));
     good = good && farm_store_agree(store, "limits", text);
+    good = good && farm_store_agree(store, "findings", arguments->findings != NULL ? "yes" : "no");
     good = good && farm_counts_agree(store, arguments);
     for (uint32_t i = 0; i < arguments->scenario_count; i++)
         good = good && agree_scenario(store, arguments, i, machine) &&
@@ -276,8 +278,8 @@ bool farm_store_create(struct farm_store *store, const struct farm_arguments *ar
         store->has = farm_store_prepare(
             store, "SELECT 1 FROM run WHERE build=?1 AND scenario=?2 AND seed=?3");
         store->put = farm_store_prepare(
-            store, "INSERT INTO run VALUES(?1,?2,?3,?4,?5,?6,?7,?8,?9,?10,?11,?12,?13,?14,?15,?16,"
-                   "?17,?18,?19,?20,?21,?22,?23,?24,?25,?26,?27,?28)");
+            store, "INSERT INTO run VALUES(?1,?2,?3,?29,?4,?5,?6,?7,?8,?9,?10,?11,?12,?13,?14,?15,"
+                   "?16,?17,?18,?19,?20,?21,?22,?23,?24,?25,?26,?27,?28)");
     }
     if (arguments->db != NULL && stat(arguments->db, &status) == 0)
         store->inode = status.st_ino;
@@ -399,11 +401,13 @@ static void bind_replay(sqlite3_stmt *put, const struct farm_arguments *argument
                       .scenario = arguments->scenarios[number],
                       .known = arguments->known_anywhere},
     };
-    char replay[SIM_REPLAY_BYTES];
+    char replay[SIM_REPLAY_BYTES + sizeof FARM_STEERED];
     /* The scenario's own host is not known here, so the line names the host of the run. */
     if (arguments->host_given)
         program.arguments.scenario.options.host = OCTO_SIM_HOST_SERVER;
     sim_replay_text(&program, &result->outcome.options, replay);
+    if (result->omission != NULL)
+        octo_append(replay, sizeof replay, FARM_STEERED);
     bind_text(put, 8, replay);
 }
 
@@ -476,6 +480,11 @@ void farm_store_put(struct farm_store *store, const struct farm_arguments *argum
         bind_result(put, &result->outcome);
     (void)sqlite3_bind_int64(put, 27, (sqlite3_int64)result->outcome.wall_ns);
     (void)sqlite3_bind_int64(put, 28, now.tv_sec * 1000 + now.tv_nsec / 1000000);
+    char *const left_out = farm_left_out_text(result->omission);
+    bind_text(put, 29, left_out);
+    if (result->has_cause)
+        farm_cause_put(store, arguments->scenarios[result->task.scenario].name, left_out, result);
+    sqlite3_free(left_out);
     const int code = sqlite3_step(put);
     if (code == SQLITE_CONSTRAINT) {
         farm_complain("%s: another farm writes the same runs into it", store->path);
@@ -530,6 +539,15 @@ void farm_store_commit(struct farm_store *store)
 bool farm_store_close(struct farm_store *store)
 {
     farm_store_commit(store);
+    while (store->defect_count > 0) {
+        const struct farm_defect *const own = &store->defects[--store->defect_count];
+        char *const texts[] = {own->needs,  own->plan, own->picture,
+                               own->reason, own->kept, own->text};
+        for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
+            free(texts[i]);
+    }
+    free(store->defects);
+    store->defects = NULL;
     (void)sqlite3_finalize(store->has);
     (void)sqlite3_finalize(store->put);
     (void)sqlite3_finalize(store->put_features);

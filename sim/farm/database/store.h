@@ -10,8 +10,24 @@
 /* With a scenario's name, this is the key of its shards' `block` in the table meta. */
 #define FARM_BLOCK_KEY "shard block %s"
 
+/* This ends the replay command of a run whose seed has left out what a list of --findings says. */
+#define FARM_STEERED " # may differ, because this run left something out"
+
 /* In SQL, this says of a row with a column `replay` that its seed has avoided no known defect. */
-#define FARM_AVOIDS_NOTHING "(replay NOT GLOB '" SIM_REPLAY_AVOIDS "')"
+#define FARM_AVOIDS_NOTHING \
+    "(replay NOT GLOB '" SIM_REPLAY_AVOIDS "' AND replay NOT GLOB '*" FARM_STEERED "')"
+
+/* A defect among the failures, as farm_defects_find has found it. The store owns the strings, each
+ * of which may be NULL, and which are those of struct farm_notes. */
+struct farm_defect {
+    struct cause cause;
+    char scenario[OCTO_SCENARIO_NAME_BYTES]; /* "" for linked code */
+    bool is_known;
+    bool is_leftover; /* It stands for the runs of a symptom that no list has placed. */
+    char *needs, *plan, *picture, *reason, *kept, *text;
+    const struct findings *findings; /* the list of --findings, and its entry; or NULL */
+    const struct defect *defect;
+};
 
 struct farm_store {
     sqlite3 *db;
@@ -24,6 +40,10 @@ struct farm_store {
     bool outdated;                         /* An input has changed, so it takes no more results. */
     bool has_baseline;                     /* see baseline.h */
     const struct farm_arguments *known_of; /* NULL: there is no --known */
+    struct findings *lists[FARM_SCENARIOS_MAX]; /* of --findings, in the order of the scenarios */
+    uint32_t list_count;
+    struct farm_defect *defects;
+    size_t defect_count;
 };
 
 /* farm_store_create opens or creates the database for a farm with these arguments. It refuses one

@@ -6,7 +6,7 @@
 
 #include "sim/farm/database/known.h"
 #include "sim/farm/database/coverage_gaps.h"
-#include "sim/farm/run/plans.h"
+#include "sim/farm/run/defects.h"
 #include "sim/farm/report/report.h"
 #include "sim/farm/database/rows.h"
 #include "sim/farm/database/variation.h"

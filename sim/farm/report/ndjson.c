@@ -107,6 +107,7 @@ static void put_run(FILE *out, const struct farm_summary *summary, struct farm_s
     octo_json_text(&object, "property", run->property);
     put_number(&object, "event", run->broke, run->event);
     octo_json_text(&object, "signature", run->signature);
+    octo_json_text(&object, "left_out", run->left_out);
     if (summary->known_path != NULL)
         octo_json_bool(&object, "known", run->notes.known);
     octo_json_text(&object, "why", run->why);
@@ -133,7 +134,7 @@ static void put_groups(struct octo_json *object, struct farm_store *store)
     struct farm_group group;
     struct farm_former_group former;
 
-    for (farm_groups_open(&rows, store); farm_groups_next(&rows, &group);) {
+    for (farm_signatures_open(&rows, store); farm_groups_next(&rows, &group);) {
         struct octo_json member = octo_json_open(&groups, group.signature);
         octo_json_number(&member, "runs", group.runs);
         octo_json_text(&member, "status", group.notes.status);

@@ -9,8 +9,7 @@
 #include "sim/farm/database/variation.h"
 #include "sim/formats/markup.h"
 #include "sim/main/report/observations.h"
-#include "sim/farm/run/minimize.h"
-#include "sim/farm/run/plans.h"
+#include "sim/farm/run/defects.h"
 
 #define BAR_WIDTH   120u
 #define GROUPS_OPEN 5u

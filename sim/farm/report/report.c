@@ -122,6 +122,8 @@ static void print_failures(FILE *out, struct farm_store *store,
             fprintf(out, " [%s]", group.notes.status);
         fprintf(out, "\n    first: %s seed %" PRIu64 ": %s\n    %s\n", group.scenario, group.seed,
                 group.why, group.replay);
+        if (group.notes.needs != NULL)
+            fprintf(out, "    needs %s\n", group.notes.needs);
         sim_variation_print(out, farm_variation_of(store, group.signature), 4);
         if (programs != NULL)
             farm_programs_kinds(out, store, programs, &group);
@@ -157,11 +159,28 @@ static void print_former_failures(FILE *out, struct farm_store *store)
     }
 }
 
+static void print_lists(FILE *out, const struct farm_store *store)
+{
+    for (uint32_t i = 0; i < store->list_count; i++) {
+        const struct defect_list *const list = &store->lists[i]->list;
+        if (list->count == 0 && store->list_count > 1)
+            continue;
+        fprintf(out, "\n%s: ", store->lists[i]->folder.path);
+        report_headline(list, out);
+        fputc('\n', out);
+        for (size_t k = 0; k < list->count; k++) {
+            if (!list->defects[k]->is_foreign)
+                report_row(list, list->defects[k], out);
+        }
+    }
+}
+
 static void print_all_failures(FILE *out, struct farm_store *store,
                                const struct farm_arguments *programs)
 {
     print_failures(out, store, programs);
     print_former_failures(out, store);
+    print_lists(out, store);
 }
 
 static void print_unused(FILE *out, const struct farm_summary *summary)
@@ -253,6 +272,18 @@ static bool writes_to_stdout(const struct farm_arguments *arguments)
     return false;
 }
 
+/* An entry counts even if no run of this farm has met it. */
+static void lists_judge(const struct farm_store *store, struct judge_search *search)
+{
+    for (uint32_t i = 0; i < store->list_count; i++) {
+        const struct findings *const findings = store->lists[i];
+        const struct defect_list *const list = &findings->list;
+        search->found[FOUND_FAILURE] |= list->has_other_failure || list_gate(list, GATE_FAILS) > 0;
+        search->found[FOUND_UNDECIDED] |=
+            findings->folder.has_stray || list_gate(list, GATE_UNVERIFIED) > 0;
+    }
+}
+
 static enum sim_exit summary_judge(struct farm_summary *summary,
                                    const struct farm_arguments *arguments)
 {
@@ -291,6 +322,7 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
     summary.cases.warned = arguments->fail_on_warning && summary.never.warnings[0] != '\0';
     summary.plan_fails =
         farm_store_count(store, "SELECT count(*) FROM temp.verified WHERE status='open'") != 0;
+    lists_judge(store, &summary.search);
     const enum sim_exit status = summary.status = summary_judge(&summary, arguments);
     if (!store->failed) {
         if (!arguments->quiet || status != SIM_EXIT_OK)

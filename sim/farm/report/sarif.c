@@ -2,7 +2,7 @@
 #include "sim/farm/report/formats.h"
 
 #include "sim/farm/database/rows.h"
-#include "sim/farm/run/plans.h"
+#include "sim/farm/run/defects.h"
 #include "sim/findings/source.h"
 #include "sim/formats/sarif.h"
 #include "sim/defects/cause.h"

@@ -2,6 +2,7 @@
 
 #include "oracle/verdict/verdict.h"
 #include "sim/base/host_limits.h"
+#include "sim/min/cause_survey.h"
 #include "sim/run/isolation/isolate.h"
 
 #include <errno.h>
@@ -81,18 +82,37 @@ static bool run_explained(struct run_request request, struct run_result *outcome
            run_make(&request, outcome);
 }
 
-static bool work(void *context, const struct search_worker *worker, const void *given, void *made)
+static void cause_note(struct farm_result *result)
+{
+    char signature[OCTO_SIGNATURE_BYTES];
+
+    result->has_cause = run_status(&result->outcome) == SIM_EXIT_BROKEN;
+    if (!result->has_cause)
+        return;
+    octo_sim_signature(&result->outcome.sim.verdict, signature);
+    cause_take(&result->cause, &result->outcome, signature);
+}
+
+static bool work(void *context, const struct search_worker *worker, const void *given,
+                 const struct omission *omission, void *made)
 {
     const struct tasks *const tasks = context;
     const struct task *const task = given;
     struct farm_result *const result = made;
     struct command_kinds *const kinds = &tasks->kinds[worker->number];
     const struct octo_sim_options options = options_of(tasks, task->run);
-    struct run_request request = {
-        .machine = tasks->machine, .options = &options, .block = worker->block};
+    const struct run_survey survey = cause_survey(&result->cause);
+    struct run_request request = {.machine = tasks->machine,
+                                  .options = &options,
+                                  .block = worker->block,
+                                  .omission = omission,
+                                  .survey = &survey};
 
-    if (task->death.ending != 0)
-        return run_explained(request, &result->outcome);
+    if (task->death.ending != 0) {
+        const bool ran = run_explained(request, &result->outcome);
+        cause_note(result);
+        return ran;
+    }
     request.pairs = &result->pairs;
     request.known = tasks->arguments->known_path != NULL ? &tasks->arguments->known : NULL;
     kinds_watch(kinds);
@@ -104,6 +124,7 @@ static bool work(void *context, const struct search_worker *worker, const void *
     result->ending = ending_of(&result->outcome);
     if (result->outcome.sim.used_bytes > tasks->arguments->memory_bytes)
         too_large(result, worker->block);
+    cause_note(result);
     return true;
 }
 
@@ -132,7 +153,8 @@ static struct death death_of(const struct search_run *run)
                           run->wall_ns};
 }
 
-static enum search_answer take(void *context, const struct search_run *run)
+static enum search_answer take(void *context, const struct search_run *run,
+                               const struct omission *omission, struct loop_outcome *outcome)
 {
     static struct farm_result blamed;
     const struct tasks *const tasks = context;
@@ -153,12 +175,19 @@ static enum search_answer take(void *context, const struct search_run *run)
             .ending = task->death.ending,
             .signal = task->death.signal,
             .outcome = {.options = options_of(tasks, task->run), .wall_ns = task->death.wall_ns}};
-        if (run->ending == SEARCH_DONE)
+        if (run->ending == SEARCH_DONE && result->has_cause) {
             blamed.outcome.sim.verdict = result->outcome.sim.verdict;
+            blamed.has_cause = true;
+            blamed.cause = result->cause;
+            *outcome = (struct loop_outcome){&result->outcome, &result->cause};
+        }
         result = &blamed;
         memory_excuse(result);
     }
+    if (result->ending <= FARM_UNDECIDED)
+        *outcome = (struct loop_outcome){&result->outcome, &result->cause};
     result->task = task->run;
+    result->omission = omission;
     tasks->owner->result(tasks->owner->context, result);
     return SEARCH_GO_ON;
 }
@@ -191,7 +220,26 @@ static bool goes_on(void *context)
     return !tasks->failed && tasks->owner->goes_on(tasks->owner->context);
 }
 
-static struct search *tasks_open(struct tasks *tasks)
+static bool next(void *context, void *given, struct loop_seed *seed)
+{
+    const struct tasks *const tasks = context;
+    const struct farm_arguments *const arguments = tasks->arguments;
+    struct task *const task = given;
+
+    *task = (struct task){};
+    if (!tasks->owner->next(tasks->owner->context, &task->run))
+        return false;
+    const struct octo_sim_options options = options_of(tasks, task->run);
+    const bool waits = !task->run.retest && !arguments->no_checkpoints;
+    *seed = (struct loop_seed){
+        task->run.scenario, task->run.seed, .is_plain = task->run.retest,
+        .order = {.group = waits ? search_group(&options, task->run.scenario) : 0,
+                  .budget_ns = farm_budget_ns(
+                      arguments, arguments->scenarios[task->run.scenario].options.host)}};
+    return true;
+}
+
+static struct search_settings settings_of(struct tasks *tasks)
 {
     const struct farm_arguments *const arguments = tasks->arguments;
     const struct octo_sim_options *largest = &arguments->scenarios[0].options;
@@ -200,12 +248,10 @@ static struct search *tasks_open(struct tasks *tasks)
         if (octo_world_bytes(&arguments->scenarios[i].options) > octo_world_bytes(largest))
             largest = &arguments->scenarios[i].options;
     }
-    return search_open(&(struct search_settings){
+    return (struct search_settings){
         .context = tasks,
         .task_bytes = sizeof(struct task),
         .result_bytes = sizeof(struct farm_result),
-        .work = work,
-        .take = take,
         .goes_on = goes_on,
         .excuses = excuses,
         .jobs = arguments->jobs,
@@ -215,33 +261,23 @@ static struct search *tasks_open(struct tasks *tasks)
         .largest = largest,
         .starts = arguments->scenario_count,
         .memory_bytes = arguments->memory_bytes,
-        .ends_ns = arguments->for_ns != 0 ? sim_clock_ns() + arguments->for_ns : 0});
+        .ends_ns = arguments->for_ns != 0 ? sim_clock_ns() + arguments->for_ns : 0};
 }
 
-bool farm_tasks_run(const struct farm_arguments *arguments, const struct octo_machine *machine,
+bool farm_tasks_run(const struct farm_arguments *arguments, struct loop_feed feed,
                     const struct farm_owner *owner)
 {
     const size_t kinds_bytes = arguments->jobs * sizeof(struct command_kinds);
-    struct tasks tasks = {arguments, machine, owner, .kinds = sim_shared_map(kinds_bytes)};
-    struct search *const search = tasks.kinds != NULL ? tasks_open(&tasks) : NULL;
+    struct tasks tasks = {arguments, arguments->machine, owner,
+                          .kinds = sim_shared_map(kinds_bytes)};
 
-    if (search == NULL) {
+    feed.search = settings_of(&tasks);
+    feed.next = next;
+    feed.work = work;
+    feed.take = take;
+    const bool ran = tasks.kinds != NULL && loop_feed_run(&feed);
+    if (!ran)
         farm_complain("cannot map shared memory: %s", strerror(errno));
-        sim_shared_unmap(tasks.kinds, kinds_bytes);
-        return false;
-    }
-    for (struct task task = {.run.seed = 0};
-         search_wants(search) && owner->next(owner->context, &task.run);) {
-        const struct octo_sim_options options = options_of(&tasks, task.run);
-        const bool waits = !task.run.retest && !arguments->no_checkpoints;
-        search_add(search, &task,
-                   (struct search_order){
-                       .group = waits ? search_group(&options, task.run.scenario) : 0,
-                       .budget_ns = farm_budget_ns(
-                           arguments, arguments->scenarios[task.run.scenario].options.host)});
-    }
-    (void)search_finish(search);
-    search_close(search);
     sim_shared_unmap(tasks.kinds, kinds_bytes);
-    return !tasks.failed;
+    return ran && !tasks.failed;
 }

@@ -1,8 +1,9 @@
-/* The farm's runs, as the tasks of a search. A run that crashes kills only its worker, and the
+/* The farm's runs, as the feed of the loop. A run that crashes kills only its worker, and the
  * crash becomes the run's result. Private to sim/farm/. */
 #ifndef OCTO_SIM_FARM_RUN_TASKS_H
 #define OCTO_SIM_FARM_RUN_TASKS_H
 
+#include "sim/findings/loop.h"
 #include "sim/main/run/outcome.h"
 #include "sim/run/pairs.h"
 #include "sim/workload/kinds.h"
@@ -32,6 +33,9 @@ struct farm_result {
     enum farm_ending ending;
     int signal; /* FARM_CRASH: the signal that killed it; 0: it exited */
     struct run_result outcome;
+    bool has_cause; /* The run has failed, and `cause` has what it had. */
+    struct cause cause;
+    const struct omission *omission; /* what its seed has left out, or NULL; only in the farm */
     struct sim_pairs pairs;
     struct command_kinds kinds; /* of all runs of the worker so far */
 };
@@ -44,10 +48,9 @@ struct farm_owner {
     bool (*goes_on)(void *context); /* False abandons the running tasks. */
 };
 
-/* farm_tasks_run runs the owner's tasks in arguments->jobs processes, until there are no more or
- * the owner asks to stop. If the computer runs out of processes or memory, it prints an error and
- * returns false. */
-bool farm_tasks_run(const struct farm_arguments *arguments, const struct octo_machine *machine,
+/* farm_tasks_run gives the owner's tasks to the loop, which also works on the lists of `feed`. If
+ * the computer runs out of processes or memory, it prints an error and returns false. */
+bool farm_tasks_run(const struct farm_arguments *arguments, struct loop_feed feed,
                     const struct farm_owner *owner) OCTO_MUST_USE;
 
 #endif

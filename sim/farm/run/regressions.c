@@ -1,9 +1,95 @@
-#include "sim/farm/run/fixes.h"
+/* --plans: the folder of regression tests in the user's repository (defects.h). */
+#include "sim/farm/run/defects.h"
 
+#include "sim/base/host_memory.h"
+#include "sim/base/save.h"
 #include "sim/farm/database/rows.h"
-#include "sim/farm/run/minimize.h"
 #include "sim/main/run/plan_folder.h"
 #include "sim/main/run/verify.h"
+#include "sim/min/job.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <xxhash.h>
+
+#define NAME_BYTES 72u /* of the part of a file's name that comes from the signature */
+
+bool farm_plans_check(const struct farm_arguments *arguments)
+{
+    const char *const folder = arguments->plans;
+
+    if (folder == NULL)
+        return true;
+    if (mkdir(folder, 0777) == 0 || errno == EEXIST) {
+        if (!sim_is_folder(folder))
+            errno = ENOTDIR;
+        else if (access(folder, R_OK | W_OK | X_OK) == 0)
+            return true;
+    }
+    farm_complain("cannot write plans to %s: %s", folder, strerror(errno));
+    return false;
+}
+
+char *farm_plan_story(const char *text)
+{
+    sqlite3_str *const story = sqlite3_str_new(NULL);
+
+    for (const char *at = min_plan_story(text != NULL ? text : ""); *at != '\0';) {
+        at += *at == '#';
+        at += *at == ' ';
+        const size_t size = strcspn(at, "\n");
+        sqlite3_str_appendf(story, "%.*s\n", (int)size, at);
+        at += size + (at[size] == '\n');
+    }
+    return sqlite3_str_finish(story);
+}
+
+const char *farm_plan_replay(const struct farm_arguments *arguments, const char *path,
+                             char replay[SIM_REPLAY_BYTES])
+{
+    const struct sim_program program = {.path = arguments->simulator,
+                                        .arguments = {.replay = path}};
+
+    sim_replay_text(&program, &program.arguments.options, replay);
+    return replay;
+}
+
+/* "machine: # seats are sold twice" becomes "machine-seats-are-sold-twice-". */
+static void name_make(const char *signature, char name[NAME_BYTES + 2])
+{
+    size_t used = 0;
+
+    for (const char *at = signature; *at != '\0' && used < NAME_BYTES; at++) {
+        if (isascii(*at) && isalnum(*at))
+            name[used++] = (char)tolower(*at);
+        else if (used > 0 && name[used - 1] != '-')
+            name[used++] = '-';
+    }
+    if (used > 0 && name[used - 1] != '-')
+        name[used++] = '-';
+    name[used] = '\0';
+}
+
+char *farm_plan_keep(const char *folder, const char *signature, const char *text)
+{
+    char name[NAME_BYTES + 2];
+
+    name_make(signature, name);
+    char *path;
+    host_memory_require(asprintf(&path, "%s%s%s%08x.plan", folder,
+                                 folder[strlen(folder) - 1] == '/' ? "" : "/", name,
+                                 (unsigned)XXH64(text, strlen(text), 0)) >= 0);
+    if (save_text(path, text))
+        return path;
+    farm_complain("cannot write %s: %s", path, strerror(errno));
+    free(path);
+    return NULL;
+}
+
+/* ---- Fixes of the baseline's failures -------------------------------------------------------- */
 
 /* Another failure among the scenario's seeds has a group of its own, and says nothing of this one.
  */
