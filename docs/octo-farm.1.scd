@@ -41,7 +41,7 @@ database. The summary contains:
   that never occurred;
 - the cases that each check judged, exempted and could not judge, the share of runs that
   ended with a node exempt, and the median failover;
-- the failures, grouped by signature, each with its smallest seed and replay command;
+- the failures, grouped by defect or else by symptom, each with its smallest seed and replay command;
 - a digest that is equal for equal results.
 
 For a user's own state machine, its failures and coverage probes precede the kernel's
@@ -128,6 +128,11 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	folder of *--plans* decide instead, as with *octo-sim --verify*. If one of those fails,
 	the group is _open_, and the exit status is 1.
 
+*--findings* _FOLDER_
+	Keep a list of defects, as *octo-sim*(1) does. With several scenarios, each has its own
+	in _FOLDER/NAME_. An open entry gives status 1, and an unverified one 4. What a seed
+	leaves out then depends on the list, and is part of its run's key, as _left_out_.
+
 *--coverage* _FILE_, *--coverage-only* _PATTERN_
 	For programs: write the functions and lines that the nodes reach, as LCOV; with a
 	pattern, only of the files that match. Java and Python are not covered.
@@ -144,19 +149,15 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	Only seeds that avoid nothing count for frequencies and as repeated runs. If nine tenths
 	of ten or more runs that avoid fail anyway, the search has tested little, and exits with status 1.
 
-	Such a line applies to scenarios with the plan's _name_, and excuses only runs with the
-	plan's sort of fault, such as a crash; its limits override that. A file may have 32 of
+	Such a line applies to scenarios with the plan's _name_, and excuses only the plan's
+	defect, for which the farm examines those runs. Its limits narrow that. A file may have 32 of
 	them. A plan with over 16 faults, or none to leave out, is refused. Steps, sweeps and
 	faults that _require_ demands are never left out.
 
 *--plans* _FOLDER_
-	Minimize each failure group that is not known, and write its plan into this folder,
-	unless a plan there already fails with that signature. *octo-sim --replay* _FOLDER_
-	runs all of them; for programs, use *octo-sim --verify* _FOLDER_.
-
-	The first 20 groups of programs get a plan for each defect, up to three. The farm
-	minimizes the mildest run, repeats up to 32 runs, and minimizes up to five that no
-	plan explains. This time is not a part of *--for*.
+	Minimize each defect that is not known, and write its plan into this folder, unless a
+	plan there shows it. *octo-sim --verify* _FOLDER_ checks them. Without *--findings*, the
+	farm examines up to 32 runs of each symptom, and 32 that no defect explains. This time is not a part of *--for*.
 
 *--ndjson* _FILE_, *--junit* _FILE_, *--html* _FILE_, *--markdown* _FILE_, *--sarif* _FILE_, *--pairs* _FILE_
 	Also write the report in this format. Each format needs its own file. The name -
@@ -164,12 +165,10 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	be opened is refused before the first run.
 
 *--pictures*
-	With *--html* _FILE_: minimize the smallest seed of each failure group with
-	*octo-min*(1), and write the plan and its diagram (see *octo-view*(1)) next to the
-	report. All formats name the files, or say why a group could not be minimized. Each
-	search lasts at most 20 seconds, and no longer than *--budget*. Failures of programs
-	among the first 20 groups get the default time of *octo-min*(1) instead. At most 200
-	groups get files.
+	With *--html* _FILE_: minimize each defect, and write the plan and its diagram
+	(see *octo-view*(1)) next to the
+	report. All formats name the files, or say why a group could not be minimized. A search
+	in linked code lasts at most 20 seconds, and no longer than *--budget*.
 
 *--counters*
 	For programs: print every table instead of a summary.

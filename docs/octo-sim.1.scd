@@ -111,7 +111,7 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 
 *--keep-going*
 	With *--seeds*, *--for* or *--sweep*, continue after a failure. For programs and engines of your own, the
-	report groups the failures by signature and by the harshest sort of fault in their runs, and shows the
+	report groups the failures by symptom and, unless that names its mistake, by their harshest sort of fault, and shows the
 	mildest first. In JSON, the summary has them in _failures_.
 
 *--jobs* _N_

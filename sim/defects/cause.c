@@ -280,9 +280,14 @@ static enum fault_harshness harshness_of(fault_set classes)
     return most;
 }
 
+bool cause_names_mistake(const struct cause *cause)
+{
+    return cause_is_specific(cause) || test_of_signature(cause->symptom) != nullptr;
+}
+
 bool cause_is_harsher(const struct cause *run, const struct cause *cause)
 {
-    return !cause_is_specific(cause) && test_of_signature(cause->symptom) == nullptr &&
+    return !cause_names_mistake(cause) &&
            harshness_of(classes_in_effect(run)) > harshness_of(cause->classes);
 }
 

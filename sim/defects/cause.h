@@ -68,6 +68,7 @@ bool cause_has_places(const struct cause *cause, const struct cause *run);
  * the cause cannot, as a power loss shows a missing sync and a kill does not. A failed test and a
  * crash with its own message name their mistake, so nothing is harsher than their causes. */
 bool cause_is_harsher(const struct cause *run, const struct cause *cause);
+bool cause_names_mistake(const struct cause *cause);
 
 /* cause_is_same says whether two causes are one defect. They have one symptom, and one of these:
  * - They need the same faults, at the same places.

@@ -42,7 +42,8 @@ class Plans(Case):
         named = re.findall(r"regression test: (.*)", done.stdout)
         self.assertCountEqual(named, plans)
         group, = json.loads((self.folder / "json").read_text().splitlines()[-1])["groups"].values()
-        self.assertEqual((group["regression_test"], group["regression_tests"]), (named[0], named))
+        self.assertCountEqual(group["regression_tests"], named)
+        self.assertEqual(group["regression_test"], group["regression_tests"][0])
         page, summary, junit = ((self.folder / name).read_text() for name in ("html", "md", "xml"))
         self.assertNotIn("<b>lost", page)
         for path in plans:
@@ -54,38 +55,76 @@ class Plans(Case):
         command = shlex.split(html.unescape(re.search(r"look at the plan</dt><dd><code[^>]*>(.*?)</code>", page)[1]))
         self.tool(*command, status=1)
         self.assertIn("</html>", (self.folder / "plan-1.html").read_text())
-        self.assertRegex(done.stderr, r"(?s)minimizing failure group 1 of 1: always: .*minimizing seed .*wrote plans/"
-                                      r".*minimizing seed .*wrote plans/")
+        self.assertRegex(done.stderr, r"(?s)examining the failures of test\n.*wrote plans/.*wrote plans/")
+        self.assertCountEqual(re.findall(r"\n  \d+ x always: .*\n.*\n.*\n    needs .*lost write of (\w+)", done.stdout),
+                              ["alpha", "beta"])
 
         # The folder's plans explain all runs. One that is missing comes back, also from the database alone.
         again = self.farm()
         self.assertEqual(self.plans(), plans)
-        self.assertNotIn("minimizing", again.stderr)
+        self.assertNotIn("wrote", again.stderr)
         self.assertCountEqual(re.findall(r"regression test: (.*)", again.stdout), plans)
         (self.folder / named[1]).unlink()
         quiet = self.tool("octo-farm", "report", "--quiet", "--plans", "plans", "db", status=1)
         self.assertEqual((sorted(self.plans().values()), quiet.stderr), (["alpha", "beta"], ""))
 
-    def test_a_signature_has_at_most_three(self):
+    def test_a_signature_has_as_many_as_it_has_defects(self):
         self.system("alpha", "beta", "gamma", "delta")
         self.farm()
         plans = self.plans()
-        self.assertEqual((len(plans), len(set(plans.values()))), (3, 3))
+        self.assertEqual((len(plans), len(set(plans.values()))), (4, 4))
         self.farm()
         self.assertEqual(self.plans(), plans)
 
     def test_a_known_signature_has_none(self):
         self.system("alpha", "beta")
         (self.folder / "known").write_text("always: *\n")
-        self.assertNotIn("minimizing", self.farm("--known", "known", status=0).stderr)
+        self.assertNotIn("examining", self.farm("--known", "known", status=0).stderr)
         self.assertEqual(self.plans(), {})
+
+    def test_a_line_avoid_excuses_only_its_own_defect(self):
+        self.system("alpha")
+        self.farm()
+        (self.folder / "known").write_text("avoid {}\n".format(*self.plans()))
+        words = "octo-farm", "--scenario", "test.yaml", "--seeds", "1..48", "--jobs", 1, "--known", "known"
+        self.assertIn("[known]", self.tool(*words, status=0).stdout)
+        self.system("alpha", "beta")
+        self.assertRegex(self.tool(*words, "--db", "both", status=1).stdout, r"\[new\]\n.*\n.*\n    needs .*of beta")
+        self.tool("octo-farm", "report", "--known", "known", "both", status=1)
+
+    def test_findings_is_the_list_of_the_simulator(self):
+        self.system("alpha")
+        self.assertIn("found: 1 defect in 96 runs", self.farm("--findings", "found", "--ndjson", "json").stdout)
+        self.assertEqual(list(self.plans().values()), ["alpha"])
+        *runs, _ = map(json.loads, (self.folder / "json").read_text().splitlines())
+        self.assertEqual({bool(run["left_out"]) for run in runs}, {False, True})
+        self.assertEqual([bool(run["left_out"]) for run in runs], ["left something out" in run["replay"] for run in runs])
+        self.assertIn("its findings is 'yes'", self.farm(status=2).stderr)
+        done = self.tool("octo-sim", "test.yaml", "--findings", "found", "--seeds", "97..97", "--jobs", 1, "--json", status=1)
+        self.assertEqual([one["stage"] for one in json.loads(done.stdout)["defects"]], ["minimized"])
+
+        # An open entry fails a farm that does not meet it, and a run that left something out repeats no failure.
+        passed = next(run["seed"] for run in runs if run["verdict"] == "ok" and not run["left_out"])
+        words = "octo-farm", "--scenario", "test.yaml", "--jobs", 1
+        self.tool(*words, "--seeds", f"{passed}..{passed}", status=0)
+        self.tool(*words, "--seeds", f"{passed}..{passed}", "--findings", "found", status=1)
+
+    def test_each_scenario_has_its_own_list(self):
+        self.scenario(node="exec sleep 1000", check="true", time="100ms")
+        (self.folder / "good.yaml").write_text((self.folder / "test.yaml").read_text().replace("name: test", "name: good"))
+        self.scenario(node="echo fatal: it has no wheels; exit 1", check="true", time="100ms")
+        self.tool("octo-farm", "--scenario", "test.yaml", "--scenario", "good.yaml", "--seeds", "1..2", "--jobs", 2,
+                  "--findings", "found", "--db", "db", status=1)
+        self.assertEqual([path.parts[-3] for path in self.folder.glob("found/*/*/failure.plan")], ["test"])
+        self.tool("octo-sim", "good.yaml", "--findings", "found/good", "--seeds", "3..3", status=0)
+        self.assertIn("found/test: 1 defect", self.tool("octo-farm", "report", "--findings", "found", "db", status=1).stdout)
 
     def test_an_interrupt_leaves_no_unfinished_plan(self):
         """Each run takes so long that the signal comes first."""
         self.scenario(node="dd if=/dev/zero of=/dev/null bs=1 count=20000; echo octo: violated x y", check="true")
         with subprocess.Popen([TOOLS / "octo-farm", *FARM, "--seeds", "1..1"], cwd=self.folder, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=os.environ | PROGRESS) as farm:
-            next(line for line in farm.stderr if "minimizing seed" in line)
+            next(line for line in farm.stderr if "examining the failures" in line)
             farm.send_signal(signal.SIGINT)
             self.assertIn("not minimized: the farm was interrupted", farm.stdout.read())
         self.assertEqual((farm.returncode, self.plans()), (1, {}))

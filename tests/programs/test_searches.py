@@ -122,6 +122,19 @@ class Groups(SearchCase):
         self.assertTrue(len(signatures) < in_full < summary["broken"], "no milder failure follows a power loss")
         self.assertRegex(report, rf" {in_full}  \(confirming failures\)")
 
+    def test_a_crash_with_its_own_message_is_one_group(self):
+        """Neither the faults nor the text around the message tell two defects apart."""
+        self.scenario(node="mkdir ran 2>/dev/null || { echo fatal: $(shuf -n1 -e opening loading): it has run before; exit 9; }; "
+                      "sync .; exec sleep 1000", mix="swarm", **{"check-node": "true"})
+        words = "test.yaml", "--seeds", "1..32", "--keep-going"
+        runs, summary = self.search(*words, status=1)
+        failed = [run for run in runs if run["verdict"] == "broken"]
+        self.assertEqual(len({run["signature"] for run in failed}), 2)
+        self.assertEqual([group["runs"] for group in summary["failures"]], [len(failed)])
+        report = self.tool("octo-sim", *words, status=1).stdout
+        (self.folder / "known").write_text("\n".join(re.findall(r"(?m)^  (crash: .*; scenario .*)", report)))
+        self.search(*words, "--known", "known", status=0)
+
     def test_a_sweep_writes_a_plan_for_each_group(self):
         self.forgets("faults:\n  crash-at-io: on\n  kill: on\n")
         runs, summary = self.search("test.yaml", "--sweep", "plans", "--keep-going", status=1)

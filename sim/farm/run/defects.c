@@ -76,7 +76,7 @@ static const struct task_report *plan_ask(const struct finder *finder, enum task
     program.arguments.scenario_name = nullptr;
     program.arguments.test.words = nullptr;
     assignment = (struct assignment){
-        {kind},
+        {.kind = kind},
         .ends_ns =
             sim_clock_ns() + 3 * farm_budget_ns(finder->arguments, program.arguments.options.host),
         .jobs = 1};

@@ -60,8 +60,8 @@ static bool avoided_take(struct farm_list *list, const char *path,
 
 /* A database is untrusted input, so it supplies only the values of two flags of a replay command.
  */
-static bool scenario_load(struct farm_list *list, struct farm_store *store, const char *name,
-                          char error[OCTO_SCENARIO_ERROR_BYTES])
+static bool scenario_recall(struct farm_list *list, struct farm_store *store, const char *name,
+                            char error[OCTO_SCENARIO_ERROR_BYTES])
 {
     struct octo_scenario *const scenario = &list->program.arguments.scenario;
     sqlite3_stmt *const row =
@@ -103,7 +103,7 @@ static bool scenario_take(struct farm_list *list, struct farm_store *store,
     }
     farm_store_says(store, "machine", machine, sizeof machine);
     if (strcmp(machine, arguments->machine->name) == 0)
-        return scenario_load(list, store, name, error);
+        return scenario_recall(list, store, name, error);
     octo_append(error, OCTO_SCENARIO_ERROR_BYTES,
                 "this program has another state machine than the database");
     return false;

@@ -12,7 +12,7 @@
 
 static_assert(FARM_JOBS_MAX <= SEARCH_JOBS_MAX, "each job has a worker");
 
-struct task {
+struct attempt {
     struct farm_task run;
     /* Unless its ending is 0, the run has killed a worker, and is repeated to learn why. */
     struct death {
@@ -97,7 +97,7 @@ static bool work(void *context, const struct search_worker *worker, const void *
                  const struct omission *omission, void *made)
 {
     const struct tasks *const tasks = context;
-    const struct task *const task = given;
+    const struct attempt *const task = given;
     struct farm_result *const result = made;
     struct command_kinds *const kinds = &tasks->kinds[worker->number];
     const struct octo_sim_options options = options_of(tasks, task->run);
@@ -158,7 +158,7 @@ static enum search_answer take(void *context, const struct search_run *run,
 {
     static struct farm_result blamed;
     const struct tasks *const tasks = context;
-    struct task *const task = run->task;
+    struct attempt *const task = run->task;
     struct farm_result *result = run->result;
 
     if (run->ending == SEARCH_NOT_MADE)
@@ -224,9 +224,9 @@ static bool next(void *context, void *given, struct loop_seed *seed)
 {
     const struct tasks *const tasks = context;
     const struct farm_arguments *const arguments = tasks->arguments;
-    struct task *const task = given;
+    struct attempt *const task = given;
 
-    *task = (struct task){};
+    *task = (struct attempt){};
     if (!tasks->owner->next(tasks->owner->context, &task->run))
         return false;
     const struct octo_sim_options options = options_of(tasks, task->run);
@@ -250,7 +250,7 @@ static struct search_settings settings_of(struct tasks *tasks)
     }
     return (struct search_settings){
         .context = tasks,
-        .task_bytes = sizeof(struct task),
+        .task_bytes = sizeof(struct attempt),
         .result_bytes = sizeof(struct farm_result),
         .goes_on = goes_on,
         .excuses = excuses,

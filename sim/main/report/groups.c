@@ -1,5 +1,6 @@
 #include "sim/main/report/groups.h"
 
+#include "sim/defects/cause.h"
 #include "sim/engine/registry.h"
 
 bool sim_groups_read(const struct sim_program *program, struct sim_groups *groups)
@@ -22,6 +23,22 @@ bool sim_groups_wanted(const struct sim_program *program)
             program->arguments.keep_going);
 }
 
+static void wordings_print(FILE *out, const struct sim_groups *groups,
+                           const struct sim_group *group)
+{
+    char symptom[OCTO_SIGNATURE_BYTES];
+
+    for (uint32_t i = 0; i < groups->wording_count; i++) {
+        cause_symptom(groups->wordings[i], symptom);
+        if (strcmp(symptom, group->symptom) != 0 ||
+            sim_signatures_equal(groups->wordings[i], group->signature))
+            continue;
+        fputs("  ", out);
+        sim_offer_print(out, &group->offer, groups->wordings[i], groups->scenario);
+        fputc('\n', out);
+    }
+}
+
 static void offers_print(FILE *out, const struct sim_groups *groups)
 {
     const char *heading = "entries for --known\n";
@@ -33,6 +50,7 @@ static void offers_print(FILE *out, const struct sim_groups *groups)
         fprintf(out, "%s  ", heading);
         sim_offer_print(out, &group->offer, group->signature, groups->scenario);
         fputc('\n', out);
+        wordings_print(out, groups, group);
         heading = "";
     }
 }
@@ -41,7 +59,7 @@ void sim_groups_report(const struct sim_program *program, const struct sim_group
                        const struct sim_vary_tally *runs)
 {
     const char *heading =
-        "failures by signature, the mildest faults first\n      runs  first seed  harshest fault\n";
+        "failures by symptom, the mildest faults first\n      runs  first seed  harshest fault\n";
     char causes[CAUSES_TEXT_BYTES];
 
     for (uint32_t i = 0; i < groups->count; i++) {

@@ -243,6 +243,7 @@ static void failure_take(struct test_search *search, struct failed_seed *seed,
         return;
     output_show(search, outcome);
     finding->group->known = false;
+    (void)snprintf(finding->group->signature, sizeof finding->group->signature, "%s", signature);
     finding->group->seed = outcome->options.seed;
     (void)snprintf(finding->why, sizeof finding->why, "%s", why);
     free(finding->evidence);

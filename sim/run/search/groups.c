@@ -1,11 +1,47 @@
 #include "sim/run/search/groups.h"
 
 #include "oracle/verdict/verdict.h"
+#include "sim/defects/cause.h"
 #include "sim/run/failed_tests.h"
 
 static bool is_same_bug(const struct sim_group *one, const struct sim_group *other)
 {
-    return strcmp(one->signature, other->signature) == 0 && one->limited == other->limited;
+    return strcmp(one->symptom, other->symptom) == 0 && one->listing == other->listing;
+}
+
+static bool names_its_mistake(const struct sim_group *group)
+{
+    static struct cause cause;
+
+    memcpy(cause.symptom, group->symptom, sizeof cause.symptom);
+    return cause_names_mistake(&cause);
+}
+
+/* Moves the runs of a harsher group with such a symptom, from `from` on, into *added. */
+static void harsher_absorb(struct sim_groups *groups, struct sim_group *from,
+                           struct sim_group *added)
+{
+    for (struct sim_group *group = from; group < groups->groups + groups->count; group++) {
+        if (!is_same_bug(group, added))
+            continue;
+        added->runs = group->runs;
+        added->causes = group->causes;
+        added->offer = group->offer;
+        added->vary = group->vary;
+        groups->count--;
+        memmove(group, group + 1, (size_t)(groups->groups + groups->count - group) * sizeof *group);
+        return;
+    }
+}
+
+static void wording_add(struct sim_groups *groups, const char signature[OCTO_SIGNATURE_BYTES])
+{
+    for (uint32_t i = 0; i < groups->wording_count; i++) {
+        if (sim_signatures_equal(groups->wordings[i], signature))
+            return;
+    }
+    if (groups->wording_count < SIM_WORDINGS_MAX)
+        memcpy(groups->wordings[groups->wording_count++], signature, OCTO_SIGNATURE_BYTES);
 }
 
 /* Returns the group like *added. If that is new and does not fit, it is *added itself, so that
@@ -13,19 +49,24 @@ static bool is_same_bug(const struct sim_group *one, const struct sim_group *oth
 static struct sim_group *group_get(struct sim_groups *groups, struct sim_group *added,
                                    enum sim_novelty *novelty)
 {
-    struct sim_group *group = groups->groups, *const end = groups->groups + groups->count;
+    struct sim_group *group = groups->groups;
 
+    cause_symptom(added->signature, added->symptom);
+    const bool is_one = names_its_mistake(added);
     *novelty = SIM_FAILURE_NEW;
-    for (; group < end && group->sort <= added->sort; group++) {
+    for (; group < groups->groups + groups->count && group->sort <= added->sort; group++) {
         if (!is_same_bug(group, added))
             continue;
-        *novelty = group->sort == added->sort ? SIM_FAILURE_REPEATED : SIM_FAILURE_HARSHER;
+        *novelty =
+            is_one || group->sort == added->sort ? SIM_FAILURE_REPEATED : SIM_FAILURE_HARSHER;
         if (*novelty == SIM_FAILURE_REPEATED)
             return group;
     }
+    if (is_one)
+        harsher_absorb(groups, group, added);
     if (groups->count == SIM_GROUPS_MAX)
         return added;
-    memmove(group + 1, group, (size_t)(end - group) * sizeof *group);
+    memmove(group + 1, group, (size_t)(groups->groups + groups->count - group) * sizeof *group);
     groups->count++;
     *group = *added;
     return group;
@@ -52,7 +93,11 @@ static enum sim_novelty finding_add(struct sim_groups *groups, const struct run_
 
     memcpy(added.signature, signature, sizeof added.signature);
     added.known = sim_known_use(&groups->known, signature, &run);
-    added.limited = added.known && !sim_known_lists(&groups->known, signature, NULL);
+    added.listing = !added.known                                       ? GROUP_UNLISTED
+                    : sim_known_lists(&groups->known, signature, NULL) ? GROUP_LISTED
+                                                                       : GROUP_LIMITED;
+    if (!added.known)
+        wording_add(groups, signature);
     struct sim_group *const group = group_get(groups, &added, &novelty);
     groups->known_runs += group->known;
     group->runs++;
