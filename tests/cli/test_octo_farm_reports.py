@@ -213,7 +213,7 @@ class Reports(FolderCase):
 
     def test_thousands_of_good_runs_are_one_test_a_thousand_seeds(self):
         self.change("WITH n(i) AS (SELECT 7 UNION ALL SELECT i+1 FROM n WHERE i<2500) INSERT INTO"
-                    " run SELECT build, scenario, i, verdict, property, signature, why, replay,"
+                    " run SELECT build, scenario, i, left_out, verdict, property, signature, why, replay,"
                     " event, hash, events, deliveries, acked, failed, unknown, elections, crashes,"
                     " restarts, impaired, used_bytes, lies_told, lies_ended, faults, marks, excuses,"
                     " virtual_ns, wall_ns, ended_ms FROM run, n WHERE seed=1 AND scenario='basic-3'")

@@ -8,7 +8,7 @@
 #include "sim/run/result.h"
 #include "sim/scenario/vary.h"
 
-#define SIM_GROUPS_MAX 1024u
+#define SIM_GROUPS_MAX   1024u
 #define SIM_WORDINGS_MAX 256u
 
 /* This has no pointers, because it is shared with the process that continues after a crash. */
