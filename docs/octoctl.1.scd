@@ -163,9 +163,7 @@ directory, _DIR_.
 	same on every computer. If the data do not fit, the command names the size
 	that they need.
 
-	To restore the same backup a second time, change _cluster-id_ first.
-	Otherwise a node left over from the first restore would be accepted as a
-	member.
+	Nodes that are left from an earlier restore of the same backup are refused.
 
 *recover*
 	Recover from the permanent loss of a majority of the nodes. Each _PLACE_ is

@@ -122,6 +122,13 @@ enum octo_user {
 /* The server may overwrite this many bytes in front of the command of a CALL. */
 #define OCTO_CALL_HEADROOM_BYTES 1u
 
+/* The server keeps the numbers of its own and its peers' directories in three copies of a record.
+ */
+#define OCTO_DIRECTORIES_FILE         ((struct octo_file){.kind = OCTO_FILE_COMMIT, .number = 1})
+#define OCTO_DIRECTORIES_NAME         "commit-0000000001"
+#define OCTO_DIRECTORIES_RECORD_BYTES 204u
+#define OCTO_DIRECTORIES_FILE_BYTES   (8192u + OCTO_DIRECTORIES_RECORD_BYTES)
+
 /* Pointers are valid during the step, unless a member says otherwise. */
 struct octo_server_event {
     enum octo_server_event_kind kind;
@@ -145,6 +152,10 @@ struct octo_server_event {
             /* These are the first OCTO_COMMIT_FILE_BYTES of the file `commit`, or NULL if they
              * cannot be read. */
             const uint8_t *commit;
+            /* These are the OCTO_DIRECTORIES_FILE_BYTES of OCTO_DIRECTORIES_FILE, with zeros for
+             * those that are missing, or NULL. */
+            const uint8_t *directories;
+            bool has_key; /* The file of the node's private key exists. */
             /* This may be NULL. Otherwise it outlives the process (kernel/event.h), and stays valid
              * until the next OPEN. */
             struct octo_apply_record *applying;

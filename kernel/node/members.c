@@ -109,12 +109,15 @@ static enum octo_err voters_judge(const struct octo_node *node, const struct oct
 
 /* Decides whether all members can follow the move that waits. A report from before the probe may be
  * that of a release that has since been replaced, so it counts only once the time is up. The member
- * that moves may be out of reach by then, and has no use for its own metadata. */
+ * that moves may be out of reach by then, and has no use for its own metadata.
+ *
+ * Voters that miss the move go on using the old address, where a copy of the member may boot. They
+ * must be too few to form a majority with that copy. */
 static enum octo_err move_judge(const struct octo_node *node, bool late, uint32_t *nodes)
 {
     const struct octo_change_probe *probe = &node->probe;
     const uint32_t others = octo_members_all(&probe->next) & ~octo_members_bit(node->raft.slot);
-    uint32_t old = 0, silent = 0;
+    uint32_t old = 0, silent = 0, missing = 0;
 
     for (uint32_t set = others; set != 0; set &= set - 1) {
         const uint32_t slot = (uint32_t)__builtin_ctz(set);
@@ -125,7 +128,11 @@ static enum octo_err move_judge(const struct octo_node *node, bool late, uint32_
             old |= able ? 0 : octo_members_bit(slot);
         else if (!late || !(able || exempt || probe->forced))
             silent |= octo_members_bit(slot);
+        else if (!probe->forced)
+            missing |= octo_members_bit(slot) & probe->next.voters & ~probe->moved;
     }
+    if (octo_members_majority(&probe->next, missing | probe->moved))
+        silent |= missing;
     *nodes = old != 0 ? old : silent;
     return old != 0 ? OCTO_ERR_OLD_RELEASE : silent != 0 ? OCTO_ERR_NOT_CONNECTED : OCTO_ERR_OK;
 }

@@ -151,6 +151,10 @@ bool octo_directory_owner(const struct octo_storage *storage, const char *direct
 bool octo_directory_commit(const struct octo_storage *storage, const char *directory,
                            uint8_t bytes[OCTO_COMMIT_FILE_BYTES]) OCTO_MUST_USE;
 
+/* octo_directory_numbers reads OCTO_DIRECTORIES_FILE, and gives zeros for what is missing. */
+enum octo_err octo_directory_numbers(const struct octo_storage *storage, const char *directory,
+                                     uint8_t bytes[OCTO_DIRECTORIES_FILE_BYTES]) OCTO_MUST_USE;
+
 /* octo_directory_cluster returns the identity of the cluster of a node whose settings say
  * cluster_id. It differs from that number if the directory was restored under it. */
 uint64_t octo_directory_cluster(const struct octo_storage *storage, const char *directory,

@@ -39,6 +39,18 @@ bool octo_directory_commit(const struct octo_storage *storage, const char *direc
            out.size == OCTO_COMMIT_FILE_BYTES;
 }
 
+enum octo_err octo_directory_numbers(const struct octo_storage *storage, const char *directory,
+                                     uint8_t bytes[OCTO_DIRECTORIES_FILE_BYTES])
+{
+    struct octo_buffer out = {.bytes = bytes, .capacity = OCTO_DIRECTORIES_FILE_BYTES};
+    struct octo_path path;
+
+    memset(bytes, 0, OCTO_DIRECTORIES_FILE_BYTES);
+    const enum octo_err err = storage->calls->read(
+        storage->context, octo_path_in(&path, directory, OCTO_DIRECTORIES_NAME), &out);
+    return err == OCTO_ERR_NOT_FOUND ? OCTO_ERR_OK : octo_storage_check(storage, path.text, err);
+}
+
 /* The upper half of a restored cluster's identity depends only on the settings. */
 static uint64_t upper_half(uint64_t cluster_id)
 {

@@ -232,6 +232,8 @@ enum octo_err octo_founders_choose(const struct octo_storage *storage,
     /* Nodes with different founders must not work together. Those that have a count in their
      * identity files compare it when they connect. For the others, the clusters differ. */
     const uint64_t hash = founders->in_snapshot ? members_hash(&founders->members) : 0;
-    founders->cluster = octo_restored_cluster(options->cluster_id, backup->name ^ hash);
+    /* The constant sets apart what releases up to 0.8.0 have restored. Such a node may know no
+     * directories of its peers, so it could not tell them from those of a second restore. */
+    founders->cluster = octo_restored_cluster(options->cluster_id, backup->name ^ hash ^ 1);
     return membership_check(storage, options->node_id, founders);
 }

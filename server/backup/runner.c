@@ -1,4 +1,5 @@
 #include "server/backup/runner.h"
+#include "server/process/directories_file.h"
 #include "server/process/halt.h"
 #include "server/process/options.h"
 
@@ -195,6 +196,24 @@ static enum octo_err start(struct octo_runner *runner, bool format)
     return runner->disk_busy == 0 ? runner->halted : OCTO_ERR_IO;
 }
 
+/* The kernel syncs the file's name with those of its own files, before it writes the identity. */
+static enum octo_err number_draw(const struct octo_runner *runner)
+{
+    const struct octo_storage *storage = runner->storage;
+    const struct octo_directories known = {.own = storage->calls->random(storage->context)};
+    uint8_t bytes[OCTO_DIRECTORIES_RECORD_BYTES];
+    struct octo_path path;
+
+    octo_directories_encode(&runner->config, &known, bytes);
+    (void)octo_path_in(&path, runner->directory, OCTO_DIRECTORIES_NAME);
+    enum octo_err err = storage->calls->remove(storage->context, path.text);
+    if (err == OCTO_ERR_OK || err == OCTO_ERR_NOT_FOUND)
+        err = storage->calls->write(storage->context, path.text, 0, bytes, sizeof bytes);
+    if (err == OCTO_ERR_OK)
+        err = storage->calls->sync(storage->context, path.text);
+    return octo_storage_check(storage, path.text, err);
+}
+
 /* Only a kernel can tell whether the directory belongs to a node, so one is started first. */
 enum octo_err octo_runner_format(struct octo_runner *runner)
 {
@@ -203,7 +222,11 @@ enum octo_err octo_runner_format(struct octo_runner *runner)
     if (err == OCTO_ERR_OK)
         return octo_storage_fail(runner->storage, OCTO_ERR_IDENTITY,
                                  "%s: it already belongs to this node", runner->directory);
-    if (err == OCTO_ERR_UNFORMATTED)
+    if (err == OCTO_ERR_UNFORMATTED) {
+        err = number_draw(runner);
+        if (err != OCTO_ERR_OK)
+            return err;
         err = start(runner, true);
+    }
     return err == OCTO_ERR_OK ? err : octo_runner_explain(runner, err);
 }

@@ -107,6 +107,7 @@ static void attempt_failed(struct octo_server *server, const struct peer_connect
         return;
     octo_assert(connection->node != 0); /* An accepted connection is open from the start. */
     const uint32_t slot = octo_slot(connection->node);
+    server_founders_withdraw(server, connection->node);
     if (!resolving)
         server_name_failed(server, slot, connection->host_hash);
     const bool removed = address_of(server, connection->node)[0] == '\0';

@@ -13,7 +13,8 @@ enum server_frame {
         16, /* The receiver's ID follows, in 4 bytes. Its removal is committed. */
     SERVER_FRAME_COMMAND = 17, /* server/admin/forward.c describes these two. */
     SERVER_FRAME_ANSWER = 18,
-    SERVER_FRAME_DIGEST = 25, /* server/process/digests.c describes this. */
+    SERVER_FRAME_DIGEST = 25,      /* server/process/digests.c describes this. */
+    SERVER_FRAME_DIRECTORIES = 28, /* server/peers/directories.c describes this. */
 };
 
 struct peer_connection;
@@ -28,6 +29,7 @@ struct server_peers {
     struct peer_connection *dirty; /* list of connections with bytes to write */
     bool lane_changed;
     uint32_t current; /* slots from which a message has come since they were last down */
+    uint32_t foreign; /* slots of the peers that know other directories than this node */
     struct server_releases releases;
     /* The transport knows nodes by their slots. These arrays are indexed by slot. */
     octo_node_id ids[OCTO_NODES_MAX + 1];
@@ -67,6 +69,8 @@ static inline bool server_peers_know(const struct server_peers *peers, octo_node
     return peers->endpoint != NULL && node != 0 && peers->ids[octo_slot(node)] == node;
 }
 
+/* server_peers_connected returns the slots that are up, or would be if they were not refused. */
+uint32_t server_peers_connected(const struct server_peers *peers);
 /* A node is up if the transport knows it, and its slot is in the set of server_peers_slots_up. */
 uint32_t server_peers_slots_up(const struct server_peers *peers);
 bool server_peers_up(const struct octo_server *server, octo_node_id node);

@@ -1,7 +1,12 @@
+#include "server/backup/files.h"
 #include "server/process/state.h"
+#include "server/transport/config.h"
 
 #define TAG_PRESENT  0x80u /* The other bits of a tag count the founders. */
 #define LOG_PAUSE_NS (10 * OCTO_SECOND)
+
+/* A refusal counts until the next dial has had time to repeat it. */
+static constexpr uint32_t OBJECTION_REDIALS = 3;
 
 uint8_t server_founders_tag(const struct octo_server *server)
 {
@@ -92,4 +97,74 @@ bool server_founders_admit(struct octo_server *server, const struct octo_transpo
         refusal_log(server, peer);
     }
     return peer->accepted;
+}
+
+/* ---- The first election ---------------------------------------------------------------------- */
+
+void server_founders_refused(struct octo_server *server, const struct octo_transport_event *event)
+{
+    const octo_time_ns redial_ns =
+        server->sizes.redial_ns != 0 ? server->sizes.redial_ns : TRANSPORT_REDIAL_NS;
+    /* A proxy also closes a connection while its node is down, but it cannot show the node's key.
+     * A cluster that was restored under the same cluster-id has another identity. */
+    const bool objects = event->refusal == OCTO_REFUSAL_UNWELCOME
+                             ? event->detail == TRANSPORT_PEER_SHOWED_KEY
+                             : event->refusal == OCTO_REFUSAL_CLUSTER &&
+                                   octo_cluster_matches(event->detail, server->options.cluster_id);
+
+    if (event->node != 0 && objects)
+        server->membership.founders.objects_until[octo_slot(event->node) - 1] =
+            server->now + OBJECTION_REDIALS * redial_ns;
+}
+
+void server_founders_withdraw(struct octo_server *server, octo_node_id node)
+{
+    server->membership.founders.objects_until[octo_slot(node) - 1] = 0;
+}
+
+/* Returns a founder that runs and has not accepted this node, or 0. */
+static octo_node_id objector(const struct octo_server *server)
+{
+    const uint32_t connected = server_peers_connected(&server->peers);
+
+    for (octo_node_id id = 1; id <= server->kernel.config.node_count; id++) {
+        if (id == server->options.node_id || octo_server_peer(server, id) != id)
+            continue;
+        if ((connected & octo_members_bit(id)) != 0
+                ? !server_directories_accepted(server, id)
+                : server->now < server->membership.founders.objects_until[id - 1])
+            return id;
+    }
+    return 0;
+}
+
+/* A candidate with a log shows that the cluster has begun. Every election starts with pre-votes. */
+static bool founds(const struct octo_server *server, const struct octo_transport_event *event)
+{
+    struct octo_message message;
+
+    return octo_message_decode(event->bytes, event->size, server->kernel.config.cluster_id,
+                               &message) == OCTO_ERR_OK &&
+           (message.type == OCTO_MESSAGE_PRE_VOTE_RESPONSE ||
+            (message.type == OCTO_MESSAGE_PRE_VOTE_REQUEST &&
+             message.pre_vote_request.last_index == 0));
+}
+
+bool server_founders_hold(struct octo_server *server, const struct octo_transport_event *message)
+{
+    struct server_founders *founders = &server->membership.founders;
+
+    if (!server_kernel_unused(server) || !founds(server, message))
+        return false;
+    const octo_node_id node = objector(server);
+    if (node != 0 && server->now >= founders->log_at) {
+        founders->log_at = server->now + LOG_PAUSE_NS;
+        server_log(server, OCTO_SHIM_WARNING, "founding-waits",
+                   "node=%u why=\"that founder runs and has not accepted this node, so it may have "
+                   "a cluster already\" do=\"To join that, run octoctl members add there, and "
+                   "initialize this node again with --joins. Otherwise correct the settings and "
+                   "keys of that node, or stop it.\"",
+                   node);
+    }
+    return node != 0;
 }

@@ -10,6 +10,11 @@ static bool over_quic(const struct octo_server *server, octo_node_id node)
     return server_quic_carries(&server->peers.quic, octo_slot(node));
 }
 
+static uint32_t refused(const struct server_peers *peers)
+{
+    return peers->releases.refused | peers->foreign;
+}
+
 /* ---- Events ---------------------------------------------------------------------------------- */
 
 void server_peers_refused(struct octo_server *server, const struct octo_transport_event *event,
@@ -19,6 +24,7 @@ void server_peers_refused(struct octo_server *server, const struct octo_transpor
     char key[OCTO_KEY_TEXT_BYTES], end[OCTO_END_BYTES];
     char detail[OCTO_KEY_TEXT_BYTES + 8] = "";
 
+    server_founders_refused(server, event);
     if (event->refusal == OCTO_REFUSAL_VERSION && event->detail == TRANSPORT_PEER_MAY_BE_OLD) {
         server_releases_log(server, event->node);
         return;
@@ -36,7 +42,7 @@ void server_peers_refused(struct octo_server *server, const struct octo_transpor
     if (event->refusal == OCTO_REFUSAL_STRANGER || event->refusal == OCTO_REFUSAL_WRONG_KEY) {
         octo_key_text(OCTO_KEY_PUBLIC, event->key, key);
         (void)snprintf(detail, sizeof detail, " key=%s", key);
-    } else if (event->detail != 0) {
+    } else if (event->detail != 0 && event->refusal != OCTO_REFUSAL_UNWELCOME) {
         (void)snprintf(detail, sizeof detail, " says=%llu", (unsigned long long)event->detail);
     }
     server_log(server, OCTO_SHIM_WARNING, "node-refused",
@@ -63,6 +69,8 @@ static void lane_changed(struct octo_server *server, const struct octo_transport
     else if (!over_quic(server, event->node)) /* Otherwise QUIC takes over from TCP. */
         server_log(server, OCTO_SHIM_WARNING, "node-down", "node=%u", event->node);
     if (up) {
+        server_directories_connected(server, event);
+        server_founders_withdraw(server, event->node);
         server_releases_connected(server, event);
         server_membership_connected(server, event->node);
         return;
@@ -79,6 +87,8 @@ static void deliver(struct octo_server *server, const struct octo_transport_even
 
     server->peers.current |= octo_members_bit(octo_slot(event->node));
     if (event->lane == OCTO_LANE_KERNEL || event->lane == OCTO_LANE_BULK) {
+        if (server_founders_hold(server, event))
+            return;
         server_kernel_step(server, &message);
         server_readiness_message(server, event->bytes, event->size);
         return;
@@ -105,7 +115,8 @@ void server_peers_report(struct octo_server *server, const struct octo_transport
                                                         .receiving = {.from = event->node}});
     else if (event->kind != OCTO_TRANSPORT_MESSAGE)
         lane_changed(server, event);
-    else if (server_releases_admit(server, event) && server_founders_admit(server, event))
+    else if (server_releases_admit(server, event) && server_founders_admit(server, event) &&
+             server_directories_admit(server, event))
         deliver(server, event);
 }
 
@@ -115,7 +126,7 @@ void server_peers_send(struct octo_server *server, octo_node_id to, const uint8_
                        uint32_t size)
 {
     if (!server_peers_know(&server->peers, to) ||
-        (server->peers.releases.refused & octo_members_bit(octo_slot(to))) != 0)
+        (refused(&server->peers) & octo_members_bit(octo_slot(to))) != 0)
         return;
     if (over_quic(server, to))
         (void)server->setup.quic->send(server->peers.quic.endpoint, server->now, octo_slot(to),
@@ -142,11 +153,14 @@ enum octo_err octo_server_send(struct octo_server *server, octo_time_ns now, oct
                                          bytes, size);
 }
 
+uint32_t server_peers_connected(const struct server_peers *peers)
+{
+    return peers->endpoint != NULL ? peers->quic.carried | transport_connected(peers->endpoint) : 0;
+}
+
 uint32_t server_peers_slots_up(const struct server_peers *peers)
 {
-    if (peers->endpoint == NULL)
-        return 0;
-    return (peers->quic.carried | transport_connected(peers->endpoint)) & ~peers->releases.refused;
+    return server_peers_connected(peers) & ~refused(peers);
 }
 
 bool server_peers_up(const struct octo_server *server, octo_node_id node)

@@ -99,6 +99,7 @@ bool server_iteration(struct octo_server *server, bool host_busy)
     bool again = requests_step(server);
     again = timer_step(server) || again;
     server_membership_iteration(server);
+    server_directories_iteration(server);
     again = server_digests_iteration(server) || again;
     server_port_iteration(server);
     again = server_peers_iteration(server) || again;
@@ -124,6 +125,7 @@ octo_time_ns server_deadline(const struct octo_server *server)
         due = octo_min_u64(due, server->redis.sweep_at);
     due = octo_min_u64(due, server_waits_deadline(server));
     due = octo_min_u64(due, commit_file_deadline(server));
+    due = octo_min_u64(due, directories_file_deadline(server));
     due = octo_min_u64(due, server_digests_deadline(server));
     due = octo_min_u64(due, server_peers_deadline(server));
     due = octo_min_u64(due, server_diagnostics_deadline(server));

@@ -167,7 +167,7 @@ void server_disk_done(struct octo_server *server, const struct octo_event *compl
     octo_assert(server->kernel.node != NULL);
     server->kernel.disk_pending--;
     server->diagnostics.disk_active = server->now;
-    if (commit_file_completed(server, &event))
+    if (directories_file_completed(server, &event) || commit_file_completed(server, &event))
         return;
     octo_meter_completed(&server->meter, server->now, event.disk.id, event.disk.result);
     server_kernel_step(server, &event);

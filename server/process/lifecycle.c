@@ -90,7 +90,9 @@ void server_opened(struct octo_server *server, const struct octo_server_event *e
         server_exit(server, OCTO_EXIT_NOT_STARTED, err, why);
     } else if (!lifecycle->started) {
         lifecycle->started = true;
-        if (server->options.node_count > 1)
+        directories_file_load(server, event->opened.directories);
+        /* A single node listens too, so that new nodes which list it notice that it runs. */
+        if (server->options.node_count > 1 || event->opened.has_key)
             server_port_open(server);
     } else if (err != OCTO_ERR_OK) {
         server_log_why(server, OCTO_SHIM_ERROR, "not-restarted", why);

@@ -7,6 +7,7 @@
 #include "server/clients/redis.h"
 #include "server/clients/waits.h"
 #include "server/peers/connections.h"
+#include "server/peers/directories.h"
 #include "server/peers/membership.h"
 #include "server/peers/names.h"
 #include "server/peers/port.h"
@@ -72,6 +73,7 @@ struct octo_server {
     struct server_calls calls;
     struct server_peers peers;
     struct server_membership membership;
+    struct server_directories directories;
     struct server_port port;
     struct server_name names[SERVER_NAMES];
     struct server_admin admin;
@@ -151,6 +153,18 @@ bool server_read_stale(struct octo_server *server, const uint8_t *command, uint3
 static inline bool server_kernel_runs(const struct octo_server *server)
 {
     return server->kernel.node != NULL && server->kernel.halted == OCTO_ERR_OK;
+}
+
+static inline bool server_kernel_ready(const struct octo_server *server)
+{
+    return server_kernel_runs(server) && server->kernel.view.role != OCTO_ROLE_STARTING;
+}
+
+/* server_kernel_unused returns true while a kernel that is ready has had no term and no entry. */
+static inline bool server_kernel_unused(const struct octo_server *server)
+{
+    return server->kernel.view.term == 0 && server->kernel.view.last == 0 &&
+           server_kernel_ready(server);
 }
 
 /* server_kernel_boot starts an incarnation. It returns false if memory is exhausted. */

@@ -30,4 +30,7 @@ uint32_t transport_connected(const struct octo_endpoint *endpoint);
 #define TRANSPORT_CURRENT         1u
 #define TRANSPORT_PEER_MAY_BE_OLD (1ull << 34)
 
+/* The refusal UNWELCOME has this detail if the peer had proved its key before it hung up. */
+#define TRANSPORT_PEER_SHOWED_KEY (1ull << 35)
+
 #endif

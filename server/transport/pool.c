@@ -251,6 +251,7 @@ void link_end(struct octo_endpoint *endpoint, struct link *link, octo_time_ns no
     } else if (link->dialed && shaking) {
         endpoint->counts.refusals[OCTO_REFUSAL_UNWELCOME]++;
         link->refusal = OCTO_REFUSAL_UNWELCOME;
+        link->detail = link->state == LINK_WELCOME ? TRANSPORT_PEER_SHOWED_KEY : 0;
         link_tell(endpoint, link, TELL_REFUSED);
     } else if (link->in.used > 0) {
         endpoint->counts.refusals[OCTO_REFUSAL_TRUNCATED]++;

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 #define PENDING_MAX     1024u
 #define THREADS         12u  /* This covers all batches of both log copies, and the other files. */
@@ -114,6 +115,8 @@ void octo_host_disk_open(struct octo_host *host, struct octo_server_event *opene
         .direct = true, .threads = THREADS, .pending_max = PENDING_MAX, .log_synced = true};
     const char *directory = host->options.directory;
     struct octo_owner owner = {.nodes = 0};
+    struct octo_system_storage system;
+    char key[PATH_MAX];
 
     disk_release(host);
     enum octo_err err =
@@ -121,6 +124,9 @@ void octo_host_disk_open(struct octo_host *host, struct octo_server_event *opene
     if (err == OCTO_ERR_OK)
         err = octo_claim_check(directory, octo_shim_machine(&host->options), false, why,
                                OCTO_SHIM_WHY_BYTES);
+    if (err == OCTO_ERR_OK)
+        err = octo_directory_numbers(octo_system_storage(&system, why, OCTO_SHIM_WHY_BYTES),
+                                     directory, host->directories);
     if (err == OCTO_ERR_OK && (host->disk_poll = calloc(1, sizeof *host->disk_poll)) == NULL) {
         (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "no memory to open the data directory");
         err = OCTO_ERR_FULL;
@@ -135,6 +141,8 @@ void octo_host_disk_open(struct octo_host *host, struct octo_server_event *opene
     opened->opened.founders = owner.nodes;
     if (octo_commit_file_of(directory, host->commit_file))
         opened->opened.commit = host->commit_file;
+    opened->opened.directories = host->directories;
+    opened->opened.has_key = access(octo_host_key_file(host, key), F_OK) == 0;
     const struct octo_formats found = octo_formats_inspect(directory);
     opened->opened.command_bytes = found.command_bytes;
     opened->opened.limit_bytes = found.limit_bytes;

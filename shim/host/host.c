@@ -153,17 +153,21 @@ static int peer_ports_open(struct octo_host *host, char *why, size_t why_bytes)
     return error;
 }
 
+const char *octo_host_key_file(const struct octo_host *host, char path[PATH_MAX])
+{
+    (void)snprintf(path, PATH_MAX, "%s/key", host->options.directory);
+    return host->options.key_file != NULL ? host->options.key_file : path;
+}
+
 static void listen_complete(struct octo_host *host)
 {
     uint8_t secret[OCTO_TRANSPORT_KEY_BYTES];
     char why[OCTO_KEY_ERROR_BYTES] = "";
-    char path[4096];
+    char path[PATH_MAX];
     struct octo_server_event event = {.kind = OCTO_SERVER_LISTENING, .listening = {.why = why}};
 
     host->listen_wanted = false;
-    (void)snprintf(path, sizeof path, "%s/key", host->options.directory);
-    const char *key_file = host->options.key_file != NULL ? host->options.key_file : path;
-    if (octo_key_read(OCTO_KEY_PRIVATE, key_file, secret, why)) {
+    if (octo_key_read(OCTO_KEY_PRIVATE, octo_host_key_file(host, path), secret, why)) {
         const int error = peer_ports_open(host, why, sizeof why);
         event.listening.secret = error == 0 ? secret : NULL;
         event.listening.foreign = error == UV_EADDRNOTAVAIL || error == UV_EAFNOSUPPORT;

@@ -36,8 +36,9 @@ struct octo_host {
     _Atomic octo_node_id peers[OCTO_NODES_MAX];
 
     struct octo_posixdisk *disk;
-    uv_poll_t *disk_poll;                        /* It frees itself when it is closed. */
-    uint8_t commit_file[OCTO_COMMIT_FILE_BYTES]; /* The event OPENED points to this. */
+    uv_poll_t *disk_poll;                             /* It frees itself when it is closed. */
+    uint8_t commit_file[OCTO_COMMIT_FILE_BYTES];      /* The event OPENED points to this. */
+    uint8_t directories[OCTO_DIRECTORIES_FILE_BYTES]; /* It also points to this. */
     struct octo_apply_record *applying; /* This is mapped while the directory is open, or NULL. */
     struct octo_unknown_format unknown; /* The event OPENED may point to this. */
     uv_timer_t disk_watch;
@@ -109,5 +110,8 @@ void octo_host_disk_close(struct octo_host *host);
 
 /* octo_host_system_metrics appends the metrics of the process and its file system. */
 void octo_host_system_metrics(const struct octo_host *host, struct octo_buffer *out);
+
+/* octo_host_key_file returns the path of the private key, which may be written to `path`. */
+const char *octo_host_key_file(const struct octo_host *host, char path[PATH_MAX]);
 
 #endif

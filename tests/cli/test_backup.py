@@ -543,12 +543,12 @@ class Backup(FolderCase):
                      why="Add --founders")
 
     def test_nodes_that_disagree_about_their_founders(self):
-        """Nodes 2 and 3 are initialized without --joins, so they elect a leader of their own."""
+        """Nodes 2 and 3 are initialized without --joins, and wait because node 1 refuses them."""
         cluster = self.grown(3)
         for node in (2, 3):
             cluster.control("init", "--config", cluster.config(node))
         cluster.start(2, 3)
-        cluster.wait(lambda: cluster.status(2)["leader"] in (2, 3), "a second leader")
+        cluster.wait(lambda: "founding-waits node=1" in cluster.log(2) + cluster.log(3), "the warning")
         strays = {node: cluster.processes.pop(node) for node in (2, 3)}
         for node, process in strays.items():
             self.enterContext(process)

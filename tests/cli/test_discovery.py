@@ -181,6 +181,22 @@ class Recipes(Case):
             list(pool.map(increment, map(str, range(20))))
         self.assertEqual(self.redis.get("n"), b"20")
 
+    def test_fencing_numbers_rise_across_a_restore(self):
+        acquire, release = self.recipes["acquire"], self.recipes["release"]
+        cluster, backup = self.cluster, self.home / "backup"
+        cluster.control("backup", cluster.place(1), "-o", backup)
+        numbers = []
+        for token in map(str, range(50)):
+            numbers.append(acquire(self.redis, "lock", token, 600000))
+            release(self.redis, "lock", token)
+        cluster.stop()
+        cluster.place(1).rename(self.home / "old")
+        cluster.control("restore", "--config", cluster.config(1), backup)
+        cluster.serve()
+        with redis.Redis("127.0.0.1", cluster.ports[1]) as client:
+            numbers.append(acquire(client, "lock", "after", 600000))
+        self.assertEqual(numbers, sorted(set(numbers)))
+
     def test_leader_election(self):
         campaign = self.recipes["campaign"]
         self.assertGreater(campaign(self.redis, "leader", "a", 600000), time.monotonic())

@@ -10,6 +10,7 @@ foreach name, args : {
   'cluster-faults': [files('suite.py'), meson.project_build_root(), '--seconds', '20'],
   'cluster-by-name': [files('test_by_name.py'), meson.project_build_root()],
   'cluster-members': [files('test_members.py'), meson.project_build_root()],
+  'cluster-directories': [files('test_directories.py'), meson.project_build_root()],
   'cluster-clones': [files('test_clones.py'), meson.project_build_root(), 'Clones'],
   'cluster-moves': [files('test_moves.py'), meson.project_build_root(), 'TcpMoves'],
   'cluster-ready': [files('test_ready.py'), meson.project_build_root()],

@@ -161,6 +161,9 @@ class Members(FolderCase):
     def test_committed_entries_are_not_dropped(self):
         cluster = self.begin()
         cluster.end(3, signal.SIGTERM)
+        cluster.end(2, signal.SIGTERM)
+        shutil.copytree(self.place(2), self.home / "older")
+        cluster.start(2)
         self.write("a", "b", "kept")
         commit = cluster.status(cluster.leader())["commit"]
         cluster.wait(lambda: cluster.status(1)["commit"] >= commit, "the commit at node 1")
@@ -168,7 +171,7 @@ class Members(FolderCase):
         term = cluster.status(1)["term"]
         cluster.end(1, signal.SIGTERM)
         shutil.rmtree(self.place(2))
-        cluster.control("init", "--config", cluster.config(2))
+        (self.home / "older").rename(self.place(2))
         (self.place(3) / "commit").write_bytes(b"damaged" * 10)
         cluster.start(2, 3)
         # Node 1 would depose a leader of a term below its own.
@@ -246,6 +249,8 @@ class Members(FolderCase):
         key = self.home / "keys" / "1"
         self.machine(2)
         key.rename(self.home / "elsewhere")
+        cluster.restart(1)  # A node reads its key as soon as it has one.
+        cluster.insist(1, "SET", "k", "v")
         done = octoctl("members", self.place(1), "add", f"127.0.0.1:{cluster.node_ports[2]}", key.with_name("2.pub"))
         self.assertEqual(done.returncode, 2)
         self.assertIn(str(key), done.stderr)

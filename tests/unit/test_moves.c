@@ -28,10 +28,9 @@ static struct bench *leader(uint32_t third, uint32_t fourth)
     return bench;
 }
 
-/* Node 3 is moved, while nodes 3 and 4 answer with these levels. Returns the kernel's result. */
-static struct octo_effect move(struct bench *bench, uint32_t third, uint32_t fourth, bool force)
+/* Node 3 is moved, while nodes 2 to 5 answer with these levels. Returns the kernel's result. */
+static struct octo_effect move(struct bench *bench, const uint32_t levels[4], bool force)
 {
-    const uint32_t levels[] = {NEW, third, fourth, NEW};
     const struct octo_members_change change = {.kind = OCTO_MEMBERS_MOVE,
                                                .id = 3,
                                                .about = (const uint8_t *)"there",
@@ -61,6 +60,18 @@ static struct octo_effect move(struct bench *bench, uint32_t third, uint32_t fou
     return (struct octo_effect){.kind = OCTO_EFFECT_MEMBERS};
 }
 
+/* Two voters that miss the move are a majority of five with a copy of node 3. */
+Test(moves, need_the_voters_that_could_join_a_copy)
+{
+    for (uint32_t force = 0; force <= 1; force++) {
+        struct bench *bench = leader(NEW, NEW);
+        const struct octo_effect result = move(bench, (uint32_t[]){NEW, NEW, 0, 0}, force);
+        cr_assert_eq(result.members.status, force ? OCTO_ERR_OK : OCTO_ERR_NOT_CONNECTED);
+        cr_assert_eq(result.members.nodes, force ? 0 : 1u << 4 | 1u << 5);
+        bench_free(bench);
+    }
+}
+
 Test(moves, wait_for_the_last_member)
 {
     static const struct {
@@ -83,8 +94,8 @@ Test(moves, wait_for_the_last_member)
 
     for (uint32_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         struct bench *bench = leader(rows[i].before[0], rows[i].before[1]);
-        const struct octo_effect result =
-            move(bench, rows[i].answers[0], rows[i].answers[1], rows[i].force);
+        const struct octo_effect result = move(
+            bench, (uint32_t[]){NEW, rows[i].answers[0], rows[i].answers[1], NEW}, rows[i].force);
         struct octo_members members;
         cr_assert_eq(result.members.status, rows[i].status, "row %u: %s", i,
                      octo_err_text(result.members.status));

@@ -413,7 +413,8 @@ def beside(scope: Scope, release: str, *runs: list[str]) -> None:
 def previous(scope: Scope) -> None:
     """real clusters with nodes of earlier releases, which are built from the history"""
     beside(scope, PREVIOUS, ["test_previous_rolling.py"], ["test_previous_quic.py"],
-           ["test_members.py", "Members.test_rolling_upgrade"])
+           ["test_members.py", "Members.test_rolling_upgrade"],
+           ["test_directories.py", "Directories.test_a_cluster_is_protected_after_an_upgrade_under_load"])
     for release in REFUSED:
         beside(scope, release, ["test_previous_refused.py"])
 

@@ -10,10 +10,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define LOCK_NAME    "lock"
-#define MACHINE_NAME "machine" /* names the state machine that owns the data */
-#define READ_BYTES   (1u << 20)
-#define BLOCK_BYTES  4096u /* bytes skipped after a read error */
+#define LOCK_NAME        "lock"
+#define MACHINE_NAME     "machine" /* names the state machine that owns the data */
+#define DIRECTORIES_NAME "commit-0000000001"
+#define READ_BYTES       (1u << 20)
+#define BLOCK_BYTES      4096u /* bytes skipped after a read error */
 
 static const char *kind_text(uint8_t kind)
 {
@@ -64,7 +65,7 @@ static void listed(struct directory *directory, const char *name)
 
     if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, LOCK_NAME) == 0 ||
         strcmp(name, MACHINE_NAME) == 0 || strcmp(name, OCTO_APPLY_FILE) == 0 ||
-        strcmp(name, kind_text(OCTO_FILE_COMMIT)) == 0)
+        strcmp(name, kind_text(OCTO_FILE_COMMIT)) == 0 || strcmp(name, DIRECTORIES_NAME) == 0)
         return;
     const bool regular = fstatat(directory->descriptor, name, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
                          S_ISREG(status.st_mode);

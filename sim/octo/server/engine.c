@@ -103,7 +103,7 @@ static uint64_t engine_item_identity(const struct octo_world *world, const struc
 static bool engine_at_rest(const struct octo_world *world, char *why, size_t size)
 {
     if (!replicas_at_rest(world, why, size) || !operator_at_rest(world, why, size) ||
-        !contract_at_rest(world, why, size))
+        !contract_at_rest(world, why, size) || !directories_at_rest(world, why, size))
         return false;
     heaps_check(world);
     return true;

@@ -28,6 +28,8 @@
 #define SERVER_DETAIL_DIRECTORY    104u
 #define SERVER_DETAIL_LATER        105u
 #define SERVER_DETAIL_DISPLACED    106u
+#define SERVER_DETAIL_RENUMBERED   107u
+#define SERVER_DETAIL_HAS_KEY      108u
 #define SERVER_DETAIL_CLONES       72u
 #define SERVER_DETAIL_CLONE        73u
 #define SERVER_DETAIL_TCP_ONLY     80u
@@ -444,5 +446,14 @@ void apply_crash_stepped(struct machine *machine, const struct octo_node *node,
 
 void trace_server_event(const struct machine *machine, const struct octo_server_event *event);
 void trace_server_effect(const struct machine *machine, const struct octo_server_effect *effect);
+
+/* ---- checks/directories.c -------------------------------------------------------------------- */
+
+/* directories_recorded returns true if a machine durably knows a directory of the other's node. */
+bool directories_recorded(const struct octo_world *world, octo_node_id machine, octo_node_id other);
+/* directories_renumber gives a stopped machine other numbers for the directories of all members. */
+void directories_renumber(struct octo_world *world, octo_node_id machine, uint64_t bits);
+/* directories_at_rest returns true if each member has stored the directories of all voters. */
+bool directories_at_rest(const struct octo_world *world, char *why, size_t size);
 
 #endif

@@ -11,6 +11,8 @@
 /* backups_init is called before a process starts on an unformatted disk. It sometimes runs `init`.
  * Otherwise the process formats the disk itself, under the faults of the world. */
 void backups_init(struct octo_world *world, octo_node_id machine);
+/* backups_init_now runs the command in any case. */
+void backups_init_now(struct octo_world *world, octo_node_id machine, uint64_t bits);
 
 /* backups_while_down is called before a process starts on a formatted disk. The operator sometimes
  * backs that up first, in whatever state a crash has left it. */

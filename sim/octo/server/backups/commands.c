@@ -140,7 +140,7 @@ static enum octo_err init_command(const struct octo_storage *storage, void *argu
 }
 
 /* An interrupted init may have been complete, in which case the next one says so. */
-static void init(struct octo_world *world, octo_node_id machine, uint64_t bits)
+void backups_init_now(struct octo_world *world, octo_node_id machine, uint64_t bits)
 {
     struct backups *backups = backups_of(world);
     const struct machine_settings *settings = cluster_settings(world, machine);
@@ -178,7 +178,7 @@ void backups_init(struct octo_world *world, octo_node_id machine)
 
     if (world_chance(world, &key, joins ? INIT_JOINING_PPM : INIT_FOUNDER_PPM, false, &bits) &&
         files_count(backups_of(world), machine) == 0)
-        init(world, machine, bits);
+        backups_init_now(world, machine, bits);
     else if (feature_on(world, FEATURE_OWN_RECOVERY))
         files_prepare(backups_of(world), machine, directory);
 }

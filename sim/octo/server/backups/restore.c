@@ -244,7 +244,7 @@ static bool cluster_choose(struct backups *backups, struct wanted *wanted, uint6
     struct octo_world *world = backups->world;
     const uint64_t way = backups_bits(bits, CHOICE_WAY) % 4;
     const uint64_t subset = backups_bits(bits, CHOICE_SUBSET);
-    /* The manual requires another cluster-id for the second restore of a file. With one, the
+    /* The second restore of a file gets another cluster-id, which tells the histories apart. The
      * operator lists all nodes anew. Only the procedure of a move knows which lists are stale. */
     bool relists;
     const bool new_id = !operator_restores_moves(world, &relists) &&

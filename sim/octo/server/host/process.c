@@ -3,9 +3,11 @@
 #include "sim/octo/server/clients/state.h"
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/state.h"
+#include "vfs/peek/peek.h"
 
 #define OPEN_FAILS_AGAIN_PPM 600000u
-#define SYSTEM_CALL_NS       50000u /* Opening a directory or a port takes this long. */
+#define HAS_KEY_PPM          200000u /* A single node finds its key file at this share of starts. */
+#define SYSTEM_CALL_NS       50000u  /* Opening a directory or a port takes this long. */
 
 /* A process can lose power in the middle of a step, and a violation ends the run there. The step is
  * then left through this, as nothing more of it happens. */
@@ -59,11 +61,18 @@ static void on_opened(struct octo_world *world, void *context)
 {
     struct machine *const machine = context;
     struct process *const process = &machine->process;
+    const struct octo_key key = {.purpose = OCTO_DECIDE_SERVER,
+                                 .detail = SERVER_DETAIL_HAS_KEY,
+                                 .actor = (uint8_t)machine->id,
+                                 .incarnation = machine->host->incarnation};
+    uint8_t directories[OCTO_DIRECTORIES_FILE_BYTES] = {};
+    uint64_t bits;
     struct octo_server_event event = {
         .kind = OCTO_SERVER_OPENED,
         .opened = {.status = process->open_failed ? OCTO_ERR_IO : OCTO_ERR_OK,
                    .why = process->open_failed ? "the directory cannot be opened" : "",
                    .identified = true,
+                   .directories = directories,
                    .applying = &machine->crash.record,
                    .founders = process->settings.founders,
                    .commit = octo_simdisk_durable_sector(
@@ -72,6 +81,10 @@ static void on_opened(struct octo_world *world, void *context)
 
     if (machine_defers(machine, &machine->opened))
         return;
+    (void)simdisk_peek(machine->host->disk, OCTO_DIRECTORIES_FILE, 0, directories,
+                       sizeof directories);
+    event.opened.has_key = process->settings.options.node_count == 1 &&
+                           world_chance(world, &key, HAS_KEY_PPM, false, &bits);
     if (!process->open_failed)
         directory_inspect(machine, &event);
     if (process->ports == 0 && !process->stopping)
@@ -218,6 +231,8 @@ static void execute(struct machine *machine, const struct octo_server_effect *ef
         return;
     case OCTO_SERVER_LOG:
         digests_logged(machine, effect->log.event, effect->log.fields);
+        if (machine->rollback.active)
+            rollback_logged(machine->world, machine->id, effect->log.fields);
         return;
     }
 }

@@ -387,6 +387,26 @@ void unrecorded_note(struct octo_world *world, octo_node_id machine,
     operator_of(world)->processes[machine].unrecorded |= 1u << octo_slot(id);
 }
 
+/* Voters that are down miss the move, and would later work with a copy at the old address. */
+void move_judge(struct octo_world *world, const struct request *request)
+{
+    struct octo_members members;
+    uint32_t missing = 0;
+
+    if (request->command.verb != VERB_MOVE || request->command.force)
+        return;
+    octo_node_members(machine_kernel(world, request->executor), &members);
+    const uint32_t moved = octo_members_find(&members, request->command.id);
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        if ((request->down >> machine & 1) != 0)
+            missing |= octo_members_find(&members, replicas_of(world)->ids[machine]);
+    }
+    if ((missing & members.voters & ~moved) != 0 &&
+        octo_members_majority(&members, missing | moved))
+        request_fail(world, request,
+                     "begins a move without voters that are a majority with a copy");
+}
+
 void dial_judge(struct octo_world *world, const struct request *request)
 {
     const octo_node_id machine = request->command.machine;

@@ -66,6 +66,9 @@ void unrecorded_note(struct octo_world *world, octo_node_id machine,
 /* dial_judge judges the answer to "dial". */
 void dial_judge(struct octo_world *world, const struct request *request);
 
+/* move_judge judges a change that a leader has just appended. */
+void move_judge(struct octo_world *world, const struct request *request);
+
 /* move_obsoletes returns true if the machine has moved away from an address in some settings.
  * move_misleads returns true if a machine may dial another one elsewhere, although its settings or
  * its log have the right address. */

@@ -239,6 +239,8 @@ static void on_window(struct octo_world *world, void *context)
             procedure_decide(world, window);
         if (!procedure_runs(&state->procedure))
             move_first_decide(world, window);
+        if (!procedure_runs(&state->procedure))
+            founders_decide(world, window);
         query_decide(world, window);
         mistake_decide(world, window, 0, NULL);
     }

@@ -3,7 +3,7 @@
  * A forwarded command reaches the kernel of any machine. It may do so after the operator has lost
  * its connection, so it is remembered until a kernel has received it or a server has refused it.
  */
-#include "sim/octo/server/operator/state.h"
+#include "sim/octo/server/operator/moves.h"
 
 /* ---- Events ---------------------------------------------------------------------------------- */
 
@@ -122,6 +122,7 @@ static void event_attribute(struct octo_world *world, octo_node_id machine,
         return;
     }
     request->executor = machine;
+    request->down = UINT32_MAX;
     request->token = changes ? event->members.token : event->lead.id;
     request->term = view->term;
     request->incarnation = world->hosts[machine].incarnation;
@@ -181,8 +182,12 @@ static void request_follow(struct octo_world *world, struct request *request, oc
     const bool appended = request->appended;
     if (executes && !request->decided)
         result_note(request, effects, leads);
-    if (request->appended && !appended)
+    for (octo_node_id other = 1; executes && other <= world->options.node_count; other++)
+        request->down &= ~((uint32_t)world->hosts[other].up << other);
+    if (request->appended && !appended) {
         links_change_judge(world, request);
+        move_judge(world, request);
+    }
     if ((request->decided || request->deposed) && request->owed == OCTO_NEVER)
         request->owed = world->now;
     if (command->patience != 0 &&

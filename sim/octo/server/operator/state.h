@@ -4,6 +4,7 @@
  *     procedures.c   turns a procedure of docs/kernel/running.md into a list of steps
  *     steps.c        repeats each step until it has succeeded
  *     mistakes.c     sends commands beside the procedure, at a bad moment or in a bad form
+ *     founders.c     starts two new nodes without --joins, before they are added
  *     stray.c        forgets --joins, and corrects that
  *     exits.c        decides what becomes of a node that systemd does not restart
  *     strict_steps.c replaces failed nodes and takes a backup in the strict phase
@@ -63,6 +64,7 @@ enum operator_decision {
     DECIDE_ROTATES = 25,       /* A rotation begins in this window. */
     DECIDE_BRIDGE = 30,        /* A voter that alone connects the others is asked to go. */
     DECIDE_LOST_FILES = 31,    /* A command finds the files of a stopped node damaged or gone. */
+    DECIDE_FOUNDERS = 40,      /* Two spare machines are started as founders in this window. */
 };
 
 /* ---- Commands -------------------------------------------------------------------------------- */
@@ -131,6 +133,7 @@ struct request {
     /* For SNAPSHOT, the node was last seen to catch up at that time, and had applied this much. */
     octo_time_ns advanced;
     octo_index applied;
+    uint32_t down; /* These machines have been down at each step of the kernel that has it. */
     bool connected;
     bool may_close; /* The server has a reason to close the connection without an answer. */
 
@@ -211,7 +214,9 @@ struct request {
     S(UPGRADE, "upgrade")                                                                          \
     S(COPY, "copy the directory")                                                                  \
     S(ROLL_BACK, "roll back") /* start the machine on that copy, or initialize it again */         \
-    S(AWAIT_HALT, "await the halt")
+    S(AWAIT_HALT, "await the halt")                                                                \
+    S(AWAIT_REFUSAL, "await the refusal") /* of a machine that takes itself for a founder */       \
+    S(UNFOUND, "make it spare again")
 
 enum step_kind {
 #define STEP_ENUM(name, text) STEP_##name,
@@ -292,6 +297,8 @@ struct link_watch {
 struct operator_state {
     struct link_watch links;
     struct stray stray;
+    bool founded_again; /* See DECIDE_FOUNDERS. The two machines had these settings before. */
+    struct machine_settings spare_settings[2];
     struct timer window_timer, work_timer, silence_timer;
     struct procedure procedure;
     struct backups *backups; /* This is NULL until the first command of backups.h. */
@@ -407,6 +414,11 @@ void mistake_decide(struct octo_world *world, uint64_t window, uint64_t number,
  * true once no machine is initialized wrongly. */
 void stray_decide(struct octo_world *world, octo_node_id machine, uint64_t bits);
 bool stray_corrected(struct octo_world *world);
+
+/* founders_decide may begin the procedure that starts two spare machines as founders. founder_undo
+ * makes one of them, which is down, spare again. */
+void founders_decide(struct octo_world *world, uint64_t window);
+void founder_undo(struct octo_world *world, octo_node_id machine);
 
 /* stray_halting returns true if the machine is initialized wrongly and its server has noticed. The
  * server exits in its next turn. The kernel's own view does not show this halt. */

@@ -328,7 +328,8 @@ static enum progress halt_await(struct octo_world *world, struct procedure *proc
             cluster_start(world, machine);
         return procedure->tries > 1 ? PROGRESS_DONE : PROGRESS_WAITS;
     }
-    if ((!taken && halt == OCTO_ERR_OK && rollback_witnessed(world, machine)) ||
+    if ((!taken && halt == OCTO_ERR_OK && rollback_witnessed(world, machine) &&
+         !rollback_tried(world, machine)) ||
         kill_machine(world, procedure, machine) == PROGRESS_WAITS)
         return PROGRESS_WAITS;
     rollback_abandon(world, machine);
@@ -464,6 +465,11 @@ static enum progress step_run(struct octo_world *world, struct procedure *proced
         return roll_back(world, procedure, machine);
     case STEP_AWAIT_HALT:
         return halt_await(world, procedure, machine);
+    case STEP_AWAIT_REFUSAL:
+        return rollback_tried(world, machine) ? PROGRESS_DONE : PROGRESS_WAITS;
+    case STEP_UNFOUND:
+        founder_undo(world, machine);
+        return PROGRESS_DONE;
     case STEP_COUNT:
         break;
     }

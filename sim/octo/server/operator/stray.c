@@ -5,6 +5,7 @@
 #include "sim/octo/server/backups/backups.h"
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/operator/state.h"
+#include "sim/octo/server/state.h"
 
 #define STRAY_ONE_IN 3u
 
@@ -37,6 +38,10 @@ bool operator_expects_halt(struct octo_world *world, octo_node_id machine, enum 
 {
     struct stray *stray = &operator_of(world)->stray;
 
+    /* A peer has told the server that its directory is new. */
+    if (reason == OCTO_ERR_ROLLED_BACK && rollback_active(world, machine) &&
+        machine_of(world, machine)->rollback.last == 0)
+        return true;
     if (machine != stray->machine || reason != OCTO_ERR_FOUNDERS)
         return false;
     stray->halted = true;
