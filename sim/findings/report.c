@@ -152,6 +152,15 @@ void report_row(const struct defect_list *list, const struct defect *defect, FIL
         fprintf(out, "       %s%s\n", defect->is_new ? "new: " : "", words.seen);
 }
 
+void report_rows(const struct defect_list *list, FILE *out)
+{
+    const struct defect **const ranked = list_ranked(list, true);
+
+    for (size_t i = 0; ranked[i] != nullptr; i++)
+        report_row(list, ranked[i], out);
+    free(ranked);
+}
+
 void report_search(const struct findings *findings, FILE *out)
 {
     struct sim_program program = *findings->program;
@@ -204,10 +213,7 @@ void report_list(const struct findings *findings, FILE *out)
             folder_is_edited(&findings->folder, NULL, FOLDER_PAGE)
                 ? " was edited, so it is not up to date"
                 : "");
-    const struct defect **const ranked = list_ranked(list, true);
-    for (size_t i = 0; ranked[i] != nullptr; i++)
-        report_row(list, ranked[i], out);
-    free(ranked);
+    report_rows(list, out);
 }
 
 static const char *or_null(const char *text)

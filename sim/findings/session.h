@@ -110,6 +110,7 @@ bool report_warns(const struct defect_list *list);
  * report_list all of them. report_search sums up the runs of this command. */
 void report_headline(const struct defect_list *list, FILE *out);
 void report_row(const struct defect_list *list, const struct defect *defect, FILE *out);
+void report_rows(const struct defect_list *list, FILE *out); /* by rank, without a headline */
 void report_list(const struct findings *findings, FILE *out);
 void report_search(const struct findings *findings, FILE *out);
 

@@ -120,6 +120,16 @@ class Reports(Case):
             self.assertIn(f"marked known: {HOSTILE}", text)
         self.assertNotIn("<b>", page)
 
+    def test_a_farm_reports_by_its_list_or_else_by_its_groups(self):
+        self.system("crash", "check")
+        words = "--scenario", "test.yaml", "--seeds", "16..19", "--jobs", 1
+        self.assertEqual(self.report(*words, "--findings", "found", status=1, tool="octo-farm").count("failure"), 2)
+        self.assertEqual(self.junit[0].get("name"), "defects of test")
+        self.assertEqual(len(re.findall("(?m)^###+ (?:Defect |`)", self.markdown)), 2)
+        self.assertEqual(self.places()[1:], [("lib/store.c", 7)])
+        self.assertEqual(self.report(*words, status=1, tool="octo-farm").count("failure"), 4)
+        self.assertEqual(self.places()[1:], [("lib/store.c", 7)])
+
     def test_a_search_without_defects_is_green_only_with_a_verdict(self):
         self.system()
         self.assertEqual(self.search(status=0), ["passed"])

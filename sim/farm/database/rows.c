@@ -253,7 +253,8 @@ bool farm_run_cases(const struct farm_run *run, struct farm_run_cases *cases)
                                                             " WHERE signature IS NOT NULL"        \
                                                             " GROUP BY first.name"                \
                                                             " ORDER BY known, earlier, property " \
-                                                            "IS NOT 'machine', count(*) DESC, "   \
+                                                            "IS NOT 'machine', harm(signature), " \
+                                                            "count(*) DESC, "                     \
                                                             "signature, seed"
 
 void farm_groups_open(struct farm_rows *rows, struct farm_store *store)

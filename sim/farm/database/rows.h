@@ -104,8 +104,9 @@ struct farm_group {
     struct farm_notes notes;
 };
 
-/* Reads the groups, like runs. They are sorted by four keys: those of --known last, new ones
- * before those of the baseline, the state machine's own properties first, then by size. */
+/* Reads the groups, like runs. They are sorted by five keys: those of --known last, new ones
+ * before those of the baseline, the state machine's own properties first, then by harm, and
+ * then by size. */
 void farm_groups_open(struct farm_rows *rows, struct farm_store *store);
 void farm_signatures_open(struct farm_rows *rows, struct farm_store *store); /* by signature */
 bool farm_groups_next(struct farm_rows *rows, struct farm_group *group);

@@ -1,5 +1,6 @@
 #include "sim/farm/database/signatures.h"
 
+#include "sim/defects/rank.h"
 #include "sim/farm/database/known.h"
 #include "sim/farm/database/rows.h"
 #include "sim/main/run/confirm.h"
@@ -59,6 +60,14 @@ static void symptom(sqlite3_context *context, int, sqlite3_value **values)
     sqlite3_result_text(context, text, -1, SQLITE_TRANSIENT);
 }
 
+static void harm(sqlite3_context *context, int, sqlite3_value **values)
+{
+    const char *const signature = (const char *)sqlite3_value_text(values[0]);
+
+    if (signature != NULL)
+        sqlite3_result_int(context, (int)harm_of(signature));
+}
+
 int farm_signatures_define(struct farm_store *store)
 {
     sqlite3 *const db = store->db;
@@ -70,6 +79,8 @@ int farm_signatures_define(struct farm_store *store)
         code = sqlite3_create_function(db, "bare", 1, SQLITE_UTF8, NULL, bare, NULL, NULL);
     if (code == SQLITE_OK)
         code = sqlite3_create_function(db, "symptom", 1, SQLITE_UTF8, NULL, symptom, NULL, NULL);
+    if (code == SQLITE_OK)
+        code = sqlite3_create_function(db, "harm", 1, SQLITE_UTF8, NULL, harm, NULL, NULL);
     return code;
 }
 

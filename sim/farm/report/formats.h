@@ -13,6 +13,8 @@ bool farm_forms_check(const struct farm_arguments *arguments) OCTO_MUST_USE;
 bool farm_forms_write(const struct farm_arguments *arguments, const struct farm_summary *summary,
                       struct farm_store *store) OCTO_MUST_USE;
 
+#define FARM_HAS_NOT_PASSED "the farm has not passed; its summary says why"
+
 /* Each writes one format to `out`. Database errors are recorded in store->failed. */
 void farm_ndjson_write(FILE *out, const struct farm_summary *summary, struct farm_store *store);
 void farm_junit_write(FILE *out, const struct farm_summary *summary, struct farm_store *store);

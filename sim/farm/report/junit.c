@@ -1,5 +1,5 @@
 /* A farm as JUnit XML: one suite per scenario, one test per run, and three tests of the scenario as
- * a whole. */
+ * a whole. With --findings, a test for each defect stands for its runs, and comes first. */
 #include "sim/farm/report/formats.h"
 
 #include <inttypes.h>
@@ -9,7 +9,7 @@
 #include "sim/farm/database/observations.h"
 #include "sim/farm/database/rows.h"
 #include "sim/farm/database/variation.h"
-#include "sim/formats/junit.h"
+#include "sim/findings/listing.h"
 #include "sim/main/report/observations.h"
 
 /* If a scenario has more runs than this, its passing runs are merged into one test per BLOCK seeds,
@@ -90,6 +90,8 @@ static void put_run(struct suite *suite, const struct farm_run *run)
         put_good_run(suite, run, name);
         return;
     }
+    if (run->notes.defect != NULL && run->notes.findings != NULL)
+        return;
     char *const body = describe(suite->store, run, why);
     struct junit_test test = {
         name, JUNIT_ERROR, run->verdict, why, body == NULL ? run->replay : body, run->wall_ns};
@@ -324,12 +326,37 @@ static void write_checks(struct junit_report *report, const struct farm_summary 
     end_suite(&suite, summary);
 }
 
+static void write_defects(struct junit_report *report, const struct findings *findings,
+                          const struct farm_summary *summary)
+{
+    char name[OCTO_SIGNATURE_BYTES + 16];
+    struct junit_suite suite = {report, .name = name};
+
+    (void)snprintf(name, sizeof name, "defects of %s", listing_name(findings));
+    listing_junit(findings, &suite);
+    junit_suite_end(&suite, summary->begin_ms, 0);
+}
+
+/* A report is never green while the exit status is not. */
+static void write_status(struct junit_report *report, const struct farm_summary *summary)
+{
+    struct junit_suite suite = {report, .name = "the farm"};
+
+    if ((summary->status == SIM_EXIT_BROKEN || summary->status == SIM_EXIT_UNDECIDED) &&
+        report->counts[JUNIT_FAILURE] + report->counts[JUNIT_ERROR] == 0)
+        junit_test_add(&suite, &(struct junit_test){"exit status", JUNIT_ERROR,
+                                                    .message = FARM_HAS_NOT_PASSED});
+    junit_suite_end(&suite, summary->begin_ms, 0);
+}
+
 void farm_junit_write(FILE *out, const struct farm_summary *summary, struct farm_store *store)
 {
     struct junit_report report = {.program = "octo-farm"};
     struct farm_rows rows;
     struct farm_run run;
 
+    for (uint32_t i = 0; i < store->list_count; i++)
+        write_defects(&report, store->lists[i], summary);
     write_notices(&report, summary);
     farm_rows_open(&rows, store, FARM_IN_ORDER);
     if (!farm_rows_next(&rows, &run))
@@ -341,5 +368,6 @@ void farm_junit_write(FILE *out, const struct farm_summary *summary, struct farm
     }
     farm_rows_close(&rows);
     write_checks(&report, summary, store);
+    write_status(&report, summary);
     junit_report_end(&report, summary->total.wall_ns, out);
 }

@@ -10,13 +10,15 @@
 #include "sim/farm/report/report.h"
 #include "sim/farm/database/rows.h"
 #include "sim/farm/database/variation.h"
+#include "sim/findings/listing.h"
 #include "sim/formats/buffer.h"
 #include "sim/formats/markdown.h"
 
 /* These keep a summary below 1 MiB, which is the most that GitHub shows. */
-#define GROUPS_TOLD 10u  /* most groups that are shown with their stories */
-#define LINES_SHOWN 50u  /* of each list */
-#define NAMES_SHOWN 500u /* of assertions */
+#define GROUPS_TOLD 10u     /* most groups that are shown with their stories */
+#define LINES_SHOWN 50u     /* of each list */
+#define NAMES_SHOWN 500u    /* of assertions */
+#define LISTS_BYTES 400000u /* of all lists of defects together */
 
 /* ---- Failures -------------------------------------------------------------------------------- */
 
@@ -123,7 +125,7 @@ static void put_section(FILE *out, struct farm_store *store, enum section sectio
     uint64_t count = 0, listed = 0;
 
     for (farm_groups_open(&rows, store); farm_groups_next(&rows, &group);) {
-        if (section_of(&group) != section)
+        if (section_of(&group) != section || group.notes.findings != NULL)
             continue;
         if (count++ == 0)
             fprintf(out, "### %s\n\n", headings[section]);
@@ -245,6 +247,11 @@ void farm_markdown_write(FILE *out, const struct farm_summary *summary, struct f
 
     count_groups(store, counts);
     put_head(out, summary, counts);
+    for (uint32_t i = 0; i < store->list_count; i++) {
+        markdown_span(out, "## Defects of ", listing_name(store->lists[i]), "\n\n");
+        listing_markdown(store->lists[i], LISTS_BYTES / store->list_count, out);
+    }
+    fputs(store->list_count > 0 ? "## Runs\n\n" : "", out);
     for (enum section section = NEW; section < SECTION_COUNT; section++) {
         if (counts[section] != 0)
             put_section(out, store, section, arguments);

@@ -168,10 +168,7 @@ static void print_lists(FILE *out, const struct farm_store *store)
         fprintf(out, "\n%s: ", store->lists[i]->folder.path);
         report_headline(list, out);
         fputc('\n', out);
-        for (size_t k = 0; k < list->count; k++) {
-            if (!list->defects[k]->is_foreign)
-                report_row(list, list->defects[k], out);
-        }
+        report_rows(list, out);
     }
 }
 

@@ -1,10 +1,10 @@
-/* A farm as SARIF, with one result for each group of failures. */
+/* A farm as SARIF, with one result for each defect of a list, and each other group of failures. */
 #include "sim/farm/report/formats.h"
 
 #include "sim/farm/database/rows.h"
 #include "sim/farm/run/defects.h"
+#include "sim/findings/listing.h"
 #include "sim/findings/source.h"
-#include "sim/formats/sarif.h"
 #include "sim/defects/cause.h"
 
 #include <inttypes.h>
@@ -17,6 +17,7 @@ static void group_add(struct sarif_log *log, struct source_tree *tree,
 {
     const struct farm_plan *const plan = group->notes.plans;
     char *const story = farm_plan_story(plan->text), title[CAUSE_TEXT_BYTES];
+    const char *const needs = group->notes.needs != nullptr ? group->notes.needs : "";
     struct buffer buffer = {};
     struct source_line source;
     struct cause cause;
@@ -38,6 +39,7 @@ static void group_add(struct sarif_log *log, struct source_tree *tree,
                                     .is_new = group->notes.status == nullptr ||
                                               strcmp(group->notes.status, "new") == 0,
                                     .acceptance = group->notes.known ? "--known lists it" : nullptr,
+                                    .identity = octo_hash(needs, strlen(needs), 0),
                                     .file = source.file,
                                     .line = source.line});
     free(text);
@@ -52,11 +54,16 @@ void farm_sarif_write(FILE *out, const struct farm_summary *summary, struct farm
     struct farm_group group;
     bool is_explained = summary->status == SIM_EXIT_OK;
 
+    for (uint32_t i = 0; i < store->list_count; i++) {
+        listing_sarif(store->lists[i], &log);
+        is_explained |= listing_explains(store->lists[i], summary->status);
+    }
     for (farm_groups_open(&rows, store); farm_groups_next(&rows, &group);) {
+        if (group.notes.findings != nullptr)
+            continue;
         group_add(&log, &tree, &group);
         is_explained |= !group.notes.known && summary->status == SIM_EXIT_BROKEN;
     }
     source_tree_free(&tree);
-    sarif_log_end(&log, (int)summary->status,
-                  is_explained ? nullptr : "the farm has not passed; its summary says why", out);
+    sarif_log_end(&log, (int)summary->status, is_explained ? nullptr : FARM_HAS_NOT_PASSED, out);
 }
