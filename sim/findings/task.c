@@ -6,6 +6,7 @@
 #include "sim/plan/folder.h"
 #include "sim/plan/parse.h"
 #include "sim/plan/portable.h"
+#include "sim/results/input_log.h"
 #include "sim/scenario/masks.h"
 
 #include <errno.h>
@@ -216,6 +217,7 @@ static void child_work(const void *context, void *data)
 
     if (child->messages >= 0 && dup2(child->messages, STDERR_FILENO) >= 0)
         (void)close(child->messages);
+    input_log_close(); /* A plan has its own copy of the scenario, which a farm does not know. */
     sim_child_end_at(kind != TASK_VERIFY ? assignment->ends_ns : 0);
     (kind == TASK_REPLAY   ? task_replay
      : kind == TASK_VERIFY ? task_verify
