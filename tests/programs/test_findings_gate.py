@@ -154,7 +154,7 @@ class Gate(Findings):
         (home,) = self.stale("lock", node='[ "$bugs" = moved ] && [ $PART = index ] && PART=lock bugs=lock')
         plan = (home / "failure.plan").read_text()
         self.parts("moved")
-        old, new = sorted(self.find("16..16"), key=lambda one: one["number"])
+        old, new = self.find("16..16")
         self.assertEqual((old["status"], new["status"], new["title"]), ("open", "open", old["title"]))
         self.assertIn("same cause", old["note"])
         self.assertEqual((home / "failure.plan").read_text(), plan)
@@ -165,7 +165,7 @@ class Gate(Findings):
         passing = re.search(r"(?m)^seed (\d+)", (home / "failure.plan").read_text())[1]
         self.parts("index")
         self.assertEqual([(one["status"], one["title"]) for one in self.find(f"{passing}..{passing}")],
-                         [("open", "a node exits: the index is stale"), ("fixed", "a node exits: the lock is stale")])
+                         [("fixed", "a node exits: the lock is stale"), ("open", "a node exits: the index is stale")])
         self.assertEqual(self.summary["broken"], 0)
 
     def test_a_new_file_is_a_fix(self):
