@@ -87,7 +87,9 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	one is not verified as fixed, unless it is known.
 	In JSON, only the summary is printed, with the list in _defects_. See docs/programs/defects.md.
 
-*--junit* _FILE_, *--markdown* _FILE_, *--sarif* _FILE_
+*--junit* _FILE_++
+*--markdown* _FILE_++
+*--sarif* _FILE_
 	With *--findings*, also write the list for a CI service, with one result for each defect. The name -
 	means standard output.
 
@@ -105,9 +107,11 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	Add these lists to that of *--findings*, and run nothing. The status is that of the joined list,
 	and 4 in place of 0 if a shard is missing.
 
-*--mark* _N=STATUS_, *--why* _TEXT_
+*--mark* _N=STATUS_
 	Set defect _N_ of *--findings* to _known_, _fixed_, _open_, or the number of the defect that it repeats.
-	The first two need a reason.
+
+*--why* _TEXT_
+	The reason for *--mark*, which _known_ and _fixed_ need.
 
 *--keep-going*
 	With *--seeds*, *--for* or *--sweep*, continue after a failure. For programs and engines of your own, the
