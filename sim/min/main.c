@@ -462,7 +462,10 @@ static int plan_finish(struct program *program, struct min_search *search, struc
     if (confirmed) {
         if (!programs) {
             stop_after(program, 100);
-            min_seeded_rate(search, tries_settings(program, search));
+            struct batch_settings settings = tries_settings(program, search);
+            if (search->job != nullptr) /* A list needs the rate more than it needs the time. */
+                settings.stop = &interrupted;
+            min_seeded_rate(search, settings);
         }
         min_variables(search);
         summary->no_return = min_no_return_find(search, &times);

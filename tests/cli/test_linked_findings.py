@@ -3,6 +3,7 @@
 
 usage: test_linked_findings.py STOCK_MACHINE OWNER_ENGINE OCTO_SIM
 """
+import base64
 import json
 import pathlib
 import re
@@ -52,7 +53,8 @@ class Machines(Linked):
         self.build(STOCK, "mcs")
         for folder in self.home.glob("list/*-*"):
             self.assertIn("`PROGRAM failure.plan` repeats", (folder / "report.md").read_text())
-            self.assertIn("code --replay failure.plan", (folder / "run.html").read_text())
+            page = re.search(r'<script id="run"[^>]*>([^<]*)', (folder / "run.html").read_text())[1]
+            self.assertIn(b"code --replay failure.plan", base64.b64decode(page))
             self.assertIn("# What happens:", (folder / "failure.plan").read_text())
             self.run_it(f"{folder}/failure.plan", 1)
         self.assertEqual(open_ones("s", 1), entries["s"])

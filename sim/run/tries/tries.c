@@ -3,6 +3,7 @@
 
 #include "sim/base/texts.h"
 #include "sim/decisions/table.h"
+#include "sim/defects/cause.h"
 #include "sim/faults/schedule.h"
 #include "sim/run/failed_tests.h"
 #include "sim/run/isolation/supervisor.h"
@@ -429,10 +430,22 @@ struct run_survey try_watch(const struct octo_plan *plan, struct try_report **re
                                .ends = end_take};
 }
 
+/* The tries of linked code have other operations, so another stage of one check may fail. */
+static bool has_symptom(const struct try_report *report, const struct octo_plan *plan)
+{
+    char signature[OCTO_SIGNATURE_BYTES], had[OCTO_SIGNATURE_BYTES], expected[OCTO_SIGNATURE_BYTES];
+
+    octo_sim_signature(&report->verdict, signature);
+    cause_symptom(signature, had);
+    cause_symptom(plan->expect, expected);
+    return programs_of(&plan->options) == nullptr && strcmp(had, expected) == 0;
+}
+
 /* A crash with a site is one failure, whichever command has led there. */
 bool try_fails_with(const struct try_report *report, const struct octo_plan *plan)
 {
-    if (report->ending != TRY_FAILS || !sim_crash_expected(&report->verdict, plan->expect))
+    if (report->ending != TRY_FAILS ||
+        !(sim_crash_expected(&report->verdict, plan->expect) || has_symptom(report, plan)))
         return false;
     const struct plan_rate *const rate = plan_rate_of(plan);
     return rate == nullptr || strcmp(rate->command, report->command) == 0 ||
