@@ -85,6 +85,11 @@ class Machines(Linked):
                 self.assertEqual(self.search(f"{SMALL} --seeds 1..4", 0)[0]["status"], "fixed")
                 (self.home / "list").rename(self.home / f"list{mistake}.old")
 
+    def test_keep_going_ends_with_the_groups(self):
+        self.build(STOCK, "m")
+        output = self.run_it(f"{SMALL} --seeds 1..20 --keep-going", 1).stdout
+        self.assertRegex(output, r"(?s)\nfailures by .* answers otherwise than its model")
+
     def test_a_list_belongs_to_its_code_and_scenario(self):
         self.assertEqual(self.search("--nodes 3 --ops 50 --seeds 1..4", 0, program=OCTO_SIM), [])
         (self.home / "s.yaml").write_text("name: other\nsummary: s\n")

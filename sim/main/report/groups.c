@@ -19,7 +19,8 @@ bool sim_groups_read(const struct sim_program *program, struct sim_groups *group
 bool sim_groups_wanted(const struct sim_program *program)
 {
     return program->arguments.known != NULL ||
-           ((user_engine() != NULL || program->arguments.options.host == OCTO_SIM_HOST_PROGRAMS) &&
+           ((program->machine != &octo_machine_kv ||
+             program->arguments.options.host == OCTO_SIM_HOST_PROGRAMS) &&
             program->arguments.keep_going);
 }
 
