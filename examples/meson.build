@@ -12,6 +12,9 @@ if shim_sources.length() > 0
   requests = executable('requests', 'requests.c', dependencies: [shim, farm], c_args: strict, kwargs: plain)
 endif
 primary_backup = executable('primary-backup', 'engines/primary-backup.c', dependencies: farm, c_args: strict, kwargs: plain)
+foreach kind : ['machine', 'engine']
+  executable('first-' + kind, 'first' / kind / kind + '.c', dependencies: farm, c_args: strict, kwargs: plain)
+endforeach
 raft_engines = []
 foreach name, on : {'raft': '1', 'raft-no-check-quorum': '0'}
   raft_engines += executable(name, 'engines/raft.c', dependencies: farm, c_args: strict + ['-DCHECK_QUORUM=' + on],

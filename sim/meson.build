@@ -466,7 +466,8 @@ scenario_files = files(run_command('sh', '-c', 'ls "$1"/*.yaml', 'sh',
 builtin_tables = []
 foreach table, listing : {
     'scenario_builtin': 'ls scenarios/*.yaml | LC_ALL=C sort -t. -k1,1',
-    'scenario_template': 'ls examples/programs/first/*/*.yaml examples/programs/first/*/*.py | LC_ALL=C sort'}
+    'scenario_template': 'ls examples/first/*/*.c examples/first/*/Makefile ' +
+      'examples/programs/first/*/*.yaml examples/programs/first/*/*.py | LC_ALL=C sort'}
   texts = ''
   rows = []
   foreach file : run_command('sh', '-c', 'cd "$0" && ' + listing, meson.project_source_root(), check: true).stdout().split()

@@ -105,9 +105,8 @@ static bool command_take(void *values, const char *value)
 
 static const struct command_flag flags[] = {
     COMMAND_HEADING("Begin"),
-    {"init", 0, "KIND",
-     "programs: write a first test into this folder, of this kind: " SIM_INIT_KINDS, COMMAND_TEXT,
-     INTO(init), .wants = SIM_INIT_KINDS},
+    {"init", 0, "KIND", "write a first test into this folder, of this kind: " SIM_INIT_KINDS,
+     COMMAND_TEXT, INTO(init), .wants = SIM_INIT_KINDS},
     {"try", 0, "", "programs: make one run without faults, and show each step", COMMAND_SWITCH,
      INTO(trial)},
 

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define TEMPLATES "examples/programs/first/"
+#define TEMPLATES "/first/" /* precedes the kind in the path of a template */
 #define SCENARIO  "octo.yaml"
 #define SCHEMA    "octo.schema.json"
 #define FILES_MAX 5u
@@ -23,8 +23,9 @@ struct draft {
     size_t size;
 };
 
-/* The first file is the scenario. */
+/* For programs, the first file is the scenario. */
 struct first_test {
+    bool linked;
     struct draft files[FILES_MAX];
     uint32_t count;
     struct draft commands; /* that the user has to run before the test */
@@ -59,7 +60,7 @@ static bool templates_add(struct first_test *test, const char *kind)
 
     for (uint32_t i = 0; i < scenario_template_count; i++) {
         const struct scenario_builtin *const file = &scenario_templates[i];
-        const char *const folder = file->file + strlen(TEMPLATES);
+        const char *const folder = strstr(file->file, TEMPLATES) + strlen(TEMPLATES);
         const size_t size = strcspn(folder, "/");
         const char *const name = folder + size + 1;
         if (strncmp(kind, folder, size) != 0 || kind[size] != '\0')
@@ -75,9 +76,11 @@ static bool test_draft(const struct sim_program *program, struct first_test *tes
 {
     const char *const kind = program->arguments.init;
     char text[OCTO_SCENARIO_ERROR_BYTES];
-    FILE *const scenario = file_add(test, SCENARIO);
     FILE *const commands = draft_begin(&test->commands, NULL);
 
+    if (test->linked)
+        return templates_add(test, kind);
+    FILE *const scenario = file_add(test, SCENARIO);
     fputs("# yaml-language-server: $schema=" SCHEMA "\n", scenario);
     if (strcmp(kind, "compose") == 0) {
         if (programs_support()->compose_init(scenario, commands, text))
@@ -128,11 +131,29 @@ static bool files_create(const struct sim_program *program, const struct first_t
     return true;
 }
 
+static void linked_next_print(FILE *out, const char *kind)
+{
+    fprintf(out,
+            "\nThe test passes as it is. Change the parts marked EDIT, build and run it, and "
+            "search for defects:\n"
+            "  make\n"
+            "  ./%s --seed 1\n"
+            "  ./%s --findings findings --for 10m\n"
+            "The next steps are in %s\n",
+            kind, kind,
+            manual_path(strcmp(kind, "engine") == 0 ? "docs/linked/tutorial.md"
+                                                    : "docs/kernel/tutorial.md"));
+}
+
 static void next_print(const struct sim_program *program, const struct first_test *test)
 {
     fputs("wrote", program->out);
     for (uint32_t i = 0; i < test->count; i++)
         fprintf(program->out, "%s %s", i > 0 ? "," : "", test->files[i].name);
+    if (test->linked) {
+        linked_next_print(program->out, program->arguments.init);
+        return;
+    }
     fputs(test->commands.size > 0 ? "\nSave the images, try the test, and search for defects:\n"
                                   : "\nThe test runs as it is. Change the lines marked EDIT, try "
                                     "it, and search for defects:\n",
@@ -158,10 +179,13 @@ static bool stands_alone(const struct sim_program *program)
 
 enum sim_exit sim_init(const struct sim_program *program)
 {
-    struct first_test test = {.count = 0};
+    const char *const kind = program->arguments.init;
+    struct first_test test = {.linked =
+                                  strcmp(kind, "machine") == 0 || strcmp(kind, "engine") == 0};
 
-    if (programs_support() == NULL || programs_support()->compose_init == NULL) {
-        sim_complain(program, "--init needs octo-sim itself, on Linux and x86-64");
+    if (!test.linked && (programs_support() == NULL || programs_support()->compose_init == NULL)) {
+        sim_complain(program, "--init needs machine or engine here; a test of programs needs "
+                              "octo-sim itself, on Linux and x86-64");
         return SIM_EXIT_USAGE;
     }
     if (!stands_alone(program)) {
@@ -169,7 +193,8 @@ enum sim_exit sim_init(const struct sim_program *program)
         return SIM_EXIT_USAGE;
     }
     bool done = test_draft(program, &test);
-    scenario_schema_write(file_add(&test, SCHEMA));
+    if (!test.linked)
+        scenario_schema_write(file_add(&test, SCHEMA));
     draft_end(&test.commands);
     for (uint32_t i = 0; i < test.count; i++)
         draft_end(&test.files[i]);

@@ -1,5 +1,5 @@
-/* The files of scenarios/ and examples/programs/first/, which are embedded in the program. Private
- * to sim/. */
+/* The files of scenarios/, examples/first/ and examples/programs/first/, which are embedded in the
+ * program. Private to sim/. */
 #ifndef OCTO_SIM_SCENARIO_BUILTIN_H
 #define OCTO_SIM_SCENARIO_BUILTIN_H
 

@@ -64,7 +64,7 @@ class Init(FirstCase):
         self.assertEqual(self.names(), [])
 
     def test_bad_usage_writes_nothing(self):
-        for words, text in [(["serve"], "server, cluster, queue, store, client or compose"), (["server/"], "not 'server/'"), ([""], "--init"),
+        for words, text in [(["serve"], "server, cluster, queue, store, client, compose, machine or engine"), (["server/"], "not 'server/'"), ([""], "--init"),
                             (["store", "--seed", 1], "no other flag"), (["compose"], "compose")]:
             self.assertIn(text, self.tool("octo-sim", "--init", *words, status=2).stderr)
             self.assertEqual(self.names(), [])
