@@ -12,12 +12,11 @@ install_subdir('../examples/engines', install_dir: manual / 'examples', install_
 install_subdir('../examples/programs', install_dir: manual / 'examples', install_tag: 'doc',
   exclude_directories: ['__pycache__', 'etcd-cluster/installed', 'kafka/installed', 'mongodb/installed', 'nats/installed',
     'valkey/installed'])
-install_subdir('../examples/ci', install_dir: manual / 'examples', install_tag: 'doc',
-  exclude_directories: ['octo', 'findings'])
+install_subdir('../examples/first', install_dir: manual / 'examples', install_tag: 'doc')
 install_subdir('../examples/watch', install_dir: manual / 'examples', install_tag: 'doc')
 install_subdir('../examples/ovsdb', install_dir: manual / 'examples', install_tag: 'doc')
 install_subdir('../examples/project', install_dir: manual / 'examples', install_tag: 'doc',
-  exclude_directories: ['build', 'farm-baseline', 'farm-out'])
+  exclude_directories: ['build', 'findings', 'octo-out'])
 install_data(scenario_files, install_dir: manual / 'scenarios', install_tag: 'doc')
 
 scdoc = find_program('scdoc', required: get_option('man'))

@@ -56,7 +56,8 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 
 *--init* _KIND_
 	Write _octo.yaml_ and its programs into the current folder, to test a *server*, a replicated
-	*cluster*, a *queue* with workers, a *store*, a *client* or a *compose* file. Nothing is overwritten.
+	*cluster*, a *queue* with workers, a *store*, a *client* or a *compose* file. For linked code,
+	*machine* (a state machine) and *engine* (a protocol) write a C file and a Makefile. Nothing is overwritten.
 
 *--try*
 	For programs: make one run without faults, steps or preemptions. Show the listeners, each
@@ -85,7 +86,7 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	keep a plan, a diagram and a bug report for each defect in _FOLDER_. The same command continues, and first
 	verifies the defects if the programs have changed. The status is 1 while one is open, and 4 while
 	one is not verified as fixed, unless it is known.
-	In JSON, only the summary is printed, with the list in _defects_. See docs/programs/defects.md.
+	In JSON, only the summary is printed, with the list in _defects_. See docs/searching.md.
 
 *--junit* _FILE_++
 *--markdown* _FILE_++

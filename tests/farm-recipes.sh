@@ -1,14 +1,12 @@
 #!/bin/sh
-# Runs the GNU parallel recipe of docs/farm.md and the Slurm recipe. In each, one shard is killed and
-# resumed, and the merged database must have the digest of a single farm. Then plays a night of
-# examples/project on Slurm.
+# Runs the recipes of docs/searching.md for GNU parallel and Slurm on the Redis of examples/project, with a setting that
+# loses writes. In each first night, one shard is killed once it has found that. The second night is not disturbed.
 #
-#   tests/farm-recipes.sh BUILD      (with the programs and the libraries built)
+#   tests/farm-recipes.sh BUILD      (with the programs built)
 #
-# Needs root and the Debian packages parallel, slurmctld, slurmd, slurm-client,
-# slurm-wlm-basic-plugins, munge and iproute2. None of their services has to run. The test has its
-# own network, host name and process namespaces, so its daemons are reachable only on a private
-# loopback interface, and no process outlives it.
+# Needs root and the Debian packages parallel, slurmctld, slurmd, slurm-client, slurm-wlm-basic-plugins, munge,
+# iproute2 and redis-server. None of their services has to run. The test has its own network, host name and process
+# namespaces, so its daemons are reachable only on a private loopback interface, and no process outlives it.
 #
 # Exit status: 0 passed; 77 root or a package is missing; anything else is a failure.
 set -eu
@@ -21,11 +19,11 @@ die() {
 
 [ $# -eq 1 ] || die 2 "usage: tests/farm-recipes.sh BUILD"
 source=$(cd "$(dirname "$0")/.." && pwd)
-farm=$(realpath "$1")/tools/octo-farm
-[ -x "$farm" ] || die 2 "$farm does not exist: build it first"
+sim=$(realpath "$1")/tools/octo-sim
+[ -x "$sim" ] || die 2 "$sim does not exist: build it first"
 
 if [ -z "${FARM_RECIPES_ISOLATED:-}" ]; then
-    for program in parallel munged slurmctld slurmd sbatch ip; do
+    for program in parallel munged slurmctld slurmd sbatch ip redis-server; do
         command -v "$program" >/dev/null || die 77 "$program is missing; the top of $0 lists the packages"
     done
     unshare --net --uts --pid --fork --mount-proc true || die 77 "creating namespaces needs root"
@@ -39,55 +37,113 @@ ip link set lo up
 ip address add 127.0.0.2/8 dev lo # with 127.0.0.1 alone, getaddrinfo sees no IPv4 for Slurm
 
 work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-cd "$work"
+chmod 755 "$work" # munged wants its socket to be within everyone's reach
+daemons=
+# shellcheck disable=SC2086  # a list of words
+trap '[ -z "$daemons" ] || { kill $daemons; wait $daemons; } || true; rm -rf "$work"' EXIT
 
-digest() {
-    "$farm" report --require-complete "$1" >report.txt || die 1 "$1 has failed or missing runs"
-    sed -n 's/^digest of the table.*: //p' report.txt
+# wait_for WHAT COMMAND...
+wait_for() {
+    what=$1 left=2400
+    shift
+    until "$@" >/dev/null 2>&1; do
+        [ $((left -= 1)) -gt 0 ] || die 1 "not within two minutes: $what
+$(tail ./*.txt ./*.out "$work"/*.log 2>/dev/null)"
+        sleep 0.05
+    done
 }
 
-echo "== GNU parallel"
-awk '/^### GNU parallel/ { found = 1 } found && /^```$/ { exit } inside { print } found && /^```sh$/ { inside = 1 }' \
-    "$source/docs/farm.md" >recipe.sh
-runs=$(sed -n 's/^runs="\(.*\)"$/\1/p' recipe.sh)
-[ -n "$runs" ] || die 1 "docs/farm.md has no recipe for GNU parallel"
+start_slurm() {
+    mkdir "$work/state" "$work/spool"
+    (umask 077 && head -c 1024 /dev/urandom >"$work/munge.key")
+    export SLURM_CONF="$work/slurm.conf"
+    cat >"$SLURM_CONF" <<CONF
+ClusterName=octo
+SlurmctldHost=localhost(127.0.0.1)
+SlurmUser=root
+AuthType=auth/munge
+AuthInfo=socket=$work/munge.socket
+CredType=cred/munge
+StateSaveLocation=$work/state
+SlurmdSpoolDir=$work/spool
+SlurmctldPidFile=$work/slurmctld.pid
+SlurmdPidFile=$work/slurmd.pid
+ProctrackType=proctrack/linuxproc
+TaskPlugin=task/none
+SwitchType=switch/none
+MpiDefault=none
+SelectType=select/cons_tres
+SelectTypeParameters=CR_CPU
+ReturnToService=2
+AccountingStorageType=accounting_storage/none
+JobAcctGatherType=jobacct_gather/none
+SchedulerParameters=batch_sched_delay=0,sched_min_interval=0,sched_interval=5
+NodeName=one NodeHostname=localhost NodeAddr=127.0.0.1 CPUs=$(nproc) State=UNKNOWN
+PartitionName=main Nodes=one Default=YES MaxTime=INFINITE State=UP
+CONF
+    munged --foreground --force --key-file="$work/munge.key" --socket="$work/munge.socket" \
+        --pid-file="$work/munge.pid" --seed-file="$work/munge.seed" 2>"$work/munged.log" &
+    daemons=$!
+    wait_for "munged starts" test -S "$work/munge.socket"
+    slurmctld -D >"$work/slurmctld.log" 2>&1 &
+    daemons="$! $daemons"
+    slurmd -D -N one >"$work/slurmd.log" 2>&1 &
+    daemons="$! $daemons"
+    wait_for "the node comes up" sh -c 'sinfo -h -o %t | grep -qx idle'
+}
 
-# The recipe finds this wrapper in the PATH. It notes the process id of shard 1.
-mkdir bin
-cat >bin/octo-farm <<'WRAPPER'
+# The recipes find this wrapper in the PATH. While the file `doomed` exists, shard 1 has no end, and says how to kill it.
+mkdir "$work/bin"
+cat >"$work/bin/octo-sim" <<'WRAPPER'
 #!/bin/sh
-case "$*" in *"--shard 1/"*) echo $$ >shard-1.pid ;; esac
-exec "$REAL_FARM" "$@"
+case "$*" in *"--shard 1/"*)
+    if [ -e doomed ]; then
+        if [ -n "${SLURM_JOB_ID:-}" ]; then echo "scancel --full --signal=KILL ${SLURM_ARRAY_JOB_ID}_1"; else echo "kill -KILL $$"; fi >doomed
+        exec "$REAL_SIM" "$@" --for 1h
+    fi ;;
+esac
+case "$*" in *--shard*) set -- "$@" --for 5s ;; esac
+exec "$REAL_SIM" "$@"
 WRAPPER
-chmod +x bin/octo-farm
-export PATH="$work/bin:$PATH" REAL_FARM="$farm" HOME="$work"
+chmod +x "$work/bin/octo-sim"
+export PATH="$work/bin:$PATH" REAL_SIM="$sim" HOME="$work" OCTO_PROGRESS=off
 
-sh recipe.sh >first.txt 2>&1 &
-recipe=$!
-until "$farm" report -q --ndjson - shard-1.db 2>/dev/null | grep -q '"seed"'; do
-    kill -0 "$recipe" 2>/dev/null || die 1 "the recipe ended early: $(cat first.txt)"
-    sleep 0.05
-done
-kill -KILL "$(cat shard-1.pid)"
-status=0
-wait "$recipe" || status=$?
-[ "$status" -eq 3 ] || die 1 "with a killed shard, the recipe exits with $status: $(cat first.txt)"
-grep '^merged .*; stopped: 1$' first.txt || die 1 "merge does not report the killed shard: $(cat first.txt)"
+# ends PID STATUS OUTPUT
+ends() {
+    status=0
+    wait "$1" || status=$?
+    [ "$status" -eq "$2" ] || die 1 "the recipe exits with $status: $(cat "$3")"
+    grep -q '^  1 .*acknowledged write is lost' "$3" || die 1 "the list lacks the defect: $(cat "$3")"
+}
 
-sh recipe.sh >second.txt 2>&1 || die 1 "the recipe does not resume: $(cat second.txt)"
-# shellcheck disable=SC2086  # a list of words
-"$farm" $runs --db single.db --quiet
-merged=$(digest farm.db)
-single=$(digest single.db)
-echo "shards, merged: $merged"
-echo "one farm:       $single"
-[ -n "$single" ] || die 1 "there is no digest"
-[ "$merged" = "$single" ] || die 1 "the results differ"
+# two_nights HEADING
+two_nights() {
+    echo "== $1"
+    mkdir "$work/$1"
+    cd "$work/$1"
+    cp "$source"/examples/project/scenarios/redis* .
+    mv redis.yaml octo.yaml
+    sed -i s/always/everysec/ redis.conf
+    sed -n "/^### $1/,/^\`\`\`\$/p" "$source/docs/searching.md" | sed '1,/^```sh$/d; $d' >recipe.sh
+    [ -s recipe.sh ] || die 1 "docs/searching.md has no recipe for $1"
 
-echo "== Slurm"
-"$source/tools/farm/slurm-one-machine" "$farm"
+    : >doomed
+    sh recipe.sh >first.txt 2>&1 &
+    recipe=$!
+    wait_for "shard 1 finds the defect" sh -c 'ls shard-1/*/failure.plan'
+    sh doomed
+    ends "$recipe" 1 first.txt
+    grep "$KILLED" first.txt || die 1 "the merge does not name the killed shard: $(cat first.txt)"
 
-echo "== A night of examples/project on Slurm"
-"$source/tools/farm/slurm-one-machine" --run python3 "$source/tests/run.py" "$source/tests/cli/test_project.py" \
-    "${farm%/tools/octo-farm}" meson cc -- Slurm
+    rm doomed
+    sh recipe.sh >second.txt 2>&1 &
+    ends $! 1 second.txt
+    ! grep "$KILLED" second.txt || die 1 "the second night is incomplete"
+    "$sim" findings/1-*/failure.plan >replay.txt || [ $? -eq 1 ]
+    grep 'broken: consistency' replay.txt
+}
+
+KILLED='shard 1'
+two_nights "GNU parallel"
+start_slurm
+two_nights Slurm

@@ -605,7 +605,7 @@ test('installed', python, args: [runner, files('cli/test_installed.py'), meson.p
   depends: [sdk_archives, sdk_libraries, wrap_lib], is_parallel: false, kwargs: usual)
 if shim_sources.length() > 0
   test('project', python, args: [runner, files('cli/test_project.py'), meson.project_build_root(),
-    find_program('meson').full_path(), cc.cmd_array(), as_built, '--', 'Installed'], suite: ['cli', 'slow', 'linked'],
+    find_program('meson').full_path(), cc.cmd_array(), as_built, '--', 'First', 'Installed'], suite: ['cli', 'slow', 'linked'],
     depends: [sdk_archives, wrap_lib, octo_sim, octo_farm], is_parallel: false, kwargs: usual)
   foreign_farm = executable('foreign-farm', 'cli/foreign_engine.c', foreign_library, dependencies: [wrap, farm],
     c_args: strict, kwargs: plain)

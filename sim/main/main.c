@@ -131,7 +131,7 @@ static bool tool_run(struct sim_program *program, int argc, char **argv, int *st
         *status = farm_main(argc - 1, argv + 1, program->machine);
     } else {
         sim_complain(program, "this program was built without a farm: link octo-farm, with the "
-                              "flags of pkg-config (docs/farm.md)");
+                              "flags of pkg-config (docs/searching.md)");
         *status = SIM_EXIT_USAGE;
     }
     return true;

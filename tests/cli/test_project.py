@@ -1,20 +1,19 @@
 #!/usr/bin/env python3
-"""Copies examples/project out of the tree, and plays nights of its CI with its own script.
+"""Uses an installed Octo as a new project does: plays the CI jobs of examples/project, and builds what --init writes.
 
 usage: test_project.py BUILD MESON COMPILER... -- CLASS...
 
-The classes differ in where Octo comes from. `Installed` installs BUILD into a folder. `Package` builds the Debian
-packages of HEAD and unpacks them, and `Subproject` lets Meson clone HEAD; both take minutes. `Slurm` needs a running
-Slurm (tools/farm/slurm-one-machine --run), and `Workflows` the linters actionlint and check-jsonschema.
+`First` and `Installed` install BUILD into a folder. `Package` builds the Debian packages of HEAD and unpacks them, and
+`Subproject` lets Meson clone HEAD; both take minutes. `Workflows` needs the validators that `tools/check --only project`
+installs.
 """
-# Reads: examples/project/ examples/ci/ tools/sdk/ meson.build docs/meson.build sim/farm/meson.build
-import contextlib
+# Reads: examples/project/ examples/first/ README.md tools/sdk/ meson.build docs/meson.build sim/farm/meson.build
+import json
 import os
 import pathlib
 import re
 import shlex
 import shutil
-import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -27,12 +26,10 @@ SPLIT = sys.argv.index("--")
 BUILD, MESON, *COMPILER = sys.argv[1:SPLIT]
 BUILD = pathlib.Path(BUILD).resolve()
 RIGHT, WRONG = "!held && !seat->sold)", "!held)"
-SIGNATURE = "machine: a customer has lost a sold seat"
+SYMPTOM = "a customer has lost a sold seat"
 
 
-class Project(unittest.TestCase):
-    shards = "2"
-
+class Case(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         folder = tempfile.TemporaryDirectory()
@@ -40,7 +37,7 @@ class Project(unittest.TestCase):
         cls.home = pathlib.Path(folder.name).resolve()
         flags = shlex.join(word for word in COMPILER if word.startswith("-"))
         cls.environment = {**os.environ, "CC": shlex.join(word for word in COMPILER if not word.startswith("-")),
-                           "CFLAGS": flags, "LDFLAGS": flags, "FARM_TIME": "1h"}
+                           "CFLAGS": flags, "LDFLAGS": flags, "OCTO_PROGRESS": "off"}
         cls.environment.pop("GITHUB_STEP_SUMMARY", None)
         cls.example = cls.provide()
 
@@ -63,165 +60,187 @@ class Project(unittest.TestCase):
                     "--destdir", cls.home / "root")
         return cls.use(cls.home / "root", BUILD / "tools")
 
-    def setUp(self):
-        self.path = self.home / f"a user's {self._testMethodName}"
-        shutil.copytree(self.example, self.path)
-        self.last_seed = 0
 
-    def script(self, path, *words, status=0, **variables):
-        """Each night may go a few seeds further. A limit of time would let the host's speed choose the runs."""
-        self.last_seed += 12 * (words[0] in ("night", "slurm", "build"))
-        flags = "--jobs 1" if words[0] == "change" else f"--jobs 1 --seeds 1..{self.last_seed}"
-        self.command(path / "ci/farm", *words, status=status, FARM_SHARDS=self.shards, FARM_FLAGS=flags, **variables)
+class First(Case):
+    def folder(self):
+        return pathlib.Path(tempfile.mkdtemp(dir=self.home))
+
+    def test_the_commands_that_init_prints_pass(self):
+        for kind in "machine", "engine":
+            with self.subTest(kind):
+                folder = self.folder()
+                printed = self.command("octo-sim", "--init", kind, cwd=folder)
+                self.assertEqual(sorted(os.listdir(folder)), ["Makefile", f"{kind}.c"])
+                self.assertIn("EDIT", (folder / f"{kind}.c").read_text())
+                self.assertTrue((ROOT / re.search(r"docs/\w+/\w+.md", printed)[0]).is_file())
+                build, run, search = re.findall(r"(?m)^  (.*)", printed)
+                self.assertNotIn("warning", self.command(build, cwd=folder))
+                self.assertIn("seed 1: ok", self.command(*run.split(), cwd=folder))
+                self.command(*search.replace("--for 10m", "--seeds 1..8").split(), cwd=folder)
+                self.assertTrue((folder / "findings/index.html").is_file())
+                self.assertIn("exists", self.command("octo-sim", "--init", kind, cwd=folder, status=2))
+
+    def test_the_test_of_the_engine_sees_a_quorum_that_is_too_small(self):
+        folder = self.folder()
+        self.command("sh", "-ec", "octo-sim --init engine; sed -i 's|> node->nodes / 2|> 0|' engine.c; make", cwd=folder)
+        self.assertIn("broken: linearizable", self.command("./engine", "--seeds", "1..200", cwd=folder, status=1))
+
+    def test_the_readme_shows_the_list_of_a_state_machine(self):
+        sample = (ROOT / "README.md").read_text().split("test_project.py -->\n```console\n")[1].split("```")[0]
+        *setup, search = re.findall(r"(?m)^\$ (.*?)(?: +#.*)?$", sample)
+        folder = self.folder()
+        self.command("sh", "-ec", "\n".join(setup), cwd=folder)
+        folder, = folder.iterdir()
+        shown = re.sub(r"(?m)^\$ .*\n", "", sample)
+        self.assertIn(re.sub(r" *\d+ runs?", "", shown), re.sub(r" *\d+ runs?", "", self.command(*search.split(), "--jobs", 1, cwd=folder, status=1)))
+
+
+class Project(Case):
+    """Each job has a new clone, always in the same place, as on a CI service."""
+
+    def setUp(self):
+        self.path, self.origin, self.runner, self.artifacts = (
+            self.home / self._testMethodName / name for name in ("developer", "origin", "a runner's", "artifacts"))
+        shutil.copytree(self.example, self.path)
+        self.git("init", "--bare", self.origin)
+        self.git("init", "--initial-branch=main")
+        self.only("seats:build/seats")
+
+    def git(self, *words):
+        return self.command("git", "-c", "user.name=Ada", "-c", "user.email=ada@example.org", *words, cwd=self.path)
+
+    def push(self):
+        self.git("add", "--all")
+        self.git("commit", "--allow-empty", "--message=A change")
+        self.git("push", self.origin, "main")
 
     def edit(self, name, old, new):
         text = (self.path / name).read_text()
         self.assertEqual(text.count(old), 1)
         (self.path / name).write_text(text.replace(old, new))
+        self.push()
 
-    def job(self, name, status):
-        """Runs a job, and returns its summary."""
-        self.script(self.path, name, status=status)
-        return (self.path / "farm-out/report/summary.md").read_text()
+    def only(self, tests):
+        self.edit("ci/octo", re.search(r"(?m)^tests=.*", (self.path / "ci/octo").read_text())[0], f"tests='{tests}'")
 
-    def runs(self):
-        """The verdict of each seed of the last night."""
-        with contextlib.closing(sqlite3.connect(self.path / "farm-baseline/farm.db")) as db:
-            return dict(db.execute("SELECT seed, verdict FROM run"))
+    def checkout(self):
+        """The build stays, which saves time."""
+        for old in self.runner.glob("*"):
+            if old.name not in ("build", "subprojects"):
+                self.command("rm", "-rf", old)
+        self.git("clone", "--depth=1", "--branch=main", self.origin.as_uri(), self.home / "clone")
+        shutil.copytree(self.home / "clone", self.runner, dirs_exist_ok=True)
+        shutil.rmtree(self.home / "clone")
 
-    def plans(self):
-        return sorted(path.name for path in (self.path / "plans").iterdir())
+    def job(self, *words, status=0):
+        """Returns the output and the summary."""
+        summary = self.home / "summary.md"
+        summary.write_text("")
+        return self.command(self.runner / "ci/octo", *words, status=status, GITHUB_STEP_SUMMARY=str(summary)), summary.read_text()
 
-    def junit(self, tag):
-        report = xml.etree.ElementTree.parse(self.path / "farm-out/report/junit.xml")
-        return [element.get("message") for element in report.iter(tag)]
+    def change(self, status):
+        self.checkout()
+        summary = self.job("change", "--seeds", "1..8", status=status)[1]
+        self.assertEqual(self.command("git", "status", "--porcelain", cwd=self.runner), "")
+        return summary
+
+    def shards(self, *indexes):
+        """Leaves the merge's runner with the artifacts, which have neither modes nor empty folders."""
+        shutil.rmtree(self.artifacts, ignore_errors=True)
+        for index in indexes:
+            self.checkout()
+            self.job("shard", f"{index}/2", *self.limit)
+            for file in (self.runner / "octo-out").rglob("[!.]*"):
+                if file.is_file():
+                    copy = self.artifacts / file.relative_to(self.runner)
+                    copy.parent.mkdir(parents=True, exist_ok=True)
+                    copy.write_bytes(file.read_bytes())
+        self.checkout()
+        if indexes:
+            shutil.copytree(self.artifacts, self.runner, dirs_exist_ok=True)
+
+    def merge(self, status):
+        output, summary = self.job("merge", "main", status=status)
+        self.git("pull", "--ff-only", self.origin, "main")
+        return output + summary
+
+    def night(self, status):
+        self.shards(1, 2)
+        return self.merge(status)
+
+    def reports(self, name):
+        """Returns the numbers of JUnit's failures and of SARIF's results."""
+        report = self.runner / "octo-out/reports" / name
+        run, = json.loads(report.with_suffix(".sarif").read_text())["runs"]
+        return len(list(xml.etree.ElementTree.parse(report.with_suffix(".xml")).iter("failure"))), len(run["results"])
+
+    def entries(self, name):
+        return sorted(plan.parent.name for plan in (self.path / "findings" / name).glob("[1-9]*/failure.plan"))
+
+    limit = "--seeds", "1..16"
 
 
-class SixNights:
-    def test_six_nights(self):
-        tried = set()
-
-        def night(status):
-            summary = self.job("night", status)
-            fresh = self.runs().keys() - tried
-            tried.update(fresh)
-            self.assertTrue(fresh)
-            self.assertIn(f"covered {len(tried)} distinct seeds, {len(fresh)} of them new", summary)
-            return summary, fresh
-
-        summary, _ = night(0)
-        self.assertIn("1 plan: 1 passed", summary)
-        shipped = self.plans()
-
-        _, fresh = night(0)
-        self.assertEqual(fresh, self.runs().keys(), "no seed is repeated")
+class LifeOfADefect:
+    def test_the_life_of_a_defect(self):
+        self.change(0)
+        self.assertEqual(self.reports("seats"), (0, 0))
 
         self.edit("seats.c", RIGHT, WRONG)
-        summary, _ = night(1)
-        plan, = set(self.plans()) - set(shipped)
-        self.assertRegex(summary, rf"(?s)### New failures\n\n#### `{SIGNATURE}`.*: buy \d \d: ok\n.*: hold \d \d: ok\n")
-        self.assertNotIn(str(self.home), summary + (self.path / "plans" / plan).read_text())
-        replays = re.findall(r"^build/seats --.*", summary, re.M)
-        self.assertEqual(len(replays), 2)
-        for replay in replays:
-            self.assertIn("has lost a sold seat", self.command("sh", "-c", replay, status=1, cwd=self.path))
-        self.assertIn("Fail:               1", self.command(MESON, "test", "-C", self.path / "build", status=1))
-        failed = {seed for seed, verdict in self.runs().items() if verdict == "broken"}
+        self.assertIn(SYMPTOM, self.change(1))
+        self.assertEqual(self.reports("seats"), (1, 1))
+        self.assertIn(SYMPTOM, self.night(1))
+        entry, = self.entries("seats")
+        self.assertIn(SYMPTOM, self.change(0))
 
-        summary, _ = night(1)
-        self.assertIn(f"### Failures that are still open\n\n#### `{SIGNATURE}`", summary)
-        self.assertIn(min(failed), self.runs())
-        self.assertEqual(self.plans(), sorted([*shipped, plan]))
-        self.assertTrue(self.junit("failure"))
-
-        with open(self.path / "known-failures.txt", "a") as file:
-            print(SIGNATURE, file=file)
-        summary, _ = night(0)
-        self.assertIn(f"### Known failures\n\n- `{SIGNATURE}`", summary)
-        self.assertIn(f"known      plans/{plan}", summary)
-        self.assertNotIn("Unused", summary)
-        self.assertEqual(self.junit("failure"), [])
-        self.assertIn(f"known failure: {SIGNATURE}", self.junit("skipped"))
+        self.shards(1, 2)
+        self.command(BUILD / "tools/octo-sim", "--findings", "findings/seats", "--mark", "1=known", "--why", "marked at night", cwd=self.path)
+        self.push()
+        self.assertIn("marked at night", self.merge(0))
 
         self.edit("seats.c", WRONG, RIGHT)
-        summary, _ = night(0)
-        self.assertIn(f"passed     plans/{plan}", summary)
-        self.assertRegex(summary, rf"### Unused known failures\n\n.*\n\n- line 5: `{SIGNATURE}`")
-        self.assertIn(f"`{SIGNATURE}` is fixed", summary)
-        self.command(MESON, "test", "-C", self.path / "build")
-
-
-class Installed(SixNights, Project):
-    def checkout(self, name, *artifacts):
-        """What a CI service gives a job: a new checkout in another place, with the files of earlier jobs."""
-        path = self.home / name
-        shutil.rmtree(path, ignore_errors=True)
-        shutil.copytree(self.path, path, ignore=shutil.ignore_patterns("build", "farm-*"))
-        for artifact in artifacts:  # which have lost their modes
-            shutil.copytree(artifact, path / artifact.name, copy_function=shutil.copyfile, dirs_exist_ok=True)
-        return path
-
-    def test_jobs_on_separate_runners(self):
+        self.assertIn("fixed", self.night(0))
+        self.command(MESON, "test", "-C", self.runner / "build")
         self.edit("seats.c", RIGHT, WRONG)
-        self.script(self.path, "build")
-        shard = self.checkout("shard", self.path / "farm-out")
-        self.script(shard, "shard", "2/2")
-        report = self.checkout("report", shard / "farm-out")
-        page = self.home / "step-summary"
-        self.script(report, "report", status=1, GITHUB_STEP_SUMMARY=str(page))
-        self.assertIn("missing: 1", page.read_text())
-        self.assertIn("What happens:", page.read_text())
+        self.change(1)
+        self.assertEqual(self.entries("seats"), [entry])
 
-        # Nobody has committed the plan, and the workload no longer reaches the bug.
-        self.edit("seats.c", '{"hold", "hold", "buy", "buy", "refund"}', '{"refund", "refund", "buy", "buy", "refund"}')
-        shutil.copytree(report / "farm-baseline", self.path / "farm-baseline")
-        summary = self.job("night", 1)
-        self.assertEqual(set(self.runs().values()), {"ok"})
-        self.assertIn(f"failure  {SIGNATURE}", summary)
-        self.assertRegex(summary, r"\A# Somebody must act\n\n## .*\n\n- \*\*probes never hit:\*\* `buy-after-expiry, "
-                                  r"hold-of-sold-seat`\n- \*\*commands that never succeeded:\*\* `buy, look, refund`\n")
 
-    def use_stock_programs(self):
-        with open(self.path / "ci/farm.conf", "a") as file:
-            print("program=''\nbuild=''", file=file)
-        shutil.rmtree(self.path / "plans")
-        self.shards = "1"
-
-    def test_a_lost_shard_is_red_and_keeps_the_baseline(self):
-        self.use_stock_programs()
-        self.job("night", 0)
-        before = self.runs()
-        self.script(self.path, "build")
-        self.assertIn("did not run", self.job("report", 3))
-        self.assertEqual(self.runs(), before)
-        self.script(self.path, "shard", "1/2")
-        self.assertIn("is incomplete", self.job("report", 3))
+class Installed(LifeOfADefect, Project):
+    def test_a_lost_shard_is_named_and_the_list_is_kept(self):
+        self.shards(2)
+        self.assertRegex(self.merge(4), "MISSING")
+        self.edit("seats.c", RIGHT, WRONG)
+        self.shards(1)
+        self.merge(1)
+        entry, = self.entries("seats")
+        self.shards()
+        self.merge(2)
+        self.assertEqual(self.entries("seats"), [entry])
 
     @unittest.skipUnless(shutil.which("cmake"), "cmake is not installed")
     def test_a_change_with_cmake(self):
-        settings = (self.path / "ci/farm.conf").read_text()
-        self.edit("ci/farm.conf", re.search(r"^build=.*", settings, re.M)[0],
-                  f"build='{re.search(r'cmake -B.*', settings)[0]}'")
-        self.edit("scenarios/seats.yaml", "seeds: 100", "seeds: 5")
-        self.assertIn("- 5 runs\n", self.job("change", 0))
-        self.assertIn("100% tests passed", self.command("ctest", cwd=self.path / "build"))
-        self.edit("plans/anybody-can-buy-a-held-seat.plan", 'result="ok"', 'result="no"')
-        self.assertIn("1 stale", self.job("change", 5))
-        self.assertIn("1 tests failed", self.command("ctest", cwd=self.path / "build", status=8))
-
-    def test_stock_programs_run_scenario_files(self):
-        self.use_stock_programs()
-        self.job("night", 0)
-        first = self.runs()
-        self.job("night", 0)
-        self.assertFalse(first.keys() & self.runs().keys())
-        self.edit("scenarios/seats.yaml", "mix: swarm", "mix: none\nrequire:\n  kill: 1")
-        self.assertIn("\nocto-sim --scenario scenarios/seats.yaml --seed ", self.job("night", 1))
-        (self.path / "known-failures.txt").write_text("non-vacuous: the scenario requires kill\nnon-vacuous: *\n")
-        self.assertIn("### Known failures", self.job("night", 0))
+        script = (self.path / "ci/octo").read_text()
+        self.edit("ci/octo", re.search(r"(?s)build\(\) \{\n(.*?)\n\}", script)[1], re.search(r"`(cmake.*)`", script)[1])
+        self.change(0)
+        self.assertIn("100% tests passed", self.command("ctest", cwd=self.runner / "build"))
 
 
-class Package(SixNights, Project):
+class Programs(Project):
+    limit = "--seeds", "1..4"
+
+    def test_programs_beside_linked_code(self):
+        self.only("seats:build/seats redis:octo-sim")
+        self.edit("scenarios/redis.conf", "always", "everysec")
+        self.assertIn("acknowledged write is lost", self.night(1))
+        self.assertEqual((len(self.entries("seats")), len(self.entries("redis"))), (0, 1))
+        self.change(0)
+        sarifs = [json.loads(file.read_text()) for file in self.runner.glob("octo-out/reports/*.sarif")]
+        self.assertEqual(len({sarif["runs"][0]["automationDetails"]["id"] for sarif in sarifs}), 2, "GitHub needs a category for each")
+        self.edit("scenarios/redis.conf", "everysec", "always")
+        self.assertIn("fixed", self.night(0))
+
+
+class Package(LifeOfADefect, Project):
     @classmethod
     def provide(cls):
         source = cls.home / "octo"
@@ -234,7 +253,7 @@ class Package(SixNights, Project):
         return cls.use(cls.home / "root", cls.home / "root/usr/bin")
 
 
-class Subproject(SixNights, Project):
+class Subproject(LifeOfADefect, Project):
     @classmethod
     def provide(cls):
         return ROOT / "examples/project"
@@ -243,33 +262,26 @@ class Subproject(SixNights, Project):
         super().setUp()
         self.edit("subprojects/octo.wrap", "https://example.org/octo.git", ROOT.as_uri())
         self.edit("subprojects/octo.wrap", "= main", "= " + self.command("git", "-C", ROOT, "rev-parse", "HEAD"))
-        self.command(MESON, "setup", "build", "--force-fallback-for=octo", "--buildtype=plain", cwd=self.path)
-        self.assertTrue((self.path / "subprojects/octo/.git").exists())
-
-
-class Slurm(Project):
-    def test_a_night(self):
-        self.edit("seats.c", RIGHT, WRONG)
-        summary = self.job("slurm", 1)
-        self.assertIn(SIGNATURE, summary)
-        self.assertNotIn("not the whole farm", summary)
-        self.assertEqual({seed % 2 for seed in self.runs()}, {0, 1})
-        self.assertEqual(len(self.plans()), 2)
+        self.checkout()
+        self.command(MESON, "setup", "build", "--force-fallback-for=octo", "--buildtype=plain", cwd=self.runner)
+        self.assertTrue((self.runner / "subprojects/octo/.git").exists())
 
 
 class Workflows(unittest.TestCase):
-    def lint(self, linter, *words):
-        program = shutil.which(linter) or shutil.which(linter, path=BUILD / "linters/bin")
-        if not program:
-            self.skipTest(f"{linter} is not installed")
-        execute(program, *words, cwd=ROOT / "examples/project", status=0)
+    def validate(self, *words):
+        path = f"{BUILD}/validators/bin:{BUILD}/linters/bin:{os.environ['PATH']}"
+        return execute(*words, cwd=ROOT / "examples/project", variables={"PATH": path}, status=0).stdout
 
     def test_github(self):
-        self.lint("actionlint", ".github/workflows/change.yaml", ".github/workflows/night.yaml",
-                  "../ci/.github/workflows/octo.yaml")
+        workflows = ".github/workflows/change.yaml", ".github/workflows/night.yaml"
+        self.validate("actionlint", *workflows)
+        self.validate("check-jsonschema", "--builtin-schema", "vendor.github-workflows", *workflows)
 
     def test_gitlab(self):
-        self.lint("check-jsonschema", "--builtin-schema", "vendor.gitlab-ci", ".gitlab-ci.yml", "../ci/.gitlab-ci.yml")
+        self.validate("check-jsonschema", "--builtin-schema", "vendor.gitlab-ci", ".gitlab-ci.yml")
+
+    def test_kubernetes(self):
+        self.assertEqual(self.validate("kubernetes-validate", "--strict", "ci/kubernetes.yaml").count("passed for resource"), 2)
 
 
 if __name__ == "__main__":

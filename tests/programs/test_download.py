@@ -5,7 +5,6 @@ usage: test_download.py BUILD FOLDER [CASE]...
 
 It needs root, mmdebstrap and a Debian mirror. The roots are made once, in BUILD/roots/.
 """
-import hashlib
 import pathlib
 import re
 import shutil
@@ -14,7 +13,7 @@ import tarfile
 import tempfile
 import unittest
 
-from scenario import BUILD, EXAMPLES, execute
+from scenario import BUILD, execute
 import test_travel
 
 FOLDER = pathlib.Path(sys.argv.pop(1)).resolve()
@@ -52,15 +51,13 @@ class Debian12(test_travel.Rooted):
         home = f"/home/{self.work.name}"
         done = execute("unshare", "--mount", "--net", "sh", "-c", ENTER, self.root, f"{home}/without", "privileges", "sh",
                        "-ec", f"cd; {command}", status=status, timeout=None,
-                       env={"PATH": f"{home}/moved/bin:/usr/sbin:/usr/bin", "HOME": home,
-                            "OCTO_ARCHIVE": f"file://{home}/{ARCHIVE.name}",
-                            "OCTO_SHA256": hashlib.sha256(ARCHIVE.read_bytes()).hexdigest()})
+                       env={"PATH": f"{home}/moved/bin:/usr/sbin:/usr/bin", "HOME": home})
         return done.stdout + done.stderr
 
     def use(self):
         here = self.tool("octo-sim", "--seed", 42, "--nodes", 5, status=0).stdout
         self.assertIn(re.search(r"trace hash \w+", here)[0], self.inside("octo-sim --seed 42 --nodes 5"))
-        self.inside("cp moved/share/doc/octo/examples/ci/* .; sed -i s/always/everysec/ redis.conf")
+        self.inside("cp moved/share/doc/octo/examples/project/scenarios/redis* .; sed -i s/always/everysec/ redis.conf")
         found = self.inside("octo-sim --scenario redis.yaml --seeds 1..40", status=1)
         seed = re.search(r"--seed (\d+)", found)[1]
         self.inside(f"octo-min --scenario redis.yaml --seed {seed} --for 10s -o lost.plan")
@@ -78,16 +75,14 @@ class Debian12(test_travel.Rooted):
         self.inside("python3 -m venv moved; pip install --no-index ./*.whl")
         self.use()
 
-    def test_the_workflows(self):
-        github, gitlab = (re.findall(r"\./ci \w+", (EXAMPLES.parent / "ci" / name).read_text())
-                          for name in (".github/workflows/octo.yaml", ".gitlab-ci.yml"))
-        self.assertEqual(github, gitlab)
-        job = "; ".join(["cd project", *github]) + " --seeds 1..4"
-        self.inside(f"tar -xzf {ARCHIVE.name}; cp -r octo-*/share/doc/octo/examples/ci project")
-        self.assertIn("write is lost", self.inside(f"sed -i s/always/everysec/ project/redis.conf; {job}", status=1))
-        self.assertIn("write is lost", (self.work / "project/findings/index.html").read_text())
-        self.assertIn("write is lost", self.inside(job, status=1))
-        self.assertIn("fixed", self.inside(f"sed -i s/everysec/always/ project/redis.conf; {job}"))
+    def test_the_jobs_of_the_example_project(self):
+        night = "cd project; ci/octo shard 1/1 --seeds 1..4; ci/octo merge"
+        self.inside(f"tar -xzf {ARCHIVE.name}; mv octo-*/ moved; cp -r moved/share/doc/octo/examples/project .")
+        self.inside("sed -i 's/seats:build.seats //; s/.*meson .*/:/' project/ci/octo")
+        self.assertIn("write is lost", self.inside(f"sed -i s/always/everysec/ project/scenarios/redis.conf; {night}", status=1))
+        self.assertIn("write is lost", (self.work / "project/findings/redis/index.html").read_text())
+        self.inside("project/ci/octo change --seeds 1..4")
+        self.assertIn("fixed", self.inside(f"sed -i s/everysec/always/ project/scenarios/redis.conf; {night}"))
 
 
 class Debian13(Debian12):

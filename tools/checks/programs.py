@@ -172,7 +172,7 @@ def guest(scope: Scope) -> None:
 
 
 def download(scope: Scope) -> None:
-    """the archive and the wheel of tools/release, and the steps of examples/ci, work in bare Debians 12 and 13"""
+    """the archive and the wheel of tools/release, and the jobs of examples/project, work in bare Debians 12 and 13"""
     RELEASE.make(scope.report, "tools/octo-sim", "tests/without")
     folder = RELEASE.folder / "download"
     shutil.rmtree(folder, ignore_errors=True)

@@ -48,7 +48,7 @@ CATCHERS = ("tests/bugs/", "tools/bugs/", "oracle/", "sim/octo/server/checks/", 
             "sim/faults/exempt.*", "sim/faults/cases.*", "tests/drills/")
 # The programs that pages of the manual run, and the pages that run no unmodified programs.
 MANUAL_NEEDS = re.compile(r"tools/octo[\w-]*|examples/[\w-]+")
-LINKED_PAGES = "docs/kernel/", "docs/linked/", "docs/internals/", "docs/farm.md"
+LINKED_PAGES = "docs/kernel/", "docs/linked/", "docs/internals/"
 HUNTS = 40  # parts of the long hunt, at each of which a run can be resumed
 TIMED_JOBS = CORES + 1  # tests of real processes mostly wait
 
@@ -475,16 +475,20 @@ def files(scope: Scope) -> None:
 
 
 def recipes(scope: Scope) -> None:
-    """the farm's recipes for GNU parallel and Slurm, each with a killed shard, and a project's night on Slurm"""
+    """the manual's recipes for GNU parallel and Slurm, each with a killed shard"""
     RELEASE.make(scope.report, "all")
     scope.report.check(Check("farm recipes", ["tests/farm-recipes.sh", RELEASE.folder], show=True, may_skip=True))
 
 
 def project(scope: Scope) -> None:
-    """six nights of examples/project, against the Debian packages and as a Meson subproject; its workflows' linters"""
-    linters = RELEASE.folder / "linters"
-    programs.install(scope, linters, programs.from_conda_forge(linters, "actionlint", "check-jsonschema"))
-    for name in ("Package", "Subproject", "Workflows"):
+    """the jobs of examples/project: with Redis, the Debian packages and a Meson subproject; its workflows' validators"""
+    linters, validators = RELEASE.folder / "linters", RELEASE.folder / "validators"
+    RELEASE.make(scope.report, "all")
+    programs.install(scope, linters, programs.from_conda_forge(linters, "actionlint", "shellcheck"))
+    programs.install(scope, validators, [
+        "sh", "-c", '"$0" -m venv "$1" && "$1/bin/pip" install --quiet "check-jsonschema>=0.40" kubernetes-validate',
+        sys.executable, validators])
+    for name in ("Programs", "Package", "Subproject", "Workflows"):
         scope.report.check(Check(f"examples/project: {name}", show=True, command=[
             sys.executable, "tests/run.py", "tests/cli/test_project.py", RELEASE.folder, "meson", "cc", "--", name]))
 
