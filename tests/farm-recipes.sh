@@ -1,6 +1,7 @@
 #!/bin/sh
 # Runs the recipes of docs/searching.md for GNU parallel and Slurm on the Redis of examples/project, with a setting that
-# loses writes. In each first night, one shard is killed once it has found that. The second night is not disturbed.
+# loses writes. In each first night, shard 1 is killed once it has found that, and shard 2 at its start. The second
+# night is not disturbed.
 #
 #   tests/farm-recipes.sh BUILD      (with the programs built)
 #
@@ -96,7 +97,9 @@ CONF
 mkdir "$work/bin"
 cat >"$work/bin/octo-sim" <<'WRAPPER'
 #!/bin/sh
-case "$*" in *"--shard 1/"*)
+case "$*" in
+*"--shard 2/"*) [ ! -e doomed ] || kill -KILL $$ ;;
+*"--shard 1/"*)
     if [ -e doomed ]; then
         if [ -n "${SLURM_JOB_ID:-}" ]; then echo "scancel --full --signal=KILL ${SLURM_ARRAY_JOB_ID}_1"; else echo "kill -KILL $$"; fi >doomed
         exec "$REAL_SIM" "$@" --for 1h
@@ -133,17 +136,20 @@ two_nights() {
     wait_for "shard 1 finds the defect" sh -c 'ls shard-1/*/failure.plan'
     sh doomed
     ends "$recipe" 1 first.txt
-    grep "$KILLED" first.txt || die 1 "the merge does not name the killed shard: $(cat first.txt)"
+    grep 'is missing' first.txt >missing.txt || true
+    [ "$(cat missing.txt)" = "octo-sim: the shard 2/4 is missing" ] || die 1 "only shard 2 is missing: $(cat first.txt)"
+    "$sim" --findings killed --merge shard-1 >killed.txt 2>&1 &
+    ends $! 1 killed.txt
 
     rm doomed
     sh recipe.sh >second.txt 2>&1 &
     ends $! 1 second.txt
-    ! grep "$KILLED" second.txt || die 1 "the second night is incomplete"
+    ! grep 'is missing' second.txt || die 1 "the second night is incomplete"
     "$sim" findings/1-*/failure.plan >replay.txt || [ $? -eq 1 ]
     grep 'broken: consistency' replay.txt
+    grep -h 'missing\|defects* in' first.txt second.txt
 }
 
-KILLED='shard 1'
 two_nights "GNU parallel"
 start_slurm
 two_nights Slurm

@@ -208,7 +208,7 @@ class LifeOfADefect:
 class Installed(LifeOfADefect, Project):
     def test_a_lost_shard_is_named_and_the_list_is_kept(self):
         self.shards(2)
-        self.assertRegex(self.merge(4), "MISSING")
+        self.assertIn("shard 1/2 is missing", self.merge(4))
         self.edit("seats.c", RIGHT, WRONG)
         self.shards(1)
         self.merge(1)
@@ -234,8 +234,8 @@ class Programs(Project):
         self.assertIn("acknowledged write is lost", self.night(1))
         self.assertEqual((len(self.entries("seats")), len(self.entries("redis"))), (0, 1))
         self.change(0)
-        sarifs = [json.loads(file.read_text()) for file in self.runner.glob("octo-out/reports/*.sarif")]
-        self.assertEqual(len({sarif["runs"][0]["automationDetails"]["id"] for sarif in sarifs}), 2, "GitHub needs a category for each")
+        uploaded = re.findall(r"sarif_file: (.*?),", (self.path / ".github/workflows/change.yaml").read_text())
+        self.assertCountEqual([self.runner / name for name in uploaded], self.runner.glob("octo-out/reports/*.sarif"))
         self.edit("scenarios/redis.conf", "everysec", "always")
         self.assertIn("fixed", self.night(0))
 
