@@ -1,5 +1,5 @@
 /* --findings: a search of programs that tells its failures apart, minimizes each, and keeps a
- * folder for each defect (docs/programs/defects.md). Private to sim/main/.
+ * folder for each defect (docs/searching.md). Private to sim/main/.
  *
  * - sim/defects/ makes all decisions: what a defect is, its state, and which task comes next.
  * - findings.c is the command, and loop.c gives those tasks to the workers of task.h.

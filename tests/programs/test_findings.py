@@ -1,4 +1,4 @@
-"""--findings (docs/programs/defects.md), against mistakes.c. With --seeds and one job, its list does not depend on time."""
+"""--findings (docs/searching.md), against mistakes.c. With --seeds and one job, its list does not depend on time."""
 import base64
 import json
 import re
