@@ -92,7 +92,9 @@ class First(Case):
         self.command("sh", "-ec", "\n".join(setup), cwd=folder)
         folder, = folder.iterdir()
         shown = re.sub(r"(?m)^\$ .*\n", "", sample)
-        self.assertIn(re.sub(r" *\d+ runs?", "", shown), re.sub(r" *\d+ runs?", "", self.command(*search.split(), "--jobs", 1, cwd=folder, status=1)))
+        printed = self.command(*search.split(), "--jobs", 1, cwd=folder, status=1)
+        numbers = re.compile(r" *\d+( runs?)?")
+        self.assertIn(numbers.sub("#", shown), numbers.sub("#", printed))
 
 
 class Project(Case):
