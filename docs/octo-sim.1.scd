@@ -82,7 +82,7 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	and there is at least one. A failure ends the search sooner, unless you give *--keep-going*.
 
 *--findings* _FOLDER_
-	For programs, with *--for* or *--seeds*: search on all cores, tell the failures apart, minimize each, and
+	With *--for* or *--seeds*: search on all cores, tell the failures apart, minimize each, and
 	keep a plan, a diagram and a bug report for each defect in _FOLDER_. The same command continues, and first
 	verifies the defects if the programs have changed. The status is 1 while one is open, and 4 while
 	one is not verified as fixed, unless it is known.
@@ -265,8 +265,8 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	nothing about a fix.
 
 *--verify* _PLAN_
-	Programs: try a plan, the plan of a bundle, or all of a folder against today's
-	programs, with other schedules and variants, and search its scenario. The exit
+	Try a plan, the plan of a bundle, or all of a folder against today's
+	code, with other schedules and variants, and search its scenario. The exit
 	status is 1 if a run fails; its plan is saved as _PLAN_.failed, or where *--record*
 	says. It is 0, _fixed_, if enough tries and seeds pass. Otherwise it is 4, _cannot
 	tell_, as it is without the rate that *octo-min*(1) records. *--known*, *--json*,

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""octo-farm --plans for programs (docs/farm.md): one plan for each defect, its progress, and the reports that name them."""
+"""octo-farm --plans for programs (docs/searching.md): one plan for each defect, its progress, and the reports that name them."""
 import html
 import json
 import os

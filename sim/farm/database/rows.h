@@ -120,7 +120,7 @@ char *farm_replay_value(const char *replay, const char *flag);
 /* A group of the baseline that no run of this farm belongs to. */
 struct farm_former_group {
     const char *signature, *replay; /* of its smallest seed */
-    const char *status;             /* as in docs/farm.md */
+    const char *status;             /* as in octo-farm(1) */
     const char *answer;             /* what its plans say (defects.h); NULL for linked code */
     uint64_t runs;                  /* in the baseline */
     uint64_t passed;                /* how many of those passed in this farm */
