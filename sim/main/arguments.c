@@ -125,7 +125,7 @@ static const struct command_flag flags[] = {
      "search for this time (90s, 10m, 2h): the seeds from 1 upwards, those of --seeds, or a sweep",
      COMMAND_CUSTOM, INTO(for_ns), .take = sim_duration_take, .wants = "a time as 90s, 10m or 2h"},
     {"findings", 0, "FOLDER",
-     "programs: with --for or --seeds, tell the failures apart, minimize each, and keep a plan and "
+     "with --for or --seeds, tell the failures apart, minimize each, and keep a plan and "
      "a bug report for each defect in FOLDER; the same command continues, and checks fixes",
      COMMAND_TEXT, INTO(findings), .wants = "the name of a folder"},
     {"junit", 0, "FILE", "with --findings: write each defect as a test in JUnit XML", COMMAND_TEXT,
