@@ -211,8 +211,11 @@ bool server_directories_admit(struct octo_server *server,
     if (message->node == 0)
         return true;
     struct directories_peer *peer = peer_of(server, message->node);
-    if (message->lane != OCTO_LANE_REQUEST)
+    if (message->lane == OCTO_LANE_KERNEL || message->lane == OCTO_LANE_BULK)
         return peer->standing == PEER_ACCEPTED;
+    /* The program's lanes may overtake the list, and nothing repeats their messages. */
+    if (message->lane != OCTO_LANE_REQUEST)
+        return peer->standing != PEER_FOREIGN;
     if (message->size >= VOTERS_AT && message->bytes[0] == SERVER_FRAME_DIRECTORIES &&
         (message->size - 1) % ITEM_BYTES == 0) {
         list_take(server, peer, message->bytes, message->size);

@@ -273,5 +273,9 @@ struct wire *peer_comes_up(struct bench *bench, uint32_t last)
 
     welcome_say(bench, wire, 1, last | 1); /* The bit says that its release is current. */
     EXPECT(bench_saw(bench, "info node-up node=%u", bench->peer));
+    /* The first frame names the server's directory, which has no number on the bench. */
+    uint8_t text[RECORD_BYTES];
+    EXPECT(hear(wire, text) == 14 && text[0] == OCTO_LANE_REQUEST && text[1] == 28);
+    EXPECT(octo_get_u32(text + 2) == bench->self && octo_get_u64(text + 6) == 1);
     return wire;
 }
