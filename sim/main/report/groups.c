@@ -60,7 +60,7 @@ void sim_groups_report(const struct sim_program *program, const struct sim_group
                        const struct sim_vary_tally *runs)
 {
     const char *heading =
-        "failures by symptom, the mildest faults first\n      runs  first seed  harshest fault\n";
+        "failures by signature, the mildest faults first\n      runs  first seed  harshest fault\n";
     char causes[CAUSES_TEXT_BYTES];
 
     for (uint32_t i = 0; i < groups->count; i++) {
