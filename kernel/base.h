@@ -92,7 +92,9 @@ static inline uint32_t octo_slot(octo_node_id id)
     E(COMMIT_CONFLICT, -39, "the leader lacks entries that are committed")        \
     E(OLD_MACHINE, -40, "the state machine's code is older than the data")        \
     E(DIVERGED, -41, "the state differs from that of other nodes")                \
-    E(APPLY, -42, "the state machine has failed on this node")
+    E(APPLY, -42, "the state machine has failed on this node")                    \
+    E(SUPERSEDED, -43, "the session has executed a later command")                \
+    E(CLOCK_SKEW, -44, "log time is too far from the wall clocks")
 
 enum octo_err {
 #define OCTO_ERR_ENUM(name, value, text) OCTO_ERR_##name = (value),

@@ -189,6 +189,9 @@ struct octo_event {
             bool opened;
             /* The command only frees space, so it may use the reserve when the disk is full. */
             bool frees;
+            /* The command names a time of the wall clock. It is rejected with CLOCK_SKEW while log
+             * time is more than 2 s from the wall clocks of a majority. */
+            bool absolute;
         } request;
         struct {
             /* The host chooses this nonzero ID, and the effect returns it. It need not be
@@ -253,8 +256,9 @@ struct octo_effect {
         struct {
             octo_client_id client;
             uint64_t sequence;
-            /* OK means that the command was applied. Any other status means that this node rejected
-             * it and did not apply it. */
+            /* OK means that the command was applied. So does STALE, but its result is no longer
+             * stored. After SUPERSEDED, it has been applied once or never will be. Any other status
+             * means that this node rejected it and did not apply it. */
             enum octo_err status;
             octo_node_id leader; /* With NOT_LEADER, this is a hint, or 0 if unknown. */
             /* This points into effects->bytes or the node's block. It is valid until the node's

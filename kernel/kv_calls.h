@@ -179,6 +179,10 @@ struct octo_kv_argument octo_kv_argument_next(struct octo_kv_calls *calls);
  * OCTO_KV_READ | OCTO_KV_FREES, it means that the command may free memory but allocates none. */
 bool octo_kv_calls_only(const uint8_t *bytes, uint32_t size, uint32_t flags);
 
+/* octo_kv_calls_absolute returns true if the bytes are a valid command that names an absolute
+ * expiry time, with EXAT, PXAT, EXPIREAT or PEXPIREAT. */
+bool octo_kv_calls_absolute(const uint8_t *bytes, uint32_t size);
+
 /* This is a decoded result.
  *
  * With OCTO_KV_OK, the first `done` calls (at least one) were executed, and each has a reply. The

@@ -150,6 +150,10 @@ struct octo_oracles *octo_oracles_create(struct octo_arena *arena,
  * faster than the world's clock. Call it before the first step. The default is no drift. */
 void octo_oracles_drift(struct octo_oracles *oracles, uint32_t drift_ppm);
 
+/* octo_oracles_carry_time declares that the nodes have `versions` in their configuration, and so
+ * pass log time on from one leader to the next. */
+void octo_oracles_carry_time(struct octo_oracles *oracles);
+
 /* octo_oracles_lease_drift declares lease_drift_ppm of octo_config, which is below a million. A
  * leader must shorten its leases for that drift. The default is 0. */
 void octo_oracles_lease_drift(struct octo_oracles *oracles, uint32_t drift_ppm);

@@ -119,11 +119,13 @@ struct oracle_node {
     octo_time_ns wall_at; /* virtual time of that reading */
     octo_time_ns wall_high;
     octo_time_ns wall_low;
+    octo_time_ns wall_peak; /* like wall_high, but only since the newest leader was elected */
+    bool carries_time;      /* This incarnation has led or been told the log time. */
 
     struct oracle_log_clock {
         octo_term term;             /* the term in which it has advanced log time as leader */
         octo_time_ns lead;          /* log time minus its own clock, modulo 2^64 */
-        octo_time_ns began, gained; /* when log time began and last gained, on its own clock */
+        octo_time_ns began, gained; /* when log time began and was last seen, on its own clock */
     } log_clock;
 
     struct oracle_promise lease_promise;
@@ -268,6 +270,9 @@ struct octo_oracles {
     octo_time_ns time; /* log time as of the committed entries */
     /* the log time that was furthest ahead, and its virtual time */
     octo_time_ns stamped, stamped_at;
+    octo_time_ns shown, shown_at; /* likewise for the leaders' clocks, with or without an entry */
+    bool carry_time;              /* See octo_oracles_carry_time. */
+    bool time_inherited;          /* The leader of `led` may have heard of an earlier log time. */
     bool time_begun; /* the leader of `led` has appended an entry with a log time */
     /* for availability.c, in virtual time; 0: not checked */
     octo_time_ns sound_since, service_bound;
@@ -464,7 +469,9 @@ void oracle_log_read(struct octo_oracles *oracles, const struct oracle_step *ste
 
 /* ---- log_time.c ------------------------------------------------------------------------------ */
 
-/* oracle_time_runs checks the rate of log time after a step of a leader. */
+/* oracle_time_runs checks log time after a step of a leader, and oracle_time_told follows what
+ * another node is told of it. */
+void oracle_time_told(struct octo_oracles *oracles, const struct oracle_step *step);
 void oracle_time_runs(struct octo_oracles *oracles, const struct oracle_step *step);
 
 /* These are called when:

@@ -256,6 +256,7 @@ static void node_stop(struct oracle_node *node)
     node->role = OCTO_ROLE_STARTING;
     node->heard = 0;
     node->log_clock.term = 0;
+    node->carries_time = false;
     node->leaving.term = 0;
     node->lease.term = 0;
     node->yields = 0;
@@ -403,6 +404,8 @@ static void node_follow(struct octo_oracles *oracles, const struct oracle_step *
     node->leading = step->view.role == OCTO_ROLE_LEADER;
     if (node->leading)
         oracle_time_runs(oracles, step);
+    else if (oracles->carry_time)
+        oracle_time_told(oracles, step);
 }
 
 bool octo_oracles_step(struct octo_oracles *oracles, const struct octo_observation *observation,

@@ -43,7 +43,7 @@ static void reply_note(struct octo_oracles *oracles, octo_index index,
 bool oracle_reply_says(enum octo_err status)
 {
     return status == OCTO_ERR_OK || status == OCTO_ERR_STALE || status == OCTO_ERR_SESSIONS_FULL ||
-           status == OCTO_ERR_SESSION_GONE;
+           status == OCTO_ERR_SESSION_GONE || status == OCTO_ERR_SUPERSEDED;
 }
 
 void oracle_replied(struct octo_oracles *oracles, const struct oracle_step *step,
@@ -98,8 +98,12 @@ static const char *command_judge(struct oracle_sessions *sessions, const struct 
                    : "its session is gone, and that is not so";
     if (reply->sequence > session->sequence)
         return "it took effect, and it did not";
+    if (reply->status == OCTO_ERR_SUPERSEDED)
+        return reply->sequence < session->sequence ? NULL : "it is superseded, and it is the last";
+    if (reply->status == OCTO_ERR_STALE && reply->sequence < session->sequence)
+        return "it took effect, which the session no longer knows";
     if (reply->status == OCTO_ERR_STALE)
-        return reply->sequence < session->sequence || oracle_session_dropped(sessions, session)
+        return oracle_session_dropped(sessions, session)
                    ? NULL
                    : "its result is forgotten, and by the rule it is kept";
     return reply->sequence == session->sequence && reply->size == session->result_size &&

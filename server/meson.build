@@ -30,6 +30,7 @@ server_sources = files(
   'clients/info.c',
   'clients/redis.c',
   'clients/share.c',
+  'clients/stalls.c',
   'clients/waits.c',
   'gateway/admission.c',
   'gateway/check.c',

@@ -30,10 +30,10 @@ enum octo_shim_transport {
 /* The nodes compare the digests of their states once in ten election timeouts. A node logs an alarm
  * if another one differs. This says when it also stops, with OCTO_ERR_DIVERGED. */
 enum octo_digest_check {
-    /* The key-value store behaves as with STOP. Another state machine stops only if it differs from
-     * nodes with an older version of its code. */
-    OCTO_DIGEST_DEFAULT = 0,
-    OCTO_DIGEST_STOP = 1,  /* It also stops if a majority of the voters agrees on another digest. */
+    OCTO_DIGEST_DEFAULT = 0, /* This is the same as STOP. */
+    /* It stops if a majority of the voters agrees on another digest, or if it differs from nodes
+     * with an older version of its code. */
+    OCTO_DIGEST_STOP = 1,
     OCTO_DIGEST_ALARM = 2, /* It never stops, and starts even if it has stopped before. */
     OCTO_DIGEST_OFF = 3,   /* In addition, it never calls `digest`, and compares nothing. */
 };
@@ -87,8 +87,8 @@ struct octo_shim_options {
      * request_bytes_max. The default is 32 MiB. */
     uint64_t output_bytes_max;
     /* A client gets a reply within this time, even if it only says that the outcome is
-     * indeterminate. The default is 10000. Redis client libraries resend a command after as little
-     * as 3 s, so a node that listens for them should set 2500, as octod does. */
+     * indeterminate. 0 selects 2500, because Redis client libraries resend a command after as
+     * little as 3 s, or five election timeouts up to 10000 if that is longer. */
     uint32_t request_timeout_ms;
     /* A client that is idle for this long is disconnected. By default, there is no limit. */
     uint32_t idle_timeout_ms;
@@ -164,7 +164,7 @@ struct octo_shim_options {
     bool allow_old_ngtcp2;
 };
 
-/* octo_shim_defaults clears the options and sets all defaults that are documented above. */
+/* octo_shim_defaults clears the options and sets the defaults that depend on no other option. */
 void octo_shim_defaults(struct octo_shim_options *options);
 
 /* octo_shim_check validates the options without accessing files or sockets. It returns OK or RANGE.

@@ -393,6 +393,11 @@ struct octo_server_setup {
      * one. Linearizable reads get another quarter in each iteration. */
     octo_time_ns (*stopwatch)(void *context);
     void *stopwatch_context;
+
+    /* This returns true if a client has closed or reset its connection, even if bytes before that
+     * are still unread. The server asks after a stall (server/clients/stalls.c). It may be NULL. */
+    bool (*hung_up)(void *context, octo_connection connection);
+    void *hung_up_context;
 };
 
 /* octo_server_create copies the setup. It returns NULL if memory is exhausted. */

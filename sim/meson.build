@@ -214,6 +214,7 @@ sim_sources = elf_sources + files(
   'octo/server/checks/monitor.c',
   'octo/server/checks/new_leader.c',
   'octo/server/checks/outcomes.c',
+  'octo/server/checks/stalls.c',
   'octo/server/clients/burst.c',
   'octo/server/clients/clients.c',
   'octo/server/clients/clone.c',

@@ -593,6 +593,10 @@ if shim_sources.length() > 0
     suite: ['cli', 'timed'], kwargs: usual)
   test('divergence', python, args: [runner, files('cli/test_divergence.py'), faulty_machine, octod, octoctl],
     suite: ['cli', 'timed'], kwargs: usual)
+  stepped_clock = shared_module('stepped-clock', 'cli/stepped_clock.c', c_args: '-D_GNU_SOURCE',
+    override_options: ['b_lto=false', 'b_sanitize=none'])
+  test('clocks', python, args: [runner, files('cli/test_clocks.py'), octod, octoctl, stepped_clock],
+    suite: ['cli', 'timed'], kwargs: usual)
   test('ship-files', python, args: [runner, files('cli/test_ship.py'), ship_example, octoctl], suite: ['cli', 'timed'],
     kwargs: usual)
   test('same-kernel', python, args: [runner, files('cli/test_same_kernel.py'), meson.project_build_root(),

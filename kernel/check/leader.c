@@ -156,7 +156,8 @@ static void timers_check(const struct seen *seen, uint32_t others)
         RULE(raft->confirm_round == was->confirm_round + 1 && raft->confirm_at == seen->now &&
              (TRACED(MEMBERS) || (others & ~SENT(CONFIRM_REQUEST)) == 0));
     RULE(TRACED(CONFIRMED) == (raft->confirmed != was->confirmed));
-    RULE(!was->clock.runs || (raft->clock.runs && raft->clock.since == was->clock.since));
+    RULE(!was->clock.runs ||
+         (raft->clock.runs && raft->clock.young_until == was->clock.young_until));
     if (SENT(TIMEOUT_NOW) != 0)
         RULE(raft->lease.ended && raft->transfer.sent_at == seen->now &&
              (was->transfer.sent_at == 0 || seen->now - was->transfer.sent_at >= seen->heartbeat));
@@ -199,7 +200,7 @@ void octo_leader_check(const struct seen *seen)
     RULE(raft->commit < raft->term_first ||
          (raft->in_vain == 0 && raft->handed_in_vain == 0 && raft->declines_to == 0));
     if (raft->clock.runs)
-        RULE(raft->clock.asked_at <= raft->clock.since && raft->clock.since <= raft->clock.at);
+        RULE(raft->clock.asked_at <= raft->clock.at && raft->clock.at <= seen->now);
     if (raft->transfer.to != 0)
         RULE(raft->transfer.until > seen->now && raft->transfer.until <= seen->now + seen->timeout);
     if (!seen->sends)

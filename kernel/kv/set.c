@@ -47,6 +47,37 @@ static bool option_lifetime(struct kv_run *run, struct octo_kv_argument option,
     return false;
 }
 
+/* The first `skipped` arguments are no options, and neither is the one after IFEQ. */
+static bool has_absolute_option(struct octo_kv_calls *calls, uint32_t skipped)
+{
+    while (calls->arguments > skipped) {
+        const struct octo_kv_argument word = octo_kv_argument_next(calls);
+        if (skipped > 0)
+            skipped--;
+        else if (octo_kv_word_is(word, "exat") || octo_kv_word_is(word, "pxat"))
+            return true;
+        else if (octo_kv_word_is(word, "ifeq"))
+            skipped = 1;
+    }
+    return false;
+}
+
+bool octo_kv_calls_absolute(const uint8_t *bytes, uint32_t size)
+{
+    struct octo_kv_calls calls;
+
+    if (octo_kv_calls_open(bytes, size, &calls) != OCTO_ERR_OK)
+        return false;
+    for (const struct octo_kv_call_info *info = octo_kv_calls_next(&calls); info != NULL;
+         info = octo_kv_calls_next(&calls)) {
+        if (info->call == OCTO_KV_CALL_EXPIREAT || info->call == OCTO_KV_CALL_PEXPIREAT ||
+            (info->call == OCTO_KV_CALL_SET && has_absolute_option(&calls, 2)) ||
+            (info->call == OCTO_KV_CALL_GETEX && has_absolute_option(&calls, 1)))
+            return true;
+    }
+    return false;
+}
+
 static bool option_condition(struct options *options, enum condition condition)
 {
     if (options->condition != ALWAYS && options->condition != condition)

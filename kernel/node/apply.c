@@ -26,6 +26,9 @@ struct octo_outcome octo_node_kept(struct octo_step *step, enum octo_session_ver
     case OCTO_SESSION_STALE:
         octo_step_probe(step, OCTO_MARK_STALE_COMMAND);
         return (struct octo_outcome){.status = OCTO_ERR_STALE};
+    case OCTO_SESSION_SUPERSEDED:
+        octo_step_probe(step, OCTO_MARK_STALE_COMMAND);
+        return (struct octo_outcome){.status = OCTO_ERR_SUPERSEDED};
     case OCTO_SESSION_FULL:
         octo_step_probe(step, OCTO_MARK_SESSIONS_FULL);
         return (struct octo_outcome){.status = OCTO_ERR_SESSIONS_FULL};

@@ -175,6 +175,10 @@ static struct octo_outcome request_judge(struct octo_node *node, struct octo_ste
 
     if (verdict != OCTO_SESSION_NEW)
         return octo_node_kept(step, verdict, outcome.result, outcome.size);
+    if (event->request.absolute)
+        outcome.status = octo_raft_clock_judge(&node->raft, step);
+    if (outcome.status != OCTO_ERR_OK)
+        return outcome;
     const struct octo_entry command = {
         .kind = event->request.opened ? OCTO_ENTRY_CALL : OCTO_ENTRY_COMMAND,
         .client = event->request.client,

@@ -323,7 +323,9 @@ enum octo_session_verdict octo_sessions_look(const struct octo_sessions *session
     struct session *session = session_at(sessions, number);
     if (sequence > session->sequence)
         return OCTO_SESSION_NEW;
-    if (sequence < session->sequence || !session_result_kept(sessions, session))
+    if (sequence < session->sequence)
+        return OCTO_SESSION_SUPERSEDED;
+    if (!session_result_kept(sessions, session))
         return OCTO_SESSION_STALE;
     *result = session_result(sessions, session);
     *size = session->size;

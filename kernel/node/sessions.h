@@ -78,11 +78,12 @@ bool octo_sessions_use(struct octo_sessions *sessions,
                        struct octo_session_found found) OCTO_MUST_USE;
 
 enum octo_session_verdict {
-    OCTO_SESSION_NEW = 1,       /* apply it, then record it */
-    OCTO_SESSION_DUPLICATE = 2, /* the last one applied: here is its result */
-    OCTO_SESSION_STALE = 3,     /* applied before; its result is no longer kept */
-    OCTO_SESSION_FULL = 4,      /* an unknown client, and the table is full */
-    OCTO_SESSION_GONE = 5,      /* opened, and no longer there: never apply it */
+    OCTO_SESSION_NEW = 1,        /* apply it, then record it */
+    OCTO_SESSION_DUPLICATE = 2,  /* the last one applied: here is its result */
+    OCTO_SESSION_STALE = 3,      /* applied before; its result is no longer kept */
+    OCTO_SESSION_FULL = 4,       /* an unknown client, and the table is full */
+    OCTO_SESSION_GONE = 5,       /* opened, and no longer there: never apply it */
+    OCTO_SESSION_SUPERSEDED = 6, /* a later one was applied, and this one perhaps before that */
 };
 
 /* octo_sessions_look classifies a session's command by its sequence (not 0). For DUPLICATE, *result

@@ -60,6 +60,8 @@ void octo_raft_confirm_heartbeat(struct octo_raft *raft, const struct octo_step 
 
     raft->confirm_lost =
         under_way && step->now - raft->confirm_at >= raft->config->heartbeat_ns / 2;
+    if (step->now - raft->clock.round_at >= raft->config->election_timeout_ns)
+        octo_raft_clock_ask(raft, step);
     /* A peer that responds needs a confirm round if it has not reported in this term. So does one
      * that has reported a bad disk, because nothing else shows that the disk has recovered. */
     for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {

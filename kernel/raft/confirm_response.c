@@ -28,7 +28,7 @@ void octo_raft_tell(const struct octo_raft *raft, const struct octo_step *step,
 {
     const struct octo_config *config = raft->config;
 
-    told->wall = step->wall;
+    told->wall = octo_raft_clock_report(raft, step);
     told->formats = own_formats(config);
     told->sessions_max = config->sessions_max;
     told->result_bytes_max = config->result_bytes_max;
@@ -107,9 +107,10 @@ enum octo_err octo_raft_confirm_response(struct octo_raft *raft, struct octo_ste
     raft->in_transit += response->round == 0;
     if (response->round <= peer->told.round)
         return OCTO_ERR_OK; /* late, duplicated, or for a request of an older term */
+    const uint64_t round_before = peer->told.round;
     peer->told = *response;
     peer->told_at = step->now;
     octo_raft_confirm_count(raft, step);
-    octo_raft_clock_learn(raft, step);
+    octo_raft_clock_heard(raft, step, octo_slot(message->from), round_before);
     return OCTO_ERR_OK;
 }

@@ -50,10 +50,18 @@ static inline bool octo_raft_disk_bad(const struct octo_peer *peer)
     return peer->told.disk == OCTO_DISK_STATE_FULL || peer->told.disk == OCTO_DISK_STATE_FAILED;
 }
 
+/* octo_raft_clock_ask begins a confirm round, after which the peers are told the log time. */
+void octo_raft_clock_ask(struct octo_raft *raft, const struct octo_step *step);
+
 /* octo_raft_peer_heard records at a leader that a peer has responded. */
 static inline void octo_raft_peer_heard(struct octo_raft *raft, const struct octo_step *step,
                                         octo_node_id id)
 {
+    const octo_time_ns before = octo_raft_peer(raft, id)->heard_at;
+
+    /* A peer that has missed a heartbeat may have restarted, and lost the log time. */
+    if (before != 0 && step->now - before > raft->config->heartbeat_ns * 3 / 2)
+        octo_raft_clock_ask(raft, step);
     raft->active |= octo_raft_bit(octo_slot(id));
     octo_raft_peer(raft, id)->heard_at = step->now;
 }
@@ -297,11 +305,21 @@ enum octo_err octo_raft_confirm_response(struct octo_raft *raft, struct octo_ste
 bool octo_raft_clock_doubts(struct octo_raft *raft, const struct octo_step *step, uint64_t round);
 
 /* clock.c:
- * - octo_raft_clock_learn is called when a peer reports its clock or a majority confirms a round.
+ * - octo_raft_clock_learn is called when a majority confirms a round.
+ * - octo_raft_clock_heard is called when a peer reports, whose last report was for `round_before`.
+ * - octo_raft_clock_report returns the field `wall` of this node's reports.
+ * - octo_raft_clock_tell sends the LOG_TIME messages that are owed, and octo_raft_log_time takes
+ *   one.
  * - octo_raft_clock_waits returns true while client entries must wait for log time to start.
  * - octo_raft_clock_stamp sets the time of an entry that is being appended. */
 void octo_raft_clock_reset(struct octo_raft *raft, const struct octo_step *step);
 void octo_raft_clock_learn(struct octo_raft *raft, const struct octo_step *step);
+void octo_raft_clock_heard(struct octo_raft *raft, const struct octo_step *step, uint32_t slot,
+                           uint64_t round_before);
+octo_time_ns octo_raft_clock_report(const struct octo_raft *raft, const struct octo_step *step);
+void octo_raft_clock_tell(struct octo_raft *raft, struct octo_step *step);
+void octo_raft_log_time(struct octo_raft *raft, const struct octo_step *step,
+                        const struct octo_message *message);
 bool octo_raft_clock_waits(const struct octo_raft *raft, const struct octo_step *step);
 void octo_raft_clock_stamp(const struct octo_raft *raft, const struct octo_step *step,
                            struct octo_entry *entry);

@@ -261,6 +261,9 @@ enum octo_err octo_raft_message(struct octo_raft *raft, struct octo_step *step,
     case OCTO_MESSAGE_VERSION_RESPONSE:
         octo_raft_version_response(raft, message);
         return OCTO_ERR_OK;
+    case OCTO_MESSAGE_LOG_TIME:
+        octo_raft_log_time(raft, step, message);
+        return OCTO_ERR_OK;
     case OCTO_MESSAGE_LOG_END:
         return octo_raft_log_end(raft, step, message);
     case OCTO_MESSAGE_NONE:
@@ -308,6 +311,7 @@ void octo_raft_advance(struct octo_raft *raft, struct octo_step *step)
     if (raft->term_first > octo_raft_log(raft)->last && !octo_raft_noop_append(raft, step))
         octo_raft_noops_commit(raft, step);
     octo_raft_transfer_follow(raft, step);
+    octo_raft_clock_tell(raft, step);
     octo_raft_confirm_begin(raft, step); /* A single voter has its answer at once. */
     octo_raft_read_answer_due(raft, step);
     octo_raft_commit_count(raft, step);
@@ -384,7 +388,7 @@ void octo_raft_limits(const struct octo_config *config, uint64_t *items, uint64_
     const uint64_t traces = 22; /* two each of TERM, ROLE, VOTE_RECEIVED, APPEND, CONFIRMED,
                                    MEMBERS; three of COMMIT; one each of TRUNCATE, DURABLE, READY;
                                    some to spare */
-    const uint64_t polls = config->versions ? peers + 1 : 0;
+    const uint64_t polls = config->versions ? 2 * peers + 1 : 0; /* and a LOG_TIME for each */
 
     *items += sends + requests + answers + polls + traces;
     *bytes +=

@@ -76,14 +76,29 @@ struct octo_peer {
 /* A leader's log time: it was `time` when the leader's monotonic clock showed `at`. */
 struct octo_log_clock {
     bool runs;
-    octo_time_ns since;
     octo_time_ns time;
     octo_time_ns at;
+    octo_time_ns behind;      /* It has this much to catch up from `at` on. */
+    octo_time_ns young_until; /* It has started from the wall clocks, and may jump until then. */
+    /* A peer that answers confirm round `round`, or a later one, is owed a LOG_TIME. */
+    uint64_t round;
+    octo_time_ns round_at;
+    uint32_t owed;
+    /* Unless it is 0, this round checks whether the wall clocks disagree with log time. */
+    uint64_t dispute_round;
+    octo_time_ns disputed_at;
     /* Until log time runs, only responses to rounds after `doubted` count. None of them is older
      * than asked_at. */
     octo_time_ns asked_at;
     uint64_t doubted;
     uint32_t doubts;
+};
+
+/* The log time that a node has learned in `term`, when its monotonic clock showed `at`. */
+struct octo_carried_time {
+    octo_term term; /* 0: it has learned none since it booted */
+    octo_time_ns time;
+    octo_time_ns at;
 };
 
 /* A leadership transfer (transfer.c). */
@@ -247,6 +262,7 @@ struct octo_raft {
     uint64_t progress;      /* its measure of progress at that time */
     uint64_t in_transit;    /* This counts the signs of messages that arrive slowly. */
     struct octo_log_clock clock;
+    struct octo_carried_time carried;
     uint32_t active_before; /* `active` of the interval before */
     struct octo_transfer transfer;
     struct octo_preferred preferred;
@@ -407,6 +423,11 @@ uint32_t octo_raft_poll_below(const struct octo_raft *raft, uint32_t version);
 /* octo_raft_time returns the log time at `now`, which is a time on the node's clock. It returns 0
  * unless this node is a leader whose log time runs. */
 octo_time_ns octo_raft_time(const struct octo_raft *raft, octo_time_ns now);
+
+/* octo_raft_clock_judge tells a leader whether it can honour an absolute time. It returns OK,
+ * CLOCK_SKEW, or NOT_READY while it asks its peers for their clocks. */
+enum octo_err octo_raft_clock_judge(struct octo_raft *raft,
+                                    const struct octo_step *step) OCTO_MUST_USE;
 
 /* octo_raft_installed is called when the leader's snapshot at `position` is loaded and durable
  * here. The log continues from that position, and all entries up to it are committed. */

@@ -60,7 +60,8 @@
     M(CHUNK_RESPONSE, chunk_response, 21)               \
     M(LOG_END, log_end, 22)                             \
     M(VERSION_REQUEST, version_request, 23)             \
-    M(VERSION_RESPONSE, version_response, 24)
+    M(VERSION_RESPONSE, version_response, 24)           \
+    M(LOG_TIME, log_time, 25)
 
 /* In a PRE_VOTE_REQUEST, the header carries the term in which the sender would campaign. The
  * receiver must not adopt that term. */
@@ -194,7 +195,8 @@
  * received the request of this round. Round 0 confirms nothing. It answers a request of an older
  * term, or reports that a long message from the leader is still arriving (kernel/raft/receiving.c).
  * The other fields describe the sender:
- * - `wall` is its wall clock in ns since 1970, or 0 if it has none.
+ * - `wall` is its wall clock in ns since 1970, or 0 if it has none. From OCTO_FORMATS_SAFEGUARDS
+ *   on, that is even, and an odd value is the log time that it carries from an earlier term.
  * - `formats` is the newest set of entry and snapshot formats that it can read. 1 is the base set,
  *   OCTO_FORMATS_CHUNKS adds CHUNK_REQUEST, and OCTO_FORMATS_MEMBERS also adds membership changes.
  *   OCTO_FORMATS_VERSIONS adds the messages above code 22 and the entries above kind 9.
@@ -253,6 +255,10 @@
     F(u64, round, 1, UINT64_MAX)                \
     F(u32, version, 0, UINT32_MAX)              \
     F(u8, defers, 0, 1)
+
+/* With LOG_TIME, the leader tells its current log time to a peer that has just reported
+ * OCTO_FORMATS_SAFEGUARDS (kernel/raft/clock.c). */
+#define OCTO_MESSAGE_LOG_TIME_FIELDS(F) F(u64, time, 1, OCTO_WIRE_NUMBER_MAX)
 
 /* With a LEASE_REQUEST, the leader asks a follower to promise not to vote for some time. `round`
  * numbers these requests within a term, starting at 1. */

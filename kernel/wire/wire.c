@@ -231,6 +231,7 @@ static bool fields_ok(const struct octo_message *message)
     case OCTO_MESSAGE_READ_INDEX_RESPONSE:
     case OCTO_MESSAGE_VERSION_REQUEST:
     case OCTO_MESSAGE_VERSION_RESPONSE:
+    case OCTO_MESSAGE_LOG_TIME:
     case OCTO_MESSAGE_LOG_END:
         break;
     }
@@ -479,6 +480,7 @@ static octo_index main_index(const struct octo_message *message)
         return message->version_response.round;
     case OCTO_MESSAGE_LOG_END:
         return message->log_end.last_index;
+    case OCTO_MESSAGE_LOG_TIME:
     case OCTO_MESSAGE_STANDING:
     case OCTO_MESSAGE_NONE:
     case OCTO_MESSAGE_PRE_VOTE_RESPONSE:
@@ -568,6 +570,8 @@ const char *octo_message_type_text(enum octo_message_type type)
         return "version-request";
     case OCTO_MESSAGE_VERSION_RESPONSE:
         return "version-response";
+    case OCTO_MESSAGE_LOG_TIME:
+        return "log-time";
     case OCTO_MESSAGE_LOG_END:
         return "log-end";
     }

@@ -95,6 +95,7 @@ static struct octo_oracles *heir_create(const struct octo_oracles *oracles,
         return NULL;
     heir->limits = oracles->limits;
     heir->drift_ppm = oracles->drift_ppm;
+    heir->carry_time = oracles->carry_time;
     heir->lease_drift_ppm = oracles->lease_drift_ppm;
     heir->inherited = heir->committed_count = heir->position_count = backup->index;
     heir->unjudged_count = ORACLE_UNJUDGED_MAX + 1; /* No key is known to begin absent. */

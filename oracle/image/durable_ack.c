@@ -292,6 +292,7 @@ static bool message_promises(const struct octo_effect *effect)
     case OCTO_MESSAGE_CHUNK_RESPONSE:
     case OCTO_MESSAGE_VERSION_REQUEST:
     case OCTO_MESSAGE_VERSION_RESPONSE:
+    case OCTO_MESSAGE_LOG_TIME:
     case OCTO_MESSAGE_LOG_END:
         break;
     }

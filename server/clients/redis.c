@@ -47,8 +47,12 @@ static void client_close(struct octo_server *server, struct redis_client *client
 
 /* ---- Requests -------------------------------------------------------------------------------- */
 
-static enum octo_resp_outcome resp_outcome(enum octo_fate fate)
+static enum octo_resp_outcome resp_outcome(enum octo_fate fate, enum octo_err reason)
 {
+    if (reason == OCTO_ERR_SUPERSEDED)
+        return OCTO_RESP_SUPERSEDED;
+    if (reason == OCTO_ERR_CLOCK_SKEW && fate != OCTO_FATE_UNKNOWN)
+        return OCTO_RESP_CLOCK_SKEW;
     switch (fate) {
     case OCTO_FATE_DONE:
         return OCTO_RESP_DONE;
@@ -90,6 +94,8 @@ static bool requests_begin(struct octo_server *server, struct redis_client *clie
             octo_resp_answer(client->resp, OCTO_RESP_NOT_READY, NULL, 0);
         } else if (stale) {
             octo_resp_answer(client->resp, OCTO_RESP_DONE, result.bytes, result.size);
+        } else if (client->abandoned && !request.reads) {
+            octo_resp_answer(client->resp, OCTO_RESP_ABANDONED, NULL, 0);
         } else if (request.awaits) {
             client->waiting = true;
             client->position = request.position;
@@ -118,6 +124,8 @@ void server_redis_done(struct octo_server *server, struct redis_client *client, 
                        const uint8_t *result, uint32_t size)
 {
     const uint32_t position = client->position;
+    const enum octo_resp_outcome outcome =
+        resp_outcome(fate, octo_gateway_reason(server->gateway, client->gateway_client));
 
     octo_assert(client->resp != NULL);
     octo_assert(client->waiting);
@@ -125,12 +133,12 @@ void server_redis_done(struct octo_server *server, struct redis_client *client, 
         return;
     client->waiting = false;
     client->heard = server->now;
-    octo_resp_answer(client->resp, resp_outcome(fate), result, size);
+    octo_resp_answer(client->resp, outcome, result, size);
     if ((fate == OCTO_FATE_NO_LEADER || fate == OCTO_FATE_UNKNOWN) && failover_stranded(server))
         octo_resp_dismiss(client->resp, true);
     (void)requests_begin(server, client);
     mark_dirty(server, client);
-    if (fate == OCTO_FATE_TOO_LARGE && client->waiting && client->position == position &&
+    if (octo_resp_halves(outcome) && client->waiting && client->position == position &&
         server->setup.halved != NULL)
         server->setup.halved(server->setup.kernel_context, connection_of(server, client), position);
 }
@@ -367,6 +375,7 @@ static bool client_open(struct octo_server *server, const struct octo_server_eve
         sweep_schedule(server);
     server_info_refresh(server);
     server_command(server, OCTO_SERVER_ADOPT, connection_of(server, client));
+    server_stalls_examine(server, client);
     return true;
 }
 

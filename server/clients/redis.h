@@ -23,6 +23,7 @@ struct redis_client {
     bool established; /* It has delivered a byte, so its TLS handshake is over. */
     uint64_t round;   /* See share.h. */
     bool ended;       /* The client has closed its side, but may still wait for replies. */
+    bool abandoned;   /* It had done so at the end of a stall. */
     bool dirty;       /* The slot is in the list, where it stays even if the connection closes. */
 };
 
@@ -38,6 +39,7 @@ struct server_redis {
      * deferred commands from the slot `sweep_from` on, and does what `failover` asks for. */
     octo_time_ns sweep_at;
     uint32_t sweep_from;
+    octo_time_ns backlog_until; /* Connections from the latest stall are accepted until then. */
     struct server_failover failover;
     struct client_share shares[2]; /* The second is for connections that have delivered a byte. */
 };
@@ -59,6 +61,12 @@ void server_redis_identify(const struct octo_server *server, const struct redis_
 void server_redis_iteration(struct octo_server *server);
 /* server_redis_idle returns true if all requests have been answered and the replies written. */
 bool server_redis_idle(const struct octo_server *server);
+
+/* stalls.c finds the abandoned connections. server_stalls_notice begins each step, and is given the
+ * time of the previous one. server_stalls_examine looks at a new connection. */
+void server_stalls_notice(struct octo_server *server, octo_time_ns before);
+void server_stalls_examine(const struct octo_server *server, struct redis_client *client);
+octo_time_ns server_stalls_deadline(const struct octo_server *server);
 
 /* info.c keeps what INFO reports up to date. server_info_peers follows the peer table, and
  * server_info_refresh follows the kernel. server_info_complete adds the facts that are too costly

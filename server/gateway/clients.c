@@ -120,6 +120,9 @@ static void attempt(struct octo_gateway *gateway, octo_time_ns now, struct clien
     octo_assert((request_frame.session == 0) == (request_frame.kind == REQUEST_READ));
     octo_assert(request_frame.kind != REQUEST_COMMAND || request_frame.sequence != 0);
     octo_assert(request_frame.kind != REQUEST_COMMAND || client->admitted);
+    /* After a stall, the client may have given up and sent the command elsewhere. */
+    if (request_frame.kind == REQUEST_COMMAND && now >= client->deadline)
+        to = 0;
     if (gateway->host.attempted != NULL && client->connection != NULL)
         gateway->host.attempted(
             gateway->host.context, client->connection,
@@ -309,8 +312,14 @@ static void refused(struct octo_gateway *gateway, octo_time_ns now, struct clien
     client->doubt = client->doubt || answer->doubt;
     if (answer->status == OCTO_ERR_SESSION_GONE) {
         session_gone(gateway, now, client);
+    } else if (answer->status == OCTO_ERR_STALE && answer->doubt) {
+        client->reason = OCTO_ERR_SUPERSEDED;
+        finish(gateway, client, OCTO_FATE_UNKNOWN, NULL);
     } else if (answer->status == OCTO_ERR_STALE) {
         finish(gateway, client, OCTO_FATE_FORGOTTEN, NULL);
+    } else if (answer->status == OCTO_ERR_CLOCK_SKEW) {
+        client->reason = OCTO_ERR_CLOCK_SKEW;
+        fail(gateway, client, OCTO_FATE_NOT_READY);
     } else if (answer->status == OCTO_ERR_SESSIONS_FULL) {
         fail(gateway, client, OCTO_FATE_SESSIONS_FULL);
     } else if (answer->status == OCTO_ERR_RANGE) {
@@ -435,6 +444,7 @@ void octo_gateway_begin(struct octo_gateway *gateway, octo_gateway_client number
     client->request = *request;
     client->deadline = now + gateway->options.timeout_ns;
     client->refusal = OCTO_FATE_NO_LEADER;
+    client->reason = OCTO_ERR_OK;
     if (request->size > gateway->options.command_bytes_max) {
         client->phase = PHASE_ASKING;
         finish(gateway, client, OCTO_FATE_TOO_LARGE, NULL);
@@ -450,6 +460,11 @@ void octo_gateway_begin(struct octo_gateway *gateway, octo_gateway_client number
     }
     phase_begin(gateway, now, client,
                 request->reads || client->session != 0 ? PHASE_ASKING : PHASE_OPENING);
+}
+
+enum octo_err octo_gateway_reason(const struct octo_gateway *gateway, octo_gateway_client number)
+{
+    return gateway->clients[number].reason;
 }
 
 void gateway_clients_leader(struct octo_gateway *gateway, octo_time_ns now)

@@ -129,6 +129,10 @@ struct octo_gateway_request {
 void octo_gateway_begin(struct octo_gateway *gateway, octo_gateway_client number, octo_time_ns now,
                         const struct octo_gateway_request *request);
 
+/* octo_gateway_reason may be called in `done`. It returns SUPERSEDED if that is why the outcome is
+ * UNKNOWN, CLOCK_SKEW if that has refused the last attempt, and otherwise OK. */
+enum octo_err octo_gateway_reason(const struct octo_gateway *gateway, octo_gateway_client number);
+
 /* ---- What happens ---------------------------------------------------------------------------- */
 
 /* octo_gateway_received handles a frame from the node `from`. Invalid frames are counted. */

@@ -358,6 +358,20 @@ static bool reply(struct octo_gateway *gateway, octo_time_ns now, struct key key
     return settle(gateway, now, number, *answer);
 }
 
+/* SUPERSEDED travels as STALE with doubt, which ends the request at a node of any release. */
+static void command_reply(struct octo_gateway *gateway, octo_time_ns now,
+                          const struct octo_effect *effect)
+{
+    const bool superseded = effect->reply.status == OCTO_ERR_SUPERSEDED;
+
+    (void)reply(gateway, now, (struct key){effect->reply.client, effect->reply.sequence},
+                &(struct answer){.status = superseded ? OCTO_ERR_STALE : effect->reply.status,
+                                 .doubt = superseded,
+                                 .leader = effect->reply.leader,
+                                 .result = effect->reply.result,
+                                 .size = effect->reply.size});
+}
+
 static void session_reply(struct octo_gateway *gateway, octo_time_ns now,
                           const struct octo_effect *effect)
 {
@@ -459,11 +473,7 @@ void octo_gateway_effect(struct octo_gateway *gateway, octo_time_ns now,
 {
     switch (effect->kind) {
     case OCTO_EFFECT_REPLY:
-        (void)reply(gateway, now, (struct key){effect->reply.client, effect->reply.sequence},
-                    &(struct answer){.status = effect->reply.status,
-                                     .leader = effect->reply.leader,
-                                     .result = effect->reply.result,
-                                     .size = effect->reply.size});
+        command_reply(gateway, now, effect);
         break;
     case OCTO_EFFECT_SESSION:
         session_reply(gateway, now, effect);

@@ -51,6 +51,7 @@ struct client {
     octo_time_ns again;     /* time of the next attempt */
     octo_time_ns pause;     /* backoff after the next refusal */
     enum octo_fate refusal; /* reason for the last refusal */
+    enum octo_err reason;   /* See octo_gateway_reason. */
 };
 
 enum inbound_list {

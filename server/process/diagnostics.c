@@ -85,7 +85,7 @@ static void disk_check(struct octo_server *server)
 }
 
 /* Log time never falls. Once a majority of the clocks was ahead, it stays ahead after they are set
- * right, and absolute expiry times are reached too early. */
+ * right, and absolute expiry times cannot be honoured. */
 static void log_time_check(struct octo_server *server)
 {
     struct server_diagnostics *state = &server->diagnostics;
@@ -101,8 +101,8 @@ static void log_time_check(struct octo_server *server)
     state->ahead_log_at = server->now + AHEAD_PAUSE_NS;
     server_log(
         server, OCTO_SHIM_WARNING, "log-time-ahead",
-        "seconds=%llu why=\"the cluster's time is ahead of this node's clock, so keys with an "
-        "absolute expiry time expire early\" do=\"Check the clocks of all nodes. If they are "
+        "seconds=%llu why=\"the cluster's time is ahead of this node's clock, so writes with "
+        "an absolute expiry time may fail\" do=\"Check the clocks of all nodes. If they are "
         "right, see octoctl restore --reset-time.\"",
         (unsigned long long)(state->ahead_ns / OCTO_SECOND));
 }

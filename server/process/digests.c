@@ -59,10 +59,7 @@ bool digest_stops(const struct octo_shim_options *options, enum digest_verdict v
 {
     if (options->digest_check == OCTO_DIGEST_ALARM || options->digest_check == OCTO_DIGEST_OFF)
         return false;
-    if (verdict == DIGEST_OUTVOTED)
-        return options->digest_check == OCTO_DIGEST_STOP ||
-               octo_shim_machine(options) == &octo_machine_kv;
-    return verdict == DIGEST_NEWER;
+    return verdict == DIGEST_OUTVOTED || verdict == DIGEST_NEWER;
 }
 
 /* ---- Rounds ---------------------------------------------------------------------------------- */

@@ -57,6 +57,9 @@ static bool requests_step(struct octo_server *server)
                          leads ? view->applied : 0);
     while (octo_gateway_event(server->gateway, &event)) {
         any = true;
+        if (event.kind == OCTO_EVENT_REQUEST && server_has_kv(server))
+            event.request.absolute =
+                octo_kv_calls_absolute(event.request.command, event.request.size);
         if (server_kernel_runs(server))
             server_kernel_step(server, &event);
         else
@@ -123,6 +126,7 @@ octo_time_ns server_deadline(const struct octo_server *server)
     due = octo_min_u64(due, octo_gateway_gathers_until(server->gateway));
     if (server->setup.redis)
         due = octo_min_u64(due, server->redis.sweep_at);
+    due = octo_min_u64(due, server_stalls_deadline(server));
     due = octo_min_u64(due, server_waits_deadline(server));
     due = octo_min_u64(due, commit_file_deadline(server));
     due = octo_min_u64(due, directories_file_deadline(server));

@@ -26,7 +26,6 @@ void octo_shim_defaults(struct octo_shim_options *options)
         .clients_max = 10000,
         .request_bytes_max = MIB,
         .output_bytes_max = 32 * MIB,
-        .request_timeout_ms = 10000,
         .election_timeout_ms = 500,
         .stop_timeout_ms = 5000,
         .log_level = OCTO_SHIM_INFO,
@@ -48,11 +47,15 @@ struct octo_shim_options octo_shim_filled(const struct octo_shim_options *option
     FILL(clients_max);
     FILL(request_bytes_max);
     FILL(output_bytes_max);
-    FILL(request_timeout_ms);
     FILL(election_timeout_ms);
     FILL(stop_timeout_ms);
     FILL(log_level);
 #undef FILL
+    /* Client libraries send a command again after 3 to 5 s without a reply, which can apply it
+     * twice. The default is shorter, unless a request would then not outlast an election. */
+    if (filled.request_timeout_ms == 0)
+        filled.request_timeout_ms =
+            (uint32_t)octo_min_u64(octo_max_u64(2500, 5ull * filled.election_timeout_ms), 10000);
     if (filled.nodes == NULL) /* octo_shim_check reports that. */
         return filled;
     for (uint32_t i = 0; i < filled.node_count && filled.node_listen == NULL; i++)

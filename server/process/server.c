@@ -312,9 +312,11 @@ void octo_server_step(struct octo_server *server, const struct octo_server_event
     effects->deadline = OCTO_NEVER;
     if (server->lifecycle.exited)
         return;
+    const octo_time_ns before = server->now;
     server->now = event->now;
     server->wall = event->wall;
     server->effects = effects;
+    server_stalls_notice(server, before);
     const bool again = dispatch(server, event);
     server->effects = NULL;
     /* Every other event needs a TURN anyway, which computes the real deadline. */

@@ -473,8 +473,8 @@ void octo_resp_answer(struct octo_resp *client, enum octo_resp_outcome fate, con
         answered = cut(client);
     else if (fate == OCTO_RESP_FORGOTTEN && !client->multi.executing)
         answered = forgotten(client);
-    else if (fate == OCTO_RESP_TOO_LARGE && !client->multi.executing && client->sent.calls > 1)
-        client->calls_most = client->sent.calls / 2; /* The cluster's limit is below this node's. */
+    else if (octo_resp_halves(fate) && !client->multi.executing && client->sent.calls > 1)
+        client->calls_most = client->sent.calls / 2;
     else
         answered = refuse(client, resp_outcome_text(fate));
     client->remote = (struct resp_remote){.kind = RESP_REMOTE_NONE};

@@ -316,9 +316,6 @@ bool resp_remote_reply(struct octo_resp *client, enum octo_resp_outcome fate, co
         return result_put(client, result, size);
     if (fate == OCTO_RESP_SESSION_GONE)
         resp_put_error(client, SESSION_GONE);
-    else if (fate == OCTO_RESP_FORGOTTEN && client->remote.session != 0)
-        resp_put_error(client, "FORGOTTEN this sequence number or a higher one was executed, and "
-                               "no reply is stored for it");
     else
         resp_put_error(client, resp_outcome_text(fate));
     return true;

@@ -213,8 +213,8 @@ uint64_t octo_resp_tag(const uint8_t *result, uint32_t size);
  * way already, or the client has to read first: ask again after octo_resp_written, too. */
 bool octo_resp_take(struct octo_resp *client, struct octo_resp_request *request) OCTO_MUST_USE;
 
-/* What became of a request. All but DONE, UNKNOWN and FORGOTTEN mean: it had and will have no
- * effect. The text is what the client is told. */
+/* What became of a request. All but DONE, UNKNOWN, FORGOTTEN and SUPERSEDED mean: it had and will
+ * have no effect. The text is what the client is told. */
 #define OCTO_RESP_OUTCOMES(F)                                                                     \
     F(DONE, 1, "")                                                                                \
     F(UNKNOWN, 2, "UNKNOWN it is not known whether the command was executed, or still will be")   \
@@ -226,13 +226,28 @@ bool octo_resp_take(struct octo_resp *client, struct octo_resp_request *request)
     F(DISK_FULL, 7, "DISKFULL the disks are full; only reads, and what frees space, is executed") \
     F(BUSY, 8, "TRYAGAIN too many requests are waiting; the command was not executed")            \
     F(NOT_READY, 9, "LOADING the node is starting or stopping; the command was not executed")     \
-    F(FORGOTTEN, 10, "FORGOTTEN the command was executed, but its reply is no longer known")
+    F(FORGOTTEN, 10, "FORGOTTEN the command was executed, but its reply is no longer known")      \
+    F(SUPERSEDED, 11,                                                                             \
+      "SUPERSEDED a higher sequence number was executed; this one was executed before that, or "  \
+      "never will be")                                                                            \
+    F(CLOCK_SKEW, 12,                                                                             \
+      "CLOCKSKEW the cluster's time differs from its clocks by more than 2 s, so it cannot "      \
+      "honour an absolute time; use a relative one; the command was not executed")                \
+    F(ABANDONED, 13,                                                                              \
+      "TRYAGAIN the connection was closed during a stall; the command was not executed")
 
 enum octo_resp_outcome {
 #define OCTO_RESP_OUTCOME_ENUM(name, value, text) OCTO_RESP_##name = (value),
     OCTO_RESP_OUTCOMES(OCTO_RESP_OUTCOME_ENUM)
 #undef OCTO_RESP_OUTCOME_ENUM
 };
+
+/* octo_resp_halves returns true if one command can cause this outcome for a whole pipeline, which
+ * is then sent again in halves. */
+static inline bool octo_resp_halves(enum octo_resp_outcome fate)
+{
+    return fate == OCTO_RESP_TOO_LARGE || fate == OCTO_RESP_CLOCK_SKEW;
+}
 
 /* octo_resp_answer tells what became of the request that was taken. With DONE, result is what the
  * machine gave (design of `kv`: status, done, replies); else NULL and 0. It is not needed after the

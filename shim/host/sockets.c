@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -207,6 +208,16 @@ static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
     } else if (error != 0) {
         socket_broken(socket, error);
     }
+}
+
+bool octo_sockets_hung_up(void *context, octo_connection connection)
+{
+    const struct octo_sockets *sockets = context;
+    struct pollfd end = {.events = POLLRDHUP};
+
+    /* A socket leaves the table just before the server gets its CLOSED. */
+    return sockets->table[connection] == nullptr ||
+           (uv_fileno(&sockets->table[connection]->handle, &end.fd) == 0 && poll(&end, 1, 0) == 1);
 }
 
 static bool read_start(struct octo_socket *socket)

@@ -36,6 +36,9 @@ void octo_sockets_execute(struct octo_host *host, const struct octo_server_effec
 /* octo_sockets_completion returns the event for the next effect that finished at once. */
 bool octo_sockets_completion(struct octo_host *host, struct octo_server_event *event);
 
+/* octo_sockets_hung_up is `hung_up` of struct octo_server_setup. Its context is the sockets. */
+bool octo_sockets_hung_up(void *context, octo_connection connection);
+
 /* octo_sockets_close closes everything. The loop must run before octo_sockets_free. */
 void octo_sockets_close(struct octo_host *host);
 void octo_sockets_free(struct octo_host *host);

@@ -109,8 +109,10 @@ void locks_confirmed(struct octo_world *world, octo_node_id leader, uint64_t rou
     struct client_locks *const locks = &replicas_of(world)->locks;
     const octo_time_ns elected = replicas_of(world)->nodes[leader].elected;
     struct octo_node_view view;
+    /* A log time that the nodes have carried keeps the delays of all earlier terms. */
+    const bool inherits = replicas_of(world)->config.versions && locks->term != 0;
 
-    if (round == 1)
+    if (round == 1 && !inherits)
         first_round_judge(world, leader);
     if (term <= locks->term || !replica_look(world, leader, &view) || view.clock == 0)
         return;
@@ -118,5 +120,7 @@ void locks_confirmed(struct octo_world *world, octo_node_id leader, uint64_t rou
     locks->term = term;
     locks->began = world->now;
     locks->late = delayed ? world->now - elected : 0;
+    if (inherits && world->now + locks->lead_least > view.clock + locks->late)
+        locks->late = world->now + locks->lead_least - view.clock;
     locks->late_most = octo_max_u64(locks->late_most, locks->late);
 }

@@ -103,6 +103,8 @@ static bool oracles_make(struct octo_world *world)
     if (replicas->oracles == NULL)
         return false;
     octo_oracles_drift(replicas->oracles, world->swarm.clock_drift_ppm);
+    if (config->versions)
+        octo_oracles_carry_time(replicas->oracles);
     octo_oracles_lease_drift(replicas->oracles, replicas->config.lease_drift_ppm);
     octo_oracles_limits(replicas->oracles, &replicas->limits);
     octo_oracles_members(replicas->oracles, churn_voters(world));

@@ -48,8 +48,8 @@ class Service(Nodes):
         lines = self.control("wal", "explain", "--json", self.place(node)).stdout.splitlines()
         return json.loads(lines[-1])
 
-    def test_a_service_only_raises_an_alarm(self):
-        self.start(1, "miscounts")
+    def test_a_service_can_only_raise_an_alarm(self):
+        self.start(1, "miscounts", "alarm")
         self.start(2)
         self.start(3)
         self.version_recorded()
@@ -67,10 +67,10 @@ class Service(Nodes):
         self.agree(9)
         self.logs(2, r"digest-agrees index=\d+ node=1")
 
-    def test_a_service_that_opts_in_stops_and_stays_stopped(self):
-        self.start(1, "miscounts", "stop")
-        self.start(2, "stop")
-        self.start(3, "stop")
+    def test_an_outvoted_service_stops_and_stays_stopped(self):
+        self.start(1, "miscounts")
+        self.start(2)
+        self.start(3)
         self.version_recorded()
         self.ask(2, "7")
         index = self.logs(1, r"ended as diverged: .* at entry (\d+)")[1]

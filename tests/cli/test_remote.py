@@ -67,11 +67,12 @@ class Octod(Case):
             except Failure as error:
                 self.assertRegex(str(error), "^(UNKNOWN|CLUSTERDOWN)")
             self.assertEqual(repeated(client, "ONCE", session, 2, "INCR", "n"), 2)
-        self.refused("FORGOTTEN", second, "ONCE", session, 1, "INCR", "n")
+        self.refused("SUPERSEDED", second, "ONCE", session, 1, "INCR", "n")
         for client in (second, third):
             self.assertEqual([client("MULTI"), client("INCR", "n"), client("ECHO", "x"), client("GET", "n")],
                              [b"OK"] + 3 * [b"QUEUED"])
             self.assertEqual(client("ONCE", session, 7, "EXEC"), [3, b"x", b"3"])
+            self.refused("SUPERSEDED", client, "ONCE", session, 5, "INCR", "n")  # It has never been sent.
         self.refused("ERR this sequence number was used", second, "ONCE", session, 7, "INCR", "n")
         self.assertEqual(repeated(second, "ONCE", session, 8, "GET", "n"), b"3")
         self.assertEqual(second("INCR", "n"), 4)

@@ -174,7 +174,7 @@ static struct octo_effect command_apply(const struct proposal *proposal, uint8_t
     if (world.closed[at]) {
         effect.reply.status = OCTO_ERR_SESSION_GONE;
     } else if (sequence < world.sequences[at]) {
-        effect.reply.status = OCTO_ERR_STALE;
+        effect.reply.status = OCTO_ERR_SUPERSEDED;
     } else if (sequence > world.sequences[at]) {
         world.sequences[at] = sequence;
         world.results[at] = octo_get_u32(proposal->command);

@@ -91,9 +91,47 @@ Test(log_time, catches_up_slowly)
     bench->wall = WALL + 50 * OCTO_SECOND; /* set right, as that of node 3 is */
     confirm(bench, 3, WALL + heard + 50 * OCTO_SECOND);
     bench_request(bench, 8, 1, 10);
-    const octo_time_ns ahead = last_entry(bench).time - (WALL + heard);
-    cr_assert_gt(ahead, 0);
-    cr_assert_leq(ahead, bench->config.election_timeout_ns / 1000);
+    cr_assert_eq(last_entry(bench).time, WALL + heard);
+    bench->now += 3 * OCTO_MS;
+    bench_request(bench, 9, 1, 10);
+    cr_assert_eq(last_entry(bench).time, WALL + heard + 3 * OCTO_MS + 3 * OCTO_MS / 1000);
+    bench_free(bench);
+}
+
+static struct bench *carrier_open(octo_time_ns wall)
+{
+    struct bench *bench = bench_new(1, 3);
+
+    bench->config.members_max = 3;
+    bench->config.versions = true;
+    bench->wall = wall;
+    bench_boot(bench);
+    bench_settle(bench);
+    return bench;
+}
+
+static void report(struct bench *bench, octo_node_id from, uint32_t formats, octo_time_ns wall)
+{
+    bench_tell(bench, (struct octo_message){
+                          .type = OCTO_MESSAGE_CONFIRM_RESPONSE,
+                          .from = from,
+                          .term = bench_view(bench).term,
+                          .confirm_response = {.round = 1, .wall = wall, .formats = formats}});
+}
+
+Test(log_time, continues_from_a_peer_and_is_told_only_to_new_releases)
+{
+    struct bench *bench = carrier_open(WALL + 120 * OCTO_SECOND);
+    struct octo_message told;
+
+    bench_lead(bench);
+    const octo_time_ns carried = (WALL + bench->now) | 1;
+    report(bench, 2, OCTO_FORMATS_SAFEGUARDS, carried);
+    report(bench, 3, OCTO_FORMATS_MOVES, bench->wall + bench->now);
+    cr_assert_eq(bench_view(bench).clock, carried);
+    cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_LOG_TIME, 2, &told), 1);
+    cr_assert_eq(told.log_time.time, carried);
+    cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_LOG_TIME, 3, &told), 0);
     bench_free(bench);
 }
 

@@ -34,7 +34,7 @@ Test(oracles_replies, a_late_answer_is_right)
 {
     write_and_read();
     answers(5, 2, OCTO_ERR_OK, wide, sizeof wide - 1);
-    answers(5, 1, OCTO_ERR_STALE, NULL, 0);
+    answers(5, 1, OCTO_ERR_SUPERSEDED, NULL, 0);
     answers(6, 1, OCTO_ERR_NOT_LEADER, NULL, 0); /* says nothing */
     cr_assert(judged(), "%s", octo_oracles_verdict(rig.oracles)->why);
     rig_close();
@@ -51,6 +51,8 @@ Test(oracles_replies, a_late_answer_is_wrong)
         {5, 2, OCTO_ERR_OK, sizeof wide - 2}, /* another result */
         {5, 1, OCTO_ERR_OK, 1},               /* of a command that is no longer the last */
         {5, 2, OCTO_ERR_STALE, 0},            /* its result is kept */
+        {5, 1, OCTO_ERR_STALE, 0},            /* the session cannot know that it took effect */
+        {5, 2, OCTO_ERR_SUPERSEDED, 0},       /* it is the last */
         {5, 3, OCTO_ERR_STALE, 0},            /* it never took effect */
         {6, 1, OCTO_ERR_SESSIONS_FULL, 0},    /* one of four places is taken */
         {OCTO_CLIENT_OPENED + 9, 1, OCTO_ERR_SESSION_GONE, 0}, /* it was never there */

@@ -510,7 +510,7 @@ Test(raft_leader, a_command_takes_effect_once_however_often_it_is_sent)
     bench_ack(bench, 2, 1, 3);
     bench_forget(bench);
     bench_request(bench, 7, 1, 10);
-    cr_assert_eq(bench_status(bench), OCTO_ERR_STALE);
+    cr_assert_eq(bench_status(bench), OCTO_ERR_SUPERSEDED);
     bench_free(bench);
 }
 

@@ -59,7 +59,7 @@ Test(server_digests, who_stops)
         enum octo_digest_check check;
         bool outvoted, newer;
     } nodes[] = {
-        {NULL, OCTO_DIGEST_DEFAULT, true, true}, {&own, OCTO_DIGEST_DEFAULT, false, true},
+        {NULL, OCTO_DIGEST_DEFAULT, true, true}, {&own, OCTO_DIGEST_DEFAULT, true, true},
         {&own, OCTO_DIGEST_STOP, true, true},    {NULL, OCTO_DIGEST_ALARM, false, false},
         {NULL, OCTO_DIGEST_OFF, false, false},
     };

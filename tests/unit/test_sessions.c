@@ -82,9 +82,9 @@ Test(sessions, rules)
     cr_assert_eq(size, 0);
     cr_assert_eq(octo_sessions_look(table.sessions, octo_sessions_find(table.sessions, 5, false), 1,
                                     &result, &size),
-                 OCTO_SESSION_STALE);
+                 OCTO_SESSION_SUPERSEDED);
     cr_assert_null(result);
-    cr_assert_eq(look(&table, 5, 6), OCTO_SESSION_STALE, "skipped, but older");
+    cr_assert_eq(look(&table, 5, 6), OCTO_SESSION_SUPERSEDED, "skipped, but older");
     record_text(&table, UINT64_MAX, UINT64_MAX, "last");
     cr_assert_eq(look(&table, 6, 1), OCTO_SESSION_FULL);
     cr_assert_eq(look(&table, 5, 8), OCTO_SESSION_NEW, "a known client is never refused");
@@ -141,7 +141,7 @@ static enum octo_session_verdict model_look(const struct model *model, uint32_t 
     if (sequence > model->sequence[client])
         return OCTO_SESSION_NEW;
     if (sequence < model->sequence[client])
-        return OCTO_SESSION_STALE;
+        return OCTO_SESSION_SUPERSEDED;
     return model->size[client] > 32 && model->since[client] > RING ? OCTO_SESSION_STALE
                                                                    : OCTO_SESSION_DUPLICATE;
 }
@@ -162,7 +162,7 @@ static void model_record(struct model *model, uint32_t client, uint64_t sequence
 Test(sessions, equal_a_naive_model)
 {
     const struct octo_config config = config_of(SESSIONS, RESULT_MAX);
-    unsigned seen[5] = {0};
+    unsigned seen[OCTO_SESSION_SUPERSEDED + 1] = {0};
     unsigned forgotten = 0;
 
     for (uint64_t seed = 1; seed <= 30; seed++) {

@@ -1,5 +1,6 @@
 /* What a node is told: defaults, complaints, the kernel's configuration. */
 #include "server/base/address.h"
+#include "server/process/options.h"
 #include "shim/shim.h"
 
 #include <criterion/criterion.h>
@@ -194,6 +195,18 @@ Test(shim_options, sessions_outlive_requests)
         cr_assert_eq(octo_config_check(&config), OCTO_ERR_OK);
         cr_assert_geq(config.session_idle_ns, 2 * timeouts_ms[i] * OCTO_MS);
         cr_assert_eq(config.session_idle_ns, octo_max_u64(30000, 3 * timeouts_ms[i]) * OCTO_MS);
+    }
+}
+
+Test(shim_options, requests_time_out_before_clients_resend)
+{
+    static const uint32_t rows[][2] = {{0, 2500}, {50, 2500}, {700, 3500}, {60000, 10000}};
+
+    for (uint32_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct octo_shim_options options;
+        octo_shim_defaults(&options);
+        options.election_timeout_ms = rows[i][0];
+        cr_assert_eq(octo_shim_filled(&options).request_timeout_ms, rows[i][1], "row %u", i);
     }
 }
 

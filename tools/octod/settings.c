@@ -282,16 +282,6 @@ static bool digest_check(const struct command *command, struct settings *setting
     return false;
 }
 
-/* Client libraries send a command again after 3 to 5 s without a reply, which can apply it twice.
- * The default is shorter, unless elections are so slow that a request would not outlast one. */
-static uint64_t request_timeout_ns(const struct settings *settings)
-{
-    if (settings->request_timeout_ns != 0)
-        return settings->request_timeout_ns;
-    return octo_min_u64(octo_max_u64(2500 * OCTO_MS, 5 * settings->election_timeout_ns),
-                        10 * OCTO_SECOND);
-}
-
 static void options_fill(struct settings *settings)
 {
     struct octo_shim_options *options = &settings->options;
@@ -312,7 +302,7 @@ static void options_fill(struct settings *settings)
     options->request_bytes_max = (uint32_t)settings->request_bytes_max;
     options->output_bytes_max = settings->output_bytes_max;
     options->reply_bytes_max = (uint32_t)settings->reply_bytes_max;
-    options->request_timeout_ms = (uint32_t)(request_timeout_ns(settings) / OCTO_MS);
+    options->request_timeout_ms = (uint32_t)(settings->request_timeout_ns / OCTO_MS);
     options->session_timeout_ms = (uint32_t)(settings->session_timeout_ns / OCTO_MS);
     options->idle_timeout_ms = (uint32_t)(settings->idle_timeout_ns / OCTO_MS);
     options->election_timeout_ms = (uint32_t)(settings->election_timeout_ns / OCTO_MS);

@@ -203,7 +203,8 @@ void sweep_script_reply(struct sweep_world *world, octo_node_id node,
         sweep_judge_acknowledged(world, id, client->sequence);
         return;
     }
-    if (status == OCTO_ERR_STALE || status == OCTO_ERR_SESSIONS_FULL) {
+    if (status == OCTO_ERR_STALE || status == OCTO_ERR_SUPERSEDED ||
+        status == OCTO_ERR_SESSIONS_FULL) {
         sweep_judge_break(world, SWEEP_BROKEN, "client %llu was answered: %s",
                           (unsigned long long)id, octo_err_text(status));
         return;

@@ -59,6 +59,7 @@ struct connection {
     uint32_t size;
     uint32_t written; /* The system has taken this many of them. */
     bool owed;        /* The server has begun a request of this client, and not written since. */
+    bool abandoned;   /* Its other end had closed it when a stall of the process ended. */
     bool blocked;     /* The write waits for space in the buffers. */
     bool listed;      /* The connection is in the list `writes`. */
     /* The connection is breaking, and the system takes no more bytes until this time. */
@@ -132,6 +133,7 @@ struct process {
     uint32_t disk_busy;      /* This many disk operations are in flight. */
     octo_time_ns now, wall;  /* The latest step had these times. */
     octo_time_ns deadline;   /* The last TURN returned this, on the machine's clock. */
+    octo_time_ns stalled_at; /* It last ran again after a request timeout then, on that clock. */
     uint64_t effects;        /* This counts the effects so far, except for LOG. */
     struct socket *accepted; /* This is set during the step of an ACCEPTED, until ADOPT. */
     struct connection *writes, **writes_end; /* These await their WRITTEN. */
@@ -435,6 +437,12 @@ uint64_t digests_compute(void *context, const struct octo_node *node);
  */
 void digests_logged(struct machine *machine, const char *event, const char *fields);
 bool digests_exited(struct machine *machine);
+
+/* stalls_step precedes a server's step, whose clock shows `now`. stalls_hung_up is the server's
+ * `hung_up`, with the machine as its context. */
+void stalls_step(struct machine *machine, octo_time_ns now);
+bool stalls_hung_up(void *context, octo_connection number);
+void stalls_attempted(struct machine *machine, const struct octo_server_attempt *attempt);
 
 /* apply_crash_stopwatch is part of a server's `stopwatch`, with the machine as its context.
  * apply_crash_stepped judges a step of the kernel, and may end the process. */

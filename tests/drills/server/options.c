@@ -25,8 +25,8 @@ static const struct number {
     {"request-bytes-max", MEMBER(request_bytes_max), 4096, 16 * MIB, MIB},
     {"output-bytes-max", MEMBER(output_bytes_max), 2 * MIB, UINT32_MAX, 32 * MIB},
     {"reply-bytes-max", MEMBER(reply_bytes_max), MIB, 16 * MIB, 0},
-    {"request-timeout", MEMBER(request_timeout_ms), 100, 3600000, 10000},
-    {"session-timeout", MEMBER(session_timeout_ms), 10000, 86400000, 0},
+    {"request-timeout", MEMBER(request_timeout_ms), 100, 3600000, 2500},
+    {"session-timeout", MEMBER(session_timeout_ms), 2500, 86400000, 0},
     {"election-timeout", MEMBER(election_timeout_ms), 50, 60000, 500},
     {"stop-timeout", MEMBER(stop_timeout_ms), 100, 600000, 5000},
     {"priority", MEMBER(priority), 0, 1000, 0},
@@ -94,6 +94,8 @@ static void number_try(const struct number *number, uint64_t value)
     struct setup setup;
 
     setup_make(&setup);
+    if (strcmp(number->name, "election-timeout") == 0) /* The default would follow it. */
+        setup.options.request_timeout_ms = 2500;
     memcpy((char *)&setup.options + number->offset,
            number->size == sizeof value ? (const void *)&value : &narrow, number->size);
     check_expect(&setup.options, valid ? NULL : number->name);

@@ -213,12 +213,12 @@ static bool has_cause(struct octo_world *world, const struct sent *sent, enum oc
         return (sent->refusals & REFUSED_RESULT_LOST) != 0;
     case OCTO_FATE_UNKNOWN:
         return may_be_unknown(world, sent) &&
-               (sent->refusals & (REFUSED_SESSION_GONE | REFUSED_TOO_LARGE |
+               (sent->refusals & (REFUSED_SESSION_GONE | REFUSED_TOO_LARGE | REFUSED_CLOCK_SKEW |
                                   (redis ? REFUSED_RESULT_LOST : 0))) != 0;
     case OCTO_FATE_NO_LEADER:
         return false;
     case OCTO_FATE_BUSY: /* The library refuses a call at once if too many are pending. */
-        return sent->turned_away ||
+        return sent->turned_away || (sent->refusals & REFUSED_ABANDONED) != 0 ||
                (troubles->calls_exceeded >= sent->at && !timed_out(world, sent));
     case OCTO_FATE_SESSIONS_FULL:
         return (sent->refusals & REFUSED_SESSIONS_FULL) != 0;
@@ -229,7 +229,8 @@ static bool has_cause(struct octo_world *world, const struct sent *sent, enum oc
             return (sent->refusals & REFUSED_NO_SPACE) != 0;
         return (sent->refusals & REFUSED_NO_RESERVE) != 0 && (sent->tried_reserve || !redis);
     case OCTO_FATE_NOT_READY:
-        return troubles->readable_since >= sent->at || interrupted(world, sent->machine, sent->at);
+        return (sent->refusals & REFUSED_CLOCK_SKEW) != 0 || troubles->readable_since >= sent->at ||
+               interrupted(world, sent->machine, sent->at);
     }
     return false;
 }
@@ -284,6 +285,10 @@ static uint8_t refusals_of(enum octo_err status, bool may_use_reserve)
 {
     if (status == OCTO_ERR_NO_SPACE)
         return REFUSED_NO_SPACE | (may_use_reserve ? REFUSED_NO_RESERVE : 0);
+    if (status == OCTO_ERR_SUPERSEDED) /* The client has gone on, so the outcome is UNKNOWN. */
+        return REFUSED_SESSION_GONE;
+    if (status == OCTO_ERR_CLOCK_SKEW)
+        return REFUSED_CLOCK_SKEW;
     return status == OCTO_ERR_SESSIONS_FULL  ? REFUSED_SESSIONS_FULL
            : status == OCTO_ERR_SESSION_GONE ? REFUSED_SESSION_GONE
            : status == OCTO_ERR_RANGE        ? REFUSED_TOO_LARGE

@@ -25,7 +25,7 @@ enum octo_digest_check digests_draw(struct octo_world *world)
 
     if (!world_chance(world, &key, COMPARED_PPM, demanded(world), &bits))
         return OCTO_DIGEST_OFF;
-    return world->machine == &octo_machine_kv ? OCTO_DIGEST_DEFAULT : OCTO_DIGEST_STOP;
+    return OCTO_DIGEST_DEFAULT;
 }
 
 void digests_process_begins(struct machine *machine)
@@ -91,13 +91,9 @@ static void corrupt(struct machine *machine)
                  machine->host->incarnation);
 }
 
-/* By default, only the built-in state machine stops when it is outvoted. */
 static bool stops_if_outvoted(const struct machine *machine)
 {
-    const struct octo_shim_options *const options = &machine->process.settings.options;
-
-    return options->digest_check == OCTO_DIGEST_STOP ||
-           (options->digest_check == OCTO_DIGEST_DEFAULT && options->machine == &octo_machine_kv);
+    return machine->process.settings.options.digest_check == OCTO_DIGEST_DEFAULT;
 }
 
 static bool hosts_are_majority(const struct octo_world *world, const struct octo_node *node,

@@ -21,6 +21,8 @@ static const struct {
     {"-TOOLARGE ", OCTO_FATE_TOO_LARGE},
     {"-DISKFULL ", OCTO_FATE_NO_SPACE},
     {"-LOADING ", OCTO_FATE_NOT_READY},
+    {"-CLOCKSKEW ", OCTO_FATE_NOT_READY},
+    {"-SUPERSEDED ", OCTO_FATE_UNKNOWN},
 };
 
 static void printable(struct reply reply, char text[SHOWN_BYTES + 1])

@@ -84,6 +84,8 @@ enum {
     REFUSED_NO_SPACE = 1u << 3,
     REFUSED_NO_RESERVE = 1u << 4, /* There was no space even for a request that frees some. */
     REFUSED_TOO_LARGE = 1u << 5,
+    REFUSED_CLOCK_SKEW = 1u << 6,
+    REFUSED_ABANDONED = 1u << 7, /* The server itself may refuse it, after a stall. */
 };
 
 /* This is a command whose outcome a client is waiting for. */

@@ -47,6 +47,7 @@ static struct connection *connection_open(struct machine *machine, octo_connecti
     octo_assert(number_is_unused);
     connection->number = number;
     connection->owed = false;
+    connection->abandoned = false;
     connection->stuck_until = 0;
     return connection;
 }

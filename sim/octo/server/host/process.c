@@ -299,6 +299,7 @@ bool process_step(struct machine *machine, struct octo_server_event *event)
     octo_assert(servers->stepping == NULL);
     event->now = host_clock(world, machine->id);
     event->wall = host_wall(world, machine->host, event->now);
+    stalls_step(machine, event->now);
     process->now = event->now;
     process->wall = event->wall;
     if (event->kind == OCTO_SERVER_ITERATION)
@@ -430,6 +431,7 @@ static void attempted(void *context, const struct octo_server_attempt *attempt)
 
     if (attempt->connection != 0 && connection_find(machine, attempt->connection) != NULL)
         connection_find(machine, attempt->connection)->owed = true;
+    stalls_attempted(machine, attempt);
     server_clients_attempted(machine->world, machine->id, attempt);
     step_leave_if_ended(machine);
 }
@@ -468,6 +470,8 @@ static struct octo_server *server_create(struct machine *machine)
         .kernel_digest = digests_compute,
         .stopwatch = stopwatch,
         .stopwatch_context = machine,
+        .hung_up = stalls_hung_up,
+        .hung_up_context = machine,
     };
 
     for (uint32_t at = 0; at < sizeof setup.random; at += 8)
