@@ -369,6 +369,9 @@ static void reply_overdue(struct octo_world *world, struct redis_connection *con
     if (process_has_ended(world, connection) ||
         waited >= (since == OCTO_NEVER ? limit + limit / 4 : 3 * limit)) {
         redis_close(world, connection, SOCKET_RESET);
+    } else if (host_is_paused(world, connection->machine) && waited >= limit &&
+               connection->first->kind == EXPECT_COMMAND && !connection->first->sent.reads) {
+        redis_close(world, connection, SOCKET_CLOSE); /* The write stays in the server's socket. */
     } else if (since == OCTO_NEVER) {
         timer_set(world, &connection->timer, world->now + limit / 4);
     } else if (world->now < since + limit) {
