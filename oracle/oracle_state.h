@@ -273,7 +273,7 @@ struct octo_oracles {
     octo_time_ns shown, shown_at; /* likewise for the leaders' clocks, with or without an entry */
     bool carry_time;              /* See octo_oracles_carry_time. */
     bool time_inherited;          /* The leader of `led` may have heard of an earlier log time. */
-    bool time_begun; /* the leader of `led` has appended an entry with a log time */
+    bool time_begun;              /* the leader of `led` has appended an entry with a log time */
     /* for availability.c, in virtual time; 0: not checked */
     octo_time_ns sound_since, service_bound;
     uint32_t sound_leaders; /* leaders elected since sound_since */

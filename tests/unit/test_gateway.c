@@ -777,6 +777,40 @@ static void outcome_keep(void *context, void *gateway_client, enum octo_fate fat
     *(enum octo_fate *)gateway_client = fate;
 }
 
+static struct octo_gateway *one_request(enum octo_fate *outcome, octo_gateway_client *client)
+{
+    static const uint8_t command[1];
+    const struct octo_gateway_options options = {.node_id = 1,
+                                                 .clients_max = 1,
+                                                 .inbound_max = 8,
+                                                 .command_bytes_max = sizeof command,
+                                                 .timeout_ns = OCTO_SECOND,
+                                                 .attempt_ns = OCTO_SECOND};
+    struct octo_gateway *gateway = octo_gateway_create(
+        &options, &(struct octo_gateway_host){.heap = TEST_HEAP, .done = outcome_keep});
+
+    *client = octo_gateway_attach(gateway, outcome);
+    octo_gateway_begin(
+        gateway, *client, 0,
+        &(struct octo_gateway_request){
+            .command = command, .size = sizeof command, .session = FIRST + 1, .sequence = 7});
+    return gateway;
+}
+
+Test(gateway, a_write_is_not_sent_after_a_stall_beyond_its_timeout)
+{
+    for (octo_time_ns now = OCTO_SECOND - 1; now <= OCTO_SECOND; now++) {
+        enum octo_fate outcome = OCTO_FATE_NONE;
+        octo_gateway_client client;
+        struct octo_gateway *gateway = one_request(&outcome, &client);
+        octo_gateway_leader(gateway, now, 1);
+        cr_assert_eq(command_next(gateway), now < OCTO_SECOND ? FIRST + 1 : 0);
+        octo_gateway_tick(gateway, OCTO_SECOND);
+        cr_assert_eq(outcome, now < OCTO_SECOND ? OCTO_FATE_UNKNOWN : OCTO_FATE_NO_LEADER);
+        octo_gateway_free(gateway);
+    }
+}
+
 /* The leader keeps one request for a session and a sequence number. */
 Test(gateway, two_connections_with_one_request_id_both_get_the_answer)
 {
