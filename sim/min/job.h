@@ -23,7 +23,6 @@ struct min_job {
     const struct cause *places;
     uint64_t for_ns; /* 0: only the usual limit of work applies */
     bool no_checkpoints;
-    bool all_cores;            /* The tries that measure its rate use all cores, not one. */
     const char *output, *html; /* `html` may be NULL. */
     const char *home;          /* The diagram gives this path for the plan; NULL: `output`. */
     const char *simulator;     /* the program in that command; NULL: octo-sim */
@@ -39,11 +38,6 @@ struct min_outcome {
 /* min_job_run has globals, takes signals and may end the process, so call it once, in a child. It
  * saves each better plan as `output`, and complains on standard error. */
 struct min_outcome min_job_run(const struct min_job *job, const struct octo_machine *machine);
-
-/* min_options_parse returns the options of the seed that a command line of octo-min selects. It
- * ends the process after bad usage. */
-struct octo_sim_options min_options_parse(int argc, char **argv,
-                                          const struct octo_machine *machine);
 
 /* min_plan_story returns the comment lines that end the text of a plan, which tell its story. */
 const char *min_plan_story(const char *text);

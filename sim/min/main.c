@@ -637,7 +637,7 @@ struct min_outcome min_job_run(const struct min_job *job, const struct octo_mach
                                   .scenario = job->plan == NULL ? job->scenario : NULL,
                                   .output = job->output,
                                   .html = job->html,
-                                  .jobs = job->all_cores ? 0 : 1,
+                                  .jobs = 1,
                                   .for_ns = job->for_ns,
                                   .no_checkpoints = job->no_checkpoints,
                                   .same_seed = true,
@@ -649,14 +649,6 @@ struct min_outcome min_job_run(const struct min_job *job, const struct octo_mach
     const int status = minimize(&arguments, machine);
 
     return (struct min_outcome){(enum sim_exit)status, .finished = !timed_out && !interrupted};
-}
-
-struct octo_sim_options min_options_parse(int argc, char **argv, const struct octo_machine *machine)
-{
-    struct arguments arguments;
-
-    min_arguments_parse(&arguments, argc, argv, machine);
-    return arguments.options;
 }
 
 int octo_min_main(int argc, char **argv, const struct octo_machine *machine)

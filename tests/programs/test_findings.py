@@ -144,7 +144,8 @@ class Folders(Findings):
         self.scenario(check="true", node="n=$(($(od -An -N1 -tu1 /dev/urandom) % 2)); sleep 0.2; [ $n = 0 ] && a='cannot start' || "
                            "a='failed to open the store'; echo \"error: $a: the flag is empty; <script>*x*\"; exit 1")
         plain = self.tool("octo-sim", "test.yaml", "--seeds", "1..48", "--keep-going", "--json", status=1).stdout
-        self.assertEqual(len(json.loads(plain.splitlines()[-1])["failures"]), 2)
+        *runs, summary = map(json.loads, plain.splitlines())
+        self.assertEqual((len({run["signature"] for run in runs}), len(summary["failures"])), (2, 1))
         (defect,) = self.find("1..48")
         self.assertEqual((defect["title"], defect["runs"]), ("a node exits: the flag is empty", 48))
         page = (self.folder / "found/index.html").read_text()

@@ -77,8 +77,8 @@ class Time(SearchCase):
 
 class Groups(SearchCase):
     def forgets(self, faults):
-        """The node fails whenever it starts again."""
-        self.scenario(node="mkdir ran || exit 9; sync .; for i in 1 2 3 4 5 6 7 8; do echo $i >>file; sleep 0.1; done; "
+        """The node fails whenever it starts again, without a message that would name its mistake."""
+        self.scenario(node="mkdir ran 2>/dev/null || exit 9; sync .; for i in 1 2 3 4 5 6 7 8; do echo $i >>file; sleep 0.1; done; "
                       "exec sleep 1000", mix="swarm", more=faults, **{"check-node": "true"})
 
     def test_a_failure_after_a_kill_is_not_among_those_after_power_losses(self):

@@ -212,10 +212,25 @@ static void causes_lend(const struct finder *finder)
     }
 }
 
+/* If nobody wants its plan, a defect is shrunk only if it may then turn out to be a known one. */
+static void shrinking_spare(const struct defect_list *list)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        struct defect *const defect = list->defects[i];
+        bool may_join = defect->stage == DEFECT_WAITING;
+        for (size_t k = 0; k < list->count; k++)
+            may_join |= list->defects[k]->is_foreign &&
+                        cause_explains(&list->defects[k]->cause, &defect->cause, true);
+        defect->work.is_spent |= !may_join;
+    }
+}
+
 static bool goes_on(void *context)
 {
     struct finder *const finder = context;
 
+    if (!finder->wants_plans)
+        shrinking_spare(&finder->findings->list);
     (void)sim_progress_show(finder->progress, "examining the failures of %s", finder->scenario);
     return true;
 }
