@@ -103,12 +103,6 @@ class Plans(Case):
         done = self.tool("octo-sim", "test.yaml", "--findings", "found", "--seeds", "97..97", "--jobs", 1, "--json", status=1)
         self.assertEqual([one["stage"] for one in json.loads(done.stdout)["defects"]], ["minimized"])
 
-        # An open entry fails a farm that does not meet it, and a run that left something out repeats no failure.
-        passed = next(run["seed"] for run in runs if run["verdict"] == "ok" and not run["left_out"])
-        words = "octo-farm", "--scenario", "test.yaml", "--jobs", 1
-        self.tool(*words, "--seeds", f"{passed}..{passed}", status=0)
-        self.tool(*words, "--seeds", f"{passed}..{passed}", "--findings", "found", status=1)
-
     def test_each_scenario_has_its_own_list(self):
         self.scenario(node="exec sleep 1000", check="true", time="100ms")
         (self.folder / "good.yaml").write_text((self.folder / "test.yaml").read_text().replace("name: test", "name: good"))
@@ -116,6 +110,9 @@ class Plans(Case):
         self.tool("octo-farm", "--scenario", "test.yaml", "--scenario", "good.yaml", "--seeds", "1..2", "--jobs", 2,
                   "--findings", "found", "--db", "db", status=1)
         self.assertEqual([path.parts[-3] for path in self.folder.glob("found/*/*/failure.plan")], ["test"])
+        empty = "octo-farm", "--scenario", "test.yaml", "--seeds", "1..1", "--shard", "2/2"
+        self.tool(*empty, status=0)
+        self.tool(*empty, "--findings", "found/test", status=1)  # An open entry counts without any run.
         self.tool("octo-sim", "good.yaml", "--findings", "found/good", "--seeds", "3..3", status=0)
         self.assertIn("found/test: 1 defect", self.tool("octo-farm", "report", "--findings", "found", "db", status=1).stdout)
 

@@ -1,6 +1,7 @@
 #include "sim/farm/run/defects.h"
 
 #include "sim/base/arrays.h"
+#include "sim/base/child.h"
 #include "sim/base/host_memory.h"
 #include "sim/base/save.h"
 #include "sim/base/texts.h"
@@ -294,6 +295,47 @@ static char *picture_save(const struct finder *finder, uint64_t seed, const char
     return nullptr;
 }
 
+struct drawing {
+    const struct finder *finder;
+    uint64_t seed;
+    char path[PATH_MAX];
+};
+
+static void draw(const void *context, void *)
+{
+    const struct drawing *const drawing = context;
+    const struct sim_program *const program = drawing->finder->findings->program;
+    struct octo_sim_options options = program->arguments.options;
+
+    octo_sim_options_seed(&options, drawing->seed);
+    const struct avoidances *const avoided = avoidances_of(&options, drawing->seed);
+    char *words[8] = {sqlite3_mprintf("%s", program->path),
+                      sqlite3_mprintf("--scenario=%s", program->arguments.scenario_name),
+                      sqlite3_mprintf("--seed=%llu", (unsigned long long)drawing->seed),
+                      sqlite3_mprintf("--html=%s", drawing->path)};
+    int count = 4;
+    if (is_linked(drawing->finder))
+        words[count++] = sqlite3_mprintf("--host=%s", octo_sim_host_text(options.host));
+    if (avoided != nullptr)
+        words[count++] = sqlite3_mprintf("--known=%s", avoided->path);
+    sim_child_silence();
+    sim_child_end_at(sim_clock_ns() + 3 * farm_budget_ns(drawing->finder->arguments, options.host));
+    (void)octo_sim_main(count, words, program->machine);
+}
+
+/* A failure that the minimizer refuses, such as a vacuous run, gets a diagram of the whole run. */
+static char *whole_diagram(const struct finder *finder, const struct farm_failure *row)
+{
+    struct drawing drawing = {finder, .seed = row->failure.seed};
+    char unused = 0;
+
+    if (*finder->stop || !can_repeat(row) || strcmp(row->verdict, "broken") != 0)
+        return nullptr;
+    (void)remove(folder_work_path(&finder->findings->folder, 0, DEFECT_DIAGRAM, drawing.path));
+    (void)run_in_child(draw, &drawing, &unused, sizeof unused);
+    return folder_read(drawing.path);
+}
+
 /* Returns why a defect has no plan to keep, or NULL. */
 static const char *obstacle_of(const struct finder *finder, const struct defect *defect)
 {
@@ -320,7 +362,8 @@ static void files_make(struct finder *finder, struct farm_defect *own, const str
 
     own->text = obstacle == nullptr ? file_read(finder, defect, DEFECT_PLAN) : nullptr;
     if (arguments->pictures && !defect->is_foreign) {
-        char *const diagram = file_read(finder, defect, DEFECT_DIAGRAM);
+        char *diagram = file_read(finder, defect, DEFECT_DIAGRAM);
+        diagram = diagram != nullptr ? diagram : whole_diagram(finder, first);
         own->plan = picture_save(finder, first->failure.seed, "plan", own->text);
         own->picture = picture_save(finder, first->failure.seed, "html", diagram);
         free(diagram);
