@@ -9,7 +9,8 @@
  *
  * A node is *ahead* if its code cannot run as the version in force, or as that of another member.
  * Its results may differ from those of older code. It applies the log all the same, so that its
- * digests are compared, but it leaves the clients to older code while there is any. */
+ * digests are compared, but it leaves the clients to older code until it knows that no member has
+ * any. */
 #include "kernel/node/state.h"
 
 #define POLL_TIMEOUTS                                                          \
@@ -157,15 +158,17 @@ __attribute__((noinline)) static void leader_poll(struct octo_node *node, struct
     }
     octo_raft_poll_send(raft, step);
     const struct octo_poll_result poll = octo_raft_poll_result(raft, machine->version);
-    leader_yield(node, step,
-                 octo_raft_poll_below(raft, octo_machine_oldest(machine)) |
-                     (ahead ? poll.unversioned : 0));
+    const uint32_t older =
+        octo_raft_poll_below(raft, octo_machine_oldest(machine)) | (ahead ? poll.unversioned : 0);
+    leader_yield(node, step, older);
     if (poll.silent == 0) {
-        upgrade->wait_until = 0;
+        if (!ahead || older == 0)
+            upgrade->wait_until = 0;
         poll_conclude(node, step, &poll);
     }
     upgrade->awaited = step->now < upgrade->wait_until;
-    raft->withholds = (ahead && upgrade->awaited) || (upgrade->yielded && raft->transfer.to != 0);
+    raft->withholds =
+        (ahead && upgrade->wait_until != 0) || (upgrade->yielded && raft->transfer.to != 0);
 }
 
 void octo_node_versions_consider(struct octo_node *node, struct octo_step *step)

@@ -764,3 +764,27 @@ Test(node, can_be_copied_aside_and_put_back)
     free(bytes);
     bench_free(bench);
 }
+
+Test(raft_leader, code_that_is_ahead_serves_nobody_while_a_member_is_silent)
+{
+    struct bench *bench = bench_new(1, 3);
+    struct octo_machine newer = raft_machine;
+    struct octo_node_versions versions;
+
+    bench->config.members_max = 3;
+    bench->config.versions = true;
+    bench->config.check_quorum = false;
+    bench_boot(bench);
+    bench_settle(bench);
+    newer.version++;
+    bench->effects.machine = &newer;
+    bench_lead(bench);
+    bench->now += 3 * bench->config.election_timeout_ns;
+    bench_step(bench, &(struct octo_event){.kind = OCTO_EVENT_TIMER});
+    octo_node_versions(bench->node, &versions);
+    cr_assert_eq(bench_view(bench).role, OCTO_ROLE_LEADER);
+    cr_assert(versions.withholds);
+    bench_request(bench, 7, 1, 10);
+    cr_assert_eq(bench_status(bench), OCTO_ERR_NOT_READY);
+    bench_free(bench);
+}

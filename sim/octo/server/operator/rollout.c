@@ -1,6 +1,7 @@
 /* The cluster begins with the previous release of the state machine, and the operator rolls out the
  * next one. A user registers both. For the key-value store, they are the same code with two version
  * numbers, so that Octo's own seeds test how the version rises. */
+#include "sim/faults/availability.h"
 #include "sim/machine/guard.h"
 #include "sim/machine/previous.h"
 #include "sim/octo/server/operator/operator.h"
@@ -216,6 +217,30 @@ static void reads_judge(struct octo_world *world, octo_node_id machine,
                       machine, leader);
 }
 
+/* A leader that cannot run as the version in force takes no command while a member has older code.
+ * The cluster then waits for the operator, however healthy it is. */
+static void leader_judge(struct octo_world *world, octo_node_id machine,
+                         const struct octo_node *kernel, bool took_command)
+{
+    struct octo_node_versions versions;
+    struct octo_members members;
+
+    octo_node_versions(kernel, &versions);
+    if (versions.in_force >= octo_machine_oldest(replica_machine(world, machine)))
+        return;
+    octo_node_members(kernel, &members);
+    for (octo_node_id other = 1; other <= world->options.node_count; other++) {
+        if (versions.withholds)
+            health_detach(world, other, world->now);
+        else if (took_command && rollout_of(world)->ran_until[other] == 0 &&
+                 octo_members_find(&members, replicas_of(world)->ids[other]) != 0)
+            ROLLOUT_BREAK(world, ADMINISTRATION,
+                          SAY_NODE " cannot run as the version in force, and takes a command, "
+                                   "although " SAY_NODE " has older code",
+                          machine, other);
+    }
+}
+
 void rollout_stepped(struct octo_world *world, octo_node_id machine,
                      const struct octo_effects *effects)
 {
@@ -223,6 +248,7 @@ void rollout_stepped(struct octo_world *world, octo_node_id machine,
     const struct octo_node *kernel = machine_kernel(world, machine);
     struct octo_node_view view;
     struct octo_entry entry;
+    bool took_command = false;
 
     if (!rollout->on)
         return;
@@ -233,6 +259,10 @@ void rollout_stepped(struct octo_world *world, octo_node_id machine,
     octo_node_look(kernel, &view);
     for (uint32_t i = 0; i < effects->count; i++) {
         const struct octo_effect *effect = &effects->items[i];
+        took_command = took_command || (effect->kind == OCTO_EFFECT_TRACE &&
+                                        effect->trace.kind == OCTO_TRACE_APPEND &&
+                                        octo_node_entry(kernel, effect->trace.words[0], &entry) &&
+                                        entry.kind == OCTO_ENTRY_CALL);
         if (effect->kind == OCTO_EFFECT_HALT && effect->halt.reason == OCTO_ERR_OLD_MACHINE)
             halt_judge(world, machine);
         else if (view.role == OCTO_ROLE_LEADER && effect->kind == OCTO_EFFECT_TRACE &&
@@ -246,6 +276,8 @@ void rollout_stepped(struct octo_world *world, octo_node_id machine,
         return;
     version_judge(world, machine, kernel, view.applied);
     reads_judge(world, machine, &view, kernel);
+    if (view.role == OCTO_ROLE_LEADER)
+        leader_judge(world, machine, kernel, took_command);
 }
 
 void rollout_judge(struct octo_world *world, const struct request *request)
