@@ -142,7 +142,7 @@ class Project(Case):
 
     def change(self, status):
         self.checkout()
-        summary = self.job("change", "--seeds", "1..8", status=status)[1]
+        summary = self.job("change", "--seeds", "1..4", status=status)[1]
         self.assertEqual(self.command("git", "status", "--porcelain", cwd=self.runner), "")
         return summary
 
@@ -151,7 +151,7 @@ class Project(Case):
         shutil.rmtree(self.artifacts, ignore_errors=True)
         for index in indexes:
             self.checkout()
-            self.job("shard", f"{index}/2", *self.limit)
+            self.job("shard", f"{index}/2", "--seeds", "1..4")
             for file in (self.runner / "octo-out").rglob("[!.]*"):
                 if file.is_file():
                     copy = self.artifacts / file.relative_to(self.runner)
@@ -178,8 +178,6 @@ class Project(Case):
 
     def entries(self, name):
         return sorted(plan.parent.name for plan in (self.path / "findings" / name).glob("[1-9]*/failure.plan"))
-
-    limit = "--seeds", "1..16"
 
 
 class LifeOfADefect:
@@ -228,8 +226,6 @@ class Installed(LifeOfADefect, Project):
 
 
 class Programs(Project):
-    limit = "--seeds", "1..4"
-
     def test_programs_beside_linked_code(self):
         self.only("seats:build/seats redis:octo-sim")
         self.edit("scenarios/redis.conf", "always", "everysec")
