@@ -190,7 +190,7 @@ static const struct command_flag flags[] = {
     {"strict", 0, "", "with --replay, exit with status 5 if the plan no longer fits the code",
      COMMAND_SWITCH, INTO(strict)},
     {"verify", 0, "PLAN",
-     "programs: run a plan, or each one in a folder, under other schedules, search its scenario, "
+     "run a plan, or each one in a folder, under other schedules, search its scenario, "
      "and say whether its failure is fixed",
      COMMAND_TEXT, INTO(verify)},
     {"tries", 0, "N",
