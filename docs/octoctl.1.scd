@@ -28,7 +28,7 @@ octoctl - set up, inspect and administer the nodes of an Octo cluster
 
 *octoctl snapshot* _DIR_...
 
-*octoctl backup* _DIR_ *-o* _FILE_ [*--before-crash*]
+*octoctl backup* _DIR_ *-o* _FILE_ [*--accept-stale*] [*--before-crash*]
 
 *octoctl restore* *--config* _FILE_ _BACKUP_ [*--founders* _ID_,_ID_...] [*--reset-time*] [_FLAG_]...
 
@@ -186,6 +186,10 @@ directory, _DIR_.
 *-o*, *--output* _FILE_
 	For *backup* and *recover*: the backup file to write, or *-* for standard
 	output. If the backup goes there, the summary goes to standard error.
+
+*--accept-stale*
+	With *backup*, save a stopped node although other voters may have later
+	writes, and replace a newer backup of the same cluster.
 
 *--before-crash*
 	For *backup* of a stopped node whose process died while it applied an entry:

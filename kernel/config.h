@@ -161,7 +161,8 @@ struct octo_config {
 
     /* If this is set, the node halts with ROLLED_BACK when the leader finds that it lacks entries
      * that it acknowledged, and with COMMIT_CONFLICT when the leader lacks committed entries. The
-     * host should make both halts permanent (struct octo_commit_record). */
+     * host should make both halts permanent (struct octo_commit_record). The node also takes its
+     * last segment for cut short if that is smaller than segment_bytes, which may then not rise. */
     bool detects_rollback;
 
     /* If this is set, the node reports OCTO_FORMATS_SAFEGUARDS, and uses the messages and entries

@@ -90,8 +90,8 @@ struct octo_disk_op {
 
 struct octo_members_change;
 
-/* With config.detects_rollback, a host may keep this record from one incarnation to the next. It is
- * advisory: the node ignores a position that its log does not hold. */
+/* With config.detects_rollback, a host may keep this record from one incarnation to the next. It
+ * may only name an entry that is durable. A node whose log lacks that entry has lost data. */
 struct octo_commit_record {
     octo_index index;   /* The entries up to this index are committed. */
     uint64_t chain;     /* This is the chain of that entry. */

@@ -165,14 +165,16 @@ enum octo_err octo_shim_upgrade(const char *directory, uint32_t *version, char *
  * - RANGE: the file name is too long, or names a terminal or one of a node's own files.
  * - IO, NO_SPACE: the system reported an error, or the reader of a pipe has gone.
  * - NOT_READY: the cluster has no leader, or the node cannot take a snapshot.
- * - DAMAGED: the node has lost acknowledged entries. See octo_shim_recover_from. */
+ * - DAMAGED: the node has lost acknowledged entries. See octo_shim_recover_from.
+ * - STALE: the node is stopped, and is not its cluster's only voter, so it may lack acknowledged
+ *   commands. Or `file` is a newer backup of this cluster. See OCTO_BACKUP_ACCEPT_STALE. */
 enum octo_err octo_shim_backup(const char *directory, const char *file,
                                struct octo_shim_backup *told, char *why,
                                size_t why_bytes) OCTO_MUST_USE;
 
 /* octo_shim_backup_before_crash is for a stopped node whose process died while it applied an entry.
  * The backup holds the state before that entry. The function applies nothing, so it works for any
- * state machine. The errors are RANGE, IO and NO_SPACE as above, and:
+ * state machine. The errors are RANGE, IO, NO_SPACE and STALE as above, and:
  * - NOT_FOUND: no process has died in an entry there.
  * - NOT_READY: the node has not been started since, and so has no snapshot of that state.
  * - LOCKED: the node is running. */
@@ -200,6 +202,13 @@ enum octo_err octo_shim_backup_with(const struct octo_machine *machine, const ch
 enum octo_err octo_shim_recover_with(const struct octo_machine *machine, const char *const *places,
                                      uint32_t count, const char *file,
                                      struct octo_shim_backup *told, uint32_t *best, char *why,
+                                     size_t why_bytes) OCTO_MUST_USE;
+/* octo_shim_backup_flags is octo_shim_backup_with, with any of these flags. */
+#define OCTO_BACKUP_ACCEPT_STALE 1u /* It writes the backup in place of returning STALE. */
+#define OCTO_BACKUP_BEFORE_CRASH 2u /* It does what octo_shim_backup_before_crash does. */
+enum octo_err octo_shim_backup_flags(const struct octo_machine *machine, const char *directory,
+                                     const char *file, uint32_t flags,
+                                     struct octo_shim_backup *told, char *why,
                                      size_t why_bytes) OCTO_MUST_USE;
 /* This is octo_shim_recover_with for directories that may have lost acknowledged entries. */
 enum octo_err octo_shim_recover_from(const struct octo_machine *machine,

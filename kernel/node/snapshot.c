@@ -17,6 +17,7 @@ void octo_node_snapshot_boot(struct octo_node *node, struct octo_step *step)
         octo_snapshots_boot(node->snapshots, step);
         break;
     case OCTO_SNAPSHOTS_READY:
+        octo_wal_recall(node->wal, node->recalled.index, node->recalled.chain);
         octo_wal_found(node->wal, step, &octo_snapshots_newest(node->snapshots)->position);
         break;
     case OCTO_SNAPSHOTS_BOOTING:

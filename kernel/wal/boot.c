@@ -303,6 +303,12 @@ static void list_want(struct octo_wal *wal, uint32_t log_copy, uint32_t from)
                          wal->scan.buffers[log_copy], wal->config.read_bytes);
 }
 
+void octo_wal_recall(struct octo_wal *wal, octo_index index, uint64_t chain)
+{
+    wal->scan.recalled = index;
+    wal->scan.recalled_chain = chain;
+}
+
 void octo_wal_found(struct octo_wal *wal, struct octo_step *step,
                     const struct octo_position *snapshot)
 {

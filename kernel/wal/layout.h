@@ -171,6 +171,9 @@ struct wal_scan {
     octo_sequence passed;          /* If this is above `accepted`, the records up to it, */
     octo_index spared;             /* lost or not, have replaced no entry up to this index. */
     bool torn;                     /* damage after the last accepted record */
+    bool shortened;                /* both files of `used_segment` have lost their ends */
+    octo_index recalled;           /* The log has held this committed entry; 0: none is known. */
+    uint64_t recalled_chain;
     bool rescan;                   /* a cut contradicts what was accepted: read on, then again */
     struct wal_cut cuts[WAL_CUTS_MAX];
     uint32_t cut_count;

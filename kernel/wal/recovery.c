@@ -33,6 +33,7 @@ void octo_wal_recovery_start(struct octo_wal *wal)
     scan->edge = 0;
     scan->dark = 0;
     scan->torn = false;
+    scan->shortened = false;
     scan->lost = false;
     scan->stranded = 0;
     scan->unreached = (struct wal_position){0};
@@ -335,6 +336,21 @@ static bool watermark_hides_loss(const struct octo_wal *wal, const struct octo_p
            watermark->term < wal->votes.term;
 }
 
+/* Returns true if the log lacks the entry that the host has recalled, and the high-water mark does
+ * not reach it either. The markers that covered it are gone too, and with them the log's end. */
+static bool recalled_is_lost(const struct octo_wal *wal, const struct octo_position *watermark)
+{
+    const struct wal_scan *scan = &wal->scan;
+    const struct octo_log *log = &wal->log;
+    const struct octo_position end = octo_log_position(log, log->last);
+    const bool lacks = octo_log_has(log, scan->recalled)
+                           ? octo_log_chain(log, scan->recalled) != scan->recalled_chain
+                           : scan->recalled > log->last;
+
+    return scan->recalled != 0 && wal->boot.in_use && lacks &&
+           !(octo_wal_ahead(watermark, &end) && watermark->index >= scan->recalled);
+}
+
 /* Computes the high-water mark of the entries that were acknowledged and are lost. */
 static void watermark_find(struct octo_wal *wal, octo_index tail)
 {
@@ -361,7 +377,8 @@ static void watermark_find(struct octo_wal *wal, octo_index tail)
     const bool given_up = (scan->lost && !scan->unfounded) ||
                           scan->stranded > octo_max_u64(scan->accepted, scan->marker.sequence);
     if ((wal->config.marker_lazy && scan->torn) || scan->dark > (given_up ? 0 : 1) ||
-        watermark_hides_loss(wal, &watermark))
+        watermark_hides_loss(wal, &watermark) || scan->shortened ||
+        recalled_is_lost(wal, &watermark))
         watermark =
             (struct octo_position){.index = OCTO_WATERMARK_UNKNOWN, .term = wal->votes.term};
     wal->watermark = watermark;

@@ -253,6 +253,10 @@ static bool segment_next(struct octo_wal *wal)
                                UINT32_MAX - wal->config.sector_bytes);
     segment->bytes -= segment->bytes % wal->config.sector_bytes;
     segment->sequence = scan->accepted;
+    /* A segment has its full size before it is used, so any records may have followed a cut. */
+    if (scan->used && scan->used_segment == scan->segment)
+        scan->shortened = wal->config.detects_rollback && wal->boot.in_use &&
+                          wal_copies_end(scan) < wal->config.segment_bytes;
     scan->repair = (struct wal_repair){0};
     scan->segment++;
     if (scan->segment == wal->segments.count)
@@ -273,7 +277,7 @@ static void scan_end(struct octo_wal *wal, struct octo_step *step)
         const struct wal_segment *segment = &wal->segments.items[last];
         /* A record proves that the name of its segment is durable, and so does formatting. After
          * the loss of a whole log, an empty segment may be left from a boot that failed. */
-        const bool durable = scan->used || !wal->boot.in_use;
+        const bool durable = scan->used ? !scan->shortened : !wal->boot.in_use;
         whole =
             durable && segment->log_copies == WAL_BOTH && end <= segment->bytes && !segment->blind;
         wal->flush.append_offset = (uint32_t)end;

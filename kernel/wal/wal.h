@@ -43,6 +43,10 @@ enum octo_err octo_wal_reason(const struct octo_wal *wal);
  * returns the limits that exceed this node's capacity. */
 const struct octo_limits *octo_wal_limits(const struct octo_wal *wal);
 
+/* octo_wal_recall names a committed entry that was durable in an earlier incarnation. If recovery
+ * does not find it, the log has lost entries. Call it before octo_wal_found, if at all. */
+void octo_wal_recall(struct octo_wal *wal, octo_index index, uint64_t chain);
+
 /* octo_wal_found tells the log which snapshot it continues from (index 0: none). WAITING only.
  * Recovery then ends in FAILED, or in READY once the whole log in memory is durable in both copies
  * and covered by a commit marker. */

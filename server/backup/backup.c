@@ -352,6 +352,24 @@ static enum octo_err copy_save(const struct stopped *stopped, const char *file,
     return OCTO_ERR_OK;
 }
 
+/* Only the log of a cluster's single voter is known to have all acknowledged writes. */
+static enum octo_err staleness_refuse(const struct stopped *stopped)
+{
+    bool is_alone = stopped->voters[octo_slot(stopped->owner.node) - 1] != 0;
+
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++)
+        is_alone &=
+            stopped->voters[slot - 1] == 0 || stopped->voters[slot - 1] == stopped->owner.node;
+    if (is_alone || stopped->storage->accepts_stale)
+        return OCTO_ERR_OK;
+    return octo_storage_fail(stopped->storage, OCTO_ERR_STALE,
+                             "%s: the node is stopped, and the other members may have writes after "
+                             "its entry %llu. Back up a node that runs, or add --accept-stale%s",
+                             stopped->directory, (unsigned long long)stopped->index,
+                             stopped->storage->machine != NULL ? " (OCTO_BACKUP_ACCEPT_STALE)"
+                                                               : "");
+}
+
 /* The copy is beside the backup, where the operator has provided space. */
 static enum octo_err stopped_take(const struct octo_storage *storage, const char *directory,
                                   const char *file, struct octo_shim_backup *told,
@@ -382,6 +400,8 @@ static enum octo_err stopped_take(const struct octo_storage *storage, const char
         err = copy_salvage(&stopped);
     }
     storage->calls->unlock(storage->context);
+    if (err == OCTO_ERR_OK)
+        err = staleness_refuse(&stopped);
     if (err == OCTO_ERR_OK)
         err = copy_save(&stopped, file, told);
     memcpy(told->voters, stopped.voters, sizeof told->voters);

@@ -91,6 +91,7 @@ struct octo_storage {
     size_t why_bytes;
     /* This applies the log of a stopped node. NULL selects the key-value store. */
     const struct octo_machine *machine;
+    bool accepts_stale; /* See OCTO_BACKUP_ACCEPT_STALE in shim/shim.h. */
 };
 
 /* ---- The commands ---------------------------------------------------------------------------- */

@@ -352,6 +352,35 @@ enum octo_err octo_backup_name_check(const struct octo_storage *storage, const c
                              file);
 }
 
+bool octo_backup_is_ahead(const struct octo_shim_backup *a, const struct octo_shim_backup *b)
+{
+    return a->term > b->term || (a->term == b->term && a->index > b->index);
+}
+
+enum octo_err octo_backup_publish(const struct octo_storage *storage, const char *from,
+                                  const char *file, const struct octo_shim_backup *told)
+{
+    uint8_t header[HEADER_BYTES];
+    struct octo_buffer bytes = {.bytes = header, .capacity = sizeof header};
+    enum octo_err err = OCTO_ERR_OK;
+
+    if (!storage->accepts_stale && !octo_path_is_directory(storage, file))
+        err = storage->calls->read(storage->context, file, &bytes);
+    if (err != OCTO_ERR_OK && err != OCTO_ERR_NOT_FOUND)
+        return octo_storage_check(storage, file, err);
+    struct octo_backup_file old = {.bytes = header, .size = bytes.size};
+    if (header_decode(&old, &err) == NULL && old.told.cluster == told->cluster &&
+        octo_backup_is_ahead(&old.told, told))
+        return octo_storage_fail(storage, OCTO_ERR_STALE,
+                                 "%s: that is a newer backup of this cluster, up to entry %llu "
+                                 "(term %llu), and this one would end at entry %llu (term %llu). "
+                                 "Choose another name, or remove the file",
+                                 file, (unsigned long long)old.told.index,
+                                 (unsigned long long)old.told.term, (unsigned long long)told->index,
+                                 (unsigned long long)told->term);
+    return octo_path_publish(storage, from, file);
+}
+
 enum octo_err octo_backup_file_write(const struct octo_storage *storage, const char *directory,
                                      octo_index least, const char *file,
                                      struct octo_shim_backup *told)
@@ -369,7 +398,7 @@ enum octo_err octo_backup_file_write(const struct octo_storage *storage, const c
         return err;
     err = part_write(&writing, told);
     if (err == OCTO_ERR_OK)
-        err = octo_path_publish(storage, part.text, file);
+        err = octo_backup_publish(storage, part.text, file, told);
     if (err != OCTO_ERR_OK)
         (void)storage->calls->remove(storage->context, part.text);
     return err;

@@ -32,6 +32,15 @@ enum octo_err octo_backup_file_write(const struct octo_storage *storage, const c
                                      octo_index least, const char *file,
                                      struct octo_shim_backup *told) OCTO_MUST_USE;
 
+/* octo_backup_is_ahead orders two states of one cluster. */
+bool octo_backup_is_ahead(const struct octo_shim_backup *a, const struct octo_shim_backup *b);
+
+/* octo_backup_publish durably renames the backup that `told` describes to `file`. It returns STALE
+ * if that is a newer backup of the same cluster, unless the storage accepts that. */
+enum octo_err octo_backup_publish(const struct octo_storage *storage, const char *from,
+                                  const char *file,
+                                  const struct octo_shim_backup *told) OCTO_MUST_USE;
+
 /* octo_backup_name_check returns RANGE, and describes it, if a backup under this name could harm
  * the node in whose directory it would lie. */
 enum octo_err octo_backup_name_check(const struct octo_storage *storage,

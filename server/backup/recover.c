@@ -65,8 +65,10 @@ static bool beyond(const struct octo_loss *loss, octo_term term, octo_index inde
 static enum octo_err directory_take(struct recovery *recovery, const char *place,
                                     struct octo_shim_backup *told, struct octo_loss *loss)
 {
-    const enum octo_err err =
-        octo_backup_salvage(recovery->storage, place, recovery->next.text, told, loss);
+    struct octo_storage storage = *recovery->storage;
+
+    storage.accepts_stale = true; /* The places are compared afterwards. */
+    const enum octo_err err = octo_backup_salvage(&storage, place, recovery->next.text, told, loss);
 
     if (beyond(loss, recovery->loss.term, recovery->loss.index))
         recovery->loss = *loss;
@@ -76,11 +78,6 @@ static enum octo_err directory_take(struct recovery *recovery, const char *place
     return err;
 }
 
-static bool ahead(const struct octo_shim_backup *a, const struct octo_shim_backup *b)
-{
-    return a->term > b->term || (a->term == b->term && a->index > b->index);
-}
-
 /* A single voter never truncates its log, so the index orders its states. */
 static bool replaces_best(const struct recovery *recovery, const struct octo_shim_backup *told,
                           bool single)
@@ -88,7 +85,7 @@ static bool replaces_best(const struct recovery *recovery, const struct octo_shi
     const struct octo_shim_backup *best = &recovery->survivors->told[recovery->survivors->best];
 
     if (told->node != best->node || !(single || recovery->best_single))
-        return ahead(told, best);
+        return octo_backup_is_ahead(told, best);
     return told->index > best->index || (told->index == best->index && told->term < best->term);
 }
 
@@ -215,7 +212,8 @@ enum octo_err octo_backup_recover(const struct octo_storage *storage,
     if (err == OCTO_ERR_OK)
         err = loss_refuse(&recovery, &survivors->told[survivors->best]);
     if (err == OCTO_ERR_OK)
-        err = octo_path_publish(storage, recovery.kept.text, file);
+        err = octo_backup_publish(storage, recovery.kept.text, file,
+                                  &survivors->told[survivors->best]);
     (void)storage->calls->remove(storage->context, recovery.next.text);
     (void)storage->calls->remove(storage->context, recovery.kept.text);
     return err;

@@ -1,4 +1,5 @@
 #include "server/backup/runner.h"
+#include "server/process/commit_file.h"
 #include "server/process/directories_file.h"
 #include "server/process/halt.h"
 #include "server/process/options.h"
@@ -122,10 +123,15 @@ void octo_runner_step(struct octo_runner *runner, struct octo_event *event)
 void octo_runner_boot(struct octo_runner *runner, bool format)
 {
     const struct octo_storage *storage = runner->storage;
-    struct octo_event event = {
-        .kind = OCTO_EVENT_BOOT,
-        .boot = {.seed = storage->calls->random(storage->context), .format = format}};
+    uint8_t bytes[OCTO_COMMIT_FILE_BYTES];
+    struct octo_commit_record commit = commit_file_decode(
+        &runner->config, octo_directory_commit(storage, runner->directory, bytes) ? bytes : NULL);
+    struct octo_event event = {.kind = OCTO_EVENT_BOOT,
+                               .boot = {.seed = storage->calls->random(storage->context),
+                                        .format = format,
+                                        .commit = &commit}};
 
+    commit.halt = OCTO_ERR_OK; /* The data of a halted node can still be saved. */
     if (runner->node != NULL)
         octo_node_destroy(runner->node, runner->effects.machine);
     const enum octo_err err = octo_node_init(runner->block, octo_node_bytes(&runner->config),

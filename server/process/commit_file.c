@@ -49,24 +49,28 @@ static void divergence_review(struct octo_server *server)
     file->lifted = true;
 }
 
+struct octo_commit_record commit_file_decode(const struct octo_config *config, const uint8_t *bytes)
+{
+    if (bytes == NULL || octo_get_u32(bytes) != OCTO_COMMIT_FILE_MAGIC ||
+        octo_get_u32(bytes + 4) != OCTO_COMMIT_FILE_VERSION ||
+        octo_get_u64(bytes + 8) != checksum(config, bytes))
+        return (struct octo_commit_record){};
+    const enum octo_err halt = (enum octo_err) - (int)octo_get_u16(bytes + 40);
+    return (struct octo_commit_record){.index = octo_get_u64(bytes + 16),
+                                       .chain = octo_get_u64(bytes + 24),
+                                       .term = octo_get_u64(bytes + 32),
+                                       .halt = halt_lasts(halt) ? halt : OCTO_ERR_OK,
+                                       .halt_index = octo_get_u64(bytes + 48),
+                                       .halt_version = octo_get_u32(bytes + 56)};
+}
+
 void commit_file_load(struct octo_server *server, const uint8_t *bytes)
 {
     struct server_commit_file *file = &server->commit_file;
 
     octo_assert(file->doing == OCTO_DISK_NONE);
-    *file = (struct server_commit_file){.operations = 0};
-    if (bytes == NULL || octo_get_u32(bytes) != OCTO_COMMIT_FILE_MAGIC ||
-        octo_get_u32(bytes + 4) != OCTO_COMMIT_FILE_VERSION ||
-        octo_get_u64(bytes + 8) != checksum(&server->kernel.config, bytes))
-        return;
-    const enum octo_err halt = (enum octo_err) - (int)octo_get_u16(bytes + 40);
-    file->saved = (struct octo_commit_record){.index = octo_get_u64(bytes + 16),
-                                              .chain = octo_get_u64(bytes + 24),
-                                              .term = octo_get_u64(bytes + 32),
-                                              .halt = halt_lasts(halt) ? halt : OCTO_ERR_OK,
-                                              .halt_index = octo_get_u64(bytes + 48),
-                                              .halt_version = octo_get_u32(bytes + 56)};
-    if (halt == OCTO_ERR_DIVERGED)
+    *file = (struct server_commit_file){.saved = commit_file_decode(&server->kernel.config, bytes)};
+    if (file->saved.halt == OCTO_ERR_DIVERGED)
         divergence_review(server);
 }
 
@@ -77,12 +81,12 @@ bool commit_file_halt_unsaved(const struct octo_server *server)
     return halt_lasts(server->kernel.halted) && server->commit_file.saved.halt == OCTO_ERR_OK;
 }
 
-/* The next boot ignores a record whose entry it does not find. A shutdown completes all writes. */
+/* The next boot takes an entry that it does not find for a loss. */
 static octo_index index_to_save(const struct octo_server *server)
 {
     const struct octo_node_view *view = &server->kernel.view;
 
-    return server->lifecycle.stopping ? view->commit : octo_min_u64(view->commit, view->durable);
+    return octo_min_u64(view->commit, view->durable);
 }
 
 /* A halt is saved with a sync of the directory. That waits for the kernel's operations, because a

@@ -17,7 +17,10 @@ struct server_commit_file {
     uint8_t bytes[OCTO_COMMIT_FILE_BYTES];
 };
 
-/* commit_file_load sets `saved` for a new incarnation. `bytes` may be NULL or damaged. */
+/* commit_file_decode returns a zeroed record if `bytes` is NULL or damaged. commit_file_load sets
+ * `saved` to it, for a new incarnation. */
+struct octo_commit_record commit_file_decode(const struct octo_config *config,
+                                             const uint8_t *bytes);
 void commit_file_load(struct octo_server *server, const uint8_t *bytes);
 
 /* commit_file_iteration begins a save if one is due. commit_file_flush does not wait for the pause

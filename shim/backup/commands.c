@@ -23,30 +23,33 @@ enum octo_err octo_shim_backup_with(const struct octo_machine *machine, const ch
                                     const char *file, struct octo_shim_backup *told, char *why,
                                     size_t why_bytes)
 {
-    struct octo_system_storage system;
-    struct octo_storage storage = *octo_system_storage(&system, why, why_bytes);
-    struct octo_output output;
-
-    storage.machine = machine;
-    const enum octo_err err = octo_output_open(&output, file, why, why_bytes);
-    if (err != OCTO_ERR_OK)
-        return err;
-    return octo_output_close(&output, octo_backup_take(&storage, directory, output.file, told));
+    return octo_shim_backup_flags(machine, directory, file, 0, told, why, why_bytes);
 }
 
 enum octo_err octo_shim_backup_before_crash(const char *directory, const char *file,
                                             struct octo_shim_backup *told, char *why,
                                             size_t why_bytes)
 {
+    return octo_shim_backup_flags(NULL, directory, file, OCTO_BACKUP_BEFORE_CRASH, told, why,
+                                  why_bytes);
+}
+
+enum octo_err octo_shim_backup_flags(const struct octo_machine *machine, const char *directory,
+                                     const char *file, uint32_t flags,
+                                     struct octo_shim_backup *told, char *why, size_t why_bytes)
+{
     struct octo_system_storage system;
+    struct octo_storage storage = *octo_system_storage(&system, why, why_bytes);
     struct octo_output output;
 
+    storage.machine = machine;
+    storage.accepts_stale = (flags & OCTO_BACKUP_ACCEPT_STALE) != 0;
     const enum octo_err err = octo_output_open(&output, file, why, why_bytes);
     if (err != OCTO_ERR_OK)
         return err;
-    return octo_output_close(&output,
-                             octo_backup_before_crash(octo_system_storage(&system, why, why_bytes),
-                                                      directory, output.file, told));
+    auto const take =
+        (flags & OCTO_BACKUP_BEFORE_CRASH) != 0 ? octo_backup_before_crash : octo_backup_take;
+    return octo_output_close(&output, take(&storage, directory, output.file, told));
 }
 
 enum octo_err octo_shim_recover(const char *const *places, uint32_t count, const char *file,

@@ -110,6 +110,7 @@ static enum octo_err configure(const struct octo_journal_options *options,
     config->flush_bytes_max = (uint32_t)octo_align_up(record, SECTOR_BYTES) + MIB;
     config->read_bytes = (uint32_t)octo_max_u64(config->flush_bytes_max, READ_BYTES);
     config->segment_bytes = SEGMENT_BYTES;
+    config->detects_rollback = true; /* for files that were cut short */
     /* Records that are synced one by one take two sectors in addition to their own bytes. */
     const uint64_t most = memory + 2ull * SECTOR_BYTES * records;
     config->segments_max = (uint32_t)(most / SEGMENT_BYTES) + SEGMENTS_SPARE;

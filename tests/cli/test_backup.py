@@ -373,7 +373,7 @@ class Backup(FolderCase):
                 file = cluster.path / f"of{node}"
                 before = {path.name: path.read_bytes()
                           for path in cluster.place(node).iterdir() if path.is_file()}
-                cluster.control("backup", cluster.place(node), "-o", file)
+                cluster.control("backup", cluster.place(node), "-o", file, *["--accept-stale"] * (count > 1))
                 self.assertEqual(before, {path.name: path.read_bytes() for path in
                                           cluster.place(node).iterdir() if path.is_file()})
                 self.assertFalse((cluster.path / f"of{node}.node").exists())
@@ -391,6 +391,34 @@ class Backup(FolderCase):
         self.refused("backup", cluster.place(1), "-o", self.home / "x", why="File exists")
         self.assertTrue((other / "main-0000000001").exists())
         self.refused("backup", self.home / "nowhere", "-o", self.home / "x", why="No such file")
+
+    def test_a_backup_that_may_be_behind_needs_consent(self):
+        cluster = self.cluster()
+        file, other = cluster.path / "nightly", cluster.path / "other"
+        cluster.insist(3, "SET", "k", "old")
+        cluster.end(3)
+        cluster.insist(1, "SET", "k", "new")
+        cluster.control("backup", cluster.place(1), "-o", file)
+        newer = file.read_bytes()
+        for output in file, other, "-":
+            self.refused("backup", cluster.place(3), "-o", output, why="the node is stopped")
+        self.refused("recover", cluster.place(3), "-o", file, why="a newer backup of this cluster")
+        self.assertEqual((file.read_bytes(), list(cluster.path.glob("other*")), list(cluster.path.glob("nightly.*"))),
+                         (newer, [], []))
+        cluster.control("backup", cluster.place(3), "-o", file, "--accept-stale")
+        self.assertNotEqual(file.read_bytes(), newer)
+        cluster.control("backup", cluster.place(2), "-o", file)
+
+    def test_an_old_copy_of_the_only_node_replaces_no_newer_backup(self):
+        cluster = self.cluster(1)
+        file, old = cluster.path / "nightly", cluster.path / "old"
+        cluster.insist(1, "SET", "k", "old")
+        cluster.end(1)
+        shutil.copytree(cluster.place(1), old, ignore=shutil.ignore_patterns("control"))
+        cluster.start(1)
+        cluster.insist(1, "SET", "k", "new")
+        cluster.control("backup", cluster.place(1), "-o", file)
+        self.refused("backup", old, "-o", file, why="a newer backup of this cluster")
 
     def test_a_majority_is_lost(self):
         """The node that lacks the least is taken, said so, and becomes a cluster of its own."""
@@ -413,7 +441,7 @@ class Backup(FolderCase):
         self.refused("recover", cluster.place(1), *left, "-o", file, why="start them")
         self.refused("recover", left[0], cluster.place(9), "-o", file, why="No such file")
         elsewhere = cluster.path / "of4"  # from another machine
-        cluster.control("backup", left[0], "-o", elsewhere)
+        cluster.control("backup", left[0], "-o", elsewhere, "--accept-stale")
         for places in (left, left[::-1], [elsewhere, left[1]]):
             with self.subTest(places):
                 said = cluster.control("recover", *places, "-o", file)
@@ -436,7 +464,7 @@ class Backup(FolderCase):
         for node in cluster.nodes():
             cluster.end(node, signal.SIGTERM)
         file = cluster.path / "backup"
-        cluster.control("backup", cluster.place(leader), "-o", file)
+        cluster.control("backup", cluster.place(leader), "-o", file, "--accept-stale")
         one = self.cluster(1, start=False)
         restore = ("restore", "--config", one.config(1), "--directory", one.path / "new", file)
         self.refused(*restore, why="the backup's voters are 1,2,3")

@@ -3,8 +3,10 @@
 
 usage: test_recover.py octod octoctl [unittest arguments]
 """
+import os
 import pathlib
 import shutil
+import signal
 import unittest
 
 from harness import FolderCase, execute, take_paths
@@ -12,6 +14,7 @@ from octo_cluster import Cluster
 
 OCTOD, OCTOCTL = take_paths(2)
 KEYS = ("a", "b", "c", "d")
+SECTOR = 4096
 
 
 def value_of(key: str) -> bytes:
@@ -43,12 +46,20 @@ def entry_damage(directory: pathlib.Path, key: str) -> None:
         byte_flip(file, at)
 
 
+def end_erase(directory: pathlib.Path, key: str) -> None:
+    """Puts zeros into both log copies, from the sector with the entry that sets the key."""
+    for file in logs(directory):
+        content = file.read_bytes()
+        if (at := content.find(value_of(key))) >= 0:
+            file.write_bytes(content[:at // SECTOR * SECTOR].ljust(len(content), b"\0"))
+
+
 def files_of(directory: pathlib.Path) -> dict[str, tuple[int, int]]:
     return {file.name: (file.stat().st_size, file.stat().st_mtime_ns) for file in directory.iterdir()}
 
 
 class Recover(FolderCase):
-    def stopped(self, snapshots_after: str, count: int = 1) -> Cluster:
+    def stopped(self, snapshots_after: str, count: int = 1, how: signal.Signals = signal.SIGKILL) -> Cluster:
         """Sets all KEYS. Each node takes a snapshot after the keys in `snapshots_after`."""
         cluster = self.enterContext(Cluster(OCTOD, OCTOCTL, self.home, count))
         leader = cluster.serve()
@@ -59,7 +70,7 @@ class Recover(FolderCase):
         last = cluster.status(leader)["last"]
         cluster.wait(lambda: all(cluster.status(node)["durable"] >= last for node in cluster.nodes()), "replication")
         for node in cluster.nodes():
-            cluster.end(node)
+            cluster.end(node, how)
         return cluster
 
     def refusal(self, *words: object) -> str:
@@ -94,6 +105,38 @@ class Recover(FolderCase):
         self.assertIn("octoctl recover", execute(OCTOCTL, "wal", "explain", cluster.place(1), status=1).stdout)
         self.assertIn("octoctl recover", self.refusal("backup", cluster.place(1)))
         self.assert_recovers(cluster, "node 1 has lost an unknown number of entries", keys="ab")
+
+    def test_the_logs_are_cut_short(self) -> None:
+        cluster = self.stopped(snapshots_after="a")
+        (cluster.place(1) / "commit").unlink(missing_ok=True)
+        size = min(logs(cluster.place(1))).read_bytes().index(value_of("c")) // SECTOR * SECTOR
+        for file in logs(cluster.place(1)):
+            os.truncate(file, size)
+        cluster.start(1)
+        cluster.wait(lambda: "octoctl recover" in cluster.log(1), "the advice in the log")
+        cluster.end(1)
+        self.assert_recovers(cluster, "node 1 has lost an unknown number of entries", keys="ab")
+
+    def test_the_file_commit_names_an_entry_that_the_logs_lack(self) -> None:
+        cluster = self.stopped(snapshots_after="a", how=signal.SIGTERM)
+        end_erase(cluster.place(1), "c")
+        self.assertIn("octoctl recover", execute(OCTOCTL, "wal", "explain", cluster.place(1), status=1).stdout)
+        self.assertIn("octoctl recover", self.refusal("backup", cluster.place(1)))
+        cluster.start(1)
+        cluster.wait(lambda: "octoctl recover" in cluster.log(1), "the advice in the log")
+        cluster.end(1)
+        self.assert_recovers(cluster, "node 1 has lost an unknown number of entries", keys="ab")
+
+    def test_a_member_gets_the_lost_end_from_its_peers(self) -> None:
+        cluster = self.stopped(snapshots_after="", count=3, how=signal.SIGTERM)
+        for file in logs(cluster.place(1)):
+            os.truncate(file, 3 * SECTOR)
+        self.assertIn("cut short", execute(OCTOCTL, "wal", "verify", cluster.place(1), status=1).stdout)
+        cluster.serve()
+        self.assertEqual(cluster.insist(1, "GET", "d"), value_of("d"))
+        self.assertIn("recovering", cluster.log(1))
+        cluster.end(2)
+        cluster.insist(1, "SET", "e", 1)
 
     def test_entries_before_the_damage_are_kept(self) -> None:
         cluster = self.stopped(snapshots_after="a")

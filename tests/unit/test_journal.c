@@ -207,6 +207,42 @@ Test(journal, mends_one_copy_and_tells_of_the_loss_of_both)
     clear();
 }
 
+static void shorten(const char *path)
+{
+    cr_assert_eq(truncate(path, 4 * 4096), 0);
+}
+
+Test(journal, tells_of_files_that_are_cut_short)
+{
+    const struct octo_journal_options after_loss = {.after_loss = true};
+    make();
+    struct octo_journal *journal = opened(NULL);
+    for (uint32_t i = 0; i < 5; i++) {
+        add(journal, 1);
+        cr_assert_eq(octo_journal_sync(journal), OCTO_ERR_OK);
+    }
+    octo_journal_close(journal);
+
+    each("main", shorten);
+    journal = opened(NULL);
+    holds(journal, 1, 5);
+    octo_journal_close(journal);
+
+    each("main", shorten);
+    each("recovery", shorten);
+    cr_assert_eq(refused(NULL), OCTO_ERR_DAMAGED);
+    cr_assert_eq(refused(NULL), OCTO_ERR_DAMAGED);
+    journal = opened(&after_loss);
+    const uint64_t left = octo_journal_last(journal);
+    add(journal, 1);
+    cr_assert_eq(octo_journal_sync(journal), OCTO_ERR_OK);
+    octo_journal_close(journal);
+    journal = opened(NULL);
+    holds(journal, 1, left + 1);
+    octo_journal_close(journal);
+    clear();
+}
+
 Test(journal, a_lowered_limit_loses_no_long_record)
 {
     static uint8_t bytes[6u << 20];

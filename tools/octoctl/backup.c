@@ -64,6 +64,7 @@ static struct date date_of(octo_time_ns time)
 struct backup {
     const char *output;
     bool before_crash;
+    bool accept_stale;
     bool accept_loss;
 };
 
@@ -72,19 +73,21 @@ struct backup {
 static const struct command_flag backup_flags[] = {
     {"output", 'o', "FILE", OUTPUT_HELP, COMMAND_TEXT, COMMAND_INTO(struct backup, output)},
     {"before-crash", 0, "", "for a stopped node, save the state before the entry that crashed it",
-     COMMAND_SWITCH, COMMAND_INTO(struct backup, before_crash)}};
+     COMMAND_SWITCH, COMMAND_INTO(struct backup, before_crash)},
+    {"accept-stale", 0, "", "back up a stopped member, which may be behind; replace a newer backup",
+     COMMAND_SWITCH, COMMAND_INTO(struct backup, accept_stale)}};
 
 int octoctl_backup(int argc, char **argv)
 {
     const struct command command = {
         .name = "octoctl backup",
-        .usage = "octoctl backup DIR -o FILE [--before-crash]",
+        .usage = "octoctl backup DIR -o FILE [--accept-stale] [--before-crash]",
         .about =
             "Copies a node's state into one file, with every write that was acknowledged before\n"
             "the command began. The file holds all keys and values, so protect it like the data.\n"
             "'octoctl restore' creates a new cluster from it.\n",
         .flags = backup_flags,
-        .flag_count = 2,
+        .flag_count = 3,
         .words_max = 1,
     };
     const char *directory = NULL;
@@ -101,8 +104,10 @@ int octoctl_backup(int argc, char **argv)
         return EXIT_USAGE;
     }
     FILE *const report = command_output_is_standard(backup.output) ? stderr : stdout;
-    if ((backup.before_crash ? octo_shim_backup_before_crash : octo_shim_backup)(
-            directory, backup.output, &told, why, sizeof why) != OCTO_ERR_OK) {
+    const uint32_t flags = (backup.before_crash ? OCTO_BACKUP_BEFORE_CRASH : 0) |
+                           (backup.accept_stale ? OCTO_BACKUP_ACCEPT_STALE : 0);
+    if (octo_shim_backup_flags(NULL, directory, backup.output, flags, &told, why, sizeof why) !=
+        OCTO_ERR_OK) {
         command_complain(&command, "%s", why);
         return EXIT_FAILED;
     }

@@ -201,12 +201,12 @@ static void tell_boot(const struct survey *survey, FILE *out)
         tell(survey, out, "next", "A node does not start on this directory: %s.", survey->refusal);
         return;
     }
-    if (diverged_index_read(survey) != 0) {
+    if (commit_note_read(survey).diverged_index != 0) {
         tell(survey, out, "next",
              "The node stopped because its state differed from that of other nodes at entry %llu. "
              "It "
              "stops again at the next start, unless digest-check or its version has changed.",
-             wide(diverged_index_read(survey)));
+             wide(commit_note_read(survey).diverged_index));
         return;
     }
     if (!survey->votes.in_use) {

@@ -168,6 +168,42 @@ static bool marked_is_there(const struct survey *survey)
     return survey->tail <= log->last; /* later entries replaced them */
 }
 
+/* Only a server writes the file `commit`. The size of a bare kernel's segments is unknown. */
+static uint64_t segment_bytes(const struct survey *survey)
+{
+    constexpr uint64_t JOURNAL_CLUSTER = 0x6a6f75726e616cu;
+
+    if (survey->owner.cluster == JOURNAL_CLUSTER)
+        return 4 << 20;
+    return commit_note_read(survey).index != 0 ? 8 << 20 : 0;
+}
+
+/* Returns the last segment with records if both of its files are cut short, or else NULL. */
+static const struct segment *shortened_segment(const struct survey *survey)
+{
+    uint32_t count = survey->segment_count;
+
+    while (count > 0 && survey->segments[count - 1].records == 0)
+        count--;
+    const struct segment *last = count > 0 ? &survey->segments[count - 1] : NULL;
+    return last != NULL && octo_max_u64(last->size[0], last->size[1]) < segment_bytes(survey)
+               ? last
+               : NULL;
+}
+
+/* A running node may have written the file `commit` after its log was read. */
+static bool commit_is_lost(const struct survey *survey, const struct position *watermark,
+                           const struct position *end)
+{
+    const struct commit_note note = commit_note_read(survey);
+    const bool lacks =
+        note.index > survey->last || (note.index > survey->base.index &&
+                                      log_position(&survey->log, note.index).chain != note.chain);
+
+    return survey->votes.in_use && !survey->directory.locked && lacks &&
+           !(ahead(watermark, end) && watermark->index >= note.index);
+}
+
 /* Predicts the log and the high-water mark that a boot would recover: docs/internals/log.md. */
 static void boot_foresee(struct survey *survey)
 {
@@ -204,6 +240,8 @@ static void boot_foresee(struct survey *survey)
     if (lost && log->marked && log->marker.at.term < log->marker.floor_term &&
         watermark.term < term)
         watermark = (struct position){UINT64_MAX, term, 0}; /* a second loss, below the first */
+    if (shortened_segment(survey) != NULL || commit_is_lost(survey, &watermark, &end))
+        watermark = (struct position){UINT64_MAX, term, 0};
     survey->watermark = watermark;
     survey->recovering = watermark.index != 0 && ahead(&watermark, &end);
     survey->watermark_unknown = survey->recovering && watermark.index == UINT64_MAX;
@@ -294,6 +332,10 @@ static void judge_loss(struct survey *survey)
         finding->remedy =
             "put the snapshot back from a copy; else a peer sends its own, if there is one";
     }
+    if (shortened_segment(survey) != NULL)
+        found(survey, SEVERITY_DAMAGE, "", "both files of segment %u are cut short",
+              shortened_segment(survey)->number)
+            ->remedy = "if they are copies, copy them again";
     if (survey->disconnected > 0)
         found(survey, SEVERITY_NOTE, "",
               "%llu entries are intact and do not connect, the first with index %llu at segment "

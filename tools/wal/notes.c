@@ -36,7 +36,7 @@ struct crash_note crash_note_read(const struct survey *survey)
     };
 }
 
-uint64_t diverged_index_read(const struct survey *survey)
+struct commit_note commit_note_read(const struct survey *survey)
 {
     const uint64_t seed =
         octo_format_seed(survey->owner.cluster, survey->owner.node, OCTO_FILE_COMMIT, 0);
@@ -45,8 +45,10 @@ uint64_t diverged_index_read(const struct survey *survey)
     if (!start_read(&survey->directory, "commit", bytes, sizeof bytes) ||
         octo_get_u32(bytes) != OCTO_COMMIT_FILE_MAGIC ||
         octo_get_u64(bytes + 8) !=
-            octo_hash(bytes + 16, sizeof bytes - 16, seed ^ octo_get_u64(bytes)) ||
-        octo_get_u64(bytes + 40) != (uint64_t)-OCTO_ERR_DIVERGED)
-        return 0;
-    return octo_get_u64(bytes + 48);
+            octo_hash(bytes + 16, sizeof bytes - 16, seed ^ octo_get_u64(bytes)))
+        return (struct commit_note){};
+    const bool has_diverged = octo_get_u64(bytes + 40) == (uint64_t)-OCTO_ERR_DIVERGED;
+    return (struct commit_note){.index = octo_get_u64(bytes + 16),
+                                .chain = octo_get_u64(bytes + 24),
+                                .diverged_index = has_diverged ? octo_get_u64(bytes + 48) : 0};
 }

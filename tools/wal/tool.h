@@ -475,8 +475,13 @@ struct crash_note {
 
 struct crash_note crash_note_read(const struct survey *survey);
 
-/* diverged_index_read returns the index at which the node stopped as diverged, or 0. */
-uint64_t diverged_index_read(const struct survey *survey);
+/* This is zeroed if the file `commit` is missing or damaged. */
+struct commit_note {
+    uint64_t index, chain;   /* of a committed entry */
+    uint64_t diverged_index; /* The node has stopped as diverged there, unless this is 0. */
+};
+
+struct commit_note commit_note_read(const struct survey *survey);
 
 /* ---- Reports --------------------------------------------------------------------------------- */
 

@@ -211,7 +211,7 @@ void summary_json(const struct survey *survey, FILE *out)
     octo_json_number(&json, "marker_sequence", log->marker.sequence);
     octo_json_number(&json, "marker_index", log->marker.at.index);
     octo_json_number(&json, "crashed_index", crash_note_read(survey).index);
-    octo_json_number(&json, "diverged_index", diverged_index_read(survey));
+    octo_json_number(&json, "diverged_index", commit_note_read(survey).diverged_index);
     octo_json_bool(&json, "recovering", survey->recovering);
     octo_json_bool(&json, "floor_unknown", survey->watermark_unknown);
     octo_json_number(&json, "floor_index",

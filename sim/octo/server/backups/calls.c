@@ -66,7 +66,7 @@ static enum octo_err read_at(struct backups *backups, const char *path, uint64_t
     if (place.file.kind != OCTO_FILE_NONE) {
         const enum octo_err err = files_read(backups, &place, offset, bytes, size);
         if (err == OCTO_ERR_OK)
-            lost_files_apply(backups, &place, offset, bytes, *size);
+            *size = lost_files_apply(backups, &place, offset, bytes, *size);
         return err;
     }
     const struct plain_file *file = files_find(backups, path);

@@ -11,7 +11,7 @@
 #define SNAPSHOT_BYTE 25u /* This is in the index, which the checksum of the header covers. */
 #define LOOKED_AT     BACKUPS_DIRECTORY "/looked-at"
 
-enum { CHOICE_KIND = 70, CHOICE_SEGMENT, CHOICE_SECTOR };
+enum { CHOICE_KIND = 70, CHOICE_SEGMENT, CHOICE_SECTOR, CHOICE_END };
 
 enum { LOGS_GONE = 1u << 0, LOG_HOLE = 1u << 1, SNAPSHOTS_GONE = 1u << 2, SNAPSHOT_BAD = 1u << 3 };
 
@@ -53,6 +53,41 @@ static void hole_choose(struct backups *backups, octo_node_id machine, uint64_t 
             lost->segment_sector = sector;
 }
 
+/* Returns the entry that the file `commit` names, or 0. */
+static octo_index recalled_index(struct backups *backups, octo_node_id machine)
+{
+    const struct octo_replicas *replicas = replicas_of(backups->world);
+    const uint64_t seed =
+        octo_format_seed(replicas->config.cluster_id, replicas->ids[machine], OCTO_FILE_COMMIT, 0);
+    char directory[PATH_BYTES];
+    uint8_t bytes[OCTO_COMMIT_FILE_BYTES];
+
+    return octo_directory_commit(&backups->storage, files_directory(directory, machine), bytes) &&
+                   octo_get_u64(bytes + 8) ==
+                       octo_hash(bytes + 16, sizeof bytes - 16, seed ^ octo_get_u64(bytes))
+               ? octo_get_u64(bytes + 16)
+               : 0;
+}
+
+/* A copy of the directory has ended early. Its log files are cut short, or have zeros at the end.
+ */
+static void end_choose(struct backups *backups, octo_node_id machine, uint64_t bits)
+{
+    struct lost_files *lost = &backups->lost_files[machine];
+
+    hole_choose(backups, machine, bits);
+    if (backups_bits(bits, CHOICE_END) / 4 % 2 == 0) {
+        lost->log_bytes = octo_min_u64(lost->segment_sector * SECTOR + 1 + bits % SECTOR,
+                                       cluster_sizes(backups->world)->kernel.segment_bytes - 1);
+        lost->segment = 0;
+    } else {
+        lost->ends_there = true;
+        lost->recalled = recalled_index(backups, machine);
+    }
+    text_request(backups->world, machine, "operator", "finds the %s",
+                 lost->log_bytes != 0 ? "logs cut short" : "end of the logs erased");
+}
+
 static uint32_t snapshot_newest(struct backups *backups, octo_node_id machine)
 {
     uint32_t numbers[LISTED_MAX];
@@ -75,6 +110,11 @@ bool lost_files_draw(struct backups *backups, octo_node_id machine)
     if (world->strict || !world->hosts[machine].formatted ||
         !world_chance(world, &key, DAMAGE_PPM, false, &bits))
         return false;
+    if (backups_bits(bits, CHOICE_END) % 4 == 0) {
+        backups->lost_files[machine] = (struct lost_files){};
+        end_choose(backups, machine, bits);
+        return true;
+    }
     const uint32_t kind = KINDS[backups_bits(bits, CHOICE_KIND) % sizeof KINDS];
     backups->lost_files[machine] = (struct lost_files){
         .logs_gone = (kind & LOGS_GONE) != 0,
@@ -101,25 +141,31 @@ bool lost_files_hide(const struct backups *backups, const struct place *place)
 {
     const struct lost_files *lost = &backups->lost_files[place->machine];
 
-    return (lost->logs_gone && is_log(place->file)) ||
+    return (is_log(place->file) &&
+            (lost->logs_gone || (lost->ends_there && place->file.number > lost->segment))) ||
            (lost->snapshots_gone && place->file.kind == OCTO_FILE_SNAPSHOT);
 }
 
-void lost_files_apply(const struct backups *backups, const struct place *place, uint64_t offset,
-                      uint8_t *bytes, uint32_t size)
+uint32_t lost_files_apply(const struct backups *backups, const struct place *place, uint64_t offset,
+                          uint8_t *bytes, uint32_t size)
 {
     const struct lost_files *lost = &backups->lost_files[place->machine];
     const struct octo_file file = place->file;
     const uint64_t from = octo_max_u64(offset, lost->segment_sector * SECTOR);
-    const uint64_t to = octo_min_u64(offset + size, (lost->segment_sector + 1) * SECTOR);
+    const uint64_t to = octo_min_u64(
+        offset + size, lost->ends_there ? UINT64_MAX : (lost->segment_sector + 1) * SECTOR);
 
     if (file.number == 0)
-        return;
+        return size;
+    if (is_log(file) && lost->log_bytes != 0)
+        return (uint32_t)octo_min_u64(size,
+                                      lost->log_bytes - octo_min_u64(lost->log_bytes, offset));
     if (is_log(file) && file.number == lost->segment && from < to)
         memset(bytes + (from - offset), 0, to - from);
     if (file.kind == OCTO_FILE_SNAPSHOT && file.number == lost->snapshot &&
         offset <= SNAPSHOT_BYTE && SNAPSHOT_BYTE < offset + size)
         bytes[SNAPSHOT_BYTE - offset] ^= 0xff;
+    return size;
 }
 
 octo_index lost_files_snapshot_left(struct backups *backups, octo_node_id machine)

@@ -94,17 +94,24 @@ static bool majority_is(const struct backups *backups, const struct recovering *
 }
 
 /* This checks that no survivor has acknowledged an entry after this one. A sector with zeros may
- * have held the newest commit marker, which is the one loss that a node cannot detect. */
+ * have held the newest commit marker, and then only the file `commit` shows the loss. */
 static void promises_check(struct backups *backups, const struct recovering *recovering,
                            octo_term term, octo_index index)
 {
     const struct octo_backup_claim claim = {
         .node = recovering->machines[recovering->survivors.best], .index = index, .term = term};
 
-    for (uint32_t i = 0; i < recovering->survivors.count; i++)
-        if (backups->lost_files[recovering->machines[i]].segment == 0)
+    for (uint32_t i = 0; i < recovering->survivors.count; i++) {
+        const struct lost_files *lost = &backups->lost_files[recovering->machines[i]];
+        if (lost->segment == 0)
             octo_backup_covers(replicas_of(backups->world)->oracles, backups->world->events, &claim,
                                recovering->machines[i]);
+        else if (index < lost->recalled)
+            (void)backups_break(backups,
+                                "recover ends at entry " SAY_ENTRY " without a word of a loss, but "
+                                "the file commit of " SAY_NODE " names entry " SAY_ENTRY,
+                                index, recovering->machines[i], lost->recalled);
+    }
 }
 
 /* The advice to start the nodes is right if the intact ones are a majority, or if all of them can

@@ -65,10 +65,14 @@ struct lost_files {
     uint32_t snapshot;   /* The header of this snapshot is damaged, unless the number is 0. */
     uint32_t segment;    /* One sector of this segment has zeros in both copies, unless it is 0. */
     uint64_t segment_sector;
+    bool ends_there;     /* So do its later sectors, and the later segments are deleted. */
+    octo_index recalled; /* With that, the file `commit` names this entry. */
+    uint64_t log_bytes;  /* All segments are cut to this size, unless it is 0. */
 };
 
 struct backups {
     struct octo_world *world;
+    bool consented; /* The last file was made with consent to a stale backup. */
     struct heap heap;
     struct block_pool pool;
     struct plain_file files[PLAIN_FILES_MAX];
@@ -226,10 +230,10 @@ bool recover_alone(struct backups *backups, octo_node_id machine, const char *fi
 bool lost_files_draw(struct backups *backups, octo_node_id machine);
 
 /* lost_files_hide returns true if the file at a place is deleted. lost_files_apply changes the
- * bytes that were read from it. */
+ * bytes that were read from it, and returns how many are left. */
 bool lost_files_hide(const struct backups *backups, const struct place *place);
-void lost_files_apply(const struct backups *backups, const struct place *place, uint64_t offset,
-                      uint8_t *bytes, uint32_t size);
+uint32_t lost_files_apply(const struct backups *backups, const struct place *place, uint64_t offset,
+                          uint8_t *bytes, uint32_t size);
 
 /* lost_files_snapshot_left returns the highest index of the intact snapshots that commands see in a
  * machine's directory, or 0. */

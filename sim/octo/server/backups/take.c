@@ -6,6 +6,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+enum { CHOICE_CONSENT = 80 };
+
 bool take_verdict_holds(struct backups *backups)
 {
     struct octo_world *world = backups->world;
@@ -49,8 +51,20 @@ static void unmarked_remove(struct backups *backups)
     }
 }
 
-enum octo_err take_file_make(struct backups *backups, const char *path, uint64_t bits,
-                             command_function *function, void *arguments)
+/* Returns what the backup at a path holds, or zeros. */
+static struct octo_shim_backup file_told(struct backups *backups, const char *path)
+{
+    const struct plain_file *file = files_find(backups, path);
+    struct octo_shim_backup told;
+
+    return file != NULL && octo_backup_verify(&backups->storage, path, file->bytes, file->size,
+                                              &told) == OCTO_ERR_OK
+               ? told
+               : (struct octo_shim_backup){};
+}
+
+static enum octo_err file_make(struct backups *backups, const char *path, uint64_t bits,
+                               command_function *function, void *arguments)
 {
     const uint64_t before = take_file_hash(backups, path);
     struct octo_shim_backup told;
@@ -72,6 +86,43 @@ enum octo_err take_file_make(struct backups *backups, const char *path, uint64_t
     if (err == OCTO_ERR_OK)
         (void)leftovers_check(backups, path);
     return err;
+}
+
+/* The operator consents if a command refuses, and `consented` then says so. */
+enum octo_err take_file_make(struct backups *backups, const char *path, uint64_t bits,
+                             command_function *function, void *arguments)
+{
+    const struct octo_shim_backup old = file_told(backups, path);
+    enum octo_err err = file_make(backups, path, bits, function, arguments);
+
+    if (err == OCTO_ERR_STALE && !backups->storage.accepts_stale && !backups->world->over) {
+        backups->storage.accepts_stale = true;
+        err = file_make(backups, path, octo_mix(bits), function, arguments);
+    }
+    backups->consented = backups->storage.accepts_stale;
+    backups->storage.accepts_stale = false;
+    if (err != OCTO_ERR_OK || backups->consented || old.index == 0)
+        return err;
+    const struct octo_shim_backup new = file_told(backups, path);
+    if (old.cluster == new.cluster &&
+        (old.term != new.term ? old.term > new.term : old.index > new.index))
+        (void)backups_break(backups, "a backup replaces a newer one without consent");
+    return err;
+}
+
+/* A stopped node may be behind, unless it is the only voter. */
+static bool consent_check(struct backups *backups, octo_node_id machine,
+                          const struct octo_backup_claim *claim)
+{
+    const struct octo_replicas *replicas = replicas_of(backups->world);
+    struct octo_members members;
+
+    octo_prefix_members(replicas->oracles, &claim->prefix, claim->index, &members);
+    return backups->consented ||
+           octo_members_voting(&members) == octo_members_find(&members, replicas->ids[machine]) ||
+           backups_break(backups,
+                         "the backup of " SAY_NODE ", which may be behind, needs no consent",
+                         machine);
 }
 
 bool take_file_judge(struct backups *backups, const char *path, octo_node_id machine,
@@ -159,6 +210,8 @@ bool take_judged(struct backups *backups, octo_node_id machine, const char *file
     files_prepare(backups, machine, taking.directory);
     backups->logs[machine] = (struct octo_history_prefix){
         .shared = backups->snapshot != 0 ? octo_oracles_committed(oracles) : 0};
+    backups->storage.accepts_stale =
+        backups->snapshot == 0 && backups_bits(bits, CHOICE_CONSENT) % 4 != 0;
     const enum octo_err err = take_file_make(backups, file, bits, take_command, &taking);
     files_release(backups, machine);
     const bool harmed = take_disk_exempt(backups, machine, err);
@@ -173,7 +226,8 @@ bool take_judged(struct backups *backups, octo_node_id machine, const char *file
                              "the backup of " SAY_NODE " ends at entry " SAY_ENTRY
                              ", before %" PRIu64 ", which was committed when it began",
                              machine, taking.told.index, backups->snapshot);
-    if (take_file_judge(backups, file, machine, &taking.told, claim) && backups->snapshot == 0)
+    if (take_file_judge(backups, file, machine, &taking.told, claim) && backups->snapshot == 0 &&
+        consent_check(backups, machine, claim))
         octo_backup_covers(oracles, world->events, claim, machine);
     return take_verdict_holds(backups);
 }
