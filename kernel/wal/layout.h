@@ -173,7 +173,7 @@ struct wal_scan {
     bool torn;                     /* damage after the last accepted record */
     bool shortened;                /* both files of `used_segment` have lost their ends */
     octo_index recalled;           /* The log has held this committed entry; 0: none is known. */
-    uint64_t recalled_chain;
+    uint64_t recalled_chain;       /* This is its chain. */
     bool rescan;                   /* a cut contradicts what was accepted: read on, then again */
     struct wal_cut cuts[WAL_CUTS_MAX];
     uint32_t cut_count;
