@@ -9,7 +9,6 @@
  *
  * While a majority of the nodes has heard the log time and keeps running, a new leader goes on from
  * that, whatever the wall clocks show. */
-#include "kernel/wire/wire.h"
 #include "oracle/oracle_state.h"
 
 #define PPM      1000000u

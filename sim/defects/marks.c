@@ -1,6 +1,6 @@
 #include "sim/defects/marks.h"
 
-#include "common/command/words.h"
+#include "common/command/command.h"
 
 const char *const defect_marks[] = {"none", "known", "fixed", "open", "duplicate", nullptr};
 

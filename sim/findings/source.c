@@ -111,7 +111,7 @@ static bool is_foreign(const char *name)
                    name, FNM_EXTMATCH) == 0;
 }
 
-/* Reads the next of `a.c:7`, `"a.py", line 7` and `a.sh: line 7` before the end of the line. */
+/* Reads the next `FILE:7`, `"FILE", line 7` or `FILE: line 7` before the end of the line. */
 static bool mention_next(const char **at, struct source_line *source)
 {
     static const char ends[] = " \t\n\"'`:,;=()[]{}<>";
