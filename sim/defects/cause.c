@@ -96,8 +96,7 @@ const char *cause_command(const struct cause *cause)
 }
 
 /* A disk that is full for a time may have failed any operation. A write is also gone if its file
- * is. A crash with a site is one defect at any command, and a run that is not minimized may have
- * had any command before. */
+ * is. A run that is not minimized may have had any command before. */
 static bool is_implied(const struct place *place, const struct cause *cause,
                        const struct cause *run, bool may_be_full)
 {
@@ -108,7 +107,7 @@ static bool is_implied(const struct place *place, const struct cause *cause,
     case PLACE_FAILED:
         return may_be_full;
     case PLACE_AT_COMMAND:
-        return strstr(cause->symptom, " at <") != nullptr;
+        return false;
     case PLACE_AFTER_COMMAND:
         break;
     }

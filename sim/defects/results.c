@@ -2,6 +2,7 @@
 #include "sim/defects/tasks.h"
 
 #include "common/text/text.h"
+#include "sim/base/texts.h"
 #include "sim/defects/marks.h"
 
 #include <stdlib.h>
@@ -70,13 +71,37 @@ static uint64_t cause_digest(const struct cause *cause, uint64_t seed)
     return digest;
 }
 
+static bool has_site(const struct defect *defect)
+{
+    return begins_with(defect->signature, "machine: ") &&
+           strstr(defect->signature, " at <") != nullptr;
+}
+
+/* The symptom of a crash names only a function, which may have the code of all commands. So only a
+ * crash at the same instruction shows that the command does not matter. */
+static struct defect *site_twin(const struct taking *taking, const struct defect *entry)
+{
+    for (size_t i = 0; i < taking->list->count; i++) {
+        struct defect *const other = taking->list->defects[i];
+        if (other != entry && defect_is_understood(other) && has_site(other) &&
+            other->triage.mark == MARK_NONE &&
+            strcmp(other->signature, taking->task->signature) == 0)
+            return other;
+    }
+    return nullptr;
+}
+
 static void cause_set(const struct taking *taking, struct defect *defect)
 {
     const struct task *const task = taking->task;
     const struct task_report *const report = taking->report;
+    const bool is_at_any_command =
+        defect->stage != DEFECT_WAITING && has_site(defect) && defect->cause.place_count == 0;
 
     files_take(taking, defect);
     defect->cause = cause_found(taking);
+    if (is_at_any_command)
+        defect->cause.place_count = 0;
     if (defect->stage == DEFECT_WAITING)
         list_identify(taking->list, defect, cause_digest(&defect->cause, task->seed));
     list_see(taking->list, defect);
@@ -115,13 +140,16 @@ static void cause_place(const struct taking *taking, struct defect *entry,
 {
     const struct defect_store *const store = taking->store;
     const struct cause cause = cause_found(taking);
-    struct defect *const twin = list_twin(taking->list, entry, &cause);
+    struct defect *const same = list_twin(taking->list, entry, &cause);
+    struct defect *const twin = same != nullptr ? same : site_twin(taking, entry);
 
     if (twin == nullptr || entry->has_passed || mark_holds(taking->list, entry) ||
         store->is_edited(store->context, entry, false)) {
         cause_set(taking, entry);
         return;
     }
+    if (twin != same)
+        twin->cause.place_count = 0;
     twin->work.is_unlisted |= entry->work.is_unlisted;
     twin->runs += entry->runs;
     list_see(taking->list, twin);

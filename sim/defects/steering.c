@@ -19,10 +19,15 @@ static bool is_rare(const struct defect_list *list, const struct defect *defect)
     return list->runs_with[FAULT_CLASS_DELAY] / RARE_ONE_IN > defect->work.plain_runs;
 }
 
-/* A rule that has let its own defect through is too narrow. */
+/* A rule that has let its own defect through is too narrow. But the last checks of a run send any
+ * command, and a defect that needs no fault has nothing else to leave out. */
 static bool follows_rule(const struct defect *defect)
 {
-    return defect->rule.rule != 0 && defect->strays == 0 && defect->number < DEFECT_RULES_MAX;
+    const bool is_all =
+        cause_command(&defect->cause) != nullptr && cause_need_count(&defect->cause) == 0;
+
+    return defect->rule.rule != 0 && (defect->strays == 0 || is_all) &&
+           defect->number < DEFECT_RULES_MAX;
 }
 
 static bool rule_add(struct steering *steering, const struct defect *defect)

@@ -4,12 +4,16 @@
  *     c  `clear` leaves a single item where it is
  *     s  its snapshot lacks the number of orders
  *     x  `take` crashes if it empties a shelf
+ *     y  `clear` crashes
+ *     z  every command crashes
+ *     w  like m, but only after six orders
  *     l  `clear` loops for ever on a full shelf
  *     o  `move` writes behind a block of the heap
  */
 #include "sim/sim.h"
 #include "tests/cli/mistakes.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -76,12 +80,15 @@ static void apply(struct octo_machine_context *context, const uint8_t *command, 
     uint64_t *const shelf = &stock->items[command[1]];
     const uint64_t before = *shelf;
     model_apply(context, command, size, result);
-    if (command[0] == MOVE && command[1] == command[2] && has('m'))
+    if (command[0] == MOVE && command[1] == command[2] &&
+        (has('m') || (has('w') && stock->orders >= 6)))
         *shelf += octo_min_u64(command[3], before);
     if (command[0] == CLEAR && before == 1 && has('c'))
         *shelf = 1;
     if (command[0] == TAKE && before > 0 && *shelf == 0 && has('x'))
-        abort();
+        *shelf = (uint64_t)raise(SIGABRT);
+    if ((command[0] == CLEAR && has('y')) || has('z'))
+        stock->orders += (uint64_t)raise(SIGABRT); /* A compiler would merge two calls of abort. */
     while (command[0] == CLEAR && before > 2 && has('l'))
         continue;
     if (command[0] == MOVE && before > 0 && has('o'))

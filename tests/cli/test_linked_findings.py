@@ -72,6 +72,30 @@ class Machines(Linked):
                 self.assertEqual({defect["stage"] for defect in others}, {"minimized"})
                 (self.home / "list").rename(self.home / f"list{workload}.old")
 
+    def test_a_command_stays_left_out_after_the_last_checks_have_sent_it(self):
+        self.build(STOCK, "y")
+        for defect in self.search(f"{SMALL} --seeds 1..12", 1):
+            self.assertIn("no command 'clear'", defect["left_out"])
+        self.assertIn("strays=", (self.home / "list/state.txt").read_text())
+
+    def test_a_crash_excuses_none_of_another_command_in_the_same_function(self):
+        self.build(STOCK, "x")
+        self.search(f"{SMALL} --seeds 1..4", 1)
+        gate = f"{SMALL} --seeds 1..4 --jobs 1 --baseline list --only-new --findings"
+        self.run_it(f"{gate} same", 0)
+        self.build(STOCK, "xy")
+        self.assertIn("at the command clear", self.run_it(f"{gate} other", 1).stdout)
+        self.build(STOCK, "y")
+        self.assertEqual([defect["number"] for defect in self.search(f"{SMALL} --seeds 1..4", 1)
+                          if defect["status"] == "fixed"], [1])
+
+    def test_a_crash_at_one_instruction_is_one_defect_at_any_command(self):
+        self.build(STOCK, "z")
+        [defect] = self.search(f"{SMALL} --seeds 1..12", 1)
+        self.assertEqual(defect["runs"], 12)
+        self.build(STOCK, "")
+        self.search(f"{SMALL} --seeds 1..2", 0)
+
     def test_a_loop_and_a_sanitizer_get_entries(self):
         cases = {"l": "does not return from apply"}
         if b"__asan_init" in pathlib.Path(STOCK).read_bytes():

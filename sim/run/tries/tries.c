@@ -441,13 +441,12 @@ static bool has_symptom(const struct try_report *report, const struct octo_plan 
     return programs_of(&plan->options) == nullptr && strcmp(had, expected) == 0;
 }
 
-/* A crash with a site is one failure, whichever command has led there. */
+/* The site of a crash names only a function, which may hold the code of all commands. */
 bool try_fails_with(const struct try_report *report, const struct octo_plan *plan)
 {
     if (report->ending != TRY_FAILS ||
         !(sim_crash_expected(&report->verdict, plan->expect) || has_symptom(report, plan)))
         return false;
     const struct plan_rate *const rate = plan_rate_of(plan);
-    return rate == nullptr || strcmp(rate->command, report->command) == 0 ||
-           strstr(plan->expect, " at <") != nullptr;
+    return rate == nullptr || strcmp(rate->command, report->command) == 0;
 }
