@@ -124,8 +124,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 
 	A failure group is _new_, or _open_ if the baseline has it too; without *--known*, that
 	mark is _known_. A group that occurs only in the baseline is _fixed_ if at least one of
-	its runs was repeated and passed, and _unconfirmed_ otherwise. For programs, its plans in the
-	folder of *--plans* decide instead, as with *octo-sim --verify*. If one of those fails,
+	its runs was repeated and passed, and _unconfirmed_ otherwise. Its plans in *--plans*, which programs
+	need, decide instead, as with *octo-sim --verify*. If one of those fails,
 	the group is _open_, and the exit status is 1.
 
 *--findings* _FOLDER_

@@ -121,6 +121,42 @@ class Machines(Linked):
             self.assertIn("another test: kv", self.run_it(f"{words} --findings list --seeds 1..4", 2, program).stderr)
 
 
+class Farms(Linked):
+    def farm(self, words, status, names="a"):
+        for name in names:
+            (self.home / f"{name}.yaml").write_text(f"name: {name}\nsummary: s\nnodes: 1\noperations: 60\nhost: kernel\n")
+            words += f" --scenario {name}.yaml"
+        return self.run_it(f"farm --jobs 1 {words}", status)
+
+    def test_a_crash_of_a_seed_that_leaves_something_out_is_explained(self):
+        self.build(STOCK, "y")
+        lines = self.farm("--seeds 1..12 --findings list --ndjson -", 1).stdout.splitlines()
+        steered = [run for run in map(json.loads, lines) if run.get("left_out") and run["verdict"] == "crash"]
+        self.assertTrue(steered)
+        for run in steered:
+            self.assertIn("the command: clear", run["why"])
+
+    def test_a_plan_decides_whether_a_failure_of_the_baseline_is_fixed(self):
+        self.build(STOCK, "m")
+        self.farm("--seeds 1..6 --db old.db --plans plans", 1)
+        self.build(STOCK, "w")
+        seed = next(seed for seed in range(1, 100) if self.run_it(f"a.yaml --seed {seed}", None).returncode == 0)
+        words = f"--seeds {seed}..{seed} --baseline old.db --plans plans"
+        self.assertRegex(self.farm(words, 1).stdout, r"(?s)\[open\].*still fails")
+        self.build(STOCK, "")
+        self.assertRegex(self.farm(words, 0).stdout, r"(?s)\[fixed\].*survived")
+
+    def test_another_number_of_scenarios_sets_no_list_aside(self):
+        self.build(STOCK, "x")
+        self.farm("--seeds 1..4 --findings one", 1)
+        self.assertIn("the list of one scenario", self.farm("--seeds 1..4 --findings one", 2, "ab").stderr)
+        (self.home / "two").mkdir()
+        (self.home / "one").rename(self.home / "two/a")
+        self.build(STOCK, "")
+        for names in ["ab", "a"]:
+            self.assertRegex(self.farm("--seeds 1..1 --findings two", 0, names).stdout, "two/a: no open defect .* 1 fixed")
+
+
 class Engines(Linked):
     def test_two_mistakes_are_listed_and_their_fixes_verified(self):
         def statuses(status):

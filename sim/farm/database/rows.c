@@ -318,9 +318,9 @@ bool farm_former_groups_next(struct farm_rows *rows, struct farm_former_group *g
         .passed = number_at(row, 3),
         .status = number_at(row, 3) != 0 ? "fixed" : "unconfirmed",
     };
-    if (farm_replay_host(group->replay) != OCTO_SIM_HOST_PROGRAMS)
-        return true;
     const bool verified = text(row, 5) != NULL;
+    if (!verified && farm_replay_host(group->replay) != OCTO_SIM_HOST_PROGRAMS)
+        return true;
     group->status = verified ? text(row, 5) : "unconfirmed";
     group->answer = verified ? some_text(row, 6)
                              : "only a plan in the folder of --plans can show a fix of programs";

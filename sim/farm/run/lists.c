@@ -220,6 +220,15 @@ struct farm_list *farm_list_of(struct findings *findings)
 
 /* ---- The lists of --findings ----------------------------------------------------------------- */
 
+static bool has_list(const char *folder)
+{
+    char path[PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%.4000s/state.txt", folder);
+    return access(path, F_OK) == 0;
+}
+
+/* A change of the number of scenarios must not set an existing list aside. */
 static bool list_add_to(struct farm_store *store, const struct farm_arguments *arguments,
                         const char *scenario, bool is_alone)
 {
@@ -230,6 +239,13 @@ static bool list_add_to(struct farm_store *store, const struct farm_arguments *a
     octo_append(folder, sizeof folder, "%s", scenario);
     for (char *at = folder + size; *at != '\0'; at++)
         *at = (char)(*at == '/' || (*at == '.' && at == folder + size) ? '_' : *at);
+    if (!is_alone && has_list(arguments->findings)) {
+        farm_complain("cannot keep findings in '%s': it is the list of one scenario; for several, "
+                      "move that list to a folder in it that has the scenario's name",
+                      arguments->findings);
+        return false;
+    }
+    is_alone &= has_list(arguments->findings) || !has_list(folder);
     struct farm_list *const list =
         farm_list_open(store, arguments, scenario, is_alone ? arguments->findings : folder, error);
     if (list != nullptr)

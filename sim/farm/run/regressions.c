@@ -101,7 +101,7 @@ static const char *status_of(const struct verification *result)
     case VERIFY_KNOWN:
         return "known";
     case VERIFY_FAILS_DIFFERENTLY:
-        return result->evidence.finding.stage >= STAGE_LOAD ? "unconfirmed" : "open";
+        return result->evidence.closed ? "open" : "unconfirmed";
     case VERIFY_STILL_FAILS:
         return "open";
     case VERIFY_SKIPPED:
@@ -179,10 +179,8 @@ void farm_fixes_verify(struct farm_store *store, const struct farm_arguments *ar
     if (store->failed || arguments->plans == NULL)
         return;
     farm_former_groups_open(&rows, store);
-    while (count < FARM_GROUPS_SHOWN && farm_former_groups_next(&rows, &group)) {
-        if (farm_replay_host(group.replay) == OCTO_SIM_HOST_PROGRAMS)
-            (void)snprintf(signatures[count++], OCTO_SIGNATURE_BYTES, "%s", group.signature);
-    }
+    while (count < FARM_GROUPS_SHOWN && farm_former_groups_next(&rows, &group))
+        (void)snprintf(signatures[count++], OCTO_SIGNATURE_BYTES, "%s", group.signature);
     farm_rows_close(&rows);
     request.seeds = verify_seeds_create();
     const bool found = sim_plans_find(&plans, arguments->plans);

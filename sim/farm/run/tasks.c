@@ -75,8 +75,10 @@ static void too_large(struct farm_result *result, const struct sim_block *block)
 static bool run_explained(struct run_request request, struct run_result *outcome)
 {
     kinds_watch(NULL);
-    sim_crash_probe(request.machine, request.options);
     *outcome = (struct run_result){.options = *request.options};
+    if (request.omission != nullptr) /* The plain seed makes other calls. */
+        return run_isolated(&request, outcome);
+    sim_crash_probe(request.machine, request.options);
     request.supervised = true;
     return (trap_get()->call.number == 0 && trap_get()->text.number == 0) ||
            run_make(&request, outcome);
