@@ -437,9 +437,14 @@ class FatalBugs(FolderCase):
             file.write("name: mine\nsummary: A test\nhost: server\nnodes: 3\noperations: 300\nmix: none\n"
                        "faults:\n  operator-backup: on\n")
             file.flush()
-            done = run("due-forgotten", "--scenario", file.name, "--seeds", "35..400", "-q")
-        self.assertRegex(field("why", done.stdout),
-                         "^restore does not set context->due as apply did; a backup command .*; then backup: ")
+            for first in range(1, 1000, 50):
+                done = run("due-forgotten", "--scenario", file.name, "--seeds", f"{first}..{first + 49}", "--keep-going", "--json")
+                reasons = [line["why"] for line in map(json.loads, done.stdout.splitlines()) if line.get("verdict") == "broken" and "seed" in line]
+                for why in reasons:
+                    self.assertRegex(why, "^restore does not set context->due as apply did; a backup command ")
+                if any("; then backup: " in why for why in reasons):
+                    return
+        self.fail("the check of a backup has failed in no seed")
 
     def test_due_that_never_advances(self):
         words, why = ("--nodes", "1", "--ops", "5", "--faults", "none"), "^apply never moves context->due past log time;"
