@@ -61,7 +61,7 @@ static void model_apply(struct octo_machine_context *context, const uint8_t *com
     }
 }
 
-static void overflow(size_t size)
+static void overflow(volatile size_t size)
 {
     volatile uint8_t *const block = malloc(size);
 

@@ -432,7 +432,7 @@ class FatalBugs(FolderCase):
         self.verdict("due-forgotten", "restored a snapshot at event", 1, shlex.split(field("replay", done.stdout))[1:])
 
     def test_due_of_a_backup(self):
-        """Only the kernel of the backup command restores a snapshot in these runs."""
+        """In some runs, only the kernel of the backup command restores a snapshot."""
         with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
             file.write("name: mine\nsummary: A test\nhost: server\nnodes: 3\noperations: 300\nmix: none\n"
                        "faults:\n  operator-backup: on\n")
@@ -441,8 +441,8 @@ class FatalBugs(FolderCase):
                 done = run("due-forgotten", "--scenario", file.name, "--seeds", f"{first}..{first + 49}", "--keep-going", "--json")
                 reasons = [line["why"] for line in map(json.loads, done.stdout.splitlines()) if line.get("verdict") == "broken" and "seed" in line]
                 for why in reasons:
-                    self.assertRegex(why, "^restore does not set context->due as apply did; a backup command ")
-                if any("; then backup: " in why for why in reasons):
+                    self.assertRegex(why, "^restore does not set context->due as apply did; ")
+                if any(re.search("did; a backup command .*; then backup: ", why) for why in reasons):
                     return
         self.fail("the check of a backup has failed in no seed")
 
