@@ -202,6 +202,14 @@ static void list_take(struct octo_server *server, struct directories_peer *peer,
     refusal_log(server, peer, disputed);
 }
 
+/* A member that counts other founders is accepted for its introduction, which follows its list. */
+static bool list_was_dropped(const struct octo_server *server, octo_node_id node)
+{
+    const struct server_dissenter *peer = &server->membership.founders.peers[octo_slot(node) - 1];
+
+    return peer->node == node && peer->accepted;
+}
+
 /* A list is the first frame in the lane REQUEST of a connection, so any other first frame comes
  * from a release without lists. Such a peer may have to introduce itself before it can be dialled.
  */
@@ -211,6 +219,8 @@ bool server_directories_admit(struct octo_server *server,
     if (message->node == 0)
         return true;
     struct directories_peer *peer = peer_of(server, message->node);
+    if (peer->standing == PEER_UNCHECKED && list_was_dropped(server, message->node))
+        peer->standing = PEER_ACCEPTED;
     if (message->lane == OCTO_LANE_KERNEL || message->lane == OCTO_LANE_BULK)
         return peer->standing == PEER_ACCEPTED;
     /* The program's lanes may overtake the list, and nothing repeats their messages. */

@@ -139,6 +139,27 @@ class Directories(test_members.Members):
     def test_new_nodes_wait_for_a_founder_that_counts_other_founders(self):
         self.second_cluster_waits(listed=True)
 
+    def test_a_member_that_an_old_release_let_join_as_a_founder_is_heard(self):
+        """Its list comes before the introduction for which it is accepted, so its peer never takes the list."""
+        cluster = self.cluster = self.enterContext(PROGRAMS.cluster(self.home, 2, test_members.bounds.SETTINGS))
+        founder = (self.place(2) / "identity").read_bytes()
+        two = cluster.config(1).read_text()
+        cluster.config(1).write_text(two.partition("  2: ")[0])
+        self.wipe(1, "init")
+        shutil.rmtree(self.place(2))
+        cluster.count = 1
+        cluster.serve(1)
+        self.join(2, knows=1)
+        cluster.insist(2, "SET", "k", "v")
+        cluster.count = 2
+        for first, second in (1, 2), (2, 1):
+            cluster.stop()
+            (self.place(2) / "identity").write_bytes(founder)
+            cluster.start(first)
+            cluster.wait(lambda: cluster.status(first)["role"] != "starting", "the first node's boot")
+            cluster.start(second)
+            self.assertEqual(cluster.insist(second, "GET", "k"), b"v")
+
     def test_a_move_needs_the_voters_that_could_join_a_copy(self):
         cluster = self.begin()
         self.at_leader("transfer", 1)
