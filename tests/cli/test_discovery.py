@@ -185,6 +185,7 @@ class Recipes(Case):
         acquire, release = self.recipes["acquire"], self.recipes["release"]
         cluster, backup = self.cluster, self.home / "backup"
         cluster.control("backup", cluster.place(1), "-o", backup)
+        self.redis.incrby("lock:fence", 10 ** 7)  # Each attempt counts, also one that fails.
         numbers = []
         for token in map(str, range(50)):
             numbers.append(acquire(self.redis, "lock", token, 600000))
