@@ -289,7 +289,7 @@ static enum octo_err machine_check(const struct octo_storage *storage, const cha
     return octo_storage_fail(
         storage, OCTO_ERR_IDENTITY,
         "%s: it holds data of a machine that only its own program knows. Have that call "
-        "octo_shim_recover_with or octo_shim_backup_with (see \"Recovering from quorum loss\" in "
+        "octo_shim_recover_with or octo_shim_backup_flags (see \"Recovering from quorum loss\" in "
         "the manual). If the cluster has a quorum, you can also back the node up while it runs%s",
         directory,
         crashed_index(storage, directory) != 0 ? ". If an entry crashes it, use --before-crash"
