@@ -513,7 +513,7 @@ class Backup(FolderCase):
         last = cluster.status(cluster.leader())["last"]
         cluster.wait(lambda: cluster.status(4)["durable"] >= last, "the learner has the log")
         cluster.stop()
-        cluster.control("backup", cluster.place(4), "-o", file)
+        cluster.control("backup", cluster.place(4), "-o", file, "--accept-stale")
         for node in (2, 3, 4):
             self.assertIn("voters 2,3 and learners 4.", cluster.restore(node, file))
         self.assert_one_cluster(cluster, (2, 3, 4), "second")

@@ -120,7 +120,7 @@ class Members(FolderCase):
             cluster.end(1)  # two of three are left, whose settings do not name each other
         self.assertRegex(cluster.log(2) + cluster.log(4), r"election term=\d+ cause=leader-silent")
         cluster.stop()
-        cluster.control("backup", self.place(4), "-o", self.home / "backup")
+        cluster.control("backup", self.place(4), "-o", self.home / "backup", "--accept-stale")
         cluster.start(2, 4)
         cluster.leader()
         self.shows(1, 2, 4)

@@ -47,8 +47,11 @@ class Restarts(FolderCase):
             shutil.rmtree(cluster.place(1))
             said = cluster.control("restore", "--config", cluster.config(1), self.home / "backup", *flags)
             cluster.serve()
-            cluster.insist(1, "SET", "new", "v", "EXAT", int(time.time()) + DAY)
-            return said, cluster.status(1)["cluster"], cluster.ask(1, "GET", "new")
+            cluster.insist(1, "SET", "up", "v")
+            return said, cluster.status(1)["cluster"]
+
+        def set_until_tomorrow():
+            return cluster.ask(1, "SET", "new", "v", "EXAT", int(time.time()) + DAY)
 
         machine.set(wall_ns=365 * DAY * 10 ** 9)
         cluster.serve()
@@ -57,12 +60,12 @@ class Restarts(FolderCase):
         machine.set(wall_ns=0)
         cluster.control("backup", cluster.place(1), "-o", self.home / "backup")
 
-        said, ahead, stored = restore()
+        said, ahead = restore()
         self.assertIn("restore all nodes with --reset-time", said)
-        self.assertIsNone(stored)
-        said, reset, stored = restore("--reset-time")
+        self.assertRaisesRegex(Failure, "CLOCKSKEW", set_until_tomorrow)
+        said, reset = restore("--reset-time")
         self.assertIn("is set back", said)
-        self.assertEqual(stored, b"v")
+        self.assertEqual((set_until_tomorrow(), cluster.ask(1, "GET", "new")), (b"OK", b"v"))
         self.assertNotEqual(reset, ahead)
         self.assertAlmostEqual(cluster.ask(1, "TTL", "lock"), DAY, delta=600)
         self.assertEqual((cluster.ask(1, "GET", "large"), cluster.ask(1, "TTL", "large")), (large, -1))
