@@ -252,14 +252,6 @@ static int seniority_order(const void *left, const void *right)
                     (a > b) - (a < b));
 }
 
-static int symptom_order(const void *a, const void *b)
-{
-    const int symptoms = strcmp((*(struct group *const *)a)->plan->defect->cause.symptom,
-                                (*(struct group *const *)b)->plan->defect->cause.symptom);
-
-    return symptoms != 0 ? symptoms : seniority_order(a, b);
-}
-
 /* Two entries of one list stay two. The exception is a failure that got its own entry only because
  * the plan of its defect passed there. */
 static bool is_kept_apart(const struct group *group, const struct group *leader)
@@ -283,47 +275,52 @@ static bool may_join(const struct group *group, const struct group *leader)
            !is_kept_apart(group, leader);
 }
 
-/* Two causes that have lost something are the same only if they share a file. A bit for each file
- * rules out most pairs at once. */
-static uint64_t files_of(const struct cause *cause)
+/* Two causes that have lost something are the same only if they share a file. So such a leader is
+ * on the shelf of each of its files, and any other on the shelf "lossless". All are on "all" too.
+ * This writes the keys of the shelves on which a cause is kept, or else of those that may have its
+ * leader, and returns their number. */
+static size_t shelves_of(const struct cause *cause, bool keeps, uint64_t keys[CAUSE_PLACES_MAX + 1])
 {
-    uint64_t files = 0;
+    const uint64_t all = octo_hash(cause->symptom, strlen(cause->symptom), 0), lossless = all + 1;
     bool has_lost = false;
 
-    for (const struct place *at = cause->places; at < cause->places + cause->place_count; at++) {
-        files |= UINT64_C(1) << octo_hash(at->files, strlen(at->files), 0) % 64;
-        has_lost |= at->harm == PLACE_LOST;
+    for (uint32_t i = 0; i < cause->place_count; i++) {
+        keys[1 + i] = octo_hash(cause->places[i].files, strlen(cause->places[i].files), all);
+        has_lost |= cause->places[i].harm == PLACE_LOST;
     }
-    return has_lost ? files : UINT64_MAX;
+    keys[0] = has_lost && !keeps ? lossless : all;
+    if (has_lost)
+        return 1 + cause->place_count;
+    keys[1] = lossless;
+    return keeps ? 2 : 1;
 }
 
+/* A shelf has the places of leaders in `sorted`. A group joins the most senior one that it may. */
 static void groups_join(struct merge *merge)
 {
-    struct group **const leaders = array_of(merge->group_count, sizeof(struct group *));
-    uint64_t *const files = array_of(merge->group_count, sizeof *files);
-    size_t count = 0;
+    const size_t count = merge->group_count;
+    struct keys *const shelves = array_of(count, sizeof *shelves);
+    uint64_t keys[CAUSE_PLACES_MAX + 1];
 
-    qsort(merge->sorted, merge->group_count, sizeof(struct group *), symptom_order);
-    for (size_t i = 0; i < merge->group_count; i++) {
+    qsort(merge->sorted, count, sizeof(struct group *), seniority_order);
+    for (size_t i = 0; i < count; i++) {
         struct group *const group = merge->sorted[i];
+        const struct cause *const cause = &group->plan->defect->cause;
+        size_t leader = i;
         if (waits(group->plan))
             continue;
-        if (count > 0 && strcmp(leaders[0]->plan->defect->cause.symptom,
-                                group->plan->defect->cause.symptom) != 0)
-            count = 0;
-        const uint64_t own_files = files[count] = files_of(&group->plan->defect->cause);
-        for (size_t k = 0; k < count && group->own == nullptr; k++) {
-            if ((files[k] & own_files) != 0 && may_join(group, leaders[k])) {
-                group->leader = leaders[k];
-                break;
-            }
+        for (size_t n = group->own == nullptr ? shelves_of(cause, false, keys) : 0; n-- > 0;) {
+            const struct keys *const shelf = &shelves[keys[n] % count];
+            for (size_t k = 0; k < shelf->count && shelf->at[k] < leader; k++)
+                leader = may_join(group, merge->sorted[shelf->at[k]]) ? shelf->at[k] : leader;
         }
-        if (group->leader == group)
-            leaders[count++] = group;
+        group->leader = merge->sorted[leader];
+        for (size_t n = leader == i ? shelves_of(cause, true, keys) : 0; n-- > 0;)
+            (void)keys_add(&shelves[keys[n] % count], i);
     }
-    free(leaders);
-    free(files);
-    qsort(merge->sorted, merge->group_count, sizeof(struct group *), seniority_order);
+    for (size_t i = 0; i < count; i++)
+        keys_clear(&shelves[i]);
+    free(shelves);
 }
 
 void merge_group(struct merge *merge)
