@@ -106,7 +106,7 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 
 *--merge* _FOLDER_...
 	Add these lists to that of *--findings*, and run nothing. The status is that of the joined list,
-	and 4 in place of 0 if a shard is missing.
+	and 4 in place of 0 if a shard is missing or undecided.
 
 *--mark* _N=STATUS_
 	Set defect _N_ of *--findings* to _known_, _fixed_, _open_, or the number of the defect that it repeats.

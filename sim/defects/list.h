@@ -158,6 +158,8 @@ struct defect_list {
         bool exists;
         uint64_t baseline;        /* its digest; 0: the list has forked from its own past */
         uint64_t runs, undecided; /* at that time */
+        bool has_failed;          /* Its latest search has a failure without an entry, */
+        bool is_unmet;            /* or has not met a requirement on all its runs. */
         struct keys inherited;    /* its defects and failures */
     } fork;
     struct shard shard; /* Its `count` is 0 if the list has all seeds. */

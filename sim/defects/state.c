@@ -60,6 +60,8 @@ static const struct field list_fields[] = {
     {"baseline", FIELD_NUMBER, AT(defect_list, fork.baseline), NULL, "fork"},
     {"runs", FIELD_NUMBER, AT(defect_list, fork.runs), NULL, "fork"},
     {"undecided", FIELD_NUMBER, AT(defect_list, fork.undecided), NULL, "fork"},
+    {"failed", FIELD_FLAG, AT(defect_list, fork.has_failed), NULL, "fork"},
+    {"unmet", FIELD_FLAG, AT(defect_list, fork.is_unmet), NULL, "fork"},
     {"inherited", FIELD_KEYS, AT(defect_list, fork.inherited), NULL, ""},
     {.key = NULL},
 };

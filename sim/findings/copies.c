@@ -186,6 +186,31 @@ static bool others_load(struct other *others, size_t *count, const char *const *
     return false;
 }
 
+/* A scheduler may ignore the statuses of the shards, so the merge has to give them. One shard may
+ * lack a rare event that another has had, so a requirement is unmet only if it is in all. */
+static void searches_judge(struct findings_folder *folder, const struct other *others, size_t count)
+{
+    size_t unmet = 0;
+
+    for (const struct other *one = others; one < others + count; one++) {
+        const struct defect_list *const list = &one->list;
+        const char *trouble = nullptr;
+        unmet += list->fork.is_unmet;
+        if (list->fork.has_failed)
+            trouble = folder->failure = "a search has failed for a reason that is no defect";
+        else if (list->runs <= list->fork.runs)
+            trouble = folder->doubt = "a search has made no run";
+        else if (list->fork.exists && list->undecided > list->fork.undecided)
+            trouble = folder->doubt = "a search has runs without a verdict";
+        if (trouble != nullptr)
+            octo_complain_as(folder->teller, "%s; see '%.300s'", trouble, one->folder.path);
+    }
+    if (unmet < count)
+        return;
+    folder->failure = "each search has missed a requirement on all its runs";
+    octo_complain_as(folder->teller, "%s", folder->failure);
+}
+
 /* The files come before the state, so after a kill the same command does all again. */
 static void others_join(struct findings_folder *folder, struct defect_list *list,
                         const struct other *others, size_t count)
@@ -229,6 +254,7 @@ bool copies_merge(struct findings_folder *folder, const char *const *paths, size
                          folder_open(folder, others->list.scenario, list);
     if (is_open) {
         folder->missing = missing_count(others, loaded, &list->merged, folder->teller);
+        searches_judge(folder, others, loaded);
         others_join(folder, list, others, loaded);
     }
     for (size_t i = 0; i < count; i++)

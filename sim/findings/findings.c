@@ -21,7 +21,7 @@ static void interrupt(int number)
 static enum sim_exit conclude(struct findings *findings)
 {
     const struct sim_program *const program = findings->program;
-    const struct defect_list *const list = &findings->list;
+    struct defect_list *const list = &findings->list;
     struct sim_sums *const sums = &findings->sums;
     struct judge_search search = sim_sums_judge(program, sums);
     const bool has_unverified = list_gate(list, GATE_UNVERIFIED) > 0 || findings->folder.has_stray;
@@ -29,6 +29,12 @@ static enum sim_exit conclude(struct findings *findings)
     sums->wall_ns = sim_clock_ns() - program->began_ns;
     sums->interrupted = interruption != 0;
     sums->complete = !sums->interrupted;
+    search.found[FOUND_WARNING] |= report_warns(list);
+    if (list->fork.exists) {
+        list->fork.has_failed =
+            list->has_other_failure || (search.found[FOUND_WARNING] && search.fail_on_warning);
+        list->fork.is_unmet = search.found[FOUND_UNMET] && !has_unverified;
+    }
     entries_publish(findings, true);
     sim_progress_clear(&findings->progress);
     if (program->arguments.json)
@@ -39,7 +45,6 @@ static enum sim_exit conclude(struct findings *findings)
     search.found[FOUND_UNDECIDED] |= sums->runs == 0 || has_unverified;
     /* The checks of the defects may have left the search no time for a rare fault. */
     search.found[FOUND_UNMET] &= !has_unverified;
-    search.found[FOUND_WARNING] |= report_warns(list);
     if (findings->folder.has_failed)
         return SIM_EXIT_USAGE;
     /* A program in which no test runs passes under a runner, but not if that hides a defect. */
@@ -110,10 +115,10 @@ static enum sim_exit edit_conclude(struct findings *findings)
         return SIM_EXIT_USAGE;
     if (!arguments->merge)
         return SIM_EXIT_OK;
-    if (list_gate(list, GATE_FAILS) > 0)
+    if (list_gate(list, GATE_FAILS) > 0 || findings->folder.failure != nullptr)
         return SIM_EXIT_BROKEN;
     return list_gate(list, GATE_UNVERIFIED) > 0 || findings->folder.has_stray ||
-                   findings->folder.missing > 0 || list->runs == 0
+                   findings->folder.missing > 0 || findings->folder.doubt != nullptr
                ? SIM_EXIT_UNDECIDED
                : SIM_EXIT_OK;
 }

@@ -29,6 +29,9 @@ struct findings_folder {
     bool has_failed;  /* A file could not be written, which has been reported. */
     bool has_stray;   /* It has a plan that the list lacks, which has been reported. */
     uint64_t missing; /* A merge has lacked so many shards, which has been reported. */
+    /* What the merged lists have met besides defects, which has been reported; or NULL. The first
+     * gives the exit status 1, and the second 4. */
+    const char *failure, *doubt;
 };
 
 /* folder_open needs `path` and `teller`. It creates or locks the folder, and fills an empty list.

@@ -151,6 +151,8 @@ static void trouble_write(const struct findings *findings, enum sim_exit status,
         octo_text_add(out, "the command was interrupted");
     else if (status == SIM_EXIT_BROKEN && findings->list.has_other_failure)
         octo_text_add(out, "a plan has failed in a new way, which has no entry yet");
+    else if (status == SIM_EXIT_BROKEN && findings->folder.failure != nullptr)
+        octo_text_add(out, "%s", findings->folder.failure);
     else if (status == SIM_EXIT_BROKEN && sums->unmet[0] != '\0')
         octo_text_add(out, "%s", sums->unmet);
     else if (status == SIM_EXIT_BROKEN && findings->program->arguments.fail_on_warning)
@@ -159,6 +161,8 @@ static void trouble_write(const struct findings *findings, enum sim_exit status,
         octo_text_add(out, "a run has no verdict: %s", findings->doubts[0].why);
     else if (status == SIM_EXIT_UNDECIDED && findings->folder.missing > 0)
         octo_text_add(out, "a shard is missing");
+    else if (status == SIM_EXIT_UNDECIDED && findings->folder.doubt != nullptr)
+        octo_text_add(out, "%s", findings->folder.doubt);
     else if (status == SIM_EXIT_UNDECIDED && findings->folder.has_stray)
         octo_text_add(out, "the folder has a plan that the list lacks");
     else

@@ -121,6 +121,29 @@ class Team(Lists):
         self.edit("--merge", "calm", status=4, folder="calm-list")
         self.assertEqual(self.summary["missing_shards"], 1)
 
+    def test_a_merge_is_no_greener_than_its_shards(self):
+        def night(status, message):
+            for share in "1/2", "2/2":
+                self.shard(share, "1..8", status=status)
+            self.edit("--merge", "shard-1", "shard-2", "--junit", "j.xml", status=status)
+            self.assertIn(message, self.notes)
+            self.assertIn(message, (self.folder / "j.xml").read_text())
+            shutil.rmtree(self.folder / "shard-1")
+            shutil.rmtree(self.folder / "shard-2")
+
+        self.scenario(workload="set", time="100ms", invoke="""while read line; do echo '{"type":"ok","value":"x"}'; done""")
+        night(4, "without a verdict")
+        self.scenario(check="true", ready="true", time="100ms", more="require:\n  kill: 1 in 2 seeds\n")
+        night(1, "requirement")
+        self.scenario(check="true", ready="true", time="100ms")
+        night(0, "")
+
+        # This is what a shard has saved before its first run ends.
+        (self.folder / "shard-1").mkdir()
+        (self.folder / "shard-1/state.txt").write_text("octo-findings 2\nscenario test\nruns 24\nfork exists=1 runs=24\nend\n")
+        self.edit("--merge", "shard-1", status=4)
+        self.assertIn("has made no run", self.notes)
+
     def state_of(self, name):
         state = self.folder / name / "state.txt"
         return state.read_text() if state.exists() else ""
