@@ -8,17 +8,54 @@ static bool is_accepted(const struct defect *old)
     return defect_status(old) == STATUS_OPEN || defect_status(old) == STATUS_KNOWN;
 }
 
-/* A failure that an open defect seems to explain may have any cause, so it stands only for itself.
- */
-static bool may_have_waited(const struct defect_list *baseline, const struct defect *defect)
+static bool is_run_of_another(const struct defect_list *list, const struct defect *defect,
+                              const struct failure *failure)
 {
-    for (size_t i = 0; i < baseline->waiting_count; i++) {
-        const struct failure *const failure = &baseline->waiting[i];
-        if (cause_explains(&defect->cause, &failure->run, true) &&
-            (failure->seed == defect->seed || list_suspect(baseline, failure) == nullptr))
+    for (size_t i = 0; i < list->count; i++) {
+        const struct defect *const other = list->defects[i];
+        if (other != defect && other->stage != DEFECT_WAITING && other->seed == failure->seed &&
+            cause_explains(&other->cause, &failure->run, true))
             return true;
     }
     return false;
+}
+
+/* A failure stands for each cause that its faults could reach, until it is examined. If an open
+ * defect seems to explain it, only its harsher faults were in doubt. A milder cause that its run
+ * has now may have come with the change. */
+static bool may_have_waited(const struct defect_list *list, const struct defect *defect)
+{
+    const struct defect_list *const baseline = list->baseline;
+
+    for (size_t i = 0; i < baseline->waiting_count; i++) {
+        const struct failure *const failure = &baseline->waiting[i];
+        if (!cause_explains(&defect->cause, &failure->run, true))
+            continue;
+        const struct defect *const suspect = list_suspect(baseline, failure);
+        const bool is_own = failure->seed == defect->seed;
+        if (suspect == nullptr ? is_own || !is_run_of_another(list, defect, failure)
+                               : is_own && (cause_is_harsher(&defect->cause, &suspect->cause) ||
+                                            cause_explains(&suspect->cause, &defect->cause, true)))
+            return true;
+    }
+    return false;
+}
+
+/* A partly minimized defect may need only some of its faults. If another one explains it, it more
+ * likely repeats that. */
+static bool may_shrink_to(const struct defect_list *baseline, const struct defect *old,
+                          const struct cause *cause)
+{
+    bool may = old->stage == DEFECT_EXAMINED && cause_needs(cause) != 0 &&
+               (cause_needs(cause) & ~cause_needs(&old->cause)) == 0 &&
+               cause_explains(cause, &old->cause, false);
+
+    for (size_t i = 0; i < baseline->count && may; i++) {
+        const struct defect *const other = baseline->defects[i];
+        may = other == old || !defect_is_understood(other) ||
+              !cause_explains(&other->cause, &old->cause, false);
+    }
+    return may;
 }
 
 /* An entry that waits is old whatever its status, because nothing can verify it. A crash with its
@@ -38,11 +75,14 @@ bool defect_is_old(const struct defect_list *list, const struct defect *defect)
         if (old->stage == DEFECT_WAITING)
             has_twin |= waits || (is_accepted(old) && cause_is_specific(&old->cause));
         else if (old->id == defect->id)
-            return is_accepted(old);
+            return is_accepted(old) || (defect_status(old) == STATUS_UNVERIFIED &&
+                                        list_twin(baseline, old, &old->cause) != nullptr);
         else
-            has_twin |= !waits && is_accepted(old) && cause_is_same(&old->cause, &defect->cause);
+            has_twin |= !waits && is_accepted(old) &&
+                        (cause_is_same(&old->cause, &defect->cause) ||
+                         may_shrink_to(baseline, old, &defect->cause));
     }
-    return has_twin || (!waits && may_have_waited(baseline, defect));
+    return has_twin || (!waits && may_have_waited(list, defect));
 }
 
 static bool is_inherited(const struct defect *defect)
@@ -50,11 +90,11 @@ static bool is_inherited(const struct defect *defect)
     return defect->origin.id != 0 && defect->origin.id == defect->id;
 }
 
-static bool has_old_symptom(const struct defect_list *list, const struct defect *defect)
+bool symptom_is_old(const struct defect_list *list, const char *symptom)
 {
-    for (size_t i = 0; i < list->baseline->count; i++) {
+    for (size_t i = 0; list->baseline != nullptr && i < list->baseline->count; i++) {
         const struct defect *const old = list->baseline->defects[i];
-        if (is_accepted(old) && strcmp(old->cause.symptom, defect->cause.symptom) == 0)
+        if (is_accepted(old) && strcmp(old->cause.symptom, symptom) == 0)
             return true;
     }
     return false;
@@ -63,7 +103,7 @@ static bool has_old_symptom(const struct defect_list *list, const struct defect 
 static bool is_surely_new(const struct defect_list *list, const struct defect *defect)
 {
     return defect->is_new && (defect->stage == DEFECT_MINIMIZED || defect->work.is_spent ||
-                              is_inherited(defect) || !has_old_symptom(list, defect));
+                              is_inherited(defect) || !symptom_is_old(list, defect->cause.symptom));
 }
 
 bool gate_hangs_on(const struct defect_list *list, const struct defect *defect)
@@ -107,12 +147,28 @@ bool list_leaves(const struct defect_list *list, const struct defect *defect)
     return list_shares(list, defect) || (list->only_new && is_inherited(defect));
 }
 
+/* Only a plan with a rate can show a fix, so no change could verify such a defect. */
+static bool stays_unverified(const struct defect_list *list, const struct defect *defect)
+{
+    const struct defect *const old = list_find(list->baseline, defect->number);
+
+    return old != nullptr && old->id == defect->id && defect_status(old) == STATUS_UNVERIFIED &&
+           old->failed == 0 && old->triage.mark != MARK_FIXED &&
+           defect_status(defect) == STATUS_UNVERIFIED && defect->work.is_replayed;
+}
+
+bool gate_ignores(const struct defect_list *list, const struct defect *defect)
+{
+    return list->only_new && !(defect->work.fails_anew && defect->state == DEFECT_PASSED) &&
+           (defect_is_old(list, defect) || stays_unverified(list, defect));
+}
+
 enum gate defect_gate(const struct defect_list *list, const struct defect *defect)
 {
     const enum defect_status status = defect_status(defect);
 
     if (defect->is_foreign || status == STATUS_KNOWN || status == STATUS_FIXED ||
-        (list->only_new && defect_is_old(list, defect)))
+        gate_ignores(list, defect))
         return GATE_PASSES;
     return status == STATUS_OPEN       ? GATE_FAILS
            : list_shares(list, defect) ? GATE_PASSES

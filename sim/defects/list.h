@@ -86,6 +86,7 @@ struct origin {
 struct defect_work {
     bool is_busy;                   /* A worker has a task for it. */
     bool is_replayed;               /* This command has run its plan. */
+    bool fails_anew;                /* That run had a symptom that is not old. */
     bool is_spent;                  /* It is not minimized any further. */
     bool has_slipped;               /* Shrinking its plan has led to another cause. */
     bool is_unrecorded;             /* Recording it has failed. */
@@ -269,8 +270,12 @@ enum gate { GATE_PASSES, GATE_UNVERIFIED, GATE_FAILS };
 enum gate defect_gate(const struct defect_list *list, const struct defect *defect);
 size_t list_gate(const struct defect_list *list, enum gate gate);
 
-/* defect_is_old says whether the baseline has the defect as open or known. */
+/* These say whether the baseline has the defect, or one with the symptom, as open or known. */
 bool defect_is_old(const struct defect_list *list, const struct defect *defect);
+bool symptom_is_old(const struct defect_list *list, const char *symptom);
+
+/* gate_ignores says whether --only-new passes whatever the defect's status is. */
+bool gate_ignores(const struct defect_list *list, const struct defect *defect);
 
 /* gate_hangs_on says whether minimizing the entry decides if --only-new fails. */
 bool gate_hangs_on(const struct defect_list *list, const struct defect *defect);

@@ -366,6 +366,9 @@ static void replay_take(const struct taking *taking, struct defect *defect)
     const bool fails = strcmp(defect->cause.symptom, report->cause.symptom) == 0 &&
                        cause_has_places(&defect->cause, &report->cause);
     defect->is_former = false;
+    defect->work.fails_anew = report->other[0] != '\0' &&
+                              !symptom_is_old(taking->list, report->cause.symptom) &&
+                              !is_listed(taking->store, report->other, report->cause.classes);
     if (fails || (report->is_unchanged && defect->state == DEFECT_OPEN)) {
         defect->proof.answer = PROOF_FAILS;
         defect->is_news |= defect->state != DEFECT_OPEN;

@@ -45,7 +45,7 @@ static void run_name(struct task *task, struct failure *failure)
  * a verification that has begun comes first, so that a short command still goes on with it. */
 static uint32_t check_rank(const struct defect_list *list, const struct defect *defect)
 {
-    if (list->only_new && defect_is_old(list, defect))
+    if (gate_ignores(list, defect))
         return 0;
     return defect->proof.resume[0] != '\0' ? 3 : defect->state != DEFECT_OPEN ? 2 : 1;
 }
@@ -76,6 +76,17 @@ static bool step_find(const struct defect_list *list, bool (*awaits)(const struc
     if (runs && verifies)
         *next = nullptr;
     return any;
+}
+
+/* A verification that cannot fail the command leaves half of its time to the search. Returns false
+ * if the rest of the time is for that. */
+static bool verifying_limit(const struct defect_list *list, const struct schedule *schedule,
+                            const struct defect *defect, uint64_t *for_ns)
+{
+    if (schedule->for_ns == 0 || !schedule->seeds_remain || !gate_ignores(list, defect))
+        return true;
+    *for_ns = schedule->left_ns - octo_min_u64(schedule->left_ns, schedule->for_ns / 2);
+    return *for_ns != 0;
 }
 
 static bool aimed_choose(const struct defect_list *list, struct task *task)
@@ -306,12 +317,15 @@ enum schedule_answer schedule_next(struct defect_list *list, const struct defect
 {
     const bool has_time = schedule->left_ns != 0;
     struct defect *defect;
+    uint64_t for_ns = 0;
 
     if (has_time && (step_find(list, defect_awaits_replay, false, &defect) ||
-                     step_find(list, awaits_verifier, true, &defect))) {
+                     (step_find(list, awaits_verifier, true, &defect) &&
+                      (defect == nullptr || verifying_limit(list, schedule, defect, &for_ns))))) {
         if (defect == nullptr)
             return SCHEDULE_WAIT;
         task_begin(task, defect_awaits_replay(defect) ? TASK_REPLAY : TASK_VERIFY, defect);
+        task->for_ns = for_ns;
         task->steering = list_steer_around(list, defect);
         task->has_rival = list_has_rival(list, defect);
         memcpy(task->resume, defect->proof.resume, sizeof task->resume);

@@ -33,7 +33,7 @@ struct task {
     fault_set suspects;
     struct cause cause; /* of the defect */
     bool keeps_places;  /* The minimizer has to keep those of that cause. */
-    uint64_t for_ns;    /* for the minimizer; 0: no limit */
+    uint64_t for_ns;    /* for the minimizer or the verifier; 0: no limit */
     bool is_turn;       /* That limit leaves time for another turn. */
     bool has_rival;     /* An open defect with the same symptom needs no other faults. */
     bool is_urgent;     /* It goes on when the command's time is over. */

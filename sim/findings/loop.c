@@ -368,6 +368,8 @@ static void assignment_complete(const struct loop *loop, struct assignment *assi
     char path[PATH_MAX];
 
     assignment->ends_ns = task->is_urgent ? 0 : loop->ends_ns;
+    if (task->kind == TASK_VERIFY && task->for_ns != 0)
+        assignment->ends_ns = sim_clock_ns() + task->for_ns;
     if (loop->feed->minimizer_ns != 0) {
         task->for_ns = loop->feed->minimizer_ns;
         assignment->ends_ns = sim_clock_ns() + loop->feed->task_ns;

@@ -572,6 +572,123 @@ Test(defects, a_gate_fails_only_for_what_is_new)
     }
 }
 
+static struct defect *defect_add(struct defect_list *list, enum defect_stage stage,
+                                 fault_set classes, uint64_t seed)
+{
+    struct defect *const defect = list_open(list, LOST);
+
+    defect->stage = stage;
+    defect->cause.classes = classes;
+    defect->seed = seed;
+    defect->failed = defect->tries = stage == DEFECT_MINIMIZED ? 10 : 0;
+    defect->work.is_replayed = true;
+    return defect;
+}
+
+static void gate_begin(struct defect_list *list)
+{
+    list_baseline_set(list, list_copy(list));
+    list_fork(list, true);
+    list->only_new = true;
+}
+
+static enum gate gate_of(struct defect_list *list, fault_set classes, uint64_t seed)
+{
+    struct defect *const defect = defect_add(list, DEFECT_MINIMIZED, classes, seed);
+    const enum gate gate = defect_gate(list, defect);
+
+    list_remove(list, defect);
+    return gate;
+}
+
+/* A change that loses data without any fault also does so in the run that has waited. */
+Test(defects, a_failure_that_waits_excuses_only_what_was_in_doubt)
+{
+    const struct failure failure = {
+        7, .run = {LOST, FAULT_SET(KILL) | FAULT_SET(FAILED_WRITE) | FAULT_SET(PAUSE), 3}};
+    struct defect_list list = {};
+
+    (void)defect_add(&list, DEFECT_MINIMIZED, FAULT_SET(KILL), 1);
+    list_take(&list, &failure);
+    cr_assert_eq(list.waiting_count, 1);
+    gate_begin(&list);
+    cr_assert_eq(gate_of(&list, FAULT_SET(FAILED_WRITE), 7), GATE_PASSES);
+    cr_assert_eq(gate_of(&list, 0, 7), GATE_FAILS);
+    list_free(&list);
+
+    list_take(&list, &failure);
+    gate_begin(&list);
+    cr_assert_eq(gate_of(&list, FAULT_SET(PAUSE), 8), GATE_PASSES);
+    cr_assert_eq(defect_gate(&list, defect_add(&list, DEFECT_EXAMINED, FAULT_SET(KILL), 7)),
+                 GATE_PASSES);
+    cr_assert_eq(gate_of(&list, FAULT_SET(PAUSE), 8), GATE_FAILS);
+    list_free(&list);
+}
+
+Test(defects, a_partly_minimized_defect_fails_no_harmless_change)
+{
+    struct defect_list list = {};
+    struct defect *const old =
+        defect_add(&list, DEFECT_EXAMINED, FAULT_SET(FULL_DISK) | FAULT_SET(PAUSE), 1);
+
+    gate_begin(&list);
+    cr_assert_eq(gate_of(&list, FAULT_SET(FULL_DISK), 2), GATE_PASSES);
+    cr_assert_eq(gate_of(&list, FAULT_SET(KILL), 2), GATE_FAILS);
+    cr_assert_eq(gate_of(&list, 0, 2), GATE_FAILS);
+    (void)defect_add(&list, DEFECT_MINIMIZED, FAULT_SET(PAUSE), 3);
+    gate_begin(&list);
+    cr_assert_eq(gate_of(&list, FAULT_SET(FULL_DISK), 2), GATE_FAILS);
+
+    /* Its plan has stopped failing. */
+    for (uint64_t tries = 0; tries <= 10; tries += 10) {
+        old->failed = old->tries = tries;
+        old->state = DEFECT_UNDECIDED;
+        gate_begin(&list);
+        old->state = DEFECT_UNDECIDED;
+        cr_assert_eq(defect_gate(&list, old), tries == 0 ? GATE_PASSES : GATE_UNVERIFIED);
+        old->state = DEFECT_OPEN;
+        cr_assert_eq(defect_gate(&list, old), GATE_FAILS);
+    }
+
+    /* The same night has found its cause again. */
+    old->state = DEFECT_UNDECIDED;
+    (void)defect_add(&list, DEFECT_MINIMIZED, old->cause.classes, 4);
+    gate_begin(&list);
+    old->state = DEFECT_RECURS;
+    cr_assert_eq(defect_gate(&list, old), GATE_PASSES);
+    list_free(&list);
+}
+
+Test(defects, a_gate_verifies_old_defects_for_half_of_its_time_unless_they_fail_anew)
+{
+    static struct model model;
+    static struct task_report report;
+    const struct defect_store store = {&model, .is_listed = is_listed};
+    struct defect_list *const list = &model.list;
+    struct defect *const old = defect_add(list, DEFECT_MINIMIZED, FAULT_SET(KILL), 1);
+    struct schedule schedule = {100, 80, .jobs = 1, .seeds_remain = true};
+    struct task task = {TASK_REPLAY, .defect = old->number};
+
+    gate_begin(list);
+    report.ending = TASK_DONE;
+    results_take(list, &store, &task, &report);
+    cr_assert_eq(schedule_next(list, &store, &schedule, &task), SCHEDULE_TASK);
+    cr_assert(task.kind == TASK_VERIFY && task.for_ns == 30);
+    results_take(list, &store, &task, &report);
+    schedule.left_ns = 50;
+    cr_assert_eq(schedule_next(list, &store, &schedule, &task), SCHEDULE_SEED);
+    cr_assert_eq(defect_gate(list, old), GATE_PASSES);
+
+    old->state = DEFECT_OPEN;
+    report.cause = causes[MISTAKES - 1];
+    memcpy(report.other, report.cause.symptom, sizeof report.other);
+    results_take(list, &store, &(struct task){TASK_REPLAY, .defect = old->number}, &report);
+    cr_assert_eq(defect_gate(list, old), GATE_UNVERIFIED);
+    cr_assert_eq(schedule_next(list, &store, &schedule, &task), SCHEDULE_TASK);
+    cr_assert(task.kind == TASK_VERIFY && task.for_ns == 0);
+    list_free(list);
+}
+
 /* The entry that is marked still waits, with the runs of four mistakes. */
 Test(defects, a_mark_excuses_only_its_own_defect)
 {
