@@ -9,6 +9,7 @@
 #define OCTO_SERVER_BACKUP_BACKUP_H
 
 #include "server/backup/metadata.h"
+#include "server/process/commit_file.h" /* A journal has that file too. */
 #include "server/server.h"
 
 /* ---- The host -------------------------------------------------------------------------------- */

@@ -18,8 +18,8 @@ static uint64_t checksum(const struct octo_config *config, const uint8_t *bytes)
     return octo_hash(bytes + 16, OCTO_COMMIT_FILE_BYTES - 16, seed ^ octo_get_u64(bytes));
 }
 
-static void encode(const struct octo_config *config, const struct octo_commit_record *record,
-                   uint8_t *bytes)
+void commit_file_encode(const struct octo_config *config, const struct octo_commit_record *record,
+                        uint8_t *bytes)
 {
     octo_put_u32(bytes, OCTO_COMMIT_FILE_MAGIC);
     octo_put_u32(bytes + 4, OCTO_COMMIT_FILE_VERSION);
@@ -160,7 +160,7 @@ void commit_file_flush(struct octo_server *server)
     /* A write in flight would still use `bytes`. */
     octo_assert(file->doing == OCTO_DISK_NONE);
     file->saving = record_to_save(server);
-    encode(&server->kernel.config, &file->saving, file->bytes);
+    commit_file_encode(&server->kernel.config, &file->saving, file->bytes);
     /* CREATE also restores a name that a failed sync of the directory has dropped. */
     submit(server,
            file->created && file->saving.halt == OCTO_ERR_OK ? OCTO_DISK_WRITE : OCTO_DISK_CREATE);

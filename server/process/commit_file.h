@@ -17,6 +17,10 @@ struct server_commit_file {
     uint8_t bytes[OCTO_COMMIT_FILE_BYTES];
 };
 
+/* commit_file_encode fills OCTO_COMMIT_FILE_BYTES bytes. */
+void commit_file_encode(const struct octo_config *config, const struct octo_commit_record *record,
+                        uint8_t *bytes);
+
 /* commit_file_decode returns a zeroed record if `bytes` is NULL or damaged. commit_file_load sets
  * `saved` to it, for a new incarnation. */
 struct octo_commit_record commit_file_decode(const struct octo_config *config,

@@ -85,6 +85,32 @@ enum octo_err octo_journal_operation(struct octo_journal *journal, struct octo_d
     return event->disk.result;
 }
 
+/* The file `commit` names a durable record of the newest segment, which shows the loss of that. */
+static enum octo_err end_note(struct octo_journal *journal)
+{
+    const struct octo_position end =
+        octo_log_position(octo_wal_log(journal->wal), octo_wal_durable(journal->wal));
+    const uint32_t segment = journal->wal->flush.marked_in;
+    static const uint8_t kinds[] = {OCTO_DISK_CREATE, OCTO_DISK_WRITE, OCTO_DISK_SYNC};
+    uint8_t bytes[OCTO_COMMIT_FILE_BYTES];
+    struct octo_event event;
+    enum octo_err err = OCTO_ERR_OK;
+
+    commit_file_encode(&journal->config,
+                       &(struct octo_commit_record){.index = end.index, .chain = end.chain}, bytes);
+    for (size_t i = 0; i < sizeof kinds && err == OCTO_ERR_OK; i++) {
+        const bool writes = kinds[i] == OCTO_DISK_WRITE;
+        err = octo_journal_operation(journal,
+                                     (struct octo_disk_op){.kind = kinds[i],
+                                                           .file.kind = OCTO_FILE_COMMIT,
+                                                           .data = writes ? bytes : NULL,
+                                                           .length = writes ? sizeof bytes : 0},
+                                     &event);
+    }
+    journal->noted_in = segment;
+    return err;
+}
+
 /* ---- Open ------------------------------------------------------------------------------------ */
 
 static enum octo_err configure(const struct octo_journal_options *options,
@@ -147,6 +173,8 @@ static enum octo_err term_begin(struct octo_journal *journal, bool after_loss)
         if (!after_loss)
             return OCTO_ERR_DAMAGED;
         journal->term = octo_max_u64(journal->term, watermark.term) + 1;
+        if (end_note(journal) != OCTO_ERR_OK) /* It must not name a record that is given up. */
+            return OCTO_ERR_IO;
     }
     if (octo_wal_term(journal->wal) < journal->term)
         octo_wal_set_vote(journal->wal, journal->term, 0);
@@ -158,8 +186,11 @@ static enum octo_err term_begin(struct octo_journal *journal, bool after_loss)
     return OCTO_ERR_OK;
 }
 
-static enum octo_err boot(struct octo_journal *journal, bool after_loss)
+static enum octo_err boot(struct octo_journal *journal, const char *directory, bool after_loss)
 {
+    uint8_t bytes[OCTO_COMMIT_FILE_BYTES];
+    const struct octo_commit_record noted =
+        commit_file_decode(&journal->config, octo_commit_file_of(directory, bytes) ? bytes : NULL);
     struct octo_position start;
     struct octo_event event;
     struct octo_step step = step_begin(journal);
@@ -173,6 +204,7 @@ static enum octo_err boot(struct octo_journal *journal, bool after_loss)
         if (err != OCTO_ERR_OK)
             return err;
         step = step_begin(journal);
+        octo_wal_recall(journal->wal, noted.index, noted.chain);
         octo_wal_found(journal->wal, &step, &start);
         step_end(journal, &step);
     }
@@ -237,7 +269,7 @@ enum octo_err octo_journal_open(const char *directory, const struct octo_journal
     if (err == OCTO_ERR_OK)
         err = memory_take(made);
     if (err == OCTO_ERR_OK)
-        err = boot(made, options->after_loss);
+        err = boot(made, directory, options->after_loss);
     if (err == OCTO_ERR_OK) {
         *journal = made;
         return OCTO_ERR_OK;
@@ -291,6 +323,8 @@ enum octo_err octo_journal_sync(struct octo_journal *journal)
             return octo_wal_space(journal->wal, 0, false) ? OCTO_ERR_IO : OCTO_ERR_NO_SPACE;
         (void)iteration(journal, &event);
     }
+    if (journal->noted_in != journal->wal->flush.marked_in)
+        (void)end_note(journal); /* The records are durable without it. */
     return OCTO_ERR_OK;
 }
 

@@ -243,6 +243,32 @@ Test(journal, tells_of_files_that_are_cut_short)
     clear();
 }
 
+Test(journal, tells_of_a_last_segment_that_is_gone)
+{
+    static uint8_t bytes[1u << 20];
+    const struct octo_journal_options after_loss = {.after_loss = true};
+    make();
+    struct octo_journal *journal = opened(NULL);
+    for (uint32_t i = 0; i < 5; i++) {
+        cr_assert_eq(octo_journal_append(journal, bytes, sizeof bytes), OCTO_ERR_OK);
+        cr_assert_eq(octo_journal_sync(journal), OCTO_ERR_OK);
+    }
+    octo_journal_close(journal);
+
+    each("main-0000000002", take_away);
+    each("recovery-0000000002", take_away);
+    cr_assert_eq(refused(NULL), OCTO_ERR_DAMAGED);
+    journal = opened(&after_loss);
+    cr_assert_eq(octo_journal_last(journal), 3);
+    add(journal, 1);
+    cr_assert_eq(octo_journal_sync(journal), OCTO_ERR_OK);
+    octo_journal_close(journal);
+    journal = opened(NULL);
+    cr_assert_eq(octo_journal_last(journal), 4);
+    octo_journal_close(journal);
+    clear();
+}
+
 Test(journal, a_lowered_limit_loses_no_long_record)
 {
     static uint8_t bytes[6u << 20];

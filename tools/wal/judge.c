@@ -168,7 +168,7 @@ static bool marked_is_there(const struct survey *survey)
     return survey->tail <= log->last; /* later entries replaced them */
 }
 
-/* Only a server writes the file `commit`. The size of a bare kernel's segments is unknown. */
+/* A bare kernel writes no file `commit`. The size of its segments is unknown. */
 static uint64_t segment_bytes(const struct survey *survey)
 {
     constexpr uint64_t JOURNAL_CLUSTER = 0x6a6f75726e616cu;
