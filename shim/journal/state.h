@@ -18,7 +18,7 @@ struct octo_journal {
     uint32_t probes[OCTO_MARK_COUNT];
     uint64_t next_op;
     octo_time_ns deadline;
-    octo_term term; /* the term of new records */
+    octo_term term;    /* the term of new records */
     uint32_t noted_in; /* The file `commit` names a record of this segment; 0: it is not known. */
 
     /* The files that store where the log begins have the numbers start_kept .. start. */
