@@ -115,7 +115,7 @@ flag is the value of *--scenario* or *--replay*, according to its content.
 	The reason for *--mark*, which _known_ and _fixed_ need.
 
 *--keep-going*
-	With *--seeds*, *--for* or *--sweep*, continue after a failure. For programs and engines of your own, the
+	With *--seeds*, *--for* or *--sweep*, continue after a failure. The
 	report groups the failures by symptom and, unless that names its mistake, by their harshest sort of fault, and shows the
 	mildest first. In JSON, the summary has them in _failures_.
 

@@ -337,6 +337,7 @@ sim_sources = elf_sources + files(
   'run/tries/moved_loss.c',
   'run/tries/moved_operation.c',
   'run/tries/named_losses.c',
+  'run/tries/needs.c',
   'run/tries/rate.c',
   'run/tries/replacement.c',
   'run/tries/tries.c',

@@ -25,12 +25,32 @@ static struct user_engine *check_used(struct octo_at *at, enum engine_check chec
     return user_of(at->world);
 }
 
+static uint64_t held_bits(uint64_t hash)
+{
+    return 1ull << (hash >> 8 & 63) | 1ull << (hash >> 16 & 63) | 1ull << (hash >> 24 & 63);
+}
+
+uint64_t user_false_assertion(const struct octo_world *world)
+{
+    return user_of(world)->false_assertion;
+}
+
+bool user_assertion_held(const struct octo_world *world, uint64_t hash)
+{
+    return (user_of(world)->held[hash >> 60] & held_bits(hash)) == held_bits(hash);
+}
+
 void octo_always(struct octo_at *at, bool holds, const char *name)
 {
-    (void)check_used(at, CHECK_ALWAYS, __func__);
-    if (!holds)
+    struct user_engine *const user = check_used(at, CHECK_ALWAYS, __func__);
+    const uint64_t hash = octo_mix(name_hash(name));
+
+    if (!holds) {
+        user->false_assertion = hash;
         octo_at_break(at, OCTO_PROPERTY_ALWAYS, "%s; this does not hold on " SAY_NODE, name,
                       at->id);
+    }
+    user->held[hash >> 60] |= held_bits(hash);
 }
 
 void octo_fail(struct octo_at *at, const char *name, const char *format, ...)

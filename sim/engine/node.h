@@ -88,6 +88,8 @@ struct user_engine {
     uint32_t checks; /* These were used; see enum engine_check. */
     uint32_t causes; /* These faults and actions occurred, and have no counter in the world. */
     uint64_t sometimes[OCTO_ENGINE_SOMETIMES_MAX];
+    uint64_t held[16]; /* This is a Bloom filter of the names with which octo_always has held. */
+    uint64_t false_assertion; /* This is the hash of the name with which it has not, or 0. */
     uint64_t tunables[OCTO_ENGINE_TUNABLES_MAX];
     uint32_t action_ppm[OCTO_ENGINE_ACTIONS_MAX];
     octo_time_ns clock_offset_ns; /* The node that started last had this one. */

@@ -21,6 +21,13 @@ const struct user_claim *user_claim(void);
 /* user_survives returns whether the engine claims to survive a kind of fault. */
 bool user_survives(enum octo_fault fault);
 
+/* user_false_assertion returns the hash of the name of the octo_always that has ended the run, or
+ * 0. user_assertion_held says whether one with that hash has held; it very rarely errs towards
+ * true. */
+struct octo_world;
+uint64_t user_false_assertion(const struct octo_world *world);
+bool user_assertion_held(const struct octo_world *world, uint64_t hash);
+
 /* These are the details of ENGINE decisions. */
 enum user_decision {
     ENGINE_REORDERING = 1,

@@ -337,9 +337,11 @@ static void kind_count(const struct guard *guard, bool changed, const struct oct
 {
     if (place.command == NULL || !kinds_wanted())
         return;
-    if (changed)
+    const bool reads =
+        guard->machine->reads != NULL && guard->machine->reads(place.command, place.size);
+    if (changed && !reads)
         kinds_succeeded(place.command, place.size);
-    else if (guard->machine->reads == NULL || guard->machine->reads(place.command, place.size))
+    else if (guard->machine->reads == NULL || reads)
         kinds_answered(place.command, place.size, result);
 }
 
@@ -485,6 +487,19 @@ struct states *guard_states(const struct octo_world *world)
 struct own *guard_own(const struct octo_world *world)
 {
     return &world->guard->own;
+}
+
+struct guard_use guard_use(const struct octo_world *world)
+{
+    const struct guard *const guard = world->guard;
+    struct guard_use use = {guard->own.invariant_broke, guard->has_restored,
+                            guard->own.tests != NULL && guard->own.tests->previous != NULL &&
+                                replicas_of(world)->rollout.on,
+                            false};
+
+    for (uint32_t i = 0; i < world->options.operations; i++)
+        use.has_malformed |= malformed_change(world, i) != 0;
+    return use;
 }
 
 void guard_code(const struct octo_machine *machine)

@@ -28,6 +28,13 @@ void guard_returns(void);
 struct states *guard_states(const struct octo_world *world);
 struct own *guard_own(const struct octo_world *world);
 
+/* guard_use says which optional parts of the test the run has come to. The world must have a guard.
+ */
+struct guard_use {
+    bool invariant_broke, has_restored, has_previous, has_malformed;
+};
+struct guard_use guard_use(const struct octo_world *world);
+
 /* guard_rpc_begin and guard_rpc_end surround a callback of sim/rpc_tests.h, so that a crash in it
  * gets a verdict. A failed octo_assert in it still breaks the property `assert`. */
 void guard_rpc_begin(const char *name);

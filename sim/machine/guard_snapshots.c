@@ -161,6 +161,7 @@ enum octo_err guarded_restore(struct octo_machine_context *context, const uint8_
     struct guard *guard = guard_place()->world->guard;
     struct stream *stream = &guard->in[guard_place()->node];
 
+    guard->has_restored = true;
     guard_calls_for(context, "restore");
     states_call(&guard->states, context);
     const enum octo_err err = guard->machine->restore(context, bytes, size, last);

@@ -53,8 +53,9 @@ struct guard {
     struct growth growth;
     struct host_reads host;
     struct states states;
-    bool inheriting; /* An oracle replays the entries of a backup, which the models follow. */
-    bool diverged;   /* the failure is a wrong state or result */
+    bool inheriting;   /* An oracle replays the entries of a backup, which the models follow. */
+    bool has_restored; /* `restore` has been called. */
+    bool diverged;     /* the failure is a wrong state or result */
     struct outcome outcomes[OUTCOMES];
     struct {
         octo_index index;

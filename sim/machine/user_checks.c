@@ -161,6 +161,7 @@ bool own_judge(struct own *own, uint64_t entry, struct octo_applied *applied,
     const char *wrong = tests->invariant != NULL ? tests->invariant(applied) : NULL;
     if (wrong == NULL)
         return models_apply(&own->models, entry, applied, why);
+    own->invariant_broke = true;
     (void)snprintf(why, OCTO_WHY_BYTES, "%.200s; after %s", wrong,
                    own_say(tests, applied->command, applied->command_size, applied->result,
                            applied->result_size)

@@ -23,6 +23,7 @@ struct own {
     const struct octo_machine_tests *tests;
     void *before; /* tests->before_bytes */
     bool foreign; /* The replica runs the previous release, whose state the tests cannot read. */
+    bool invariant_broke;
     struct models models;
     uint64_t probes[OCTO_OWN_MARKS_MAX];
 };

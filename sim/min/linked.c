@@ -1,7 +1,7 @@
 /* The steps for linked code and Octo's own nodes that only a list of defects or --verify needs. */
 #include "sim/engine/registry.h"
 #include "sim/min/replay.h"
-#include "sim/run/tries/tries.h"
+#include "sim/run/tries/needs.h"
 
 static bool as_kill(void *context, uint32_t number, struct octo_plan *plan)
 {
@@ -28,16 +28,38 @@ void min_power_losses_kill(struct min_search *search)
         min_progress(search, "simplifying");
 }
 
+struct failing_run {
+    struct plan_rate rate;
+    struct command_kinds commands;
+};
+
+static void failure_take(void *context, struct octo_world *world, const struct run_result *result)
+{
+    struct failing_run *const run = context;
+
+    run->rate.kinds = result->kinds;
+    memcpy(run->rate.command, result->command, sizeof run->rate.command);
+    needs_find(&run->rate, world, result, &run->commands);
+}
+
 void min_seeded_rate(struct min_search *search, struct batch_settings settings)
 {
     static struct run_result result;
-    struct plan_rate rate = {.nodes = search->given_nodes, .operations = search->given_operations};
+    struct failing_run run = {
+        {.nodes = search->given_nodes, .operations = search->given_operations},
+        {.seeks_changes = true}};
+    const struct run_survey survey = {.context = &run, .ends = failure_take};
+    bool made;
 
     min_progress(search, "rate");
-    if (!min_replay_make((struct run_request){search->machine, .plan = &search->best}, &result))
-        return;
-    rate.kinds = result.kinds;
-    memcpy(rate.command, result.command, sizeof rate.command);
+    kinds_watch(&run.commands);
+    do
+        made = min_replay_make(
+            (struct run_request){search->machine, .plan = &search->best, .survey = &survey},
+            &result);
+    while (kinds_broke_run(&run.commands));
+    kinds_watch(nullptr);
     settings.callback_ns = min_callback_limit_ns();
-    (void)sim_seeded_rate_measure(&search->best, &settings, rate);
+    if (made)
+        (void)sim_seeded_rate_measure(&search->best, &settings, run.rate);
 }

@@ -6,7 +6,7 @@
  *
  * A plan of linked code has only the first, with other values:
  *
- *     rate 9/24 succeeded=2 nodes=3 ops=100 forms=12 faults=kill,pause command=get plan=...
+ *     rate 9/24 succeeded=2 nodes=3 ops=100 forms=12 faults=kill,pause command=get needs=model ...
  *
  * struct octo_plan is public, and a rate is not. So a plan's options have the number of its rate
  * among those of the process. Copies and recordings of the plan inherit that number, and the
@@ -176,6 +176,8 @@ static void linked_write(const struct plan_rate *rate, FILE *file)
     }
     if (rate->command[0] != '\0')
         fprintf(file, " command=%s", rate->command);
+    if (rate->needs[0] != '\0')
+        fprintf(file, " needs=%s", rate->needs);
 }
 
 void plan_rate_write(const struct octo_plan *plan, FILE *file)
@@ -248,6 +250,11 @@ static bool kinds_read(char **rest, struct kind_set *kinds)
     return true;
 }
 
+static bool text_read(char **rest, char *text, size_t size)
+{
+    return *rest != nullptr && (size_t)snprintf(text, size, "%s", strsep(rest, " ")) < size;
+}
+
 static bool linked_read(const char *name, char **rest, struct plan_rate *rate)
 {
     if (strcmp(name, "nodes") == 0)
@@ -258,9 +265,9 @@ static bool linked_read(const char *name, char **rest, struct plan_rate *rate)
         return count_read(rest, " ", (1u << TRY_FORMS) - 1, &rate->forms);
     if (strcmp(name, "faults") == 0)
         return kinds_read(rest, &rate->kinds);
-    return strcmp(name, "command") == 0 && *rest != nullptr &&
-           (size_t)snprintf(rate->command, sizeof rate->command, "%s", strsep(rest, " ")) <
-               sizeof rate->command;
+    if (strcmp(name, "needs") == 0)
+        return text_read(rest, rate->needs, sizeof rate->needs);
+    return strcmp(name, "command") == 0 && text_read(rest, rate->command, sizeof rate->command);
 }
 
 static bool rate_read(char *rest, struct octo_plan *plan)

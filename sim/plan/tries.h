@@ -64,6 +64,7 @@ struct octo_sim_options plan_tries_largest(const struct octo_plan *plan);
 #define PLAN_CITED_MAX      32u
 #define PLAN_CODE_MAX       8u
 #define PLAN_KIND_BYTES     32u
+#define PLAN_NEEDS_BYTES    512u
 
 /* These say what has become of an `op` line in a run. */
 #define OP_BEGUN     (1u << 0)
@@ -104,6 +105,7 @@ struct plan_rate {
     uint32_t forms;                /* Bit n is enum try_form n. 0: all */
     struct kind_set kinds;         /* of fault in the plan's run */
     char command[PLAN_KIND_BYTES]; /* the kind at which the state machine has failed, or "" */
+    char needs[PLAN_NEEDS_BYTES];  /* see sim/run/tries/needs.h */
 };
 
 /* plan_rate_of returns NULL if the plan has no rate, or has been changed since it was measured.

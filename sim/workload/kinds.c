@@ -28,7 +28,7 @@ bool kinds_broke_run(struct command_kinds *kinds)
 bool kinds_wanted(void)
 {
     for (uint32_t i = 0; watched != NULL && !watched->abandoned && i < watched->count; i++) {
-        if (!watched->kinds[i].succeeded)
+        if (!(watched->seeks_changes ? watched->kinds[i].changed : watched->kinds[i].succeeded))
             return true;
     }
     return false;
@@ -149,7 +149,7 @@ void kinds_succeeded(const uint8_t *command, uint32_t size)
     struct command_kind *const kind = kind_of(command, size);
 
     if (kind != NULL)
-        kind->succeeded = true;
+        kind->succeeded = kind->changed = true;
 }
 
 void kinds_answered(const uint8_t *command, uint32_t size, const struct octo_buffer *result)

@@ -16,11 +16,13 @@ struct command_kinds {
     struct command_kind {
         char name[KIND_NAME_BYTES];
         bool succeeded;
+        bool changed;    /* It has succeeded otherwise than by two different results. */
         uint64_t answer; /* a hash of the only result that a read has had; 0: none */
     } kinds[KINDS_MAX];
     uint32_t count;
     /* The kinds mean nothing: there were too many, so first words are data, or `text` failed. */
     bool abandoned;
+    bool seeks_changes;    /* A kind is waiting for a success until it has `changed`. */
     volatile bool in_text; /* The tests' `text` has been called, and has not returned. */
 };
 

@@ -3,12 +3,15 @@
  *
  *     c  a node answers a read from its cache for 20 ms; without that, it sends more messages
  *     d  the owner takes the second copy of a read for a write
+ *     b  the owner counts each request of its own twice
  *
  * These are no fixes:
  *
  *     p  each node greets the owner before each request
  *     n  the engine no longer claims to survive duplicates
  *     r  the other nodes refuse all requests
+ *     B  the assertion about that count is gone
+ *     M  the model has no `apply`
  */
 #include "sim/engine.h"
 #include "sim/sim.h"
@@ -28,7 +31,7 @@ struct message {
 struct node {
     struct octo_at *at;
     uint32_t id;
-    uint64_t sent, values[OCTO_NUMBERS];
+    uint64_t sent, served, values[OCTO_NUMBERS];
     uint64_t latest[OCTO_SIM_NODES_MAX + 1]; /* the number of each node's latest request */
     struct {
         uint64_t value;
@@ -73,6 +76,10 @@ static void request(void *context, const struct octo_operation *operation)
     struct message message = {ASK,         ++node->sent, operation->id, command.verb == 's',
                               command.key, command.value};
     if (node->id == OWNER) {
+        node->served += has('b') ? 2 : 1;
+        octo_always(node->at, node->sent > 0, "a request has a number");
+        if (!has('B'))
+            octo_always(node->at, node->served == node->sent, "each request counts once");
         perform(node, &message);
         reply(node, &message);
     } else if (!message.writes && has('c') && octo_now(node->at) < node->cache[message.key].until) {
@@ -116,9 +123,13 @@ int main(int argc, char **argv)
                                                     OCTO_SURVIVES_PARTITIONS,
                                         .start = start,
                                         .request = request,
-                                        .message = receive,
-                                        .model = &octo_model_registers};
+                                        .message = receive};
+    static struct octo_model model;
 
+    model = octo_model_registers;
+    if (has('M'))
+        model = (struct octo_model){.size = sizeof model, .generate = model.generate};
+    engine.model = &model;
     engine.survives |= has('n') ? 0 : OCTO_SURVIVES_DUPLICATION;
     return octo_engine_main(argc, argv, &engine);
 }

@@ -9,6 +9,13 @@
  *     w  like m, but only after six orders
  *     l  `clear` loops for ever on a full shelf
  *     o  `move` writes behind a block of the heap
+ *     u  `take` removes more items than there are, which only the invariant notices
+ *
+ * With U, `take` rightly refuses that instead. These only weaken the test, and are no fixes:
+ *
+ *     I  it has no invariant              T  the clients send no `take`
+ *     M  it has no model                  R  the machine and its model refuse each `take`
+ *     S  it has no snapshots              D  its digest is constant
  */
 #include "sim/sim.h"
 #include "tests/cli/mistakes.h"
@@ -31,6 +38,11 @@ static bool is_valid(const uint8_t *command, uint32_t size)
            command[2] < SHELVES;
 }
 
+static bool is_refused(const struct stock *stock, const uint8_t *command)
+{
+    return command[0] == TAKE && (has('R') || (has('U') && command[3] > stock->items[command[1]]));
+}
+
 static enum octo_err init(struct octo_machine_context *context)
 {
     struct stock *const stock = octo_alloc(context->allocator, sizeof *stock);
@@ -45,10 +57,11 @@ static void model_apply(struct octo_machine_context *context, const uint8_t *com
 {
     struct stock *const stock = context->state;
 
-    if (!is_valid(command, size))
+    if (!is_valid(command, size) || is_refused(stock, command))
         return;
     uint64_t *const shelf = &stock->items[command[1]];
-    const uint64_t amount = octo_min_u64(command[3], *shelf);
+    const uint64_t amount =
+        command[0] == TAKE && has('u') ? command[3] : octo_min_u64(command[3], *shelf);
     if (command[0] == COUNT) {
         octo_put_u64(result->bytes, *shelf);
         result->size = 8;
@@ -131,7 +144,18 @@ static enum octo_err restore(struct octo_machine_context *context, const uint8_t
 
 static uint64_t digest(const struct octo_machine_context *context)
 {
-    return octo_hash(context->state, sizeof(struct stock), 0);
+    return has('D') ? 1 : octo_hash(context->state, sizeof(struct stock), 0);
+}
+
+static const char *invariant(const struct octo_applied *applied)
+{
+    const struct stock *const stock = applied->context->state;
+
+    for (uint32_t i = 0; i < SHELVES; i++) {
+        if (stock->items[i] > INT64_MAX)
+            return "a shelf has fewer items than none";
+    }
+    return nullptr;
 }
 
 static void sample(const struct octo_workload *, uint64_t random, uint64_t, struct octo_buffer *out)
@@ -142,6 +166,8 @@ static void sample(const struct octo_workload *, uint64_t random, uint64_t, stru
 
     memcpy(out->bytes, command, sizeof command);
     out->size = sizeof command;
+    if (command[0] == TAKE && has('T'))
+        out->bytes[0] = ADD;
 }
 
 static void text(const uint8_t *command, uint32_t size, const uint8_t *result, uint32_t result_size,
@@ -171,18 +197,24 @@ static void ask(const struct octo_client *client, uint64_t random, struct octo_b
 int main(int argc, char **argv)
 {
     static const struct octo_machine model = {.name = "model", .init = init, .apply = model_apply};
-    static const struct octo_machine machine = {.name = "stock",
-                                                .version = 1,
-                                                .init = init,
-                                                .apply = apply,
-                                                .query = query,
-                                                .reads = reads,
-                                                .snapshot = snapshot,
-                                                .restore = restore,
-                                                .digest = digest,
-                                                .sample = sample};
-    static struct octo_machine_tests tests = {.size = sizeof tests, .model = &model, .text = text};
+    static struct octo_machine machine = {.name = "stock",
+                                          .version = 1,
+                                          .init = init,
+                                          .apply = apply,
+                                          .query = query,
+                                          .reads = reads,
+                                          .snapshot = snapshot,
+                                          .restore = restore,
+                                          .digest = digest,
+                                          .sample = sample};
+    static struct octo_machine_tests tests = {.size = sizeof tests, .text = text};
 
+    tests.model = has('M') ? nullptr : &model;
+    tests.invariant = has('I') ? nullptr : invariant;
+    if (has('S')) {
+        machine.snapshot = nullptr;
+        machine.restore = nullptr;
+    }
     if (has('a')) { /* This is no mistake. */
         tests.ask = ask;
         tests.client_bytes = sizeof(uint32_t);

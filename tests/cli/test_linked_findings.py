@@ -33,6 +33,19 @@ class Linked(FolderCase):
     def verify(self, plan, status):
         return json.loads(self.run_it(f"--verify {plan} --jobs 1 --json", status).stdout)
 
+    def weaken(self, program, mistake, words, weakenings, fix=""):
+        """Lists a mistake. Each weakening then gets "cannot tell" with its note, and the fix is confirmed."""
+        self.build(program, mistake)
+        plan = self.search(words, 1)[0]["plan"]
+        for code, note in weakenings.items():
+            with self.subTest(code):
+                self.build(program, code)
+                self.assertRegex(self.verify(plan, 4)["why"], f"{note}.*--mark N=fixed")
+                self.assertRegex(self.run_it(f"--findings list --jobs 1 {words}", 4).stdout, note)
+        self.build(program, fix)
+        self.verify(plan, 0)
+        self.search(words, 0)
+
 
 class Machines(Linked):
     def test_three_mistakes_are_listed_and_their_fixes_verified(self):
@@ -109,10 +122,31 @@ class Machines(Linked):
                 self.assertEqual(self.search(f"{SMALL} --seeds 1..4", 0)[0]["status"], "fixed")
                 (self.home / "list").rename(self.home / f"list{mistake}.old")
 
+    def test_a_weaker_test_is_no_fix_of_a_broken_invariant(self):
+        words = f"{SMALL} --seeds 1..2"
+        self.weaken(STOCK, "u", words, {"uI": "needed 'invariant'", "T": "'take', which the workload no longer sends",
+                                        "uR": "'take', and now none changes"}, fix="uUM")
+        self.build(STOCK, "uI")
+        self.search(words, 4)
+        self.run_it("--findings list --mark 1=fixed --why allowed", None)
+        self.search(words, 0)
+
+    def test_a_weaker_test_is_no_fix_of_a_wrong_answer(self):
+        self.weaken(STOCK, "c", f"{SMALL} --seeds 1..4", {"cM": "needed 'model'"}, fix="I")
+
+    def test_a_weaker_test_is_no_fix_of_a_snapshot(self):
+        self.weaken(STOCK, "s", f"{SMALL} --seeds 1..20", {"sS": "needed 'snapshots'", "sD": "none changes the digest"})
+
+    def test_a_refusal_is_no_fix_of_a_crash(self):
+        self.weaken(STOCK, "x", f"{SMALL} --seeds 1..2", {"xR": "'take', and now none changes"})
+
     def test_keep_going_ends_with_the_groups(self):
         self.build(STOCK, "m")
         output = self.run_it(f"{SMALL} --seeds 1..20 --keep-going", 1).stdout
         self.assertRegex(output, r"(?s)\nfailures by .* answers otherwise than its model")
+        (self.home / "rare.yaml").write_text("require:\n  pause: 100000\n")
+        output = self.run_it(f"rare.yaml {SMALL} --seeds 1..2 --keep-going", 1, OCTO_SIM).stdout
+        self.assertRegex(output, r"(?s)\nfailures by .* the scenario requires pause")
 
     def test_a_list_belongs_to_its_code_and_scenario(self):
         self.assertEqual(self.search("--nodes 3 --ops 50 --seeds 1..4", 0, program=OCTO_SIM), [])
@@ -146,6 +180,12 @@ class Farms(Linked):
         self.build(STOCK, "")
         self.assertRegex(self.farm(words, 0).stdout, r"(?s)\[fixed\].*survived")
 
+    def test_a_report_begins_no_list(self):
+        self.build(STOCK, "x")
+        self.farm("--seeds 1..2 --db old.db", 1)
+        self.assertIn("has no list of defects", self.run_it("farm report --findings new old.db", 2).stderr)
+        self.assertFalse((self.home / "new").exists())
+
     def test_another_number_of_scenarios_sets_no_list_aside(self):
         self.build(STOCK, "x")
         self.farm("--seeds 1..4 --findings one", 1)
@@ -171,6 +211,12 @@ class Engines(Linked):
         self.assertEqual(statuses(1), [{"fixed"}, {"open"}])
         self.build(OWNER, "p")
         self.assertEqual(statuses(0), [{"fixed"}, {"fixed"}])
+
+    def test_an_assertion_that_is_gone_is_no_fix(self):
+        self.weaken(OWNER, "b", "--seeds 1..2", {"bB": "the octo_always that was false"})
+
+    def test_a_model_that_checks_nothing_is_no_fix(self):
+        self.weaken(OWNER, "c", "--seeds 1..20", {"cM": "no longer runs"})
 
     def test_only_a_fix_is_confirmed(self):
         self.build(OWNER, "d")

@@ -235,7 +235,6 @@ static bool list_add_to(struct farm_store *store, const struct farm_arguments *a
     char folder[PATH_MAX], error[OCTO_SCENARIO_ERROR_BYTES];
     const int size = snprintf(folder, sizeof folder, "%.3000s/", arguments->findings);
 
-    (void)mkdir(arguments->findings, 0777);
     octo_append(folder, sizeof folder, "%s", scenario);
     for (char *at = folder + size; *at != '\0'; at++)
         *at = (char)(*at == '/' || (*at == '.' && at == folder + size) ? '_' : *at);
@@ -246,6 +245,13 @@ static bool list_add_to(struct farm_store *store, const struct farm_arguments *a
         return false;
     }
     is_alone &= has_list(arguments->findings) || !has_list(folder);
+    if (arguments->command == FARM_REPORT && !has_list(is_alone ? arguments->findings : folder)) {
+        farm_complain("'%s' has no list of defects for %s, and report makes none; give --findings "
+                      "to the farm itself, or use --plans",
+                      arguments->findings, scenario);
+        return false;
+    }
+    (void)mkdir(arguments->findings, 0777);
     struct farm_list *const list =
         farm_list_open(store, arguments, scenario, is_alone ? arguments->findings : folder, error);
     if (list != nullptr)

@@ -249,7 +249,7 @@ static void sums_report(const struct sim_program *program, struct many *many)
              (program->arguments.fail_on_warning && many->sums.warned))
         sim_report_sums(program, &many->sums);
     sim_coverage_print(program);
-    if (!program->arguments.json && sim_groups_wanted(program))
+    if (!program->arguments.json && (program->arguments.keep_going || sim_groups_wanted(program)))
         sim_groups_report(program, &many->groups, &many->sums.vary_runs);
 }
 

@@ -9,6 +9,7 @@
 #include "sim/plan/folder.h"
 #include "sim/plan/stalls.h"
 #include "sim/run/tries/moved_operation.h"
+#include "sim/run/tries/needs.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -114,6 +115,22 @@ static void entry_write(struct verification *result, const struct try_report *re
     (void)fclose(out);
 }
 
+/* Without a search, the plan's own commands have to do. */
+static void needs_take(const struct verifier *verifier, const struct verify_run *run,
+                       const struct try_report *report)
+{
+    struct verify_evidence *const evidence = verifier->evidence;
+    const struct plan_rate *const rate = plan_rate_of(&verifier->plan);
+
+    if (evidence->unmet == 0 || rate == nullptr)
+        return;
+    const bool generates = !evidence->searches || run->stage >= STAGE_OWN_SEED ||
+                           (run->stage == STAGE_TRY &&
+                            plan_try_form(&verifier->plan, report->try.number) >= TRY_UNDER_LOAD);
+    evidence->unmet &= ~needs_met(rate, verifier->request->batch.run.machine, report, generates);
+    needs_describe(rate, evidence->unmet, evidence->lack);
+}
+
 bool verifier_take(struct verifier *verifier, struct verify_run run,
                    const struct try_report *report, const struct octo_plan *plan)
 {
@@ -130,6 +147,7 @@ bool verifier_take(struct verifier *verifier, struct verify_run run,
     run.events = report->events;
     run.why = run.known ? signature : report->why;
     result->runs++;
+    needs_take(verifier, &run, report);
     for (uint32_t i = 0; i < report->warnings.count; i++)
         try_warnings_add(&result->warnings, &report->warnings.items[i]);
     if (verify_hands_over(verifier->evidence, &run) && !other_add(verifier, &run, report, plan))
@@ -217,6 +235,7 @@ static void evidence_begin(const struct verifier *verifier)
     evidence->races = plan_longest_stall(&verifier->plan) != 0;
     for (uint32_t i = 0; i < verifier->plan.count; i++)
         evidence->races |= verifier->plan.lines[i].key.purpose == OCTO_DECIDE_PREEMPTION;
+    evidence->unmet = rate != nullptr ? needs_all(rate) : 0;
     verify_resume_read(evidence, verifier->key, verifier->result->resume);
     if (rate == NULL)
         return;

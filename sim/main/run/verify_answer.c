@@ -112,7 +112,7 @@ bool verify_wants_seed(const struct verify_evidence *evidence)
 {
     if (evidence->closed || !evidence->searches || evidence->seeds >= VERIFY_SEEDS_MOST)
         return false;
-    return evidence->seed_events < SEARCH_EVENTS ||
+    return evidence->seed_events < SEARCH_EVENTS || evidence->unmet != 0 ||
            (evidence->races && evidence->seeds < VERIFY_SEEDS_RACING) ||
            (evidence->seeds_passed + evidence->seeds_failed < VERIFY_SEEDS_LEAST &&
             evidence->seeds < PATIENCE * VERIFY_SEEDS_LEAST);
@@ -124,7 +124,7 @@ bool verify_wants_seed(const struct verify_evidence *evidence)
 #define RESUMED(X) \
     X(tries) X(survived) X(varied) X(variants) X(loaded) X(loads) X(own_seed_ran) \
     X(own_seed_passed) X(seeds) X(seeds_passed) X(seeds_known) X(seeds_failed) X(seed_events) \
-    X(given_up)
+    X(given_up) X(unmet)
 /* clang-format on */
 
 void verify_resume_write(const struct verify_evidence *evidence, uint64_t key,
@@ -215,12 +215,15 @@ static enum verify_answer finding_conclude(const struct verify_evidence *evidenc
 static bool suffices(const struct verify_evidence *evidence, struct octo_text *text)
 {
     if (evidence->survived == 0)
-        octo_text_add(text, "%s; none of %u tries counted", evidence->missed, evidence->tries);
+        octo_text_add(text, "%s; none of %u tries counted%s%s", evidence->missed, evidence->tries,
+                      evidence->unmet != 0 ? "; " : "", evidence->lack);
     else if (evidence->given_up)
         octo_text_add(text, "a try was given up in a loop; --verify runs it in full");
     else if (evidence->needed == 0)
         octo_text_add(text, "survived %u of %u tries, but %s", evidence->survived, evidence->tries,
                       evidence->unrated);
+    else if (evidence->unmet != 0)
+        octo_text_add(text, "%s", evidence->lack);
     else if (evidence->survived < evidence->needed)
         octo_text_add(text, "%s%s%u of %u tries counted, and %u have to", evidence->missed,
                       evidence->missed[0] != '\0' ? "; " : "", evidence->survived, evidence->tries,

@@ -59,6 +59,10 @@ struct verify_evidence {
     bool binding;   /* The search may deny a fix without the plan's own failure. */
     bool is_today;  /* It has the scenario's file, and not only the plan's copy. */
     enum verify_stage hands_over; /* as in struct verify_request */
+    /* These are the needs of linked code that no run has met yet (sim/run/tries/needs.h), and what
+     * the first of them lacks. The caller keeps both up to date. */
+    uint32_t unmet;
+    char lack[TRY_WHY_BYTES];
     /* The stages set these four. */
     bool replaced;       /* The tries aim at the replacement of a file that the plan names. */
     bool unmoved;        /* The plan has a crash that no variant could move. */

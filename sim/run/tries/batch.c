@@ -51,7 +51,8 @@ static bool try_make(struct crew *crew, const struct search_worker *worker,
     return made;
 }
 
-static bool work(void *context, const struct search_worker *worker, const void *task, void *result)
+static bool run_one(void *context, const struct search_worker *worker, const void *task,
+                    void *result)
 {
     struct crew *const crew = context;
     const struct batch *const batch = crew->batch;
@@ -73,6 +74,24 @@ static bool work(void *context, const struct search_worker *worker, const void *
     octo_sim_options_seed(&options, batch->seeds[index]);
     request.options = &options;
     return search_make_seed(worker, request, &unused);
+}
+
+static bool work(void *context, const struct search_worker *worker, const void *task, void *result)
+{
+    const struct batch *const batch = ((const struct crew *)context)->batch;
+    static struct command_kinds commands;
+    bool made;
+
+    if (batch->any_counts || programs_of(&batch->plans->options) != nullptr)
+        return run_one(context, worker, task, result);
+    commands = (struct command_kinds){.seeks_changes = true};
+    kinds_watch(&commands);
+    do
+        made = run_one(context, worker, task, result);
+    while (kinds_broke_run(&commands));
+    kinds_watch(nullptr);
+    ((struct try_report *)result)->commands = commands;
+    return made;
 }
 
 static enum search_answer take(void *context, const struct search_run *run)

@@ -4,6 +4,7 @@
 #include "sim/base/texts.h"
 #include "sim/decisions/table.h"
 #include "sim/defects/cause.h"
+#include "sim/engine/registry.h"
 #include "sim/faults/schedule.h"
 #include "sim/run/failed_tests.h"
 #include "sim/run/isolation/supervisor.h"
@@ -402,6 +403,12 @@ static void end_take(void *context, struct octo_world *world, const struct run_r
                                   .hung_test = result->failure.tests.hung,
                                   .code_count = watched.code.code_count};
     memcpy(report->command, result->command, sizeof report->command);
+    if (user_engine() != nullptr) {
+        const struct plan_rate *const rate =
+            watched.plan != nullptr ? plan_rate_of(watched.plan) : nullptr;
+        report->engine_checks = result->sim.engine_checks;
+        report->assertion_held = rate != nullptr && user_assertion_held(world, rate->assertion);
+    }
     report->ending = ending_of(&watched, report->why);
     warnings_take(&report->warnings, &result->observations);
     sim_offer_add(&report->offer, result->sim.faults);

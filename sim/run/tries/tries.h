@@ -45,6 +45,10 @@ struct try_report {
     octo_time_ns serves_ns; /* 0 or OCTO_NEVER: there was no such moment */
     struct plan_try try;    /* the one that it was, in a batch of tries */
     struct try_warnings warnings;
+    /* These say what the test of linked code has done (needs.h). Only a batch sets `commands`. */
+    struct command_kinds commands;
+    uint32_t engine_checks;
+    bool assertion_held; /* the one that the rate of its plan names */
     /* These are what struct plan_rate keeps of a failing try. */
     uint32_t successes, hangs, skips, code_count;
     uint64_t assertion, hung_test, code[PLAN_CODE_MAX];
