@@ -2,7 +2,7 @@
 #include <criterion/criterion.h>
 
 #include "kernel/wal/wal_state.h"
-#include "tests/unit/wal_life.h"
+#include "tests/unit/wal_places.h"
 
 static void submit(struct world *world, octo_term term, enum octo_entry_kind kind, uint32_t size)
 {
@@ -113,6 +113,64 @@ Test(wal_space, for_boots_on_a_full_disk)
     for (uint32_t boots = 0; boots < 4; boots++)
         boot_on_a_full_disk(world);
     cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);
+    free(world);
+}
+
+static void bring(struct world *world, const struct model *from, bool fetched)
+{
+    const octo_index index = octo_wal_log(world->wal)->last + 1;
+    struct octo_step step = world_step_begin(world);
+
+    cr_assert_eq(world_bring(world, &from->operations[from->at_index[index]], fetched),
+                 OCTO_ERR_OK);
+    world_step_end(world, &step);
+    work_a_while(world);
+}
+
+/* A fetched no-op may be dropped again, so the entries before it get no more of a full disk until
+ * the chain is proven. */
+Test(wal_space, not_for_an_unproven_noop)
+{
+    constexpr octo_index noop = 8;
+    static struct model before;
+    struct world *world = world_make();
+    struct place place = {.number = 1, .damage = OCTO_DAMAGE_GARBAGE};
+
+    world_reset(world, 1);
+    world->config.segment_bytes = 1u << 14;
+    world->config.log_bytes_max = 1u << 17;
+    world_boot(world, true);
+    world_settle(world);
+    append(world, OCTO_ENTRY_COMMAND, 10);
+    while (octo_simdisk_durable_sector(world->disk, copy_file(0, 1), place.sector) != nullptr)
+        place.sector++;
+    while (octo_wal_last(world->wal) + 1 < noop)
+        append(world, OCTO_ENTRY_COMMAND, 1000);
+    append(world, OCTO_ENTRY_NOOP, 0);
+    append(world, OCTO_ENTRY_COMMAND, 10);
+    before = world->model;
+
+    /* All entries but the first are lost. A leader sends some, until they have to wait. */
+    world->model.lossy = true;
+    world_power_loss(world, LOSE_ALL);
+    for (uint32_t copy = 0; copy < 2; copy++)
+        cr_assert(inject(world, copy, &place) > 0);
+    boot(world);
+    world->rates[OCTO_CHANCE_NO_SPACE] = 1000000;
+    while (world->wal->segments.live < world->wal->segments.count)
+        boot_on_a_full_disk(world);
+    while (all_durable(world)) {
+        cr_assert_lt(octo_wal_last(world->wal) + 1, noop);
+        bring(world, &before, false);
+    }
+    const octo_index durable = octo_wal_durable(world->wal);
+
+    while (octo_wal_log(world->wal)->last < noop)
+        bring(world, &before, true);
+    cr_assert_eq(octo_wal_durable(world->wal), durable);
+    bring(world, &before, true); /* The last entry proves the chain. */
+    cr_assert_gt(octo_wal_durable(world->wal), durable);
+    cr_assert(world->model.complaint == nullptr, "%s", world->model.complaint);
     free(world);
 }
 
