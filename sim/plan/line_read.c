@@ -63,7 +63,8 @@ static bool detail_parse(char *word, struct octo_key *key)
         *copy = '\0';
     else
         copy = NULL;
-    for (uint8_t i = 1; i < (key->purpose == OCTO_DECIDE_DRAWING ? UINT8_MAX : DETAILS_MAX); i++) {
+    const uint8_t end = key->purpose == OCTO_DECIDE_DRAWING ? UINT8_MAX : DETAILS_MAX;
+    for (uint8_t i = 1; i < end; i++) {
         const char *known = plan_key_detail_word(key, i);
         if (known != NULL && strcmp(known, word) == 0) {
             key->detail = copy != NULL ? i | OCTO_MESSAGE_COPY : i;

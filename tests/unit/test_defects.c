@@ -36,7 +36,7 @@ struct model {
     } programs;
     struct plan_model {
         uint8_t mistake, wrong_fixes;
-        bool is_gone, is_edited, is_kept;
+        bool is_gone, is_edited, is_kept, unused[3]; /* Without padding, memcmp compares these. */
         uint64_t verified; /* the digest of the programs with which the verifier has said so */
     } plans[NUMBERS], made;
     bool crash_is_known;
@@ -605,7 +605,8 @@ static enum gate gate_of(struct defect_list *list, fault_set classes, uint64_t s
 Test(defects, a_failure_that_waits_excuses_only_what_was_in_doubt)
 {
     const struct failure failure = {
-        7, .run = {LOST, FAULT_SET(KILL) | FAULT_SET(FAILED_WRITE) | FAULT_SET(PAUSE), 3}};
+        7, .run = {LOST, FAULT_SET(KILL) | FAULT_SET(FAILED_WRITE) | FAULT_SET(PAUSE),
+                   .fault_count = 3}};
     struct defect_list list = {};
 
     (void)defect_add(&list, DEFECT_MINIMIZED, FAULT_SET(KILL), 1);

@@ -36,6 +36,7 @@ static int64_t execute(struct shop *shop, const char *line)
     char verb[8];
     unsigned item, count;
 
+    /* NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): three digits fit. */
     if (sscanf(line, "%7s %3u %3u", verb, &item, &count) != 3 || item >= ITEMS || count > 999)
         return -1;
     if (strcmp(verb, "restock") == 0)

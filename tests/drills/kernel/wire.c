@@ -217,7 +217,8 @@ static void draft_judge(struct draft *draft)
     EXPECT(octo_message_peek(again, fixed, &name) && name.type == message.type &&
            name.from == message.from && name.to == message.to && name.term == draft->term &&
            name.checksum == octo_get_u64(again + 8));
-    const bool unnamed = TYPE(PRE_VOTE_RESPONSE) || TYPE(VOTE_RESPONSE) || TYPE(STANDING);
+    const bool unnamed =
+        TYPE(PRE_VOTE_RESPONSE) || TYPE(VOTE_RESPONSE) || TYPE(STANDING) || TYPE(LOG_TIME);
     EXPECT(name.index == (unnamed ? 0 : draft->values[TYPE(APPEND_RESPONSE) || TYPE(LOG_END)]));
     EXPECT(octo_message_begins(again, HEADER, message.type));
     again[drill_among(drill, 0, 4, 5, 6)] ^= 0x40;
