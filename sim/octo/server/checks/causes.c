@@ -325,6 +325,8 @@ static void refusal_note(struct octo_world *world, struct request_key key, enum 
         expiry_note(world);
     if (status == OCTO_ERR_NO_SPACE)
         clients->refusals.no_space = world->now;
+    if (status == OCTO_ERR_CLOCK_SKEW)
+        clients->refusals.clock_skew = world->now;
     if (status == OCTO_ERR_FULL || status == OCTO_ERR_NOT_READY)
         clients->unsteady = world->now;
     if (refusals == 0)

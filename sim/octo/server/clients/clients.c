@@ -94,10 +94,13 @@ static void client_disappointed(struct octo_world *world, uint32_t number)
         redis_retire(world, state->connection);
 }
 
+/* Log time may stay far from the clocks after their faults, which only stops absolute times. */
 static void probe_note(struct octo_world *world, enum octo_fate outcome)
 {
+    const bool is_skewed = server_clients_of(world)->refusals.clock_skew > world->clients->acked_at;
     const bool limit = outcome == OCTO_FATE_SESSIONS_FULL || outcome == OCTO_FATE_TOO_LARGE ||
-                       outcome == OCTO_FATE_FORGOTTEN;
+                       outcome == OCTO_FATE_FORGOTTEN ||
+                       (outcome == OCTO_FATE_NOT_READY && is_skewed);
 
     if (outcome != OCTO_FATE_DONE)
         clients_probe_met(world, limit ? PROBE_LIMITED : PROBE_REFUSED,

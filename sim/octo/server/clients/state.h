@@ -136,7 +136,7 @@ struct machine_troubles {
     } leader;
 };
 struct kernel_refusals {
-    octo_time_ns sessions_full, no_space;
+    octo_time_ns sessions_full, no_space, clock_skew;
 };
 
 struct server_clients {
