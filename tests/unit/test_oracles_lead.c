@@ -219,7 +219,7 @@ static bool log_time_gains(uint32_t ms, int64_t gain_ns)
 
 Test(oracles_lead, log_time_keeps_the_rate_of_the_leader)
 {
-    static const int64_t wrong[] = {-1, 1001};
+    static const int64_t wrong[] = {-1, 1002}; /* A steady gain may be rounded up by 1 ns. */
 
     for (int i = 0; i < 2; i++) {
         lead();
