@@ -280,8 +280,10 @@ test('engine-availability', python, args: [runner, files('cli/test_availability.
   suite: 'cli', kwargs: usual)
 stock_machine = executable('octo-stock-machine', 'cli/stock_machine.c', dependencies: farm, c_args: strict, kwargs: plain)
 owner_engine = executable('octo-owner-engine', 'cli/owner_engine.c', dependencies: farm, c_args: strict, kwargs: plain)
-test('linked-findings', python, args: [runner, files('cli/test_linked_findings.py'), stock_machine, owner_engine, octo_sim],
-  suite: ['cli', 'sanitized'], kwargs: usual)
+linked_findings = [runner, files('cli/test_linked_findings.py'), stock_machine, owner_engine, octo_sim]
+test('linked-findings', python, args: linked_findings, suite: ['cli', 'slow'], kwargs: usual)
+test('linked-findings-sanitized', python, args: [linked_findings, 'Machines.test_a_loop_and_a_sanitizer_get_entries',
+  'Farms.test_a_plan_decides_whether_a_failure_of_the_baseline_is_fixed'], suite: ['cli', 'sanitized'], kwargs: usual)
 failing_engine = executable('octo-failing-engine', 'cli/failing_engine.c', dependencies: farm, kwargs: plain,
   c_args: strict + ['-D_GNU_SOURCE'])
 test('verdicts', python, args: [runner, files('cli/test_verdicts.py'), failing_engine, octo_view],
