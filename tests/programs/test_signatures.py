@@ -156,8 +156,8 @@ class Descriptions(Case):
                 text = self.tool("octo-farm", "report", "--known", "known", "db", status=status).stdout
                 self.assertEqual("unused" in text, status == 1, text)
         for stored, is_new in (bare, False), (f"{bare} {{another}}", True):
-            (self.folder / "a.plan").write_text(
-                f"octo-plan 2\nscenario test.yaml\nexpect {stored}\ncrash by=n1 time=200ms fault=kill down=100ms\n")
+            start = f"octo-plan 2\nscenario test.yaml\nexpect {stored}\n" if is_new else plan.read_text()
+            (self.folder / "a.plan").write_text(f"{start}\ncrash by=n1 time=900ms fault=kill down=10ms\n")
             (self.folder / "known").write_text("avoid a.plan; scenario test")
             self.tool("octo-farm", "report", "--known", "known", "db", status=int(is_new))
             shutil.copy(self.folder / "db", self.folder / "old")
