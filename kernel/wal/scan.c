@@ -253,9 +253,11 @@ static bool segment_next(struct octo_wal *wal)
                                UINT32_MAX - wal->config.sector_bytes);
     segment->bytes -= segment->bytes % wal->config.sector_bytes;
     segment->sequence = scan->accepted;
-    /* A segment has its full size before it is used, so any records may have followed a cut. */
+    /* A segment has its full size before it is used, so any records may have followed a cut. A
+     * directory with smaller sectors comes from another host, whose segments may be smaller too. */
     if (scan->used && scan->used_segment == scan->segment)
         scan->shortened = wal->config.detects_rollback && wal->boot.in_use &&
+                          wal->grain == wal->config.sector_bytes &&
                           wal_copies_end(scan) < wal->config.segment_bytes;
     scan->repair = (struct wal_repair){0};
     scan->segment++;

@@ -175,7 +175,7 @@ static uint64_t segment_bytes(const struct survey *survey)
 
     if (survey->owner.cluster == JOURNAL_CLUSTER)
         return 4 << 20;
-    return commit_note_read(survey).index != 0 ? 8 << 20 : 0;
+    return commit_note_read(survey).index != 0 && survey->owner.sector == 4096 ? 8 << 20 : 0;
 }
 
 /* Returns the last segment with records if both of its files are cut short, or else NULL. */
