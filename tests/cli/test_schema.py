@@ -20,7 +20,7 @@ except ImportError as error:
 
 PROGRAM, = take_paths(1)
 # These are compose files and the configuration of a CI service.
-NO_SCENARIO = {"services", "jobs", "stages"}
+NO_SCENARIO = {"apiVersion", "services", "jobs", "stages"}
 WRONG = [
     "nodez: 3", "mix: some", "seeds: many", "faults: on", "faults: {kil: on}", "faults: {kill: 5%}",
     "faults: {message-lost: 5}", "schedule: {window: 5}", "schedule: {crash-count: 16}", "network: {bandwidth: 1s}",
@@ -64,10 +64,10 @@ class Schema(FolderCase):
         for path in (path for folder in ("scenarios", "examples", "bench", "seeds", "tests")
                      for path in sorted((ROOT / folder).rglob("*.yaml")) if "node_modules" not in path.parts):
             with self.subTest(str(path)):
-                document = yaml.load(path.read_text(), getattr(yaml, "CSafeLoader", yaml.SafeLoader))
-                if not NO_SCENARIO & set(document):
-                    self.assertEqual(errors(document), [])
-                    count += 1
+                for document in yaml.load_all(path.read_text(), getattr(yaml, "CSafeLoader", yaml.SafeLoader)):
+                    if not NO_SCENARIO & set(document):
+                        self.assertEqual(errors(document), [])
+                        count += 1
         self.assertGreater(count, 200)
 
     def test_it_rejects_what_the_parser_refuses(self):
