@@ -136,7 +136,7 @@ class Settings(FolderCase):
         self.catches_up(cluster, 1)
         for node in cluster.nodes():
             cluster.end(node, signal.SIGTERM)
-        cluster.control("backup", cluster.place(1), "-o", self.home / "backup")
+        cluster.control("backup", cluster.place(1), "-o", self.home / "backup", "--accept-stale")
         cluster.control("recover", cluster.place(1), "-o", self.home / "recovered")
         cluster.config(1).write_text("request-bytes-max: 8MiB\n" + cluster.config(1).read_text())
         for file in ("backup", "recovered"):
