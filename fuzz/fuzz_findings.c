@@ -27,7 +27,7 @@ static void list_use(struct defect_list *list)
 
     list_begin(list);
     list_settle(list);
-    (void)schedule_minimizing(list);
+    (void)schedule_minimizing(list, &(struct schedule){});
     (void)list_steer(list, list->next_seed);
     for (size_t i = 0; i < list->count; i++) {
         cause_symptom(list->defects[i]->signature, symptom);

@@ -43,6 +43,7 @@ unit_tests = {
   'listing': sim,
   'causes': sim,
   'defects': sim,
+  'defects_time': sim,
   'config': [hook, kernel],
   'machine_context': [hook, vfs],
   'moves': [hook, vfs],

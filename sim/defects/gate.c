@@ -169,7 +169,7 @@ enum gate defect_gate(const struct defect_list *list, const struct defect *defec
 
     if (defect->is_foreign || status == STATUS_KNOWN || status == STATUS_FIXED ||
         gate_ignores(list, defect))
-        return GATE_PASSES;
+        return defect->work.is_owed ? GATE_UNVERIFIED : GATE_PASSES;
     return status == STATUS_OPEN       ? GATE_FAILS
            : list_shares(list, defect) ? GATE_PASSES
                                        : GATE_UNVERIFIED;

@@ -89,6 +89,8 @@ struct defect_work {
     bool fails_anew;                /* That run had a symptom that is not old. */
     bool is_spent;                  /* It is not minimized any further. */
     bool has_slipped;               /* Shrinking its plan has led to another cause. */
+    bool is_cut_off;                /* A task of the minimizer has reached its limit. */
+    bool is_owed;                   /* The status hangs on a task for which no time is left. */
     bool is_unrecorded;             /* Recording it has failed. */
     bool is_unlisted;               /* It has a run that --known did not list. */
     uint64_t turns;                 /* Shrinking its plan has begun so often. */
@@ -115,6 +117,7 @@ struct defect {
     uint64_t strays;          /* It has failed to explain or prevent so many runs of its own. */
     uint64_t retries;         /* Other runs have been minimized so often, for a better rate. */
     uint64_t samples;         /* So many of the runs that it explains have been examined. */
+    uint64_t cut_off_ns;      /* Its latest task of the minimizer was cut off after so long. */
     bool has_plan, has_story; /* The story and the diagram are those of the plan. */
     bool has_passed;          /* Its plan is a regression test now, so nothing replaces it. */
     bool is_former;           /* It is from a list of version 1, and has not been replayed. */

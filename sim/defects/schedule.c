@@ -6,9 +6,13 @@
 #include <string.h>
 
 /* A task begins only while minimizing has had less than this percentage of the time of searching.
- * The difference leaves time to examine a new failure while a plan is being shrunk. */
-constexpr uint64_t EXAMINE_PERCENT = 110;
-constexpr uint64_t SHRINK_PERCENT = 90;
+ * The differences keep time for a new symptom and for finishing an entry. */
+constexpr uint64_t NEW_PERCENT = 110;
+constexpr uint64_t SHRINK_PERCENT = 100;
+constexpr uint64_t DOUBT_PERCENT = 90;
+
+constexpr uint64_t MOST_PERCENT = 60; /* of both together: then the minimizer's tasks are cut off */
+constexpr uint64_t SLOW_PERCENT = 25; /* of a command: a task that took so long in vain is slow */
 
 constexpr uint64_t ADVANCE_RUNS = 10; /* A task counts for so many, to have failures to choose. */
 constexpr uint64_t EXAMINE_RUNS = 20; /* With less time left, a failure is only recorded. */
@@ -19,6 +23,7 @@ constexpr uint64_t TURN_NS = 60 * OCTO_SECOND; /* so much time, */
 constexpr uint64_t TURN_PERCENT = 25;          /* and so much of the time of searching. */
 constexpr uint64_t FINISH_PERCENT = 20; /* of the time that is left, for a task's last runs */
 constexpr uint64_t RETRIES_MOST = 2;
+constexpr uint64_t FIRST_TURNS = 2; /* After these, a plan lets other failures go first. */
 
 static void task_begin(struct task *task, enum task_kind kind, struct defect *defect)
 {
@@ -119,21 +124,24 @@ static bool is_urgent(const struct defect_list *list, const struct defect *entry
            gate_hangs_on(list, entry);
 }
 
-/* A higher rank goes first. */
-enum rank {
+/* A higher rank goes first. Only a plan with a rate can show a fix, so an entry is finished before
+ * its symptom gets another one. RANK_KIN and RANK_NEW grow with the runs. */
+enum rank : uint64_t {
     RANK_NONE,
     RANK_RETRY,
     RANK_DOUBT, /* An open defect seems to explain the run. */
     RANK_SHRINK,
+    RANK_KIN,                        /* An open defect has the symptom. */
+    RANK_FINISH = UINT64_C(1) << 62, /* The plan is in its first turns. */
     RANK_INCLUDING, /* Its cause includes another one, so shrinking may show a duplicate. */
-    RANK_NEW,       /* It grows with the runs. */
+    RANK_NEW,       /* The symptom is new, or the failure stands against a fix. */
 };
 
 /* A frequent failure hides the most, and a new symptom tells the most. Another run with a known
  * crash message tells the least. */
 static uint64_t entry_rank(const struct defect_list *list, const struct defect *entry)
 {
-    bool has_kin = false, is_new = false;
+    bool has_kin = false, is_unexplained = false, is_contested = false;
 
     if (list_mildest(list, entry, false) == nullptr)
         return RANK_NONE;
@@ -142,13 +150,17 @@ static uint64_t entry_rank(const struct defect_list *list, const struct defect *
     for (size_t i = 0; i < list->count; i++)
         has_kin |= defect_is_understood(list->defects[i]) &&
                    strcmp(list->defects[i]->cause.symptom, entry->cause.symptom) == 0;
-    for (size_t i = 0; i < list->waiting_count && !is_new; i++) {
+    for (size_t i = 0; i < list->waiting_count && !is_contested; i++) {
         const struct failure *const failure = &list->waiting[i];
-        is_new = strcmp(failure->run.symptom, entry->cause.symptom) == 0 &&
-                 (list_suspect(list, failure) == nullptr || list_is_contested(list, failure));
+        if (strcmp(failure->run.symptom, entry->cause.symptom) != 0)
+            continue;
+        is_unexplained = is_unexplained || list_suspect(list, failure) == nullptr;
+        is_contested = list_is_contested(list, failure);
     }
     const uint64_t weight = !has_kin ? 8 : cause_is_specific(&entry->cause) ? 1 : 4;
-    return is_new ? RANK_NEW + entry->runs * weight : RANK_DOUBT;
+    if (!has_kin || is_contested)
+        return RANK_NEW + entry->runs * weight;
+    return is_unexplained ? RANK_KIN + entry->runs * weight : RANK_DOUBT;
 }
 
 static uint64_t plan_rank(const struct defect_list *list, const struct defect *defect)
@@ -165,8 +177,10 @@ static uint64_t plan_rank(const struct defect_list *list, const struct defect *d
         includes |= other != defect && defect_is_understood(other) &&
                     cause_explains(&other->cause, &defect->cause, true);
     }
+    if (defect->stage == DEFECT_EXAMINED && defect->work.turns >= FIRST_TURNS)
+        return RANK_SHRINK;
     if (defect->stage == DEFECT_EXAMINED)
-        return includes ? RANK_INCLUDING : RANK_SHRINK;
+        return includes ? RANK_INCLUDING : RANK_FINISH;
     if (2 * defect->failed >= defect->tries || !defect->work.has_spare)
         return RANK_NONE;
     if (defect->failed == 0) /* Such a plan can show no fix. */
@@ -176,20 +190,50 @@ static uint64_t plan_rank(const struct defect_list *list, const struct defect *d
 
 static uint64_t rank_of(const struct defect_list *list, const struct defect *defect)
 {
-    if (defect->work.is_busy || defect->state != DEFECT_OPEN)
+    if (defect->work.is_busy || defect->work.is_owed || defect->state != DEFECT_OPEN)
         return RANK_NONE;
     if (defect->stage == DEFECT_WAITING)
         return defect->work.is_spent || defect->is_listed ? RANK_NONE : entry_rank(list, defect);
     return octo_max_u64(plan_rank(list, defect), defect->work.has_sample ? RANK_DOUBT : RANK_NONE);
 }
 
-struct defect *schedule_minimizing(const struct defect_list *list)
+static bool is_shared(const struct schedule *schedule)
+{
+    return schedule->for_ns != 0 && schedule->seeds_remain;
+}
+
+/* A slow failure would take the minimizer's share at the start of each command. So it leaves the
+ * first half to the others, and gets one attempt. */
+static bool is_postponed(const struct schedule *schedule, const struct defect *defect)
+{
+    return is_shared(schedule) && schedule->left_ns != 0 &&
+           (defect->work.is_cut_off ||
+            (defect->cut_off_ns > schedule->for_ns / 100 * SLOW_PERCENT &&
+             schedule->left_ns > schedule->for_ns / 2));
+}
+
+void schedule_task_ends(struct defect_list *list, const struct task *task, bool is_cut_off,
+                        uint64_t took_ns)
+{
+    struct defect *const defect = list_find(list, task->defect);
+
+    if (task->kind <= TASK_AIM || task->kind >= TASK_REPLAY)
+        return;
+    defect->work.is_cut_off |= is_cut_off;
+    if (is_cut_off)
+        defect->cut_off_ns = octo_max_u64(defect->cut_off_ns, took_ns);
+    else if (task->kind != TASK_RECORD)
+        defect->cut_off_ns = 0;
+}
+
+struct defect *schedule_minimizing(const struct defect_list *list, const struct schedule *schedule)
 {
     struct defect *best = nullptr;
     uint64_t highest = RANK_NONE;
 
     for (size_t i = 0; i < list->count; i++) {
-        const uint64_t rank = rank_of(list, list->defects[i]);
+        const uint64_t rank =
+            is_postponed(schedule, list->defects[i]) ? RANK_NONE : rank_of(list, list->defects[i]);
         if (rank > highest || (best != nullptr && rank == highest &&
                                list->defects[i]->work.turns < best->work.turns)) {
             highest = rank;
@@ -209,21 +253,38 @@ static enum task_kind kind_of(const struct defect_list *list, const struct defec
 }
 
 /* Returns the time that a task of the minimizer may have now, or 0 if it has to wait. Without a
- * limit it never waits, so that the list of a single worker does not depend on the clock. */
-static uint64_t allowance_ns(const struct schedule *schedule, bool examines)
+ * limit it never waits, so that the list of a single worker does not depend on the clock. All
+ * workers may be minimizing, so each gets its part of what is left of the share. */
+static uint64_t allowance_ns(const struct schedule *schedule, uint64_t rank, bool examines)
 {
     const uint64_t minimized = schedule->minimized_ns + ADVANCE_RUNS * schedule->run_ns;
-    const bool shares = schedule->for_ns != 0 && schedule->seeds_remain;
+    const uint64_t percent = rank >= RANK_NEW    ? NEW_PERCENT
+                             : rank > RANK_DOUBT ? SHRINK_PERCENT
+                                                 : DOUBT_PERCENT;
     uint64_t left_ns = schedule->left_ns;
 
-    if (shares &&
-        minimized / (examines ? EXAMINE_PERCENT : SHRINK_PERCENT) > schedule->searched_ns / 100)
-        return 0;
-    if (shares && !examines) {
-        const uint64_t half_ns = schedule->for_ns / 2 * schedule->jobs;
-        left_ns = octo_min_u64(left_ns, half_ns - octo_min_u64(half_ns, minimized));
+    if (is_shared(schedule)) {
+        if (schedule->run_ns == 0 || minimized / percent > schedule->searched_ns / 100)
+            return 0;
+        const uint64_t used_ns = schedule->minimized_ns / schedule->jobs;
+        const uint64_t most_ns =
+            (used_ns + schedule->searched_ns / schedule->jobs + left_ns) / 100 * MOST_PERCENT;
+        left_ns = octo_min_u64(left_ns, most_ns - octo_min_u64(most_ns, used_ns));
     }
     return left_ns / (examines ? EXAMINE_RUNS : SHRINK_RUNS) >= schedule->run_ns ? left_ns : 0;
+}
+
+/* Returns the time that is left for a task which cannot wait for the next command. */
+static uint64_t urgent_ns(const struct schedule *schedule)
+{
+    return schedule->for_ns == 0 ? UINT64_MAX
+                                 : schedule->left_ns + SCHEDULE_OVERTIME_NS -
+                                       octo_min_u64(SCHEDULE_OVERTIME_NS, schedule->over_ns);
+}
+
+static void limit_set(const struct schedule *schedule, struct task *task, uint64_t limit_ns)
+{
+    task->limit_ns = schedule->for_ns != 0 ? limit_ns : 0;
 }
 
 /* A long command may be ended early, so one plan must not take all its share at once. */
@@ -266,19 +327,23 @@ static bool minimizing_choose(const struct defect_list *list, const struct defec
 {
     struct defect *defect;
 
-    while ((defect = schedule_minimizing(list)) != nullptr) {
+    while ((defect = schedule_minimizing(list, schedule)) != nullptr) {
         const enum task_kind kind = kind_of(list, defect);
         const bool examines = kind == TASK_EXAMINE || kind == TASK_SAMPLE;
         const bool urges = kind != TASK_SAMPLE && is_urgent(list, defect);
-        const uint64_t left_ns = allowance_ns(schedule, examines);
+        const uint64_t left_ns =
+            urges ? urgent_ns(schedule) : allowance_ns(schedule, rank_of(list, defect), examines);
         if (left_ns == 0 && !urges)
             return false;
         if (kind != TASK_SAMPLE && store->is_edited(store->context, defect, true)) {
             defect->work.is_spent = true;
             continue;
         }
+        defect->work.is_owed = left_ns == 0;
+        if (defect->work.is_owed)
+            continue;
         task_begin(task, kind, defect);
-        task->is_urgent = urges;
+        limit_set(schedule, task, left_ns);
         if (schedule->for_ns != 0 && (examines || !urges))
             task->for_ns = examines ? EXAMINE_RUNS_MOST * schedule->run_ns
                                     : left_ns / 100 * (100 - FINISH_PERCENT);
@@ -289,19 +354,20 @@ static bool minimizing_choose(const struct defect_list *list, const struct defec
 }
 
 /* A failure that has to wait gets its plan at once, even if the time is over. */
-static bool recording_choose(const struct defect_list *list, struct task *task)
+static bool recording_choose(const struct defect_list *list, const struct schedule *schedule,
+                             struct task *task)
 {
-    for (size_t i = 0; i < list->count; i++) {
+    for (size_t i = 0; i < list->count && urgent_ns(schedule) != 0; i++) {
         struct defect *const entry = list->defects[i];
         struct failure *const failure = entry->stage == DEFECT_WAITING && !entry->has_story &&
                                                 !entry->work.is_busy && !entry->work.is_unrecorded
                                             ? list_mildest(list, entry, true)
                                             : nullptr;
-        if (failure == nullptr)
+        if (failure == nullptr || is_postponed(schedule, entry))
             continue;
         task_begin(task, TASK_RECORD, entry);
         run_name(task, failure);
-        task->is_urgent = true;
+        limit_set(schedule, task, urgent_ns(schedule));
         task->of_own_plan |= entry->has_plan && strcmp(entry->signature, failure->signature) == 0;
         return true;
     }
@@ -317,7 +383,7 @@ enum schedule_answer schedule_next(struct defect_list *list, const struct defect
 {
     const bool has_time = schedule->left_ns != 0;
     struct defect *defect;
-    uint64_t for_ns = 0;
+    uint64_t for_ns = schedule->left_ns;
 
     if (has_time && (step_find(list, defect_awaits_replay, false, &defect) ||
                      (step_find(list, awaits_verifier, true, &defect) &&
@@ -325,13 +391,13 @@ enum schedule_answer schedule_next(struct defect_list *list, const struct defect
         if (defect == nullptr)
             return SCHEDULE_WAIT;
         task_begin(task, defect_awaits_replay(defect) ? TASK_REPLAY : TASK_VERIFY, defect);
-        task->for_ns = for_ns;
+        limit_set(schedule, task, for_ns);
         task->steering = list_steer_around(list, defect);
         task->has_rival = list_has_rival(list, defect);
         memcpy(task->resume, defect->proof.resume, sizeof task->resume);
         return SCHEDULE_TASK;
     }
-    if (minimizing_choose(list, store, schedule, task) || recording_choose(list, task) ||
+    if (minimizing_choose(list, store, schedule, task) || recording_choose(list, schedule, task) ||
         (has_time && aimed_choose(list, task)))
         return SCHEDULE_TASK;
     return schedule->seeds_remain && (has_time || schedule->searched_ns == 0) ? SCHEDULE_SEED

@@ -109,6 +109,7 @@ static const struct field defect_fields[] = {
     {"runs", FIELD_NUMBER, AT(defect, runs), NULL, "latest"},
     {"samples", FIELD_NUMBER, AT(defect, samples), NULL, "latest"},
     {"strays", FIELD_NUMBER, AT(defect, strays), NULL, "latest"},
+    {"cut-off-ns", FIELD_NUMBER, AT(defect, cut_off_ns), NULL, "latest"},
     {"programs", FIELD_NUMBER, AT(defect, proof.programs), NULL, "latest"},
     {"tried", FIELD_FLAG, AT(defect, origin.is_tried), NULL, "latest"},
     {"new", FIELD_FLAG, AT(defect, is_new), NULL, "latest"},

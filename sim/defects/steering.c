@@ -30,6 +30,20 @@ static bool follows_rule(const struct defect *defect)
            defect->number < DEFECT_RULES_MAX;
 }
 
+/* Says whether leaving the defect out would take all that power losses can lose, although it may
+ * need only one loss, or only its other faults. A plan that is not minimized may have several. */
+static bool is_guess(const struct defect *defect, fault_set preventer)
+{
+    const bool takes_all =
+        follows_rule(defect)
+            ? defect->rule.rule == AVOID_LOSS && strcmp(defect->rule.files, "any *") == 0
+            : fault_set_has(preventer, FAULT_CLASS_POWER_LOSS) &&
+                  !fault_set_has(preventer, FAULT_CLASS_KILL);
+
+    return takes_all && (defect->stage != DEFECT_MINIMIZED || defect->cause.fault_count > 1 ||
+                         cause_need_count(&defect->cause) > 1);
+}
+
 static bool rule_add(struct steering *steering, const struct defect *defect)
 {
     const bool fits = __builtin_popcountll(steering->rules) < (int)OMISSION_RULES_MAX;
@@ -47,7 +61,8 @@ static struct steering with_last_restart(struct steering steering)
 }
 
 /* Each rule and each set of classes draws by itself, so that some seeds allow one but not the
- * others. A draw for each defect would hardly ever allow what several need. */
+ * others. A draw for each defect would hardly ever allow what several need. For the same
+ * reason, all guesses share one draw. */
 struct steering list_steer(const struct defect_list *list, uint64_t seed)
 {
     struct steering steering = {0, 0};
@@ -56,11 +71,15 @@ struct steering list_steer(const struct defect_list *list, uint64_t seed)
         const struct defect *const defect = list->defects[i];
         bool is_broad;
         const fault_set classes = preventer_of(list, defect, &is_broad);
-        const uint64_t eighths = follows_rule(defect)           ? 7
+        const bool guesses = is_guess(defect, classes);
+        const uint64_t eighths = guesses                        ? 3
+                                 : follows_rule(defect)         ? 7
                                  : defect->runs < FREQUENT_RUNS ? 5
                                  : is_broad                     ? 6
                                                                 : 7;
-        const uint64_t key = follows_rule(defect) ? defect->number : octo_mix(classes);
+        const uint64_t key = guesses                ? 0
+                             : follows_rule(defect) ? defect->number
+                                                    : octo_mix(classes);
         if (!defect_is_understood(defect) || is_rare(list, defect) ||
             octo_mix(octo_mix(seed) + key) % 8 >= eighths)
             continue;
@@ -126,7 +145,9 @@ const char *list_left_out(const struct defect_list *list, const struct defect *d
     if (!defect_is_understood(defect) || is_rare(list, defect) ||
         (classes == 0 && !follows_rule(defect)))
         return NULL;
-    if (follows_rule(defect) && defect->rule.rule == AVOID_LOSS)
+    if (is_guess(defect, classes))
+        (void)snprintf(text, CAUSE_TEXT_BYTES, "some seeds now leave out power losses");
+    else if (follows_rule(defect) && defect->rule.rule == AVOID_LOSS)
         (void)snprintf(text, CAUSE_TEXT_BYTES, "most seeds now leave out %s",
                        begins_with(defect->rule.files, "any ") ? "every loss at its files"
                                                                : "that loss");

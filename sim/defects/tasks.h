@@ -33,10 +33,10 @@ struct task {
     fault_set suspects;
     struct cause cause; /* of the defect */
     bool keeps_places;  /* The minimizer has to keep those of that cause. */
-    uint64_t for_ns;    /* for the minimizer or the verifier; 0: no limit */
+    uint64_t for_ns;    /* for the minimizer, which then finishes its plan; 0: no limit */
     bool is_turn;       /* That limit leaves time for another turn. */
     bool has_rival;     /* An open defect with the same symptom needs no other faults. */
-    bool is_urgent;     /* It goes on when the command's time is over. */
+    uint64_t limit_ns;  /* After so long, it is cut off; 0: never */
     char resume[DEFECT_RESUME_BYTES];
 };
 
@@ -82,12 +82,16 @@ struct defect_store {
 
 /* ---- schedule.c ------------------------------------------------------------------------------ */
 
+/* What cannot wait for the next command may go on for so long after the time is over. */
+constexpr uint64_t SCHEDULE_OVERTIME_NS = 60 * OCTO_SECOND;
+
 struct schedule {
     uint64_t for_ns, left_ns;           /* of the command; without a limit, 0 and UINT64_MAX */
     uint64_t searched_ns, minimized_ns; /* of all workers, with the tasks in progress */
-    uint64_t run_ns;                    /* the mean of a seed */
+    uint64_t run_ns;                    /* the mean of a seed; 0: none has ended */
     uint32_t jobs;
     bool seeds_remain;
+    uint64_t over_ns; /* since the time has ended */
 };
 
 enum schedule_answer {
@@ -102,7 +106,11 @@ enum schedule_answer schedule_next(struct defect_list *list, const struct defect
                                    const struct schedule *schedule, struct task *task);
 
 /* schedule_minimizing returns the defect that gains most from the minimizer, or NULL. */
-struct defect *schedule_minimizing(const struct defect_list *list);
+struct defect *schedule_minimizing(const struct defect_list *list, const struct schedule *schedule);
+
+/* schedule_task_ends notes whether a task has reached its limit. Call it before results_take. */
+void schedule_task_ends(struct defect_list *list, const struct task *task, bool is_cut_off,
+                        uint64_t took_ns);
 
 /* ---- results.c ------------------------------------------------------------------------------- */
 

@@ -234,7 +234,9 @@ static enum search_answer take(void *context, const struct search_run *run)
 
     if (*loop->feed->stop != 0) /* The signal may have reached the task too. */
         return SEARCH_STOP;
-    *account_of(findings, task->kind) += sim_clock_ns() - seat->began_ns;
+    const uint64_t took_ns = sim_clock_ns() - seat->began_ns;
+    *account_of(findings, task->kind) += took_ns;
+    schedule_task_ends(&findings->list, task, result->report.ending == TASK_OUT_OF_TIME, took_ns);
     findings->worker = assignment->worker;
     if (task->kind <= TASK_AIM)
         failures_take(findings, task, result);
@@ -367,9 +369,7 @@ static void assignment_complete(const struct loop *loop, struct assignment *assi
     struct task *const task = &assignment->task;
     char path[PATH_MAX];
 
-    assignment->ends_ns = task->is_urgent ? 0 : loop->ends_ns;
-    if (task->kind == TASK_VERIFY && task->for_ns != 0)
-        assignment->ends_ns = sim_clock_ns() + task->for_ns;
+    assignment->ends_ns = task->limit_ns != 0 ? sim_clock_ns() + task->limit_ns : 0;
     if (loop->feed->minimizer_ns != 0) {
         task->for_ns = loop->feed->minimizer_ns;
         assignment->ends_ns = sim_clock_ns() + loop->feed->task_ns;
@@ -410,14 +410,18 @@ static bool feed_start(struct loop *loop)
 static struct schedule schedule_of(const struct loop *loop)
 {
     const struct findings *const findings = loop->findings;
+    const uint64_t for_ns = findings->program->arguments.for_ns;
+    const uint64_t passed_ns = sim_clock_ns() - findings->program->began_ns;
+    const uint64_t used_ns = octo_min_u64(for_ns, passed_ns);
 
-    return (struct schedule){.for_ns = findings->program->arguments.for_ns,
-                             .left_ns = sim_time_left_ns(findings->program),
+    return (struct schedule){.for_ns = for_ns,
+                             .left_ns = for_ns != 0 ? for_ns - used_ns : UINT64_MAX,
                              .searched_ns = spent_ns(loop, TASK_SEED),
                              .minimized_ns = spent_ns(loop, TASK_SHRINK),
                              .run_ns = findings->searched_ns / octo_max_u64(findings->sums.runs, 1),
                              .jobs = loop->jobs,
-                             .seeds_remain = seeds_remain(loop)};
+                             .seeds_remain = seeds_remain(loop),
+                             .over_ns = for_ns != 0 ? passed_ns - used_ns : 0};
 }
 
 /* A list that lets the seeds wait is verifying, which takes all cores. A feed keeps its own time.

@@ -29,7 +29,9 @@ static const char *status_text(const struct defect *defect)
 /* A defect on its way to `fixed` has the verifier's latest words as its note. */
 static void note_write(const struct defect *defect, struct octo_text *out)
 {
-    if (defect->state == DEFECT_UNTRIED)
+    if (defect->work.is_owed)
+        octo_text_add(out, "the time has ended before Octo could tell whether its cause is listed");
+    else if (defect->state == DEFECT_UNTRIED)
         octo_text_add(out, "its plan has not been replayed yet; the next command goes on");
     else if (defect->state == DEFECT_PASSED && defect->note[0] == '\0')
         octo_text_add(out, "its plan has passed once; the next command goes on");

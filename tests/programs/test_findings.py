@@ -188,6 +188,18 @@ class Folders(Findings):
         self.scenario(check="true")
         self.assertEqual([(one["number"], one["status"]) for one in self.find("99..99", status=4)], [(1, "unverified")])
 
+    def test_a_slow_failure_of_the_last_command_does_not_go_before_the_seeds(self):
+        self.scenario(more="vary:\n  PART: [lock, index]\n", time="100ms", check="true", node="""
+            read bugs <$OCTO_FILES/list; case "$bugs" in *$PART*)
+                i=0; while [ $i -lt 200000 ]; do i=$((i + 1)); done; echo "error: $PART"; exit 1; esac
+            exec sleep 1000""")
+        self.mistakes("lock", "index")
+        (defect,) = self.find("16..16", "--for", "1s")
+        self.assertEqual(defect["stage"], "waiting")
+        self.mistakes(defect["title"].split()[-1])
+        self.find("17..32", "--for", "4s")
+        self.assertGreater(self.summary["ok"], 1)
+
     def test_undecided_runs_are_summed_up(self):
         self.scenario(node="exec sleep 1000", workload="set", invoke="while read line; do echo '{\"type\":\"ok\",\"value\":\"x\"}'; done")
         output = self.tool("octo-sim", "test.yaml", "--findings", "found", "--seeds", "1..3", status=4).stdout

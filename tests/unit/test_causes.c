@@ -176,7 +176,7 @@ Test(causes, failures_wait_until_a_defect_explains_them)
     list_take(&list, &harsh);
     list_take(&list, &mild);
     cr_assert_eq(list.count, 1);
-    cr_assert_eq(schedule_minimizing(&list)->runs, 2);
+    cr_assert_eq(schedule_minimizing(&list, &(struct schedule){})->runs, 2);
     cr_assert_eq(list_mildest(&list, list.defects[0], false)->seed, 2);
     cr_assert_eq(list_shared(&list, list.defects[0]), FAULT_SET(PAUSE));
     struct defect *const defect = defect_add(&list, FAULT_SET(KILL));
@@ -316,9 +316,9 @@ Test(causes, plans_are_shrunk_in_turn)
     struct defect *const second = defect_add(&list, FAULT_SET(PAUSE));
 
     first->stage = second->stage = DEFECT_EXAMINED;
-    cr_assert_eq(schedule_minimizing(&list), first);
+    cr_assert_eq(schedule_minimizing(&list, &(struct schedule){}), first);
     first->work.turns++;
-    cr_assert_eq(schedule_minimizing(&list), second);
+    cr_assert_eq(schedule_minimizing(&list, &(struct schedule){}), second);
     list_free(&list);
 }
 
@@ -329,15 +329,15 @@ Test(causes, a_low_rate_wants_another_run_twice)
 
     defect->failed = 4;
     defect->tries = 20;
-    cr_assert_null(schedule_minimizing(&list));
+    cr_assert_null(schedule_minimizing(&list, &(struct schedule){}));
     list_take(&list,
               &(struct failure){1, .run = {LOST, .classes = FAULT_SET(KILL) | FAULT_SET(RESET) |
                                                             FAULT_SET(PAUSE)}});
     list_take(&list,
               &(struct failure){2, .run = {LOST, .classes = FAULT_SET(KILL) | FAULT_SET(RESET)}});
-    cr_assert_eq(schedule_minimizing(&list), defect);
+    cr_assert_eq(schedule_minimizing(&list, &(struct schedule){}), defect);
     cr_assert_eq(defect->work.shared, FAULT_SET(KILL) | FAULT_SET(RESET));
     defect->retries = 2;
-    cr_assert_null(schedule_minimizing(&list));
+    cr_assert_null(schedule_minimizing(&list, &(struct schedule){}));
     list_free(&list);
 }

@@ -674,7 +674,7 @@ Test(defects, a_gate_verifies_old_defects_for_half_of_its_time_unless_they_fail_
     report.ending = TASK_DONE;
     results_take(list, &store, &task, &report);
     cr_assert_eq(schedule_next(list, &store, &schedule, &task), SCHEDULE_TASK);
-    cr_assert(task.kind == TASK_VERIFY && task.for_ns == 30);
+    cr_assert(task.kind == TASK_VERIFY && task.limit_ns == 30);
     results_take(list, &store, &task, &report);
     schedule.left_ns = 50;
     cr_assert_eq(schedule_next(list, &store, &schedule, &task), SCHEDULE_SEED);
@@ -686,7 +686,7 @@ Test(defects, a_gate_verifies_old_defects_for_half_of_its_time_unless_they_fail_
     results_take(list, &store, &(struct task){TASK_REPLAY, .defect = old->number}, &report);
     cr_assert_eq(defect_gate(list, old), GATE_UNVERIFIED);
     cr_assert_eq(schedule_next(list, &store, &schedule, &task), SCHEDULE_TASK);
-    cr_assert(task.kind == TASK_VERIFY && task.for_ns == 0);
+    cr_assert(task.kind == TASK_VERIFY && task.limit_ns == 50);
     list_free(list);
 }
 

@@ -1,0 +1,302 @@
+/* How a list of defects divides the time of a command, and what its seeds leave out. A model of the
+ * workers gives each task a duration. */
+#include <criterion/criterion.h>
+
+#include "sim/defects/marks.h"
+#include "sim/defects/state.h"
+#include "sim/defects/steering.h"
+#include "sim/defects/tasks.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define LOST "consistency: lost"
+
+constexpr uint64_t RUN_NS = OCTO_SECOND;
+constexpr uint64_t MINUTE = 60 * OCTO_SECOND;
+constexpr uint64_t SLOW_SEEDS = 1000000; /* No task ends for a failure with a higher seed. */
+constexpr uint32_t JOBS_MOST = 4;
+
+static bool is_edited(void *, const struct defect *, bool)
+{
+    return false;
+}
+
+static bool files_take(void *, struct defect *)
+{
+    return true;
+}
+
+static void entry_remove(void *list, struct defect *entry, const struct defect *)
+{
+    list_remove(list, entry);
+}
+
+static bool is_listed(void *, const char *, fault_set)
+{
+    return false;
+}
+
+static struct defect_store store_of(struct defect_list *list)
+{
+    return (struct defect_store){list, .is_edited = is_edited, .files_take = files_take,
+                                 .remove = entry_remove, .is_listed = is_listed};
+}
+
+static struct defect *defect_add(struct defect_list *list, enum defect_stage stage,
+                                 fault_set classes)
+{
+    struct defect *const defect = list_open(list, LOST);
+
+    defect->stage = stage;
+    defect->cause.classes = classes;
+    defect->runs = 100;
+    defect->samples = 7;
+    defect->failed = defect->tries = stage == DEFECT_MINIMIZED ? 10 : 0;
+    defect->work.is_replayed = true;
+    return defect;
+}
+
+/* The entry has been recorded. */
+static struct defect *failure_add(struct defect_list *list, uint64_t seed, const char *symptom,
+                                  fault_set classes)
+{
+    struct failure failure = {seed, .run = {.classes = classes, 1}};
+
+    (void)snprintf(failure.run.symptom, sizeof failure.run.symptom, "%s", symptom);
+    (void)snprintf(failure.signature, sizeof failure.signature, "%s", symptom);
+    list_take(list, &failure);
+    struct defect *const entry = list_entry(list, symptom);
+    entry->has_story = true;
+    return entry;
+}
+
+/* ---- Whole commands -------------------------------------------------------------------------- */
+
+struct command {
+    struct defect_list list;
+    uint64_t for_ns,
+        quick_ns; /* The second is the time of a task for a failure that is not slow. */
+    uint32_t jobs;
+    uint64_t now_ns, runs, searched_ns, minimized_ns;
+    struct worker {
+        struct task task; /* Its kind is 0 while the worker is idle. */
+        uint64_t ends_ns, began_ns;
+        bool is_cut_off;
+    } workers[JOBS_MOST];
+};
+
+static void worker_start(struct command *command, struct worker *worker)
+{
+    const struct defect_store store = store_of(&command->list);
+    const uint64_t used_ns = octo_min_u64(command->now_ns, command->for_ns);
+    const struct schedule schedule = {.for_ns = command->for_ns,
+                                      .left_ns = command->for_ns - used_ns,
+                                      .searched_ns = command->searched_ns,
+                                      .minimized_ns = command->minimized_ns,
+                                      .run_ns = command->runs > 0 ? RUN_NS : 0,
+                                      .jobs = command->jobs,
+                                      .seeds_remain = true,
+                                      .over_ns = command->now_ns - used_ns};
+    struct task *const task = &worker->task;
+    const enum schedule_answer answer = schedule_next(&command->list, &store, &schedule, task);
+
+    if (answer != SCHEDULE_TASK)
+        *task = (struct task){.kind = answer == SCHEDULE_SEED ? TASK_SEED : 0};
+    const uint64_t needs_ns = task->kind == TASK_SEED || task->kind == TASK_REPLAY ? RUN_NS
+                              : task->seed > SLOW_SEEDS ? 1000 * command->for_ns
+                                                        : command->quick_ns;
+    worker->is_cut_off = task->limit_ns != 0 && task->limit_ns < needs_ns;
+    worker->began_ns = command->now_ns;
+    worker->ends_ns = command->now_ns + (worker->is_cut_off ? task->limit_ns : needs_ns);
+}
+
+static void worker_end(struct command *command, struct worker *worker)
+{
+    const struct defect_store store = store_of(&command->list);
+    const struct task *const task = &worker->task;
+    static struct task_report report;
+
+    command->runs += task->kind == TASK_SEED;
+    if (task->kind != TASK_SEED) {
+        report = (struct task_report){.ending = worker->is_cut_off ? TASK_OUT_OF_TIME : TASK_DONE,
+                                      .cause = task->cause,
+                                      .finished = true,
+                                      .failed = 10,
+                                      .tries = 10};
+        schedule_task_ends(&command->list, task, worker->is_cut_off,
+                           command->now_ns - worker->began_ns);
+        results_take(&command->list, &store, task, &report);
+        results_settle(&command->list, &store);
+    }
+    worker->task.kind = 0;
+}
+
+/* Lets the time pass until a task ends. Returns false if none is running. */
+static bool command_step(struct command *command)
+{
+    struct worker *const end = command->workers + command->jobs, *next = nullptr;
+
+    for (struct worker *worker = command->workers; worker < end; worker++) {
+        if (worker->task.kind == 0)
+            worker_start(command, worker);
+        if (worker->task.kind != 0 && (next == nullptr || worker->ends_ns < next->ends_ns))
+            next = worker;
+    }
+    if (next == nullptr)
+        return false;
+    for (const struct worker *worker = command->workers; worker < end; worker++) {
+        if (worker->task.kind != 0 && worker->task.kind != TASK_REPLAY)
+            *(worker->task.kind == TASK_SEED ? &command->searched_ns : &command->minimized_ns) +=
+                next->ends_ns - command->now_ns;
+    }
+    command->now_ns = next->ends_ns;
+    worker_end(command, next);
+    return true;
+}
+
+/* A command knows only what the last one has stored. */
+static void command_continue(struct command *command)
+{
+    char *const text = state_text(&command->list), error[STATE_ERROR_BYTES];
+
+    list_free(&command->list);
+    *command = (struct command){
+        .for_ns = command->for_ns, .quick_ns = command->quick_ns, .jobs = command->jobs};
+    cr_assert(state_read(&command->list, text, error), "%s", error);
+    free(text);
+    list_begin(&command->list);
+}
+
+Test(defects_time, slow_failures_leave_each_command_its_search)
+{
+    static struct command command;
+    char symptom[32];
+
+    for (uint64_t seed = 1; seed <= 40; seed++) {
+        const uint64_t draw = octo_mix(seed), slow = 1 + draw % 5;
+        command = (struct command){.for_ns = (2 + draw / 5 % 9) * MINUTE,
+                                   .quick_ns = (1 + draw / 100 % 40) * RUN_NS,
+                                   .jobs = 1 + seed % JOBS_MOST};
+        for (uint64_t i = 0; i < slow + draw / 10000 % 8; i++) {
+            (void)snprintf(symptom, sizeof symptom, "check: %" PRIu64, i);
+            (void)failure_add(&command.list, 1 + i + (i < slow ? SLOW_SEEDS : 0), symptom, 0);
+        }
+        for (uint32_t night = 0; night < 3; night++) {
+            command_continue(&command);
+            while (command_step(&command)) {
+            }
+            const uint64_t percent =
+                100 * command.minimized_ns / (command.minimized_ns + command.searched_ns);
+            cr_assert_leq(percent, 60, "seed %" PRIu64 ": %" PRIu64, seed, percent);
+            cr_assert_leq(command.now_ns, command.for_ns + RUN_NS, "seed %" PRIu64, seed);
+        }
+        list_free(&command.list);
+    }
+}
+
+Test(defects_time, a_failure_that_was_too_slow_lets_the_others_finish_and_is_tried_again)
+{
+    static struct command command = {.for_ns = 10 * MINUTE, .quick_ns = 30 * RUN_NS, .jobs = 1};
+
+    (void)failure_add(&command.list, SLOW_SEEDS + 1, "check: slow", 0);
+    for (uint64_t night = 1; night <= 3; night++) {
+        char symptom[32];
+        command_continue(&command);
+        while (command.now_ns < MINUTE && command_step(&command)) {
+        }
+        (void)snprintf(symptom, sizeof symptom, "check: %" PRIu64, night);
+        const struct defect *const quick =
+            night > 1 ? failure_add(&command.list, night, symptom, 0) : nullptr;
+        while (command_step(&command)) {
+        }
+        cr_assert(quick == nullptr || quick->stage == DEFECT_MINIMIZED);
+        cr_assert(list_entry(&command.list, "check: slow")->work.is_cut_off);
+    }
+    list_free(&command.list);
+}
+
+/* The mark is for one of the entry's failures, so the status hangs on their examination. */
+Test(defects_time, what_cannot_wait_gets_a_minute_more_and_is_then_no_pass)
+{
+    static struct command command = {.for_ns = MINUTE, .jobs = 2};
+    struct defect *const entry = failure_add(&command.list, SLOW_SEEDS + 1, LOST, FAULT_SET(KILL));
+
+    (void)failure_add(&command.list, SLOW_SEEDS + 2, LOST, FAULT_SET(PAUSE));
+    cr_assert_null(mark_set(&command.list, entry->number, &(struct triage){.mark = MARK_KNOWN}));
+    marks_apply(&command.list);
+    cr_assert_eq(defect_gate(&command.list, entry), GATE_PASSES);
+    failure_add(&command.list, SLOW_SEEDS + 3, "check: slow", 0)->has_story = false;
+    while (command_step(&command)) {
+    }
+    cr_assert_eq(command.now_ns, MINUTE + SCHEDULE_OVERTIME_NS + RUN_NS, "the first seed follows");
+    cr_assert_eq(defect_gate(&command.list, entry), GATE_UNVERIFIED);
+    list_free(&command.list);
+}
+
+/* ---- The order ------------------------------------------------------------------------------- */
+
+Test(defects_time, an_entry_is_finished_before_its_symptom_gets_another)
+{
+    const struct schedule schedule = {};
+    struct defect_list list = {};
+    struct defect *const sampled = defect_add(&list, DEFECT_MINIMIZED, FAULT_SET(KILL));
+    struct defect *const partial = defect_add(&list, DEFECT_EXAMINED, FAULT_SET(CLOCK_STEP));
+    struct defect *const kin =
+        failure_add(&list, 1, LOST, FAULT_SET(KILL) | FAULT_SET(FAILED_WRITE));
+
+    sampled->work.has_sample = true;
+    partial->work.turns = 100;
+    cr_assert_eq(schedule_minimizing(&list, &schedule), partial, "a harsher run is only a doubt");
+    for (uint64_t seed = 2; seed < 50; seed++)
+        (void)failure_add(&list, seed, LOST, FAULT_SET(PAUSE));
+    cr_assert_eq(schedule_minimizing(&list, &schedule), kin, "one plan cannot take all turns");
+    partial->work.turns = 0;
+    cr_assert_eq(schedule_minimizing(&list, &schedule), partial);
+
+    struct defect *const passing = defect_add(&list, DEFECT_MINIMIZED, FAULT_SET(PAUSE));
+    passing->state = DEFECT_VERIFIED;
+    cr_assert_eq(schedule_minimizing(&list, &schedule), kin, "its failures stand against a fix");
+    list_remove(&list, passing);
+    struct defect *const new = failure_add(&list, 50, "check: new", 0);
+    cr_assert_eq(schedule_minimizing(&list, &schedule), new);
+    list_free(&list);
+}
+
+/* ---- Steering -------------------------------------------------------------------------------- */
+
+static uint32_t percent_without_losses(const struct defect_list *list)
+{
+    uint32_t count = 0;
+
+    for (uint64_t seed = 1; seed <= 1000; seed++) {
+        const struct steering steering = list_steer(list, seed);
+        count += fault_set_has(steering.classes, FAULT_CLASS_POWER_LOSS) || steering.rules != 0;
+    }
+    return count / 10;
+}
+
+Test(defects_time, most_seeds_keep_their_power_losses_until_the_loss_is_known)
+{
+    const fault_set both = FAULT_SET(POWER_LOSS) | FAULT_SET(PARTITION);
+    struct defect_list list = {};
+    struct defect *const defect = defect_add(&list, DEFECT_EXAMINED, both);
+    char text[CAUSE_TEXT_BYTES];
+
+    (void)defect_add(&list, DEFECT_MINIMIZED, both);
+    defect_add(&list, DEFECT_MINIMIZED, FAULT_SET(POWER_LOSS))->cause.fault_count = 2;
+    defect_add(&list, DEFECT_EXAMINED, FAULT_SET(FINAL_POWER_LOSS))->rule =
+        (struct avoidance){.rule = AVOID_LOSS, .files = "any *"};
+    const uint32_t percent = percent_without_losses(&list);
+    cr_assert(percent > 25 && percent < 45, "%u", percent);
+    cr_assert_str_eq(list_left_out(&list, defect, text), "some seeds now leave out power losses");
+
+    defect->rule = (struct avoidance){.rule = AVOID_LOSS, .files = "write log"};
+    cr_assert_gt(percent_without_losses(&list), 75);
+    defect->strays = 1; /* It has failed without that loss. */
+    cr_assert_eq(percent_without_losses(&list), percent);
+    defect->stage = DEFECT_MINIMIZED;
+    defect->cause.classes = FAULT_SET(POWER_LOSS);
+    cr_assert_gt(percent_without_losses(&list), 75);
+    list_free(&list);
+}
