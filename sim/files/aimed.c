@@ -1,7 +1,10 @@
 /* Errors and kills at single file operations. Unlike the errors of errors.c, which have a uniform
  * rate, each is one decision at an operation of any kind. So seeds can aim them, and a sweep can
- * list them. errors.c gives those of changes and syncs their effect. */
+ * list them. errors.c gives those of changes and syncs their effect. A recording has both kinds as
+ * such decisions, which the minimizer can move. */
 #include "sim/files/volume.h"
+
+#include "sim/decisions/table.h"
 
 #include "sim/world/survey.h"
 #include "sim/world/vacuous.h"
@@ -92,8 +95,11 @@ static enum io_fault fault_decide(struct fs_volume *volume, const struct fs_site
 
     SURVEY_TELL(world, may_fail, world->now, &key, site->faults);
     const uint32_t ppm = site_chance(volume, &drawn, &due);
-    if (!world_chance(world, &key, ppm, due, &bits))
+    if (!world_chance(world, &key, ppm, due, &bits)) {
+        volume->passed.key = key;
+        volume->passed.faults = site->faults;
         return IO_FAULTS;
+    }
     const enum io_fault fault =
         (enum io_fault)world_value(world, VALUE_HOW, fault_pick(drawn.faults, octo_mix(bits)));
     if ((site->faults >> fault & 1) == 0) {
@@ -128,4 +134,41 @@ enum io_fault simfs_fault_at(struct fs_volume *volume, const struct fs_site *sit
         record_fault(world, fault == IO_NO_SPACE ? OCTO_FAULT_DISK_NO_SPACE : io_fault_kind(fault),
                      volume->host->id, 0, 0);
     return fault;
+}
+
+/* ---- Errors of the uniform rate -------------------------------------------------------------- */
+
+static void line_replace(struct octo_plan_line *line, const struct octo_key *key,
+                         enum io_fault fault)
+{
+    octo_assert(line->key.purpose == OCTO_DECIDE_DISK);
+    *line = (struct octo_plan_line){.key = *key, .at_ns = line->at_ns, .readable = true};
+    plan_line_set(line, VALUE_HOW, fault);
+    plan_line_set(line, VALUE_OPERATIONS, 1);
+}
+
+/* A dead disk fails without a decision, and counts no fault. A line `io-fault` would end an error
+ * that lasts. */
+uint64_t simfs_rate_ask(struct fs_volume *volume, const struct octo_disk_question *question)
+{
+    struct octo_world *const world = volume->world;
+    struct octo_plan *const recording = plan_recorder();
+    const uint32_t line = recording != nullptr ? recording->count : 0;
+    const enum io_fault plain =
+        question->kind == OCTO_CHANCE_SYNC_ERROR ? IO_PAGES_DROPPED : IO_WRITE_FAILED;
+    const uint64_t before = world->faults[io_fault_kind(plain)];
+    const uint64_t answer = volume->host->disk_host.ask(volume->host, question);
+    const uint32_t faults = volume->passed.faults;
+
+    if (world->faults[io_fault_kind(plain)] == before || (faults >> plain & 1) == 0 ||
+        volume->lasting_count > 0)
+        return answer;
+    /* The answers are in the order of the faults. A variant that cannot be is a plain error. */
+    const uint32_t variant = plain + (uint32_t)answer - 1;
+    const enum io_fault fault = (faults >> variant & 1) != 0 ? (enum io_fault)variant : plain;
+    volume->forced = 1 + fault;
+    SURVEY_TELL(world, injects, fault);
+    if (recording != nullptr && recording->form == OCTO_PLAN_READABLE)
+        line_replace(&recording->lines[line], &volume->passed.key, fault);
+    return answer;
 }

@@ -42,10 +42,14 @@ static uint64_t ask(const struct call *call, enum octo_disk_chance_kind kind)
     const uint32_t fault = call->volume->forced;
     struct octo_disk_question question = call->question;
 
-    if (fault != 0)
-        return forced[fault - 1].kind == kind ? forced[fault - 1].answer : 0;
+    if (fault != 0 && forced[fault - 1].kind == kind)
+        return forced[fault - 1].answer;
+    if (fault != 0 && kind != OCTO_CHANCE_NO_SPACE) /* A full disk may refuse a short write too. */
+        return 0;
     question.kind = kind;
-    const uint64_t answer = call->volume->host->disk_host.ask(call->volume->host, &question);
+    const uint64_t answer = kind == OCTO_CHANCE_WRITE_ERROR || kind == OCTO_CHANCE_SYNC_ERROR
+                                ? simfs_rate_ask(call->volume, &question)
+                                : call->volume->host->disk_host.ask(call->volume->host, &question);
     if (answer != 0 && kind != OCTO_CHANCE_NO_SPACE && kind != OCTO_CHANCE_SHORT_READ)
         SURVEY_TELL(call->volume->world, failed, FS_DETAIL + call->request->op, call->path);
     return answer;

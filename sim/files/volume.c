@@ -166,6 +166,7 @@ int64_t simfs_perform(struct fs_volume *volume, const struct fs_operation *asked
     simfs_advance(fs, world->now);
     if (!simfs_inject(volume, &operation, &result))
         result = simfs_apply(fs, &operation, horizon);
+    volume->passed.faults = 0;
     if (result == -ENOMEM)
         return result;
     simfs_changes_tell(volume, first);

@@ -48,6 +48,11 @@ struct fs_volume {
     enum io_fault lasting; /* This fault goes on for `lasting_count` further operations. */
     uint32_t lasting_count;
     uint32_t forced; /* 1 + the enum io_fault of the operation that is being performed, or 0 */
+    /* The IO_FAULT decision of that operation, if it has injected nothing; or no `faults`. */
+    struct {
+        struct octo_key key;
+        uint32_t faults;
+    } passed;
     /* A full disk mostly creates a file, and a write ends early only where a page does. */
     bool fails_as_linux;
     /* A buffered write to the inode with this number, or 0, has met an error at this offset. */
@@ -118,6 +123,10 @@ struct fs_site simfs_site_of(struct fs_volume *volume, const struct fs_operation
 /* simfs_fault_at decides the fault at a site, and counts it if it is an error. It returns
  * IO_FAULTS if there is none, as always without an `error_guide`. */
 enum io_fault simfs_fault_at(struct fs_volume *volume, const struct fs_site *site);
+
+/* simfs_rate_ask asks the host's disk whether a change or a sync fails at the uniform rate. If a
+ * line `io-fault` can say the same, a recording gets that line, and `forced` is set. */
+uint64_t simfs_rate_ask(struct fs_volume *volume, const struct octo_disk_question *question);
 
 /* ---- Power losses (power_loss.c) ------------------------------------------------------------- */
 

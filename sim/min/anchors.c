@@ -452,7 +452,8 @@ void min_anchors_set(struct octo_plan *plan, const struct min_events *events, ui
     struct anchors anchors = {.plan = plan, .events = events, .wanted = wanted};
 
     (void)min_lines_drop(plan, min_is_anchor);
-    min_errors_count(plan, events);
+    if ((wanted & ANCHOR_FOR_CUTS) == 0)
+        min_errors_count(plan, events);
     if ((wanted & ANCHOR_ERRORS) != 0)
         errors_choose(&anchors);
     for (uint32_t i = plan->count, later = 0; i-- > 0;) {

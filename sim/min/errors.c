@@ -42,6 +42,27 @@ void min_error_float(struct octo_plan_line *line, const struct min_events *event
     line->key.identity[1] = nth > 1 ? nth : 0;
 }
 
+/* A wait in between could hold the count back. */
+static bool waits_between(const struct octo_plan *plan, octo_time_ns from, octo_time_ns to)
+{
+    for (uint32_t i = 0; i < plan->count; i++) {
+        if (plan_line_is_wait(&plan->lines[i]) && plan->lines[i].at_ns - from <= to - from)
+            return true;
+    }
+    return false;
+}
+
+void min_errors_float(struct octo_plan *plan, const struct min_events *events)
+{
+    for (struct octo_plan_line *line = plan->lines; line < plan->lines + plan->count; line++) {
+        if (!min_is_error(line) || plan_line_floats(line))
+            continue;
+        const octo_time_ns from = min_operation_before(plan, line);
+        if (from < line->at_ns && !waits_between(plan, from, line->at_ns))
+            min_error_float(line, events, from, 0);
+    }
+}
+
 void min_errors_count(struct octo_plan *plan, const struct min_events *events)
 {
     for (struct octo_plan_line *line = plan->lines; line < plan->lines + plan->count; line++) {

@@ -3,8 +3,11 @@
 #include "sim/min/follow.h"
 
 #include "sim/base/host_memory.h"
+#include "sim/plan/fault_classes.h"
 
 #define FLOATED_MOST 8u
+
+constexpr uint32_t SPARE_RUNS = 4; /* an effort */
 
 /* ---- Changes to a plan ----------------------------------------------------------------------- */
 
@@ -100,6 +103,12 @@ static bool crashes_node(const struct octo_plan_line *line, uint8_t node)
            !line->none && line->key.actor == node;
 }
 
+/* An error of a file, or what the file system makes of one. */
+static bool is_of_error(const struct octo_plan_line *line)
+{
+    return min_is_error(line) || line->key.purpose == OCTO_DECIDE_FILE_FAULT;
+}
+
 /* Without its crash, a line that counts from the start of the next life would hit the life before,
  * and change the past. An error of a file may be needed at any time, unless no fault follows. */
 static bool is_orphan(const struct octo_plan_line *line, bool fault_follows)
@@ -108,7 +117,7 @@ static bool is_orphan(const struct octo_plan_line *line, bool fault_follows)
 
     return line->key.incarnation > 1 && min_is_small(line) && !plan_is_outcome(line) &&
            (!fault_follows || purpose == OCTO_DECIDE_PREEMPTION || purpose == OCTO_DECIDE_CLOCK ||
-            (plan_line_may_float(line) && !min_is_error(line)));
+            (plan_line_may_float(line) && !is_of_error(line)));
 }
 
 /* An election belongs to the fault before it, and any other wait to the one after it. */
@@ -209,9 +218,13 @@ void min_tail_cut(struct min_search *search)
     }
 }
 
-static void counts_drop(struct octo_plan *plan, const struct min_events *events)
+static bool is_small_beside_errors(const struct octo_plan_line *line)
 {
-    (void)min_lines_drop(plan, min_is_small);
+    return min_is_small(line) && !is_of_error(line);
+}
+
+static void crashes_time(struct octo_plan *plan, const struct min_events *events)
+{
     for (uint32_t i = 0; i < plan->count; i++) {
         if (plan->lines[i].key.purpose == OCTO_DECIDE_CRASH_AT_IO)
             min_crash_time(&plan->lines[i]);
@@ -220,11 +233,20 @@ static void counts_drop(struct octo_plan *plan, const struct min_events *events)
     }
 }
 
-/* The last form keeps the small lines, and with them the run. */
+/* Only the first form drops the errors. The last but one is for `crash-at-io` lines, which count
+ * from the crash before them. The last one keeps the run as it is. */
 void min_loosen(struct min_search *search)
 {
-    static const uint32_t forms[] = {ANCHOR_RARE, 0, ANCHOR_RARE | ANCHOR_NEAR,
-                                     ANCHOR_RARE | ANCHOR_EARLIER, ANCHOR_RARE};
+    static const struct {
+        uint32_t anchors;
+        bool (*drops)(const struct octo_plan_line *line);
+    } forms[] = {{ANCHOR_RARE, min_is_small},
+                 {ANCHOR_RARE, is_small_beside_errors},
+                 {0, is_small_beside_errors},
+                 {ANCHOR_RARE | ANCHOR_NEAR, is_small_beside_errors},
+                 {ANCHOR_RARE | ANCHOR_EARLIER, is_small_beside_errors},
+                 {ANCHOR_RARE, nullptr},
+                 {ANCHOR_RARE, nullptr}};
     const uint32_t count = sizeof forms / sizeof forms[0];
     bool taken = min_faults(&search->best) == 0;
 
@@ -233,27 +255,37 @@ void min_loosen(struct min_search *search)
     for (uint32_t i = 0; i < count && !taken && !min_stop; i++) {
         struct octo_plan plan = min_plan_copy(&search->best);
         if (lines_count(&plan, min_is_anchor) == 0)
-            min_anchors_set(&plan, search->events, forms[i] | ANCHOR_FOR_CUTS);
-        if (i + 1 < count)
-            counts_drop(&plan, search->events);
-        taken = min_try(search, &plan, 1, "anchoring");
+            min_anchors_set(&plan, search->events, forms[i].anchors | ANCHOR_FOR_CUTS);
+        if (forms[i].drops != nullptr)
+            (void)min_lines_drop(&plan, forms[i].drops);
+        if (forms[i].drops != nullptr ||
+            (i + 1 < count && min_purpose_count(&plan, OCTO_DECIDE_CRASH_AT_IO) > 0))
+            crashes_time(&plan, search->events);
+        taken = min_try(search, &plan, 1, "anchoring"); /* The pool knows a repeated form. */
     }
 }
 
 /* The message of a client moves with its operation, and an error with that of any client. Messages
  * count clients from c0. */
-static octo_time_ns operation_before(const struct octo_plan *plan,
-                                     const struct octo_plan_line *line)
+octo_time_ns min_operation_before(const struct octo_plan *plan, const struct octo_plan_line *line)
 {
     const uint8_t client = (uint8_t)octo_max_u64(line->key.actor, line->key.target);
     octo_time_ns began = line->at_ns;
 
     for (const struct octo_plan_line *op = plan->lines; op < plan->lines + plan->count; op++) {
-        if (op->key.purpose == OCTO_PLAN_OP &&
-            (op->key.actor == client + 1 || min_is_error(line)) && op->at_ns <= line->at_ns)
+        if (op->key.purpose == OCTO_PLAN_OP && (op->key.actor == client + 1 || is_of_error(line)) &&
+            op->at_ns <= line->at_ns)
             began = op->at_ns;
     }
     return began;
+}
+
+/* What follows an error is safer with its count than with a time at which no operation begins. */
+static bool is_pinned(const struct octo_plan *plan, const struct octo_plan_line *line, bool exact)
+{
+    return plan_line_may_float(line) && !plan_line_floats(line) &&
+           (line->key.purpose != OCTO_DECIDE_FILE_FAULT ||
+            (!exact && min_operation_before(plan, line) < line->at_ns));
 }
 
 void min_lines_float(struct min_search *search)
@@ -261,22 +293,76 @@ void min_lines_float(struct min_search *search)
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < search->best.count; i++)
-        count += plan_line_may_float(&search->best.lines[i]) &&
-                 !plan_line_floats(&search->best.lines[i]);
+        count += is_pinned(&search->best, &search->best.lines[i], false);
     if (count == 0 || count > FLOATED_MOST || !min_events_update(search))
         return;
     for (uint32_t exact = 0; exact < 2; exact++) {
         struct octo_plan plan = min_plan_copy(&search->best);
         for (struct octo_plan_line *line = plan.lines; line < plan.lines + plan.count; line++) {
-            if (!plan_line_may_float(line))
+            if (!is_pinned(&plan, line, exact))
                 continue;
-            const octo_time_ns from = exact ? line->at_ns : operation_before(&plan, line);
-            if (line->key.purpose != OCTO_DECIDE_IO_FAULT)
-                plan_line_float(line, from);
-            else if (!plan_line_floats(line))
+            const octo_time_ns from = exact ? line->at_ns : min_operation_before(&plan, line);
+            if (line->key.purpose == OCTO_DECIDE_IO_FAULT)
                 min_error_float(line, search->events, from, 0);
+            else
+                plan_line_float(line, from);
         }
         if (min_try(search, &plan, 1, "anchoring"))
             return;
     }
+}
+
+static bool injects(const struct octo_plan *plan, uint32_t index)
+{
+    return plan_line_class(plan, &plan->lines[index]) != FAULT_CLASS_NONE;
+}
+
+/* Removes such a line by its number, from 0. */
+static void injection_remove(struct octo_plan *plan, uint32_t number)
+{
+    uint32_t index = 0;
+
+    while (!injects(plan, index) || number-- > 0)
+        index++;
+    if (min_is_fault(&plan->lines[index]))
+        min_fault_remove(plan, index);
+    else
+        min_lines_remove(plan, index, index + 1);
+}
+
+static uint32_t injections(const struct octo_plan *plan)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < plan->count; i++)
+        count += injects(plan, i);
+    return count;
+}
+
+/* A fault may be left only because it delays an operation until the last fault comes, or causes
+ * the event at which the seed has aimed that. The few operations that are left now have rare
+ * events, which the last fault can follow instead. */
+void min_faults_spare(struct min_search *search)
+{
+    const uint32_t count = injections(&search->best);
+
+    if (count < 2 || count > MIN_FEW_FAULTS || !min_events_update(search))
+        return;
+    struct octo_plan loose = min_plan_copy(&search->best);
+    for (uint32_t i = 0; i < loose.count; i++)
+        plan_line_unset(&loose.lines[i], VALUE_AIM);
+    min_anchors_set(&loose, search->events, ANCHOR_RARE | ANCHOR_FOR_CUTS);
+    min_effort_bound(search, SPARE_RUNS);
+    for (uint32_t number = 0; number < injections(&loose) && injections(&loose) > 1;) {
+        struct octo_plan plan = min_plan_copy(&loose);
+        injection_remove(&plan, number);
+        if (!min_try(search, &plan, 1, "deleting")) {
+            number++;
+            continue;
+        }
+        octo_plan_free(&loose);
+        loose = min_plan_copy(&search->best);
+    }
+    search->effort_ends = 0;
+    octo_plan_free(&loose);
 }

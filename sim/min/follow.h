@@ -74,7 +74,7 @@ enum min_anchor {
     ANCHOR_ANSWER = 1u << 2,    /* and the last answer to a client. */
     ANCHOR_EARLIER = 1u << 3,   /* Other faults follow events that are hardly near by chance. */
     ANCHOR_ELECTIONS = 1u << 4, /* Elections are awaited, and answers that operations follow. */
-    ANCHOR_FOR_CUTS = 1u << 5,  /* No trigger relies on an earlier fault. */
+    ANCHOR_FOR_CUTS = 1u << 5,  /* No trigger or error relies on an earlier fault. */
     ANCHOR_COUNTED = 1u << 6,   /* No wait has `from=`. A frequent event follows a counted sync, */
     ANCHOR_LINES = 1u << 7,     /* or rather a line of output. */
     ANCHOR_ERRORS = 1u << 8,    /* Each disk error follows an event, instead of a count. */
@@ -101,9 +101,11 @@ const struct min_event *min_error_event(const struct min_events *events,
                                         const struct min_site *site);
 
 /* min_error_float lets such a line count the operations that come from a time on, and after so many
- * events. min_errors_count lets all of them count from the start of a life again. */
+ * events. min_errors_float lets each count from the client's operation before it, which keeps the
+ * run as it is. min_errors_count lets all of them count from the start of a life again. */
 void min_error_float(struct octo_plan_line *line, const struct min_events *events,
                      octo_time_ns from, size_t events_before);
+void min_errors_float(struct octo_plan *plan, const struct min_events *events);
 void min_errors_count(struct octo_plan *plan, const struct min_events *events);
 
 /* ---- follow.c -------------------------------------------------------------------------------- */
@@ -134,12 +136,19 @@ void min_crash_time(struct octo_plan_line *line);
 /* min_time_insert moves all that comes after a time, and the ends of the faults that span it. */
 void min_time_insert(struct octo_plan *plan, octo_time_ns at, int64_t ns);
 
+/* min_operation_before returns the time of the operation with which the line of a message or a
+ * file moves, or else the line's own. */
+octo_time_ns min_operation_before(const struct octo_plan *plan, const struct octo_plan_line *line);
+
 /* min_tail_cut removes the faults after the last needed one. min_loosen anchors that, and drops the
  * small lines; the events must be those of the best plan up to there. min_lines_float frees the
  * faults of messages and files from their counts. */
 void min_tail_cut(struct min_search *search);
 void min_loosen(struct min_search *search);
 void min_lines_float(struct min_search *search);
+/* min_faults_spare tries a plan with few faults without each of them, once its operations are cut.
+ */
+void min_faults_spare(struct min_search *search);
 
 /* ---- losses.c -------------------------------------------------------------------------------- */
 

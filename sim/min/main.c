@@ -217,6 +217,7 @@ static int take_run(const struct arguments *arguments, struct min_search *search
     }
     if (programs) {
         min_plan_arrange(best);
+        min_errors_float(best, search->events);
     } else if (!min_normalize(best, search->machine, UINT64_MAX, &again) ||
                strcmp(again.signature, before->signature) != 0) {
         min_complain(

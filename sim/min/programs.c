@@ -365,6 +365,7 @@ void min_programs(struct min_search *search)
     search->effort_ends = 0;
     if (plan_operations(best) < operations)
         min_tail_cut(search);
+    min_faults_spare(search);
     min_effort_bound(search, SMALL_RUNS);
     min_programs_losses(search);
     search->effort_ends = 0;

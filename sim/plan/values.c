@@ -336,7 +336,7 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
     case OCTO_DECIDE_FILE_KEPT:
         return form(V(HOW) | V(SEED), "whole torn zeros garbage");
     case OCTO_DECIDE_FILE_FAULT:
-        return form(V(SEED), NULL);
+        return form(V(SEED) | V(FROM), NULL);
     case OCTO_DECIDE_IO_FAULT:
         return (struct plan_form){V(HOW) | V(OPERATIONS) | V(FROM), V(HOW), IO_FAULT_WORDS, false};
     case OCTO_DECIDE_PREEMPTION:

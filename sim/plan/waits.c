@@ -34,12 +34,16 @@ octo_time_ns plan_line_from(const struct octo_plan_line *line)
     return plan_line_has(line, VALUE_FROM) ? plan_line_value(line, VALUE_FROM) : 0;
 }
 
+static bool is_of_file(const struct octo_key *key)
+{
+    return key->purpose == OCTO_DECIDE_IO_FAULT || key->purpose == OCTO_DECIDE_FILE_FAULT;
+}
+
 bool plan_line_may_float(const struct octo_plan_line *line)
 {
     return line->key.purpose == OCTO_DECIDE_MESSAGE_LOST ||
            line->key.purpose == OCTO_DECIDE_MESSAGE_DELAYED ||
-           line->key.purpose == OCTO_DECIDE_CONNECTION_RESET ||
-           line->key.purpose == OCTO_DECIDE_IO_FAULT;
+           line->key.purpose == OCTO_DECIDE_CONNECTION_RESET || is_of_file(&line->key);
 }
 
 bool plan_line_floats(const struct octo_plan_line *line)
@@ -49,7 +53,7 @@ bool plan_line_floats(const struct octo_plan_line *line)
 
 void plan_line_float(struct octo_plan_line *line, octo_time_ns from)
 {
-    if (line->key.purpose != OCTO_DECIDE_IO_FAULT)
+    if (!is_of_file(&line->key))
         line->key.identity[0] = 0;
     line->key.identity[1] = line->key.incarnation = line->key.attempt = 0;
     plan_line_set(line, VALUE_FROM, from);
@@ -124,9 +128,10 @@ const char *plan_line_flaw(const struct octo_plan *plan, const struct octo_plan_
         return NULL;
     if (programs_of(&plan->options) == NULL)
         return "wait, loses= and from= need a plan of programs";
-    if (key->purpose == OCTO_DECIDE_IO_FAULT)
+    if (is_of_file(key))
         return key->actor == 0 || key->detail == 0 || key->incarnation != 0 || key->attempt != 0
-                   ? "an io-fault with from= needs by= and what=, and no life= or try="
+                   ? "a file-fault or an io-fault with from= needs by= and what=, and no life= or "
+                     "try="
                    : NULL;
     if (plan_line_floats(line) &&
         (key->identity[0] | key->identity[1] | key->incarnation | key->attempt) != 0)

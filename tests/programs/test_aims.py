@@ -236,8 +236,21 @@ class Aims(Case):
         self.cluster(["disk-write-error: 50%"], nodes=1, time="1s", node="while sleep .1; do echo 12345678 >>log; done")
         for seed in 10, 13:
             self.assert_replays(seed)
-            lines = re.findall(r"(?m)^disk .*disk-write-error.*", (self.folder / "seed.plan").read_text())
+            lines = re.findall(r"(?m)^io-fault .*what=write .*", (self.folder / "seed.plan").read_text())
             self.assertEqual({"how=" in line for line in lines}, {True})
+
+    def test_errors_of_a_uniform_rate_are_recorded_as_lines_that_can_move(self):
+        self.cluster(["disk-write-error: 30%", "disk-sync-error: 30%", "disk-full: on"], nodes=1, time="1s",
+                     node="while sleep .1; do dd if=/dev/zero of=log bs=9000 count=2 conv=fsync; sync .; done")
+
+        def errors(seed):
+            self.assert_replays(seed)
+            plan = (self.folder / "seed.plan").read_text()
+            self.assertNotRegex(plan, r"(?m)^disk .*-error")
+            return re.findall(r"(?m)^io-fault .*how=(\S+)", plan)
+
+        self.assert_seeds_show({"write-failed", "partly-written", "short-write", "pages-dropped", "pages-never-durable"},
+                               errors, least=2, only=False)
 
     def test_a_fault_that_is_tied_to_an_action_is_replayed_and_minimized(self):
         self.cluster(["kill: on", "move: 50%"], nodes=2, time="8s",

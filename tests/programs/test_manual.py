@@ -37,6 +37,11 @@ class Manual(Case):
         listed = self.tool(*search.split(), "--jobs", 1, status=1).stdout.split("(findings/index.html)")[-1]
         for entry in entries.findall(sample):
             self.assertIn(entry, entries.findall(listed))
+        plans = list(self.folder.glob("findings/*/failure.plan"))
+        self.assertGreaterEqual(len(plans), 2)
+        for plan in plans:
+            lines = re.findall(r"(?m)^([a-z-]+) (?:by|time|of|what)=", plan.read_text())
+            self.assertEqual(len([line for line in lines if line not in ("op", "wait")]), 1, plan.read_text())
 
     def test_the_script_for_git_bisect_finds_the_commit_and_skips_one_that_does_not_build(self):
         script = FAILURES.read_text().split("### With `git bisect`")[1].split("```sh\n")[1].split("```")[0]

@@ -13,7 +13,7 @@ import unittest
 from scenario import BUILD, Case
 
 OVERLAPPING, LONG, EPISODES = (2, 4, 7, 11), 14, (1, 3, 5, 6, 8, 10, 12, 13)  # places in a group, with varied conditions
-STOPS = r"(?m)^(?:crash|crash-at-io|damage .*disk-full|disk .*-error|file-fault|release|action .*name=\"(?:join|leave)|clock) ?"
+STOPS = r"(?m)^(?:crash|crash-at-io|damage .*disk-full|io-fault|file-fault|release|action .*name=\"(?:join|leave)|clock) ?"
 UNITS = {"ns": 1e-6, "us": 1e-3, "ms": 1, "s": 1000}  # Times are in milliseconds.
 ACTIONS = "actions:\n  join:\n    run: 'true'\n    before: start\n  leave:\n    run: 'true'\n    after: stop\n"
 

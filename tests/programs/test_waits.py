@@ -121,7 +121,7 @@ class Minimized(Plans):
         self.tool("octo-min", "plan", "-o", "small", "--for", "1h", status=0)
         self.small = (self.folder / "small").read_text()
         self.assertRegex(self.small, r"\nrate (\d+)/\1 ")
-        return re.findall(r"(?m)^(wait|crash\S*|pause|message\S*|file-(?:kept|lost)|op) ", self.small)
+        return re.findall(r"(?m)^(wait|crash\S*|pause|message\S*|file-(?:kept|lost)|disk|io-fault|op) ", self.small)
 
     def compacts(self):
         """A crash is fatal for half a millisecond. That comes at a random time, and with a file that has a random name."""
@@ -179,6 +179,21 @@ class Minimized(Plans):
         adds = [f'op by=c1 time={700 + 50 * n}ms command="add {n}"' for n in range(1, 13)]
         left = self.minimize("message-lost by=c0 to=n1 life=1 what=dialed nth=11", *adds)
         self.assertEqual(left, ["wait", "message-lost", "op"])
+
+    def test_no_crash_or_operation_stays_to_count_the_writes_before_an_error(self):
+        """The server ignores the error, so its next restart loses that element."""
+        self.served(time="2s", more="faults:\n  kill: on\n  disk-write-error: on\n")
+        adds = [f'op by=c1 time={700 + 50 * n}ms command="add {n}"' for n in range(1, 13)]
+        left = self.minimize("crash by=n1 time=820ms fault=kill down=10ms",
+                             "disk by=n1 op=write life=2 what=disk-write-error path=journal nth=5 how=nothing-written",
+                             "crash by=n1 time=1.5s fault=kill down=10ms", *adds)
+        self.assertEqual([line for line in left if line != "wait"], ["io-fault", "crash", "op"])
+
+    def test_no_crash_stays_because_a_seed_has_aimed_the_next_one_at_its_restart(self):
+        self.nodes(f"[ -e busy ] && echo octo: violated x y; sleep .7; : > busy; sleep .05; rm busy; {IDLE}", time="2s")
+        left = self.minimize("crash by=n1 time=500ms fault=kill down=10ms",
+                             'crash by=n1 time=1235ms fault=kill down=10ms aim="n1 starts"')
+        self.assertEqual(left, ["wait", "crash"])
 
 
 if __name__ == "__main__":

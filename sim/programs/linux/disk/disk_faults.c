@@ -108,8 +108,8 @@ int64_t disk_perform(struct disk *disk, const struct fs_operation *operation, ui
     enum io_fault fault = IO_FAULTS;
 
     if (disk->volume.error_guide != NULL) {
-        const struct fs_site site = simfs_site_of(&disk->volume, operation);
-        fault = fault_at(disk, &site);
+        const struct fs_site asked = simfs_site_of(&disk->volume, operation);
+        fault = fault_at(disk, &asked);
     }
     if (fault == IO_KILL || fault == IO_OPEN_FAILED)
         return fault == IO_KILL ? -ESHUTDOWN : -EMFILE;
@@ -117,12 +117,15 @@ int64_t disk_perform(struct disk *disk, const struct fs_operation *operation, ui
         return -EINTR;
     disk->volume.forced = fault < IO_KILL ? 1 + fault : 0;
     const int64_t result = simfs_perform(&disk->volume, operation, horizon);
+    const struct fs_site site = {.detail = FS_DETAIL + operation->request.op,
+                                 .path = simfs_path(operation)};
+    if (fault >= IO_KILL && disk->volume.forced != 0) { /* The uniform rate has drawn an error. */
+        error_tell(disk->computer, &site, (enum io_fault)(disk->volume.forced - 1));
+        disk->computer->disk_failed = true;
+    }
     disk->volume.forced = 0;
-    if (fault == IO_FAULTS && result == -ENOSPC) /* The disk is full for a period. */
-        error_tell(disk->computer,
-                   &(struct fs_site){.detail = FS_DETAIL + operation->request.op,
-                                     .path = simfs_path(operation)},
-                   IO_NO_SPACE);
+    if (fault != IO_NO_SPACE && result == -ENOSPC) /* The disk is full for a period. */
+        error_tell(disk->computer, &site, IO_NO_SPACE);
     return result;
 }
 
