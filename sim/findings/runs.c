@@ -23,39 +23,31 @@ static void doubt_add(struct findings *findings, const struct run_result *run, b
     doubt->repeats = repeats;
 }
 
-static void failure_take(struct findings *findings, const struct run_result *run,
-                         struct failure *failure)
-{
-    const struct sim_known_run limits = {findings->program->arguments.scenario.name,
-                                         run->sim.faults};
-
-    cause_take(&failure->run, run, failure->signature);
-    if (!sim_known_lists(&findings->known, failure->signature, &limits))
-        list_take(&findings->list, failure);
-}
-
-void failures_take(struct findings *findings, const struct task *task,
+bool failures_take(struct findings *findings, const struct task *task,
                    const struct task_result *result)
 {
     const struct run_result *const run = &result->run;
-    const struct test_results *const tests = &run->failure.tests;
-    struct failure own = {
+    const struct sim_known_run limits = {findings->program->arguments.scenario.name,
+                                         run->sim.faults};
+    struct defect_list *const list = &findings->list;
+    struct failure failure = {
         .seed = task->seed, .steering = task->steering, .run = result->report.cause};
+    bool is_explained = false;
 
     if (run_status(run) != SIM_EXIT_BROKEN || run->known)
-        return;
-    octo_sim_signature(&run->sim.verdict, own.signature);
-    (void)snprintf(own.why, sizeof own.why, "%s", run_why(run));
-    failure_take(findings, run, &own);
-    for (uint32_t i = 0; i < tests->failed_count; i++) {
-        struct failure other = own;
-        failed_test_signature(&tests->failed[i], other.signature);
-        failed_test_why(&tests->failed[i], other.why);
-        if (strcmp(other.signature, own.signature) != 0)
-            failure_take(findings, run, &other);
+        return false;
+    for (struct run_failure one = {}; run_failure_next(run, &one);) {
+        memcpy(failure.signature, one.signature, sizeof failure.signature);
+        memcpy(failure.why, one.why, sizeof failure.why);
+        cause_take(&failure.run, run, failure.signature);
+        if (sim_known_lists(&findings->known, failure.signature, &limits))
+            continue;
+        is_explained |= list_suspect(list, &failure) != nullptr;
+        list_take(list, &failure);
     }
-    if (tests->left_out > findings->list.tests_left_out)
-        findings->list.tests_left_out = tests->left_out;
+    if (run->failure.tests.left_out > list->tests_left_out)
+        list->tests_left_out = run->failure.tests.left_out;
+    return is_explained;
 }
 
 void seed_count(struct findings *findings, const struct run_result *run, struct steering steering)

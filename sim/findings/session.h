@@ -48,8 +48,9 @@ void loop_run(struct findings *findings, const struct sim_known *known,
 /* ---- runs.c ---------------------------------------------------------------------------------- */
 
 /* failures_take gives the list the failures of a seed's run that --known does not list. Each test
- * that has failed in it is a failure of its own. seed_count counts a run of the search. */
-void failures_take(struct findings *findings, const struct task *task,
+ * that has failed in it is a failure of its own. It returns whether an open defect seems to explain
+ * one. seed_count counts a run of the search. */
+bool failures_take(struct findings *findings, const struct task *task,
                    const struct task_result *result);
 void seed_count(struct findings *findings, const struct run_result *run, struct steering steering);
 

@@ -9,19 +9,41 @@
 
 #define OTHERS_SHOWN 8u
 
-void failed_test_signature(const struct failed_test *test, char signature[OCTO_SIGNATURE_BYTES])
+static void failed_test_signature(const struct failed_test *test,
+                                  char signature[OCTO_SIGNATURE_BYTES])
 {
     (void)snprintf(signature, OCTO_SIGNATURE_BYTES, TEST_SIGNATURE_START "%.*s",
                    (int)sizeof test->name - 1, test->name);
     verdict_text_clean(signature);
 }
 
-void failed_test_why(const struct failed_test *test, char why[OCTO_WHY_BYTES])
+static void failed_test_why(const struct failed_test *test, char why[OCTO_WHY_BYTES])
 {
     (void)snprintf(why, OCTO_WHY_BYTES, "%.*s fails%s%.*s", (int)sizeof test->name - 1, test->name,
                    test->message[0] != '\0' ? ": " : "", (int)sizeof test->message - 1,
                    test->message);
     verdict_text_clean(why);
+}
+
+bool run_failure_next(const struct run_result *result, struct run_failure *failure)
+{
+    const struct test_results *const tests = &result->failure.tests;
+    const struct verdict_finding own = verdict_finding(&result->sim.verdict);
+
+    if (failure->next == 0) {
+        failure->next++;
+        memcpy(failure->signature, own.signature, sizeof failure->signature);
+        memcpy(failure->why, result->sim.verdict.why, sizeof failure->why);
+        return true;
+    }
+    while (failure->next <= tests->failed_count) {
+        const struct failed_test *const test = &tests->failed[failure->next++ - 1];
+        failed_test_signature(test, failure->signature);
+        failed_test_why(test, failure->why);
+        if (strcmp(failure->signature, own.signature) != 0)
+            return true;
+    }
+    return false;
 }
 
 static const struct failed_test *failed_find(const struct test_results *tests, const char *name)

@@ -19,9 +19,13 @@ void failed_tests_name(const struct run_request *request, struct run_result *res
  * plan, or 0. */
 uint64_t failed_tests_sought(const struct run_request *request);
 
-/* These write the signature of a failed test, and the sentence about it. */
-void failed_test_signature(const struct failed_test *test, char signature[OCTO_SIGNATURE_BYTES]);
-void failed_test_why(const struct failed_test *test, char why[OCTO_WHY_BYTES]);
+/* The failures of a broken run are its verdict, and then each other test that has failed.
+ * run_failure_next turns a zeroed one into the first, and returns false after the last. */
+struct run_failure {
+    uint32_t next;
+    char signature[OCTO_SIGNATURE_BYTES], why[OCTO_WHY_BYTES];
+};
+[[nodiscard]] bool run_failure_next(const struct run_result *result, struct run_failure *failure);
 
 /* failed_tests_excuse returns the result as that of the sought test alone. If that has passed,
  * other tests do not count that are known, or that have failed in a run with stalls. The copy is

@@ -9,27 +9,27 @@
 
 static const char *name_of(const struct test_finding *finding)
 {
-    const char *const test = test_of_signature(finding->group->signature);
+    const char *const test = test_of_signature(finding->signature);
 
     return test != NULL ? test : "the command";
 }
 
-static void finding_print(FILE *out, const struct test_finding *finding, uint64_t runs)
+static void finding_print(FILE *out, const struct test_finding *finding, uint64_t failed,
+                          uint64_t runs)
 {
-    const char *const test = test_of_signature(finding->group->signature);
+    const char *const test = test_of_signature(finding->signature);
     const char *message = finding->why + (test != NULL ? strlen(test) + strlen(" fails") : 0);
     static char word[WORD_BYTES];
 
-    fprintf(out, "seed %" PRIu64 ": %s fails (%" PRIu64 " of %" PRIu64 " seed%s)",
-            finding->group->seed, name_of(finding), finding->group->runs, runs,
-            runs == 1 ? "" : "s");
+    fprintf(out, "seed %" PRIu64 ": %s fails (%" PRIu64 " of %" PRIu64 " seed%s)", finding->seed,
+            name_of(finding), failed, runs, runs == 1 ? "" : "s");
     if (finding->stall_ns != 0)
         fprintf(out, " with stalls of %" PRIu64 " ms",
                 (uint64_t)((finding->stall_ns + OCTO_MS - 1) / OCTO_MS));
     message += strspn(message, ": ");
     fprintf(out, "\n%s%s%s%s", *message != '\0' ? "  " : "", message, *message != '\0' ? "\n" : "",
             finding->evidence != NULL ? finding->evidence : "");
-    if (finding->always && finding->group->runs == runs)
+    if (finding->always && failed == runs)
         fprintf(out,
                 "  note      it fails in %u seeds in a row, and also without preemptions and "
                 "stalls, which suggests that the schedule is not the cause\n",
@@ -47,14 +47,14 @@ static uint32_t list_print(FILE *out, const struct test_search *search, bool sta
 
     for (const struct test_finding *finding = search->findings;
          finding < search->findings + search->count; finding++) {
-        if (finding->group->known || (finding->stall_ns != 0) != stalled)
+        if (finding->known || (finding->stall_ns != 0) != stalled)
             continue;
         if (count++ == 0 && stalled)
             fputs(
                 "These have failed only with a stall, as on a busy computer. Each is a bug in the "
                 "code, or a test that relies on its speed; --stall 0 turns stalls off:\n",
                 out);
-        finding_print(out, finding, runs);
+        finding_print(out, finding, test_finding_runs(search, finding), runs);
     }
     return count;
 }
@@ -74,9 +74,9 @@ static void sums_print(const struct sim_program *program, const struct sim_sums 
     if (!sums->complete && !sums->interrupted && test_search_has_race(search))
         fprintf(out, "  stopped before seed %" PRIu64 "; --keep-going continues\n", sums->last + 1);
     for (uint32_t i = 0; i < search->count; i++) {
-        if (search->findings[i].group->known)
+        if (search->findings[i].known)
             fprintf(out, "  known     %s (%" PRIu64 " of %" PRIu64 " seed%s)\n",
-                    search->findings[i].group->signature, search->findings[i].group->runs,
+                    search->findings[i].signature, test_finding_runs(search, &search->findings[i]),
                     sums->runs, sums->runs == 1 ? "" : "s");
     }
     sim_observations_warn(out, &sums->observations, sums->runs);
@@ -156,8 +156,8 @@ void sim_tests_json(struct octo_json *object, const struct run_result *outcome,
     octo_sim_signature(&outcome->sim.verdict, signature);
     for (uint32_t i = 0; search != NULL && i < search->count; i++) {
         const struct test_finding *const finding = &search->findings[i];
-        if (finding->group->known || finding->group->seed != outcome->options.seed ||
-            strcmp(finding->group->signature, signature) != 0)
+        if (finding->known || finding->seed != outcome->options.seed ||
+            strcmp(finding->signature, signature) != 0)
             continue;
         octo_json_text(object, "plan", finding->plan);
         octo_json_number(object, "stall_ns", finding->stall_ns);
@@ -170,11 +170,11 @@ void sim_findings_json(struct octo_json *object, const struct test_search *searc
 
     for (const struct test_finding *finding = search->findings;
          finding < search->findings + search->count; finding++) {
-        struct octo_json member = octo_json_open(&map, finding->group->signature);
-        octo_json_number(&member, "runs", finding->group->runs);
-        octo_json_number(&member, "seed", finding->group->seed);
-        octo_json_bool(&member, "known", finding->group->known);
-        octo_json_text(&member, "why", finding->group->known ? NULL : finding->why);
+        struct octo_json member = octo_json_open(&map, finding->signature);
+        octo_json_number(&member, "runs", test_finding_runs(search, finding));
+        octo_json_number(&member, "seed", finding->seed);
+        octo_json_bool(&member, "known", finding->known);
+        octo_json_text(&member, "why", finding->known ? NULL : finding->why);
         octo_json_number(&member, "stall_ns", finding->stall_ns);
         octo_json_text(&member, "plan", finding->plan);
         octo_json_close(&member);

@@ -58,7 +58,7 @@ static enum search_answer try_take(void *context, const struct search_run *run)
         if (!sim_crash_expected(verdict, tries->plan->expect)) {
             tries->otherwise++;
             octo_sim_signature(verdict, signature);
-            (void)sim_groups_get(&tries->others, signature);
+            (void)sim_groups_add_one(&tries->others, result, signature);
         } else if (tries->alike++ == 0) {
             tries->first_luck = *(const uint64_t *)run->task;
         }
@@ -135,8 +135,10 @@ static void text_print(const struct sim_program *program, const struct octo_plan
     if (tries->alike > 0)
         fprintf(out, "  first     luck %" PRIu64 "; --record PLAN or --pack FILE saves that try\n",
                 tries->first_luck);
-    for (uint32_t i = 0; i < tries->others.count && i < OTHERS_MAX; i++)
-        fprintf(out, "  other     %s\n", tries->others.groups[i].signature);
+    for (uint32_t i = 0; i < tries->others.symptom_count && i < OTHERS_MAX; i++) {
+        const struct sim_group other = sim_groups_sum(&tries->others, i);
+        fprintf(out, "  other     %s\n", other.signature);
+    }
     if (tries->undecided > 0)
         fprintf(out, "  undecided %s\n", tries->undecided_why);
     if (tries->incomplete > 0)

@@ -468,7 +468,7 @@ enum sim_exit sim_many(struct sim_program *program)
                         1, program->arguments.quiet ? NULL : program->name);
     sim_avoidances_take(&program->arguments);
     program->known = program->arguments.known != NULL ? &many->groups.known : NULL;
-    program->tests = test_search_create(program, &many->block);
+    program->tests = test_search_create(program, &many->block, &many->groups);
     const enum sim_exit status =
         read ? sim_crash_supervise(program->machine, run_and_sum, many) : SIM_EXIT_USAGE;
     test_search_destroy(program->tests);

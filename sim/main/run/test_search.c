@@ -1,6 +1,5 @@
 #include "sim/main/run/test_search.h"
 
-#include "oracle/verdict/verdict.h"
 #include "sim/base/host_memory.h"
 #include "sim/plan/stalls.h"
 #include "sim/plan/folder.h"
@@ -42,7 +41,8 @@ enum sim_exit test_status(const struct sim_program *program, const struct run_re
 }
 
 struct test_search *test_search_create(const struct sim_program *program,
-                                       const struct sim_block *block)
+                                       const struct sim_block *block,
+                                       const struct sim_groups *groups)
 {
     if (!sim_runs_test(&program->arguments))
         return NULL;
@@ -51,6 +51,7 @@ struct test_search *test_search_create(const struct sim_program *program,
     octo_assert(search != NULL);
     search->program = program;
     search->block = block;
+    search->groups = groups;
     search->shown = test_output_of(program) == NULL;
     return search;
 }
@@ -142,12 +143,8 @@ static const struct run_result *control_run(const struct test_search *search,
 
 static bool fails_with(const struct run_result *result, const char *signature)
 {
-    const struct test_results *const tests = &result->failure.tests;
-    char own[OCTO_SIGNATURE_BYTES];
-
-    for (uint32_t i = 0; i < tests->failed_count; i++) {
-        failed_test_signature(&tests->failed[i], own);
-        if (strcmp(own, signature) == 0)
+    for (struct run_failure failure = {}; run_failure_next(result, &failure);) {
+        if (strcmp(failure.signature, signature) == 0)
             return true;
     }
     return run_status(result) == SIM_EXIT_BROKEN &&
@@ -162,11 +159,11 @@ static void plan_save(struct test_search *search, struct test_finding *finding,
     struct octo_plan *const plan = &search->recording;
     char path[PATH_MAX] = "";
 
-    memcpy(plan->expect, finding->group->signature, sizeof plan->expect);
+    memcpy(plan->expect, finding->signature, sizeof plan->expect);
     failed_tests_describe(plan, outcome);
     errno = ENAMETOOLONG;
     const bool saved = octo_plan_named(plan, search->program->arguments.scenario_name) &&
-                       test_plan_path(&plan->options, finding->group->signature, path) &&
+                       test_plan_path(&plan->options, finding->signature, path) &&
                        sim_plan_save(plan, path);
     free(finding->plan);
     finding->plan = saved ? strdup(path) : NULL;
@@ -176,19 +173,25 @@ static void plan_save(struct test_search *search, struct test_finding *finding,
                      strerror(errno));
 }
 
-static struct test_finding *finding_get(struct test_search *search, const char *signature)
+static struct test_finding *finding_get(struct test_search *search, const char *signature,
+                                        uint64_t seed)
 {
-    struct sim_group *const group = sim_groups_get(&search->groups, signature);
+    const uint32_t number = sim_groups_number(search->groups, signature);
 
-    if (group == NULL || group >= search->groups.groups + TEST_FINDINGS_MAX)
+    if (number >= TEST_FINDINGS_MAX)
         return NULL;
-    struct test_finding *const finding = &search->findings[group - search->groups.groups];
-    if (finding->group == NULL) {
-        finding->group = group;
-        group->known = true;
+    struct test_finding *const finding = &search->findings[number];
+    if (number == search->count) {
+        *finding = (struct test_finding){seed, .known = true};
+        (void)snprintf(finding->signature, sizeof finding->signature, "%s", signature);
         search->count++;
     }
     return finding;
+}
+
+uint64_t test_finding_runs(const struct test_search *search, const struct test_finding *finding)
+{
+    return sim_groups_sum(search->groups, (uint32_t)(finding - search->findings)).runs;
 }
 
 /* The failures of one seed share its controls. */
@@ -208,12 +211,12 @@ static void stall_judge(struct test_search *search, struct failed_seed *seed,
         unstalled = *control_run(search, &search->recording, 0, true);
         seed->unstalled = &unstalled;
     }
-    if (finding->stall_ns != 0 && !fails_with(seed->unstalled, finding->group->signature))
+    if (finding->stall_ns != 0 && !fails_with(seed->unstalled, finding->signature))
         return;
     finding->stall_ns = 0;
     if (seed->is_first && seed->calm == NULL)
         seed->calm = control_run(search, &search->recording, 0, false);
-    finding->always = seed->is_first && fails_with(seed->calm, finding->group->signature);
+    finding->always = seed->is_first && fails_with(seed->calm, finding->signature);
 }
 
 static bool is_known(const struct sim_program *program, const struct run_result *outcome,
@@ -230,21 +233,17 @@ static void failure_take(struct test_search *search, struct failed_seed *seed,
 {
     const struct run_result *const outcome = seed->outcome;
     const bool known = outcome->known || is_known(search->program, outcome, signature);
-    struct test_finding *const finding = finding_get(search, signature);
+    struct test_finding *const finding = finding_get(search, signature, outcome->options.seed);
 
     search->has_more |= finding == NULL && !known;
-    if (finding == NULL)
-        return;
-    finding->group->seed =
-        finding->group->runs++ == 0 ? outcome->options.seed : finding->group->seed;
-    if (known || (!finding->group->known && finding->stall_ns == 0) ||
+    if (finding == NULL || known || (!finding->known && finding->stall_ns == 0) ||
         !seed_recall(search, outcome) ||
-        (!finding->group->known && plan_longest_stall(&search->recording) >= finding->stall_ns))
+        (!finding->known && plan_longest_stall(&search->recording) >= finding->stall_ns))
         return;
     output_show(search, outcome);
-    finding->group->known = false;
-    (void)snprintf(finding->group->signature, sizeof finding->group->signature, "%s", signature);
-    finding->group->seed = outcome->options.seed;
+    finding->known = false;
+    (void)snprintf(finding->signature, sizeof finding->signature, "%s", signature);
+    finding->seed = outcome->options.seed;
     (void)snprintf(finding->why, sizeof finding->why, "%s", why);
     free(finding->evidence);
     const char *const others = strstr(outcome->failure.evidence, "  also ");
@@ -258,18 +257,10 @@ static void failure_take(struct test_search *search, struct failed_seed *seed,
 void test_search_take(struct test_search *search, const struct run_result *outcome,
                       const struct sim_sums *sums)
 {
-    const struct test_results *const tests = &outcome->failure.tests;
     struct failed_seed seed = {.outcome = outcome, .is_first = sums->runs == 1};
-    char own[OCTO_SIGNATURE_BYTES], signature[OCTO_SIGNATURE_BYTES], why[OCTO_WHY_BYTES];
 
-    octo_sim_signature(&outcome->sim.verdict, own);
-    failure_take(search, &seed, own, outcome->sim.verdict.why);
-    for (uint32_t i = 0; i < tests->failed_count; i++) {
-        failed_test_signature(&tests->failed[i], signature);
-        failed_test_why(&tests->failed[i], why);
-        if (strcmp(signature, own) != 0)
-            failure_take(search, &seed, signature, why);
-    }
+    for (struct run_failure failure = {}; run_failure_next(outcome, &failure);)
+        failure_take(search, &seed, failure.signature, failure.why);
 }
 
 bool test_search_has_race(const struct test_search *search)
@@ -277,7 +268,7 @@ bool test_search_has_race(const struct test_search *search)
     bool has = search->has_more;
 
     for (uint32_t i = 0; i < search->count; i++)
-        has |= !search->findings[i].group->known && search->findings[i].stall_ns == 0;
+        has |= !search->findings[i].known && search->findings[i].stall_ns == 0;
     return has;
 }
 
@@ -292,7 +283,7 @@ static void stall_shorten(const struct test_search *search, struct test_finding 
              i < SHORTENING_RUNS && (length = plan_stall_between(passes, finding->stall_ns)) != 0;
              i++) {
             const bool fails =
-                fails_with(control_run(search, &plan, length, true), finding->group->signature);
+                fails_with(control_run(search, &plan, length, true), finding->signature);
             *(fails ? &finding->stall_ns : &passes) = length;
         }
     }
@@ -311,7 +302,7 @@ static void always_settle(struct test_search *search, uint64_t last_seed)
     bool is_open = false;
 
     for (struct test_finding *finding = search->findings; finding < end; finding++) {
-        finding->always &= finding->group->runs > last_seed - arguments->first;
+        finding->always &= test_finding_runs(search, finding) > last_seed - arguments->first;
         is_open |= finding->always;
     }
     request.options = &options;
@@ -322,7 +313,7 @@ static void always_settle(struct test_search *search, uint64_t last_seed)
         const bool made = run_make(&request, &result);
         is_open = false;
         for (struct test_finding *finding = search->findings; finding < end; finding++) {
-            finding->always &= made && fails_with(&result, finding->group->signature);
+            finding->always &= made && fails_with(&result, finding->signature);
             is_open |= finding->always;
         }
     }

@@ -9,11 +9,11 @@
 #define TEST_FINDINGS_MAX 256u
 #define TEST_ALWAYS_SEEDS 10u
 
-/* A failed test, or a failure without a name. */
+/* What is kept of a symptom, which is a failed test or a failure without a name. */
 struct test_finding {
-    /* Its seed is that of `why` and `plan`, and it is known if all of its runs are. */
-    struct sim_group *group;
-    char why[OCTO_WHY_BYTES];
+    uint64_t seed; /* of the signature, `why` and `plan` */
+    bool known;    /* All of its runs are. */
+    char signature[OCTO_SIGNATURE_BYTES], why[OCTO_WHY_BYTES];
     char *plan;     /* its path, or NULL */
     char *evidence; /* indented lines, or NULL */
     /* It has failed only with stalls, and does so with none longer than this. Otherwise 0. */
@@ -29,24 +29,29 @@ struct test_search {
     FILE *output;  /* of that seed, or NULL */
     bool shown;    /* The output of a seed has been printed. */
     bool has_more; /* A failure is beyond TEST_FINDINGS_MAX. */
-    struct sim_groups groups;
-    uint32_t count; /* Each of the first groups has a finding. */
+
+    const struct sim_groups *groups; /* of the search */
+    uint32_t count;                  /* The findings have the numbers of their symptoms. */
     struct test_finding findings[TEST_FINDINGS_MAX];
 };
 
 /* test_search_create returns NULL unless the scenario has a test. test_search_destroy accepts that.
  */
 struct test_search *test_search_create(const struct sim_program *program,
-                                       const struct sim_block *block);
+                                       const struct sim_block *block,
+                                       const struct sim_groups *groups);
 void test_search_destroy(struct test_search *search);
 
 /* test_search_run is run_make for a seed, with its recording and its output. */
 bool test_search_run(struct test_search *search, struct run_request request,
                      struct run_result *outcome) OCTO_MUST_USE;
 
-/* test_search_take follows each seed that has failed, once `sums` has it. It may make runs. */
+/* test_search_take follows each seed that has failed, once `sums` and the groups have it. It may
+ * make runs. */
 void test_search_take(struct test_search *search, const struct run_result *outcome,
                       const struct sim_sums *sums);
+
+uint64_t test_finding_runs(const struct test_search *search, const struct test_finding *finding);
 
 /* test_search_has_race says whether a failure is not known, and needs no stall. */
 bool test_search_has_race(const struct test_search *search);

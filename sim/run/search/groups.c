@@ -1,6 +1,5 @@
 #include "sim/run/search/groups.h"
 
-#include "oracle/verdict/verdict.h"
 #include "sim/defects/cause.h"
 #include "sim/run/failed_tests.h"
 
@@ -44,6 +43,31 @@ static void wording_add(struct sim_groups *groups, const char signature[OCTO_SIG
         memcpy(groups->wordings[groups->wording_count++], signature, OCTO_SIGNATURE_BYTES);
 }
 
+uint32_t sim_groups_number(const struct sim_groups *groups, const char *signature)
+{
+    char symptom[OCTO_SIGNATURE_BYTES];
+
+    cause_symptom(signature, symptom);
+    for (uint32_t i = 0; i < groups->count; i++) {
+        if (strcmp(groups->groups[i].symptom, symptom) == 0)
+            return groups->groups[i].number;
+    }
+    return groups->symptom_count;
+}
+
+struct sim_group sim_groups_sum(const struct sim_groups *groups, uint32_t number)
+{
+    struct sim_group sum = {};
+
+    for (uint32_t i = 0; i < groups->count; i++) {
+        if (groups->groups[i].number == number && sum.runs == 0)
+            sum = groups->groups[i];
+        else if (groups->groups[i].number == number)
+            sum.runs += groups->groups[i].runs;
+    }
+    return sum;
+}
+
 /* Returns the group like *added. If that is new and does not fit, it is *added itself, so that
  * further failures are reported one by one. */
 static struct sim_group *group_get(struct sim_groups *groups, struct sim_group *added,
@@ -62,27 +86,19 @@ static struct sim_group *group_get(struct sim_groups *groups, struct sim_group *
         if (*novelty == SIM_FAILURE_REPEATED)
             return group;
     }
+    added->number = sim_groups_number(groups, added->signature);
     if (is_one)
         harsher_absorb(groups, group, added);
     if (groups->count == SIM_GROUPS_MAX)
         return added;
     memmove(group + 1, group, (size_t)(groups->groups + groups->count - group) * sizeof *group);
     groups->count++;
+    groups->symptom_count += added->number == groups->symptom_count;
     *group = *added;
     return group;
 }
 
-struct sim_group *sim_groups_get(struct sim_groups *groups, const char *signature)
-{
-    struct sim_group added = {.sort = 0};
-    enum sim_novelty novelty;
-
-    (void)snprintf(added.signature, sizeof added.signature, "%s", signature);
-    struct sim_group *const group = group_get(groups, &added, &novelty);
-    return group != &added ? group : NULL;
-}
-
-static enum sim_novelty finding_add(struct sim_groups *groups, const struct run_result *outcome,
+enum sim_novelty sim_groups_add_one(struct sim_groups *groups, const struct run_result *outcome,
                                     const char signature[OCTO_SIGNATURE_BYTES])
 {
     const struct sim_known_run run = {groups->scenario, outcome->sim.faults};
@@ -110,16 +126,14 @@ static enum sim_novelty finding_add(struct sim_groups *groups, const struct run_
 /* The verdict is known only if all failed tests are, so it decides for the run. */
 enum sim_novelty sim_groups_add(struct sim_groups *groups, const struct run_result *outcome)
 {
-    const struct verdict_finding own = verdict_finding(&outcome->sim.verdict);
-    const enum sim_novelty novelty = finding_add(groups, outcome, own.signature);
-    const uint64_t known_runs = groups->known_runs;
+    struct run_failure failure = {};
+    enum sim_novelty novelty = SIM_FAILURE_NEW;
 
-    for (uint32_t i = 0; i < outcome->failure.tests.failed_count; i++) {
-        char other[OCTO_SIGNATURE_BYTES] = "";
-        failed_test_signature(&outcome->failure.tests.failed[i], other);
-        if (strcmp(other, own.signature) != 0)
-            (void)finding_add(groups, outcome, other);
-    }
+    if (run_failure_next(outcome, &failure))
+        novelty = sim_groups_add_one(groups, outcome, failure.signature);
+    const uint64_t known_runs = groups->known_runs;
+    while (run_failure_next(outcome, &failure))
+        (void)sim_groups_add_one(groups, outcome, failure.signature);
     groups->known_runs = known_runs;
     return novelty;
 }

@@ -18,13 +18,14 @@ struct sim_groups {
         uint64_t runs, seed; /* The seed and the signature are those of its first mildest run. */
         uint32_t causes;     /* All of its runs had these engine_causes. */
         uint32_t sort;       /* of sim_harshest_sort */
+        uint32_t number; /* of its symptom. Those count from 0, in the order of their first runs. */
         bool known;
         /* how --known lists its runs: not at all, or by an entry without or with limits */
         enum { GROUP_UNLISTED, GROUP_LISTED, GROUP_LIMITED } listing;
         struct sim_offer offer;
         struct sim_vary_tally vary;
     } groups[SIM_GROUPS_MAX]; /* from the mildest sort, and within one in the order of runs */
-    uint32_t count;
+    uint32_t count, symptom_count;
     /* These are the signatures that --known does not list, because an entry needs one. */
     char wordings[SIM_WORDINGS_MAX][OCTO_SIGNATURE_BYTES];
     uint32_t wording_count;
@@ -41,11 +42,15 @@ enum sim_novelty {
     SIM_FAILURE_KNOWN,
 };
 
-/* sim_groups_add adds a run that has broken a property. */
+/* sim_groups_add adds all failures of a run that has broken a property, and sim_groups_add_one only
+ * that with a signature. */
 enum sim_novelty sim_groups_add(struct sim_groups *groups, const struct run_result *outcome);
+enum sim_novelty sim_groups_add_one(struct sim_groups *groups, const struct run_result *outcome,
+                                    const char signature[OCTO_SIGNATURE_BYTES]);
 
-/* sim_groups_get is for a table that has only one group for each symptom, in the order of their
- * first calls. It returns that group, for the caller to count in, or NULL if the table is full. */
-struct sim_group *sim_groups_get(struct sim_groups *groups, const char *signature);
+/* sim_groups_number returns the number of a signature's symptom, or `symptom_count` if no group has
+ * that. sim_groups_sum returns the mildest group of a symptom, with the `runs` of all. */
+uint32_t sim_groups_number(const struct sim_groups *groups, const char *signature);
+struct sim_group sim_groups_sum(const struct sim_groups *groups, uint32_t number);
 
 #endif
