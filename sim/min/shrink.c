@@ -11,6 +11,11 @@
 #define QUIET_FIRST_NS   (20 * OCTO_MS)
 #define SHIFT_LEAST_NS   (50 * OCTO_MS)
 
+/* A list examines many failures while its seeds wait. Each gets the work of so many of its runs,
+ * and of at least so many events. */
+constexpr uint64_t CLASSES_RUNS = 25;
+constexpr uint64_t CLASSES_EVENTS = 1'000'000;
+
 /* ---- Trying ---------------------------------------------------------------------------------- */
 
 /* Every list of candidates is made from the best plan so far. */
@@ -360,6 +365,17 @@ static uint64_t size_of(const struct octo_plan *plan)
     return (uint64_t)min_lines(plan) + plan->options.operations;
 }
 
+/* Returns true if the classes are already known. Without a fault, only the commands of a state
+ * machine are left to tell causes apart. */
+static bool classes_begin(struct min_search *search)
+{
+    min_pool_budget(search->pool, octo_max_u64(CLASSES_EVENTS, CLASSES_RUNS * search->cost.events));
+    if (min_machine_fails(search))
+        return false;
+    delete_lines(search);
+    return min_lines(&search->best) == 0;
+}
+
 void min_shrink(struct min_search *search)
 {
     struct min_search original;
@@ -367,6 +383,8 @@ void min_shrink(struct min_search *search)
     /* If a plan already gives its commands, nothing is lost by listing its operations at once. */
     if (min_lines(&search->best) < search->best.count)
         (void)min_list_operations(search);
+    if (min_depth_of(search) == MIN_CLASSES && classes_begin(search))
+        return;
     if (!min_copy(&original, search))
         return;
     rounds_run(search);
