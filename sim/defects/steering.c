@@ -146,16 +146,16 @@ const char *list_left_out(const struct defect_list *list, const struct defect *d
         (classes == 0 && !follows_rule(defect)))
         return NULL;
     if (is_guess(defect, classes))
-        (void)snprintf(text, CAUSE_TEXT_BYTES, "some seeds now leave out power losses");
+        (void)snprintf(text, CAUSE_TEXT_BYTES, "some runs now leave out power losses");
     else if (follows_rule(defect) && defect->rule.rule == AVOID_LOSS)
-        (void)snprintf(text, CAUSE_TEXT_BYTES, "most seeds now leave out %s",
+        (void)snprintf(text, CAUSE_TEXT_BYTES, "many runs now leave out %s",
                        begins_with(defect->rule.files, "any ") ? "every loss at its files"
                                                                : "that loss");
     else if (follows_rule(defect))
-        (void)snprintf(text, CAUSE_TEXT_BYTES, "most seeds now keep to a rule: %.700s",
+        (void)snprintf(text, CAUSE_TEXT_BYTES, "many runs now keep to a rule: %.700s",
                        avoidance_text(&defect->rule, words));
     else
-        (void)snprintf(text, CAUSE_TEXT_BYTES, "most seeds now leave out %.700s",
+        (void)snprintf(text, CAUSE_TEXT_BYTES, "many runs now leave out %.700s",
                        cause_preventer_words(classes, words));
     return text;
 }

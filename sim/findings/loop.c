@@ -87,6 +87,11 @@ static uint64_t spent_ns(const struct loop *loop, enum task_kind like)
 
 /* ---- Seeds ----------------------------------------------------------------------------------- */
 
+static bool is_linked(const struct findings *findings)
+{
+    return findings->program->arguments.options.host != OCTO_SIM_HOST_PROGRAMS;
+}
+
 static bool seeds_remain(const struct loop *loop)
 {
     bool remain = loop->seeds_left > 0 || loop->is_feeding;
@@ -114,8 +119,9 @@ static void seed_choose(struct loop *loop, struct seat *seat)
     owner->seeds_left--;
     seat->place = owner->next_seed++;
     const uint64_t seed = order_seed(list, seat->place);
-    seat->assignment.task =
-        (struct task){TASK_SEED, .seed = seed, .steering = list_steer(list, seed)};
+    seat->assignment.task = (struct task){TASK_SEED, .seed = seed};
+    if (!is_linked(loop->findings)) /* See rerun_prepare. */
+        seat->assignment.task.steering = list_steer(list, seed);
 }
 
 /* The next command begins with the lowest seed that has not ended, so that it skips none. */
@@ -212,17 +218,39 @@ static enum search_answer fed_take(struct loop *loop, const struct search_run *r
         result.run = *outcome.run;
         result.run.known = false;
         result.report.cause = *outcome.cause;
-        failures_take(findings, task, &result);
+        (void)failures_take(findings, task, &result);
     }
     seed_count(findings, outcome.run, task->steering);
     changes_settle(loop, task, outcome.run);
     return answer;
 }
 
+/* A run of linked code is cheap, so its seed leaves nothing out at first, and the search misses no
+ * failure that --seeds shows. If an open defect ends that run, a second one looks behind it. */
+static bool rerun_prepare(const struct loop *loop, struct seat *seat, struct ticket *ticket,
+                          const struct run_result *run)
+{
+    const struct findings *const findings = loop->findings;
+    struct task *const task = &seat->assignment.task;
+    const struct steering steering = list_steer(&findings->list, task->seed);
+    const bool is_first = task->steering.classes == 0 && task->steering.rules == 0;
+    const bool differs =
+        (steering.classes & fault_counts_set(&run->faults)) != 0 || steering.rules != 0;
+
+    if (task->kind != TASK_SEED || !is_linked(findings) || !is_first || !differs ||
+        sim_time_left_ns(findings->program) == 0)
+        return false;
+    task->steering = steering;
+    list_omission(&findings->list, steering, &seat->assignment.omission);
+    ticket->assignment = seat->assignment;
+    seat->began_ns = sim_clock_ns();
+    return true;
+}
+
 static enum search_answer take(void *context, const struct search_run *run)
 {
     struct loop *const loop = context;
-    const struct ticket *const ticket = run->task;
+    struct ticket *const ticket = run->task;
 
     if (ticket->is_fed)
         return fed_take(loop, run);
@@ -238,8 +266,7 @@ static enum search_answer take(void *context, const struct search_run *run)
     *account_of(findings, task->kind) += took_ns;
     schedule_task_ends(&findings->list, task, result->report.ending == TASK_OUT_OF_TIME, took_ns);
     findings->worker = assignment->worker;
-    if (task->kind <= TASK_AIM)
-        failures_take(findings, task, result);
+    const bool is_explained = task->kind <= TASK_AIM && failures_take(findings, task, result);
     if (task->kind == TASK_SEED)
         seed_count(findings, &result->run, task->steering);
     else if (task->kind == TASK_AIM)
@@ -251,10 +278,15 @@ static enum search_answer take(void *context, const struct search_run *run)
     if (task->kind == TASK_KNOWN && result->report.ending != TASK_DONE)
         sim_complain(findings->program, "note: %s excuses nothing: %s", assignment->plan,
                      result->report.why);
-    seat->assignment.task.kind = 0;
+    const bool reruns = is_explained && run->ending == SEARCH_DONE &&
+                        rerun_prepare(loop, seat, ticket, &result->run);
+    if (!reruns)
+        seat->assignment.task.kind = 0;
     if (task->kind == TASK_SEED)
         seeds_note(loop);
     changes_settle(loop, task, &result->run);
+    if (reruns)
+        return SEARCH_REPEAT;
     return run->ending == SEARCH_NOT_MADE ? SEARCH_STOP : SEARCH_GO_ON;
 }
 

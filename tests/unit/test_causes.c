@@ -302,10 +302,10 @@ Test(causes, the_list_says_which_losses_are_left_out)
     char text[CAUSE_TEXT_BYTES];
 
     defect->rule = (struct avoidance){.rule = AVOID_LOSS, .files = "write log"};
-    cr_assert_str_eq(list_left_out(&list, defect, text), "most seeds now leave out that loss");
+    cr_assert_str_eq(list_left_out(&list, defect, text), "many runs now leave out that loss");
     defect->rule = (struct avoidance){.rule = AVOID_LOSS, .files = "any log"};
     cr_assert_str_eq(list_left_out(&list, defect, text),
-                     "most seeds now leave out every loss at its files");
+                     "many runs now leave out every loss at its files");
     list_free(&list);
 }
 

@@ -289,7 +289,7 @@ Test(defects_time, most_seeds_keep_their_power_losses_until_the_loss_is_known)
         (struct avoidance){.rule = AVOID_LOSS, .files = "any *"};
     const uint32_t percent = percent_without_losses(&list);
     cr_assert(percent > 25 && percent < 45, "%u", percent);
-    cr_assert_str_eq(list_left_out(&list, defect, text), "some seeds now leave out power losses");
+    cr_assert_str_eq(list_left_out(&list, defect, text), "some runs now leave out power losses");
 
     defect->rule = (struct avoidance){.rule = AVOID_LOSS, .files = "write log"};
     cr_assert_gt(percent_without_losses(&list), 75);

@@ -233,8 +233,11 @@ static bool next(void *context, void *given, struct loop_seed *seed)
         return false;
     const struct octo_sim_options options = options_of(tasks, task->run);
     const bool waits = !task->run.retest && !arguments->no_checkpoints;
+    /* A farm runs each seed once, so for linked code every other one leaves nothing out. */
+    const bool is_plain = task->run.retest || (options.host != OCTO_SIM_HOST_PROGRAMS &&
+                                               octo_mix(task->run.seed) % 2 == 0);
     *seed = (struct loop_seed){
-        task->run.scenario, task->run.seed, .is_plain = task->run.retest,
+        task->run.scenario, task->run.seed, .is_plain = is_plain,
         .order = {.group = waits ? search_group(&options, task->run.scenario) : 0,
                   .budget_ns = farm_budget_ns(
                       arguments, arguments->scenarios[task->run.scenario].options.host)}};

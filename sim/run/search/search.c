@@ -153,6 +153,8 @@ static void job_deliver(struct search *search, struct job *job)
         return;
     }
     octo_assert(!settings->ordered);
+    if (job->run.ending == SEARCH_DONE) /* The sink wants another run. */
+        job->traps = (struct traps){};
     job->run = (struct search_run){.task = job->task};
 }
 
