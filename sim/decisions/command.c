@@ -1,5 +1,7 @@
 /* Commands as text in a plan. A user's state machine supplies `text` and `parse` in its tests. A
  * command that has no text is stored as bytes. */
+#include "sim/decisions/command.h"
+
 #include "sim/plan/kv_text.h"
 #include "sim/scenario/programs.h"
 #include "sim/workload/generated/op_lines.h"
@@ -50,16 +52,15 @@ bool plan_command_parse(const struct octo_machine *machine, struct plan_bytes te
     return octo_machine_tests()->parse(terminated, command) && command->size <= command->capacity;
 }
 
-/* Generates the first command of a new client. `state` has client_bytes bytes. */
-static void command_generate(const struct octo_machine *machine, uint32_t number, void *state,
-                             struct octo_buffer *command)
+void plan_command_generate(const struct octo_machine *machine, uint32_t number, void *state,
+                           struct octo_buffer *command)
 {
     static const struct octo_workload workload = {.mixed = false};
     const struct octo_machine_tests *tests = octo_machine_tests();
     const uint64_t random = octo_mix(number + OCTO_SPLITMIX_STEP);
 
     command->size = 0;
-    if (tests->ask == NULL) {
+    if (tests == NULL || tests->ask == NULL) {
         machine->sample(&workload, random, plan_usual_choice(random), command);
         return;
     }
@@ -82,7 +83,7 @@ bool plan_command_find(const struct octo_machine *machine, struct plan_bytes tex
         return false;
     void *state = malloc((size_t)tests->client_bytes + 1);
     for (uint32_t i = 0; state != NULL && i < SEARCH_TRIES && !found; i++) {
-        command_generate(machine, i, state, command);
+        plan_command_generate(machine, i, state, command);
         const struct plan_bytes generated = {command->bytes, command->size};
         found = command->size <= command->capacity &&
                 plan_command_text(NULL, machine, generated, other) == text.size &&

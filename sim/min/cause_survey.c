@@ -1,10 +1,17 @@
 #include "sim/min/cause_survey.h"
 
+#include "sim/base/child.h"
 #include "sim/base/texts.h"
+#include "sim/decisions/command.h"
 #include "sim/files/volume.h"
 #include "sim/min/follow.h"
 #include "sim/scenario/masks.h"
 #include "sim/scenario/programs.h"
+
+#include <stdlib.h>
+
+constexpr uint32_t SAMPLED_COMMANDS = 8 * KINDS_MAX;
+constexpr uint64_t SAMPLING_NS = 10 * OCTO_SECOND;
 
 /* A cause has no pointers, so this is beside it. A process surveys one run at a time. */
 static const struct programs *surveyed;
@@ -112,6 +119,38 @@ static void line_kind(const struct octo_plan *plan, const struct octo_plan_line 
               name);
 }
 
+static void kinds_sample(const void *machine, void *kinds)
+{
+    const struct octo_machine_tests *const tests = octo_machine_tests();
+    void *const state = malloc((tests != nullptr ? (size_t)tests->client_bytes : 0) + 1);
+    uint8_t bytes[PLAN_COMMAND_BYTES];
+    char name[KIND_NAME_BYTES];
+
+    sim_child_silence();
+    sim_child_end_at(sim_clock_ns() + SAMPLING_NS);
+    kinds_watch(kinds);
+    for (uint32_t i = 0; state != nullptr && i < SAMPLED_COMMANDS; i++) {
+        struct octo_buffer command = {.bytes = bytes, .capacity = sizeof bytes};
+        plan_command_generate(machine, i, state, &command);
+        if (command.size > command.capacity)
+            continue;
+        kind_name((struct plan_bytes){command.bytes, command.size}, (struct plan_bytes){}, name);
+        kinds_note(name, false);
+    }
+    free(state);
+}
+
+/* Without `text`, a command's first byte or word is its kind, but that may be a key or an amount. A
+ * minimized plan has too few commands to tell, so a child asks the workload, which may crash. */
+static bool kinds_are_data(const struct octo_machine *machine)
+{
+    struct command_kinds kinds = {};
+
+    if (octo_machine_tests() == nullptr || octo_machine_tests()->text == nullptr)
+        (void)run_in_child(kinds_sample, machine, &kinds, sizeof kinds);
+    return kinds.abandoned;
+}
+
 /* A wrong answer of a read is mostly the mistake of an earlier write. Without `reads`, any command
  * may be a read. */
 void cause_plan_take(struct cause *cause, const struct octo_plan *plan,
@@ -121,7 +160,9 @@ void cause_plan_take(struct cause *cause, const struct octo_plan *plan,
     uint8_t bytes[PLAN_COMMAND_BYTES];
     char name[KIND_NAME_BYTES];
 
-    if (culprit == nullptr || strstr(cause->symptom, " answers otherwise ") == nullptr)
+    if (culprit != nullptr && kinds_are_data(machine))
+        cause->place_count = 0;
+    if (cause_command(cause) == nullptr || strstr(cause->symptom, " answers otherwise ") == nullptr)
         return;
     for (uint32_t i = plan->count; i-- > 0;) {
         const struct octo_plan_line *const line = &plan->lines[i];

@@ -11,7 +11,8 @@
 struct run_survey cause_survey(struct cause *cause);
 void cause_take(struct cause *cause, const struct run_result *result, const char *signature);
 
-/* cause_plan_take adds what only the operations of a minimized plan tell. */
+/* cause_plan_take adds what only the operations of a minimized plan tell. It removes the command if
+ * the workload has so many kinds of them that those are data. */
 void cause_plan_take(struct cause *cause, const struct octo_plan *plan,
                      const struct octo_machine *machine);
 

@@ -16,6 +16,8 @@
  *     I  it has no invariant              T  the clients send no `take`
  *     M  it has no model                  R  the machine and its model refuse each `take`
  *     S  it has no snapshots              D  its digest is constant
+ *
+ * With t, it has no `text`. With k, each command also begins with a byte that means nothing.
  */
 #include "sim/sim.h"
 #include "tests/cli/mistakes.h"
@@ -43,6 +45,14 @@ static bool is_refused(const struct stock *stock, const uint8_t *command)
     return command[0] == TAKE && (has('R') || (has('U') && command[3] > stock->items[command[1]]));
 }
 
+static void unwrap(const uint8_t **command, uint32_t *size)
+{
+    if (has('k') && *size == 1 + COMMAND_BYTES) {
+        ++*command;
+        --*size;
+    }
+}
+
 static enum octo_err init(struct octo_machine_context *context)
 {
     struct stock *const stock = octo_alloc(context->allocator, sizeof *stock);
@@ -57,6 +67,7 @@ static void model_apply(struct octo_machine_context *context, const uint8_t *com
 {
     struct stock *const stock = context->state;
 
+    unwrap(&command, &size);
     if (!is_valid(command, size) || is_refused(stock, command))
         return;
     uint64_t *const shelf = &stock->items[command[1]];
@@ -88,6 +99,7 @@ static void apply(struct octo_machine_context *context, const uint8_t *command, 
 {
     struct stock *const stock = context->state;
 
+    unwrap(&command, &size);
     if (!is_valid(command, size))
         return;
     uint64_t *const shelf = &stock->items[command[1]];
@@ -168,6 +180,10 @@ static void sample(const struct octo_workload *, uint64_t random, uint64_t, stru
     out->size = sizeof command;
     if (command[0] == TAKE && has('T'))
         out->bytes[0] = ADD;
+    if (has('k')) {
+        memmove(out->bytes + 1, out->bytes, out->size++);
+        out->bytes[0] = (uint8_t)(random >> 56);
+    }
 }
 
 static void text(const uint8_t *command, uint32_t size, const uint8_t *result, uint32_t result_size,
@@ -207,8 +223,9 @@ int main(int argc, char **argv)
                                           .restore = restore,
                                           .digest = digest,
                                           .sample = sample};
-    static struct octo_machine_tests tests = {.size = sizeof tests, .text = text};
+    static struct octo_machine_tests tests = {.size = sizeof tests};
 
+    tests.text = has('t') ? nullptr : text;
     tests.model = has('M') ? nullptr : &model;
     tests.invariant = has('I') ? nullptr : invariant;
     if (has('S')) {

@@ -81,9 +81,23 @@ class Machines(Linked):
                 crash, *others = sorted(self.search("--nodes 1 --ops 200 --host kernel --faults none --seeds 1..20", 1),
                                         key=lambda defect: "crashes" not in defect["title"])
                 self.assertIn("no command 'take'", crash["left_out"])
-                self.assertLess(crash["runs"], 15)
+                self.assertLess(crash["runs"], 20 + 8)  # Few second runs of the seeds crash too.
                 self.assertEqual({defect["stage"] for defect in others}, {"minimized"})
                 (self.home / "list").rename(self.home / f"list{workload}.old")
+
+    def test_leaving_a_command_out_hides_nothing_that_its_seeds_show(self):
+        words = "--nodes 1 --ops 20 --host kernel --faults none --seeds 1..80"
+        self.build(STOCK, "yx")
+        output = self.run_it(f"{words} --keep-going --json", 1).stdout
+        crashes = [run["why"] for run in map(json.loads, output.splitlines()[:-1]) if run["signature"]]
+        defects = self.search(words, 1)
+        for command in ["clear", "take"]:
+            shown = sum(f"the command: {command}" in why for why in crashes)
+            [defect] = [defect for defect in defects if f"at the command {command}" in defect["needs"]]
+            self.assertIn(f"no command '{command}'", defect["left_out"])
+            self.assertGreaterEqual(defect["runs"], shown)
+            self.assertGreater(shown, 0)
+        self.assertGreater(sum(defect["runs"] for defect in defects), len(crashes))
 
     def test_a_command_stays_left_out_after_the_last_checks_have_sent_it(self):
         self.build(STOCK, "y")
@@ -105,9 +119,17 @@ class Machines(Linked):
     def test_a_crash_at_one_instruction_is_one_defect_at_any_command(self):
         self.build(STOCK, "z")
         [defect] = self.search(f"{SMALL} --seeds 1..12", 1)
-        self.assertEqual(defect["runs"], 12)
+        self.assertGreaterEqual(defect["runs"], 12)
         self.build(STOCK, "")
         self.search(f"{SMALL} --seeds 1..2", 0)
+
+    def test_a_first_byte_tells_defects_apart_unless_it_is_data(self):
+        for code, needs in [("ut", "no fault (at the command first-byte-0x01)"), ("utk", "no fault")]:
+            with self.subTest(code):
+                self.build(STOCK, code)
+                defects = self.search(f"{SMALL} --seeds 1..6", 1)
+                (self.home / "list").rename(self.home / f"{code}.old")
+                self.assertEqual([defect["needs"] for defect in defects], [needs])
 
     def test_a_loop_and_a_sanitizer_get_entries(self):
         cases = {"l": "does not return from apply"}
