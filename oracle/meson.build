@@ -25,6 +25,7 @@ oracle_sources = files(
   'history/set.c',
   'history/set_removals.c',
   'history/store.c',
+  'history/store_anomalies.c',
   'history/value.c',
   'image/compare.c',
   'image/durable_ack.c',

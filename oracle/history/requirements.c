@@ -125,6 +125,26 @@ void search_needs_give_back(struct search *search, uint32_t operation)
         list_restore(search, operation, (enum search_list)list);
 }
 
+/* Returns the first to return of the known operations in a list that may come next, or SEARCH_NONE.
+ * A list may have the rest of the history, so this walks the calls before the first return. */
+static uint32_t open_first(const struct search *search, enum search_list list, uint32_t owner,
+                           bool looks_only)
+{
+    const struct search_moment *const moments = search->moments;
+    uint32_t first = SEARCH_NONE;
+    uint64_t returned = OCTO_NEVER;
+
+    for (uint32_t at = moments[0].next; moments[at].other != SEARCH_NONE; at = moments[at].next) {
+        const struct search_operation *const operation = &search->operations[moments[at].operation];
+        if (operation->links[list].owner == owner && operation->history->returned < returned &&
+            (!looks_only || search_looks_only(operation->history))) {
+            first = moments[at].operation;
+            returned = operation->history->returned;
+        }
+    }
+    return first;
+}
+
 /* ---- Who must find what ---------------------------------------------------------------------- */
 
 /* Stores the value or size that an operation must observe. Returns false if several are
@@ -344,12 +364,22 @@ static bool twins_list(struct search *search, const uint32_t *returns)
     return true;
 }
 
+bool search_leads_twins(const struct search *search, uint32_t operation)
+{
+    const uint32_t previous = search->operations[operation].links[SEARCH_TWINS].previous;
+
+    return previous == SEARCH_NONE || previous < search->known;
+}
+
 bool search_is_first(const struct search *search, uint32_t operation, uint64_t bound)
 {
     const uint32_t owner = search->operations[operation].links[SEARCH_TWINS].owner;
 
     if (owner == SEARCH_NONE)
         return true;
+    if (operation >= search->known)
+        return search_leads_twins(search, operation) &&
+               open_first(search, SEARCH_TWINS, owner, false) == SEARCH_NONE;
     for (uint32_t twin = search->operations[owner].twin; twin != operation;
          twin = search->operations[twin].links[SEARCH_TWINS].next) {
         if (search->operations[twin].history->invoked < bound)
@@ -423,17 +453,13 @@ bool search_may_change(const struct search *search, uint32_t operation, struct s
             may_end(search, held.size, operation));
 }
 
-uint32_t search_finder_here(const struct search *search, uint64_t bound)
+uint32_t search_finder_here(const struct search *search)
 {
-    if (search->held.value == SEARCH_NONE)
-        return SEARCH_NONE;
-    for (uint32_t finder = search->needs[search->held.value].finder; finder != SEARCH_NONE;
-         finder = search->operations[finder].links[SEARCH_FINDS].next) {
-        const struct octo_history_operation *operation = search->operations[finder].history;
-        if (operation->invoked < bound && search_looks_only(operation))
-            return finder;
-    }
-    return SEARCH_NONE;
+    const uint32_t need = search->held.value;
+
+    return need == SEARCH_NONE || search->needs[need].finder == SEARCH_NONE
+               ? SEARCH_NONE
+               : open_first(search, SEARCH_FINDS, need, true);
 }
 
 uint32_t search_last_chance(const struct search *search, uint64_t bound)
@@ -443,10 +469,7 @@ uint32_t search_last_chance(const struct search *search, uint64_t bound)
     const struct search_need *need = &search->needs[search->held.size];
     if (need->maker != SEARCH_NONE && search->operations[need->maker].history->invoked < bound)
         return SEARCH_NONE;
-    uint32_t finder = need->finder;
-    while (finder != SEARCH_NONE && search->operations[finder].history->invoked >= bound)
-        finder = search->operations[finder].links[SEARCH_FINDS].next;
-    return finder;
+    return open_first(search, SEARCH_FINDS, search->held.size, false);
 }
 
 uint32_t search_maker_of(const struct search *search, uint32_t operation, uint64_t bound)
@@ -455,16 +478,12 @@ uint32_t search_maker_of(const struct search *search, uint32_t operation, uint64
     const enum search_list list =
         need != SEARCH_NONE && search->needs[need].value.hash == SEARCH_SIZE ? SEARCH_SIZES
                                                                              : SEARCH_MAKES;
-    uint32_t best = SEARCH_NONE;
 
     if (need == SEARCH_NONE || need == search->held.value || need == search->held.size)
         return SEARCH_NONE;
-    for (uint32_t maker = search->needs[need].maker;
-         maker != SEARCH_NONE && search->operations[maker].history->invoked < bound;
-         maker = search->operations[maker].links[list].next) {
-        if (best == SEARCH_NONE || search->operations[maker].history->returned <
-                                       search->operations[best].history->returned)
-            best = maker;
-    }
-    return best;
+    const uint32_t earliest = search->needs[need].maker;
+    if (earliest == SEARCH_NONE || search->operations[earliest].history->invoked >= bound)
+        return SEARCH_NONE;
+    const uint32_t known = open_first(search, list, need, false);
+    return known != SEARCH_NONE ? known : earliest;
 }

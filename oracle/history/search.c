@@ -34,8 +34,8 @@
 /* Where to look for the next operation. */
 struct cursor {
     uint32_t moment;
-    uint32_t unknown;
-    bool late; /* the preferred operations have been tried already */
+    uint32_t unknown; /* a moment of the second list */
+    bool late;        /* the preferred operations have been tried already */
 };
 
 enum attempt { ATTEMPT_TAKEN = 1, ATTEMPT_PASSED = 2, ATTEMPT_NO_MEMORY = 3 };
@@ -185,6 +185,64 @@ static void relink_moment(struct search_moment *moments, uint32_t at)
     moments[moments[at].next].previous = at;
 }
 
+/* The head of the list of unknown operations. Each of them has one moment after it. */
+static uint32_t unknown_head(const struct search *search)
+{
+    return 2 * search->known + 1;
+}
+
+static uint32_t unknown_moment(const struct search *search, uint32_t number)
+{
+    return unknown_head(search) + 1 + (number - search->known);
+}
+
+/* Links the call of an unknown operation at its place, which is somewhere after `previous`. */
+static void unknown_link(struct search *search, uint32_t number, uint32_t previous)
+{
+    struct search_moment *const moments = search->moments;
+    const uint32_t at = unknown_moment(search, number);
+
+    while (moments[previous].next != unknown_head(search) && moments[previous].next < at)
+        previous = moments[previous].next;
+    moments[at] = (struct search_moment){.time = search->operations[number].history->invoked,
+                                         .operation = number,
+                                         .next = moments[previous].next,
+                                         .previous = previous};
+    relink_moment(moments, at);
+}
+
+static void unknowns_list(struct search *search)
+{
+    const uint32_t head = unknown_head(search);
+
+    if (search->count > search->known)
+        search->moments[head] = (struct search_moment){.next = head, .previous = head};
+    for (uint32_t number = search->known; number < search->count; number++) {
+        if (search_leads_twins(search, number))
+            unknown_link(search, number, search->moments[head].previous);
+    }
+}
+
+/* An unknown operation that enters the order hands the lead to its next twin. */
+static void unknown_take(struct search *search, uint32_t number)
+{
+    const uint32_t at = unknown_moment(search, number);
+    const uint32_t twin = search->operations[number].links[SEARCH_TWINS].next;
+
+    unlink_moment(search->moments, at);
+    if (twin != SEARCH_NONE)
+        unknown_link(search, twin, search->moments[at].previous);
+}
+
+static void unknown_give_back(struct search *search, uint32_t number)
+{
+    const uint32_t twin = search->operations[number].links[SEARCH_TWINS].next;
+
+    if (twin != SEARCH_NONE)
+        unlink_moment(search->moments, unknown_moment(search, twin));
+    relink_moment(search->moments, unknown_moment(search, number));
+}
+
 static void set_toggle(struct search *search, const struct search_operation *operation)
 {
     search->set[0] ^= operation->power[0];
@@ -232,10 +290,11 @@ static enum attempt operation_try(struct search *search, uint32_t number)
     search->held = held;
     search_needs_take(search, number);
     set_toggle(search, operation);
-    operation->taken = true;
     if (moment != SEARCH_NONE) {
         unlink_moment(search->moments, moment);
         unlink_moment(search->moments, search->moments[moment].other);
+    } else {
+        unknown_take(search, number);
     }
     return ATTEMPT_TAKEN;
 }
@@ -252,10 +311,11 @@ static const struct search_frame *operation_undo(struct search *search)
     search->held = frame->held;
     search_needs_give_back(search, frame->operation);
     set_toggle(search, operation);
-    operation->taken = false;
     if (frame->moment != SEARCH_NONE) {
         relink_moment(search->moments, search->moments[frame->moment].other);
         relink_moment(search->moments, frame->moment);
+    } else {
+        unknown_give_back(search, frame->operation);
     }
     return frame;
 }
@@ -264,7 +324,11 @@ static const struct search_frame *operation_undo(struct search *search)
 
 static struct cursor cursor_begin(const struct search *search)
 {
-    return (struct cursor){.moment = search->moments[0].next, .unknown = search->known};
+    const uint32_t head = unknown_head(search);
+
+    return (struct cursor){.moment = search->moments[0].next,
+                           .unknown =
+                               search->count > search->known ? search->moments[head].next : head};
 }
 
 static bool is_call(const struct search *search, uint32_t moment)
@@ -339,7 +403,7 @@ static enum attempt choose_any(struct search *search, uint64_t bound)
  * roaming, it sometimes tries a random one. */
 static enum attempt choose_best(struct search *search, uint32_t last, uint64_t bound)
 {
-    const uint32_t finder = search_finder_here(search, bound);
+    const uint32_t finder = search_finder_here(search);
     enum attempt attempt;
 
     if (finder != SEARCH_NONE)
@@ -369,13 +433,14 @@ static enum attempt choose(struct search *search, struct cursor *cursor)
     if (attempt != ATTEMPT_PASSED)
         return attempt;
     blocked(search, last->operation);
-    for (; cursor->unknown < search->count; cursor->unknown++) {
-        const struct search_operation *operation = &search->operations[cursor->unknown];
-        if (operation->history->invoked > bound)
+    for (; cursor->unknown != unknown_head(search);
+         cursor->unknown = search->moments[cursor->unknown].next) {
+        const struct search_moment *call = &search->moments[cursor->unknown];
+        if (call->time > bound)
             break;
-        if (operation->taken || !search_is_first(search, cursor->unknown, bound))
+        if (!search_is_first(search, call->operation, bound))
             continue;
-        attempt = operation_try(search, cursor->unknown);
+        attempt = operation_try(search, call->operation);
         if (attempt != ATTEMPT_PASSED)
             return attempt;
     }
@@ -400,7 +465,7 @@ static bool back(struct search *search, struct cursor *cursor)
         }
         while (is_call(search, cursor->moment))
             cursor->moment = search->moments[cursor->moment].next;
-        cursor->unknown = frame->operation + 1;
+        cursor->unknown = search->moments[unknown_moment(search, frame->operation)].next;
         return true;
     }
     return false;
@@ -467,6 +532,7 @@ enum octo_linearizability search_run(struct search *search)
 {
     uint64_t steps = STEPS_EACH * (uint64_t)search->count + STEPS_FIRST;
 
+    unknowns_list(search);
     if (!search->prunes)
         return go_on(search, search->steps_max);
     for (;; steps *= 4) {

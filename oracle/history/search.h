@@ -48,13 +48,15 @@ struct search_operation {
     uint64_t power[2]; /* its contribution to the memo's hash of a set */
     uint32_t number;   /* index in the caller's history */
     uint32_t call;     /* the moment of its call; SEARCH_NONE: unknown outcome */
-    bool taken;        /* for an unknown outcome: it is in the order */
     struct search_link links[SEARCH_LISTS];
     uint32_t twin; /* head of the SEARCH_TWINS list that it owns */
 };
 
 /* A call or a return of an operation with a known outcome. The moments form a circular list in
- * real-time order, whose head is item 0. Operations that are in the order are unlinked. */
+ * real-time order, whose head is item 0. Operations that are in the order are unlinked.
+ *
+ * A second list follows if there are operations with unknown outcomes. It has the calls of those
+ * that lead their twins. */
 struct search_moment {
     uint64_t time;
     uint32_t operation;
@@ -88,7 +90,7 @@ struct search {
     struct search_operation *operations; /* known, then unknown outcomes; each in order of call */
     uint32_t known;
     uint32_t count;
-    struct search_moment *moments; /* 2 * known + 1 */
+    struct search_moment *moments; /* 2 * count + 1 */
     struct search_frame *frames;   /* count */
     struct search_need *needs;     /* NULL: needs are ignored, and every order is tried */
     uint32_t *need_slots;          /* number + 1, by hash; 0: free */
@@ -140,6 +142,12 @@ bool search_needs_make(struct search *search, const uint32_t *returns);
  * its size also becomes 1. */
 struct search_held search_needs_of(const struct search *search, struct octo_history_value *value);
 
+/* search_leads_twins returns true if an operation with an unknown outcome is the first such one
+ * with its effect that is not in the order. The others need not be tried. */
+bool search_leads_twins(const struct search *search, uint32_t operation);
+
+/* Below, `bound` is the time of the first return of an operation that is not in the order. */
+
 /* search_is_first returns true if no other operation with the same effect, called before `bound`,
  * returns earlier. If one does, it may as well come first, because the two can be swapped. */
 bool search_is_first(const struct search *search, uint32_t operation, uint64_t bound);
@@ -149,9 +157,9 @@ bool search_is_first(const struct search *search, uint32_t operation, uint64_t b
  * time. */
 bool search_may_change(const struct search *search, uint32_t operation, struct search_held after);
 
-/* search_finder_here returns a read-only operation, called before `bound`, that needs the
- * register's current value, or SEARCH_NONE. */
-uint32_t search_finder_here(const struct search *search, uint64_t bound);
+/* search_finder_here returns a read-only operation that may come next and needs the register's
+ * current value, or SEARCH_NONE. */
+uint32_t search_finder_here(const struct search *search);
 
 /* search_last_chance returns an append, called before `bound`, that needs the register's current
  * size, provided that no operation called by then can produce that size again. Otherwise it returns

@@ -11,220 +11,21 @@
  *
  * Several writes can explain a read of an absent key or of a repeated value. Such a read hides only
  * what all of them hide. So a violation may be missed, but none is invented. */
-#include "oracle/history/checker.h"
-
-#define NONE  UINT32_MAX /* no write */
-#define NEVER OCTO_OP_NEVER
-
-/* Times are positions of the history plus 1, so that 0 precedes all of them. */
-struct write {
-    int64_t value;
-    uint32_t op, key;
-    uint32_t previous, next_kept, next_live; /* in the lists of its key, from the newest */
-    uint32_t began;
-    uint32_t ended;      /* It precedes each write that begins later. */
-    uint32_t settled;    /* Its own process had it in effect by then. */
-    uint32_t shown;      /* The last read of it in that process began then; at least `began`. */
-    uint32_t overwriter; /* It precedes this write, which it overlaps, or NONE. */
-    uint32_t order_read; /* the read that shows that */
-    bool is_durable;     /* This is set when its process has ended. */
-    bool is_replaced;    /* by a later part of its batch */
-    bool follows_error;  /* Its process has answered another operation with an error before. */
-
-    /* These begin anew in each process. */
-    uint32_t effective; /* It is in effect for the reads that begin later. */
-    uint32_t gone;      /* It is hidden from those, because a read has returned something else. */
-    bool is_hidden;     /* from the latest read of its key */
-    uint32_t hider;     /* the write that hides it, or will when it is `gone` */
-    uint32_t reader;    /* the latest read that it can explain */
-    uint32_t witness;   /* It is in effect because this read has shown another part of its batch. */
-};
-
-struct key {
-    int64_t name;
-    uint32_t last, kept, live; /* all writes; those that no durable one hides; the visible ones */
-    uint32_t read;             /* the latest in this process, or NEVER */
-    uint32_t seen;             /* Of the writes that can explain that read, this one ends last. */
-    bool is_certain;           /* No other write can. */
-    uint32_t listed;           /* 1 + the scan that has last had it */
-};
-
-struct store {
-    struct checker checker;
-    struct numbering numbering;
-    struct key *keys;
-    struct write *writes; /* Write K stands for the absence that key K begins with. */
-    uint32_t write_count;
-    uint32_t first_own; /* the first write of this process */
-    uint32_t opened;    /* by this operation, or NEVER */
-    uint32_t added;     /* So many operations have had their writes added. */
-    uint32_t synced;    /* The last successful sync of this process began then. */
-    uint32_t completed; /* the latest completion so far */
-    uint32_t erred;     /* This process has first answered with an error then, or NEVER. */
-    bool needs_sync, has_deadlines;
-};
-
-static uint32_t time_of(uint32_t position)
-{
-    return position != NEVER ? position + 1 : NEVER;
-}
-
-static uint32_t sooner(uint32_t a, uint32_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint32_t later(uint32_t a, uint32_t b)
-{
-    return a > b ? a : b;
-}
-
-static bool has_outcome(const struct store *store, uint32_t write, enum octo_op_outcome outcome)
-{
-    return store->writes[write].op != NEVER &&
-           store->checker.ops[store->writes[write].op].outcome == outcome;
-}
-
-static bool precedes(const struct store *store, uint32_t first, uint32_t second)
-{
-    const struct write *const a = &store->writes[first], *const b = &store->writes[second];
-
-    return first != second &&
-           (a->ended < b->began || a->settled < b->shown || a->overwriter == second);
-}
-
-/* `read` may also be the operation that opens the store. */
-static bool is_in_effect(const struct store *store, uint32_t write, uint32_t read)
-{
-    return store->writes[write].effective < time_of(store->checker.ops[read].invoked) ||
-           store->writes[write].witness == read;
-}
-
-/* ---- Anomalies ------------------------------------------------------------------------------- */
-
-static void write_cite(struct store *store, uint32_t number, const char *remark)
-{
-    const struct write *const write = &store->writes[number];
-
-    if (write->value == OCTO_OP_NIL)
-        octo_checker_cite(&store->checker, write->op, "deletes the key %" PRId64 "%s",
-                          store->keys[write->key].name, remark);
-    else
-        octo_checker_cite(&store->checker, write->op, "writes %" PRId64 " to the key %" PRId64 "%s",
-                          write->value, store->keys[write->key].name, remark);
-}
-
-static void read_cite(struct store *store, uint32_t read, const struct key *key, int64_t value)
-{
-    if (value == OCTO_OP_NIL)
-        octo_checker_cite(&store->checker, read, "lacks the key %" PRId64, key->name);
-    else
-        octo_checker_cite(&store->checker, read, "returns %" PRId64 " for the key %" PRId64, value,
-                          key->name);
-}
-
-static bool half_report(struct store *store, const struct key *key, uint32_t part, uint32_t shown,
-                        uint32_t lacking)
-{
-    write_cite(store, part, ", in a batch");
-    octo_checker_cite(&store->checker, shown, "shows another part of that batch");
-    octo_checker_cite(&store->checker, lacking, "lacks its change of the key %" PRId64, key->name);
-    return octo_checker_report(&store->checker, "half-batch",
-                               "a batch has taken effect, but not for the key %" PRId64, key->name);
-}
-
-/* The read returns the write `old`, which the write `number` hides. */
-static bool loss_report(struct store *store, uint32_t read, uint32_t old, uint32_t number)
-{
-    const struct write *const write = &store->writes[number], *const match = &store->writes[old];
-    const struct key *const key = &store->keys[write->key];
-    const struct octo_op *const op = &store->checker.ops[read];
-    const bool reopened = number < store->first_own && write->is_durable;
-    const bool acknowledged =
-        has_outcome(store, number, OCTO_OP_OK) && write->ended < time_of(op->invoked);
-    const bool overlaps = match->ended >= write->began && match->overwriter == number;
-
-    if (write->witness != NEVER && !(acknowledged && number >= store->first_own))
-        return half_report(store, key, number, write->witness, read);
-    if (overlaps)
-        write_cite(store, old, ", at the same time as another write");
-    write_cite(store, number, reopened ? ", which must survive a restart" : "");
-    if (overlaps && match->order_read != read)
-        octo_checker_cite(&store->checker, match->order_read, "shows that this one came last");
-    if (reopened)
-        octo_checker_cite(&store->checker, store->opened, "opens the store again");
-    else if (!overlaps)
-        octo_checker_cite(&store->checker, write->reader, "has shown that");
-    read_cite(store, read, key, match->value);
-    if (overlaps && match->order_read == read)
-        return octo_checker_report(&store->checker, "half-batch",
-                                   "two concurrent batches are mixed: the key %" PRId64
-                                   " shows the one, and another key the other",
-                                   key->name);
-    return octo_checker_report(
-        &store->checker,
-        match->value == OCTO_OP_NIL   ? "lost"
-        : write->value == OCTO_OP_NIL ? "resurrected"
-                                      : "stale",
-        "%sthe key %" PRId64 " %s%s, although its %s was %s%s",
-        op->function == OCTO_OP_SCAN && op->count == 0 ? "the store is empty: " : "", key->name,
-        match->value == OCTO_OP_NIL ? "is missing" : "has an old value",
-        reopened ? " after a restart" : "", write->value == OCTO_OP_NIL ? "deletion" : "write",
-        acknowledged ? "acknowledged" : "read",
-        write->follows_error ? " after an error in another operation" : "");
-}
-
-/* Returns the latest write of a value that began before the read ended, or NONE. One that has
- * failed or been replaced is the last resort. */
-static uint32_t match_find(const struct store *store, uint32_t read, const struct key *key,
-                           int64_t value)
-{
-    uint32_t match = NONE;
-
-    for (uint32_t at = key->last; at != NONE; at = store->writes[at].previous) {
-        const struct write *const write = &store->writes[at];
-        if (write->value != value || write->began > time_of(store->checker.ops[read].completed))
-            continue;
-        if (!has_outcome(store, at, OCTO_OP_FAIL) && !write->is_replaced)
-            return at;
-        match = match == NONE ? at : match;
-    }
-    return match;
-}
-
-/* No write that may be visible explains the read. */
-static bool read_report(struct store *store, uint32_t read, const struct key *key, int64_t value)
-{
-    const uint32_t match = match_find(store, read, key, value);
-    const bool has_failed = match != NONE && has_outcome(store, match, OCTO_OP_FAIL);
-    const bool is_hidden = match != NONE && store->writes[match].is_hidden;
-    uint32_t hider = is_hidden ? store->writes[match].hider : NONE;
-
-    /* Two writes may hide each other. */
-    for (uint32_t left = store->write_count; is_hidden && left > 0; left--) {
-        if (store->writes[hider].is_hidden && store->writes[hider].hider != match)
-            hider = store->writes[hider].hider;
-    }
-    if (is_hidden && (later(match, hider) >= store->first_own || precedes(store, match, hider)))
-        return loss_report(store, read, match, hider);
-    write_cite(store, match != NONE ? match : key->last, has_failed ? ", and fails" : "");
-    if (is_hidden)
-        octo_checker_cite(&store->checker, key->read, "lacks that");
-    read_cite(store, read, key, value);
-    return octo_checker_report(&store->checker,
-                               match == NONE ? "corrupt"
-                               : has_failed  ? "failed-but-present"
-                               : is_hidden   ? "unstable"
-                                             : "stale",
-                               "the key %" PRId64 " %s", key->name,
-                               match == NONE ? "has a value that was never written to it"
-                               : has_failed  ? "has the value of a write that has failed"
-                               : is_hidden
-                                   ? "has changed without a write since the store was opened"
-                                   : "has a value that a later part of the same batch replaces");
-}
+#include "oracle/history/store.h"
 
 /* ---- Reads ----------------------------------------------------------------------------------- */
+
+/* Call this with each change of a key or its writes. */
+static void change_note(struct store *store, uint32_t number)
+{
+    struct key *const key = &store->keys[number];
+
+    if (key->has_changed)
+        return;
+    key->has_changed = true;
+    key->next_changed = store->changed;
+    store->changed = number;
+}
 
 /* Of the writes of a key that are in effect, these hide the most. */
 struct hiders {
@@ -303,6 +104,7 @@ static void order_note(struct store *store, uint32_t read, uint32_t first, uint3
                 continue;
             writes[a].overwriter = b;
             writes[a].order_read = read;
+            change_note(store, writes[a].key);
         }
     }
 }
@@ -314,6 +116,7 @@ static void effect_note(struct store *store, uint32_t read, uint32_t number)
     if (number >= store->first_own)
         write->settled = sooner(write->settled, time_of(store->checker.ops[read].completed));
     write->effective = number >= store->first_own ? write->settled : 0;
+    change_note(store, write->key);
 }
 
 /* A read has shown one part of a batch, so the others have to be visible too. Between two reads, a
@@ -331,7 +134,7 @@ static bool batch_follow(struct store *store, uint32_t read, uint32_t shown)
         if (key->read != NEVER && (part < store->first_own || key->read == read) &&
             (key->is_certain ? precedes(store, key->seen, part)
                              : store->writes[key->seen].ended < write->began))
-            return half_report(store, key, part, read, key->read);
+            return octo_store_half_report(store, key, part, read, key->read);
         effect_note(store, read, part);
         write->witness = read;
     }
@@ -377,6 +180,7 @@ static bool observe(struct store *store, uint32_t read, uint32_t number, int64_t
     struct key *const key = &store->keys[number];
     uint32_t matches = 0, first = NONE, seen = NONE;
 
+    change_note(store, number);
     hidden_remove(store, key, read);
     for (uint32_t at = key->live; at != NONE; at = store->writes[at].next_live) {
         struct write *const write = &store->writes[at];
@@ -388,7 +192,7 @@ static bool observe(struct store *store, uint32_t read, uint32_t number, int64_t
         write->reader = read;
     }
     if (matches == 0)
-        return read_report(store, read, key, value);
+        return octo_store_read_report(store, read, key, value);
     key->read = read;
     key->seen = seen;
     key->is_certain = matches == 1;
@@ -435,6 +239,7 @@ static void write_add(struct store *store, struct write write, bool may_be_read)
     write.effective = write.settled;
     write.overwriter = write.hider = NONE;
     write.gone = write.reader = write.witness = NEVER;
+    change_note(store, write.key);
     key->last = store->write_count;
     if (may_be_read)
         key->kept = key->live = key->last;
@@ -483,10 +288,16 @@ static void changes_add(struct store *store, uint32_t before)
     }
 }
 
-static void key_reopen(struct store *store, struct key *key)
+/* A further start would do nothing to the key, unless this one has removed a write. */
+static void key_reopen(struct store *store, uint32_t number)
 {
+    struct key *const key = &store->keys[number];
+    uint32_t removed = 0;
+
+    key->has_changed = false;
     for (uint32_t at = key->kept; at != NONE; at = store->writes[at].next_kept) {
         struct write *const write = &store->writes[at];
+        removed++;
         write->next_live = write->next_kept;
         write->effective = write->is_durable ? 0 : NEVER;
         write->gone = write->reader = write->witness = NEVER;
@@ -494,9 +305,11 @@ static void key_reopen(struct store *store, struct key *key)
     key->live = key->kept;
     hidden_remove(store, key, store->opened);
     key->kept = key->live;
-    for (uint32_t at = key->live; at != NONE; at = store->writes[at].next_live)
+    for (uint32_t at = key->live; at != NONE; at = store->writes[at].next_live, removed--)
         store->writes[at].next_kept = store->writes[at].next_live;
     key->read = NEVER;
+    if (removed > 0)
+        change_note(store, number);
 }
 
 /* A sync covers the writes that were acknowledged before it began. */
@@ -520,8 +333,12 @@ static bool open_apply(struct store *store, uint32_t number)
     store->first_own = store->write_count;
     store->synced = 0;
     store->erred = NEVER;
-    for (uint32_t key = 0; key < store->numbering.count; key++)
-        key_reopen(store, &store->keys[key]);
+    uint32_t next = store->changed;
+    for (store->changed = NONE; next != NONE;) {
+        const uint32_t key = next;
+        next = store->keys[key].next_changed;
+        key_reopen(store, key);
+    }
     return true;
 }
 
@@ -588,6 +405,7 @@ void octo_check_store(const struct octo_ops *history, const struct octo_ops_opti
 {
     struct store store = {.opened = NEVER,
                           .erred = NEVER,
+                          .changed = NONE,
                           .needs_sync = options->needs_sync,
                           .has_deadlines = options->deadlines};
 
