@@ -21,6 +21,8 @@ struct search {
     const struct history_judgement *judgement;
     struct timed *reads; /* by the time of their invocation */
     uint32_t read_count;
+    uint64_t
+        *overwritten; /* for each operation: the latest return of an overwrite up to it, or 0 */
 };
 
 /* A value as the file writes it, without the quotes of a string. */
@@ -64,14 +66,11 @@ static uint32_t read_after(const struct search *search, uint64_t time)
 static bool may_be_overwritten(const struct search *search, uint32_t witness, uint32_t read)
 {
     const struct octo_history_operation *const all = search->history->operations;
+    uint32_t begun = 0;
 
-    for (uint32_t i = 0; i < search->judgement->count; i++) {
-        const struct octo_history_operation *const other = &all[search->judgement->operations[i]];
-        if (other->kind != OCTO_HISTORY_READ && other->kind != OCTO_HISTORY_APPEND &&
-            other->returned > all[witness].invoked && other->invoked < all[read].returned)
-            return true;
-    }
-    return false;
+    BINARY_SEARCH(begun, search->judgement->count,
+                  all[search->judgement->operations[begun]].invoked >= all[read].returned);
+    return begun > 0 && search->overwritten[begun - 1] > all[witness].invoked;
 }
 
 /* Returns an append that the witness proves and the read lacks, or NONE. */
@@ -117,23 +116,29 @@ static void search_run(const struct search *search, struct lost_append *lost)
 bool lost_append_find(const struct history *history, const struct history_judgement *judgement,
                       struct lost_append *lost)
 {
-    struct search search = {history, judgement,
-                            malloc((judgement->count + (size_t)1) * sizeof *search.reads), 0};
+    const size_t capacity = judgement->count + (size_t)1;
+    struct search search = {history, judgement, malloc(capacity * sizeof *search.reads), 0,
+                            malloc(capacity * sizeof *search.overwritten)};
+    const bool has_memory = search.reads != nullptr && search.overwritten != nullptr;
+    uint64_t overwritten = 0;
     bool appends = false;
 
     *lost = (struct lost_append){NONE, NONE, NONE};
-    if (search.reads == NULL)
-        return false;
-    for (uint32_t i = 0; i < judgement->count; i++) {
+    for (uint32_t i = 0; i < judgement->count && has_memory; i++) {
         const uint32_t number = judgement->operations[i];
         const struct octo_history_operation *const operation = &history->operations[number];
         appends |= operation->kind == OCTO_HISTORY_APPEND;
+        if (operation->kind != OCTO_HISTORY_READ && operation->kind != OCTO_HISTORY_APPEND)
+            overwritten = octo_max_u64(overwritten, operation->returned);
+        search.overwritten[i] = overwritten;
         if (operation->kind == OCTO_HISTORY_READ && operation->returned != OCTO_NEVER)
             search.reads[search.read_count++] = (struct timed){operation->invoked, number};
     }
-    qsort(search.reads, search.read_count, sizeof *search.reads, by_invocation);
-    if (appends && judgement->verdict == OCTO_NOT_LINEARIZABLE)
+    if (appends && judgement->verdict == OCTO_NOT_LINEARIZABLE) {
+        qsort(search.reads, search.read_count, sizeof *search.reads, by_invocation);
         search_run(&search, lost);
+    }
     free(search.reads);
+    free(search.overwritten);
     return lost->read != NONE;
 }
