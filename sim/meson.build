@@ -440,6 +440,7 @@ min_sources = files(
   'min/no_return.c',
   'min/operations.c',
   'min/perturb.c',
+  'min/phases.c',
   'min/picture.c',
   'min/pool.c',
   'min/preemptions.c',

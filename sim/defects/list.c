@@ -48,7 +48,6 @@ struct defect *list_add(struct defect_list *list, uint64_t number)
 static void defect_free(struct defect *defect)
 {
     free(defect->story);
-    free(defect->work.told_plan);
     free(defect);
 }
 
@@ -388,6 +387,12 @@ static void failures_settle(struct defect_list *list)
     list->waiting_count = kept;
 }
 
+bool failure_is_begun(const struct defect *entry, const struct failure *failure)
+{
+    return entry->is_begun && entry->has_plan && entry->seed == failure->seed &&
+           strcmp(entry->signature, failure->signature) == 0;
+}
+
 /* With --only-new, the failures of the baseline show which causes are old. */
 static bool goes_first(const struct defect_list *list, const struct defect *entry,
                        const struct failure *a, const struct failure *b)
@@ -396,6 +401,8 @@ static bool goes_first(const struct defect_list *list, const struct defect *entr
         return is_marked(entry, a);
     if (list->only_new && a->is_inherited != b->is_inherited)
         return a->is_inherited;
+    if (failure_is_begun(entry, a) != failure_is_begun(entry, b))
+        return failure_is_begun(entry, a);
     return cause_is_milder(&a->run, &b->run);
 }
 

@@ -6,7 +6,8 @@
  *                      waiting ──► examined ──► minimized
  *
  * All failures that wait with one symptom share an entry. Examining the mildest of them finds the
- * classes of fault that it needs, and the entry becomes that defect, or joins an open one. */
+ * classes of fault that it needs, and the entry joins an open defect with that cause. Otherwise the
+ * same pass minimizes it, and the entry becomes that defect. */
 #ifndef OCTO_SIM_DEFECTS_LIST_H
 #define OCTO_SIM_DEFECTS_LIST_H
 
@@ -100,7 +101,6 @@ struct defect_work {
     struct failure spare, sample;   /* of the runs that it explains: the mildest; one to examine */
     bool has_spare, has_sample;
     fault_set shared; /* by all those runs */
-    char *told_plan;  /* that of the story, once a shorter one has replaced it; the list owns it */
 };
 
 struct defect {
@@ -119,8 +119,11 @@ struct defect {
     uint64_t samples;         /* So many of the runs that it explains have been examined. */
     uint64_t cut_off_ns;      /* Its latest task of the minimizer was cut off after so long. */
     bool has_plan, has_story; /* The story and the diagram are those of the plan. */
-    bool has_passed;          /* Its plan is a regression test now, so nothing replaces it. */
-    bool is_former;           /* It is from a list of version 1, and has not been replayed. */
+    bool is_begun; /* It waits, and its plan is what a pass has made of the run of `seed`. */
+    bool
+        lacks_extras; /* Its plan has yet to get the values of `vary` and the point of no return. */
+    bool has_passed;  /* Its plan is a regression test now, so nothing replaces it. */
+    bool is_former;   /* It is from a list of version 1, and has not been replayed. */
     bool has_stopped; /* Its plan has just stopped failing, and others have yet to be replayed. */
     /* Its plan may have reached it only through the defect with this number, which the same change
      * has fixed. So it also has to survive DEFECT_AIMED_SEEDS seeds that aim at it. Or 0. */
@@ -200,6 +203,9 @@ bool defect_awaits_replay(const struct defect *defect);
 bool defect_owes_seeds(const struct defect *defect);
 void defect_folder_name(struct defect *defect); /* by its number and its symptom */
 uint64_t failure_id(const struct failure *failure);
+
+/* failure_is_begun says whether the plan of an entry is what a pass has left of this failure. */
+bool failure_is_begun(const struct defect *entry, const struct failure *failure);
 
 /* list_add inserts a zeroed defect. If `number` is 0, it takes the lowest that is free. It and
  * list_wait end the process if memory is exhausted. */

@@ -99,7 +99,7 @@ static uint64_t plan_rank(const struct merge *merge, const struct group *group,
 
     if (view == group->own && (defect->has_passed || defect->triage.mark != MARK_NONE))
         return UINT64_MAX;
-    return 4u * defect->stage + 2u * is_owner + (view == group->own);
+    return 8u * defect->stage + 4u * is_owner + 2u * !defect->lacks_extras + (view == group->own);
 }
 
 static void defect_views_choose(const struct merge *merge, struct group *group)

@@ -27,7 +27,7 @@ static void note_set(struct defect *defect, const char *start, const char *rest)
 
 /* ---- Causes ---------------------------------------------------------------------------------- */
 
-static bool is_draft(const struct task *task)
+static bool is_first_pass(const struct task *task)
 {
     return task->kind == TASK_EXAMINE || task->kind == TASK_SAMPLE;
 }
@@ -38,24 +38,27 @@ static struct cause cause_found(const struct taking *taking)
 {
     struct cause cause = taking->report->cause;
 
-    cause.fault_count = is_draft(taking->task) ? 0 : cause.fault_count;
+    if (taking->report->is_draft || (is_first_pass(taking->task) && !taking->report->finished))
+        cause.fault_count = 0;
     return cause;
 }
 
 static void files_take(const struct taking *taking, struct defect *defect)
 {
-    if (!taking->store->files_take(taking->store->context, defect))
+    if (!taking->store->files_take(taking->store->context, defect, taking->report->is_listed))
         return;
     memcpy(defect->signature, taking->task->signature, sizeof defect->signature);
     defect->seed = taking->task->seed;
-    defect->has_plan = defect->has_story = true;
+    defect->has_plan = true;
+    defect->has_story = !taking->report->is_listed;
+    defect->is_begun &= taking->task->kind == TASK_RECORD && taking->task->of_own_plan;
+    defect->lacks_extras = taking->report->tries > 0 &&
+                           (taking->task->kind != TASK_EXTRAS || !taking->report->finished);
     defect->failed = taking->report->failed;
     defect->tries = taking->report->tries;
     defect->note[0] = '\0';
     defect->proof = (struct proof){};
     defect->is_former = false;
-    free(defect->work.told_plan);
-    defect->work.told_plan = nullptr;
 }
 
 /* Two lists that have examined one run give its defect one id. */
@@ -106,10 +109,10 @@ static void cause_set(const struct taking *taking, struct defect *defect)
         list_identify(taking->list, defect, cause_digest(&defect->cause, task->seed));
     list_see(taking->list, defect);
     defect->is_news = defect->work.is_replayed = true;
-    defect->stage = !is_draft(task) && report->finished && report->tries > 0 ? DEFECT_MINIMIZED
-                                                                             : DEFECT_EXAMINED;
-    defect->work.is_spent = !is_draft(task) && defect->stage != DEFECT_MINIMIZED &&
-                            (report->finished || !task->is_turn);
+    defect->stage = report->finished && report->tries > 0 ? DEFECT_MINIMIZED : DEFECT_EXAMINED;
+    defect->work.is_spent = !report->is_draft && defect->stage != DEFECT_MINIMIZED &&
+                            (report->finished || !(task->is_turn || is_first_pass(task)));
+    defect->work.has_slipped |= report->has_slipped;
     defect_step(&defect->state, DEFECT_FAILS);
     /* Failures that wait have been found under the first rule. */
     if (defect->rule.rule == 0 && 2 * report->failed >= report->tries)
@@ -165,6 +168,41 @@ static void cause_place(const struct taking *taking, struct defect *entry,
         memcpy(twin->cause.places, cause.places, sizeof cause.places);
     }
     store->remove(store->context, entry, twin);
+}
+
+/* The user's work keeps an entry from joining another, and a plan with a rate is not given up for
+ * one without. */
+void task_listed_set(struct task *task, const struct defect_list *list,
+                     const struct defect_store *store)
+{
+    const struct defect *const own = list_find(list, task->defect);
+    const bool is_of_entry = task->kind == TASK_EXAMINE || task->kind == TASK_SHRINK;
+
+    task->listed_count = 0;
+    if (task->kind == TASK_SAMPLE)
+        task->listed[task->listed_count++] = own->cause;
+    if (is_of_entry && (own->has_passed || own->tries > 0 || mark_holds(list, own) ||
+                        store->is_edited(store->context, own, false)))
+        return;
+    for (size_t i = 0; i < list->count && task->listed_count < TASK_LISTED_MAX; i++) {
+        const struct defect *const other = list->defects[i];
+        if (other != own && defect_is_understood(other) &&
+            strcmp(other->cause.symptom, own->cause.symptom) == 0)
+            task->listed[task->listed_count++] = other->cause;
+    }
+}
+
+/* A failure with fewer needs than its twin gives that a better plan, unless it is only a sample. */
+bool task_is_listed(const struct task *task, const struct cause *cause)
+{
+    if (task->kind == TASK_RETRY && cause_is_same(&task->cause, cause))
+        return false;
+    for (uint32_t i = 0; i < task->listed_count; i++) {
+        if (cause_is_same(&task->listed[i], cause))
+            return (task->kind == TASK_SAMPLE && i == 0) ||
+                   cause_need_count(cause) >= cause_need_count(&task->listed[i]);
+    }
+    return false;
 }
 
 /* A run of a defect has turned out to have another cause. */
@@ -265,34 +303,6 @@ static void examination_take(const struct taking *taking, struct defect *entry)
 }
 
 /* ---- Further runs of a defect ---------------------------------------------------------------- */
-
-/* The minimizer keeps only the signature, so it may slip to other files, or to an open defect that
- * needs no file operation. */
-static bool has_slipped(const struct taking *taking, const struct defect *defect)
-{
-    const struct cause *const found = &taking->report->cause;
-
-    if (defect->cause.place_count == 0)
-        return false;
-    return found->place_count > 0 ? !cause_shares_file(&defect->cause, found)
-                                  : cause_is_harsher(&defect->cause, found) &&
-                                        list_twin(taking->list, defect, found) != nullptr;
-}
-
-/* After a slip, the defect keeps the plan that has shown it, and is shrunk once more, with its
- * places kept. */
-static void shrinking_take(const struct taking *taking, struct defect *defect)
-{
-    if ((!defect->has_story && defect->work.told_plan == nullptr) || !has_slipped(taking, defect)) {
-        cause_place(taking, defect, nullptr);
-        return;
-    }
-    if (defect->work.told_plan != nullptr)
-        taking->store->plan_restore(taking->store->context, defect);
-    defect->work.is_spent = defect->work.has_slipped;
-    defect->has_story = defect->work.has_slipped = true;
-    other_cause_take(taking, defect);
-}
 
 static void further_run_take(const struct taking *taking, struct defect *defect)
 {
@@ -503,10 +513,13 @@ static void minimizing_take(const struct taking *taking, struct defect *defect)
         files_take(taking, defect);
     } else if (kind == TASK_EXAMINE) {
         examination_take(taking, defect);
+    } else if (kind == TASK_EXTRAS) {
+        files_take(taking, defect);
+        defect->work.is_spent = defect->lacks_extras;
     } else if (kind != TASK_SHRINK) {
         further_run_take(taking, defect);
     } else if (report->tries > 0 || defect->tries == 0) {
-        shrinking_take(taking, defect);
+        cause_place(taking, defect, nullptr);
     } else {
         defect->work.is_spent = report->finished || !taking->task->is_turn;
     }

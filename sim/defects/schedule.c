@@ -16,7 +16,7 @@ constexpr uint64_t SLOW_PERCENT = 25; /* of a command: a task that took so long 
 
 constexpr uint64_t ADVANCE_RUNS = 10; /* A task counts for so many, to have failures to choose. */
 constexpr uint64_t EXAMINE_RUNS = 20; /* With less time left, a failure is only recorded. */
-constexpr uint64_t EXAMINE_RUNS_MOST = 80;     /* One very long run must not take all the time. */
+constexpr uint64_t EXAMINE_RUNS_MOST = 80;     /* for a pass that cannot wait */
 constexpr uint64_t SHRINK_RUNS = 30;           /* With less, no plan is shrunk. */
 constexpr uint64_t TURN_RUNS = 150;            /* A turn of shrinking gets at least so many, */
 constexpr uint64_t TURN_NS = 60 * OCTO_SECOND; /* so much time, */
@@ -303,9 +303,12 @@ static void subject_name(const struct defect_list *list, const struct schedule *
 {
     struct defect_work *const work = &defect->work;
 
-    task->keeps_places = work->has_slipped && task->kind != TASK_SAMPLE;
+    task->keeps_places = work->has_slipped && task->kind == TASK_SHRINK;
+    turn_limit(schedule, task);
     if (task->kind == TASK_EXAMINE) {
-        run_name(task, list_mildest(list, defect, false));
+        struct failure *const failure = list_mildest(list, defect, false);
+        run_name(task, failure);
+        task->of_own_plan |= failure_is_begun(defect, failure);
         task->suspects = list_shared(list, defect);
     } else if (task->kind == TASK_SAMPLE) {
         run_name(task, &work->sample);
@@ -317,7 +320,6 @@ static void subject_name(const struct defect_list *list, const struct schedule *
         work->has_spare = false;
         defect->retries++;
     } else {
-        turn_limit(schedule, task);
         work->turns++;
     }
 }
@@ -345,9 +347,40 @@ static bool minimizing_choose(const struct defect_list *list, const struct defec
         task_begin(task, kind, defect);
         limit_set(schedule, task, left_ns);
         if (schedule->for_ns != 0 && (examines || !urges))
-            task->for_ns = examines ? EXAMINE_RUNS_MOST * schedule->run_ns
-                                    : left_ns / 100 * (100 - FINISH_PERCENT);
+            task->for_ns = urges ? EXAMINE_RUNS_MOST * schedule->run_ns
+                                 : left_ns / 100 * (100 - FINISH_PERCENT);
         subject_name(list, schedule, defect, task);
+        task_listed_set(task, list, store);
+        return true;
+    }
+    return false;
+}
+
+/* Extras wait until every entry has a rate. Without a limit of time they also wait for the last
+ * seed, because a better plan may still come. */
+static bool extras_choose(const struct defect_list *list, const struct defect_store *store,
+                          const struct schedule *schedule, struct task *task)
+{
+    const uint64_t left_ns = allowance_ns(schedule, RANK_NONE, false);
+
+    if (left_ns == 0 || (schedule->for_ns == 0 && schedule->seeds_remain))
+        return false;
+    for (size_t i = 0; i < list->count; i++) {
+        const struct defect *const defect = list->defects[i];
+        if ((defect->work.is_busy && defect->tries == 0) || rank_of(list, defect) != RANK_NONE)
+            return false;
+    }
+    for (size_t i = 0; i < list->count; i++) {
+        struct defect *const defect = list->defects[i];
+        if (!defect->lacks_extras || defect->state != DEFECT_OPEN || defect->work.is_busy ||
+            defect->work.is_spent || defect->is_known || defect->has_passed ||
+            list_leaves(list, defect) || is_postponed(schedule, defect) ||
+            store->is_edited(store->context, defect, true))
+            continue;
+        task_begin(task, TASK_EXTRAS, defect);
+        task->of_own_plan = true;
+        limit_set(schedule, task, left_ns);
+        task->for_ns = schedule->for_ns != 0 ? left_ns / 100 * (100 - FINISH_PERCENT) : 0;
         return true;
     }
     return false;
@@ -398,7 +431,7 @@ enum schedule_answer schedule_next(struct defect_list *list, const struct defect
         return SCHEDULE_TASK;
     }
     if (minimizing_choose(list, store, schedule, task) || recording_choose(list, schedule, task) ||
-        (has_time && aimed_choose(list, task)))
+        (has_time && (aimed_choose(list, task) || extras_choose(list, store, schedule, task))))
         return SCHEDULE_TASK;
     return schedule->seeds_remain && (has_time || schedule->searched_ns == 0) ? SCHEDULE_SEED
                                                                               : SCHEDULE_WAIT;

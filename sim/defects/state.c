@@ -83,6 +83,8 @@ static const struct field defect_fields[] = {
     {"retries", FIELD_NUMBER, AT(defect, retries), NULL, NULL},
     {"has-plan", FIELD_FLAG, AT(defect, has_plan), NULL, NULL},
     {"has-story", FIELD_FLAG, AT(defect, has_story), NULL, NULL},
+    {"begun", FIELD_FLAG, AT(defect, is_begun), NULL, ""},
+    {"lacks-extras", FIELD_FLAG, AT(defect, lacks_extras), NULL, ""},
     {"has-passed", FIELD_FLAG, AT(defect, has_passed), NULL, NULL},
     {"has-stopped", FIELD_FLAG, AT(defect, has_stopped), NULL, NULL},
     {"former", FIELD_FLAG, AT(defect, is_former), NULL, NULL},

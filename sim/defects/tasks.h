@@ -11,15 +11,18 @@ enum task_kind {
     TASK_AIM, /* a seed that aims at a verified defect */
     /* These leave a plan with its story, and a diagram, in the worker's files. */
     TASK_RECORD,  /* a failure as it is */
-    TASK_EXAMINE, /* finds the classes of fault that it needs */
+    TASK_EXAMINE, /* finds the classes of fault that it needs, and goes on to a plan with a rate */
     TASK_SAMPLE,  /* does so for a run that a defect seems to explain */
-    TASK_SHRINK,  /* minimizes the plan of a defect */
+    TASK_SHRINK,  /* continues with the plan of a defect whose pass has ended early */
     TASK_RETRY,   /* minimizes another run of it */
+    TASK_EXTRAS,  /* adds the values of `vary` and the point of no return to its plan */
     /* These precede the search. */
     TASK_REPLAY, /* runs the plan of a defect once, with today's programs */
     TASK_VERIFY, /* verifies it, as far as the time allows */
     TASK_KNOWN,  /* finds the cause of a plan that --known avoids */
 };
+
+constexpr uint32_t TASK_LISTED_MAX = 12;
 
 /* Neither a task nor its report has pointers. */
 struct task {
@@ -33,10 +36,13 @@ struct task {
     fault_set suspects;
     struct cause cause; /* of the defect */
     bool keeps_places;  /* The minimizer has to keep those of that cause. */
-    uint64_t for_ns;    /* for the minimizer, which then finishes its plan; 0: no limit */
-    bool is_turn;       /* That limit leaves time for another turn. */
-    bool has_rival;     /* An open defect with the same symptom needs no other faults. */
-    uint64_t limit_ns;  /* After so long, it is cut off; 0: never */
+    bool is_draft;      /* Nobody wants a plan with a rate, so the classes are enough. */
+    uint32_t listed_count;
+    struct cause listed[TASK_LISTED_MAX]; /* of the defects that the failure may turn out to be */
+    uint64_t for_ns;   /* for the minimizer, which then finishes its plan; 0: no limit */
+    bool is_turn;      /* That limit leaves time for another turn. */
+    bool has_rival;    /* An open defect with the same symptom needs no other faults. */
+    uint64_t limit_ns; /* After so long, it is cut off; 0: never */
     char resume[DEFECT_RESUME_BYTES];
 };
 
@@ -53,8 +59,11 @@ struct task_report {
     char other[OCTO_SIGNATURE_BYTES]; /* the failure that a run had instead of the task's, or "" */
     struct cause cause;               /* of the plan, or what the run of a seed had */
     bool finished;                    /* The minimizer had enough time. */
-    uint32_t failed, tries;           /* the plan's rate, or 0 */
-    struct avoidance rule;            /* as in struct defect */
+    bool is_draft;                    /* It has found only the classes of fault. */
+    bool is_listed;   /* It has stopped there, because of task_is_listed, and has told no story. */
+    bool has_slipped; /* It has had to shrink the plan again, with its places kept. */
+    uint32_t failed, tries; /* the plan's rate, or 0 */
+    struct avoidance rule;  /* as in struct defect */
     /* A replay gives the digest of this, and the verifier the rest. With PROOF_NONE, that has not
      * finished, unless `is_undecided` says that it cannot tell for now. */
     struct proof proof;
@@ -69,11 +78,9 @@ struct defect_store {
     void *context;
     /* This asks about the plan alone, or about any file. */
     bool (*is_edited)(void *context, const struct defect *defect, bool only_plan);
-    /* This gives a defect the plan, the story and the diagram of the task that has just ended.
-     * False: that has left none. */
-    bool (*files_take)(void *context, struct defect *defect);
-    /* This makes `told_plan` its plan again. */
-    void (*plan_restore)(void *context, const struct defect *defect);
+    /* This gives a defect the plan, the story and the diagram of the task that has just ended,
+     * or only the plan. False: that has left none. */
+    bool (*files_take)(void *context, struct defect *defect, bool only_plan);
     /* This calls list_remove, and removes the files. The entry has joined `twin`, or NULL. */
     void (*remove)(void *context, struct defect *entry, const struct defect *twin);
     /* This says whether a line of --known lists a failure with faults of these classes. */
@@ -113,6 +120,12 @@ void schedule_task_ends(struct defect_list *list, const struct task *task, bool 
                         uint64_t took_ns);
 
 /* ---- results.c ------------------------------------------------------------------------------- */
+
+/* task_listed_set gives a task of the minimizer the causes at which it may stop, because its
+ * failure would then only be counted. task_is_listed says whether a cause is one of those. */
+void task_listed_set(struct task *task, const struct defect_list *list,
+                     const struct defect_store *store);
+bool task_is_listed(const struct task *task, const struct cause *cause);
 
 /* results_take applies the report of any task but TASK_SEED and TASK_AIM. The failures of those two
  * go to list_take, and results_aimed then counts an aimed seed. All three need results_settle

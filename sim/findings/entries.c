@@ -55,7 +55,7 @@ static void story_take(struct defect *defect, const char *plan)
     }
 }
 
-static bool files_take(void *context, struct defect *defect)
+static bool files_take(void *context, struct defect *defect, bool only_plan)
 {
     struct findings *const findings = context;
     char path[PATH_MAX];
@@ -63,16 +63,17 @@ static bool files_take(void *context, struct defect *defect)
         folder_read(folder_work_path(&findings->folder, findings->worker, DEFECT_PLAN, path));
     char *const diagram =
         folder_read(folder_work_path(&findings->folder, findings->worker, DEFECT_DIAGRAM, path));
-    const bool has_both = plan != NULL && diagram != NULL;
+    const bool has_all = plan != NULL && (only_plan || diagram != NULL);
 
-    if (has_both) {
+    if (has_all)
         folder_put(&findings->folder, defect, DEFECT_PLAN, plan);
+    if (has_all && !only_plan) {
         folder_put(&findings->folder, defect, DEFECT_DIAGRAM, diagram);
         story_take(defect, plan);
     }
     free(plan);
     free(diagram);
-    return has_both;
+    return has_all;
 }
 
 static size_t lines_count(const char *plan)
@@ -96,26 +97,17 @@ void entries_progress_take(struct findings *findings, const struct assignment *a
         return;
     char *const plan =
         folder_read(folder_work_path(&findings->folder, assignment->worker, DEFECT_PLAN, path));
-    char *old = folder_read(folder_path(&findings->folder, defect, DEFECT_PLAN, path));
+    char *const old = folder_read(folder_path(&findings->folder, defect, DEFECT_PLAN, path));
     if (plan != NULL && (old == NULL || lines_count(plan) < lines_count(old))) {
         folder_put(&findings->folder, defect, DEFECT_PLAN, plan);
         memcpy(defect->signature, task->signature, sizeof defect->signature);
-        char *const stamp = old != nullptr ? strstr(old, "\n# " STAMP_WORDS) : nullptr;
-        if (defect->has_story && defect->work.told_plan == NULL && stamp != nullptr) {
-            stamp[1] = '\0';
-            defect->work.told_plan = old;
-            old = NULL;
-        }
+        defect->seed = task->seed;
+        defect->is_begun = defect->stage == DEFECT_WAITING;
         defect->has_plan = true;
         defect->has_story = false;
     }
     free(plan);
     free(old);
-}
-
-static void plan_restore(void *context, const struct defect *defect)
-{
-    folder_put(&((struct findings *)context)->folder, defect, DEFECT_PLAN, defect->work.told_plan);
 }
 
 static bool is_edited(void *context, const struct defect *defect, bool only_plan)
@@ -160,8 +152,7 @@ static bool is_listed(void *context, const char *signature, fault_set classes)
 
 struct defect_store entries_store(struct findings *findings)
 {
-    return (struct defect_store){findings,     is_edited,    files_take,
-                                 plan_restore, entry_remove, is_listed};
+    return (struct defect_store){findings, is_edited, files_take, entry_remove, is_listed};
 }
 
 /* ---- Publishing ------------------------------------------------------------------------------ */

@@ -406,6 +406,7 @@ static void assignment_complete(const struct loop *loop, struct assignment *assi
         task->for_ns = loop->feed->minimizer_ns;
         assignment->ends_ns = sim_clock_ns() + loop->feed->task_ns;
     }
+    task->is_draft = loop->feed->wants_only_causes && task->kind < TASK_SHRINK;
     assignment->jobs = loop->jobs;
     list_omission(&findings->list, task->steering, &assignment->omission);
     assignment->plan[0] = '\0';

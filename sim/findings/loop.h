@@ -44,6 +44,7 @@ struct loop_feed {
     /* Unless `minimizer_ns` is 0, a task of a list minimizes for so long, and fails after
      * `task_ns`. None begins after `last_ns`, a time of sim_clock_ns. */
     uint64_t minimizer_ns, task_ns, last_ns;
+    bool wants_only_causes; /* A failure is examined, but its pass does not go on to a rate. */
 };
 
 /* loop_feed_run works until neither the feed nor a list has a task, or until it is stopped. It

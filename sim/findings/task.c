@@ -153,6 +153,11 @@ static const char *plan_renew(const struct errand *errand, char path[PATH_MAX],
     return saved ? path : nullptr;
 }
 
+static bool is_listed(const void *task, const struct cause *cause)
+{
+    return task_is_listed(task, cause);
+}
+
 static void minimize(const struct errand *errand, struct task_report *report)
 {
     const struct assignment *const assignment = errand->assignment;
@@ -163,20 +168,21 @@ static void minimize(const struct errand *errand, struct task_report *report)
     struct octo_plan plan = {.count = 0};
     char output[PATH_MAX], html[PATH_MAX], renewed[PATH_MAX];
     const struct min_job job = {
-        .depth = task->kind == TASK_RECORD                                 ? MIN_NOTHING
-                 : task->kind == TASK_EXAMINE || task->kind == TASK_SAMPLE ? MIN_CLASSES
-                                                                           : MIN_WHOLE,
+        .depth = task->kind == TASK_RECORD   ? MIN_NOTHING
+                 : task->kind == TASK_EXTRAS ? MIN_EXTRAS
+                 : task->is_draft            ? MIN_CLASSES
+                                             : MIN_RATED,
         .plan = assignment->plan[0] != '\0' ? plan_renew(errand, renewed, report) : NULL,
         .options = &options,
         .omission = &assignment->omission,
         .scenario = arguments->scenario_name,
         .expect = task->signature,
         .suspects = task->suspects,
-        .places = task->keeps_places ? &task->cause : NULL,
-        /* A limit that counts runs would leave nothing for linked code, which has its limit of
-           work. */
-        .for_ns =
-            is_linked && task->kind != TASK_SHRINK && task->kind != TASK_RETRY ? 0 : task->for_ns,
+        .examined = task->kind == TASK_SHRINK ? &task->cause : nullptr,
+        .keeps_places = task->keeps_places,
+        .is_listed = task->listed_count > 0 ? is_listed : nullptr,
+        .context = task,
+        .for_ns = task->for_ns,
         .no_checkpoints = arguments->no_checkpoints,
         .output = folder_work_path(errand->folder, assignment->worker, DEFECT_PLAN, output),
         .html = folder_work_path(errand->folder, assignment->worker, DEFECT_DIAGRAM, html),
@@ -190,6 +196,9 @@ static void minimize(const struct errand *errand, struct task_report *report)
     octo_sim_options_seed(&options, task->seed);
     const struct min_outcome outcome = min_job_run(&job, errand->program->machine);
     report->finished = outcome.finished;
+    report->is_draft = outcome.is_draft;
+    report->is_listed = outcome.is_listed;
+    report->has_slipped = outcome.has_slipped;
     if (outcome.status == SIM_EXIT_BROKEN) {
         report->ending = TASK_PASSES;
     } else if (outcome.status == SIM_EXIT_OK &&

@@ -6,6 +6,8 @@
 
 enum min_depth {
     MIN_WHOLE = 0,
+    MIN_RATED,   /* It leaves out the extras: the values of `vary`, and the point of no return. */
+    MIN_EXTRAS,  /* It adds those to a plan that has its rate. */
     MIN_CLASSES, /* It finds the classes of fault that the failure needs, and measures no rate. */
     MIN_NOTHING, /* It records the run, and tells its story. */
 };
@@ -19,8 +21,11 @@ struct min_job {
     const char *scenario;                   /* and this is the name that its plan gets */
     const char *expect; /* the signature of the failure among those of a seed; NULL: any */
     fault_set suspects; /* Unless this is 0, it first tries the faults of only these classes. */
-    /* Unless this is NULL, each better plan has the places of this cause. That costs a run each. */
-    const struct cause *places;
+    const struct cause *examined; /* NULL, or the cause of a plan whose classes are known */
+    bool keeps_places; /* Each better plan has those of its cause. That costs a run each. */
+    /* Unless this is NULL, the job ends as soon as it is true of the plan's cause. */
+    bool (*is_listed)(const void *context, const struct cause *cause);
+    const void *context;
     uint64_t for_ns; /* 0: only the usual limit of work applies */
     bool no_checkpoints;
     const char *output, *html; /* `html` may be NULL. */
@@ -33,6 +38,11 @@ struct min_job {
 struct min_outcome {
     enum sim_exit status; /* OK: the files are written; BROKEN: the run does not have the failure */
     bool finished;        /* Neither the time nor a signal has ended the search. */
+    bool is_draft;        /* It has ended as MIN_CLASSES does. */
+    bool is_listed; /* That was because of the job's `is_listed`, so there is only a plan, without a
+                       story. */
+    bool
+        has_slipped; /* Shrinking has led to another cause, and was repeated with `keeps_places`. */
 };
 
 /* min_job_run has globals, takes signals and may end the process, so call it once, in a child. It

@@ -28,6 +28,22 @@ void min_power_losses_kill(struct min_search *search)
         min_progress(search, "simplifying");
 }
 
+bool min_linked_record(struct min_search *search)
+{
+    struct octo_plan plan = {.form = OCTO_PLAN_BITS};
+    struct min_replay replay;
+    bool alike = min_record(&search->best, search->machine, nullptr, &plan, &replay);
+
+    min_plan_header(&plan, &search->best);
+    plan.form = OCTO_PLAN_BITS;
+    alike = alike && min_normalize(&plan, search->machine, UINT64_MAX, &replay) &&
+            min_alike(search, &replay);
+    if (alike)
+        min_adopt(search, &plan, &replay);
+    octo_plan_free(&plan);
+    return alike;
+}
+
 struct failing_run {
     struct plan_rate rate;
     struct command_kinds commands;

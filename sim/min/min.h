@@ -1,6 +1,6 @@
 /* The minimizer's private interface.
  *
- * - main.c orders the phases, and program.h lists its other parts. output.c writes files.
+ * - phases.c orders the phases, and program.h lists the rest of the program. output.c writes files.
  * - pool.c replays candidates on every core, and search.c keeps the best one.
  * - replay.c replays and records a plan in this process.
  * - shrink.c deletes and simplifies the lines of a plan. reseed.c looks for another run.
@@ -163,9 +163,12 @@ enum min_value { MIN_VALUE_UNTRIED, MIN_VALUE_FAILS, MIN_VALUE_PASSES, MIN_VALUE
 struct min_search {
     struct min_pool *pool;
     const struct octo_machine *machine;
-    const struct min_job *job;   /* NULL: the search is that of a command line */
-    bool needs_losses;           /* as min_losses_are_needed has said of the final plan */
-    bool is_partial;             /* The plan of programs may have faults to spare. */
+    const struct min_job *job; /* NULL: the search is that of a command line */
+    enum min_depth depth;      /* of the present phase */
+    const struct cause
+        *places;       /* Unless this is NULL, each better plan has them. That costs a run. */
+    bool needs_losses; /* as min_losses_are_needed has said of the final plan */
+    bool is_partial;   /* The plan of programs may have faults to spare. */
     enum octo_property property; /* of the failure */
     char signature[OCTO_SIGNATURE_BYTES];
     uint64_t symptom;
@@ -189,11 +192,6 @@ struct min_search {
     void (*progress)(void *context, const struct min_search *search, const char *phase);
     void *context;
 };
-
-static inline enum min_depth min_depth_of(const struct min_search *search)
-{
-    return search->job != NULL ? search->job->depth : MIN_WHOLE;
-}
 
 /* min_plan_arrange moves the lines that give commands to the end, and counts the operations.
  * min_lines returns the number of other lines, and min_operations that of the operations of a
@@ -295,6 +293,10 @@ void min_fewer_losses(struct min_search *search);
 struct batch_settings;
 void min_power_losses_kill(struct min_search *search);
 void min_seeded_rate(struct min_search *search, struct batch_settings settings);
+
+/* min_linked_record turns a readable plan of linked code back into a recording that min_shrink can
+ * take. It returns false, and changes nothing, if that does not have the failure. */
+[[nodiscard]] bool min_linked_record(struct min_search *search);
 
 /* min_programs_losses names the lost changes that a plan of programs needs, and keeps all others.
  */
@@ -407,6 +409,10 @@ bool min_no_return_mark(struct octo_plan *plan, struct min_no_return point) OCTO
  * programs it also runs best without faults, and gives it the header `routine`. `path` is the
  * plan's file, or NULL if it has none. It returns NULL if memory is exhausted. */
 struct view *min_view(struct min_search *search, const char *path);
+
+/* min_cause_find describes the run of best, and also gives a job that cause. Its plan need not be
+ * final, so it counts no faults. False: memory is exhausted. */
+[[nodiscard]] bool min_cause_find(struct min_search *search, struct cause *cause);
 
 /* min_story returns the lines of the story, for the caller to free. It returns NULL if the view is
  * NULL or memory is exhausted. */

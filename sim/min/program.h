@@ -1,5 +1,5 @@
-/* The parts of the program around the search: arguments.c, main.c, progress.c, repeat.c and
- * report.c. */
+/* The parts of the program around the search: arguments.c, main.c, phases.c, progress.c, repeat.c
+ * and report.c. */
 #ifndef OCTO_SIM_MIN_PROGRAM_H
 #define OCTO_SIM_MIN_PROGRAM_H
 
@@ -37,10 +37,14 @@ struct program {
     const struct arguments *arguments;
     uint64_t began_ns, began_cpu_ns;
     uint64_t limit_ms, limit_events; /* for the search; 0: none */
+    uint64_t work_before;            /* That of earlier phases does not count. */
     struct min_pool *pool;
     struct min_milestones milestones;
-    bool terminal;     /* Standard error is a terminal. */
-    uint64_t shown_ms; /* The last line of progress was written then. */
+    struct min_times times; /* of the best plan's run, for the point of no return */
+    struct cause examined;  /* of a job's plan, before it is shrunk */
+    uint64_t clients;       /* of the given run of programs */
+    bool terminal;          /* Standard error is a terminal. */
+    uint64_t shown_ms;      /* The last line of progress was written then. */
     /* Unless this is NULL, it is closed, and gets each better plan. `saved` identifies the last. */
     struct save *output;
     uint64_t saved;
@@ -50,6 +54,12 @@ struct program {
 void min_progress_report(void *context, const struct min_search *search, const char *phase);
 void min_progress_clear(const struct program *program);
 uint64_t min_elapsed_ms(const struct program *program);
+uint64_t min_cpu_ns(void);
+
+static inline bool min_is_of_programs(const struct octo_plan *plan)
+{
+    return plan->options.host == OCTO_SIM_HOST_PROGRAMS;
+}
 
 /* Figures about the given run, and results of the search other than the plan. */
 struct summary {
@@ -59,9 +69,15 @@ struct summary {
     double seconds;
     struct min_no_return no_return;
     enum { SEARCH_FINISHED, SEARCH_TIMED_OUT, SEARCH_EXHAUSTED, SEARCH_INTERRUPTED } ending;
-    bool retreated;    /* A smaller plan had lost its rate. */
-    struct view *view; /* of the best plan, or NULL */
+    bool retreated;              /* A smaller plan had lost its rate. */
+    bool is_cut_short;           /* by the time, or by a signal */
+    bool is_listed, has_slipped; /* as in struct min_outcome */
+    struct view *view;           /* of the best plan, or NULL */
 };
+
+/* min_phases_run takes the recording in search->best as far as search->depth says, and returns an
+ * exit status. It takes signals. */
+int min_phases_run(struct program *program, struct min_search *search, struct summary *summary);
 
 /* min_repeats warns unless the best plan has its failure in a fresh process of a user's program. It
  * returns false if that process passed, or failed in another way. */

@@ -321,7 +321,7 @@ static void small_changes(struct min_search *search)
 void min_end_cut(struct min_search *search)
 {
     aftermath_cut(search);
-    if (min_depth_of(search) == MIN_CLASSES) /* A long outage would use up its few runs. */
+    if (search->depth == MIN_CLASSES) /* A long outage would use up its few runs. */
         time_shorten(search, 2);
     min_tail_cut(search);
     min_victim_guess(search);

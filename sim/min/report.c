@@ -205,7 +205,7 @@ static void needs_write(const struct min_search *search, const char *before, FIL
     if (user_engine() != NULL && min_run(&search->best, search->machine, UINT64_MAX, NULL, &result))
         fprintf(out, "\n%sFaults that it needs: %s\n", before,
                 user_causes_text(result.engine_causes, causes));
-    if (min_depth_of(search) == MIN_WHOLE)
+    if (search->depth == MIN_WHOLE || search->depth == MIN_EXTRAS)
         min_variables_write(search, before, out);
     min_stalls_write(search, before, out);
 }
@@ -244,7 +244,7 @@ static bool brief_write(const struct octo_plan *plan, const char *build)
 int min_result_write(const struct arguments *arguments, struct save *output,
                      const struct min_search *search, const struct summary *summary)
 {
-    const bool words = min_tells_story(arguments);
+    const bool words = min_tells_story(arguments) && !summary->is_listed;
     const bool programs = search->best.options.host == OCTO_SIM_HOST_PROGRAMS;
     char *story = words ? min_story(summary->view) : NULL;
     char note[NOTE_BYTES], build[3 * NOTE_BYTES];

@@ -155,10 +155,10 @@ static bool keeps_places(const struct min_search *search, const struct octo_plan
     const struct run_survey survey = cause_survey(&had);
     struct octo_sim_result result;
 
-    if (search->job == NULL || search->job->places == NULL)
+    if (search->places == nullptr)
         return true;
     return min_run(plan, search->machine, UINT64_MAX, &survey, &result) &&
-           cause_has_places(search->job->places, &had);
+           cause_has_places(search->places, &had);
 }
 
 uint32_t min_take_first(struct min_search *search, min_candidate candidate, void *context,

@@ -353,7 +353,7 @@ static void operations_list_and_shrink(struct min_search *search)
     if (min_stop || !(min_run_in_sequence(search) || min_list_operations(search)))
         return;
     rounds_run(search);
-    if (min_depth_of(search) == MIN_CLASSES) /* The rest is slow, and rarely removes a fault. */
+    if (search->depth == MIN_CLASSES) /* The rest is slow, and rarely removes a fault. */
         return;
     const bool fewer = min_fewer_operations(search, true);
     if (min_perturb(search) || fewer)
@@ -383,7 +383,7 @@ void min_shrink(struct min_search *search)
     /* If a plan already gives its commands, nothing is lost by listing its operations at once. */
     if (min_lines(&search->best) < search->best.count)
         (void)min_list_operations(search);
-    if (min_depth_of(search) == MIN_CLASSES && classes_begin(search))
+    if (search->depth == MIN_CLASSES && classes_begin(search))
         return;
     if (!min_copy(&original, search))
         return;

@@ -2,6 +2,7 @@
  * (sim/view/story.h). A view reads a trace, whether that comes from a run or from a file. */
 #include "sim/min/replay.h"
 
+#include "sim/min/follow.h"
 #include "sim/plan/routine.h"
 #include "sim/plan/tries.h"
 
@@ -26,6 +27,32 @@ static void take_line(void *context, uint64_t event, const char *text)
         reader->failed = !view_line(reader->view, text, strlen(text));
 }
 
+static void cause_finish(const struct min_search *search, struct cause *cause,
+                         const struct run_result *result, bool needs_losses)
+{
+    cause_take(cause, result, search->signature);
+    if (search->job != nullptr)
+        cause_plan_take(cause, &search->best, search->machine);
+    cause_reduce(cause, needs_losses);
+}
+
+bool min_cause_find(struct min_search *search, struct cause *cause)
+{
+    const struct run_survey survey = cause_survey(cause);
+    struct run_result result;
+
+    if (!min_replay_make((struct run_request){search->machine, &search->best, .survey = &survey},
+                         &result))
+        return false;
+    cause_finish(search, cause, &result,
+                 search->best.options.host == OCTO_SIM_HOST_PROGRAMS &&
+                     result.faults.of[FAULT_CLASS_FINAL_POWER_LOSS] > 0 &&
+                     min_events_update(search) && min_losses_are_needed(search));
+    cause->fault_count = 0;
+    *search->job->cause = *cause;
+    return true;
+}
+
 /* Returns false if the replay ran out of memory. If only the view did, it sets reader->failed. */
 static bool replay_read(const struct min_search *search, struct reader *reader,
                         struct run_result *result)
@@ -39,10 +66,7 @@ static bool replay_read(const struct min_search *search, struct reader *reader,
     reader->view = view_create();
     if (reader->view == NULL || !min_replay_make(request, result))
         return false;
-    cause_take(cause, result, search->signature);
-    if (search->job != nullptr)
-        cause_plan_take(cause, &search->best, search->machine);
-    cause_reduce(cause, search->needs_losses);
+    cause_finish(search, cause, result, search->needs_losses);
     if (!search->is_partial)
         view_is_minimized(reader->view);
     if (search->needs_losses)
@@ -66,7 +90,7 @@ static struct view_routine *routine_find(const struct min_search *search)
     struct octo_sim_result result;
 
     if (plan->options.host != OCTO_SIM_HOST_PROGRAMS || min_lines(plan) == 0 ||
-        min_depth_of(search) == MIN_NOTHING || !octo_plan_copy(&calm, plan))
+        search->depth == MIN_NOTHING || !octo_plan_copy(&calm, plan))
         return NULL;
     calm.count = 0;
     for (uint32_t i = 0; i < plan->count; i++) {

@@ -40,6 +40,7 @@ struct model {
         uint64_t verified; /* the digest of the programs with which the verifier has said so */
     } plans[NUMBERS], made;
     bool crash_is_known;
+    uint32_t jobs;
     char *state;
     struct defect_list list;
     /* With these, the next command forks. */
@@ -64,9 +65,12 @@ static bool is_edited(void *context, const struct defect *defect, bool)
     return defect->has_plan && ((struct model *)context)->plans[defect->number].is_edited;
 }
 
-static bool files_take(void *context, struct defect *defect)
+/* No entry is left without its story: a pass that stops early has found a twin. */
+static bool files_take(void *context, struct defect *defect, bool only_plan)
 {
     struct model *const model = context;
+
+    cr_assert(!only_plan || model->jobs > 1, "seed %" PRIu64, model->seed);
 
     cr_assert_lt(defect->number, NUMBERS);
     cr_assert_not(model->plans[defect->number].is_kept, "seed %" PRIu64, model->seed);
@@ -131,6 +135,7 @@ static struct failure failure_of(struct model *model, uint32_t mistake)
     return failure;
 }
 
+/* Some passes end before they have a rate. */
 static void minimize(struct model *model, const struct task *task, struct task_report *report)
 {
     const uint8_t mistake = task->seed % MISTAKES;
@@ -142,8 +147,10 @@ static void minimize(struct model *model, const struct task *task, struct task_r
                      : plan_fails(model, &model->made) ? TASK_DONE
                                                        : TASK_PASSES;
     report->cause = causes[model->made.mistake];
+    report->is_listed = task_is_listed(task, &report->cause);
+    report->is_draft = report->is_listed || (task->kind < TASK_SHRINK && draw(model, 3) == 0);
     report->finished = true;
-    report->failed = report->tries = task->kind >= TASK_SHRINK ? 10 : 0;
+    report->failed = report->tries = task->kind == TASK_RECORD || report->is_draft ? 0 : 10;
 }
 
 /* It needs several parts. Its search meets each mistake that is there, in the first of them. */
@@ -249,9 +256,8 @@ static void command_begin(struct model *model, bool is_calm)
  * whether it has ended with the status 0. */
 static bool command_run(struct model *model, bool is_calm)
 {
-    const struct defect_store store = {model,   is_edited,    files_take,
-                                       nullptr, entry_remove, is_listed};
-    const uint32_t jobs = 1 + draw(model, JOBS_MOST);
+    const struct defect_store store = {model, is_edited, files_take, entry_remove, is_listed};
+    const uint32_t jobs = model->jobs = 1 + draw(model, JOBS_MOST);
     uint32_t time = is_calm ? UINT32_MAX : draw(model, 1u << draw(model, 9));
     uint32_t seeds = model->only_new ? 200 : 1 + draw(model, 12), running = 0;
     static struct task tasks[JOBS_MOST];
@@ -274,6 +280,13 @@ static bool command_run(struct model *model, bool is_calm)
         const uint32_t ending = draw(model, running);
         perform(model, &store, &tasks[ending], is_calm);
         tasks[ending] = tasks[--running];
+    }
+    for (size_t i = 0; i < model->list.count && is_calm; i++) {
+        const struct defect *const defect = model->list.defects[i];
+        cr_assert(!defect->lacks_extras || defect->state != DEFECT_OPEN || defect->is_known ||
+                      defect->has_passed || defect->work.is_spent ||
+                      list_leaves(&model->list, defect) || is_edited(model, defect, true),
+                  "seed %" PRIu64, model->seed);
     }
     state_save(model);
     return list_gate(&model->list, GATE_PASSES) == model->list.count;

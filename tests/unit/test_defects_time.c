@@ -22,7 +22,7 @@ static bool is_edited(void *, const struct defect *, bool)
     return false;
 }
 
-static bool files_take(void *, struct defect *)
+static bool files_take(void *, struct defect *, bool)
 {
     return true;
 }
@@ -69,6 +69,97 @@ static struct defect *failure_add(struct defect_list *list, uint64_t seed, const
     struct defect *const entry = list_entry(list, symptom);
     entry->has_story = true;
     return entry;
+}
+
+/* ---- One pass -------------------------------------------------------------------------------- */
+
+static void task_end(struct defect_list *list, const struct task *task, fault_set classes)
+{
+    const struct defect_store store = store_of(list);
+    static struct task_report report;
+
+    report = (struct task_report){TASK_DONE, .cause = task->cause, .finished = true};
+    report.cause.classes = classes;
+    report.is_draft = report.is_listed = task_is_listed(task, &report.cause);
+    report.failed = report.tries = report.is_draft ? 0 : 10;
+    results_take(list, &store, task, &report);
+    results_settle(list, &store);
+}
+
+/* Returns the kind of the next task of a command without a limit of time, or 0. */
+static enum task_kind task_next(struct defect_list *list, bool seeds_remain, struct task *task)
+{
+    const struct defect_store store = store_of(list);
+    const struct schedule schedule = {
+        .left_ns = UINT64_MAX, .jobs = 2, .seeds_remain = seeds_remain};
+
+    return schedule_next(list, &store, &schedule, task) == SCHEDULE_TASK ? task->kind : 0;
+}
+
+Test(defects_time, extras_wait_for_the_last_rate_and_the_last_seed)
+{
+    struct defect_list list = {};
+    static struct task first, second;
+    const struct defect *const lost = failure_add(&list, 1, LOST, FAULT_SET(KILL));
+
+    cr_assert_eq(task_next(&list, true, &first), TASK_EXAMINE);
+    task_end(&list, &first, FAULT_SET(KILL));
+    cr_assert(lost->stage == DEFECT_MINIMIZED && lost->lacks_extras);
+    cr_assert_eq(task_next(&list, true, &first), 0);
+    (void)failure_add(&list, 2, "check: other", 0);
+    cr_assert_eq(task_next(&list, false, &second), TASK_EXAMINE);
+    cr_assert_eq(task_next(&list, false, &first), 0);
+    task_end(&list, &second, 0);
+    for (uint64_t number = 1; number <= 2; number++) {
+        cr_assert(task_next(&list, false, &first) == TASK_EXTRAS && first.defect == number);
+        task_end(&list, &first, first.cause.classes);
+    }
+    cr_assert(task_next(&list, false, &first) == 0 && !lost->lacks_extras);
+    list_free(&list);
+}
+
+Test(defects_time, a_pass_stops_only_at_a_cause_that_it_cannot_improve)
+{
+    struct defect_list list = {};
+    static struct task task;
+    struct defect *const twin =
+        defect_add(&list, DEFECT_MINIMIZED, FAULT_SET(FAILED_WRITE) | FAULT_SET(PAUSE));
+    const struct place place = {PLACE_FAILED, "write", "log"};
+    struct cause cause = {LOST, .classes = twin->cause.classes};
+
+    cause_place_add(&twin->cause, &place);
+    cause_place_add(&cause, &place);
+    struct defect *const entry = failure_add(&list, 1, LOST, FAULT_SET(SIGTERM));
+    cr_assert_eq(task_next(&list, true, &task), TASK_EXAMINE);
+    cr_assert(task_is_listed(&task, &cause));
+    cr_assert_not(task_is_listed(&task, &(struct cause){LOST, .classes = FAULT_SET(SIGTERM)}));
+    cause.classes = FAULT_SET(FAILED_WRITE);
+    cr_assert_not(task_is_listed(&task, &cause));
+
+    /* An entry that cannot join its twin needs its own story. */
+    const struct defect_store store = store_of(&list);
+    entry->has_passed = true;
+    task_listed_set(&task, &list, &store);
+    cr_assert_not(task_is_listed(&task, &twin->cause));
+    list_free(&list);
+}
+
+Test(defects_time, a_pass_that_was_killed_goes_on_with_its_plan)
+{
+    struct defect_list list = {};
+    static struct task task;
+    struct defect *const entry =
+        failure_add(&list, 1, LOST, FAULT_SET(POWER_LOSS) | FAULT_SET(FULL_DISK));
+    char error[STATE_ERROR_BYTES];
+
+    entry->has_plan = entry->is_begun = true;
+    (void)failure_add(&list, 2, LOST, FAULT_SET(PAUSE));
+    char *const text = state_text(&list);
+    list_free(&list);
+    cr_assert(state_read(&list, text, error), "%s", error);
+    cr_assert(task_next(&list, true, &task) == TASK_EXAMINE && task.seed == 1 && task.of_own_plan);
+    free(text);
+    list_free(&list);
 }
 
 /* ---- Whole commands -------------------------------------------------------------------------- */

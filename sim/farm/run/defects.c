@@ -244,6 +244,7 @@ static void list_work(struct finder *finder)
 
     feed.search.context = finder;
     feed.search.goes_on = goes_on;
+    feed.wants_only_causes = !finder->wants_plans;
     if (is_linked(finder)) {
         feed.minimizer_ns = octo_min_u64(MINIMIZER_NS, arguments->budget_ns);
         feed.task_ns = feed.minimizer_ns + 3 * arguments->budget_ns;
