@@ -321,6 +321,7 @@ sim_sources = elf_sources + files(
   'run/isolation/crash_cause.c',
   'run/isolation/isolate.c',
   'run/isolation/supervisor.c',
+  'run/journal.c',
   'run/judge.c',
   'run/known/known.c',
   'run/known/known_offer.c',

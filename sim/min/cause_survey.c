@@ -63,6 +63,15 @@ struct run_survey cause_survey(struct cause *cause)
                                .failed = failure_take};
 }
 
+struct run_survey cause_survey_of(struct cause *cause, const struct octo_sim_options *options)
+{
+    struct run_survey survey = cause_survey(cause);
+
+    surveyed = programs_of(options);
+    survey.begins = nullptr;
+    return survey;
+}
+
 static void command_add(struct cause *cause, enum place_harm harm, const char *kind)
 {
     struct place place = {.harm = harm};

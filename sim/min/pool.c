@@ -35,8 +35,7 @@ volatile sig_atomic_t min_stop;
 struct order {
     struct octo_plan plan; /* its lines follow */
     uint64_t events;
-    octo_time_ns keeps_until; /* These two are as in struct checkpoint_order. */
-    uint64_t keeps_every;
+    struct checkpoint_order keeps;
     char note[CHECKPOINT_NOTE_BYTES]; /* of the worker's cache, or "" */
     struct traps traps;
     struct sim_crash_cause death;
@@ -55,6 +54,10 @@ struct min_pool {
     uint32_t jobs;
     struct sim_workers workers;
     struct order *orders[JOBS_MAX];
+    struct journal *journals[JOBS_MAX]; /* of their latest runs; NULL: there are no checkpoints */
+    struct journal *taken;              /* of the last candidate that was taken, */
+    uint64_t taken_name;                /* which has this whole_name */
+    uint64_t taken_events;
     const struct octo_machine *machine;
     size_t block_bytes;
     uint32_t trial_s; /* limit on a replay's CPU time, in seconds */
@@ -72,6 +75,8 @@ struct min_pool {
     char internal_error[OCTO_SIGNATURE_BYTES];
 };
 
+static struct min_pool *following; /* It follows a plan of programs. */
+
 /* ---- Workers --------------------------------------------------------------------------------- */
 
 /* Makes the process die after this much more CPU time. 0 removes the limit. */
@@ -84,6 +89,7 @@ static void trial_limit(uint32_t seconds)
 struct work {
     const struct min_pool *pool;
     struct order *order;
+    struct journal *journal;
     int socket;
 };
 
@@ -93,8 +99,8 @@ static void work_loop(void *context)
     const struct min_pool *pool = work->pool;
     struct order *order = work->order;
     const struct sim_block block = {min_block_map(pool->block_bytes), pool->block_bytes};
-    struct checkpoints *const cache = checkpoints_create(
-        &(struct checkpoint_settings){.memory_bytes = checkpoints_memory(pool->jobs)});
+    struct checkpoints *const cache = checkpoints_create(&(struct checkpoint_settings){
+        .memory_bytes = checkpoints_memory(pool->jobs), .journal = work->journal});
     static struct run_result result;
     char go;
 
@@ -108,11 +114,9 @@ static void work_loop(void *context)
                                             .block = &block,
                                             .limited = true,
                                             .max_events = order->events};
-        const struct checkpoint_order keeps = {.keeps_until = order->keeps_until,
-                                               .keeps_every = order->keeps_every};
         trap_set(&order->traps);
         trial_limit(pool->trial_s);
-        if (checkpoints_run(cache, &request, &keeps, &result))
+        if (checkpoints_run(cache, &request, &order->keeps, &result))
             min_replay_take(&result, &replay);
         trial_limit(0);
         const char *const note = checkpoints_note(cache);
@@ -131,7 +135,7 @@ static void work(void *context, uint32_t job, int socket)
     sim_child_silence();
     sim_crash_cause_watch(&order->death, NULL);
     sim_crash_cause_limit(min_callback_limit_ns(), false);
-    sim_isolate_call(work_loop, &(struct work){pool, order, socket});
+    sim_isolate_call(work_loop, &(struct work){pool, order, pool->journals[job], socket});
 }
 
 struct min_pool *min_pool_create(uint32_t jobs, const struct octo_sim_options *largest,
@@ -148,13 +152,18 @@ struct min_pool *min_pool_create(uint32_t jobs, const struct octo_sim_options *l
     pool->trial_s = TRIAL_S + (uint32_t)(TRIAL_TIMES * usual_ns / OCTO_SECOND);
     pool->block_bytes = octo_world_bytes(largest) + octo_plan_room(MIN_LINES_MAX);
     pool->cache = calloc(CACHE_SLOTS, sizeof *pool->cache);
-    bool made = pool->cache != NULL;
+    const bool has_journals =
+        largest->host == OCTO_SIM_HOST_PROGRAMS && checkpoints_memory(pool->jobs) != 0;
+    pool->taken = has_journals ? journal_create() : nullptr;
+    bool made = pool->cache != NULL && (!has_journals || pool->taken != nullptr);
     (void)signal(SIGPIPE, SIG_IGN);
     for (uint32_t i = 0; i < pool->jobs && made; i++) {
         void *order = mmap(NULL, sizeof(struct order), PROT_READ | PROT_WRITE,
                            MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
         pool->orders[i] = order != MAP_FAILED ? order : NULL;
-        made = order != MAP_FAILED && sim_worker_start(&pool->workers, i);
+        pool->journals[i] = has_journals ? journal_create() : nullptr;
+        made = order != MAP_FAILED && (!has_journals || pool->journals[i] != nullptr) &&
+               sim_worker_start(&pool->workers, i);
     }
     if (made)
         return pool;
@@ -173,7 +182,10 @@ void min_pool_destroy(struct min_pool *pool)
         (void)sim_worker_end(&pool->workers, i);
         if (pool->orders[i] != NULL)
             (void)munmap(pool->orders[i], sizeof(struct order));
+        journal_destroy(pool->journals[i]);
     }
+    following = nullptr;
+    journal_destroy(pool->taken);
     free(pool->cache);
     free(pool);
 }
@@ -181,6 +193,7 @@ void min_pool_destroy(struct min_pool *pool)
 void min_pool_follow(struct min_pool *pool, const struct octo_plan *best,
                      const struct min_cost *cost, const struct min_citations *cited)
 {
+    following = pool;
     pool->cited = cited;
     pool->best = best;
     pool->cost = cost;
@@ -248,7 +261,29 @@ static uint64_t name_of(const struct min_pool *pool, const struct octo_plan *pla
     return min_plan_name(plan, pool->best != NULL ? 0 : events);
 }
 
+/* This also covers what only a recording and a result depend on. */
+static uint64_t whole_name(const struct octo_plan *plan)
+{
+    const uint64_t name = min_plan_name(plan, plan->stage_ns);
+
+    return octo_hash(plan->expect, strlen(plan->expect),
+                     octo_hash(&plan->options, sizeof plan->options, name));
+}
+
 /* ---- A list of candidates -------------------------------------------------------------------- */
+
+/* The run leaves checkpoints up to `until`. With 0, it leaves its start for those that share it. */
+static struct checkpoint_order keeps_of(const struct min_pool *pool, const struct octo_plan *plan,
+                                        octo_time_ns until)
+{
+    const octo_time_ns start_end = plan_start_end(plan);
+
+    if (until == 0)
+        return (struct checkpoint_order){.keeps_until = start_end, .keeps_from = start_end};
+    return (struct checkpoint_order){.keeps_until = until,
+                                     .keeps_every = pool->cost->events / CHECKPOINTS,
+                                     .keeps_from = start_end <= until ? start_end : 0};
+}
 
 static void order_send(struct min_pool *pool, uint32_t job, const struct octo_plan *plan,
                        uint64_t events)
@@ -264,7 +299,8 @@ static void order_send(struct min_pool *pool, uint32_t job, const struct octo_pl
     octo_assert(plan->data_size <= MIN_DATA_MAX);
     if (plan->data_size > 0)
         memcpy(order->data, plan->data, plan->data_size);
-    pool->replays++;
+    if (pool->journals[job] != nullptr)
+        journal_clear(pool->journals[job]);
     sim_worker_send(pool->workers.sockets[job], "g", 1);
 }
 
@@ -279,9 +315,10 @@ static void worker_replace(struct min_pool *pool, uint32_t job)
     pool->failed = true;
 }
 
-/* Waits for a worker's result. If the search is stopped first, it aborts the replay and returns
- * false. */
-static bool answer_take(struct min_pool *pool, uint32_t job, struct min_replay *replay)
+/* Waits for a worker's result. If the search is stopped first, and the replay is a candidate's, it
+ * aborts that and returns false. */
+static bool answer_take(struct min_pool *pool, uint32_t job, bool is_candidate,
+                        struct min_replay *replay)
 {
     struct order *order = pool->orders[job];
     uint64_t overhead = 0;
@@ -289,7 +326,7 @@ static bool answer_take(struct min_pool *pool, uint32_t job, struct min_replay *
     *replay = (struct min_replay){0};
     for (uint32_t attempt = 1;; attempt++) {
         while (!sim_worker_is_ready(pool->workers.sockets[job], LOOK_MS)) {
-            if (min_stop) {
+            if (min_stop && is_candidate) {
                 worker_replace(pool, job);
                 return false;
             }
@@ -344,10 +381,8 @@ static void trial_begin(struct min_pool *pool, struct trial *trial, uint32_t job
         return;
     }
     trial->worker = job;
-    /* A candidate with another start leaves that for those that share it. */
-    const bool follows = pool->best != NULL && trial->change > 0;
-    pool->orders[job]->keeps_until = follows ? trial->change : plan_start_end(&trial->plan);
-    pool->orders[job]->keeps_every = follows ? pool->cost->events / CHECKPOINTS : 0;
+    pool->orders[job]->keeps = keeps_of(pool, &trial->plan, trial->change);
+    pool->replays++;
     order_send(pool, job, &trial->plan, events);
 }
 
@@ -355,7 +390,7 @@ static void trial_end(struct min_pool *pool, struct trial *trial, uint64_t event
 {
     if (!trial->exists || trial->worker == UINT32_MAX)
         return;
-    if (answer_take(pool, trial->worker, &trial->replay)) {
+    if (answer_take(pool, trial->worker, true, &trial->replay)) {
         const uint64_t name = name_of(pool, &trial->plan, events);
         *cache_slot(pool, name) = (struct cached){name, events, trial->replay, false};
     }
@@ -406,6 +441,7 @@ uint32_t min_pool_first(struct min_pool *pool, const char *signature, struct min
         struct trial *trial = &trials[number % pool->jobs];
         if (!trial->exists)
             break;
+        const uint32_t worker = trial->worker;
         trial_end(pool, trial, bound.events);
         const uint64_t effort = trial_effort(pool, trial, bound.events);
         pool->effort += effort;
@@ -419,6 +455,12 @@ uint32_t min_pool_first(struct min_pool *pool, const char *signature, struct min
         if (has_failure(pool, signature, &trial->replay) &&
             trial->replay.cost.deliveries <= bound.deliveries) {
             found = number;
+            if (pool->taken != nullptr && worker != UINT32_MAX &&
+                trial->replay.cost.events < bound.events) {
+                journal_copy(pool->taken, pool->journals[worker]);
+                pool->taken_name = whole_name(&trial->plan);
+                pool->taken_events = trial->replay.cost.events;
+            }
             *plan = trial->plan;
             *replay = trial->replay;
             trial->plan = (struct octo_plan){0};
@@ -433,4 +475,33 @@ uint32_t min_pool_first(struct min_pool *pool, const char *signature, struct min
         octo_plan_free(&trials[i].plan);
     }
     return found;
+}
+
+/* ---- Runs that are recorded or surveyed ------------------------------------------------------ */
+
+/* The first worker has the most useful checkpoints, because each list of candidates begins there.
+ * Later changes mostly precede the end of the faults. */
+bool min_pool_recall(const struct run_request *request, struct run_result *result)
+{
+    struct min_pool *const pool = following;
+    const struct octo_plan *const plan = request->plan;
+    const uint64_t events = request->limited ? request->max_events : UINT64_MAX;
+    struct journal_extras extras;
+    struct min_replay replay;
+
+    if (pool == nullptr || pool->taken == nullptr || pool->failed ||
+        !journal_suits(request, &extras) || plan->count > MIN_LINES_MAX ||
+        plan->data_size > MIN_DATA_MAX)
+        return false;
+    if (!extras.trace && !extras.losses && pool->taken_name == whole_name(plan) &&
+        pool->taken_events < events)
+        return journal_tell(pool->taken, request, result);
+    struct checkpoint_order *const keeps = &pool->orders[0]->keeps;
+    *keeps = extras.losses ? (struct checkpoint_order){}
+                           : keeps_of(pool, plan, extras.trace ? 0 : plan->quiet_ns);
+    keeps->extras = extras;
+    order_send(pool, 0, plan, events);
+    /* A worker that has died leaves no result. */
+    return answer_take(pool, 0, false, &replay) && replay.cost.events > 0 &&
+           journal_tell(pool->journals[0], request, result);
 }

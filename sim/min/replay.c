@@ -111,8 +111,10 @@ bool min_replay_make(struct run_request request, struct run_result *result)
 {
     const struct octo_plan *const plan = request.plan != NULL ? request.plan : request.sought;
     const size_t bytes = octo_world_bytes(&plan->options) + octo_plan_room(plan->count);
-    struct sim_block block = {min_block_map(bytes), bytes};
 
+    if (min_pool_recall(&request, result))
+        return true;
+    struct sim_block block = {min_block_map(bytes), bytes};
     if (block.base == NULL)
         return false;
     request.block = &block;

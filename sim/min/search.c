@@ -152,7 +152,7 @@ bool min_effort_is_spent(struct min_search *search)
 static bool keeps_places(const struct min_search *search, const struct octo_plan *plan)
 {
     struct cause had;
-    const struct run_survey survey = cause_survey(&had);
+    const struct run_survey survey = cause_survey_of(&had, &plan->options);
     struct octo_sim_result result;
 
     if (search->places == nullptr)

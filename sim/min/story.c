@@ -92,9 +92,12 @@ static struct view_routine *routine_find(const struct min_search *search)
     if (plan->options.host != OCTO_SIM_HOST_PROGRAMS || min_lines(plan) == 0 ||
         search->depth == MIN_NOTHING || !octo_plan_copy(&calm, plan))
         return NULL;
+    const octo_time_ns start_end = plan_start_end(plan);
     calm.count = 0;
     for (uint32_t i = 0; i < plan->count; i++) {
-        if (plan->lines[i].key.purpose == OCTO_PLAN_OP)
+        /* With the wait for the start, the run can begin at the checkpoint there. */
+        if (plan->lines[i].key.purpose == OCTO_PLAN_OP ||
+            (plan_line_is_wait(&plan->lines[i]) && plan->lines[i].at_ns < start_end))
             calm.lines[calm.count++] = plan->lines[i];
     }
     struct view_routine *routine = calloc(1, sizeof *routine);

@@ -20,6 +20,7 @@ struct holder {
     pid_t pid;     /* 0: the slot is free. */
     uint64_t used; /* the number of the latest run that began here or passed it */
     uint64_t events, bytes;
+    struct journal_extras extras; /* that a run from here can have */
     struct run_past past;
 };
 

@@ -60,6 +60,7 @@ static bool checkpoint_leave(void)
     holder->events = own.first_event = world->events;
     holder->bytes = board->last_bytes;
     holder->used = board->runs;
+    holder->extras = journal_possible();
     holder->pid = getpid();
     *cost_unwaited_ns() += cost_total_ns();
     if (!holder_become(world, &board->family))
@@ -76,6 +77,14 @@ static bool is_ahead(octo_time_ns time)
     return (own.world->plan != NULL ? plan_clock(own.world) : own.world->now) < time;
 }
 
+static bool is_just_before(octo_time_ns time, octo_time_ns next)
+{
+    const struct octo_world *const world = own.world;
+    const octo_time_ns due = world->plan != NULL ? plan_shifted(world->plan, time) : time;
+
+    return is_ahead(time) && world->now < due && next >= due;
+}
+
 static bool checkpoint_is_due(const struct checkpoint_order *order, octo_time_ns next)
 {
     const struct octo_world *const world = own.world;
@@ -85,34 +94,50 @@ static bool checkpoint_is_due(const struct checkpoint_order *order, octo_time_ns
         return false;
     if (order->keeps_start && world->start.shared && next >= world->start.ends_ns)
         return true;
-    const octo_time_ns until =
-        world->plan != NULL ? plan_shifted(world->plan, order->keeps_until) : order->keeps_until;
-    return is_ahead(order->keeps_until) &&
-           ((world->now < until && next >= until) ||
-            (order->keeps_every != 0 && events >= order->keeps_every));
+    if (is_ahead(order->keeps_from))
+        return is_just_before(order->keeps_from, next);
+    return is_just_before(order->keeps_until, next) ||
+           (is_ahead(order->keeps_until) && order->keeps_every != 0 &&
+            events >= order->keeps_every);
+}
+
+/* A trace costs time, so only the start has one in any case. */
+static struct journal_extras extras_of(const struct checkpoint_order *order, bool is_starting)
+{
+    return (struct journal_extras){order->extras.trace || is_starting, order->extras.losses};
 }
 
 [[noreturn]] void checkpoint_runner(const struct checkpoint_settings *settings,
                                     struct checkpoint_board *board)
 {
     const struct checkpoint_order *const order = &board->order;
+    struct journal *const journal = settings->journal;
     struct run run;
 
     own.settings = settings;
     own.board = board;
     *cost_unwaited_ns() = 0;
     past_watch();
-    if (!run_open(&run, &board->request))
+    if (journal != nullptr
+            ? !journal_open(&run, &board->request, extras_of(order, order->keeps_from != 0))
+            : !run_open(&run, &board->request))
         _exit(1);
     struct octo_world *const world = own.world = run.world;
     own.may_keep = world->engine->copier != NULL;
     while (own.may_keep && !world->over &&
            ((order->keeps_start && world->start.shared) || is_ahead(order->keeps_until))) {
+        if (journal != nullptr)
+            journal_extras_set(world, extras_of(order, is_ahead(order->keeps_from)));
         if (!checkpoint_is_due(order, queue_next_time(world->queue)) || !checkpoint_leave())
             (void)octo_world_step(world);
     }
     run.request = board->request; /* A copy goes on with a later one. */
-    run_finish(&run, &board->result);
+    if (journal != nullptr) {
+        journal_extras_set(world, order->extras);
+        journal_finish(&run, &board->result, journal);
+    } else {
+        run_finish(&run, &board->result);
+    }
     holder_children_reap();
     board->result.cpu_ns = *cost_unwaited_ns(); /* The owner adds that of this process. */
     board->done = true;

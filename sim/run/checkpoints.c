@@ -118,7 +118,7 @@ static void holder_drop(struct checkpoint_board *board, struct holder *holder)
 /* Returns the latest checkpoint that has the past of the run, or NULL. */
 /* An omission is no part of a past, so a run with one uses and leaves only shared starts. */
 static struct holder *holder_choose(struct checkpoint_board *board,
-                                    const struct run_request *request)
+                                    const struct run_request *request, struct journal_extras extras)
 {
     struct holder *best = NULL;
 
@@ -127,6 +127,8 @@ static struct holder *holder_choose(struct checkpoint_board *board,
             !past_fits(&holder->past, request_source(request)))
             continue;
         holder->used = board->runs;
+        if ((extras.trace && !holder->extras.trace) || (extras.losses && !holder->extras.losses))
+            continue;
         best = best == NULL || holder->events > best->events ? holder : best;
     }
     return best;
@@ -246,7 +248,7 @@ static bool cache_run(struct checkpoints *cache, const struct run_request *reque
         return false;
     struct checkpoint_board *const board = cache->board;
     board->runs++;
-    const struct holder *const holder = holder_choose(board, request);
+    const struct holder *const holder = holder_choose(board, request, order->extras);
     if (holder == NULL && !keeps)
         return false;
     if (order->keeps_until != 0)
@@ -265,6 +267,20 @@ static bool cache_run(struct checkpoints *cache, const struct run_request *reque
     return board->done;
 }
 
+static bool own_run(const struct checkpoints *cache, const struct run_request *request,
+                    struct journal_extras extras, struct run_result *result)
+{
+    struct run run;
+
+    if (cache->settings.journal == nullptr)
+        return run_make(request, result);
+    if (!journal_open(&run, request, extras))
+        return false;
+    journal_finish(&run, result, cache->settings.journal);
+    run_close(&run);
+    return true;
+}
+
 bool checkpoints_run(struct checkpoints *cache, const struct run_request *request,
                      const struct checkpoint_order *order, struct run_result *result)
 {
@@ -276,7 +292,7 @@ bool checkpoints_run(struct checkpoints *cache, const struct run_request *reques
         cache->settings.memory_bytes != 0 && cache->failures < FAILURES_MAX &&
         cache_run(cache, request, order))
         result_fetch(cache->board, request, result);
-    else if (!run_make(request, result))
+    else if (!own_run(cache, request, order->extras, result))
         return false;
     result->wall_ns = sim_clock_ns() - began_ns;
     return true;

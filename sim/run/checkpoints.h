@@ -4,11 +4,12 @@
  *
  * Only worlds whose engine has a `copier` use them. Each checkpoint is a child of the process that
  * owns the cache, and dies with it. The owner must have no other children during a run. A run that
- * is recorded, watched or has an `until` does not use the cache. */
+ * is recorded, watched or has an `until` does not use the cache, but a journal can stand in for a
+ * recording and a survey. */
 #ifndef OCTO_SIM_RUN_CHECKPOINTS_H
 #define OCTO_SIM_RUN_CHECKPOINTS_H
 
-#include "sim/run/run.h"
+#include "sim/run/journal.h"
 
 #include <sys/types.h>
 
@@ -20,6 +21,9 @@ struct checkpoint_settings {
     /* If this is not NULL, it is in shared memory, and gets the ID of the process that performs a
      * run, or 0 while the owner does. */
     pid_t *runner;
+    /* If this is not NULL, each run fills it. All requests are then plans of programs, without
+     * hooks. */
+    struct journal *journal;
 };
 
 /* The checkpoints that a run should leave for later ones. */
@@ -29,6 +33,10 @@ struct checkpoint_order {
      * leaves one after every `keeps_every` events on its way there, unless that is 0. */
     octo_time_ns keeps_until;
     uint64_t keeps_every;
+    /* Its start ends at this earlier time, unless that is 0. It leaves the first one just before,
+     * with a trace in its journal. */
+    octo_time_ns keeps_from;
+    struct journal_extras extras; /* With `losses`, it must leave none. */
 };
 
 struct checkpoints;
