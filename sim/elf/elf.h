@@ -64,6 +64,8 @@ struct symbols {
 };
 
 struct symbols elf_symbols_list(const uint8_t *file, size_t size);
+/* elf_symbols_at returns the part of a list that names an offset: one symbol, or none. */
+struct symbols elf_symbols_at(const struct symbols *symbols, size_t offset);
 /* elf_symbol_readable demangles a symbol of C++ or Rust, and copies any other. */
 void elf_symbol_readable(const char *symbol, char *name, size_t capacity);
 /* elf_function_name writes the readable name of the function that has an offset. False: it has

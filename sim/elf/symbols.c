@@ -101,17 +101,22 @@ struct symbols elf_symbols_list(const uint8_t *file, size_t size)
     return listing.symbols;
 }
 
+struct symbols elf_symbols_at(const struct symbols *symbols, size_t offset)
+{
+    for (size_t i = symbols->count; i-- > 0;) {
+        if (symbols->items[i].from <= offset && offset < symbols->items[i].to)
+            return (struct symbols){&symbols->items[i], 1};
+    }
+    return (struct symbols){};
+}
+
 bool elf_function_name(const uint8_t *file, const struct symbols *symbols, size_t offset,
                        char *name, size_t capacity)
 {
-    const char *found = NULL;
+    const struct symbols found = elf_symbols_at(symbols, offset);
 
-    for (size_t i = symbols->count; found == NULL && i-- > 0;) {
-        if (symbols->items[i].from <= offset && offset < symbols->items[i].to)
-            found = (const char *)file + symbols->items[i].name;
-    }
-    if (found == NULL)
+    if (found.count == 0)
         return false;
-    elf_symbol_readable(found, name, capacity);
+    elf_symbol_readable((const char *)file + found.items->name, name, capacity);
     return true;
 }

@@ -459,6 +459,7 @@ void tracer_destroy(struct tracer *tracer)
         (void)close(area->descriptor);
         free(area);
     }
+    views_release();
     watchdog_stop();
     processor_release();
     (void)sched_setaffinity(0, sizeof tracer->cores, &tracer->cores);

@@ -12,6 +12,9 @@
 #include <sys/ptrace.h>
 #include <sys/stat.h>
 
+constexpr size_t KEPT_VIEWS = 128;
+constexpr size_t KEPT_PLACES = 4096;
+
 enum scan { SCAN_PATCHES, SCAN_PREEMPTION, SCAN_SYMBOLS, SCAN_DIGEST };
 
 /* Returns the key under which the memo has a scan of this version of a file. */
@@ -30,14 +33,46 @@ struct file_view view_open(int handle)
                             ? mmap(NULL, (size_t)facts.st_size, PROT_READ, MAP_PRIVATE, handle, 0)
                             : MAP_FAILED;
 
-    return bytes == MAP_FAILED ? (struct file_view){(const uint8_t *)"", 0}
-                               : (struct file_view){bytes, (size_t)facts.st_size};
+    return bytes == MAP_FAILED ? (struct file_view){(const uint8_t *)"", 0, false}
+                               : (struct file_view){bytes, (size_t)facts.st_size, false};
 }
 
 void view_close(struct file_view view)
 {
-    if (view.size > 0)
+    if (view.size > 0 && !view.is_kept)
         (void)munmap((void *)view.bytes, view.size);
+}
+
+static struct {
+    uint64_t keys[KEPT_VIEWS];
+    struct file_view views[KEPT_VIEWS];
+    size_t count;
+} kept;
+
+struct file_view view_keep(int handle)
+{
+    struct stat facts;
+    size_t i = 0;
+
+    if (fstat(handle, &facts) != 0)
+        return view_open(handle);
+    const uint64_t key = version_key(&facts, SCAN_SYMBOLS);
+    while (i < kept.count && kept.keys[i] != key)
+        i++;
+    if (i == kept.count) {
+        const struct file_view view = view_open(handle);
+        if (i == KEPT_VIEWS || view.size == 0 || !storage_is_fixed(handle))
+            return view;
+        kept.keys[i] = key;
+        kept.views[kept.count++] = view;
+    }
+    return (struct file_view){kept.views[i].bytes, kept.views[i].size, true};
+}
+
+void views_release(void)
+{
+    while (kept.count > 0)
+        view_close(kept.views[--kept.count]);
 }
 
 static struct sites sites_read(int handle)
@@ -190,7 +225,21 @@ uint64_t tracer_digest(int handle)
     return *known;
 }
 
-/* A trace names the function of each preemption, and a large program has 100,000s of symbols. */
+/* A large program has 100,000s of symbols, and its stacks show the same few places again and again.
+ * The result has the symbol of an offset, or none. */
+static struct symbols symbols_at(const struct symbols *all, uint64_t key, uint64_t offset)
+{
+    static struct place {
+        uint64_t key, offset;
+        struct symbols symbols;
+    } places[KEPT_PLACES];
+    struct place *const place = &places[octo_mix(key ^ offset) % KEPT_PLACES];
+
+    if (place->key != key || place->offset != offset)
+        *place = (struct place){key, offset, elf_symbols_at(all, offset)};
+    return place->symbols;
+}
+
 bool tracer_function(int handle, uint64_t offset, char *name, size_t capacity)
 {
     struct stat facts;
@@ -199,14 +248,15 @@ bool tracer_function(int handle, uint64_t offset, char *name, size_t capacity)
         return false;
     const uint64_t key = scan_key(handle, &facts, SCAN_SYMBOLS);
     const struct symbols *known = memo_find(key);
-    const struct file_view view = view_open(handle);
+    const struct file_view view = view_keep(handle);
     if (known == NULL) {
         struct symbols symbols = elf_symbols_list(view.bytes, view.size);
         symbols.items = memo_move(symbols.items, symbols.count * sizeof *symbols.items);
         known = memo_keep(key, &symbols, sizeof symbols);
     }
+    const struct symbols one = symbols_at(known, key, offset);
     const bool named = view.size == (size_t)facts.st_size &&
-                       elf_function_name(view.bytes, known, offset, name, capacity);
+                       elf_function_name(view.bytes, &one, offset, name, capacity);
     view_close(view);
     return named;
 }

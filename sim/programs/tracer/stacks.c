@@ -29,7 +29,7 @@ bool tracer_export(int handle, const char *name, uint64_t *distance)
 bool tracer_unwind(const struct tracee *tracee, int handle, uint64_t offset,
                    struct stack_frame *frame)
 {
-    const struct file_view file = view_open(handle);
+    const struct file_view file = view_keep(handle);
     struct frame_rule rule;
 
     if (!elf_frame_rule_find(file.bytes, file.size, offset,

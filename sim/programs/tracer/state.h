@@ -269,10 +269,15 @@ bool code_replace(const struct tracee *tracee, uint64_t address, uint8_t before,
 struct file_view {
     const uint8_t *bytes;
     size_t size;
+    bool is_kept;
 };
 
 struct file_view view_open(int handle);
 void view_close(struct file_view view);
+/* view_keep is view_open for the many small reads of stacks. A fixed file stays mapped after
+ * view_close, at most until views_release. */
+struct file_view view_keep(int handle);
+void views_release(void);
 
 /* watch_add does nothing if the process traps cpuid. The watch takes effect with watches_arm.
  * watches_drop must precede any call that changes the maps or the rights of a range. */
