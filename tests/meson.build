@@ -389,7 +389,9 @@ endforeach
 # folder, in which they may use any of these programs. All but the slow ones run with sanitizers.
 omissions = executable('omissions', 'programs/omissions.c', dependencies: [programs_engine, sim],
   c_args: strict + ['-D_GNU_SOURCE'], kwargs: plain)
-programs_needs = [guests, omissions, octo_sim, octo_min, octo_farm, octo_check, octo_view]
+journals = executable('journals', 'programs/journals.c', dependencies: [programs_engine, sim],
+  c_args: strict + ['-D_GNU_SOURCE'], kwargs: plain)
+programs_needs = [guests, journals, omissions, octo_sim, octo_min, octo_farm, octo_check, octo_view]
 programs_tests = {
   'aims': {},
   'assertions': {'cases': ['Lines', 'Searches', 'Setup']},

@@ -306,7 +306,7 @@ void min_programs_losses(struct min_search *search);
  * losses loses nothing. The events must be those of that plan. */
 bool min_losses_are_needed(const struct min_search *search);
 
-/* min_programs_confirm runs the plan of programs from the start, and replaces it by its recording.
+/* min_programs_confirm replaces the plan of programs by the recording of its run.
  * It returns false if the failure is gone. It also fills *times, unless that is NULL. */
 bool min_programs_confirm(struct min_search *search, struct min_times *times);
 

@@ -1,4 +1,5 @@
 """Shared starts and checkpoints (docs/programs/speed.md). A copy that fails leaves a note on standard error."""
+import ctypes
 import json
 import os
 import pathlib
@@ -16,6 +17,8 @@ from harness import WAIT_SECONDS, wait_for
 sys.path.append(str(HERE.parent.parent / "bench/real-bugs"))
 from meter import pidfd_open  # noqa: E402
 
+IN_ACCESS = 1
+START_READS = 100  # Octo's own reads, for digests, are far fewer.
 PAUSE = "steps:\n  - at 600ms pause n1 for 100ms\n"
 KILLS = "faults:\n  kill: on\n  pause: on\nschedule:\n  down: 100ms\n  pause: 100ms\n"
 SLOW_START = "dd if=/dev/zero of=/dev/null bs=1 count={} 2>/dev/null; "
@@ -346,6 +349,53 @@ class Searches(Checkpoints):
             sweeps.append([re.sub(r" in [\d.]+ s", "", done.stdout),
                            *(plan.read_text() for plan in sorted((self.folder / "plans").iterdir()))])
         self.assertEqual(*sweeps)
+
+
+class Recordings(Checkpoints):
+    """Runs that record a plan, collect its events or survey its cause give the same from a checkpoint."""
+
+    def test_a_journal_tells_the_same_as_a_run_from_the_start(self):
+        """The last line is the kill, which loses the set. Each start reads two files of the host in turns."""
+        for name in "ab":
+            (self.folder / name).write_text("\n")
+        reads = f"for i in $(seq {START_READS // 2}); do read x <$OCTO_FILES/a; read x <$OCTO_FILES/b; done"
+        self.served(mix="none", nodes=1, time="1s", recovery="300ms", clients=1, load="20/s",
+                    more="faults:\n  power-loss: on\n  kill: on\n  disk-sync-error: on\ndisk:\n  file-system: btrfs\n",
+                    node=f"echo starts; [ -e c ] || {reads}; : >c; sync . c; (sleep 0.1; echo 1 >>c; sync c; mv c d; "
+                         "echo 2 >c) & exec $OCTO_FILES/workloads serve set forgets")
+        (self.folder / "hand.plan").write_text(
+            "octo-plan 2\nscenario test.yaml\nbase calm\nquiet-ns 1000000000\n"
+            'wait time=50ms trigger="when the cluster serves"\n'
+            "io-fault by=n1 what=sync path=c nth=1 how=pages-dropped from=60ms\n"
+            "crash by=n1 time=300ms fault=power-loss down=10ms\ncrash by=n1 time=800ms fault=kill down=10ms\n")
+        libc = ctypes.CDLL(None)
+        events = libc.inotify_init1(os.O_NONBLOCK)
+        self.addCleanup(os.close, events)
+        self.assertGreater(libc.inotify_add_watch(events, bytes(self.folder), IN_ACCESS), 0)
+        printed, starts = [], []
+        for mode in "direct", "journal":
+            printed.append(self.tool(BUILD / "tests/journals", mode, "hand.plan", status=0).stdout)
+            starts.append(len(re.findall(rb"\0[ab]\0{15}", os.read(events, 1 << 20))) // START_READS)
+        self.assertEqual(*printed)
+        self.assertEqual(starts, [4, 1])
+        self.assertLessEqual({"traced", "event", "cited", "lost", "site", "injects", "failed", "file-lost", "crash", "op"},
+                             set(re.findall(r"(?m)^\S+", printed[0])))
+
+    def test_an_entry_has_the_same_plan_story_and_diagram(self):
+        self.served(mix="none", nodes=1, time="1s", recovery="300ms", clients=1, load="5/s", setup="touch a b c",
+                    more="faults:\n  power-loss: on\ndisk:\n  file-system: btrfs\nschedule:\n  down: 50ms\n",
+                    node=f"echo starts; [ -e ran ] || {SLOW_START.format(100)}: >ran; sync . ran; "
+                         "[ ! -e saved -o -s b ] || echo octo: violated x y; (sleep 0.2; for name in a b c; "
+                         "do echo 1 >>$name; done; : >saved; sync . saved) & exec $OCTO_FILES/workloads serve set")
+        seed = self.failing_run("always: x", besides=".*")["seed"]
+        files = []
+        for words in [], ["--no-checkpoints"]:
+            shutil.rmtree(self.folder / "list", ignore_errors=True)
+            self.tool("octo-sim", "test.yaml", "--findings", "list", "--seeds", f"{seed}..{seed}", "--jobs", 1, *words, status=1)
+            files.append({path.name: path.read_text() for path in self.folder.glob("list/1-*/*")})
+        self.assertEqual(*files)
+        self.assertIn("run.html", files[0])
+        self.assertRegex(files[0]["failure.plan"], r"(?s)\nrate .*missing: fsync of b|missing: fsync of b.*\nrate ")
 
 
 if __name__ == "__main__":
