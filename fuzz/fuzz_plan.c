@@ -246,6 +246,12 @@ void fuzz_seeds(const char *directory)
     SEED_TEXT(directory, "host-files",
               PROGRAMS
               "host-files .=l12ab34 a%20b=c0123abcd4567 .=a89abcdef d=s0123abcd0000 /e f/\n");
+    SEED_TEXT(directory, "short-host-files",
+              PROGRAMS "host-files .=x00c812ab34cd a.b.c=c0123abcd4567 d%25%=s0123abcd /e/\n");
+    SEED_TEXT(directory, "headers-last",
+              PROGRAMS "message-lost by=c0 to=n1 from=1s\npreemption by=c199 life=1 thread=1\n"
+                       "file-fault by=n1 what=partial-sync path=log seed=1 from=1s\n"
+                       "# What happens:\n\nclients 2\ninput 0123456789abcdef /a\n");
     SEED_TEXT(directory, "known",
               KNOWN "# a comment\ncrash: *; faults kill, crash-*\navoid a\n"
                     "avoid\ta ; scenario x, y*; faults pause\n");

@@ -31,7 +31,7 @@ static void text_put(struct findings *findings, const struct defect *defect, con
     free(text);
 }
 
-/* The story is the comment at the end of a plan. */
+/* The story is the comment after the lines of a plan. */
 static void story_take(struct defect *defect, const char *plan)
 {
     size_t size = 0, used = 0;

@@ -49,7 +49,7 @@ struct min_outcome {
  * saves each better plan as `output`, and complains on standard error. */
 struct min_outcome min_job_run(const struct min_job *job, const struct octo_machine *machine);
 
-/* min_plan_story returns the comment lines that end the text of a plan, which tell its story. */
+/* min_plan_story returns the comment lines that tell the story of a plan. Headers may follow. */
 const char *min_plan_story(const char *text);
 
 #endif

@@ -2,6 +2,7 @@
 #include "sim/engine/registry.h"
 #include "common/json/json.h"
 #include "sim/min/program.h"
+#include "sim/plan/parse.h"
 #include "sim/min/tests.h"
 #include "sim/plan/preemptions.h"
 #include "sim/plan/tries.h"
@@ -241,6 +242,23 @@ static bool brief_write(const struct octo_plan *plan, const char *build)
     return wrote;
 }
 
+static bool told_write(const struct min_search *search, const char *story, const char *build,
+                       FILE *file)
+{
+    char *text = nullptr;
+    size_t size = 0;
+    FILE *const comment = open_memstream(&text, &size);
+
+    if (comment == nullptr)
+        return false;
+    needs_write(search, "# ", comment);
+    fputs("\n# What happens:\n", comment);
+    story_write(story, "# ", comment);
+    const bool wrote = fclose(comment) == 0 && plan_write_told(&search->best, file, build, text);
+    free(text);
+    return wrote;
+}
+
 int min_result_write(const struct arguments *arguments, struct save *output,
                      const struct min_search *search, const struct summary *summary)
 {
@@ -263,13 +281,10 @@ int min_result_write(const struct arguments *arguments, struct save *output,
         report(stdout, arguments, search, summary);
     if (brief)
         wrote = brief_write(&search->best, build);
+    else if (output->path != NULL && story != NULL)
+        wrote = told_write(search, story, build, output->file);
     else if (output->path != NULL || !arguments->json)
         wrote = octo_plan_write(&search->best, output->file, build);
-    if (output->path != NULL && story != NULL) {
-        needs_write(search, "# ", output->file);
-        fputs("\n# What happens:\n", output->file);
-        story_write(story, "# ", output->file);
-    }
     if (!arguments->quiet && !arguments->json && story != NULL) {
         needs_write(search, "", stdout);
         puts("\nWhat happens:");

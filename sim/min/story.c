@@ -168,7 +168,7 @@ const char *min_plan_story(const char *text)
 {
     const char *story = text;
 
-    for (const char *line = text; *line != '\0';) {
+    for (const char *line = text; *line != '\0' && strncmp(line, "# What happens:", 15) != 0;) {
         const bool is_comment = line[0] == '#' || line[0] == '\n';
         line += strcspn(line, "\n");
         line += *line == '\n';

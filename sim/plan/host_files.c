@@ -6,11 +6,14 @@
  *     NAME=cDDDDDDDDTTTT   it was opened: the first digest is of its contents
  *     .=aHHHHHHHH...       the hashes of names that were looked for, and did not exist
  *     .=lHHHHHH...         the directory was listed: the hashes of all its names
+ *     .=xNNNNHHHHHHHH      likewise, of many names: their number, and the XOR of their hashes
+ *
+ * An item without TTTT has that of the one before it in its line, and the first has 0000. A NAME
+ * that ends in a bare % has the same extension, from the first dot on, as the one before it.
  *
  * Hashes keep a plan short, and tell its readers neither the host's other files nor a secret that a
  * test has tried as a name. */
 #include "sim/base/arrays.h"
-#include "sim/base/host_memory.h"
 #include "sim/base/project.h"
 #include "sim/base/texts.h"
 #include "sim/plan/parse.h"
@@ -21,11 +24,13 @@
 #include <limits.h>
 
 #define HEADER        "host-files"
-#define WRAP_COLUMNS  2000  /* A line ends before the next item after this column. */
-#define LISTED_MAX    8192u /* A line could not hold more names. */
+#define WRAP_COLUMNS  2000 /* A line ends before the next item after this column. */
+#define LISTED_MAX    32u  /* More names have one hash, which shows a single new name. */
 #define ABSENT_DIGITS 8
 #define LISTED_DIGITS 6
 #define STATE_BYTES   sizeof "cDDDDDDDDTTTT"
+#define TIME_DIGITS   4
+#define SUM_BYTES     sizeof "xNNNNHHHHHHHH"
 #define KEY_BYTES     (PATH_MAX + NAME_MAX + 1)
 #define RETIMED       "has another time of modification"
 
@@ -49,9 +54,31 @@ static void state_spell(const struct programs *programs, const char *key, bool o
             (uint16_t)digest_of(programs, INPUT_TIME, key));
 }
 
+/* What an item may leave out. */
+struct previous {
+    char time[TIME_DIGITS + 1];
+    char extension[NAME_MAX + 1];
+};
+
+static const char *extension_of(const char *name)
+{
+    return name + strcspn(name, ".");
+}
+
+static void previous_set(struct previous *previous, const char *name, const char *state)
+{
+    (void)snprintf(previous->time, sizeof previous->time, "%.4s", state + strlen("cDDDDDDDD"));
+    (void)snprintf(previous->extension, sizeof previous->extension, "%s", extension_of(name));
+}
+
+static uint32_t name_number(const char *name, size_t size)
+{
+    return (uint32_t)octo_hash(name, size, 0);
+}
+
 static void name_hash(const char *name, int digits, char hash[ABSENT_DIGITS + 1])
 {
-    (void)snprintf(hash, ABSENT_DIGITS + 1, "%08x", (uint32_t)octo_hash(name, strlen(name), 0));
+    (void)snprintf(hash, ABSENT_DIGITS + 1, "%08x", name_number(name, strlen(name)));
     hash[digits] = '\0';
 }
 
@@ -76,19 +103,36 @@ static size_t names_count(const char *names)
     return count;
 }
 
+static void sum_spell(uint32_t sum, size_t count, char state[SUM_BYTES])
+{
+    (void)snprintf(state, SUM_BYTES, "x%04x%08x", (uint16_t)count, sum);
+}
+
+static uint32_t names_sum(const char *names)
+{
+    uint32_t sum = 0;
+
+    for (; *names != '\0'; names += strcspn(names, "/") + 1)
+        sum ^= name_number(names, strcspn(names, "/"));
+    return sum;
+}
+
 /* ---- Writing --------------------------------------------------------------------------------- */
 
 struct use {
     char *directory;
     const char *name; /* "" for the listing */
     bool opened;
+    bool exists; /* of a name */
 };
 
 struct writer {
     FILE *file;
     const char *directory; /* of the line that has begun, or NULL */
     int column;
-    char kind; /* of the last item, which further hashes may continue */
+    char kind;      /* of the last item, which further hashes may continue */
+    bool is_listed; /* The directory's hashes of all names say which ones are absent. */
+    struct previous previous;
 };
 
 static int use_compare(const void *left, const void *right)
@@ -96,35 +140,50 @@ static int use_compare(const void *left, const void *right)
     const struct use *const a = left, *const b = right;
     const int directories = strcmp(a->directory, b->directory), names = strcmp(a->name, b->name);
 
-    return directories != 0 ? directories : names != 0 ? names : b->opened - a->opened;
+    if (directories != 0 || a->exists != b->exists)
+        return directories != 0 ? directories : a->exists - b->exists;
+    return names != 0 ? names : b->opened - a->opened;
 }
 
 static void line_end(struct writer *writer)
 {
     if (writer->directory != NULL)
         fprintf(writer->file, " %s/\n", writer->directory);
-    *writer = (struct writer){.file = writer->file};
+    *writer = (struct writer){.file = writer->file, .previous.time = "0000"};
 }
 
 static void item_begin(struct writer *writer, const struct use *use, char kind)
 {
-    const bool hashes = kind == 'a' || kind == 'l';
-
     if (writer->directory != NULL &&
         (writer->column > WRAP_COLUMNS || strcmp(writer->directory, use->directory) != 0))
         line_end(writer);
     if (writer->directory == NULL)
         fputs(HEADER, writer->file);
-    if (hashes && kind != writer->kind)
-        writer->column += fprintf(writer->file, " .=%c", kind);
-    else if (!hashes)
+    if (kind == 'c' || kind == 's')
         fputc(' ', writer->file);
-    for (const char *at = use->name; !hashes && *at != '\0'; at++)
+    else if (kind != writer->kind)
+        writer->column += fprintf(writer->file, " .=%c", kind);
+    writer->directory = use->directory;
+    writer->kind = kind;
+}
+
+/* A time counts for the column even if it is left out, so that a copy has the same lines. */
+static void file_write(struct writer *writer, const struct use *use, const char *state)
+{
+    item_begin(writer, use, state[0]);
+    const char *const extension = extension_of(use->name);
+    const bool repeats = extension[0] != '\0' && strcmp(extension, writer->previous.extension) == 0;
+    const int digits = (int)strlen(state) - TIME_DIGITS;
+
+    for (const char *at = use->name; *at != '\0' && !(repeats && at == extension); at++)
         writer->column +=
             fprintf(writer->file, *at <= ' ' || strchr("%=<\"", *at) != NULL ? "%%%02X" : "%c",
                     (unsigned char)*at);
-    writer->directory = use->directory;
-    writer->kind = kind;
+    writer->column +=
+        fprintf(writer->file, "%s=%.*s", repeats ? "%" : "", digits, state) + TIME_DIGITS;
+    if (strcmp(state + digits, writer->previous.time) != 0)
+        fputs(state + digits, writer->file);
+    previous_set(&writer->previous, use->name, state);
 }
 
 /* The hashes are sorted, because the order of the host's names means nothing. */
@@ -133,20 +192,24 @@ static void listing_write(struct writer *writer, const struct programs *programs
 {
     char *const names = names_of(programs, use->directory), *rest = names;
     const size_t count = names_count(names);
-    int64_t *const hashes = calloc(count + 1, sizeof *hashes);
-    char hash[ABSENT_DIGITS + 1];
+    int64_t hashes[LISTED_MAX];
+    char hash[SUM_BYTES];
 
-    host_memory_require(hashes != NULL);
+    item_begin(writer, use, count <= LISTED_MAX ? 'l' : 'x');
+    writer->is_listed = count <= LISTED_MAX;
+    if (!writer->is_listed) {
+        sum_spell(names_sum(names), count, hash);
+        writer->column += fprintf(writer->file, "%s", hash + 1);
+        free(names);
+        return;
+    }
     for (size_t i = 0; i < count; i++) {
         name_hash(strsep(&rest, "/"), LISTED_DIGITS, hash);
         hashes[i] = strtoll(hash, NULL, 16);
     }
     qsort(hashes, count, sizeof *hashes, int64_compare);
-    if (count <= LISTED_MAX)
-        item_begin(writer, use, 'l');
-    for (size_t i = 0; count <= LISTED_MAX && i < count; i++)
+    for (size_t i = 0; i < count; i++)
         writer->column += fprintf(writer->file, "%0*" PRIx64, LISTED_DIGITS, (uint64_t)hashes[i]);
-    free(hashes);
     free(names);
 }
 
@@ -168,10 +231,10 @@ static void use_write(struct writer *writer, const struct programs *programs, co
     if (project != NULL && folder_contains(key, project))
         return;
     state_spell(programs, key, use->opened && strstr(key, "/.") == NULL, state);
+    const bool is_listed = writer->is_listed && strcmp(writer->directory, use->directory) == 0;
     if (state[0] != '\0') {
-        item_begin(writer, use, state[0]);
-        writer->column += fprintf(writer->file, "=%s", state);
-    } else if (!is_above) {
+        file_write(writer, use, state);
+    } else if (!is_above && !is_listed) {
         item_begin(writer, use, 'a');
         name_hash(use->name, ABSENT_DIGITS, state);
         writer->column += fprintf(writer->file, "%s", state);
@@ -202,7 +265,7 @@ void plan_host_files_write(const struct programs *programs, FILE *file)
     if (programs->bundle != NULL || programs->cache->inputs == NULL)
         return;
     char *const text = text_copy(programs->cache->inputs), **lines = NULL;
-    struct writer writer = {.file = file};
+    struct writer writer = {.file = file, .previous.time = "0000"};
     struct use *uses = NULL;
     size_t line_count = 0, count = 0;
 
@@ -220,7 +283,8 @@ void plan_host_files_write(const struct programs *programs, FILE *file)
         char *const key = text_copy(line + 1);
         char *const slash = line[0] == INPUT_LISTED ? NULL : strrchr(key, '/');
         uses = array_grown(uses, count, sizeof *uses);
-        uses[count++] = (struct use){key, slash != NULL ? slash + 1 : "", line[0] == INPUT_OPENED};
+        uses[count++] = (struct use){key, slash != NULL ? slash + 1 : "", line[0] == INPUT_OPENED,
+                                     slash != NULL && digest_of(programs, INPUT_STATUS, key) != 0};
         if (slash != NULL)
             *slash = '\0';
     }
@@ -282,6 +346,28 @@ static void names_compare(struct programs *programs, const char *directory, cons
     free(names);
 }
 
+static void sum_compare(struct programs *programs, const char *directory, const char *recorded)
+{
+    char *const names = names_of(programs, directory), state[SUM_BYTES];
+    const size_t count = names_count(names);
+    const uint32_t sum = names_sum(names);
+    const char *added = nullptr;
+
+    for (char *rest = names; *rest != '\0' && added == nullptr;) {
+        const char *const name = strsep(&rest, "/");
+        sum_spell(sum ^ name_number(name, strlen(name)), count - 1, state);
+        added = strcmp(state, recorded) == 0 ? name : nullptr;
+    }
+    sum_spell(sum, count, state);
+    if (digest_of(programs, INPUT_STATUS, directory) == 0)
+        change_add(programs, directory, "", "is missing");
+    else if (added != nullptr)
+        change_add(programs, directory, added, "is new");
+    else if (strcmp(state, recorded) != 0)
+        change_add(programs, directory, "", "has other names");
+    free(names);
+}
+
 /* A copy of a folder has other times throughout, so one of them is enough. */
 static void file_compare(struct programs *programs, const char *directory, const char *name,
                          const char *recorded)
@@ -299,32 +385,58 @@ static void file_compare(struct programs *programs, const char *directory, const
         change_add(programs, directory, name, RETIMED);
 }
 
-static bool item_compare(struct programs *programs, const char *directory, char *item)
+static bool name_read(char *escaped, const struct previous *previous, char name[NAME_MAX + 1])
 {
-    const char *const escaped = strsep(&item, "=");
-    char name[NAME_MAX + 1];
+    const size_t size = strlen(escaped);
+    const bool repeats = size > 0 && escaped[size - 1] == '%';
+    const char *const extension = repeats ? previous->extension : "";
+
+    escaped[size - repeats] = '\0';
+    if ((repeats && extension[0] == '\0') ||
+        !plan_unescape(escaped, name, NAME_MAX + 1 - strlen(extension)))
+        return false;
+    memcpy(name + strlen(name), extension, strlen(extension) + 1);
+    return name[0] != '\0' && strchr(name, '/') == NULL;
+}
+
+static bool item_compare(struct programs *programs, const char *directory, char *item,
+                         struct previous *previous)
+{
+    char *const escaped = strsep(&item, "=");
+    char name[NAME_MAX + 1], state[STATE_BYTES];
 
     if (item == NULL || item[0] == '\0' || item[1 + strspn(item + 1, "0123456789abcdef")] != '\0' ||
-        !plan_unescape(escaped, name, sizeof name) || name[0] == '\0' || strchr(name, '/') != NULL)
+        !name_read(escaped, previous, name))
         return false;
     const size_t digits = strlen(item + 1);
     const bool hashes = (item[0] == 'a' && digits % ABSENT_DIGITS == 0) ||
                         (item[0] == 'l' && digits % LISTED_DIGITS == 0);
-    if (strcmp(name, ".") == 0 ? !hashes
-                               : strchr("cs", item[0]) == NULL || digits + 2 != STATE_BYTES)
+    const bool is_sum = item[0] == 'x' && digits + 2 == SUM_BYTES;
+    const bool has_time = digits + 2 == STATE_BYTES;
+    const bool is_file =
+        strchr("cs", item[0]) != NULL && (has_time || digits + 2 + TIME_DIGITS == STATE_BYTES);
+    if (strcmp(name, ".") == 0 ? !hashes && !is_sum : !is_file)
         return false;
+    if (is_file) {
+        (void)snprintf(state, sizeof state, "%.9s%.4s", item,
+                       has_time ? item + strlen("cDDDDDDDD") : previous->time);
+        previous_set(previous, name, state);
+    }
     if (programs->bundle != NULL || programs_support()->fact_digest == NULL)
         return true;
-    if (hashes)
-        names_compare(programs, directory, item);
+    if (is_file)
+        file_compare(programs, directory, name, state);
+    else if (is_sum)
+        sum_compare(programs, directory, item);
     else
-        file_compare(programs, directory, name, item);
+        names_compare(programs, directory, item);
     return true;
 }
 
 bool plan_host_files_compare(struct programs *programs, const char *value)
 {
     char *const items = text_copy(value), *const space = strstr(items, " /");
+    struct previous previous = {.time = "0000"};
     bool valid = space != NULL && strlen(space) < PATH_MAX && last_name(space)[0] == '\0';
 
     if (valid) {
@@ -332,7 +444,7 @@ bool plan_host_files_compare(struct programs *programs, const char *value)
         *space = '\0';
     }
     for (char *rest = items; valid && rest != NULL;)
-        valid = item_compare(programs, space + 1, strsep(&rest, " "));
+        valid = item_compare(programs, space + 1, strsep(&rest, " "), &previous);
     free(items);
     return valid;
 }

@@ -157,6 +157,14 @@ void plan_programs_write(const struct octo_sim_options *options, FILE *file)
     }
     if (values[PROGRAMS_TRACE_HASH] != 0)
         fprintf(file, "trace-hash %016" PRIx64 "\n", values[PROGRAMS_TRACE_HASH]);
+}
+
+void plan_inputs_write(const struct octo_sim_options *options, FILE *file)
+{
+    const struct programs *const programs = programs_of(options);
+
+    if (programs == nullptr)
+        return;
     fprintf(file, "processor %016" PRIx64 "\n", programs_support()->processor());
     inputs_write(programs, file);
     plan_host_files_write(programs, file);

@@ -364,6 +364,25 @@ static char *word_next(char **rest)
     return *word == '\0' ? NULL : word;
 }
 
+/* Returns the purpose that the first word of a text names, or 0. */
+static uint8_t purpose_of(const char *text)
+{
+    const char *const word = text + strspn(text, " \t");
+    const size_t size = strcspn(word, " \t");
+
+    for (uint32_t i = 1; i < OCTO_DECISION_COUNT; i++) {
+        const char *const name = octo_decision_text((enum octo_decision)i);
+        if (strncmp(word, name, size) == 0 && name[size] == '\0')
+            return (uint8_t)i;
+    }
+    return size == 2 && strncmp(word, "op", 2) == 0 ? OCTO_PLAN_OP : 0;
+}
+
+bool plan_text_is_line(const char *text)
+{
+    return purpose_of(text) != 0;
+}
+
 bool plan_line_read(char *text, struct octo_plan *plan, struct octo_plan_line *line,
                     char error[OCTO_PLAN_ERROR_BYTES])
 {
@@ -371,14 +390,8 @@ bool plan_line_read(char *text, struct octo_plan *plan, struct octo_plan_line *l
     char shown[64];
 
     (void)snprintf(shown, sizeof shown, "%.63s", text);
-    *line = (struct octo_plan_line){0};
+    *line = (struct octo_plan_line){.key.purpose = purpose_of(text)};
     const char *purpose = word_next(&text);
-    for (uint8_t i = 1; purpose != NULL && i < OCTO_DECISION_COUNT; i++) {
-        if (strcmp(purpose, octo_decision_text((enum octo_decision)i)) == 0)
-            line->key.purpose = i;
-    }
-    if (purpose != NULL && strcmp(purpose, "op") == 0)
-        line->key.purpose = OCTO_PLAN_OP;
     if (line->key.purpose == 0)
         return plan_refuse(error, purpose == NULL ? "" : purpose,
                            "expected a header's name or a decision");

@@ -4,6 +4,7 @@
 #include "sim/plan/key_words.h"
 #include "sim/plan/parse.h"
 #include "sim/plan/vocabulary.h"
+#include "sim/scenario/programs.h"
 #include "vfs/vfs.h"
 
 static void put_actor(struct octo_text *text, const char *name, uint8_t actor)
@@ -103,12 +104,56 @@ void plan_line_put(struct octo_text *text, const struct octo_plan *plan,
         octo_text_add(text, " seed=%" PRIx64, line->bits);
 }
 
+/* `op` lines and timed faults have always had the names. */
+static bool is_counted_client(const struct octo_plan *plan, const struct octo_plan_line *line,
+                              uint8_t actor)
+{
+    return plan->options.host == OCTO_SIM_HOST_PROGRAMS && !line->timed &&
+           line->key.purpose != OCTO_PLAN_OP && actor >= OCTO_ACTOR_CLIENT &&
+           actor < OCTO_ACTOR_OPERATOR;
+}
+
+static bool targets_counted_client(const struct octo_plan *plan, const struct octo_plan_line *line)
+{
+    return line->key.purpose != OCTO_DECIDE_DISK && is_counted_client(plan, line, line->key.target);
+}
+
+void plan_line_put_named(struct octo_text *text, const struct octo_plan *plan,
+                         const struct octo_plan_line *line)
+{
+    struct octo_plan_line named = *line;
+
+    named.key.actor += is_counted_client(plan, line, line->key.actor);
+    named.key.target += targets_counted_client(plan, line);
+    plan_line_put(text, plan, &named);
+}
+
+const char *plan_clients_take(const struct octo_plan *plan, struct octo_plan_line *line)
+{
+    uint8_t *const actors[] = {&line->key.actor, &line->key.target};
+    const bool counted[] = {is_counted_client(plan, line, line->key.actor),
+                            targets_counted_client(plan, line)};
+
+    for (size_t i = 0; i < 2; i++) {
+        if (counted[i] && programs_rules(&plan->options) >= PLAN_NAMED_CLIENTS_RULES)
+            --*actors[i];
+        if (counted[i] &&
+            (*actors[i] < OCTO_ACTOR_CLIENT || *actors[i] >= OCTO_ACTOR_CLIENT + PLAN_CLIENTS_MAX))
+            return "expected a client of the programs, whose first is c1";
+    }
+    return nullptr;
+}
+
+/* A message quotes the line as the plan's file has it. */
 void plan_line_describe(const struct octo_plan *plan, const struct octo_plan_line *line,
                         char text[OCTO_PLAN_LINE_BYTES])
 {
     struct octo_text out = {text, OCTO_PLAN_LINE_BYTES, 0};
 
-    plan_line_put(&out, plan, line);
+    if (plan != nullptr && programs_rules(&plan->options) >= PLAN_NAMED_CLIENTS_RULES)
+        plan_line_put_named(&out, plan, line);
+    else
+        plan_line_put(&out, plan, line);
 }
 
 void octo_plan_line_text(const struct octo_plan_line *line, char text[OCTO_PLAN_LINE_BYTES])

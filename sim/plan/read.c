@@ -1,5 +1,7 @@
 /* Reads plans from text: docs/plans.md. */
 #include "common/text_file/text_file.h"
+#include "sim/base/arrays.h"
+#include "sim/base/texts.h"
 #include "sim/plan/bundle.h"
 #include "sim/plan/folder.h"
 #include "sim/plan/parse.h"
@@ -125,16 +127,6 @@ static bool named_take(struct named *named, const char *next, struct octo_plan *
     if (plan->options.host == OCTO_SIM_HOST_DRAWN)
         plan->options.host = OCTO_SIM_HOST_KERNEL;
     return true;
-}
-
-/* Whether a line that is not a valid decision would be a valid header at the top of the plan. */
-static bool is_late_header(const char *text)
-{
-    struct octo_plan other = {.base = OCTO_BASE_SEEDED};
-    char reason[OCTO_PLAN_ERROR_BYTES];
-    octo_time_ns no_return;
-
-    return plan_header_parse(text, &other, &no_return, reason) != 0;
 }
 
 /* Removes the comment and trailing blanks. `expect`, `window` and the lines of a scenario have no
@@ -264,7 +256,47 @@ struct reading {
     uint32_t operations;
     octo_time_ns no_return;         /* This header becomes the last line of the plan. */
     char routine[VIEW_KINDS_BYTES]; /* likewise */
+    /* Faults, operations and decisions depend on the headers, which may follow them. */
+    struct kept_line {
+        char *text;
+        uint32_t number;
+    } *kept;
+    size_t kept_count;
 };
+
+static bool fault_take(char *text, struct reading *reading, struct octo_plan *plan,
+                       char reason[OCTO_PLAN_ERROR_BYTES])
+{
+    struct octo_plan_line line;
+    char start[64];
+
+    (void)snprintf(start, sizeof start, "%.63s", text);
+    if (!plan_line_read(text, plan, &line, reason))
+        return false;
+    if (line.timed && line.key.purpose != OCTO_PLAN_OP &&
+        !nodes_exist(&line, plan->options.node_count))
+        return plan_refuse(reason, start, "expected only nodes of the cluster");
+    const char *flaw = plan_clients_take(plan, &line);
+    flaw = flaw != nullptr ? flaw : plan_line_flaw(plan, &line);
+    if (flaw != NULL)
+        return plan_refuse(reason, start, flaw);
+    return line_add(plan, &line, &reading->operations, reason);
+}
+
+/* Takes the kept lines if the headers are `valid`, and frees them. On an error, *number is the
+ * faulty line. */
+static void kept_take(struct reading *reading, bool valid, struct octo_plan *plan, uint32_t *number,
+                      char reason[OCTO_PLAN_ERROR_BYTES])
+{
+    for (size_t i = 0; i < reading->kept_count; i++) {
+        if (valid && !fault_take(reading->kept[i].text, reading, plan, reason)) {
+            valid = false;
+            *number = reading->kept[i].number;
+        }
+        free(reading->kept[i].text);
+    }
+    free(reading->kept);
+}
 
 /* Handles line `*number`, which is trimmed and not empty. On an error it returns false, and *number
  * is the faulty line. */
@@ -272,13 +304,17 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
                       char reason[OCTO_PLAN_ERROR_BYTES])
 {
     struct named *const named = &reading->named;
-    struct octo_plan_line line;
 
     if (text[0] == '|')
         return named_add(named, text + 1 + (text[1] == ' '), reason);
     if (!named_take(named, text, plan, reason)) {
         *number = named->line;
         return false;
+    }
+    if (plan_text_is_line(text)) {
+        reading->kept = array_grown(reading->kept, reading->kept_count, sizeof *reading->kept);
+        reading->kept[reading->kept_count++] = (struct kept_line){text_copy(text), *number};
+        return true;
     }
     if ((named->origin->use == USE_SKIMMED && plan_is_header(text, "input")) ||
         (named->name != nullptr && plan_is_header(text, "folder")))
@@ -287,7 +323,7 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
         return plan->scenario[0] == '\0' && named->origin->bundle == NULL && text[6] == ' '
                    ? plan_bundle_open(named->origin, text + 7, named->folder, reason)
                    : plan_refuse(reason, text, "bundle needs a file, once, and before 'scenario'");
-    if (strncmp(text, "rules ", 6) == 0 && plan->scenario[0] == '\0' && plan->count == 0)
+    if (strncmp(text, "rules ", 6) == 0 && plan->scenario[0] == '\0')
         return (plan_number(text + 6, 10, PROGRAMS_NEWEST_RULES, &named->rules) &&
                 named->rules > 0) ||
                plan_refuse(reason, text + 6,
@@ -303,8 +339,7 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
                     sizeof reading->routine) ||
                plan_refuse(reason, text + 8,
                            "routine needs up to 64 words of six hexadecimal digits");
-    const int header =
-        plan->count == 0 ? plan_header_parse(text, plan, &reading->no_return, reason) : 0;
+    const int header = plan_header_parse(text, plan, &reading->no_return, reason);
     named->waits = header == 1 && strncmp(text, "scenario ", 9) == 0;
     if (named->waits)
         named->line = *number;
@@ -313,23 +348,8 @@ static bool line_take(char *text, uint32_t *number, struct reading *reading, str
     if (header == 1 && named->origin->is_old && programs_of(&plan->options) != NULL &&
         programs_rules(&plan->options) >= STRICT_RULES)
         return plan_refuse(reason, text, "these rules have to precede an embedded scenario");
-    if (header != 0)
-        return header == 1;
-    char start[64];
-    (void)snprintf(start, sizeof start, "%.63s", text);
-    if (!plan_line_read(text, plan, &line, reason)) {
-        if (plan->count > 0 && is_late_header(start))
-            (void)snprintf(reason, OCTO_PLAN_ERROR_BYTES,
-                           "'%.40s' is a header: headers must come before the other lines", start);
-        return false;
-    }
-    if (line.timed && line.key.purpose != OCTO_PLAN_OP &&
-        !nodes_exist(&line, plan->options.node_count))
-        return plan_refuse(reason, start, "expected only nodes of the cluster");
-    const char *const flaw = plan_line_flaw(plan, &line);
-    if (flaw != NULL)
-        return plan_refuse(reason, start, flaw);
-    return line_add(plan, &line, &reading->operations, reason);
+    return header != 0 ? header == 1
+                       : fault_take(text, reading, plan, reason); /* which refuses it */
 }
 
 /* `where` has the folders and the origin. */
@@ -361,6 +381,7 @@ static bool text_read(struct octo_plan *plan, FILE *file, struct named where,
         (void)fclose(source.file);
     if (why[0] == '\0' && reason[0] == '\0' && !named_take(&reading.named, "", plan, reason))
         number = reading.named.line;
+    kept_take(&reading, why[0] == '\0' && reason[0] == '\0', plan, &number, reason);
     free(reading.named.text);
     plan_folders_note(&reading.folders, plan);
     if (!plan_routine_set(plan, reading.routine) ||

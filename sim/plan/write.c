@@ -28,7 +28,7 @@ static void line_write(const struct octo_plan *plan, const struct octo_plan_line
     char text[PLAN_TEXT_LINE_BYTES];
     struct octo_text out = {text, sizeof text, 0};
 
-    plan_line_put(&out, plan, line);
+    plan_line_put_named(&out, plan, line);
     fputs(text, file);
     if (line->at_ns != 0 && !line->timed)
         fprintf(file, "  # at %llu.%03llu ms", (unsigned long long)(line->at_ns / OCTO_MS),
@@ -130,13 +130,18 @@ static bool names_host(const struct octo_plan *plan)
            scenario.options.host != OCTO_SIM_HOST_KERNEL;
 }
 
-static bool text_write(const struct octo_plan *plan, bool unbound, FILE *file, const char *build)
+static void expect_write(const struct octo_plan *plan, FILE *file)
+{
+    if (plan->expect[0] != '\0')
+        fprintf(file, "expect %s\n", plan->expect);
+}
+
+static void headers_write(const struct octo_plan *plan, bool unbound, FILE *file)
 {
     const struct octo_sim_options *options = &plan->options;
     const bool programs = options->host == OCTO_SIM_HOST_PROGRAMS;
     char kinds[VIEW_KINDS_BYTES];
 
-    fprintf(file, "octo-plan %u\n# made by %s\n", OCTO_PLAN_VERSION, build);
     if (plan->machine[0] != '\0' && !programs)
         fprintf(file, "machine %s\n", plan->machine);
     if (programs)
@@ -176,24 +181,45 @@ static bool text_write(const struct octo_plan *plan, bool unbound, FILE *file, c
         fprintf(file, "routine %s\n", kinds);
     if (plan->bug[0] != '\0')
         fprintf(file, "bug %s\n", plan->bug);
-    if (plan->expect[0] != '\0')
-        fprintf(file, "expect %s\n", plan->expect);
+    if (!programs)
+        expect_write(plan, file);
     plan_rate_write(plan, file);
     probes_write(plan, file);
-    fputc('\n', file);
+}
+
+/* The headers of programs fill several screens, so they come last, and their digests last of all.
+ */
+static bool text_write(const struct octo_plan *plan, bool unbound, FILE *file, const char *build,
+                       const char *story)
+{
+    const bool programs = plan->options.host == OCTO_SIM_HOST_PROGRAMS;
+
+    fprintf(file, "octo-plan %u\n# made by %s\n", OCTO_PLAN_VERSION, build);
+    if (programs)
+        expect_write(plan, file);
+    else
+        headers_write(plan, unbound, file);
+    if (!programs || plan->count > 0)
+        fputc('\n', file);
     lines_write(plan, file);
+    fputs(story, file);
+    if (programs) {
+        fputc('\n', file);
+        headers_write(plan, unbound, file);
+        plan_inputs_write(&plan->options, file);
+    }
     return fflush(file) == 0 && ferror(file) == 0;
 }
 
-bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build)
+bool plan_write_told(const struct octo_plan *plan, FILE *file, const char *build, const char *story)
 {
     char *text = NULL;
     size_t size = 0;
 
     if (programs_of(&plan->options) == NULL)
-        return text_write(plan, false, file, build);
+        return text_write(plan, false, file, build, story);
     FILE *const local = open_memstream(&text, &size);
-    bool wrote = local != NULL && text_write(plan, false, local, build);
+    bool wrote = local != NULL && text_write(plan, false, local, build, story);
     wrote = local != NULL && fclose(local) == 0 && wrote;
     if (wrote)
         plan_portable_write(plan, text, file);
@@ -201,12 +227,17 @@ bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build
     return wrote && fflush(file) == 0 && ferror(file) == 0;
 }
 
+bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build)
+{
+    return plan_write_told(plan, file, build, "");
+}
+
 bool plan_write_local(const struct octo_plan *plan, FILE *file)
 {
-    return text_write(plan, false, file, "");
+    return text_write(plan, false, file, "", "");
 }
 
 bool plan_write_unbound(const struct octo_plan *plan, FILE *file, const char *build)
 {
-    return text_write(plan, true, file, build);
+    return text_write(plan, true, file, build, "");
 }

@@ -64,7 +64,7 @@ class Availability(Case):
         seed = self.failing_run(f"{LATE}, beside node-deaf", besides=f"{LATE}.*")["seed"]
         self.tool("octo-min", "--scenario", "test.yaml", "--seed", seed, "--for", 0, "--jobs", 1, "-o", "p.plan", status=0)
         plan = (self.folder / "p.plan").read_text()
-        self.assertRegex(plan, r"\nstage-ns 2000000000\n(.*\n)*stage fault=node-deaf (.*\n)*# .* n\d stops receiving")
+        self.assertRegex(plan, r"\nstage fault=node-deaf (.*\n)*# .* n\d stops receiving.*\n(.*\n)*stage-ns 2000000000\n")
         self.assertIn("can send but not receive", self.tool("octo-sim", "--replay", "p.plan", "--strict", status=1).stdout)
 
     def test_determinism(self):

@@ -116,7 +116,7 @@ class Disks(Case):
     def test_the_rest_of_a_partly_written_buffer_gets_the_error(self):
         self.writer("errors", "faults:\n  disk-write-error: on\n")
         self.run_seed("--record", "seed.plan")
-        head = (self.folder / "seed.plan").read_text().split("\n\n")[0]
+        head = "octo-plan 2\n" + (self.folder / "seed.plan").read_text().split("\n\n")[-1]
         (self.folder / "part.plan").write_text(head + "\n\nio-fault by=n1 life=1 what=write path=log nth=1 how=partly-written\n")
         trace = self.tool("octo-sim", "--replay", "part.plan", "--trace", "-", status=0).stdout
         self.assertEqual(re.findall(r"(?m) log +write (-?\d+ \d+)$", trace)[:3], ["8192 8192", "-1 0", "20480 20480"])
@@ -137,7 +137,7 @@ class Disks(Case):
                               more=f"faults:\n  power-loss: on\ndisk:\n  file-system: {profile}\n",
                               **{"check-node": 'test -e "$(cat current)"'})
                 self.run_seed("--record", "seed.plan")
-                head = re.sub(r"(?m)^rules .*", "rules 4", (self.folder / "seed.plan").read_text().split("\n\n")[0])
+                head = "octo-plan 2\n" + re.sub(r"(?m)^rules .*", "rules 4", (self.folder / "seed.plan").read_text().split("\n\n")[-1])
                 (self.folder / "old.plan").write_text(
                     head + '\n\ncrash by=n1 time=50ms fault=power-loss down=10ms loses="rename next"\n')
                 run = json.loads(self.tool("octo-sim", "--replay", "old.plan", "--json", status=status).stdout)
@@ -148,7 +148,7 @@ class Disks(Case):
                            "; exec sleep 9",
                       setup="mkdir tmp", time="100ms", check="true", more="faults:\n  power-loss: on\ndisk:\n  file-system: atomic-sectors\n")
         self.run_seed("--record", "seed.plan")
-        head = (self.folder / "seed.plan").read_text().split("\n\n")[0]
+        head = "octo-plan 2\n" + (self.folder / "seed.plan").read_text().split("\n\n")[-1]
         (self.folder / "undo.plan").write_text(head + '\n\ncrash by=n1 time=50ms fault=power-loss down=10ms loses="rename tmp/x"\n')
         self.tool("octo-sim", "--replay", "undo.plan", "--trace", "trace", status=0)
         self.assertRegex((self.folder / "trace").read_text(), "(?s)file +truncate tmp/x size=0 was=4.*write tmp/x offset=0 length=6")

@@ -141,6 +141,27 @@ class Replays(Case):
         self.assertCountEqual(self.notes(), ["read has changed", "a=b c has another time of modification", "seen is missing",
                                              "flag is new", "listed/new is new", "listed/ has lost names"])
 
+    def test_a_long_listing_is_one_hash_that_shows_a_new_name(self):
+        for number in range(100):
+            (self.outside / f"listed/{number}").touch()
+        self.record("echo listed/*")
+        self.assertRegex((self.folder / "plan").read_text(), r"(?m)^host-files \.=x\w{12} /.*/listed/$")
+        (self.outside / "listed/new").touch()
+        self.assertEqual(self.notes(), ["listed/new is new"])
+        (self.outside / "listed/7").unlink()
+        self.assertEqual(self.notes(), ["listed/ has other names"])
+
+    def test_files_share_their_extension_and_their_time(self):
+        names = "listed/a.tar.gz", "listed/b=.tar.gz", "listed/c%.tar.gz", "listed/d"
+        for name in names:
+            (self.outside / name).write_text("1\n")
+            os.utime(self.outside / name, (10**9, 10**9))
+        self.record(f"cat {' '.join(names)}")
+        self.assertRegex((self.folder / "plan").read_text(), r" a.tar.gz=c\w{12} b%3D%=c\w{8} c%25%=c\w{8} d=c\w{8} /")
+        self.rewrite(names[1])
+        os.utime(self.outside / names[2], (1, 1))
+        self.assertEqual(self.notes(), [f"{names[1]} has changed", f"{names[2]} has another time of modification"])
+
     def test_the_files_of_a_setup_count(self):
         self.record("cat read", key="setup-once")
         self.rewrite("read")
@@ -184,6 +205,7 @@ class Replays(Case):
         self.scenario(check="true")
         for value in ("/usr/", "a=s000000000000", "a=s000000000000 /usr", "a=s0 /", "a=x000000000000 /", "a /", "a= /",
                       "=s000000000000 /", "a%2Fb=s000000000000 /", "a%0=s000000000000 /", ".=a123 /", "a=l123456 /",
+                      "a%=s00000000 /", ".=x1234 /", f"a.{'b' * 200}=s00000000 {'c' * 200}%=s00000000 /",
                       "a" * 256 + "=s000000000000 /", ".=l /" + "a" * 5000 + "/"):
             (self.folder / "plan").write_text(f"octo-plan 2\nscenario test.yaml\nhost-files {value}\n")
             self.assertIn("host-files needs", self.tool("octo-sim", "--replay", "plan", status=2).stderr, value)

@@ -42,6 +42,7 @@ class Manual(Case):
         for plan in plans:
             lines = re.findall(r"(?m)^([a-z-]+) (?:by|time|of|what)=", plan.read_text())
             self.assertEqual(len([line for line in lines if line not in ("op", "wait")]), 1, plan.read_text())
+            self.assertLess(plan.read_text().splitlines().index("# What happens:"), 15)
 
     def test_the_script_for_git_bisect_finds_the_commit_and_skips_one_that_does_not_build(self):
         script = FAILURES.read_text().split("### With `git bisect`")[1].split("```sh\n")[1].split("```")[0]

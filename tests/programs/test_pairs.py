@@ -74,7 +74,7 @@ def minimized(case, scenario, signature):
     """Returns the first word of each line of the minimized plan, without its headers and waits."""
     seed = case.failing_run(signature, scenario=scenario)["seed"]
     plan = case.tool("octo-min", "--scenario", scenario, "--seed", seed, "--for", 0, "-q", status=0).stdout
-    body = plan.split("\nexpect ")[1].split("\n\n", 1)[1]
+    body = "\n".join(plan.split("\n\n")[1:-1])
     return [line.split()[0] for line in body.splitlines() if line.strip() and not line.startswith(("#", "wait "))]
 
 

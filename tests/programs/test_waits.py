@@ -53,6 +53,13 @@ class Waits(Plans):
             self.assertEqual(self.seen("fault +(?:kill|pause)"), [(f"n{node}", 10 * sleep), ("n1", 10 * sleep + 6)])
             self.assertEqual(self.seen("log +beyond"), [])
 
+    def test_what_a_file_system_makes_of_an_error_can_count_from_a_time_too(self):
+        self.nodes("while sleep .5; do head -c 40000 /dev/zero > log; sync log; done", time="2s",
+                   more="faults:\n  disk-sync-error: on\n")
+        errors = [f"io-fault by=n1 what=sync path=log how=pages-dropped from={time}" for time in ("0s", "1.2s")]
+        self.replay("quiet-ns 2000000000", *errors, "file-fault by=n1 what=partial-sync path=log seed=5 from=1.2s")
+        self.assertRegex((self.folder / "again").read_text(), r"\nfile-fault .* from=1200ms seed=5 +# at 15\d\d\.")
+
     def test_a_name_follows_the_leader(self):
         self.nodes(f"sleep $OCTO_NODE; echo elected; {IDLE}", nodes=3, leader="elected")
         self.replay('wait time=0s trigger="when any node starts"', "pause by=n3 time=1.5s for=1ms leader=n3",
@@ -179,6 +186,13 @@ class Minimized(Plans):
         adds = [f'op by=c1 time={700 + 50 * n}ms command="add {n}"' for n in range(1, 13)]
         left = self.minimize("message-lost by=c0 to=n1 life=1 what=dialed nth=11", *adds)
         self.assertEqual(left, ["wait", "message-lost", "op"])
+        # The given plan has no `rules`, and so counts the clients of its messages from 0.
+        self.assertRegex(self.small, r"(?s)^octo-plan 2\n# made by [^\n]*\nexpect [^\n]*\n\nwait [^\n]*\nmessage-lost by=c1 to=n1 "
+                                     r".*\nop by=c1 .*\n# What happens:\n.* c1 begins .*\n\nrules 7\n.*\nrate .*\ninput ")
+        self.tool("octo-sim", "--replay", "small", "--strict", status=1)
+        (self.folder / "small").write_text(self.small.replace("message-lost by=c1", "message-lost by=c0"))
+        line = self.small[:self.small.index("message-lost")].count("\n") + 1
+        self.assertIn(f"small:{line}: expected a client", self.tool("octo-sim", "--replay", "small", status=2).stderr)
 
     def test_no_crash_or_operation_stays_to_count_the_writes_before_an_error(self):
         """The server ignores the error, so its next restart loses that element."""

@@ -276,7 +276,7 @@ Test(plan, bad_text_is_refused_with_its_line)
         {"octo-plan 1\ndisk op=paint\n", "2: op= needs a disk operation"},
         {"octo-plan 1\ndisk file=poem.1\n", "2: expected a number in range"},
         {"octo-plan 1\nmessage-lost what=256\n", "2: what= needs a word"},
-        {"octo-plan 1\nmessage-lost bits=0\nnodes 3\n", "3: 'nodes 3' is a header"},
+        {"octo-plan 2\npause by=n5 time=1s for=1s\nnodes 3\n", "2: expected only nodes"},
         {"octo-plan 1\nunbounded 2\n", "2: unbounded needs 1"},
         {"octo-plan 1\nexpect\n", "2: expect needs a text"},
         {"octo-plan 1\ncrash window=1\n", "2: a fault in a window needs fault="},

@@ -37,7 +37,7 @@ char *farm_plan_story(const char *text)
 {
     sqlite3_str *const story = sqlite3_str_new(NULL);
 
-    for (const char *at = min_plan_story(text != NULL ? text : ""); *at != '\0';) {
+    for (const char *at = min_plan_story(text != NULL ? text : ""); at[strspn(at, "\n")] == '#';) {
         at += *at == '#';
         at += *at == ' ';
         const size_t size = strcspn(at, "\n");

@@ -86,7 +86,8 @@ static void plan_report(const struct sim_program *program, const struct octo_pla
     const uint32_t unmatched = outcome->replay.unmatched;
 
     if (unmatched > 0 && !outcome->stopped) {
-        octo_plan_line_text(&plan->lines[outcome->replay.first_unmatched], text);
+        plan_line_describe(programs_of(&plan->options) != nullptr ? plan : nullptr,
+                           &plan->lines[outcome->replay.first_unmatched], text);
         sim_complain(program, "%u of %u lines of the plan never matched; the first: %s%s",
                      unmatched, plan->count, text,
                      plan->machine[0] != '\0' || programs_of(&plan->options) != NULL
