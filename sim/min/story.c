@@ -38,7 +38,7 @@ static void cause_finish(const struct min_search *search, struct cause *cause,
 
 bool min_cause_find(struct min_search *search, struct cause *cause)
 {
-    const struct run_survey survey = cause_survey(cause);
+    const struct run_survey survey = cause_survey_of(cause, &search->best.options);
     struct run_result result;
 
     if (!min_replay_make((struct run_request){search->machine, &search->best, .survey = &survey},
