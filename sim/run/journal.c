@@ -167,7 +167,6 @@ bool journal_open(struct run *run, const struct run_request *request, struct jou
     octo_assert(request->recording == nullptr && request->survey == nullptr);
     if (own.journal == nullptr && (own.journal = journal_map(MAP_PRIVATE)) == nullptr)
         return false;
-    octo_plan_free(&own.journal->recording);
     own.journal->recording = (struct octo_plan){.form = OCTO_PLAN_READABLE};
     own.journal->size = 0;
     own.journal->is_whole = true;
@@ -207,7 +206,7 @@ void journal_extras_set(struct octo_world *world, struct journal_extras extras)
 
 void journal_finish(struct run *run, struct run_result *result, struct journal *journal)
 {
-    const struct octo_plan *const recording = &own.journal->recording;
+    struct octo_plan *const recording = &own.journal->recording;
 
     hooks_add(&run->request);
     run_finish(run, result);
@@ -219,6 +218,7 @@ void journal_finish(struct run *run, struct run_result *result, struct journal *
     bytes_add(recording->lines, recording->count * sizeof *recording->lines);
     bytes_add(recording->data, recording->data_size);
     journal_copy(journal, own.journal);
+    octo_plan_free(recording);
 }
 
 /* ---- Reading --------------------------------------------------------------------------------- */
