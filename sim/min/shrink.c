@@ -12,9 +12,10 @@
 #define SHIFT_LEAST_NS   (50 * OCTO_MS)
 
 /* A list examines many failures while its seeds wait. Each gets the work of so many of its runs,
- * and of at least so many events. */
+ * within these limits of events. */
 constexpr uint64_t CLASSES_RUNS = 25;
-constexpr uint64_t CLASSES_EVENTS = 1'000'000;
+constexpr uint64_t CLASSES_EVENTS_LEAST = 1'000'000;
+constexpr uint64_t CLASSES_EVENTS_MOST = 10'000'000;
 
 /* ---- Trying ---------------------------------------------------------------------------------- */
 
@@ -369,7 +370,9 @@ static uint64_t size_of(const struct octo_plan *plan)
  * machine are left to tell causes apart. */
 static bool classes_begin(struct min_search *search)
 {
-    min_pool_budget(search->pool, octo_max_u64(CLASSES_EVENTS, CLASSES_RUNS * search->cost.events));
+    const uint64_t events = octo_max_u64(CLASSES_EVENTS_LEAST, CLASSES_RUNS * search->cost.events);
+
+    min_pool_budget(search->pool, octo_min_u64(events, CLASSES_EVENTS_MOST));
     if (min_machine_fails(search))
         return false;
     delete_lines(search);
