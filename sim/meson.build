@@ -431,6 +431,7 @@ min_sources = files(
   'min/errors.c',
   'min/events.c',
   'min/follow.c',
+  'min/guess.c',
   'min/handover.c',
   'min/patterns.c',
   'min/rates.c',

@@ -89,7 +89,6 @@ struct defect_work {
     bool is_replayed;               /* This command has run its plan. */
     bool fails_anew;                /* That run had a symptom that is not old. */
     bool is_spent;                  /* It is not minimized any further. */
-    bool has_slipped;               /* Shrinking its plan has led to another cause. */
     bool is_cut_off;                /* A task of the minimizer has reached its limit. */
     bool is_owed;                   /* The status hangs on a task for which no time is left. */
     bool is_unrecorded;             /* Recording it has failed. */

@@ -112,7 +112,6 @@ static void cause_set(const struct taking *taking, struct defect *defect)
     defect->stage = report->finished && report->tries > 0 ? DEFECT_MINIMIZED : DEFECT_EXAMINED;
     defect->work.is_spent = !report->is_draft && defect->stage != DEFECT_MINIMIZED &&
                             (report->finished || !(task->is_turn || is_first_pass(task)));
-    defect->work.has_slipped |= report->has_slipped;
     defect_step(&defect->state, DEFECT_FAILS);
     /* Failures that wait have been found under the first rule. */
     if (defect->rule.rule == 0 && 2 * report->failed >= report->tries)

@@ -303,7 +303,6 @@ static void subject_name(const struct defect_list *list, const struct schedule *
 {
     struct defect_work *const work = &defect->work;
 
-    task->keeps_places = work->has_slipped && task->kind == TASK_SHRINK;
     turn_limit(schedule, task);
     if (task->kind == TASK_EXAMINE) {
         struct failure *const failure = list_mildest(list, defect, false);

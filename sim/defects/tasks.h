@@ -35,7 +35,6 @@ struct task {
     char signature[OCTO_SIGNATURE_BYTES]; /* that it has to fail with */
     fault_set suspects;
     struct cause cause; /* of the defect */
-    bool keeps_places;  /* The minimizer has to keep those of that cause. */
     bool is_draft;      /* Nobody wants a plan with a rate, so the classes are enough. */
     uint32_t listed_count;
     struct cause listed[TASK_LISTED_MAX]; /* of the defects that the failure may turn out to be */
@@ -60,8 +59,7 @@ struct task_report {
     struct cause cause;               /* of the plan, or what the run of a seed had */
     bool finished;                    /* The minimizer had enough time. */
     bool is_draft;                    /* It has found only the classes of fault. */
-    bool is_listed;   /* It has stopped there, because of task_is_listed, and has told no story. */
-    bool has_slipped; /* It has had to shrink the plan again, with its places kept. */
+    bool is_listed; /* It has stopped there, because of task_is_listed, and has told no story. */
     uint32_t failed, tries; /* the plan's rate, or 0 */
     struct avoidance rule;  /* as in struct defect */
     /* A replay gives the digest of this, and the verifier the rest. With PROOF_NONE, that has not

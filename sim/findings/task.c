@@ -179,7 +179,6 @@ static void minimize(const struct errand *errand, struct task_report *report)
         .expect = task->signature,
         .suspects = task->suspects,
         .examined = task->kind == TASK_SHRINK ? &task->cause : nullptr,
-        .keeps_places = task->keeps_places,
         .is_listed = task->listed_count > 0 ? is_listed : nullptr,
         .context = task,
         .for_ns = task->for_ns,
@@ -198,7 +197,6 @@ static void minimize(const struct errand *errand, struct task_report *report)
     report->finished = outcome.finished;
     report->is_draft = outcome.is_draft;
     report->is_listed = outcome.is_listed;
-    report->has_slipped = outcome.has_slipped;
     if (outcome.status == SIM_EXIT_BROKEN) {
         report->ending = TASK_PASSES;
     } else if (outcome.status == SIM_EXIT_OK &&

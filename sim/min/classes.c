@@ -1,5 +1,5 @@
-/* Finds the classes of fault that a failure of programs needs, in about 15 runs. It removes whole
- * classes instead of single faults, and leaves the operations and the times as they are. */
+/* Finds the classes of fault that a failure of programs needs, in 5 to 15 runs. Unless a guess
+ * succeeds, it leaves the operations as they are. It removes whole classes before single faults. */
 #include "sim/min/follow.h"
 
 #include "sim/base/texts.h"
@@ -203,19 +203,33 @@ void min_classes(struct min_search *search, fault_set suspects)
 {
     search->tries = 1;
     min_start_anchor(&search->best, search->events);
-    min_effort_bound(search, END_RUNS);
-    min_end_cut(search);
-    min_effort_bound(search, ANCHORS_RUNS);
-    min_loosen(search);
+    search->is_cited = min_guess(search) && min_events_update(search);
+    if (!search->is_cited) {
+        min_effort_bound(search, END_RUNS);
+        min_end_cut(search);
+        search->effort_ends = 0;
+        const bool is_alone = min_last_fault_guess(search);
+        min_effort_bound(search, ANCHORS_RUNS);
+        if (!is_alone)
+            min_loosen(search);
+    }
     min_effort_bound(search, CLASSES_RUNS);
     min_lines_float(search);
-    if (!classes_remove(search, suspects != 0 ? ~suspects | FAULT_SET_TIMING : 0))
+    /* Most failures need one class, and the end cut has left a needed fault last. */
+    const uint32_t last = min_last_fault(&search->best);
+    const bool is_one_class = !search->is_cited && last < search->best.count &&
+                              classes_remove(search, ~class_of(&search->best, last));
+    if (!is_one_class && !classes_remove(search, suspects != 0 ? ~suspects | FAULT_SET_TIMING : 0))
         (void)classes_remove(search, FAULT_SET_TIMING);
     classes_cut(search);
     min_cuts(search, false);
     search->effort_ends = 0;
+    if (search->is_cited && min_lines(&search->best) > 1)
+        min_tail_cut(search);
     min_restarts_kill(search);
     min_effort_bound(search, LOSSES_RUNS);
     min_programs_losses(search);
     search->effort_ends = 0;
+    search->is_examined = !search->sufficed && !min_stop;
+    search->sufficed = false;
 }

@@ -297,6 +297,18 @@ static void choose(struct cuts *cuts, int (*order)(const void *, const void *))
 
 /* ---- Trying ---------------------------------------------------------------------------------- */
 
+/* Returns the index of the line that has been shown to be needed, or the count. */
+static uint32_t cuts_spared(const struct min_search *search)
+{
+    const struct octo_plan *const best = &search->best;
+
+    for (uint32_t i = 0; search->is_examined && min_lines(best) == 1 && i < best->count; i++) {
+        if (plan_line_may_float(&best->lines[i]))
+            return i;
+    }
+    return min_last_fault(best);
+}
+
 /* Waits and the outcomes of a power loss go with their fault. */
 static bool is_suspect(const struct cuts *cuts, uint32_t index, uint32_t last_fault)
 {
@@ -310,7 +322,7 @@ static bool is_suspect(const struct cuts *cuts, uint32_t index, uint32_t last_fa
 static bool chosen_try(const struct cuts *cuts)
 {
     const struct octo_plan *const best = &cuts->search->best;
-    const uint32_t last = min_last_fault(best);
+    const uint32_t last = cuts_spared(cuts->search);
     struct octo_plan plan = min_plan_copy(best);
     bool *const goes = allocate(best->count, sizeof *goes); /* by the number of a fault */
     uint32_t faults = 0;
@@ -375,7 +387,7 @@ static void chosen_lose(struct cuts *cuts)
 
 void min_cuts(struct min_search *search, bool operations)
 {
-    const uint32_t last = min_last_fault(&search->best);
+    const uint32_t last = cuts_spared(search);
     const struct octo_plan *const best = &search->best;
     struct cuts cuts = {.search = search,
                         .with_operations = operations,

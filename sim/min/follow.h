@@ -176,6 +176,20 @@ void min_function_stall(struct octo_plan *plan, const struct code_place *place, 
                         octo_time_ns from);
 octo_time_ns min_stall_from(octo_time_ns at);
 
+/* ---- guess.c --------------------------------------------------------------------------------- */
+
+/* min_guess tries only the operations that the verdict cites, with the faults near them, and says
+ * whether that has become the best plan. The events must be those of the best plan. */
+bool min_guess(struct min_search *search);
+
+/* min_last_fault_guess tries all operations with only the last fault, which min_tail_cut has shown
+ * to be needed. The events must be those of the best plan up to there. */
+bool min_last_fault_guess(struct min_search *search);
+
+/* min_lines_sooner (programs.c) moves all lines of a candidate to just after the start, and says
+ * whether that saves a second. */
+bool min_lines_sooner(const struct min_search *search, struct octo_plan *plan);
+
 /* ---- victim.c -------------------------------------------------------------------------------- */
 
 /* min_victim_guess tries only the last crashes of one node, if many faults end in a `crash`. The
@@ -184,8 +198,8 @@ void min_victim_guess(struct min_search *search);
 
 /* ---- classes.c ------------------------------------------------------------------------------- */
 
-/* min_classes takes the place of min_programs for MIN_CLASSES. Both begin with min_end_cut
- * (programs.c), which removes the end of the run. */
+/* min_classes examines the failure of a job, before min_programs shrinks it. min_end_cut
+ * (programs.c) removes the end of the run. */
 void min_classes(struct min_search *search, fault_set suspects);
 void min_end_cut(struct min_search *search);
 
@@ -204,8 +218,10 @@ bool min_handover_try(struct min_search *search);
 
 /* ---- rates.c --------------------------------------------------------------------------------- */
 
-/* `clients` is their number in the given run. */
-void min_most_failing(struct min_search *search, uint64_t clients);
+/* `clients` is their number in the given run. Unless `rate` is NULL, the most promising form first
+ * becomes the best plan, and stays if that function can give it a high rate. */
+void min_most_failing(struct min_search *search, uint64_t clients,
+                      bool (*rate)(struct min_search *search));
 /* min_is_counted says whether a line concerns one message or thread. */
 bool min_is_counted(const struct octo_plan_line *line);
 

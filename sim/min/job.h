@@ -22,7 +22,6 @@ struct min_job {
     const char *expect; /* the signature of the failure among those of a seed; NULL: any */
     fault_set suspects; /* Unless this is 0, it first tries the faults of only these classes. */
     const struct cause *examined; /* NULL, or the cause of a plan whose classes are known */
-    bool keeps_places; /* Each better plan has those of its cause. That costs a run each. */
     /* Unless this is NULL, the job ends as soon as it is true of the plan's cause. */
     bool (*is_listed)(const void *context, const struct cause *cause);
     const void *context;
@@ -35,14 +34,16 @@ struct min_job {
     struct cause *cause; /* gets that of the resulting plan */
 };
 
+static inline bool min_job_lists(const struct min_job *job, const struct cause *cause)
+{
+    return job->is_listed != nullptr && job->is_listed(job->context, cause);
+}
+
 struct min_outcome {
     enum sim_exit status; /* OK: the files are written; BROKEN: the run does not have the failure */
     bool finished;        /* Neither the time nor a signal has ended the search. */
     bool is_draft;        /* It has ended as MIN_CLASSES does. */
-    bool is_listed; /* That was because of the job's `is_listed`, so there is only a plan, without a
-                       story. */
-    bool
-        has_slipped; /* Shrinking has led to another cause, and was repeated with `keeps_places`. */
+    bool is_listed;       /* It has ended at a listed cause, and left a plan without a story. */
 };
 
 /* min_job_run has globals, takes signals and may end the process, so call it once, in a child. It

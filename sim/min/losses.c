@@ -244,16 +244,25 @@ static void counted_cut(struct min_search *search)
     octo_plan_free(&listed.best);
 }
 
-/* What survives only by chance is lost instead, or kept whole. */
+static bool is_survivor(const struct octo_plan_line *line)
+{
+    return line->key.purpose == OCTO_DECIDE_FILE_KEPT && line->key.detail != FS_DETAIL_OTHERS;
+}
+
+/* What survives only by chance is lost instead, or kept whole. Most of it can go, so each success
+ * doubles the next cut. */
 static void survivors_cut(struct min_search *search)
 {
-    for (uint32_t i = search->best.count; i-- > 0 && !min_stop && !min_effort_is_spent(search);) {
-        if (search->best.lines[i].key.purpose != OCTO_DECIDE_FILE_KEPT ||
-            search->best.lines[i].key.detail == FS_DETAIL_OTHERS)
-            continue;
+    for (uint32_t end = search->best.count, most = 1;
+         end > 0 && !min_stop && !min_effort_is_spent(search);) {
+        uint32_t size = 0;
+        while (size < most && size < end && is_survivor(&search->best.lines[end - 1 - size]))
+            size++;
         struct octo_plan plan = min_plan_copy(&search->best);
-        min_lines_remove(&plan, i, i + 1);
-        (void)min_try(search, &plan, 1, "fewer losses");
+        min_lines_remove(&plan, end - size, end);
+        const bool taken = min_try(search, &plan, size > 0, "fewer losses");
+        end -= taken ? size : size <= 1;
+        most = taken ? 2 * most : 1;
     }
 }
 
@@ -270,15 +279,20 @@ static void crashes_time(struct min_search *search)
 void min_programs_losses(struct min_search *search)
 {
     const struct octo_plan *const best = &search->best;
-    bool any = false, counted = false;
+    bool any = false, counted = false,
+         is_listed = false; /* No pattern has served its examination. */
 
-    for (uint32_t i = 0; i < best->count; i++)
+    for (uint32_t i = 0; i < best->count; i++) {
         any |= loses_power(&best->lines[i]);
+        is_listed |= search->job != nullptr &&
+                     best->lines[i].key.purpose == OCTO_DECIDE_FILE_KEPT &&
+                     !is_survivor(&best->lines[i]);
+    }
     any = any && min_events_update(search);
     if (any)
         crashes_time(search);
     for (uint32_t i = best->count; any && i-- > 0;) {
-        if (best->lines[i].timed && loses_power(&best->lines[i]))
+        if (best->lines[i].timed && loses_power(&best->lines[i]) && !is_listed)
             patterns_cut(search, i);
         counted |= loses_power(&best->lines[i]) && !plan_line_has(&best->lines[i], VALUE_LOSES);
     }

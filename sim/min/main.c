@@ -297,7 +297,7 @@ static struct min_outcome minimize(struct arguments *arguments, const struct oct
     free(program.times.items);
     return (struct min_outcome){(enum sim_exit)status, .finished = !summary.is_cut_short,
                                 .is_draft = search.depth == MIN_CLASSES,
-                                .is_listed = summary.is_listed, .has_slipped = summary.has_slipped};
+                                .is_listed = summary.is_listed};
 }
 
 struct min_outcome min_job_run(const struct min_job *job, const struct octo_machine *machine)

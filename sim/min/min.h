@@ -10,6 +10,7 @@
  * - crashes.c removes crashes that later lines count, and losses.c the lost changes of files.
  * - programs.c is the search for unmodified programs. cuts.c removes their faults and operations,
  *   and workload.c simplifies the operations. follow.h lists the steps that tie faults to events.
+ * - guess.c tries only the operations that the verdict cites, before a job cuts anything.
  * - job.h offers that search to other commands, and cause.h tells the defects of its plans apart.
  * - changes.c finds the time from which such a candidate differs from the best plan.
  * - variables.c finds the values of `vary` that their failure needs.
@@ -163,12 +164,11 @@ enum min_value { MIN_VALUE_UNTRIED, MIN_VALUE_FAILS, MIN_VALUE_PASSES, MIN_VALUE
 struct min_search {
     struct min_pool *pool;
     const struct octo_machine *machine;
-    const struct min_job *job; /* NULL: the search is that of a command line */
-    enum min_depth depth;      /* of the present phase */
-    const struct cause
-        *places;       /* Unless this is NULL, each better plan has them. That costs a run. */
-    bool needs_losses; /* as min_losses_are_needed has said of the final plan */
-    bool is_partial;   /* The plan of programs may have faults to spare. */
+    const struct min_job *job;   /* NULL: the search is that of a command line */
+    enum min_depth depth;        /* of the present phase */
+    const struct cause *cause;   /* NULL, or what each better plan keeps: see min_slips */
+    bool needs_losses;           /* as min_losses_are_needed has said of the final plan */
+    bool is_partial;             /* The plan of programs may have faults to spare. */
     enum octo_property property; /* of the failure */
     char signature[OCTO_SIGNATURE_BYTES];
     uint64_t symptom;
@@ -185,6 +185,8 @@ struct min_search {
         given_operations; /* of the search that has found the failure of linked code */
     uint32_t tries;       /* A change to a plan of programs gets this many orders of threads. */
     bool guessed;         /* The waits of best are those of a guess, and not of the given run. */
+    bool is_examined;     /* min_classes has tried each fault of best. */
+    bool is_cited;        /* min_guess has left only the operations that the verdict cites. */
     bool thorough;        /* No step has a limit of effort. */
     uint64_t
         effort_ends; /* Unless this is 0, nothing is tried once min_pool_effort has reached it, */
@@ -352,6 +354,14 @@ uint32_t min_citations_of(const struct min_citations *cited, const struct octo_p
 uint32_t min_operation_relevance(const struct min_search *search,
                                  const struct octo_plan_line *line);
 
+/* min_clients_remove makes the clients that have operations the first ones, and the only ones. It
+ * returns false, and changes nothing, unless that leaves fewer. */
+bool min_clients_remove(struct octo_plan *plan);
+
+/* min_operation_is_cited says whether a guess keeps that line of best. */
+bool min_operation_is_cited(const struct min_search *search, const struct octo_plan_line *line,
+                            bool only_writes);
+
 /* These are for the generated workload of programs. The first keeps what the verdict cites, if that
  * is enough. The second moves the operations of a plan without faults to the start. The last
  * removes their parts, and clients. */
@@ -413,6 +423,10 @@ struct view *min_view(struct min_search *search, const char *path);
 /* min_cause_find describes the run of best, and also gives a job that cause. Its plan need not be
  * final, so it counts no faults. False: memory is exhausted. */
 [[nodiscard]] bool min_cause_find(struct min_search *search, struct cause *cause);
+
+/* The search keeps only the signature, so it may slip to other files, or to a listed defect that
+ * needs no file operation. min_slips says whether a candidate that fails has left search->cause. */
+bool min_slips(const struct min_search *search, const struct octo_plan *plan);
 
 /* min_story returns the lines of the story, for the caller to free. It returns NULL if the view is
  * NULL or memory is exhausted. */

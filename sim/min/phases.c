@@ -95,6 +95,44 @@ static void work_renew(struct program *program)
     program->work_before = min_pool_work(program->pool);
 }
 
+/* ---- Rates ----------------------------------------------------------------------------------- */
+
+/* A limit of work does not apply to the tries, so the plan always gets its rate. */
+static struct batch_settings tries_settings(const struct program *program,
+                                            const struct min_search *search)
+{
+    return (struct batch_settings){{.machine = search->machine},
+                                   .jobs = program->arguments->jobs,
+                                   .no_checkpoints = program->arguments->no_checkpoints,
+                                   .stop = &min_stop};
+}
+
+static void rate_measure(struct program *program, struct min_search *search, bool only_high)
+{
+    const struct batch_settings settings = tries_settings(program, search);
+
+    min_progress(search, "rate");
+    program->is_rated = sim_rate_measure(&search->best, &settings, RATE_TRIES, only_high);
+    search->needs_losses = program->is_rated && min_losses_are_needed(search);
+    if (!search->needs_losses)
+        return;
+    struct plan_rate rate = *plan_rate_of(&search->best);
+    rate.needs_losses = true;
+    host_memory_require(plan_rate_set(&search->best, &rate));
+}
+
+static bool high_rate_measure(struct min_search *search)
+{
+    struct program *const program = search->context;
+
+    stop_after(program, 100);
+    if (min_events_update(search))
+        rate_measure(program, search, true);
+    if (!program->is_rated)
+        stop_after(program, FORMS_PERCENT);
+    return program->is_rated;
+}
+
 /* ---- The search ------------------------------------------------------------------------------ */
 
 /* Another run may show another bug, so it has to be worth that risk. */
@@ -175,7 +213,20 @@ static bool pool_start(struct program *program, struct min_search *search)
     return search->pool != NULL;
 }
 
-static void programs_shrink(struct program *program, struct min_search *search)
+/* A fault that the examination has left may have hidden a listed cause. */
+static bool ends_as_listed(struct min_search *search, struct summary *summary)
+{
+    struct cause cause;
+
+    summary->is_listed = search->cause != nullptr && search->job->is_listed != nullptr &&
+                         min_cause_find(search, &cause) && min_job_lists(search->job, &cause);
+    if (summary->is_listed)
+        search->depth = MIN_CLASSES;
+    return summary->is_listed;
+}
+
+static void programs_shrink(struct program *program, struct min_search *search,
+                            struct summary *summary)
 {
     stop_after(program, PROGRAMS_PERCENT);
     if (search->depth == MIN_CLASSES) {
@@ -188,8 +239,7 @@ static void programs_shrink(struct program *program, struct min_search *search)
     min_preemptions_guess(search);
     min_milestone_add(&program->milestones, search);
     min_programs(search);
-    if (search->job != NULL)
-        min_restarts_kill(search);
+
     min_milestone_add(&program->milestones, search);
     const bool stopped = min_stop;
     stop_after(program, FORMS_PERCENT);
@@ -198,7 +248,9 @@ static void programs_shrink(struct program *program, struct min_search *search)
     min_milestone_add(&program->milestones, search);
     min_stalls_widen(search);
     min_stalls_shorten(search);
-    min_most_failing(search, program->clients);
+    if (!ends_as_listed(search, summary))
+        min_most_failing(search, program->clients,
+                         search->job != nullptr ? high_rate_measure : nullptr);
     if (stopped)
         min_stop = 1;
 }
@@ -221,7 +273,7 @@ static void shrink(struct program *program, struct min_search *search, struct su
 
     work_renew(program);
     if (programs)
-        programs_shrink(program, search);
+        programs_shrink(program, search, summary);
     else
         linked_shrink(program, search);
     search->is_partial = programs && (search->depth == MIN_CLASSES || timed_out || interrupted);
@@ -232,25 +284,13 @@ static void shrink(struct program *program, struct min_search *search, struct su
     stop_after(program, LOSSES_PERCENT);
     if (user_engine() != NULL)
         min_fewer_losses(search);
+    if (!programs)
+        (void)ends_as_listed(search, summary);
     (void)alarm(0);
     memcpy(search->best.expect, search->signature, sizeof search->best.expect);
 }
 
 /* ---- The pass of a job ----------------------------------------------------------------------- */
-
-static bool is_listed(const struct min_job *job, const struct cause *cause)
-{
-    return job->is_listed != nullptr && job->is_listed(job->context, cause);
-}
-
-/* The search keeps only the signature, so it may slip to other files, or to a listed defect that
- * needs no file operation. */
-static bool has_slipped(const struct min_job *job, const struct cause *from, const struct cause *to)
-{
-    return from->place_count > 0 &&
-           (to->place_count > 0 ? !cause_shares_file(from, to)
-                                : cause_is_harsher(from, to) && is_listed(job, to));
-}
 
 /* A limit of time that counts runs would leave nothing for linked code, which has its limit of
  * work. */
@@ -264,53 +304,29 @@ static void examine(struct program *program, struct min_search *search, struct s
     program->limit_ms = limit_ms;
 }
 
-/* After a slip, the plan that has shown the cause is shrunk once more, with its places kept. */
-static void cause_shrink(struct program *program, struct min_search *search,
-                         struct summary *summary, const struct cause *cause)
-{
-    const struct min_job *const job = search->job;
-    struct min_search before;
-    struct cause found;
-
-    host_memory_require(min_copy(&before, search));
-    search->places = job->keeps_places ? cause : nullptr;
-    shrink(program, search, summary);
-    const bool is_known =
-        (cause->place_count > 0 || job->is_listed != nullptr) && min_cause_find(search, &found);
-    summary->has_slipped = is_known && search->places == nullptr && has_slipped(job, cause, &found);
-    if (summary->has_slipped) {
-        min_exchange(search, &before);
-        min_milestones_free(&program->milestones);
-        search->places = cause;
-        shrink(program, search, summary);
-    } else if (is_known && is_listed(job, &found)) {
-        search->depth = MIN_CLASSES;
-        summary->is_listed = true;
-    }
-    octo_plan_free(&before.best);
-}
-
 /* It leaves the depth MIN_CLASSES if it ends without a plan that is worth a rate. */
 static void job_shrink(struct program *program, struct min_search *search, struct summary *summary)
 {
     const struct min_job *const job = search->job;
 
     if (job->examined != nullptr) {
-        cause_shrink(program, search, summary, job->examined);
+        search->cause = job->examined;
+        shrink(program, search, summary);
         return;
     }
     examine(program, search, summary);
     if ((job->depth == MIN_CLASSES && job->is_listed == nullptr) ||
         !min_cause_find(search, &program->examined))
         return;
-    summary->is_listed = is_listed(job, &program->examined);
+    summary->is_listed = min_job_lists(job, &program->examined);
     if (summary->is_listed || job->depth == MIN_CLASSES || timed_out || interrupted ||
         (program->limit_ms != 0 &&
          100 * min_elapsed_ms(program) >= PROGRAMS_PERCENT * program->limit_ms) ||
         (!min_is_of_programs(&search->best) && !min_linked_record(search)))
         return;
     search->depth = job->depth;
-    cause_shrink(program, search, summary, &program->examined);
+    search->cause = &program->examined;
+    shrink(program, search, summary);
 }
 
 /* ---- The final plan -------------------------------------------------------------------------- */
@@ -327,30 +343,6 @@ static bool engine_confirm(struct min_search *search)
         min_complain(
             "note: the failure depends on how commands are generated, so the plan has bits");
     return true;
-}
-
-/* A limit of work does not apply to the tries, so the plan always gets its rate. */
-static struct batch_settings tries_settings(const struct program *program,
-                                            const struct min_search *search)
-{
-    return (struct batch_settings){{.machine = search->machine},
-                                   .jobs = program->arguments->jobs,
-                                   .no_checkpoints = program->arguments->no_checkpoints,
-                                   .stop = &min_stop};
-}
-
-static void rate_measure(const struct program *program, struct min_search *search)
-{
-    const struct batch_settings settings = tries_settings(program, search);
-
-    min_progress(search, "rate");
-    search->needs_losses =
-        sim_rate_measure(&search->best, &settings, RATE_TRIES) && min_losses_are_needed(search);
-    if (!search->needs_losses)
-        return;
-    struct plan_rate rate = *plan_rate_of(&search->best);
-    rate.needs_losses = true;
-    host_memory_require(plan_rate_set(&search->best, &rate));
 }
 
 /* A limit of work grows by what this takes, which is at most as much again. */
@@ -378,7 +370,7 @@ static bool programs_confirm(struct program *program, struct min_search *search)
     if (!min_programs_confirm(search, search->depth == MIN_WHOLE ? &program->times : nullptr))
         return false;
     stop_after(program, 100);
-    rate_measure(program, search);
+    rate_measure(program, search, false);
     return true;
 }
 
@@ -394,7 +386,10 @@ static int plan_finish(struct program *program, struct min_search *search, struc
     const bool programs = min_is_of_programs(&search->best);
 
     min_progress_clear(program);
-    bool confirmed = programs ? programs_confirm(program, search) : engine_confirm(search);
+    if (program->is_rated)
+        stop_after(program, 100);
+    bool confirmed =
+        programs ? program->is_rated || programs_confirm(program, search) : engine_confirm(search);
     summary->retreated = programs && confirmed && retreat(program, search);
     if (summary->retreated)
         confirmed = programs_confirm(program, search);

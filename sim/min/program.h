@@ -42,6 +42,7 @@ struct program {
     struct min_milestones milestones;
     struct min_times times; /* of the best plan's run, for the point of no return */
     struct cause examined;  /* of a job's plan, before it is shrunk */
+    bool is_rated;          /* The best plan has got its rate. */
     uint64_t clients;       /* of the given run of programs */
     bool terminal;          /* Standard error is a terminal. */
     uint64_t shown_ms;      /* The last line of progress was written then. */
@@ -69,10 +70,10 @@ struct summary {
     double seconds;
     struct min_no_return no_return;
     enum { SEARCH_FINISHED, SEARCH_TIMED_OUT, SEARCH_EXHAUSTED, SEARCH_INTERRUPTED } ending;
-    bool retreated;              /* A smaller plan had lost its rate. */
-    bool is_cut_short;           /* by the time, or by a signal */
-    bool is_listed, has_slipped; /* as in struct min_outcome */
-    struct view *view;           /* of the best plan, or NULL */
+    bool retreated;    /* A smaller plan had lost its rate. */
+    bool is_cut_short; /* by the time, or by a signal */
+    bool is_listed;    /* as in struct min_outcome */
+    struct view *view; /* of the best plan, or NULL */
 };
 
 /* min_phases_run takes the recording in search->best as far as search->depth says, and returns an

@@ -194,6 +194,24 @@ static void aftermath_cut(struct min_search *search)
     }
 }
 
+/* A read that precedes the final ones may have seen the harm already, and a crash ends its run. */
+static void harm_cut(struct min_search *search)
+{
+    const octo_time_ns quiet_ns = search->best.quiet_ns;
+    octo_time_ns seen = search->property == OCTO_PROPERTY_CRASH ? search->cost.ns : 0;
+    uint32_t before = 0;
+
+    for (uint32_t i = 0; i < search->cited.count; i++) {
+        if (search->cited.items[i].began >= quiet_ns)
+            continue;
+        seen = octo_max_u64(seen, search->cited.items[i].began);
+        before++;
+    }
+    if (before == 0 ? seen != 0 : before > 1 && before < search->cited.count)
+        (void)try(search, (struct change){.apply = healing_at, .value = seen + MARGIN_NS},
+                  "shortening");
+}
+
 /* The permanent-fault phase keeps its length. */
 static bool permanent_at(const struct change *change, struct octo_plan *plan)
 {
@@ -216,18 +234,19 @@ static void permanent_sooner(struct min_search *search)
         (void)try(search, (struct change){.apply = permanent_at, .value = at}, "shortening");
 }
 
-/* The first fault moves to `value`, unless an operation would then precede the cluster's start. */
-static bool lines_sooner(const struct change *change, struct octo_plan *plan)
+/* No fault precedes the time at which those of a seed begin, and no operation the cluster's start.
+ */
+bool min_lines_sooner(const struct min_search *search, struct octo_plan *plan)
 {
-    const octo_time_ns serves = change->search->cited.serves;
-    octo_time_ns shift = plan->quiet_ns - octo_min_u64(plan->quiet_ns, change->value);
+    const octo_time_ns serves = search->cited.serves;
+    const octo_time_ns first = serves + faults_from(&plan->options.tuning) + OCTO_SECOND / 2;
+    octo_time_ns shift = plan->quiet_ns - octo_min_u64(plan->quiet_ns, first);
     octo_time_ns start = serves;
 
     (void)min_lines_drop(plan, min_is_luck);
     for (const struct octo_plan_line *line = plan->lines; line < plan->lines + plan->count;
          line++) {
-        const octo_time_ns least =
-            min_is_operation(line) ? serves + OCTO_SECOND / 2 : change->value;
+        const octo_time_ns least = min_is_operation(line) ? serves + OCTO_SECOND / 2 : first;
         if (plan_line_is_wait(line) && !min_is_anchor(line))
             start = line->at_ns;
         else
@@ -242,14 +261,10 @@ static bool lines_sooner(const struct change *change, struct octo_plan *plan)
 
 static void start_sooner(struct min_search *search)
 {
-    const octo_time_ns from = faults_from(&search->best.options.tuning);
-
     if (plan_operations(&search->best) > 0)
         min_workload_sooner(search);
-    (void)try(search,
-              (struct change){.apply = lines_sooner,
-                              .value = search->cited.serves + from + OCTO_SECOND / 2},
-              "shortening");
+    struct octo_plan plan = min_plan_copy(&search->best);
+    (void)min_try(search, &plan, min_lines_sooner(search, &plan) ? MIN_ORDERS : 0, "shortening");
 }
 
 static bool with_clients(const struct change *change, struct octo_plan *plan)
@@ -321,8 +336,10 @@ static void small_changes(struct min_search *search)
 void min_end_cut(struct min_search *search)
 {
     aftermath_cut(search);
-    if (search->depth == MIN_CLASSES) /* A long outage would use up its few runs. */
+    if (search->depth == MIN_CLASSES) { /* A long outage would use up its few runs. */
+        harm_cut(search);
         time_shorten(search, 2);
+    }
     min_tail_cut(search);
     min_victim_guess(search);
     permanent_sooner(search);
@@ -342,13 +359,18 @@ void min_programs(struct min_search *search)
         search->effort_ends = 0;
         return;
     }
-    min_end_cut(search);
-    min_loosen(search);
+    const uint32_t given_operations = plan_operations(best), given_faults = min_faults(best);
+    if (!search->is_examined) {
+        min_end_cut(search);
+        min_loosen(search);
+    }
     min_preemptions_drop(search);
     if (plan_operations(best) > 0)
         min_workload_guess(search);
-    faults_cut(search);
-    const uint32_t operations = plan_operations(best);
+    const bool cuts_faults = !search->is_examined || min_lines(best) > MIN_FEW_FAULTS;
+    if (cuts_faults)
+        faults_cut(search);
+    const uint32_t operations = cuts_faults ? plan_operations(best) : given_operations;
     min_lines_float(search);
     min_effort_bound(search, min_faults(best) > 0 ? OPERATIONS_RUNS : ALONE_RUNS);
     min_cuts(search, true);
@@ -357,16 +379,25 @@ void min_programs(struct min_search *search)
     if (min_faults(best) == 0 || plan_operations(best) <= MIN_MANY_OPERATIONS) {
         small_changes(search);
         search->tries = needs_orders(search) ? MIN_ORDERS : 1;
-        min_cuts(search, true);
-        small_changes(search);
+        /* A list has other failures to minimize, and this only saves an operation or two. */
+        if (search->job == nullptr || min_lines(best) != 1 || !is_short(search)) {
+            min_cuts(search, true);
+            small_changes(search);
+        }
         min_round_times(search);
     }
     /* Cuts spare the last fault, which only an operation that has gone may have needed. */
     search->effort_ends = 0;
-    if (plan_operations(best) < operations)
+    const bool is_settled =
+        search->is_examined && given_operations <= MIN_SHORT_OPERATIONS && given_faults <= 1;
+    if (plan_operations(best) < operations && !is_settled)
         min_tail_cut(search);
     min_faults_spare(search);
+    if (is_settled)
+        return;
     min_effort_bound(search, SMALL_RUNS);
     min_programs_losses(search);
     search->effort_ends = 0;
+    if (search->job != nullptr)
+        min_restarts_kill(search);
 }

@@ -1,6 +1,7 @@
 /* The smallest plan often fails under only its own schedule. This tries other forms of it under
  * several schedules, and keeps the one that fails most often. Those schedules are not the ones of
  * the recorded rate, which the choice would inflate. */
+#include "sim/base/host_memory.h"
 #include "sim/min/follow.h"
 #include "sim/plan/tries.h"
 #include "sim/scenario/programs.h"
@@ -238,7 +239,32 @@ static void faults_try(struct contest *contest)
     }
 }
 
-void min_most_failing(struct min_search *search, uint64_t clients)
+/* The first form of a short plan mostly wins, and then the tries of its rate can show that as well.
+ * Only this one form gets such a chance, so the choice hardly inflates the rate. */
+static bool first_form_rate(const struct contest *contest, bool (*rate)(struct min_search *))
+{
+    struct min_search *const search = contest->search;
+    const uint64_t loose = search->events->loose;
+    struct min_search before;
+
+    if (!options_kind(&contest->given.options)->has_clients ||
+        min_faults(&contest->given) > MIN_SHORT_LINES ||
+        plan_operations(&contest->given) > MIN_MANY_OPERATIONS)
+        return false;
+    struct octo_plan plan = form_make(contest, contest->best.form);
+    host_memory_require(min_copy(&before, search));
+    const bool is_rated = min_try(search, &plan, 1, "other schedules") && rate(search);
+    if (!is_rated) {
+        min_exchange(search, &before);
+        (void)min_events_update(search);
+        search->events->loose = loose;
+    }
+    octo_plan_free(&before.best);
+    return is_rated;
+}
+
+void min_most_failing(struct min_search *search, uint64_t clients,
+                      bool (*rate)(struct min_search *search))
 {
     if (!min_events_update(search))
         return;
@@ -251,6 +277,10 @@ void min_most_failing(struct min_search *search, uint64_t clients)
         contest.best.form |= FORM_OWN_WAITS;
     else
         min_anchors_probe(search, MIN_FEW_FAULTS);
+    if (rate != nullptr && first_form_rate(&contest, rate)) {
+        octo_plan_free(&contest.given);
+        return;
+    }
     min_effort_bound(search, FORMS_RUNS);
     forms_try(&contest);
     min_effort_bound(search,

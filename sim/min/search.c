@@ -149,18 +149,6 @@ bool min_effort_is_spent(struct min_search *search)
     return spent;
 }
 
-static bool keeps_places(const struct min_search *search, const struct octo_plan *plan)
-{
-    struct cause had;
-    const struct run_survey survey = cause_survey_of(&had, &plan->options);
-    struct octo_sim_result result;
-
-    if (search->places == nullptr)
-        return true;
-    return min_run(plan, search->machine, UINT64_MAX, &survey, &result) &&
-           cause_has_places(search->places, &had);
-}
-
 uint32_t min_take_first(struct min_search *search, min_candidate candidate, void *context,
                         struct min_cost bound)
 {
@@ -180,7 +168,7 @@ uint32_t min_take_first(struct min_search *search, min_candidate candidate, void
 
     if (number == UINT32_MAX)
         return number;
-    if (!keeps_places(search, &plan)) {
+    if (min_slips(search, &plan)) {
         octo_plan_free(&plan);
         return UINT32_MAX;
     }

@@ -36,13 +36,35 @@ static void cause_finish(const struct min_search *search, struct cause *cause,
     cause_reduce(cause, needs_losses);
 }
 
+static bool plan_survey(const struct min_search *search, const struct octo_plan *plan,
+                        struct cause *cause, struct run_result *result)
+{
+    const struct run_survey survey = cause_survey_of(cause, &plan->options);
+
+    return min_replay_make((struct run_request){search->machine, plan, .survey = &survey}, result);
+}
+
+bool min_slips(const struct min_search *search, const struct octo_plan *plan)
+{
+    const struct cause *const own = search->cause;
+    struct run_result result;
+    struct cause found;
+
+    if (own == nullptr || own->place_count == 0 || !plan_survey(search, plan, &found, &result))
+        return false;
+    cause_take(&found, &result, search->signature);
+    cause_reduce(&found, true);
+    found.fault_count = 0;
+    return found.place_count > 0
+               ? !cause_shares_file(own, &found)
+               : cause_is_harsher(own, &found) && min_job_lists(search->job, &found);
+}
+
 bool min_cause_find(struct min_search *search, struct cause *cause)
 {
-    const struct run_survey survey = cause_survey_of(cause, &search->best.options);
     struct run_result result;
 
-    if (!min_replay_make((struct run_request){search->machine, &search->best, .survey = &survey},
-                         &result))
+    if (!plan_survey(search, &search->best, cause, &result))
         return false;
     cause_finish(search, cause, &result,
                  search->best.options.host == OCTO_SIM_HOST_PROGRAMS &&

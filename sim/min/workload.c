@@ -107,7 +107,7 @@ static void faults_guess(struct octo_plan *plan, const struct citations *cited)
 /* A remove is performed only if the latest read on its node has returned the element. This says
  * whether a line is the last read before a cited remove, on the same node and by the same client.
  */
-static bool precedes_remove(const struct octo_plan *plan, const struct citations *cited,
+static bool precedes_remove(const struct octo_plan *plan, const struct min_citations *cited,
                             uint32_t index)
 {
     const struct generated_op read = op_at(plan, index);
@@ -118,10 +118,21 @@ static bool precedes_remove(const struct octo_plan *plan, const struct citations
         const struct generated_op op = op_at(plan, i);
         if (op.node != read.node || op.function == FUNCTION_READ_SET)
             break;
-        if (op.function == FUNCTION_REMOVE && min_citations_of(cited->given, &plan->lines[i]) > 0)
+        if (op.function == FUNCTION_REMOVE && min_citations_of(cited, &plan->lines[i]) > 0)
             return true;
     }
     return false;
+}
+
+bool min_operation_is_cited(const struct min_search *search, const struct octo_plan_line *line,
+                            bool only_writes)
+{
+    const uint32_t index = (uint32_t)(line - search->best.lines);
+
+    if (min_citations_of(&search->cited, line) == 0)
+        return precedes_remove(&search->best, &search->cited, index);
+    const struct generated_op op = op_at(&search->best, index);
+    return !only_writes || generated_op_writes(&op);
 }
 
 /* This keeps only the parts whose key so many cited operations use. */
@@ -132,14 +143,16 @@ static bool guess_try(struct min_search *search, const struct citations *cited, 
 
     if (!octo_plan_copy(&plan, best))
         return false;
-    faults_guess(&plan, cited);
+    if (search->is_cited)
+        plan.count = first_op(best);
+    else
+        faults_guess(&plan, cited);
     bool changed = plan.count < first_op(best);
     for (uint32_t i = first_op(best); i < best->count; i++) {
         struct octo_plan_line line = best->lines[i];
         const struct generated_op whole = op_at(best, i);
         struct generated_op op = whole;
-        const bool is_kept =
-            min_citations_of(cited->given, &line) > 0 || precedes_remove(best, cited, i);
+        const bool is_kept = min_operation_is_cited(search, &best->lines[i], false);
         op.count = 0;
         for (uint32_t k = 0; k < whole.count && is_kept; k++) {
             if (key_uses(cited, 0, whole.parts[k].key) >= uses)
@@ -243,24 +256,22 @@ static void callers_simplify(struct min_search *search)
         (void)value_remove(search, VALUE_TIMEOUT, i, i + 1);
 }
 
-/* The clients that have operations become the first ones, and the only ones. */
-static void clients_remove(struct min_search *search)
+bool min_clients_remove(struct octo_plan *plan)
 {
     uint8_t actors[GENERATOR_CLIENTS_MAX] = {0};
     uint32_t used = 0;
-    struct octo_plan plan;
 
-    if (!octo_plan_copy(&plan, &search->best))
-        return;
-    for (uint32_t i = first_op(&plan); i < plan.count; i++) {
-        uint8_t *const actor = &actors[op_line_client(&plan.lines[i])];
+    for (uint32_t i = first_op(plan); i < plan->count; i++) {
+        uint8_t *const actor = &actors[op_line_client(&plan->lines[i])];
         *actor = *actor != 0 ? *actor : (uint8_t)(OCTO_ACTOR_CLIENT + ++used);
-        plan.lines[i].key.actor = *actor;
     }
-    uint64_t *const clients = &plan.options.tuning.engine_values[PROGRAMS_CLIENTS];
-    plan.count = used < *clients ? plan.count : 0;
+    uint64_t *const clients = &plan->options.tuning.engine_values[PROGRAMS_CLIENTS];
+    if (used >= *clients)
+        return false;
+    for (uint32_t i = first_op(plan); i < plan->count; i++)
+        plan->lines[i].key.actor = actors[op_line_client(&plan->lines[i])];
     *clients = used;
-    (void)try(search, &plan, 2);
+    return true;
 }
 
 /* Without faults, nothing has to wait for them. */
@@ -282,11 +293,15 @@ void min_workload_sooner(struct min_search *search)
 
 void min_workload_shrink(struct min_search *search)
 {
-    parts_remove(search);
+    /* A list does not wait for the parts of operations that are only load. */
+    if (search->job == nullptr || min_lines(&search->best) == 0 ||
+        plan_operations(&search->best) <= MIN_SHORT_OPERATIONS)
+        parts_remove(search);
     while (!min_stop && transactions_merge(search)) {
         min_cuts(search, true);
         parts_remove(search);
     }
     callers_simplify(search);
-    clients_remove(search);
+    struct octo_plan plan = min_plan_copy(&search->best);
+    (void)try(search, &plan, min_clients_remove(&plan) ? 2 : 0);
 }

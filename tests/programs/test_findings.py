@@ -112,6 +112,10 @@ class Folders(Findings):
         report = (home / "report.md").read_text()
         self.assertEqual(re.findall("(?m)^## (.*)", report), ["Version", "Expected", "Observed", "Steps", "Cause", "Evidence"])
         self.assertRegex(report, r"(?s)^# An acknowledged write is lost\n.*TO ADD.*loses power.*other schedules")
+        self.assertIn("point of no return", report)
+        plan = (home / "failure.plan").read_text()
+        self.assertEqual([line.split()[0] for line in re.findall("(?m)^(?:op|crash) .*", plan)], ["crash", "op"], plan)
+        self.assertNotIn("lacks-extras", (self.folder / "found/state.txt").read_text())
         page = (self.folder / "found/index.html").read_text()
         self.assertNotRegex(page, "<script|https?:")
         for link in re.findall('href="([^#"]+)"', page):

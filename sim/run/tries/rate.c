@@ -8,9 +8,12 @@
 #define FEW_OPERATIONS 10u
 #define OFTEN_PERCENT  70u
 
+constexpr uint32_t FIRST_TRIES = 6; /* A high rate has at most one miss among these. */
+
 struct measurement {
     const struct octo_plan *plan;
     struct plan_rate rate;
+    bool only_high, is_low;
     bool start_failed;        /* The latest try with a start of its own has failed. */
     uint32_t sharers, unlike; /* the other tries; those that ended unlike that one */
     /* Of each operation, this keeps what all failures have had, and whether any has cited it. */
@@ -50,7 +53,9 @@ static bool report_take(void *context, uint32_t index, const struct try_report *
     measurement->sharers += report->try.shared_ns != 0;
     measurement->unlike += fails != measurement->start_failed;
     measurement->rate.tries += report->ending != TRY_NOT_MADE;
-    return report->ending != TRY_NOT_MADE;
+    measurement->is_low = measurement->only_high && measurement->rate.tries <= FIRST_TRIES &&
+                          measurement->rate.tries > measurement->rate.failed + 1;
+    return report->ending != TRY_NOT_MADE && !measurement->is_low;
 }
 
 static void citations_add(struct measurement *measurement, uint32_t wanted)
@@ -73,9 +78,10 @@ static bool start_decides(const struct measurement *measurement)
     return measurement->unlike * tries * tries < measurement->sharers * failed * (tries - failed);
 }
 
-bool sim_rate_measure(struct octo_plan *plan, const struct batch_settings *settings, uint32_t tries)
+bool sim_rate_measure(struct octo_plan *plan, const struct batch_settings *settings, uint32_t tries,
+                      bool only_high)
 {
-    struct measurement measurement = {plan, .rate.searches = true};
+    struct measurement measurement = {plan, .rate.searches = true, .only_high = only_high};
     const struct plan_rate *const rate = &measurement.rate;
     struct batch batch = {BATCH_TRIES,         plan,
                           .first = 1,          .count = tries / 2,
@@ -83,6 +89,8 @@ bool sim_rate_measure(struct octo_plan *plan, const struct batch_settings *setti
 
     octo_assert(tries <= PLAN_RATE_TRIES_MAX);
     batch_run(settings, &batch);
+    if (measurement.is_low)
+        return false;
     batch.own_starts = start_decides(&measurement) || rate->failed == 0;
     if (rate->tries == batch.count && 100 * rate->failed < OFTEN_PERCENT * rate->tries) {
         batch.first += batch.count;

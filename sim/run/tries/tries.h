@@ -101,10 +101,11 @@ void batch_run(const struct batch_settings *settings, const struct batch *batch)
 /* sim_rate_measure makes at most `tries` tries, up to PLAN_RATE_TRIES_MAX, and gives the plan its
  * rate. It makes only half of them if those show that the plan nearly always fails. The plan must
  * be final, and have `expect`. After a stop, the tries so far make the rate. False: the plan has
- * got none, because fewer than SIM_RATE_TRIES_LEAST could be made. */
+ * got none, because fewer than SIM_RATE_TRIES_LEAST could be made, or because `only_high` is
+ * set and its first tries have missed twice. */
 #define SIM_RATE_TRIES_LEAST 5u
-bool sim_rate_measure(struct octo_plan *plan, const struct batch_settings *settings,
-                      uint32_t tries);
+bool sim_rate_measure(struct octo_plan *plan, const struct batch_settings *settings, uint32_t tries,
+                      bool only_high);
 
 /* sim_seeded_rate_measure does so for linked code. `rate` has what the tries are made from. They go
  * on until several have failed, within a limit of work. */
