@@ -245,10 +245,20 @@ static void lines_hide(const struct plan_folders *folders, const char *text, boo
     }
 }
 
+/* A story may quote a mark, which no reader replaces there. */
 static bool has_mark(const char *text)
 {
-    return strstr(text, PROJECT_MARK) != NULL || strstr(text, CACHE_MARK) != NULL ||
-           strstr(text, HOME_MARK) != NULL;
+    char *const lines = text_copy(text);
+    bool has = false;
+
+    for (char *rest = lines; rest != nullptr && !has;) {
+        const char *const line = strsep(&rest, "\n");
+        has = may_have_folder(line) &&
+              (strstr(line, PROJECT_MARK) != nullptr || strstr(line, CACHE_MARK) != nullptr ||
+               strstr(line, HOME_MARK) != nullptr);
+    }
+    free(lines);
+    return has;
 }
 
 void plan_portable_write(const struct octo_plan *plan, const char *text, FILE *file)

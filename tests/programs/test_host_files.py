@@ -194,6 +194,18 @@ class Replays(Case):
         shutil.rmtree(self.home / "alice")
         self.assertNotIn("is missing", self.tool("octo-sim", "saved.plan", cwd=copy, env=cache, status=1).stderr)
 
+    def test_a_story_that_quotes_a_mark_leaves_its_plan_portable(self):
+        project, cache = self.home / "alice/project", {"XDG_CACHE_HOME": str(self.home / "cache")}
+        (project / ".git").mkdir(parents=True)
+        self.tool("octo-sim", "--seeds", "1..1", "--", "/bin/sh", "-c", r'printf "no \74project>\n" >&2; exit 1',
+                  cwd=project, env=cache, status=1)
+        plan, = self.home.glob("cache/octo/tests/*/*.plan")
+        self.tool("octo-min", plan, "-o", "small.plan", cwd=project, env=cache, status=0)
+        small = (project / "small.plan").read_text()
+        self.assertRegex(small, "(?m)^#.*no <project>")
+        self.assertRegex(small, "(?m)^project ")
+        self.assertNotRegex(small, "(?m)^[^#].*alice")
+
     def test_many_changes_are_counted(self):
         for number in range(300):
             (self.outside / f"listed/a-long-name-{number}").touch()
