@@ -48,10 +48,11 @@ static void files_take(const struct taking *taking, struct defect *defect)
     if (!taking->store->files_take(taking->store->context, defect, taking->report->is_listed))
         return;
     memcpy(defect->signature, taking->task->signature, sizeof defect->signature);
+    defect->is_begun &= taking->task->kind == TASK_RECORD && taking->task->of_own_plan &&
+                        taking->task->seed == defect->seed;
     defect->seed = taking->task->seed;
     defect->has_plan = true;
     defect->has_story = !taking->report->is_listed;
-    defect->is_begun &= taking->task->kind == TASK_RECORD && taking->task->of_own_plan;
     defect->lacks_extras = taking->report->tries > 0 &&
                            (taking->task->kind != TASK_EXTRAS || !taking->report->finished);
     defect->failed = taking->report->failed;
@@ -202,6 +203,14 @@ bool task_is_listed(const struct task *task, const struct cause *cause)
                    cause_need_count(cause) >= cause_need_count(&task->listed[i]);
     }
     return false;
+}
+
+/* A plan with a rate can show a fix, so only another such plan replaces it. A mark is for the seed
+ * of the plan, and must not move to another one. */
+bool task_may_replace_plan(const struct task *task, const struct defect *defect)
+{
+    return (task->kind == TASK_EXAMINE || task->kind == TASK_SHRINK) && defect->tries == 0 &&
+           (defect->triage.mark == MARK_NONE || task->seed == defect->seed);
 }
 
 /* A run of a defect has turned out to have another cause. */

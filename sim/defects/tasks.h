@@ -125,6 +125,9 @@ void task_listed_set(struct task *task, const struct defect_list *list,
                      const struct defect_store *store);
 bool task_is_listed(const struct task *task, const struct cause *cause);
 
+/* task_may_replace_plan says whether its defect may get a plan that a task has saved on its way. */
+bool task_may_replace_plan(const struct task *task, const struct defect *defect);
+
 /* results_take applies the report of any task but TASK_SEED and TASK_AIM. The failures of those two
  * go to list_take, and results_aimed then counts an aimed seed. All three need results_settle
  * afterwards, and so does a list that has begun. */

@@ -86,14 +86,13 @@ static size_t lines_count(const char *plan)
     return count;
 }
 
-/* A plan with a rate can show a fix, so only another such plan replaces it. */
 void entries_progress_take(struct findings *findings, const struct assignment *assignment)
 {
     const struct task *const task = &assignment->task;
     struct defect *const defect = list_find(&findings->list, task->defect);
     char path[PATH_MAX];
 
-    if ((task->kind != TASK_EXAMINE && task->kind != TASK_SHRINK) || defect->tries > 0)
+    if (!task_may_replace_plan(task, defect))
         return;
     char *const plan =
         folder_read(folder_work_path(&findings->folder, assignment->worker, DEFECT_PLAN, path));

@@ -162,6 +162,42 @@ Test(defects_time, a_pass_that_was_killed_goes_on_with_its_plan)
     list_free(&list);
 }
 
+Test(defects_time, a_begun_plan_does_not_stand_for_another_seed)
+{
+    struct defect_list list = {};
+    static struct task task;
+    struct defect *const entry = failure_add(&list, 1, LOST, FAULT_SET(KILL));
+    const struct defect_store store = store_of(&list);
+    const struct schedule over = {.for_ns = MINUTE, .run_ns = RUN_NS, .jobs = 1};
+
+    (void)failure_add(&list, 2, LOST, FAULT_SET(POWER_LOSS));
+    entry->has_plan = entry->is_begun = true;
+    entry->has_story = false;
+    list_unwait(&list, &list.waiting[0]);
+    cr_assert_eq(schedule_next(&list, &store, &over, &task), SCHEDULE_TASK);
+    cr_assert(task.kind == TASK_RECORD && task.seed == 2);
+    task_end(&list, &task, 0);
+    cr_assert(task_next(&list, true, &task) == TASK_EXAMINE && task.seed == 2 && !task.of_own_plan);
+    list_free(&list);
+}
+
+Test(defects_time, the_progress_of_a_pass_does_not_move_a_mark_to_another_seed)
+{
+    struct defect_list list = {};
+    static struct task task;
+    struct defect *const entry = failure_add(&list, 1, LOST, FAULT_SET(KILL));
+
+    (void)failure_add(&list, 2, LOST, FAULT_SET(POWER_LOSS));
+    list.waiting[0].is_refused = true;
+    cr_assert(task_next(&list, true, &task) == TASK_EXAMINE && task.seed == 2);
+    cr_assert(task_may_replace_plan(&task, entry));
+    entry->triage.mark = MARK_KNOWN;
+    cr_assert_not(task_may_replace_plan(&task, entry));
+    task_end(&list, &task, FAULT_SET(POWER_LOSS));
+    cr_assert(entry->seed == 2 && defect_status(entry) == STATUS_OPEN);
+    list_free(&list);
+}
+
 /* ---- Whole commands -------------------------------------------------------------------------- */
 
 struct command {
