@@ -522,7 +522,8 @@ static void minimizing_take(const struct taking *taking, struct defect *defect)
     } else if (kind == TASK_EXAMINE) {
         examination_take(taking, defect);
     } else if (kind == TASK_EXTRAS) {
-        files_take(taking, defect);
+        if (report->tries > 0) /* A rate does not hold for a scenario with other steps. */
+            files_take(taking, defect);
         defect->work.is_spent = defect->lacks_extras;
     } else if (kind != TASK_SHRINK) {
         further_run_take(taking, defect);

@@ -118,6 +118,22 @@ Test(defects_time, extras_wait_for_the_last_rate_and_the_last_seed)
     list_free(&list);
 }
 
+Test(defects_time, extras_never_cost_a_plan_its_rate)
+{
+    struct defect_list list = {};
+    static struct task task;
+    static const struct task_report report = {TASK_DONE, .finished = true};
+    struct defect *const defect = defect_add(&list, DEFECT_MINIMIZED, FAULT_SET(KILL));
+    const struct defect_store store = store_of(&list);
+
+    defect->lacks_extras = true;
+    cr_assert_eq(task_next(&list, false, &task), TASK_EXTRAS);
+    results_take(&list, &store, &task, &report);
+    cr_assert(defect->tries == 10 && defect->lacks_extras);
+    cr_assert_eq(task_next(&list, false, &task), 0);
+    list_free(&list);
+}
+
 Test(defects_time, a_pass_stops_only_at_a_cause_that_it_cannot_improve)
 {
     struct defect_list list = {};
