@@ -1,9 +1,11 @@
 /* octo_min_main finds the shortest plan that still violates the same property in the same way, for
  * any state machine. */
 #include "common/output/output.h"
+#include "sim/base/host_memory.h"
 #include "sim/main/run/pack.h"
 #include "sim/min/follow.h"
 #include "sim/min/program.h"
+#include "sim/min/replay.h"
 #include "sim/min/tests.h"
 #include "sim/plan/bundle.h"
 #include "sim/plan/folder.h"
@@ -169,18 +171,42 @@ static int take_run(struct program *program, struct min_search *search, struct m
     return EXIT_OK;
 }
 
-static void story_make(const struct program *program, struct min_search *search,
-                       struct summary *summary)
+/* A plan of programs may have been confirmed from a checkpoint, or by the journal of an earlier
+ * run. So a run from the start has the last word: that of the story, unless `told` is NULL. */
+static bool failure_repeats(const struct min_search *search, const struct min_replay *told)
+{
+    static struct run_result result;
+    struct min_replay own;
+
+    if (!min_is_of_programs(&search->best) || search->depth == MIN_NOTHING)
+        return true;
+    if (told == nullptr) {
+        host_memory_require(min_replay_make(
+            (struct run_request){.machine = search->machine, .plan = &search->best}, &result));
+        min_replay_take(&result, &own);
+    }
+    return strcmp((told != nullptr ? told : &own)->signature, search->signature) == 0;
+}
+
+static int story_make(const struct program *program, struct min_search *search,
+                      struct summary *summary)
 {
     const struct arguments *const arguments = program->arguments;
     const char *const path = search->job != NULL && search->job->home != NULL ? search->job->home
                              : arguments->output != NULL                      ? arguments->output
                                                                               : arguments->pack;
+    struct min_replay told;
 
     min_test_describe(search);
     if (min_tells_story(arguments) || arguments->html != NULL)
-        summary->view = min_view(search, path);
+        summary->view = min_view(search, path, &told);
+    if (!failure_repeats(search, summary->view != nullptr ? &told : nullptr)) {
+        min_complain("the shortest plan does not fail when it is replayed from the start; "
+                     "the programs or their files may have changed");
+        return EXIT_HARNESS;
+    }
     summary->seconds = (double)min_elapsed_ms(program) / 1000.0;
+    return EXIT_OK;
 }
 
 /* A search for programs is slow, so it saves each better plan. The new file exists only while it is
@@ -196,7 +222,7 @@ static int search_and_finish(struct program *program, struct min_search *search,
     }
     int status = min_phases_run(program, search, summary);
     if (status == EXIT_OK && !summary->is_listed)
-        story_make(program, search, summary);
+        status = story_make(program, search, summary);
     if (saves && !save_begin(output, output->path) && status == EXIT_OK)
         status = min_cannot_write(output);
     return status;

@@ -417,8 +417,9 @@ bool min_no_return_mark(struct octo_plan *plan, struct min_no_return point) OCTO
 
 /* min_view replays best, which must have its final form, into a view that the caller destroys. For
  * programs it also runs best without faults, and gives it the header `routine`. `path` is the
- * plan's file, or NULL if it has none. It returns NULL if memory is exhausted. */
-struct view *min_view(struct min_search *search, const char *path);
+ * plan's file, or NULL if it has none. It returns NULL if memory is exhausted, and otherwise sets
+ * *replay to the outcome of best, which runs from the start. */
+struct view *min_view(struct min_search *search, const char *path, struct min_replay *replay);
 
 /* min_cause_find describes the run of best, and also gives a job that cause. Its plan need not be
  * final, so it counts no faults. False: memory is exhausted. */

@@ -150,7 +150,7 @@ static void command_write(const char *path, char command[COMMAND_BYTES])
     command[size] = '\0';
 }
 
-struct view *min_view(struct min_search *search, const char *path)
+struct view *min_view(struct min_search *search, const char *path, struct min_replay *replay)
 {
     char command[COMMAND_BYTES];
     struct reader reader = {.command = command};
@@ -163,6 +163,8 @@ struct view *min_view(struct min_search *search, const char *path)
         reader = (struct reader){.from = result.sim.events - TAIL_EVENTS, .command = command};
         read = replay_read(search, &reader, &result);
     }
+    if (read)
+        min_replay_take(&result, replay);
     struct view_routine *const routine = read ? routine_find(search) : NULL;
     if (routine != NULL)
         read = plan_routine_set(&search->best, view_routine_learn(reader.view, routine));

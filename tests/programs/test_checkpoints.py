@@ -8,6 +8,7 @@ import resource
 import select
 import shutil
 import signal
+import subprocess
 import sys
 import unittest
 
@@ -248,6 +249,23 @@ class Searches(Checkpoints):
         self.assertEqual(re.findall(r"n1 \| (.*)", story), ["recovers from 1 crash"])
         (self.folder / "brief.plan").write_text(plan)
         self.assertEqual(self.tool("octo-sim", "--replay", "brief.plan", "--strict", status=1).stderr, "")
+
+    def test_a_plan_is_refused_if_its_programs_are_fixed_meanwhile(self):
+        """The node reads its file at the start. If the fix comes too late for the minimizer, its story has the failure."""
+        (self.folder / "mode").write_text("wrong\n")
+        self.served(nodes=1, mix="none", recovery="300ms", time="2s", load="20/s", more="", node=(
+            "read mode <$OCTO_FILES/mode; (sleep 1.5; [ $mode = right ] || echo octo: violated x y) & " +
+            SLOW_START.format(300) + "exec $OCTO_FILES/workloads serve set"))
+        minimizer = self.spawn(TOOLS / "octo-min", "--scenario", "test.yaml", "--seed", 1, "-o", "short.plan",
+                               stderr=subprocess.PIPE)
+        short = self.folder / "short.plan"
+        wait_for(lambda: short.exists() and short.read_text().count("\nop ") < 2, "a short plan")
+        (self.folder / "mode").write_text("right\n")
+        told, errors = minimizer.communicate()
+        if minimizer.returncode == 0:
+            self.assertIn("Failure: ", told)
+        else:
+            self.assertIn("does not fail when it is replayed", errors)
 
     def test_crashes_before_the_one_that_matters_are_removed(self):
         """Its line names the node's fourth incarnation, and has to do without that."""
