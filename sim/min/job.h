@@ -47,7 +47,7 @@ struct min_outcome {
 };
 
 /* min_job_run has globals, takes signals and may end the process, so call it once, in a child. It
- * saves each better plan as `output`, and complains on standard error. */
+ * saves its progress as `output`, and complains on standard error. */
 struct min_outcome min_job_run(const struct min_job *job, const struct octo_machine *machine);
 
 /* min_plan_story returns the comment lines that tell the story of a plan. Headers may follow. */

@@ -209,12 +209,14 @@ static int story_make(const struct program *program, struct min_search *search,
     return EXIT_OK;
 }
 
-/* A search for programs is slow, so it saves each better plan. The new file exists only while it is
- * written, because programs may see it. */
+/* A search for programs is slow, so it saves each better plan. A job for linked code saves the one
+ * that it has examined. The new file exists only while it is written, because programs may see it.
+ */
 static int search_and_finish(struct program *program, struct min_search *search,
                              struct summary *summary, struct save *output)
 {
-    const bool saves = min_is_of_programs(&search->best) && output->is_whole;
+    const bool saves =
+        (min_is_of_programs(&search->best) || search->job != nullptr) && output->is_whole;
 
     if (saves) {
         save_drop(output);

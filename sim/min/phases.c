@@ -239,7 +239,6 @@ static void programs_shrink(struct program *program, struct min_search *search,
     min_preemptions_guess(search);
     min_milestone_add(&program->milestones, search);
     min_programs(search);
-
     min_milestone_add(&program->milestones, search);
     const bool stopped = min_stop;
     stop_after(program, FORMS_PERCENT);
@@ -302,6 +301,7 @@ static void examine(struct program *program, struct min_search *search, struct s
     search->depth = MIN_CLASSES;
     shrink(program, search, summary);
     program->limit_ms = limit_ms;
+    min_best_save(program, search);
 }
 
 /* It leaves the depth MIN_CLASSES if it ends without a plan that is worth a rate. */

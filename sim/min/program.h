@@ -53,6 +53,7 @@ struct program {
 
 /* min_progress_report is `progress` of a search whose context is a struct program. */
 void min_progress_report(void *context, const struct min_search *search, const char *phase);
+void min_best_save(struct program *program, const struct min_search *search); /* to `output` */
 void min_progress_clear(const struct program *program);
 uint64_t min_elapsed_ms(const struct program *program);
 uint64_t min_cpu_ns(void);

@@ -43,7 +43,7 @@ static void line_show(struct program *program, const struct min_search *search, 
 }
 
 /* A failure to save is reported at the end, when the result is written to the same place. */
-static void best_save(struct program *program, const struct min_search *search)
+void min_best_save(struct program *program, const struct min_search *search)
 {
     const uint64_t name = plan_hash(&search->best) ^ search->best.quiet_ns;
     struct save *const output = program->output;
@@ -61,7 +61,8 @@ void min_progress_report(void *context, const struct min_search *search, const c
     struct program *const program = context;
     const char *const note = min_pool_note(search->pool);
 
-    best_save(program, search);
+    if (min_is_of_programs(&search->best))
+        min_best_save(program, search);
     if (program->arguments->quiet)
         return;
     if (note != NULL) {

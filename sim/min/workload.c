@@ -42,13 +42,13 @@ struct citations {
     uint32_t key_count;
 };
 
-uint32_t min_citations_of(const struct min_citations *given, const struct octo_plan_line *line)
+uint32_t min_citations_of(const struct min_citations *cited, const struct octo_plan_line *line)
 {
     uint32_t count = 0;
 
-    for (uint32_t i = 0; i < given->count; i++)
+    for (uint32_t i = 0; i < cited->count; i++)
         count +=
-            given->items[i].began == line->at_ns && given->items[i].client == op_line_client(line);
+            cited->items[i].began == line->at_ns && cited->items[i].client == op_line_client(line);
     return count;
 }
 

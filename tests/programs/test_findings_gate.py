@@ -111,6 +111,7 @@ class Gate(Findings):
 
     def test_a_folder_is_followed_and_a_plan_is_needed(self):
         (home,) = self.stale("lock")
+        self.assertIn("Values that it needs: PART=lock", (home / "report.md").read_text())
         for name in f"{home.name}-ticket-4711", 'see "#12"':
             home = home.rename(home.with_name(name))
             (defect,) = self.find("1..1")
