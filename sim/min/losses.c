@@ -250,7 +250,8 @@ static bool is_survivor(const struct octo_plan_line *line)
 }
 
 /* What survives only by chance is lost instead, or kept whole. Most of it can go, so each success
- * doubles the next cut. */
+ * doubles the next cut. Under another schedule, a needed write may have a lower count. A job keeps
+ * a short list up to that write, because its rate matters more than those lines. */
 static void survivors_cut(struct min_search *search)
 {
     for (uint32_t end = search->best.count, most = 1;
@@ -261,6 +262,9 @@ static void survivors_cut(struct min_search *search)
         struct octo_plan plan = min_plan_copy(&search->best);
         min_lines_remove(&plan, end - size, end);
         const bool taken = min_try(search, &plan, size > 0, "fewer losses");
+        if (!taken && size == 1 && search->job != nullptr &&
+            min_purpose_count(&search->best, OCTO_DECIDE_FILE_KEPT) <= LISTED_MAX)
+            return;
         end -= taken ? size : size <= 1;
         most = taken ? 2 * most : 1;
     }

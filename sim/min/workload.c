@@ -293,10 +293,7 @@ void min_workload_sooner(struct min_search *search)
 
 void min_workload_shrink(struct min_search *search)
 {
-    /* A list does not wait for the parts of operations that are only load. */
-    if (search->job == nullptr || min_lines(&search->best) == 0 ||
-        plan_operations(&search->best) <= MIN_SHORT_OPERATIONS)
-        parts_remove(search);
+    parts_remove(search);
     while (!min_stop && transactions_merge(search)) {
         min_cuts(search, true);
         parts_remove(search);
