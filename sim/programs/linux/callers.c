@@ -14,6 +14,8 @@
 #define STEPS_TRACED  20000u /* Later calls of a thread get no callers, which bounds the cost. */
 #define EXCERPT_BYTES 60u
 
+constexpr uint32_t FRAMES_FIRST = 3; /* These mostly show whether an interpreter has called. */
+
 /* A survey has no use for these lines. */
 static bool is_wanted(const struct computer *computer)
 {
@@ -128,11 +130,13 @@ static struct text_line callers_read(const struct thread *thread, const char *st
 
     bool has_source = thread->process->space->threads.is_go && strcmp(step, "delay") == 0 &&
                       thread->computer->model->settings.tests_threads;
-    const uint32_t count = stack_read(thread, frames, FRAMES_READ);
+    uint32_t count = stack_read(thread, frames, FRAMES_FIRST);
     for (uint32_t i = 0; i < count && native.count < FRAMES_SHOWN && !has_source; i++) {
         (void)place_name(thread->process, frames[i].address, place);
         has_source = strstr(place, "(python") != NULL || strstr(place, "(libpython") != NULL;
         callers_add(&native, function_of(place));
+        if (i + 1 == FRAMES_FIRST && !has_source)
+            count = stack_read(thread, frames, FRAMES_READ);
     }
     if (has_source)
         (void)language_stacks(thread->process, false, source_stack_take, &source, note);

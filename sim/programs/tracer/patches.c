@@ -15,7 +15,7 @@
 constexpr size_t KEPT_VIEWS = 128;
 constexpr size_t KEPT_PLACES = 4096;
 
-enum scan { SCAN_PATCHES, SCAN_PREEMPTION, SCAN_SYMBOLS, SCAN_DIGEST };
+enum scan { SCAN_PATCHES, SCAN_PREEMPTION, SCAN_SYMBOLS, SCAN_DIGEST, SCAN_EXPORT };
 
 /* Returns the key under which the memo has a scan of this version of a file. */
 static uint64_t version_key(const struct stat *facts, enum scan scan)
@@ -223,6 +223,45 @@ uint64_t tracer_digest(int handle)
     if (known == NULL)
         known = memo_keep(key, &(uint64_t){contents_key(handle, SCAN_DIGEST)}, sizeof *known);
     return *known;
+}
+
+struct export {
+    bool is_found;
+    uint64_t distance;
+};
+
+static struct export export_read(int handle, const char *name)
+{
+    const struct file_view view = view_open(handle);
+    struct export export = {};
+
+    export.is_found = elf_export_find(view.bytes, view.size, name, &export.distance);
+    view_close(view);
+    return export;
+}
+
+/* Each stack of an interpreter in a trace begins with a few of these searches. */
+static struct export export_known(int handle, const char *name)
+{
+    struct stat facts;
+
+    if (!storage_is_fixed(handle) || fstat(handle, &facts) != 0)
+        return export_read(handle, name);
+    const uint64_t key = octo_hash(name, strlen(name), version_key(&facts, SCAN_EXPORT));
+    const struct export *const known = memo_find(key);
+    if (known != nullptr)
+        return *known;
+    const struct export export = export_read(handle, name);
+    (void)memo_keep(key, &export, sizeof export);
+    return export;
+}
+
+bool tracer_export(int handle, const char *name, uint64_t *distance)
+{
+    const struct export export = export_known(handle, name);
+
+    *distance = export.distance;
+    return export.is_found;
 }
 
 /* A large program has 100,000s of symbols, and its stacks show the same few places again and again.

@@ -5,6 +5,8 @@
 #define GO_PREEMPT     0xfffffffffffffadeull /* stackPreempt */
 #define GO_GUARD_BYTES 8192u                 /* at most, at the bottom of a stack */
 
+constexpr size_t SAVED_BYTES = 56; /* a return address, and the registers that a callee saves */
+
 struct stack_frame tracer_frame(const struct tracee *tracee)
 {
     const struct user_regs_struct *const registers = &tracee->registers;
@@ -15,15 +17,6 @@ struct stack_frame tracer_frame(const struct tracee *tracee)
 uint64_t tracer_thread_pointer(const struct tracee *tracee)
 {
     return tracee->registers.fs_base;
-}
-
-bool tracer_export(int handle, const char *name, uint64_t *distance)
-{
-    const struct file_view file = view_open(handle);
-    const bool found = elf_export_find(file.bytes, file.size, name, distance);
-
-    view_close(file);
-    return found;
 }
 
 bool tracer_unwind(const struct tracee *tracee, int handle, uint64_t offset,
@@ -40,6 +33,14 @@ bool tracer_unwind(const struct tracee *tracee, int handle, uint64_t offset,
     if (rule.is_last || top <= frame->stack)
         return false;
     frame->stack = top;
+    /* A function mostly saves rbp just below its return address, so one read gets both. */
+    uint8_t saved[SAVED_BYTES];
+    const uint64_t depth = -rule.rbp_offset;
+    if (depth >= 16 && depth <= sizeof saved && tracer_read(tracee, top - depth, saved, depth)) {
+        memcpy(&frame->base, saved, 8);
+        memcpy(&frame->address, saved + depth - 8, 8);
+        return true;
+    }
     return tracer_read(tracee, top - 8, &frame->address, 8) &&
            (rule.rbp_offset == 0 || tracer_read(tracee, top + rule.rbp_offset, &frame->base, 8));
 }
