@@ -25,14 +25,19 @@ static struct area {
 
 static struct entry *own_entries; /* for which the shared memory had no space */
 
+void memo_share(void)
+{
+    if (shared == nullptr)
+        shared = mmap(nullptr, sizeof *shared, PROT_READ | PROT_WRITE,
+                      MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+}
+
 /* Once this has used the heap, it always does. So no shared entry points there. */
 static void *allocate(size_t size, bool *is_shared)
 {
     const size_t units = size / sizeof(max_align_t) + 1;
 
-    if (shared == NULL)
-        shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE,
-                      MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    memo_share();
     const size_t at = shared != MAP_FAILED ? atomic_fetch_add(&shared->used, units) : UNITS;
     *is_shared = at + units <= UNITS;
     void *const memory = *is_shared ? shared->units + at : malloc(units * sizeof(max_align_t));

@@ -7,6 +7,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* After memo_share, all later forks of this process have one memo. */
+void memo_share(void);
+
 /* memo_find returns the result that has this key, or NULL. */
 const void *memo_find(uint64_t key);
 

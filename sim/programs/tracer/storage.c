@@ -2,6 +2,7 @@
 
 #include "kernel/kernel.h"
 #include "sim/programs/tracer/borrowed.h"
+#include "sim/programs/tracer/memo.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -14,6 +15,8 @@
 #include <unistd.h>
 
 #define PIECE_BYTES 65536u
+
+constexpr uint64_t LARGE_BYTES = 256 << 10;
 
 static int64_t or_errno(int64_t result)
 {
@@ -124,7 +127,7 @@ int storage_open(const char *path)
     return path_open(path, O_RDONLY | O_NONBLOCK, 0);
 }
 
-bool storage_digest(int handle, uint64_t *digest)
+static bool digest_compute(int handle, uint64_t *digest)
 {
     uint8_t piece[PIECE_BYTES];
     int64_t size = 0;
@@ -134,6 +137,27 @@ bool storage_digest(int handle, uint64_t *digest)
          at += (uint64_t)size)
         *digest = octo_hash(piece, (size_t)size, *digest);
     return size == 0;
+}
+
+/* Each plan that is read or saved needs the digests of the programs. A small file is read each
+ * time, because it can be written twice within one tick of its timestamps. */
+bool storage_digest(int handle, uint64_t *digest)
+{
+    struct storage_facts facts;
+
+    if (storage_examine_open(handle, &facts) != 0 || facts.number == 0 || facts.size < LARGE_BYTES)
+        return digest_compute(handle, digest);
+    const uint64_t words[] = {facts.device, facts.number, facts.size, facts.modified_ns,
+                              facts.changed_ns};
+    const uint64_t key = octo_hash(words, sizeof words, PIECE_BYTES);
+    const uint64_t *const known = memo_find(key);
+    if (known != nullptr)
+        *digest = *known;
+    else if (digest_compute(handle, digest))
+        (void)memo_keep(key, digest, sizeof *digest);
+    else
+        return false;
+    return true;
 }
 
 const char *storage_own_folder(void)

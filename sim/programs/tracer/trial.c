@@ -1,6 +1,7 @@
 /* Before the first run, this tries what the tracer needs of the host. A program's own calls never
  * reach a filter of the host, but those do that the simulator makes for it. */
 #include "sim/base/host_limits.h"
+#include "sim/programs/tracer/memo.h"
 #include "sim/programs/tracer/state.h"
 
 #include <errno.h>
@@ -165,6 +166,7 @@ const char *tracer_unsupported(void)
         return CPUID_VARIABLE " must be 'patch', or empty";
     const char *const why = tried ? NULL : trial();
     tried = true;
+    memo_share(); /* A command asks this before it starts its workers. */
     if (why != NULL)
         (void)snprintf(text, sizeof text, "%s", why);
     return text[0] != '\0' ? text : NULL;
